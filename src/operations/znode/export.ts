@@ -21,6 +21,7 @@ import { exportChunks, writeExportFile } from '../../znodes/stream/export-write.
 import { liveRecords } from '../../znodes/stream/live.ts'
 import { offlineRecords } from '../../znodes/stream/offline.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'
+import { ZNODES_PER_UPDATE } from './progress.ts'
 
 export interface ExportOptions {
   readonly path: string
@@ -81,20 +82,26 @@ async function exportFrom(
   const redacted = tally<string>()
   const masked = tally<string>()
 
-  async function* checked(): AsyncGenerator<ZnodeRecord> {
-    for await (const one of from.records) {
-      const { data, acl } = one
-      if (one.unreadable || data === undefined || !acl?.length) throw from.error(one.path, 'unreadable')
-      if (++totals.znodes % 256 === 0) progress.update(totals.znodes)
-      totals.dataBytes += data?.length ?? 0
-      if (one.type === 'ephemeral') totals.ephemerals++
-      if (isMasked(acl)) record(masked, one.path)
-      if (showSecrets || secretIn(Buffer.from(prefixChroot(chroot, one.path)), data) === undefined) {
-        yield one
-      } else {
-        record(redacted, one.path)
-        yield { ...one, data: undefined, redactedBytes: data!.length }
-      }
+  function checkAndCount(znode: ZnodeRecord): void {
+    const { data, acl } = znode
+    if (znode.unreadable || data === undefined || !acl?.length) throw from.error(znode.path, 'unreadable')
+    totals.znodes++
+    if (totals.znodes % ZNODES_PER_UPDATE === 0) progress.update(totals.znodes)
+    totals.dataBytes += data?.length ?? 0
+    if (znode.type === 'ephemeral') totals.ephemerals++
+    if (isMasked(acl)) record(masked, znode.path)
+  }
+
+  function withoutSecret(znode: ZnodeRecord): ZnodeRecord {
+    if (secretIn(Buffer.from(prefixChroot(chroot, znode.path)), znode.data) === undefined) return znode
+    record(redacted, znode.path)
+    return { ...znode, data: undefined, redactedBytes: znode.data!.length }
+  }
+
+  async function* exportedRecords(): AsyncGenerator<ZnodeRecord> {
+    for await (const znode of from.records) {
+      checkAndCount(znode)
+      yield showSecrets ? znode : withoutSecret(znode)
     }
     if (totals.znodes === 0) throw from.error(path, 'missing')
   }
@@ -106,7 +113,7 @@ async function exportFrom(
     zxid: zxid === null ? null : hex64(zxid),
     exportedAt: new Date().toISOString(),
   }
-  const chunks = exportChunks(header, checked())
+  const chunks = exportChunks(header, exportedRecords())
   progress.start(`znodes below ${path}`)
   try {
     if (output === '-') for await (const chunk of chunks) write(chunk)
@@ -114,6 +121,7 @@ async function exportFrom(
   } finally {
     progress.finish()
   }
+
   const secrets = `the secret value of ${tallyText(redacted)} is redacted and cannot be imported`
   const hashes = `the server masked the digest hashes in the ACL of ${tallyText(masked)}, so those entries cannot be imported`
   const findings = [

@@ -4,6 +4,7 @@ import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning, znodeFinding } from '../../change/znodes/findings.ts'
 import {
   type Content,
+  type FoundZnode,
   isEphemeral,
   isFound,
   type LiveZnode,
@@ -17,12 +18,12 @@ import {
 import { emptyParent } from '../../change/znodes/planner.ts'
 import { lookUp } from '../../change/znodes/read.ts'
 import { UNKNOWN_COUNTER } from '../../change/znodes/sequence.ts'
-import { refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { ExportFile } from '../../znodes/stream/export-read.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'
 import { conflictText } from './change/caveats.ts'
-import { type ChangeOptions, openPlanContext, systemRefusal } from './change/plan-context.ts'
+import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } from './change/plan-context.ts'
 import { type Extras, type PreparedZnodes, prepare } from './change/prepare.ts'
 
 export type ConflictPolicy = 'refuse' | 'skip' | 'overwrite'
@@ -102,14 +103,8 @@ export async function planSubtree(
     { kind: source.kind, path, key: source.key, parents: emptyParent },
     options,
   )
-  const { planner, observed, earlier } = planning
   let refused = systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
-  const redacted = tally<string>()
-  const skipped = tally<string>()
-  const newer = tally<string>()
-  const guarded = tally<string>()
-  let omitted: string | undefined
 
   async function* rebasedRecords(): AsyncGenerator<ZnodeRecord> {
     for await (const znode of source.records) {
@@ -119,45 +114,15 @@ export async function planSubtree(
     }
   }
 
+  const merge = new SubtreeMerge(planning, onConflict, source.readAt)
   for await (const [wanted, live] of lookUp(connection, rebasedRecords(), ({ data }) => data?.length ?? 0)) {
     planning.tick()
-    if (wanted.type === 'ephemeral') {
-      if (live.state === 'missing') record(observed.skippedEphemerals, live.path)
-      continue
-    }
-    if (wanted.data === undefined || (omitted !== undefined && isWithin(live.path, omitted))) {
-      record(redacted, live.path)
-      if (live.state !== 'missing') await planner.keep(live, { counter: wanted.counter })
-      else if (omitted === undefined || !isWithin(live.path, omitted)) omitted = live.path
-      continue
-    }
-    const content = contentOf(wanted, live)
-    if (live.state === 'missing') {
-      if (!planning.access.grants(content.acl, PERM.read | PERM.delete)) record(guarded, live.path)
-      await planner.create(live.path, content)
-      continue
-    }
-    const reason = live.unreadable && earlier.hasRestrictiveAcl(live.path) ? undefined : differenceOf(content, live)
-    const writable = isFound(live) && !live.unreadable && !isEphemeral(live)
-    if (writable && (earlier.isProvisional(live) || (reason !== undefined && onConflict === 'overwrite'))) {
-      const isNewer = live.stat.mtime > Date.parse(wanted.mtime ?? source.readAt ?? '') && !earlier.isProvisional(live)
-      if (isNewer && !sameData(content.data, live.data)) record(newer, live.path)
-      await planner.update(live, content)
-      continue
-    }
-    if (reason !== undefined && onConflict === 'skip') record(skipped, live.path)
-    else if (reason !== undefined) record(observed.conflicts, { path: live.path, reason })
-    await planner.keep(live, content)
+    const pending = merge.plan(wanted, live)
+    if (pending !== undefined) await pending
   }
 
-  if (redacted.count > 0 && !options.accept.includes('redacted')) {
-    const why = `the export lacks the secret value of ${tallyText(redacted)}. Export again with --show-secrets, or pass --accept redacted to import everything else`
-    refused ??= refusal('redacted', why)
-  }
-  if (onConflict === 'refuse' && observed.conflicts.count > 0) {
-    const why = `${conflictText(observed.conflicts)}. Pass --on-conflict skip to keep existing znodes, or --on-conflict overwrite`
-    refused ??= refusal('conflict', why)
-  }
+  refused ??= merge.refusal()
+  const { redacted, skipped, newer, guarded } = merge
   const omission = `${tallyText(redacted)} will not be imported: a redacted value is never written, nor are znodes below a missing one`
   const extras = source.extras()
   return prepare(planning, {
@@ -176,6 +141,91 @@ export async function planSubtree(
       skipped.count > 0 && `--on-conflict skip keeps ${tallyText(skipped)} with other content.`,
     ],
   })
+}
+
+/** Decides for each znode of a source, in tree order, whether it is created, overwritten or left as it is. */
+class SubtreeMerge {
+  readonly redacted = tally<string>()
+  /** Kept because of --on-conflict skip. */
+  readonly skipped = tally<string>()
+  /** Overwritten, although the live value is newer than that of the source. */
+  readonly newer = tally<string>()
+  /** Created with an ACL that may keep the caller from undoing the change. */
+  readonly guarded = tally<string>()
+
+  private readonly planning: PlanContext
+  private readonly onConflict: ConflictPolicy
+  private readonly readAt: string | undefined
+  /** A znode with a redacted value is not created, so its descendants have no parent. */
+  private omittedPath: string | undefined
+
+  constructor(planning: PlanContext, onConflict: ConflictPolicy, readAt: string | undefined) {
+    this.planning = planning
+    this.onConflict = onConflict
+    this.readAt = readAt
+  }
+
+  plan(wanted: ZnodeRecord, live: LiveZnode): Promise<void> | undefined {
+    const { planner, observed, access } = this.planning
+    if (wanted.type === 'ephemeral') {
+      if (live.state === 'missing') record(observed.skippedEphemerals, live.path)
+      return undefined
+    }
+    if (wanted.data === undefined || this.isOmitted(live.path)) return this.planRedacted(wanted, live)
+    if (live.state !== 'missing') return this.planExisting(wanted, live)
+
+    const content = contentOf(wanted, live)
+    if (!access.grants(content.acl, PERM.read | PERM.delete)) record(this.guarded, live.path)
+    return planner.create(live.path, content)
+  }
+
+  refusal(): Refusal | undefined {
+    const { redacted, onConflict } = this
+    const { accept, observed } = this.planning
+    if (redacted.count > 0 && !accept.includes('redacted')) {
+      const why = `the export lacks the secret value of ${tallyText(redacted)}. Export again with --show-secrets, or pass --accept redacted to import everything else`
+      return refusal('redacted', why)
+    }
+    if (onConflict === 'refuse' && observed.conflicts.count > 0) {
+      const why = `${conflictText(observed.conflicts)}. Pass --on-conflict skip to keep existing znodes, or --on-conflict overwrite`
+      return refusal('conflict', why)
+    }
+    return undefined
+  }
+
+  private isOmitted(path: string): boolean {
+    return this.omittedPath !== undefined && isWithin(path, this.omittedPath)
+  }
+
+  private planRedacted(wanted: ZnodeRecord, live: LiveZnode): Promise<void> | undefined {
+    record(this.redacted, live.path)
+    if (live.state !== 'missing') return this.planning.planner.keep(live, { counter: wanted.counter })
+    if (!this.isOmitted(live.path)) this.omittedPath = live.path
+    return undefined
+  }
+
+  private planExisting(wanted: ZnodeRecord, live: LiveZnode): Promise<void> {
+    const { planner, observed, earlier } = this.planning
+    const content = contentOf(wanted, live)
+    const isWritable = isFound(live) && !live.unreadable && !isEphemeral(live)
+    if (isWritable && earlier.isProvisional(live)) return planner.update(live, content)
+
+    const isFromEarlierRun = live.unreadable && earlier.hasRestrictiveAcl(live.path)
+    const reason = isFromEarlierRun ? undefined : differenceOf(content, live)
+    if (reason === undefined) return planner.keep(live, content)
+
+    if (isWritable && this.onConflict === 'overwrite') {
+      if (this.isNewer(live, wanted) && !sameData(content.data, live.data)) record(this.newer, live.path)
+      return planner.update(live, content)
+    }
+    if (this.onConflict === 'skip') record(this.skipped, live.path)
+    else record(observed.conflicts, { path: live.path, reason })
+    return planner.keep(live, content)
+  }
+
+  private isNewer(live: FoundZnode, wanted: ZnodeRecord): boolean {
+    return live.stat.mtime > Date.parse(wanted.mtime ?? this.readAt ?? '')
+  }
 }
 
 function contentOf(wanted: ZnodeRecord, live: LiveZnode): Content {

@@ -24,13 +24,13 @@ async function warnIfWide(source: TreeSource, { path, onFindings }: ListOptions)
   limitOldSpaceGrowth()
 }
 
-/** The sorted names of the children of a live znode. Throws the errors of `required`. */
+/** The sorted names of the children of a live znode. Throws the errors of `requireFound`. */
 export async function listNames(source: TreeSource, options: ListOptions): Promise<readonly string[]> {
   await warnIfWide(source, options)
   return requireFound(source, options.path, await source.children(options.path))
 }
 
-/** The children of a live znode, sorted by name. Each takes one request. Throws the errors of `required`. */
+/** The children of a live znode, sorted by name. Each takes one request. Throws the errors of `requireFound`. */
 export async function listZnode(
   source: TreeSource,
   options: ListOptions & AclOption,
@@ -42,7 +42,7 @@ export async function listZnode(
   return { path: options.path, children }
 }
 
-/** The znodes below a live znode, in batches, sorted by path. Throws the errors of `required`. */
+/** The znodes below a live znode, in batches, sorted by path. Throws the errors of `requireFound`. */
 export async function* descendants(
   source: TreeSource,
   below: string,
@@ -56,7 +56,7 @@ export async function* descendants(
   }
 }
 
-/** The number of children, or of all descendants. Throws the errors of `required`. */
+/** The number of children, or of all descendants. Throws the errors of `requireFound`. */
 export async function countBelow(source: TreeSource, path: string, recursive: boolean): Promise<number> {
   if (!recursive) return requireFound(source, path, await source.stat(path)).children
   let count = 0

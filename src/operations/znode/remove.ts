@@ -37,6 +37,7 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
   const planning = await openPlanContext(connection, { kind: 'znode rm', path, key, limit }, options)
   const refused = path === '/' ? refusal('protected-path', ROOT_REFUSAL) : systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
+
   const [root] = await readStats(connection, [path])
   if (root!.state === 'missing' && planning.resumed === undefined) throw noZnode(path)
   const outdated = otherVersionRefusal(root!, options.ifVersion)
@@ -46,7 +47,8 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
     const why = `${path} has ${children} ${children === 1 ? 'child' : 'children'}. Pass --recursive to delete the subtree`
     return prepare(planning, { refused: refusal('has-children', why) })
   }
-  await select(planning, recursive ? walkSubtree(connection, path) : [root!], options)
+
+  await planDeletes(planning, recursive ? walkSubtree(connection, path) : [root!], options)
   await planning.planner.finish()
   const findings = planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)
   const emptyFilter = '--data is empty, so it matches every value'
@@ -61,13 +63,39 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
 }
 
 /** Only matching znodes are deleted, so a znode with a non-matching child is kept. */
-async function select(
+async function planDeletes(
   planning: PlanContext,
   znodes: AsyncIterable<LiveZnode> | Iterable<LiveZnode>,
   options: RemoveOptions,
-) {
+): Promise<void> {
   const { connection, planner, access } = planning
-  const { criteria, keepRoot } = options
+  const { criteria } = options
+  const isSelected = selector(options)
+  const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data)
+  const owners = new Set<bigint>()
+  const observe = (live: LiveZnode): void => {
+    planning.tick()
+    if (live.unreadable) record(planner.observed.unreadable, live.path)
+    if (isFound(live) && criteria.owner !== undefined) owners.add(live.stat.ephemeralOwner)
+  }
+
+  const stream = matches === undefined ? znodes : withValues(connection, znodes)
+  for await (const batch of batchesOf(stream, ({ data }) => data?.length ?? 0)) {
+    const matched = matches?.(batch.map(valueText), (index) => batch[index]!.path)
+    for (const [index, live] of batch.entries()) {
+      observe(live)
+      const hasValue = matched === undefined || (matched[index] && live.data !== null)
+      if (!hasValue || !isSelected(live)) await planner.keep(live)
+      else if (await access.allows('read', live.path, live.acl)) await planner.remove(live)
+      else record(planner.observed.unreadable, live.path)
+    }
+  }
+
+  checkOwnerId(criteria, owners)
+}
+
+/** Tests all criteria except the value, which is matched in batches. */
+function selector({ criteria, keepRoot }: RemoveOptions): (live: LiveZnode) => live is FoundZnode {
   const acls = liveAcls()
   const passes = cheapTest<FoundZnode>(
     { acls },
@@ -80,24 +108,17 @@ async function select(
     },
     criteria,
   )
-  const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data)
-  const owners = new Set<bigint>()
-  const stream = matches === undefined ? znodes : withValues(connection, znodes)
-  for await (const batch of batchesOf(stream, ({ data }) => data?.length ?? 0)) {
-    const values = matches && batch.map(({ data }) => (data == null ? '' : textOf(data)))
-    const matched = matches?.(values!, (index) => batch[index]!.path)
-    for (const [index, live] of batch.entries()) {
-      planning.tick()
-      if (live.unreadable) record(planner.observed.unreadable, live.path)
-      if (isFound(live) && criteria.owner !== undefined) owners.add(live.stat.ephemeralOwner)
-      const candidate = isFound(live) && !live.unreadable && !(keepRoot && live.path === criteria.below)
-      const hasValue = matched === undefined || (matched[index] && live.data !== null)
-      if (!candidate || !hasValue || !passes(live)) await planner.keep(live)
-      else if (await access.allows('read', live.path, live.acl)) await planner.remove(live)
-      else record(planner.observed.unreadable, live.path)
-    }
+  return (live): live is FoundZnode => {
+    if (keepRoot && live.path === criteria.below) return false
+    return isFound(live) && !live.unreadable && passes(live)
   }
+}
+
+/** Checks a decimal --owner against the sessions that were seen, because it may be meant as hexadecimal. */
+function checkOwnerId(criteria: FindCriteria, owners: ReadonlySet<bigint>): void {
   if (criteria.owner === undefined) return
   const reading = { value: criteria.owner, hexReading: criteria.ownerHexReading }
   checkAmbiguousId(reading, 'session id', (id) => owners.has(BigInt.asIntN(64, id)))
 }
+
+const valueText = ({ data }: LiveZnode): string => (data == null ? '' : textOf(data))

@@ -26,7 +26,7 @@ import { walkSubtree, wasUnchangedAt } from '../../znodes/stream/live.ts'
 import { aclAt, offlineRecords } from '../../znodes/stream/offline.ts'
 import { mergeByPath, type ZnodeRecord } from '../../znodes/stream/record.ts'
 import { ownerFindings } from './change/owners.ts'
-import { type ChangeOptions, openPlanContext, systemRefusal } from './change/plan-context.ts'
+import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 import { valueDiff } from './change/value-diff.ts'
 import { EXACT_COPY } from './import.ts'
@@ -52,71 +52,27 @@ export async function planRestore(connection: Connection, options: RestoreOption
   const zxid = tree.zxid === null ? null : hex64(tree.zxid)
   const parents = (parent: string) => storedParent(tree, connection.real(parent))
   const planning = await openPlanContext(connection, { kind: 'znode restore', path, key: zxid, parents }, options)
-  const { planner, observed, earlier } = planning
+
   // The first run was checked, and its own writes have changed the live stats since.
   const outdated = planning.resumed === undefined ? await outdatedReason(connection, options) : undefined
   const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options, outdated)
   if (refused !== undefined) return prepare(planning, { refused, findings: tree.findings })
-  const newer = tally<string>()
-  const sessions = tally<string>()
-  let restrictedPath: string | undefined
-  let changedValue: { readonly live: FoundZnode; readonly data: Uint8Array | null } | undefined
 
-  async function handleExtraZnode(live: LiveZnode): Promise<void> {
-    if (live.state === 'missing') return planner.keep(live)
-    const ephemeral = isFound(live) && isEphemeral(live)
-    if (!prune) record(newer, live.path)
-    else if (ephemeral) record(sessions, live.path)
-    else if (!isFound(live) || live.unreadable) record(observed.unreadable, live.path)
-    else return planner.remove(live)
-    return planner.keep(live)
-  }
+  await planAncestors(planning, parents)
+  const restore = new SubtreeRestore(planning, options)
+  await restore.plan()
+  await planning.planner.finish()
 
-  async function restoreZnode(wanted: ZnodeRecord, live: LiveZnode | undefined): Promise<void> {
-    const content = contentOf(tree, wanted)
-    if (live === undefined || live.state === 'missing') return planner.create(wanted.path, content)
-    if (!isFound(live) || live.unreadable) {
-      if (earlier.hasRestrictiveAcl(live.path)) restrictedPath = live.path
-      else record(observed.unreadable, live.path)
-    } else if (isEphemeral(live)) {
-      record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
-    } else {
-      if (!sameData(content.data, live.data)) changedValue ??= { live, data: content.data }
-      return planner.update(live, content)
-    }
-    return planner.keep(live)
-  }
-
-  // An interrupted run may have left the ancestors that it created without their counters and final ACLs.
-  for (const ancestor of earlier.ancestors) {
-    const live = await readZnode(connection, ancestor)
-    const content = await parents(ancestor)
-    if (live.state === 'missing') break
-    await (isFound(live) && earlier.isProvisional(live) ? planner.update(live, content) : planner.keep(live, content))
-  }
-  // The sequence counter of a sequential znode is on its parent, outside the restored subtree.
-  if (sequenceOf(path) >= 0 && !earlier.ancestors.includes(parentPath(path))) {
-    const live = await readZnode(connection, parentPath(path))
-    if (isFound(live)) await planner.keep(live, await parents(live.path))
-  }
-  const current = withValues(connection, walkSubtree(connection, path))
-  for await (const [wanted, live] of mergeByPath(offlineRecords(tree, real, path), current)) {
-    planning.tick()
-    // A restrictive ACL is set last, so if an earlier run has set it, the znodes below it are already restored.
-    if (restrictedPath !== undefined && isWithin((wanted ?? live).path, restrictedPath)) continue
-    if (wanted === undefined) await handleExtraZnode(live)
-    else if (wanted.type !== 'ephemeral') await restoreZnode(wanted, live)
-    else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, wanted.path)
-    else await (isFound(live) && isEphemeral(live) ? planner.keep(live) : handleExtraZnode(live))
-  }
-  await planner.finish()
+  const { newer, sessions, changedValue } = restore
   const writes = Object.values(planning.edits.phases).reduce((sum, { count }) => sum + count, 0)
-  const single = writes === 1 && planning.edits.phases.set.count === 1 ? changedValue : undefined
+  const onlyWrite = writes === 1 && planning.edits.phases.set.count === 1 ? changedValue : undefined
   const kept = `--prune keeps ${tallyText(sessions, 'ephemeral znode')} of running sessions`
   const time = tree.timeMs === null ? '' : ` (${isoTime(tree.timeMs)})`
   return prepare(planning, {
     base: { zxid, prune },
-    diff: single && valueDiff(connection.real(single.live.path), single.live.data ?? null, single.data, showSecrets),
+    diff:
+      onlyWrite &&
+      valueDiff(connection.real(onlyWrite.live.path), onlyWrite.live.data ?? null, onlyWrite.data, showSecrets),
     findings: [
       ...tree.findings,
       ...tallyWarning('znode.kept', sessions, kept),
@@ -128,6 +84,93 @@ export async function planRestore(connection: Connection, options: RestoreOption
       real === '/' && `${connection.systemPath} is left out.`,
     ],
   })
+}
+
+async function planAncestors(planning: PlanContext, parents: (path: string) => Promise<Content>): Promise<void> {
+  const { connection, planner, earlier } = planning
+  const { path } = planning.data
+
+  // An interrupted run may have left the ancestors that it created without their counters and final ACLs.
+  for (const ancestor of earlier.ancestors) {
+    const live = await readZnode(connection, ancestor)
+    const content = await parents(ancestor)
+    if (live.state === 'missing') break
+    if (isFound(live) && earlier.isProvisional(live)) await planner.update(live, content)
+    else await planner.keep(live, content)
+  }
+
+  // The sequence counter of a sequential znode is on its parent, outside the restored subtree.
+  if (sequenceOf(path) >= 0 && !earlier.ancestors.includes(parentPath(path))) {
+    const live = await readZnode(connection, parentPath(path))
+    if (isFound(live)) await planner.keep(live, await parents(live.path))
+  }
+}
+
+/** Pairs the stored znodes with the live ones, and plans the write that each needs. */
+class SubtreeRestore {
+  /** The znodes that were created since, and are kept without --prune. */
+  readonly newer = tally<string>()
+  /** The ephemeral znodes that --prune keeps. */
+  readonly sessions = tally<string>()
+  /** The first value that is overwritten. */
+  changedValue: { readonly live: FoundZnode; readonly data: Uint8Array | null } | undefined
+
+  private readonly planning: PlanContext
+  private readonly options: RestoreOptions
+  private restrictedPath: string | undefined
+
+  constructor(planning: PlanContext, options: RestoreOptions) {
+    this.planning = planning
+    this.options = options
+  }
+
+  async plan(): Promise<void> {
+    const { connection, planner, observed } = this.planning
+    const { tree, path } = this.options
+    const current = withValues(connection, walkSubtree(connection, path))
+    for await (const [wanted, live] of mergeByPath(offlineRecords(tree, connection.real(path), path), current)) {
+      this.planning.tick()
+      if (this.isAlreadyRestored((wanted ?? live).path)) continue
+      if (wanted === undefined) await this.planExtra(live)
+      else if (wanted.type !== 'ephemeral') await this.planStored(wanted, live)
+      else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, wanted.path)
+      else if (isFound(live) && isEphemeral(live)) await planner.keep(live)
+      else await this.planExtra(live)
+    }
+  }
+
+  /** A restrictive ACL is set last, so if an earlier run has set it, the znodes below it are complete. */
+  private isAlreadyRestored(path: string): boolean {
+    return this.restrictedPath !== undefined && isWithin(path, this.restrictedPath)
+  }
+
+  /** Plans a live znode that the stored tree lacks, or has only as an ephemeral one. */
+  private async planExtra(live: LiveZnode): Promise<void> {
+    const { planner, observed } = this.planning
+    if (live.state === 'missing') return planner.keep(live)
+    const ephemeral = isFound(live) && isEphemeral(live)
+    if (!this.options.prune) record(this.newer, live.path)
+    else if (ephemeral) record(this.sessions, live.path)
+    else if (!isFound(live) || live.unreadable) record(observed.unreadable, live.path)
+    else return planner.remove(live)
+    return planner.keep(live)
+  }
+
+  private async planStored(wanted: ZnodeRecord, live: LiveZnode | undefined): Promise<void> {
+    const { planner, observed, earlier } = this.planning
+    const content = contentOf(this.options.tree, wanted)
+    if (live === undefined || live.state === 'missing') return planner.create(wanted.path, content)
+    if (!isFound(live) || live.unreadable) {
+      if (earlier.hasRestrictiveAcl(live.path)) this.restrictedPath = live.path
+      else record(observed.unreadable, live.path)
+    } else if (isEphemeral(live)) {
+      record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
+    } else {
+      if (!sameData(content.data, live.data)) this.changedValue ??= { live, data: content.data }
+      return planner.update(live, content)
+    }
+    return planner.keep(live)
+  }
 }
 
 /** Restoring from an inconsistent or incomplete tree would write wrong data, and --prune would delete valid znodes. */

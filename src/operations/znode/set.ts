@@ -1,5 +1,5 @@
 import type { Connection } from '../../change/znodes/connection.ts'
-import { isFound, record } from '../../change/znodes/model.ts'
+import { type FoundZnode, isFound, type LiveZnode, record } from '../../change/znodes/model.ts'
 import { readZnode } from '../../change/znodes/read.ts'
 import { dataHash } from '../../change/znodes/undo-file.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
@@ -29,38 +29,54 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
   const real = connection.real(path)
   // The write is conditional on the version read here, however long the editor stays open.
   const live = await readZnode(connection, path)
-  if (live.state === 'missing' && options.create) {
-    const persistent = { acl: undefined, container: false, ttlMs: undefined }
-    return planCreate(connection, { ...options, ...persistent, data: options.data ?? null, parents: true })
-  }
-  if (live.state === 'missing') throw noZnode(path)
-  const version = live.stat?.version
+  if (live.state === 'missing') return planMissing(connection, options)
+
   const outdated = otherVersionRefusal(live, ifVersion)
   const system = systemRefusal(connection, path)
-  let data = options.data
-  if (data === undefined && live.data !== undefined && system === undefined && !outdated) {
-    if (!showSecrets) {
-      refuseSecret({ path, bytes: live.data, decoded: undefined, secret: secretIn(Buffer.from(real), live.data) })
-    }
-    data = await editValue(path, live.data)
-  }
+  const isRefused = system !== undefined || outdated !== undefined
+  const data = isRefused ? options.data : await newValue(live, real, options)
+
   const planning = await openPlanContext(connection, { kind: 'znode set', path, key: dataHash(data ?? null) }, options)
   if (system !== undefined) return prepare(planning, { refused: system })
   if (!isFound(live) || live.data === undefined) {
     record(planning.planner.observed.unreadable, path)
     return prepare(planning)
   }
-  const applied = planning.resumed !== undefined && dataHash(live.data) === dataHash(data ?? null)
-  if (outdated && !applied) {
+  const isAlreadyWritten = planning.resumed !== undefined && dataHash(live.data) === dataHash(data ?? null)
+  if (outdated && !isAlreadyWritten) {
     return prepare(planning, { refused: outdated })
   }
+
   await planning.planner.update(live, { data })
   if (planning.edits.phases.set.count === 0) return prepare(planning)
-  if (options.isFromFile && data?.length === 0 && live.stat.dataLength > 0) {
-    warn(`the input is empty, so this erases the value of ${path}. To revert the write, use "zkops znode undo".`)
-  }
+  if (options.isFromFile) warnIfErased(live, data)
   return prepare(planning, {
-    detail: `, replacing version ${version}`,
+    detail: `, replacing version ${live.stat.version}`,
     diff: valueDiff(real, live.data, data!, showSecrets),
   })
+}
+
+function planMissing(connection: Connection, options: SetOptions): Promise<PreparedZnodes> {
+  if (!options.create) throw noZnode(options.path)
+  const persistent = { acl: undefined, container: false, ttlMs: undefined }
+  return planCreate(connection, { ...options, ...persistent, data: options.data ?? null, parents: true })
+}
+
+/** Opens the editor if no value was passed. Undefined if the value to edit is unreadable. */
+async function newValue(
+  live: LiveZnode,
+  realPath: string,
+  { path, data, showSecrets }: SetOptions,
+): Promise<SetOptions['data']> {
+  if (data !== undefined || live.data === undefined) return data
+  if (!showSecrets) {
+    refuseSecret({ path, bytes: live.data, decoded: undefined, secret: secretIn(Buffer.from(realPath), live.data) })
+  }
+  return editValue(path, live.data)
+}
+
+function warnIfErased({ path, stat }: FoundZnode, data: SetOptions['data']): void {
+  if (data?.length === 0 && stat.dataLength > 0) {
+    warn(`the input is empty, so this erases the value of ${path}. To revert the write, use "zkops znode undo".`)
+  }
 }

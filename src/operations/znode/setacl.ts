@@ -6,7 +6,15 @@ import { DELETED, RECREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { earlierRuns } from '../../change/znodes/earlier.ts'
 import { createEditList, type EditList } from '../../change/znodes/edits.ts'
-import { isFound, record, recordAll } from '../../change/znodes/model.ts'
+import {
+  type Acl,
+  type Conflict,
+  type FoundZnode,
+  isFound,
+  type LiveZnode,
+  record,
+  recordAll,
+} from '../../change/znodes/model.ts'
 import { createPlanner } from '../../change/znodes/planner.ts'
 import { readStats } from '../../change/znodes/read.ts'
 import type { ZnodeJournal } from '../../change/znodes/records.ts'
@@ -16,6 +24,7 @@ import { warn } from '../../support/warn.ts'
 import { noZnode } from '../../znodes/live/znode.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
 import type { AclRequest } from './change/acl-input.ts'
+import type { Notes } from './change/caveats.ts'
 import { type ChangeOptions, openPlanContext, type PlanContext } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 
@@ -31,44 +40,68 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
   const { path, request, recursive } = options
   const key = { ...request, recursive }
   const planning = await openPlanContext(connection, { kind: 'znode setacl', path, key }, options)
-  const { access, observed } = planning
+  const { access } = planning
   const isEdit = 'add' in request
   const entries = isEdit ? request.add.map(({ scheme, id, perms = PERM.all }) => ({ perms, scheme, id })) : request.acl
   const summary = aclSummary(entries)
+
   const [root] = await readStats(connection, [path])
   if (root!.state === 'missing') throw noZnode(path)
-  if (isFound(root!) && !(await access.acceptsAcl(root, entries))) {
-    throw new ZkopsError('usage', `invalid ACL ${summary}: the server rejects it`, {
-      hint: 'Check that the servers have a provider for each scheme. The scheme auth needs a login, such as --auth-user.',
-    })
-  }
+  if (isFound(root!)) await checkServerAccepts(access, root, entries)
+
   const deniesCaller = !isEdit && !access.grants(entries, PERM.read | PERM.admin)
   if (deniesCaller && !options.accept.includes('lockout')) {
     return prepare(planning, { refused: lockoutRefusal(access, `the ACL ${summary}`) })
   }
+
   const unseen = new Set(isEdit ? request.remove.map(identityText) : [])
   const mayLockOut = (await planAcls(planning, request, recursive, unseen)) || deniesCaller
   for (const identity of unseen) warn(`no ACL that was read has the identity ${identity}.`)
-  const [first] = observed.conflicts.first
-  const subject = `the new ACL of ${first?.path}`
-  const empty = refusal('empty-acl', `${subject} would be empty. Pass --add with another identity, or use --replace`)
+
   const assumesSha1 = options.digestAlgorithm === undefined && entries.some(({ scheme }) => scheme === 'digest')
   return prepare(planning, {
-    refused: first && (first.reason === EMPTY ? empty : lockoutRefusal(access, subject)),
+    refused: conflictRefusal(planning),
     ...(isEdit ? { base: { editsEntries: true } } : { detail: `: ${summary}` }),
-    isHarmless: (conflict) =>
-      conflict.path !== path && (conflict.reason === DELETED || (isEdit && conflict.reason === RECREATED)),
+    isHarmless: (conflict) => isHarmless(conflict, options),
     secondPass: isEdit && recursive ? (journalFile) => planSecondPass(planning, request, journalFile) : undefined,
     notes: [
       ...subjectOrderNotes(entries),
-      !recursive && root!.acl !== undefined && `The current ACL is ${aclSummary(root!.acl)}.`,
-      recursive && !isEdit && 'Whole ACLs are replaced. To change one identity, pass --add, --remove or --replace.',
-      recursive && isEdit && 'A second pass edits the znodes that clients create or change in the meantime.',
-      recursive && connection.real(path) === '/' && `${connection.systemPath} is left out.`,
+      ...scopeNotes(connection, root!, options),
       assumesSha1 && 'Passwords are hashed with SHA1. If the servers set another digestAlg, pass --digest-algorithm.',
       mayLockOut && 'The caller may be locked out. An undo then needs a user with ADMIN permission, or the superuser.',
     ],
   })
+}
+
+async function checkServerAccepts(access: Access, root: FoundZnode, entries: readonly Acl[]): Promise<void> {
+  if (await access.acceptsAcl(root, entries)) return
+  throw new ZkopsError('usage', `invalid ACL ${aclSummary(entries)}: the server rejects it`, {
+    hint: 'Check that the servers have a provider for each scheme. The scheme auth needs a login, such as --auth-user.',
+  })
+}
+
+/** Clients may delete descendants during the change. The second pass of an edit covers those that they recreate. */
+function isHarmless(conflict: Conflict, { path, request }: SetAclOptions): boolean {
+  if (conflict.path === path) return false
+  return conflict.reason === DELETED || ('add' in request && conflict.reason === RECREATED)
+}
+
+function scopeNotes(connection: Connection, root: LiveZnode, { path, request, recursive }: SetAclOptions): Notes {
+  if (!recursive) return [root.acl !== undefined && `The current ACL is ${aclSummary(root.acl)}.`]
+  const isEdit = 'add' in request
+  return [
+    !isEdit && 'Whole ACLs are replaced. To change one identity, pass --add, --remove or --replace.',
+    isEdit && 'A second pass edits the znodes that clients create or change in the meantime.',
+    connection.real(path) === '/' && `${connection.systemPath} is left out.`,
+  ]
+}
+
+function conflictRefusal({ observed, access }: PlanContext): Refusal | undefined {
+  const [conflict] = observed.conflicts.first
+  if (conflict === undefined) return undefined
+  const subject = `the new ACL of ${conflict.path}`
+  if (conflict.reason !== EMPTY) return lockoutRefusal(access, subject)
+  return refusal('empty-acl', `${subject} would be empty. Pass --add with another identity, or use --replace`)
 }
 
 function lockoutRefusal(access: Access, subject: string): Refusal {
@@ -78,19 +111,20 @@ function lockoutRefusal(access: Access, subject: string): Refusal {
 }
 
 /** Returns whether the caller may be locked out. An empty ACL, or a lockout that is not accepted, is a conflict. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: An asynchronous helper would add an await for every znode.
 async function planAcls(
   planning: PlanContext,
   request: AclRequest,
   recursive: boolean,
   unseen?: Set<string>,
 ): Promise<boolean> {
-  const { connection, planner, access, earlier, data } = planning
+  const { connection, planner, access, earlier, data, accept } = planning
   const { conflicts, denied, unreadable } = planner.observed
+  const names = namedIdentities(request, access)
+  const znodes = recursive ? walkSubtree(connection, data.path) : await readStats(connection, [data.path])
   let mayLockOut = false
-  const named =
-    'acl' in request ? access.expand(request.acl) : [...request.remove, ...request.add.map((one) => one.like ?? one)]
-  const names = new Set(named.map(identityText))
-  for await (const live of recursive ? walkSubtree(connection, data.path) : await readStats(connection, [data.path])) {
+
+  for await (const live of znodes) {
     planning.tick()
     const { path } = live
     if (live.unreadable && !earlier.hasRestrictiveAcl(path)) record(unreadable, path)
@@ -100,24 +134,39 @@ async function planAcls(
       continue
     }
     for (const entry of live.acl) unseen?.delete(identityText(entry))
-    const acl = 'acl' in request ? request.acl : editAcl(live.acl, request)
-    // The second pass and a resumed run apply the edit to its own result.
-    if ('add' in request && !sameAcl(acl, editAcl(acl, request))) {
-      throw new ZkopsError('usage', 'cannot add an identity and also copy or replace it: run two commands')
-    }
+
+    const acl = newAcl(live.acl, request)
     // A masked hash may or may not be the named one, so an ACL that seems unchanged proves nothing.
     const isUnknown = isMasked(live.acl.filter((entry) => names.has(identityText(entry))))
     const isLockout = 'add' in request && locksOut(access, live.acl, acl)
     if ((isUnknown || isLockout) && !(await access.allows('admin', path, live.acl))) {
       record(denied, { path, reason: denialText('admin', path, live.acl) })
-    } else if (acl.length === 0 || (isLockout && !planning.accept.includes('lockout'))) {
-      record(conflicts, { path, reason: acl.length === 0 ? EMPTY : 'the caller would be locked out' })
+    } else if (acl.length === 0) {
+      record(conflicts, { path, reason: EMPTY })
+    } else if (isLockout && !accept.includes('lockout')) {
+      record(conflicts, { path, reason: 'the caller would be locked out' })
     } else {
       await planner.update(live, { acl })
     }
     mayLockOut ||= isLockout
   }
   return mayLockOut
+}
+
+function namedIdentities(request: AclRequest, access: Access): ReadonlySet<string> {
+  if ('acl' in request) return new Set(access.expand(request.acl).map(identityText))
+  const added = request.add.map((entry) => entry.like ?? entry)
+  return new Set([...request.remove, ...added].map(identityText))
+}
+
+function newAcl(current: readonly Acl[], request: AclRequest): readonly Acl[] {
+  if ('acl' in request) return request.acl
+  const acl = editAcl(current, request)
+  // The second pass and a resumed run apply the edit to its own result.
+  if (!sameAcl(acl, editAcl(acl, request))) {
+    throw new ZkopsError('usage', 'cannot add an identity and also copy or replace it: run two commands')
+  }
+  return acl
 }
 
 /** Plans the edit again after its writes. What would have refused the plan is now a conflict. */

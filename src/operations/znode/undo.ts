@@ -25,6 +25,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const recorded = await recordedChanges(baseConnection)
   const change = await selectChange(recorded, options.id)
   checkNotRunning(change)
+
   const { id, data, plan, startedAt, ensemble } = change
   const connection = withChroot(baseConnection, data.chroot)
   // The servers accepted these values before, and the user accepted masked ACLs for the original change.
@@ -34,6 +35,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const planning = await openPlanContext(connection, request, { ...options, accept })
   const editsEntries = plan.base.editsEntries === true
   const base = { change: id, ...(editsEntries && { editsEntries }) }
+
   const match = await recorded.match(change)
   if (match === 'other' && !accept.includes('wrong-ensemble')) {
     const why = `change ${id} was made on ${ensemble}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`
@@ -46,7 +48,10 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
     )
     return prepare(planning, { base: { ...base, undoneBy: undone.id } })
   }
-  const laterUndos = recorded.journals.filter((one) => one.data.undoes !== null && one.startedAt > startedAt)
+
+  const laterUndos = recorded.journals.filter(
+    (journal) => journal.data.undoes !== null && journal.startedAt > startedAt,
+  )
   const histories = pathHistories(change, laterUndos, connection.signal)
   for await (const [history, live] of lookUp(connection, histories, ({ bytes }) => bytes)) {
     planning.tick()
@@ -54,11 +59,14 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
     else await revert(planning.planner, history, live, planning.earlier)
   }
   await planning.planner.finish()
+
   const { conflicts, notEmpty, denied } = planning.planner.observed
   // An undo reverts what it can, so these are conflicts and not refusals.
   recordAll(conflicts, notEmpty, (path) => ({ path, reason: 'has children that the undo keeps' }))
   recordAll(conflicts, denied, (conflict) => conflict)
-  notEmpty.count = denied.count = 0
+  notEmpty.count = 0
+  denied.count = 0
+
   const warning = `${ensemble} has none of the znodes that identified the ensemble when change ${id} was made`
   if (conflicts.first.some(({ reason }) => reason === NO_PARENT) && !options.parents) {
     options.notify('A parent has been deleted since the change. Pass --parents to create it with empty data.')

@@ -45,6 +45,7 @@ export interface WatchReport {
 interface Reported {
   /** By path. A deleted descendant has no entry. */
   readonly last: Map<string, Pick<WatchReport, 'stat'> & { readonly names: readonly string[] }>
+  /** The number of events that remain until --count is reached. */
   left: number
 }
 
@@ -65,75 +66,128 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
   const reported: Reported = { last: new Map(), left: watch.count ?? Number.POSITIVE_INFINITY }
   // The password is requested only once, for the first session.
   let password: ReturnType<LiveContext['prompt']> | undefined
-  const prompt: LiveContext['prompt'] = (...question) => (password ??= context.prompt(...question))
+  const prompt: LiveContext['prompt'] = (...question) => {
+    password ??= context.prompt(...question)
+    return password
+  }
   let outage: Outage | undefined
   const onConnection = (event: ConnectionEvent): void => outage?.note(event)
   const sessionContext = { ...context, prompt, readOnly: true, onConnection }
   let limits = { sessionMs: 0, recoveryMs: 0 }
-  for (let failedAt: number | undefined, announcedAt = 0; !signal.aborted; ) {
+  let failedAt: number | undefined
+  let announcedAt = 0
+
+  async function watchInSession(live: LiveSession, connect: string): Promise<void> {
+    limits = { sessionMs: live.session.timeoutMs, recoveryMs: RECOVERY_TIMEOUTS * live.target.timeoutMs }
+    if (failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
+    if (live.session.readOnly) announce(readOnlyFinding().message)
+    const sessionOutage = new Outage(live.session.timeoutMs)
+    outage = sessionOutage
+    const following = new SessionWatch(live, watch, reported).follow(sessionOutage, signal, () => {
+      failedAt = undefined
+    })
+    await Promise.race([following, sessionOutage.tooLong]).finally(() => sessionOutage.end())
+  }
+
+  /** The first retry is immediate. Throws the error once the recovery period has passed. */
+  async function awaitRetry(error: Error): Promise<void> {
+    const now = performance.now()
+    const isFirstFailure = failedAt === undefined
+    failedAt ??= outage?.since ?? now
+    if (!isFirstFailure && now - failedAt > limits.recoveryMs) throw error
+    if (isFirstFailure || now - announcedAt > limits.sessionMs / 2) {
+      announce(`${watch.path} is not being watched: ${error.message}; opening a new session`)
+      announcedAt = now
+    }
+    if (!isFirstFailure) await sleep(RETRY_MS, undefined, { signal }).catch(() => {})
+  }
+
+  while (!signal.aborted) {
     try {
-      return await withLiveSession(options, sessionContext, async (live, { connect }) => {
-        limits = { sessionMs: live.session.timeoutMs, recoveryMs: RECOVERY_TIMEOUTS * live.target.timeoutMs }
-        if (failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
-        if (live.session.readOnly) announce(readOnlyFinding().message)
-        const current = (outage = new Outage(live.session.timeoutMs))
-        const report = (): void => {
-          failedAt = undefined
-        }
-        await Promise.race([follow(live, watch, reported, current, signal, report), current.tooLong]).finally(() =>
-          current.end(),
-        )
-      })
+      return await withLiveSession(options, sessionContext, (live, { connect }) => watchInSession(live, connect))
     } catch (error) {
       if (reported.last.size === 0 || !isTransient(error) || signal.aborted) throw error
-      const now = performance.now()
-      const first = failedAt === undefined
-      failedAt ??= outage?.since ?? now
-      if (!first && now - failedAt > limits.recoveryMs) throw error
-      if (first || now - announcedAt > limits.sessionMs / 2) {
-        announce(`${watch.path} is not being watched: ${error.message}; opening a new session`)
-        announcedAt = now
-      }
-      if (!first) await sleep(RETRY_MS, undefined, { signal }).catch(() => {})
+      await awaitRetry(error)
     }
   }
 }
 
-/** Reports changes during one session. `onResponse` is called whenever the server has responded. */
-async function follow(
-  { session, real }: LiveSession,
-  { path: root, children, recursive = false, onChange }: WatchOptions,
-  reported: Reported,
-  outage: Outage,
-  signal: AbortSignal,
-  onResponse: () => void,
-): Promise<void> {
-  const queue: { readonly path: string; readonly trigger: Trigger }[] = []
-  const armed = { znodes: new Set<string>(), children: new Set<string>() }
-  let wake = () => {}
-  const enqueue = (path: string, trigger: Trigger): void => {
-    queue.push({ path, trigger })
-    wake()
+/** Reports changes during one session. */
+class SessionWatch {
+  private readonly live: LiveSession
+  private readonly options: WatchOptions
+  private readonly reported: Reported
+  private readonly queue: { readonly path: string; readonly trigger: Trigger }[] = []
+  /** The paths with a watch that is set and has not fired. */
+  private readonly armed = { znodes: new Set<string>(), children: new Set<string>() }
+  private wake = (): void => {}
+
+  constructor(live: LiveSession, options: WatchOptions, reported: Reported) {
+    this.live = live
+    this.options = options
+    this.reported = reported
   }
-  const checkAll = (): void => {
-    for (const path of reported.last.keys()) enqueue(path, 'check')
+
+  /** `onResponse` is called whenever the server has responded. */
+  async follow(outage: Outage, signal: AbortSignal, onResponse: () => void): Promise<void> {
+    if (this.reported.last.size === 0) this.enqueue(this.options.path, 'is')
+    this.checkAll()
+    outage.onRestored = (readOnly) => {
+      if (readOnly) announce(readOnlyFinding().message)
+      this.checkAll()
+    }
+
+    let ended: { readonly error: unknown } | undefined
+    void this.live.session.lost.then((error) => {
+      ended = { error }
+      this.wake()
+    })
+    const stop = (): void => this.wake()
+    onAbort(signal, stop)
+
+    while (!signal.aborted && this.reported.left > 0) {
+      if (ended !== undefined) throw ended.error
+      const next = this.queue.shift()
+      if (next === undefined) {
+        await new Promise<void>((resolve) => {
+          this.wake = resolve
+        })
+        continue
+      }
+      const { path, trigger } = next
+      if (trigger === 'child') this.armed.children.delete(path)
+      else if (trigger !== 'check') this.armed.znodes.delete(path)
+      const state = await this.readAgain(path)
+      onResponse()
+      this.report(path, trigger, state)
+    }
+    signal.removeEventListener('abort', stop)
   }
-  if (reported.last.size === 0) enqueue(root, 'is')
-  checkAll()
-  outage.onRestored = (readOnly) => {
-    if (readOnly) announce(readOnlyFinding().message)
-    checkAll()
+
+  private enqueue(path: string, trigger: Trigger): void {
+    this.queue.push({ path, trigger })
+    this.wake()
+  }
+
+  private checkAll(): void {
+    for (const path of this.reported.last.keys()) this.enqueue(path, 'check')
   }
 
   /** Reads a znode, and sets those of its watches that have fired. */
-  async function readAgain(path: string): Promise<ZnodeState & { readonly names: readonly string[] }> {
-    const onZnodeEvent: OnEvent = ({ type }) => enqueue(path, type)
+  private async readAgain(path: string): Promise<ListedState> {
+    const { armed } = this
+    const { session, real } = this.live
+    const { path: root, children, recursive } = this.options
+    const onZnodeEvent: OnEvent = ({ type }) => this.enqueue(path, type)
     // A deletion fires both watches, and only the znode's own is reported.
-    const onChildEvent: OnEvent = ({ type }) => (type === 'deleted' ? armed.children.delete(path) : enqueue(path, type))
+    const onChildEvent: OnEvent = ({ type }) =>
+      type === 'deleted' ? armed.children.delete(path) : this.enqueue(path, type)
+
     const read = path === root ? readAndWatch : readDescendant
     const state = await read(session, real(path), armed.znodes.has(path) ? undefined : onZnodeEvent)
     if (path === root || state.stat !== null) armed.znodes.add(path)
     if (state.stat === null || !(children || recursive)) return { ...state, names: [] }
+
     const isArmed = armed.children.has(path)
     armed.children.add(path)
     const names = await list(session, real(path), isArmed ? undefined : onChildEvent)
@@ -141,7 +195,9 @@ async function follow(
     return { ...state, names: names ?? [] }
   }
 
-  function watchNewChildren(parent: string, names: readonly string[], trigger: Trigger): void {
+  private watchNewChildren(parent: string, names: readonly string[], trigger: Trigger): void {
+    const { reported } = this
+    const { path: root } = this.options
     const paths = names.map((name) => childPath(parent, name)).filter((path) => !reported.last.has(path))
     if (reported.last.size + paths.length > MAX_WATCHED) {
       throw new ZkopsError('input.too-large', `cannot watch ${root}: it has more than ${MAX_WATCHED} znodes`, {
@@ -150,53 +206,36 @@ async function follow(
     }
     for (const path of paths) {
       reported.last.set(path, { stat: null, names: [] })
-      enqueue(path, trigger === 'is' ? 'is' : 'check')
+      this.enqueue(path, trigger === 'is' ? 'is' : 'check')
     }
   }
 
-  let ended: { readonly error: unknown } | undefined
-  void session.lost.then((error) => {
-    ended = { error }
-    wake()
-  })
-  const stop = (): void => wake()
-  onAbort(signal, stop)
-  while (!signal.aborted && reported.left > 0) {
-    if (ended !== undefined) throw ended.error
-    const next = queue.shift()
-    if (next === undefined) {
-      await new Promise<void>((resolve) => {
-        wake = resolve
-      })
-      continue
-    }
-    const { path, trigger } = next
-    if (trigger === 'child') armed.children.delete(path)
-    else if (trigger !== 'check') armed.znodes.delete(path)
-    const { stat, data, names: now } = await readAgain(path)
-    onResponse()
+  private report(path: string, trigger: Trigger, { stat, data, names: now }: ListedState): void {
+    const { reported } = this
+    const { path: root, children, recursive, onChange } = this.options
     const { stat: before = null, names = [] } = reported.last.get(path) ?? {}
     const old = new Set(names)
     const current = new Set(now)
     const added = now.filter((name) => !old.has(name))
     const removed = names.filter((name) => !current.has(name))
     const event = trigger === 'check' ? difference(before, stat, added.length + removed.length > 0) : trigger
+
     if (stat === null && path !== root) reported.last.delete(path)
     else reported.last.set(path, { stat, names: now })
-    if (recursive) watchNewChildren(path, now, trigger)
-    if (event === undefined || (event === 'child' && !children)) continue
+    if (recursive) this.watchNewChildren(path, now, trigger)
+    if (event === undefined || (event === 'child' && !children)) return
+
     reported.left--
     onChange({
       at: new Date(),
       event,
       path,
-      serverPath: real(path),
+      serverPath: this.live.real(path),
       stat,
       data,
       ...(children ? { added, removed } : { added: [], removed: [] }),
     })
   }
-  signal.removeEventListener('abort', stop)
 }
 
 function difference(
@@ -211,6 +250,7 @@ function difference(
 }
 
 type ZnodeState = Pick<WatchReport, 'stat' | 'data'>
+type ListedState = ZnodeState & { readonly names: readonly string[] }
 
 /** Sets no watch on a missing znode, because the server would keep one for every deleted lock or queue entry. */
 async function readDescendant(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {

@@ -31,14 +31,15 @@ function identityOf(flag: string, text: string | undefined): AclPattern | undefi
 
 /** `text` is a whole ACL. Throws `usage` and `input.*`. */
 export function aclRequest(text: string | undefined, flags: AclFlags): AclRequest {
-  const { 'digest-password-file': file, 'digest-algorithm': algorithm } = flags
+  const algorithm = flags['digest-algorithm']
   const like = identityOf('--like', flags.like)
   const replaced = identityOf('--replace', flags.replace)
   const remove = (flags.remove ?? []).flatMap(parsePatterns)
   const add = [
-    ...(flags.with === undefined ? [] : parseGrants(flags.with)).map((one) => ({ ...one, like: replaced })),
-    ...(flags.add ?? []).flatMap(parseGrants).map((one) => ({ ...one, like })),
+    ...(flags.with === undefined ? [] : parseGrants(flags.with)).map((entry) => ({ ...entry, like: replaced })),
+    ...(flags.add ?? []).flatMap(parseGrants).map((entry) => ({ ...entry, like })),
   ]
+
   const isEdit = add.length + remove.length > 0
   if (isEdit && text !== undefined) throw usage('a whole ACL cannot be combined with --add, --remove or --replace')
   if (!isEdit && text === undefined) {
@@ -46,27 +47,40 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
       missing: 'argument',
     })
   }
-  if (add.some((one) => one.perms === undefined && one.like === undefined)) {
-    throw usage('invalid --add: expected scheme:id:perms with perms from c, d, r, w and a, or scheme:id with --like')
-  }
-  const named = [...add, ...remove, like, replaced]
-  if (named.some((one) => one?.perms === 0)) throw usage('invalid ACL entry: the perms are empty')
-  // Only the server knows what auth stands for.
-  if (named.some((one) => one?.scheme === 'auth')) throw usage('cannot edit auth: name the identity, such as sasl:USER')
+  checkEntries(add, [...add, ...remove, like, replaced])
   if (attempt(() => superDigest('user', 'password', algorithm)) === undefined) {
     throw usage(`invalid --digest-algorithm "${algorithm}": expected a name such as SHA1 or SHA3-256`)
   }
 
+  if (text !== undefined) return { acl: parseAcl(text, digestFor(parsePatterns(text), 'grant', flags)) }
+
   // The password is that of the identity that gains access. Without one, it selects the hash to remove.
-  const hashed = text !== undefined ? parsePatterns(text) : add.some(isHashless) ? add : remove
-  const users = [...new Set(hashed.filter(isHashless).map(({ id }) => id))]
-  if (file !== undefined && users.length !== 1) {
-    throw usage('--digest-password-file needs one digest:USER, without hash')
+  const hashesGrant = add.some(isHashless)
+  const digest = hashesGrant ? digestFor(add, 'grant', flags) : digestFor(remove, 'remove', flags)
+  const removed = hashesGrant || digest === undefined ? remove : remove.map((entry) => withHash(entry, digest))
+  return { remove: removed.concat(replaced ?? []), add: add.map((entry) => withHash(entry, digest)) }
+}
+
+/** `named` has the identities of all flags, with undefined for a flag that was not passed. */
+function checkEntries(add: AclEdit['add'], named: readonly (AclPattern | undefined)[]): void {
+  if (add.some((entry) => entry.perms === undefined && entry.like === undefined)) {
+    throw usage('invalid --add: expected scheme:id:perms with perms from c, d, r, w and a, or scheme:id with --like')
   }
-  const password = file === undefined ? undefined : passwordIn(file)
-  if (password === '' && hashed !== remove) throw usage('invalid --digest-password-file: the first line is empty')
-  const digest = password === undefined ? undefined : superDigest(users[0]!, password, algorithm)
-  if (text !== undefined) return { acl: parseAcl(text, digest) }
-  const removed = hashed === remove && digest !== undefined ? remove.map((one) => withHash(one, digest)) : remove
-  return { remove: removed.concat(replaced ?? []), add: add.map((one) => withHash(one, digest)) }
+  if (named.some((entry) => entry?.perms === 0)) throw usage('invalid ACL entry: the perms are empty')
+  // Only the server knows what auth stands for.
+  if (named.some((entry) => entry?.scheme === 'auth')) {
+    throw usage('cannot edit auth: name the identity, such as sasl:USER')
+  }
+}
+
+/** Hashes the password of --digest-password-file for the one user in `entries` that lacks a hash. */
+function digestFor(entries: readonly AclPattern[], purpose: 'grant' | 'remove', flags: AclFlags): string | undefined {
+  const file = flags['digest-password-file']
+  if (file === undefined) return undefined
+
+  const users = [...new Set(entries.filter(isHashless).map(({ id }) => id))]
+  if (users.length !== 1) throw usage('--digest-password-file needs one digest:USER, without hash')
+  const password = passwordIn(file)
+  if (password === '' && purpose === 'grant') throw usage('invalid --digest-password-file: the first line is empty')
+  return superDigest(users[0]!, password, flags['digest-algorithm'])
 }

@@ -35,6 +35,7 @@ export function observedRefusal({
   const { unreadable, denied, tooLarge, masked, unsupported, missingAboveChroot: above } = observed
   const caller = access.names.length === 0 ? '' : `This session is ${access.names.join(' and ')}. `
   const login = `${caller}Log in with that permission: pass --auth-user for a digest entry, --jaas for sasl, or --tls-cert for x509`
+
   if (above !== undefined) return chrootRefusal(connection.target, above)
   if (unreadable.count > 0) {
     return refusal('permission', `cannot save ${tallyText(unreadable)} for the undo: no READ permission. ${login}`)
@@ -81,6 +82,9 @@ export function observedFindings({ observed, hasTrailingSlash, data: { path } }:
 export function observedNotes({ observed, edits: { phases }, access, resumed, kind, rate }: PlanContext): Notes {
   const { provisional, parents, unsupported } = observed
   const entry = access.ownEntry.scheme === 'world' ? 'world:anyone:cdrwa' : 'the caller'
+  const parentContent = kind === 'znode restore' ? '' : ', with empty data and an open ACL'
+  const recreates = phases.create.count > 0 && kind !== 'znode create' && kind !== 'znode cp'
+  const overwrites = phases.set.count + phases.grant.count + phases.restrict.count > provisional.count
   const lost = 'zxids, times or versions'
   const types = 'Servers do not report which znodes are containers or have a TTL'
   return [
@@ -88,21 +92,16 @@ export function observedNotes({ observed, edits: { phases }, access, resumed, ki
     // The plan of a single create shows the whole ACL.
     ...(kind === 'znode create' ? [] : observed.newAccess.notes()),
     resumed !== undefined && `This continues the unfinished change ${resumed.id}. One undo covers all its runs.`,
-    parents.count > 0 &&
-      `This also creates ${tallyText(parents, 'missing parent')}${kind === 'znode restore' ? '' : ', with empty data and an open ACL'}.`,
+    parents.count > 0 && `This also creates ${tallyText(parents, 'missing parent')}${parentContent}.`,
     provisional.count > 0 &&
       `Until the last step, the ACL of ${tallyText(provisional)} has an additional entry for ${entry}, so that its content can be written.`,
     unsupported.count > 0 &&
       `The type of ${tallyText(unsupported)} is lost: the server can only create persistent znodes.`,
-    phases.create.count > 0 &&
-      kind !== 'znode create' &&
-      kind !== 'znode cp' &&
-      `The client API cannot restore ${lost}: created znodes get new ones.`,
+    recreates && `The client API cannot restore ${lost}: created znodes get new ones.`,
     phases.create.count > 0 && kind === 'znode undo' && `${types}, so all are recreated as persistent.`,
     phases.delete.count > 0 && `An undo restores values, ACLs and sequence counters, but not ${lost}.`,
     phases.delete.count > 0 && `${types}, so an undo recreates them as persistent.`,
-    phases.set.count + phases.grant.count + phases.restrict.count > provisional.count &&
-      'An undo writes the old content again. It cannot restore versions, zxids or times.',
+    overwrites && 'An undo writes the old content again. It cannot restore versions, zxids or times.',
     rate !== undefined && `Writes are limited to ${rate} per second.`,
   ]
 }

@@ -12,6 +12,7 @@ import type { PlanContext } from './plan-context.ts'
 /** Detection keeps its tree in memory, so it gets a sample of a wide or large subtree. */
 const WIDE_CHILDREN = 2000
 const SAMPLED_ZNODES = 2000
+const SAMPLED_DELETES = 20
 /** The root of an application has few children, and is recognized only if all of them are listed. */
 const ROOT_CHILDREN = 50
 const SHOWN_OWNERS = 10
@@ -32,16 +33,15 @@ export async function ownerFindings(planning: PlanContext): Promise<Finding[]> {
   )
   const idle = owners.filter(({ running }) => !running)
   const shown = [...owners.filter(({ running }) => running), ...idle.slice(0, SHOWN_OWNERS)]
+  const omitted = idle.length - SHOWN_OWNERS
+
   const findings = shown.map((owner) => {
     const { kind, type, path: root, running } = owner
     const remedy = kind === 'clickhouse' ? CLICKHOUSE_TABLE : undefined
     const details = { path: root, evidence: { application: kind }, remedy }
     const claim = `at ${root} owns znodes in ${path}`
     if (running) return znodeFinding('znode.in-use', 'warning', `the running application ${kind} ${claim}`, details)
-    const more =
-      owner === shown.at(-1) && idle.length > SHOWN_OWNERS
-        ? `; at least ${idle.length - SHOWN_OWNERS} more are affected`
-        : ''
+    const more = owner === shown.at(-1) && omitted > 0 ? `; at least ${omitted} more are affected` : ''
     const message = `${type} ${claim}: no session of it was found, but it may still need them${more}`
     return znodeFinding('znode.owned', 'warning', message, details)
   })
@@ -65,25 +65,34 @@ async function sampledOwners({ connection, data: { path }, planner, edits }: Pla
   const { applicationsOwning } = await import('../../../apps/owners.ts')
   const { real } = connection
   // The sample always includes ephemerals, because they show that an application is running.
-  const deleted = edits.phases.delete.first.slice(0, 20).map((one) => one.path)
+  const deleted = edits.phases.delete.first.slice(0, SAMPLED_DELETES).map((edit) => edit.path)
   const known = [path, ...planner.observed.ephemerals.first, ...deleted].map(real)
-  const knownChildren = (parent: string): string[] => {
-    const below = known.filter((one) => one !== parent && isWithin(one, parent))
-    return [...new Set(below.map((one) => one.slice(parent === '/' ? 1 : parent.length + 1).split('/', 1)[0]!))]
-  }
   return connection.read((session) => {
-    let budget = SAMPLED_ZNODES
-    const children: Session['children'] = async (parent) => {
-      const stat = await session.exists(parent)
-      if (stat === null) return session.children(parent)
-      const inside = isWithin(parent, real(path))
-      if (stat.numChildren > (inside ? Math.max(budget, 0) : WIDE_CHILDREN)) {
-        const names = knownChildren(parent)
-        if (names.length === 0 || stat.numChildren > ROOT_CHILDREN) return { names, stat }
-      }
-      if (inside) budget -= stat.numChildren
-      return stat.numChildren === 0 ? { names: [], stat } : session.children(parent)
-    }
+    const children = sampledChildren(session, real(path), known)
     return applicationsOwning(liveTree({ session: { ...session, children }, real, findings: [] }, noProgress), path)
   })
+}
+
+/** Lists children as the session does, but reduces a long list to the names that lead to the `known` paths. */
+function sampledChildren(session: Session, subtree: string, known: readonly string[]): Session['children'] {
+  let budget = SAMPLED_ZNODES
+  const limitFor = (isInside: boolean): number => (isInside ? Math.max(budget, 0) : WIDE_CHILDREN)
+  return async (parent) => {
+    const stat = await session.exists(parent)
+    if (stat === null) return session.children(parent)
+
+    const isInside = isWithin(parent, subtree)
+    if (stat.numChildren > limitFor(isInside)) {
+      const names = knownChildren(parent, known)
+      if (names.length === 0 || stat.numChildren > ROOT_CHILDREN) return { names, stat }
+    }
+    if (isInside) budget -= stat.numChildren
+    return stat.numChildren === 0 ? { names: [], stat } : session.children(parent)
+  }
+}
+
+function knownChildren(parent: string, known: readonly string[]): string[] {
+  const nameStart = parent === '/' ? 1 : parent.length + 1
+  const descendants = known.filter((path) => path !== parent && isWithin(path, parent))
+  return [...new Set(descendants.map((path) => path.slice(nameStart).split('/', 1)[0]!))]
 }

@@ -15,6 +15,7 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Progress } from '../../../support/progress.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import { isWithin } from '../../../support/znode-path.ts'
+import { ZNODES_PER_UPDATE } from '../progress.ts'
 
 export interface ChangeOptions {
   /** The names of the refusals to override. */
@@ -74,26 +75,37 @@ export async function openPlanContext(
     undoes,
     identity,
   }
-  let resumed: ZnodeJournal | undefined
-  for (const journal of (await readRecords(RECENT_JOURNALS)).journals) {
-    if (resumed !== undefined || journal.data.request !== data.request || !isUnfinished(journal)) continue
-    if ((await compareEnsemble(connection, identity, journal.data.identity)) !== 'other') resumed = journal
-  }
+  const resumed = await unfinishedRun(connection, data)
   if (resumed !== undefined) checkNotRunning(resumed)
+
   const access = await accessOf(connection, options.digestAlgorithm)
   const earlier = await earlierRuns(resumed, access, connection.signal)
   const edits = createEditList(!options.accept.includes('sequence-counter'))
   const maxDeletes = limit === undefined ? undefined : limit - earlier.deletes
   const planner = createPlanner(connection, access, edits, { parents, maxDeletes, packetBytes: options.packetBytes })
+
   let examined = 0
   const tick = (): void => {
     if (examined === 0) options.progress.start(`znodes below ${path}`)
-    if (examined++ % 256 !== 0) return
+    if (examined++ % ZNODES_PER_UPDATE !== 0) return
     connection.signal.throwIfAborted()
     options.progress.update(examined)
   }
   const { observed } = planner
   return { ...options, kind, connection, access, data, resumed, earlier, edits, planner, observed, tick }
+}
+
+/** The newest unfinished change with the same request on the same ensemble. */
+async function unfinishedRun(
+  connection: Connection,
+  { request, identity }: ZnodeChangeData,
+): Promise<ZnodeJournal | undefined> {
+  const { journals } = await readRecords(RECENT_JOURNALS)
+  for (const journal of journals) {
+    if (journal.data.request !== request || !isUnfinished(journal)) continue
+    if ((await compareEnsemble(connection, identity, journal.data.identity)) !== 'other') return journal
+  }
+  return undefined
 }
 
 export function checkNotRunning(journal: ZnodeJournal): void {

@@ -2,13 +2,10 @@
 
 import { applyEdits, changeId, type ZnodeWork } from '../../../change/znodes/apply.ts'
 import { PHASES, type Phase, stepsOf } from '../../../change/znodes/edits.ts'
-import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
-import { type Conflict, type Tally, tallyText } from '../../../change/znodes/model.ts'
-import { MAX_VERSION_WRITES, type VersionGap } from '../../../change/znodes/versions.ts'
+import type { Conflict } from '../../../change/znodes/model.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import {
   type Change,
-  type Check,
   makePlan,
   type PlanBase,
   type PlanStep,
@@ -34,54 +31,7 @@ import {
 import type { PlanContext } from './plan-context.ts'
 import { quotaFindings } from './quotas.ts'
 import type { ValueDiff } from './value-diff.ts'
-
-function gapText({ path, version, wanted }: VersionGap): string {
-  return `${path} would have data version ${version} instead of ${wanted}`
-}
-
-function mismatchText({ count, first }: Tally<VersionGap>): string {
-  const gap = first[0]!
-  const why =
-    gap.version > gap.wanted
-      ? 'a version cannot be lowered'
-      : `raising it exceeds the limit of ${MAX_VERSION_WRITES} writes`
-  const more = count > 1 ? ` (the same applies to ${plural(count - 1, 'more znode')})` : ''
-  return `${gapText(gap)}, and ${why}; ${gap.use.effect}${more}`
-}
-
-function versionRefusal({ planner: { versions }, accept }: PlanContext): Refusal | undefined {
-  if (versions.wrong.count === 0 || accept.includes('data-version')) return undefined
-  const choice =
-    'Restore the whole tree with "zkops backup restore" or "zkops snapshot build", or pass --accept data-version'
-  return refusal('data-version', `${mismatchText(versions.wrong)}. ${choice}`)
-}
-
-function versionFindings({ planner: { versions }, accept }: PlanContext): Finding[] {
-  const { wrong, unknown } = versions
-  const message = `the file does not record the data version of ${tallyText(unknown)}, which its application may depend on`
-  const findings = tallyWarning('znode.data-version', unknown, message)
-  if (wrong.count === 0 || !accept.includes('data-version')) return findings
-  return [
-    znodeFinding('znode.data-version', 'warning', mismatchText(wrong), { path: wrong.first[0]!.path }),
-    ...findings,
-  ]
-}
-
-function versionNotes({ planner: { versions } }: PlanContext): string[] {
-  const { restored, writes } = versions
-  const gap = restored.find(({ version, wanted }) => version < wanted)
-  if (gap === undefined) return []
-  return [
-    `The set step restores the data version of ${plural(restored.length, 'znode')} with ${plural(writes, 'write')}. Without it, ${gapText(gap)}; ${gap.use.effect}.`,
-  ]
-}
-
-/** The versions that the verification does not cover. */
-function uncheckedVersions({ planner: { versions } }: PlanContext): Check[] {
-  const count = versions.wrong.count + versions.unknown.count
-  const detail = `the data version of ${plural(count, 'znode')} is not restored`
-  return count === 0 ? [] : [{ check: 'data versions', ok: null, detail }]
-}
+import { uncheckedVersions, versionFindings, versionNotes, versionRefusal } from './versions.ts'
 
 export type Operation = 'create' | 'set' | 'setacl' | 'delete'
 
@@ -148,13 +98,9 @@ function planSteps(planning: PlanContext, extra = ''): Omit<PlanStep, 'n'>[] {
   return [{ action: 'finish', target: data.path, detail: 'no writes remain: close the journal', reversible: true }]
 }
 
-export async function prepare(planning: PlanContext, extras: Extras = {}): Promise<PreparedZnodes> {
-  const { connection, edits, planner, data, kind, progress } = planning
-  await planner.finish()
-  progress.finish()
-  const { conflicts } = planner.observed
-  const { target } = connection
-  const steps = planSteps(planning, extras.detail)
+function planOf(planning: PlanContext, steps: Omit<PlanStep, 'n'>[], extras: Extras): Change['plan'] {
+  const { edits, data, kind } = planning
+  const { target } = planning.connection
   const base = { ensemble: targetName(target), path: data.path, chroot: data.chroot, versions: edits.fingerprint() }
   const undo =
     kind === 'znode undo'
@@ -166,10 +112,20 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     ...versionNotes(planning),
     ...counterNotes(planning),
   ]
-  const plan = withNotes(
+  return withNotes(
     makePlan({ kind, base: { ...base, ...extras.base }, steps, loses: observedLoss(planning), undo }),
     notes.filter((note) => typeof note === 'string'),
   )
+}
+
+export async function prepare(planning: PlanContext, extras: Extras = {}): Promise<PreparedZnodes> {
+  const { connection, edits, planner, progress } = planning
+  await planner.finish()
+  progress.finish()
+
+  const { conflicts } = planner.observed
+  const steps = planSteps(planning, extras.detail)
+  const plan = planOf(planning, steps, extras)
   const findings = [
     ...connection.findings,
     ...(extras.findings ?? []),
@@ -178,8 +134,9 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     ...versionFindings(planning),
     ...(await quotaFindings(planning)),
   ]
-  const planned = conflicts.count
-  const blocked = steps.length === 0 && planned > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
+
+  const plannedConflicts = conflicts.count
+  const blocked = steps.length === 0 && plannedConflicts > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
   const refused =
     extras.refused ?? observedRefusal(planning) ?? counterRefusal(planning) ?? versionRefusal(planning) ?? blocked
   let id: string | null = null
@@ -190,15 +147,17 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     const applied = await applyEdits(work).finally(edits.close)
     id = changeId(applied.journal!)
     const verified = [...applied.verified, ...uncheckedCounters(planning), ...uncheckedVersions(planning)]
-    const detail = `${plural(planned, 'znode')} left unchanged because of conflicts`
-    if (planned > 0) verified.push({ check: 'complete', ok: false, detail })
+    const detail = `${plural(plannedConflicts, 'znode')} left unchanged because of conflicts`
+    if (plannedConflicts > 0) verified.push({ check: 'complete', ok: false, detail })
     return { ...applied, verified }
   }
 
   const phases = refused === undefined ? PHASES : []
   const counts = { create: 0, set: 0, setacl: 0, delete: 0 }
   for (const phase of phases) counts[OPERATIONS[phase]] += edits.phases[phase].count
-  const changes = phases.flatMap((phase) => edits.phases[phase].first.map((one) => ({ op: OPERATIONS[phase], ...one })))
+  const changes = phases.flatMap((phase) =>
+    edits.phases[phase].first.map((edit) => ({ op: OPERATIONS[phase], ...edit })),
+  )
   return {
     change: refused === undefined ? { plan, refused: null, findings, apply } : refusedChange(plan, refused, findings),
     details: () => ({

@@ -33,23 +33,28 @@ export async function quotaFindings({ connection, data, edits }: PlanContext): P
   const quotas = await connection.read((session) => overlappingQuotas(session, connection.real(data.path), ''))
   if (quotas.length === 0) return []
   const growth = growthOf(connection, edits, quotas)
-  return quotas.flatMap(({ path, limits, usage }) => {
-    const added = growth.get(path)!
-    const after = (unit: keyof Usage): number => Number(usage[unit] ?? 0) + added[unit]
-    const exceeded = LIMITS.find(({ key, unit }) => {
-      const limit = Number(limits[key] ?? -1)
-      const needsChild = key === 'countHardLimit' && added.advances
-      return limit >= 0 && (needsChild ? after(unit) >= limit : added[unit] > 0 && after(unit) > limit)
-    })
-    if (exceeded === undefined) return []
-    const { key, unit, isHard } = exceeded
-    const effect = isHard
-      ? 'with enforceQuota, the change may stop partway, and applications cannot add to the subtree'
-      : 'the servers will log warnings'
-    const message = `${path} will have ${after(unit)} ${unit === 'count' ? 'znodes' : 'bytes'}, and its ${isHard ? 'hard' : 'soft'} quota is ${limits[key]}: ${effect}`
-    const evidence = { quota: key, limit: Number(limits[key]), usage: after(unit) }
-    return [znodeFinding('znode.quota', 'warning', message, { path, evidence })]
+  return quotas.flatMap((quota) => exceededFindings(quota, growth.get(quota.path)!))
+}
+
+/** Reports one exceeded limit, and prefers a hard one. */
+function exceededFindings({ path, limits, usage }: Quota, added: Growth): Finding[] {
+  const after = (unit: keyof Usage): number => Number(usage[unit] ?? 0) + added[unit]
+  const exceeded = LIMITS.find(({ key, unit }) => {
+    const limit = Number(limits[key] ?? -1)
+    // Advancing a sequence counter needs space for one temporary child.
+    const needsChild = key === 'countHardLimit' && added.advances
+    const isExceeded = needsChild ? after(unit) >= limit : added[unit] > 0 && after(unit) > limit
+    return limit >= 0 && isExceeded
   })
+  if (exceeded === undefined) return []
+
+  const { key, unit, isHard } = exceeded
+  const effect = isHard
+    ? 'with enforceQuota, the change may stop partway, and applications cannot add to the subtree'
+    : 'the servers will log warnings'
+  const message = `${path} will have ${after(unit)} ${unit === 'count' ? 'znodes' : 'bytes'}, and its ${isHard ? 'hard' : 'soft'} quota is ${limits[key]}: ${effect}`
+  const evidence = { quota: key, limit: Number(limits[key]), usage: after(unit) }
+  return [znodeFinding('znode.quota', 'warning', message, { path, evidence })]
 }
 
 /** The quotas at or below `path` that overlap the subtree `changed`. Quotas cannot be nested. */
@@ -67,11 +72,13 @@ async function overlappingQuotas(session: Session, changed: string, path: string
   }
   const overlapping = names
     .map((name) => `${path}/${name}`)
-    .filter((one) => isWithin(changed, one) || isWithin(one, changed))
-  return (await Promise.all(overlapping.map((one) => overlappingQuotas(session, changed, one)))).flat()
+    .filter((child) => isWithin(changed, child) || isWithin(child, changed))
+  return (await Promise.all(overlapping.map((child) => overlappingQuotas(session, changed, child)))).flat()
 }
 
 type Growth = Usage & { advances: boolean }
+
+const ADDED_ZNODES = { create: 1, set: 0, delete: -1 } as const
 
 function growthOf({ real }: Connection, edits: EditList, quotas: readonly Quota[]): Map<string, Growth> {
   const growth = new Map(quotas.map(({ path }): [string, Growth] => [path, { count: 0, bytes: 0, advances: false }]))
@@ -81,14 +88,17 @@ function growthOf({ real }: Connection, edits: EditList, quotas: readonly Quota[
     }
     return undefined
   }
-  for (const phase of ['create', 'set', 'delete'] as const) {
+  const addPhase = (phase: keyof typeof ADDED_ZNODES): void => {
     for (const edit of edits.read(phase)) {
       const sum = enclosingGrowth(edit.path)
       if (sum === undefined) continue
-      sum.count += phase === 'create' ? 1 : phase === 'delete' ? -1 : 0
-      sum.bytes += (phase === 'delete' ? 0 : dataBytes(edit)) - ('seen' in edit ? edit.seen.bytes : 0)
+      sum.count += ADDED_ZNODES[phase]
+      if (phase !== 'delete') sum.bytes += dataBytes(edit)
+      if ('seen' in edit) sum.bytes -= edit.seen.bytes
     }
   }
+
+  for (const phase of ['create', 'set', 'delete'] as const) addPhase(phase)
   for (const { path } of edits.counters.read()) {
     const sum = enclosingGrowth(path)
     if (sum !== undefined) sum.advances = true

@@ -39,6 +39,21 @@ async function isOnThisEnsemble({ connection, match }: RecordedChanges, journal:
   return isWithin(realPathOf(journal), connection.chroot ?? '/') && (await match(journal)) !== 'other'
 }
 
+/** An id starts with the date and the time, to the second. */
+const TIMESTAMP_LENGTH = 15
+const timestampOf = (id: string): string => id.slice(0, TIMESTAMP_LENGTH)
+
+async function latestChange(recorded: RecordedChanges): Promise<ZnodeJournal | undefined> {
+  const { journals } = recorded
+  for (const journal of journals) {
+    const { undoes } = journal.data
+    const isFinishedUndo = undoes !== null && !isUnfinished(journal)
+    if (isFinishedUndo || !(await isOnThisEnsemble(recorded, journal))) continue
+    return journals.find(({ id }) => id === undoes) ?? journal
+  }
+  return undefined
+}
+
 /** Defaults to the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`. */
 export async function selectChange(recorded: RecordedChanges, requestedId: string | undefined): Promise<ZnodeJournal> {
   const { journals, unreadable, connection } = recorded
@@ -47,21 +62,16 @@ export async function selectChange(recorded: RecordedChanges, requestedId: strin
     const id = basename(requestedId).replace(/\.(jsonl|undo)$/, '')
     const found = journals.find((journal) => journal.id === id)
     if (found !== undefined) return found
-    const damaged = unreadable.find((one) => one.id === id)
+    const damaged = unreadable.find((journal) => journal.id === id)
     throw (
       damaged?.error ??
       new ZkopsError('input.no-change', `change ${id} was not found in ${changesDirectory()}`, { hint })
     )
   }
-  let latest: ZnodeJournal | undefined
-  for (const journal of journals) {
-    const { undoes } = journal.data
-    if ((undoes !== null && !isUnfinished(journal)) || !(await isOnThisEnsemble(recorded, journal))) continue
-    latest = journals.find(({ id }) => id === undoes) ?? journal
-    break
-  }
-  // Ids start with a timestamp. If the newest journal is unreadable, an older change must not be undone instead.
-  const newer = unreadable.find(({ id }) => latest === undefined || id.slice(0, 15) >= latest.id.slice(0, 15))
+
+  const latest = await latestChange(recorded)
+  // If the newest journal is unreadable, an older change must not be undone instead.
+  const newer = unreadable.find(({ id }) => latest === undefined || timestampOf(id) >= timestampOf(latest.id))
   if (newer !== undefined) {
     const advice = 'This may be the latest change. Pass the id of the change to undo.'
     throw new ZkopsError(newer.error.code, newer.error.message, { file: newer.error.file, hint: advice })

@@ -18,11 +18,18 @@ export function valueDiff(
   after: Uint8Array | null,
   showSecrets: boolean,
 ): ValueDiff {
-  const values = [before, after]
-  const secret = !showSecrets && values.some((value) => secretIn(Buffer.from(realPath), value) !== undefined)
-  const binary = values.some((value) => value !== null && (!isUtf8(value) || value.includes(0)))
-  const hidden = secret ? 'secret' : binary ? 'binary' : null
+  const hidden = reasonToHide(realPath, [before, after], showSecrets)
   const linesOf = (value: Uint8Array | null) => (value?.length ? Buffer.from(value).toString().split('\n') : [])
   const lines = hidden === null ? lineDiff(linesOf(before), linesOf(after)) : []
   return { beforeBytes: before?.length ?? null, afterBytes: after?.length ?? null, hidden, lines }
+}
+
+function reasonToHide(
+  realPath: string,
+  values: readonly (Uint8Array | null)[],
+  showSecrets: boolean,
+): ValueDiff['hidden'] {
+  if (!showSecrets && values.some((value) => secretIn(Buffer.from(realPath), value) !== undefined)) return 'secret'
+  const isBinary = values.some((value) => value !== null && (!isUtf8(value) || value.includes(0)))
+  return isBinary ? 'binary' : null
 }

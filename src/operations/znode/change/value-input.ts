@@ -9,6 +9,9 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { LIMITS, readBounded, readBoundedInput } from '../../../support/limits.ts'
 import { baseName } from '../../../support/znode-path.ts'
 
+const NEWLINE = 0x0a
+const MAX_FILE_NAME_LENGTH = 100
+
 /** The flags that supply a value. */
 export interface ValueSource {
   /** `-` is standard input. */
@@ -35,6 +38,7 @@ export async function readValue(source: ValueSource, signal: AbortSignal): Promi
   if (names.length > 1) {
     throw new ZkopsError('usage', `${names.join(' and ')} cannot be combined: pass one source of data`)
   }
+
   if (source.null) return null
   if (file !== undefined || argument === '-') return readBoundedInput(file ?? '-', LIMITS.znodeValue, signal)
   // Node replaces the bytes of an argument that are not UTF-8.
@@ -52,12 +56,14 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
       hint: 'Save it with "zkops znode get", change the file, and pass it with --file.',
     })
   }
+
   const editor = process.env.EDITOR || process.env.VISUAL || 'vi'
   const { directory, remove } = await temporaryDirectory('zkops-edit-')
   try {
     const name = baseName(path).replaceAll(/[^\w.-]/g, '_')
-    const file = join(directory, name.slice(0, 100) || 'root')
+    const file = join(directory, name.slice(0, MAX_FILE_NAME_LENGTH) || 'root')
     await writeFile(file, before, { mode: 0o600 })
+
     // The variable may hold arguments. The editor draws on stderr, because stdout carries the result.
     const child = spawn('/bin/sh', ['-c', `${editor} "$1"`, 'sh', file], { stdio: [0, 2, 2] })
     const [code, signal] = await once(child, 'exit')
@@ -66,9 +72,10 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
         hint: 'No changes were made. Set EDITOR to a program that waits until the file is saved.',
       })
     }
+
     const saved = readBounded(file, LIMITS.znodeValue)
     // Most editors append a final newline, which would break values such as numbers and addresses.
-    const after = saved.at(-1) === 0x0a && before.at(-1) !== 0x0a ? saved.subarray(0, -1) : saved
+    const after = saved.at(-1) === NEWLINE && before.at(-1) !== NEWLINE ? saved.subarray(0, -1) : saved
     return after.equals(before) ? value : after
   } finally {
     await remove()

@@ -62,6 +62,7 @@ export async function planDownload(connection: Connection, options: DownloadOpti
   const { znodes, bytes, sha256, isFile, ephemerals, restricted } = subtree
   const goesInside = isFile && attempt(() => statSync(target.path).isDirectory())
   const file = resolve((goesInside ? inside(target, source) : target).path)
+
   const undo = call('rm', ...(isFile ? [] : ['-r']), file)
   const base = { ensemble: targetName(connection.target), path: source.path, chroot: connection.chroot, sha256 }
   const steps = [reversibleStep('write', file, `${plural(znodes, 'znode')}, ${bytes} B of data`)]
@@ -70,12 +71,14 @@ export async function planDownload(connection: Connection, options: DownloadOpti
     makePlan({ kind: KIND, base, steps, loses: LOSES_NOTHING, undo }),
     restricted.count > 0 ? [lostAcls] : [],
   )
+
   const findings = [
     ...findingsOf(connection),
     ...tallyWarning('znode.ephemeral', ephemerals, `${tallyText(ephemerals, 'ephemeral znode')} will not be copied`),
   ]
   const refused = contentRefusal(subtree, options.showSecrets) ?? targetRefusal(file, isFile)
   if (refused !== undefined) return refusedChange(plan, refused, findings)
+
   async function apply(): Promise<Applied> {
     await install(subtree, file, connection.signal).finally(subtree.spool.close)
     const verified = [{ check: 'content', ok: true, detail: `${plural(znodes, 'znode')} read back from the files` }]
@@ -123,6 +126,7 @@ async function readSubtree(connection: Connection, { source, rate, progress }: D
   const totals = { znodes: 0, bytes: 0, isFile: false }
   const spool = createSpool()
   const hash = createHash('sha256')
+
   progress.start(`znodes below ${source.path}`)
   try {
     for await (const { path, type, data = null, acl } of completeRecords(connection, source.path, rate)) {
@@ -134,9 +138,9 @@ async function readSubtree(connection: Connection, { source, rate, progress }: D
       if (relativeFileOf(relative) === undefined) record(seen.unsafe, path)
       if (!sameAcl(acl!, OPEN)) record(seen.restricted, path)
       if (secretIn(Buffer.from(connection.real(path)), data) !== undefined) record(seen.secrets, path)
-      spool.append(
-        `${JSON.stringify([relative, data && Buffer.from(data).toString('base64')] satisfies SpooledZnode)},`,
-      )
+
+      const spooled: SpooledZnode = [relative, data && Buffer.from(data).toString('base64')]
+      spool.append(`${JSON.stringify(spooled)},`)
       addToHash(hash, relative, data)
       totals.isFile = totals.znodes === 0 && data !== null
       totals.bytes += data?.length ?? 0
@@ -183,6 +187,7 @@ async function writeFiles({ spool, restricted, secrets }: Subtree, root: string,
       mode: mode & 0o666,
     })
   }
+
   let previous: SpooledZnode | undefined
   let count = 0
   for (const znode of jsonItems<SpooledZnode>(spool)) {

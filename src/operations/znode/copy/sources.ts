@@ -24,12 +24,10 @@ export async function* completeRecords(
   rate: number | undefined,
 ): AsyncGenerator<ZnodeRecord> {
   let isFound = false
-  for await (const { path, type, data, acl, stat, unreadable } of liveRecords(
-    connection,
-    root,
-    rateLimiter(rate, connection.signal),
-  )) {
-    if (unreadable || data === undefined || stat === undefined || !acl?.length) throw noAccess(path)
+  const records = liveRecords(connection, root, rateLimiter(rate, connection.signal))
+  for await (const { path, type, data, acl, stat, unreadable } of records) {
+    const isIncomplete = data === undefined || stat === undefined || !acl?.length
+    if (unreadable || isIncomplete) throw noAccess(path)
     isFound = true
     // Ephemeral znodes are skipped, except for one that the user has named.
     yield {
@@ -42,6 +40,7 @@ export async function* completeRecords(
     }
   }
   if (isFound) return
+
   const missing = noZnode(root)
   if (!existsSync(root)) throw missing
   throw new ZkopsError(missing.code, missing.message, {

@@ -44,15 +44,10 @@ export interface SideOptions extends LiveContext, Pick<TreeOptions, 'repository'
 const ADDRESS = /^[\w.[\]:-]+:\d+([,/]|$)/
 
 export async function kindOf(location: string): Promise<SideKind> {
-  if (
-    location === 'live' ||
-    isHostAddress(location) ||
-    location.startsWith('live:') ||
-    (ADDRESS.test(location) && !existsSync(location))
-  ) {
-    return 'live'
-  }
+  if (location === 'live' || isHostAddress(location) || location.startsWith('live:')) return 'live'
+  if (ADDRESS.test(location) && !existsSync(location)) return 'live'
   if (isRepositoryPath(location)) return 'directory'
+
   const hint = 'Each side is "live", an export file or a data directory. Select the subtree with --path.'
   await stat(location === '-' ? '/' : location).catch((cause) => {
     const error = fileError(cause, location)
@@ -66,8 +61,8 @@ async function* rebaseRecords(
   from: string,
   to: string,
 ): AsyncGenerator<ZnodeRecord> {
-  for await (const one of records) {
-    if (isWithin(one.path, from)) yield from === to ? one : { ...one, path: rebase(one.path, from, to) }
+  for await (const znode of records) {
+    if (isWithin(znode.path, from)) yield from === to ? znode : { ...znode, path: rebase(znode.path, from, to) }
   }
 }
 
@@ -110,9 +105,11 @@ export async function withSide<T>(
       })
     })
   }
+
   if (kind === 'directory') {
     const input = await openInput(isRepositoryPath(name) ? { ...tree, repository: options.repository } : tree, 'tree')
-    const opened = await (await import('../../../znodes/offline.ts')).openOfflineTree(input)
+    const { openOfflineTree } = await import('../../../znodes/offline.ts')
+    const opened = await openOfflineTree(input)
     const records: Side['records'] = (path, chroot, as) => offlineRecords(opened, prefixChroot(chroot, path), as)
     return work({
       kind,
@@ -124,6 +121,7 @@ export async function withSide<T>(
       records,
     })
   }
+
   const file = await openExport(name, options)
   const { path: root, chroot, zxid } = file.header
   const records: Side['records'] = (path, _, as) => {
