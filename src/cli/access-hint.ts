@@ -24,12 +24,15 @@ export function accessHint(
   const { command, argv, takesSudo } = attempt
   const restarts = RESTARTS.test(command)
   if (!NEEDS_RIGHTS.test(code) && !(code === 'usage' && restarts)) return undefined
+
   const isSelected = argv.some((word) => /^-(?:c|-connect|-member)\b/.test(word))
-  if (widerAddress !== undefined && !isSelected && (restarts || argv.includes('--install'))) {
+  const needsAllHosts = restarts || argv.includes('--install')
+  if (widerAddress !== undefined && !isSelected && needsAllHosts) {
     return `To reach the hosts of the other members too, run: ${lineWith(['--connect', widerAddress, '--sudo'], attempt)}`
   }
   if (!lacksRoot) return undefined
-  return `If this user lacks a permission, run: ${takesSudo ? lineWith(['--sudo'], attempt) : `sudo ${lineWith([], attempt)}`}`
+  const asRoot = takesSudo ? lineWith(['--sudo'], attempt) : `sudo ${lineWith([], attempt)}`
+  return `If this user lacks a permission, run: ${asRoot}`
 }
 
 function lineWith(flags: readonly string[], { command, argv }: Attempt): string {

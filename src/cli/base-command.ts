@@ -137,14 +137,14 @@ export abstract class ZkopsCommand extends Command {
       if (name === 'SIGINT' && this.interruptPart()) return
       if (this.controller.signal.aborted) {
         // A closing terminal sends SIGHUP more than once.
-        if (name === 'SIGHUP' || (name === 'SIGTERM' && performance.now() - firstSignalMs < DUPLICATE_SIGTERM_MS)) {
-          return
-        }
+        if (name === 'SIGHUP') return
+        if (name === 'SIGTERM' && performance.now() - firstSignalMs < DUPLICATE_SIGTERM_MS) return
         exitProcess(ExitCode.Interrupted)
       }
       firstSignalMs = performance.now()
       this.controller.abort(interrupted())
     }
+
     setCommandSignal(this.signal)
     process.on('SIGINT', stop)
     process.on('SIGTERM', stop)
@@ -162,14 +162,17 @@ export abstract class ZkopsCommand extends Command {
     // The fields are listed because oclif spreads the class, which drops inherited properties.
     const input = { args, flags, baseFlags, strict, enableJsonFlag }
     const output = await super.parse(input as unknown as typeof options, argv)
+
     const { 'log-level': logLevel = 'info', verbose = false, format = '' } = output.flags as OutputFlags
     this.globals = { ...this.globals, verbose, logLevel }
     warnAssumedUtc(output.flags)
     onChosenTarget((chosen) => {
-      const isNews = chosen.isImplicit && this.chosenTarget === undefined && !isUnattended(output.flags as OutputFlags)
-      if (isNews && !this.isInShell) this.note(`Using ${printable(chosen.description)}.`)
+      const shouldAnnounce =
+        chosen.isImplicit && this.chosenTarget === undefined && !isUnattended(output.flags as OutputFlags)
+      if (shouldAnnounce && !this.isInShell) this.note(`Using ${printable(chosen.description)}.`)
       this.chosenTarget = chosen
     })
+
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     const { archiveInputs } = this.constructor as typeof ZkopsCommand
     await extractInputs(archiveInputs, output, this.signal, () => this.progress)
@@ -287,7 +290,7 @@ export abstract class ZkopsCommand extends Command {
 
   protected override async finally(_error: Error | undefined): Promise<void> {
     this.sink?.flush()
-    // Only a problem comes with commands to run.
+    // The notes explain the paths in suggested commands, which are printed only if there is a problem.
     if (process.exitCode) for (const text of temporaryNameNotes()) this.note(printable(text))
     await shutDown()
     if (this.exitsAfterOutput) setImmediate(() => process.exit())
@@ -324,7 +327,8 @@ function warnAssumedUtc(flags: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(flags)) {
     const { timeMs, localMs } = (value ?? {}) as Partial<ParsedTime>
     if (timeMs === undefined || localMs === undefined) continue
-    const [utc, local] = [timeMs, localMs].map((ms) => new Date(ms).toISOString())
+    const utc = new Date(timeMs).toISOString()
+    const local = new Date(localMs).toISOString()
     warn(
       `--${name} has no time zone and was read as UTC (${utc}). Pass --time-zone local for this machine's zone (${local}), or --time-zone UTC to confirm.`,
     )

@@ -8,6 +8,16 @@ import { requireConfirmation } from './flags/accept-loss.ts'
 import { podDialog } from './flags/hold.ts'
 import { type Keyboard, openKeyboard } from './terminal/keyboard.ts'
 
+export interface ExecutionFlags {
+  readonly 'dry-run': boolean
+  readonly execute: boolean
+}
+
+interface LossFlags extends ExecutionFlags {
+  readonly 'accept-loss'?: boolean | undefined
+  readonly confirm?: string | undefined
+}
+
 /**
  * A command that makes changes. It shows its plan, asks for confirmation, and reports what it applied and verified.
  * Without a terminal, it changes nothing unless --execute is passed.
@@ -22,7 +32,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
   /** Shows, confirms and applies the plan. A failed check gives exit code 1. `typed` is the text required to confirm. */
   protected async change(
     change: Change,
-    flags: { readonly 'dry-run': boolean; readonly execute: boolean },
+    flags: ExecutionFlags,
     typed: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
     const result = await this.changeAsPlanned(change, flags, typed)
@@ -37,7 +47,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
    */
   protected async changeAsPlanned(
     change: Change,
-    flags: { readonly 'dry-run': boolean; readonly execute: boolean },
+    flags: ExecutionFlags,
     typed: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
     const { plan, refused, findings } = change
@@ -50,12 +60,14 @@ export abstract class ChangeCommand extends ZkopsCommand {
       process.exitCode = ExitCode.Refused
       return flags.execute ? { ...planned, outcome: 'refused', ...NOTHING_APPLIED } : planned
     }
+
     if (flags['dry-run']) return planned
     if (plan.steps.length === 0) return { ...planned, outcome: 'nothing', ...NOTHING_APPLIED }
     if (!flags.execute && !(await this.confirm(typed))) {
       process.exitCode = ExitCode.Refused
       return planned
     }
+
     // The plan has to precede the progress messages when both streams share a pipe.
     this.output.flush()
     const applied = await change.apply()
@@ -70,21 +82,22 @@ export abstract class ChangeCommand extends ZkopsCommand {
   /** Like `change`, for one that may lose data. */
   protected async changeFiles(
     { typed = null, ...change }: Change & { readonly typed?: string | null | undefined },
-    flags: { readonly 'dry-run': boolean; readonly execute: boolean; readonly confirm?: string | undefined },
+    flags: LossFlags,
   ): Promise<PlanResult | ChangeResult> {
     if (typed !== null && change.refused === null && flags.execute) {
-      requireConfirmation(
-        'accept-loss' in flags && flags['accept-loss'] ? '--accept-loss with --execute' : '--execute',
-        flags.confirm,
-        typed,
-      )
+      const requiredBy = flags['accept-loss'] ? '--accept-loss with --execute' : '--execute'
+      requireConfirmation(requiredBy, flags.confirm, typed)
     }
     return this.change(change, flags, typed)
   }
 
-  /** The output around a change to members that may be pods. `apply` shows, confirms and applies each of its plans. */
-  protected podDialog(apply: (change: Change) => Promise<PlanResult | ChangeResult>): ReturnType<typeof podDialog> {
-    return podDialog(apply, (text) => this.print(text), this.stdoutTerminal.style)
+  /** The output around a change to members that may be pods. Each of its plans goes through `changeFiles`. */
+  protected podDialog(flags: LossFlags): ReturnType<typeof podDialog> {
+    return podDialog(
+      (change) => this.changeFiles(change, flags),
+      (text) => this.print(text),
+      this.stdoutTerminal.style,
+    )
   }
 
   /** Repeats the outcome of a change and its undo command on stderr if stdout is closed. */

@@ -32,8 +32,11 @@ export function cacheDirectory(create: boolean, parent: string = process.env.TMP
   if (uid === undefined || process.env.NODE_DISABLE_COMPILE_CACHE) return undefined
   try {
     const { uid: owner, mode } = statSync(parent)
+    const hasOtherOwner = owner !== 0 && owner !== uid
+    const letsOthersRename = (mode & WRITABLE_BY_OTHERS) !== 0 && (mode & STICKY) === 0
     // Another user could replace the directory after it was checked.
-    if ((owner !== 0 && owner !== uid) || (mode & WRITABLE_BY_OTHERS && !(mode & STICKY))) return undefined
+    if (hasOtherOwner || letsOthersRename) return undefined
+
     // The first name belongs to the user who took it first.
     return [`${parent}/${NAME}`, `${parent}/${NAME}-${uid}`].find((path) => {
       if (create && !existsSync(path)) mkdirSync(path, 0o700)

@@ -14,6 +14,10 @@ export const SHARED_GROUPS = ['Member', 'Connection', 'AdminServer', 'Global'] a
 /** If the description is longer than this, the examples come first, so that they begin on the first screen. */
 const MAX_DESCRIPTION_LINES = 20
 const MAX_LABEL_WIDTH = 22
+/** The columns that the indentation and the line continuation of an example take. */
+const EXAMPLE_MARGIN = 8
+/** Usage, description and examples. */
+const SECTIONS_BEFORE_CRONTAB = 3
 /** Smaller flag groups get no heading of their own. */
 const MIN_GROUP_SIZE = 5
 /** Listed last. */
@@ -39,12 +43,14 @@ export class CommandPage extends CommandHelp {
       return [arg.required ? name : `[${name}]`, withDefaultAndChoices(arg.description, arg)] as const
     })
     const usage = [id, ...argRows.map(([name]) => name), ...own.filter(({ required }) => required).map(flagUsage)]
+
     const paragraphs = this.wrap(description).split('\n')
     const exampleLines = (examples as { description: string; command: string }[]).flatMap((example) => [
       this.wrap(example.description),
-      `  ${this.fill(this.render(example.command).match(SHELL_WORD)!, 8).join(' \\\n    ')}`,
+      `  ${this.fill(this.render(example.command).match(SHELL_WORD)!, EXAMPLE_MARGIN).join(' \\\n    ')}`,
     ])
     const introSections = Object.entries({ DESCRIPTION: paragraphs, EXAMPLES: exampleLines })
+
     // The page about the member flags names their variables.
     const flagNames = Object.keys(flags).filter((name) => flags[name]!.helpGroup !== 'MEMBER')
     const variables = environmentOf(flagNames).map(({ name }) => name)
@@ -57,20 +63,24 @@ export class CommandPage extends CommandHelp {
       ['ENVIRONMENT (zkops help environment)', this.list(variables)],
       ['SEE ALSO', this.list(related as string[])],
     ]
+
     const renderedSections = sections.flatMap(([name, lines]) =>
       lines.length ? this.section(name, lines.join('\n')) : [],
     )
     const crontab = (this.command.crontab ?? []) as readonly string[]
     if (crontab.length > 0) {
-      renderedSections.splice(3, 0, [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '))
+      renderedSections.splice(
+        SECTIONS_BEFORE_CRONTAB,
+        0,
+        [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '),
+      )
     }
     return renderedSections.join('\n\n')
   }
 
   private flagSections(flags: readonly Flag[]): [string, string[]][] {
-    const rank = ({ name, helpGroup }: Flag): number => (RARE_FLAGS.includes(name) ? 2 : helpGroup === 'CHANGE' ? 1 : 0)
     const sections: Record<string, Row[]> = { FLAGS: [] }
-    for (const flag of flags.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const flag of flags.toSorted((a, b) => flagRank(a) - flagRank(b))) {
       const isLarge = flags.filter(({ helpGroup }) => helpGroup === flag.helpGroup).length >= MIN_GROUP_SIZE
       const header = flag.helpGroup !== undefined && isLarge ? `${flag.helpGroup} FLAGS` : 'FLAGS'
       const label = (flag.char ? `-${flag.char}, ` : '') + flagUsage(flag)
@@ -89,7 +99,8 @@ export class CommandPage extends CommandHelp {
       names.map((name) => `--${name}`),
       `  ${group}:  ... (zkops help flags)`.length,
     )
-    return first === undefined ? [] : [`${group}: ${first}${more === undefined ? '' : ' ...'} (zkops help flags)`]
+    if (first === undefined) return []
+    return [`${group}: ${first}${more === undefined ? '' : ' ...'} (zkops help flags)`]
   }
 
   /** Formats two columns. A wide label gets its own line, so that it does not narrow the description column. */
@@ -119,6 +130,12 @@ export class CommandPage extends CommandHelp {
     }
     return lines
   }
+}
+
+/** The flags of the command itself come first, then those of every change, then the rare ones. */
+function flagRank({ name, helpGroup }: Flag): number {
+  if (RARE_FLAGS.includes(name)) return 2
+  return helpGroup === 'CHANGE' ? 1 : 0
 }
 
 function flagUsage(flag: Flag): string {

@@ -76,6 +76,7 @@ function usageHint(error: ZkopsError, { message, hint }: RedactedError, context:
   if (context.hasTarget) return hint
   const connect = connectHint(message, argv, usage)
   if (connect !== undefined) return redactSecretArguments(connect, secretArguments({ argv, environment: {} }))
+
   // Some commands take the znode first, and others the files.
   const order = Object.keys(usage?.args ?? {})
     .join(' ')
@@ -83,8 +84,10 @@ function usageHint(error: ZkopsError, { message, hint }: RedactedError, context:
   if (code === 'input.missing' && hint === undefined && /^(?:ZNODE FILES|PLACE PATH)$/.test(order)) {
     return `That path was read as a file. The order of the arguments is: ${order}`
   }
+
   const lacksInput = argv.length === 0 || missing !== undefined
-  if (code !== 'usage' || command === undefined || usage === undefined || !lacksInput) return hint
+  if (code !== 'usage' || !lacksInput) return hint
+  if (command === undefined || usage === undefined) return hint
   const example = hasExample ? undefined : exampleOf(`${bin} ${command.replaceAll(':', ' ')}`, usage)
   const lines = [hint, memberHint(missing, usage), example && `Example: ${example}`].filter(
     (line) => line !== undefined,
@@ -122,6 +125,7 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
     const known = fileError(thrown, path)
     if (known instanceof ZkopsError) return known
   }
+
   const error = thrown as OclifError
   if (error?.oclif?.exit === ExitCode.Usage) {
     if (error.flags?.some((flag) => /^--member(=|$)/.test(flag)) && CHANGES_FILES.test(command ?? '')) {
@@ -155,13 +159,17 @@ function parserProblem(message: string): Pick<ZkopsError, 'message' | 'missing'>
     return { message: `missing argument ${names.join(' and ')}`, missing }
   }
 
-  const flags = message.split('\n').map((line) => {
-    const [, name, names] =
-      /^ *(?:Missing required flag (\S+)|(?:Exactly|At least) one of .* provided: (.*))$/.exec(line) ?? []
-    return name === undefined ? names && `one of ${names.replaceAll(', ', ' or ')}` : `--${name}`
-  })
+  const flags = message.split('\n').map(missingFlagIn)
   if (flags.includes(undefined)) return { message, missing: message.startsWith('Missing ') ? 'argument' : undefined }
   return { message: `missing ${flags.sort().join(', ')}`, missing: 'argument' }
+}
+
+/** The flag, or the choice of flags, that a line of oclif's message reports as missing. */
+function missingFlagIn(line: string): string | undefined {
+  const name = /^ *Missing required flag (\S+)$/.exec(line)?.[1]
+  if (name !== undefined) return `--${name}`
+  const choices = /^ *(?:Exactly|At least) one of .* provided: (.*)$/.exec(line)?.[1]
+  return choices && `one of ${choices.replaceAll(', ', ' or ')}`
 }
 
 function flagSuggestion(error: OclifError): string | undefined {

@@ -34,10 +34,10 @@ interface MemberStatus {
 
 /** A member with an unknown address counts as not responding, unless all are unknown and so none was queried. */
 export function noMemberResponds(members: readonly MemberStatus[]): boolean {
-  return (
-    members.every(({ state }) => state === 'down' || state === 'unknown') &&
-    (members.length === 0 ||
-      members.some(({ state, unreachable }) => state === 'down' || unreachable === 'tls' || unreachable === 'cut-off'))
+  if (members.length === 0) return true
+  if (!members.every(({ state }) => state === 'down' || state === 'unknown')) return false
+  return members.some(
+    ({ state, unreachable }) => state === 'down' || unreachable === 'tls' || unreachable === 'cut-off',
   )
 }
 

@@ -8,9 +8,10 @@ import { CommandPage } from './command-help.ts'
 import { CRONTAB } from './crontab.ts'
 import { ENVIRONMENT } from './environment.ts'
 import { EXIT_CODE_TABLE } from './exit-codes.ts'
-import { terminalOf } from './terminal/terminal.ts'
+import { DEFAULT_COLUMNS, terminalOf } from './terminal/terminal.ts'
 import { translate, type Vocabulary } from './words/translate.ts'
 
+const MIN_COLUMNS = 40
 const CRON_HEADER = 'HEALTH CHECK FROM CRON: crontab -e (zkops help monitoring)'
 
 /** oclif's help, collected as text instead of printed, with our layout for commands and our pages. */
@@ -63,9 +64,11 @@ export async function helpText(root: string, vocabulary: Vocabulary, words: read
   const isUnknown = !vocabulary.ids.includes(id) && rest.some((word) => !word.startsWith('-'))
   // The translation throws the error that the line would get without --help.
   if (isUnknown || advice !== undefined) await translate(found, vocabulary)
+
   const config = await loadConfig(root)
   const command = config.findCommand(id)
-  const help = new TextHelp(config, { maxWidth: Math.max(40, terminalOf(process.stdout, { color: true }).width ?? 80) })
+  const { width = DEFAULT_COLUMNS } = terminalOf(process.stdout, { color: true })
+  const help = new TextHelp(config, { maxWidth: Math.max(MIN_COLUMNS, width) })
   // showHelp() treats the word "help" specially, so it cannot show the help command's own page.
   if (command !== undefined) await help.showCommandHelp(command)
   else await help.showHelp(id === '' ? [] : [id])

@@ -1,13 +1,13 @@
 import { findCommand } from '../support/words/find-command.ts'
-import { asksForFirstScreen, FIRST_SCREEN } from './first-screen.ts'
 import { type CommandModules, programOf } from './program.ts'
-import { writeAll } from './terminal/stdout.ts'
 import { helpLine, translate } from './words/translate.ts'
 
-/** Runs one command line, and returns the command's result. Only that command's modules are evaluated. */
+/**
+ * Runs one command line, and returns the command's result. Only that command's modules are evaluated. A line that asks
+ * for the first screen ends in start.ts, before this script is loaded.
+ */
 export async function main(argv: readonly string[], root: string, modules: CommandModules): Promise<unknown> {
   try {
-    if (asksForFirstScreen(argv)) return void writeAll(1, Buffer.from(FIRST_SCREEN))
     // Without HOME, oclif and the AWS SDK look the user up, which fails for a container's arbitrary user id.
     process.env.HOME ||= (await import('../support/user.ts')).homeDirectory()
     const program = programOf(root, modules)

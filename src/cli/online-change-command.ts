@@ -1,7 +1,7 @@
 import { type PreChecks, prechecksText } from '../render/reconfig/change.ts'
 import { configDiffsText, rollTimingText } from '../render/roll/roll.ts'
 import type { Change, ChangeResult, PlanResult } from '../support/change.ts'
-import { ChangeCommand } from './change-command.ts'
+import { ChangeCommand, type ExecutionFlags } from './change-command.ts'
 
 interface PreparedOnlineChange {
   readonly change: Change
@@ -21,7 +21,7 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
   /** Adds the other fields of `prepared` to the result. With `output`, the plan is saved instead of applied. */
   protected async applyPrepared<P extends PreparedOnlineChange>(
     prepared: P,
-    flags: { readonly 'dry-run': boolean; readonly execute: boolean; readonly output?: string | undefined },
+    flags: ExecutionFlags & { readonly output?: string | undefined },
   ): Promise<(PlanResult | ChangeResult) & Omit<P, 'change' | 'save'>> {
     const { change, save, ...details } = prepared
     const { style } = this.stdoutTerminal

@@ -33,7 +33,10 @@ export function programOf(root: string, modules: CommandModules): Program {
       const { args, flags, baseFlags } = await load(id)
       return { args, flags: { ...baseFlags, ...flags } }
     },
-    create: async ({ id, argv }) => new ((await load(id)) as unknown as Constructor)(argv, quickConfig(root, program)),
+    async create({ id, argv }) {
+      const CommandClass = (await load(id)) as unknown as Constructor
+      return new CommandClass(argv, quickConfig(root, program))
+    },
   }
   return program
 }

@@ -17,6 +17,8 @@ export interface Invocation {
 }
 
 const HIDDEN = '(hidden)'
+/** A shorter secret is redacted only as a whole word, because it may occur inside a word of the message. */
+const MIN_DISTINCT_LENGTH = 8
 const FLAG = /^(--[a-z-]+(=|$)|-[a-zA-Z]$)/
 const PASSWORD_FILE = /^--([\w-]+-)?password-file$/
 const KEY_FILE = /^(--(identity|jaas|(admin-)?(tls-key|client-config))|ZKOPS_BACKUP_IDENTITY)$/
@@ -62,19 +64,21 @@ function flagValues(argv: readonly string[]): (readonly [flag: string, value: st
   })
 }
 
-export function secretArguments({ argv, environment }: Invocation): SecretArgument[] {
-  const identity = environment.ZKOPS_BACKUP_IDENTITY
-  const secrets: SecretArgument[] = []
-  for (const [name, value] of [...flagValues(argv), ['ZKOPS_BACKUP_IDENTITY', identity ?? ''] as const]) {
-    if (value === '' || /^--[a-z]|^-$/.test(value)) continue
-    if (PASSWORD_FILE.test(name) || KEY_FILE.test(name)) {
-      if (!isFileName(value, PASSWORD_FILE.test(name))) secrets.push({ text: value, expectsFile: name })
-    } else if (SECRET_FLAG.test(name)) {
-      secrets.push({ text: value })
-    } else if (name.endsWith('auth-user') && /:./.test(value)) {
-      secrets.push({ text: value.slice(value.indexOf(':') + 1) })
-    }
+/** `name` is a flag or an environment variable. */
+function secretInValue(name: string, value: string): SecretArgument | undefined {
+  if (value === '' || /^--[a-z]|^-$/.test(value)) return undefined
+  if (PASSWORD_FILE.test(name) || KEY_FILE.test(name)) {
+    return isFileName(value, PASSWORD_FILE.test(name)) ? undefined : { text: value, expectsFile: name }
   }
+  if (SECRET_FLAG.test(name)) return { text: value }
+  if (name.endsWith('auth-user') && /:./.test(value)) return { text: value.slice(value.indexOf(':') + 1) }
+  return undefined
+}
+
+export function secretArguments({ argv, environment }: Invocation): SecretArgument[] {
+  const identity = ['ZKOPS_BACKUP_IDENTITY', environment.ZKOPS_BACKUP_IDENTITY ?? ''] as const
+  const secrets = [...flagValues(argv), identity].flatMap(([name, value]) => secretInValue(name, value) ?? [])
+
   const variables = [
     environment.AWS_ENDPOINT_URL,
     environment.AWS_ENDPOINT_URL_S3,
@@ -93,9 +97,9 @@ export function redactSecretArguments(message: string, secrets: readonly SecretA
   for (const secret of secrets.toSorted((a, b) => b.text.length - a.text.length)) {
     const forms = [secret.text, JSON.stringify(secret.text).slice(1, -1), secret.text.replaceAll("'", "'\\''")]
     if (secret.expectsFile !== undefined) forms.unshift(resolve(secret.text))
-    // A short secret must not match inside a word of the message.
-    const [before, after] = secret.text.length < 8 ? ['(?<![\\w-])', '(?![\\w-])'] : ['', '']
-    text = text.replace(new RegExp(`${before}(?:${forms.map(escapeRegExp).join('|')})${after}`, 'g'), HIDDEN)
+    const anyForm = `(?:${forms.map(escapeRegExp).join('|')})`
+    const pattern = secret.text.length < MIN_DISTINCT_LENGTH ? `(?<![\\w-])${anyForm}(?![\\w-])` : anyForm
+    text = text.replace(new RegExp(pattern, 'g'), HIDDEN)
   }
   return matchesOf(text, KEY_PATTERNS)
     .filter((key) => key !== '…')

@@ -45,16 +45,21 @@ export abstract class ShellCommand extends StreamCommand {
       complete: (line) =>
         untilAborted(interpreter.complete(line), AbortSignal.timeout(COMPLETION_MS)).catch(() => [[], '']),
     }
-    let firstFailure = 0
-    for await (const typed of inputLines(reader, this.signal)) {
-      process.exitCode = 0
-      const line = history[Number(/^\s*redo\s+(\d+)\s*$/.exec(typed)?.[1])] ?? typed
-      const [verb] = interpreter.split(line).words
-      if (verb === undefined || verb.startsWith('#')) continue
-      if (/^(exit|quit|close)$/.test(verb)) break
+    const remember = (verb: string, line: string): void => {
       // The arguments of addauth include a password.
       if (verb !== 'addauth') history.push(line)
       if (isInteractive()) interpreter.remember?.(line)
+    }
+
+    let firstFailure = 0
+    for await (const typed of inputLines(reader, this.signal)) {
+      process.exitCode = 0
+      const line = expandRedo(typed, history)
+      const [verb] = interpreter.split(line).words
+      if (verb === undefined || verb.startsWith('#')) continue
+      if (/^(exit|quit|close)$/.test(verb)) break
+
+      remember(verb, line)
       const exitCode = await this.runLine(interpreter, line, history)
       this.signal.throwIfAborted()
       if (process.stdin.isTTY || exitCode === 0) continue
@@ -83,14 +88,18 @@ export abstract class ShellCommand extends StreamCommand {
     } catch (error) {
       if (!(error instanceof ZkopsError) || this.signal.aborted) throw error
       this.output.flush()
-      this.note(
-        printable(`${error.message}${error.hint === undefined ? '' : `. ${error.hint.replace(/\n */g, ' ')}`}`),
-        'error',
-      )
+      const hint = error.hint === undefined ? '' : `. ${error.hint.replace(/\n */g, ' ')}`
+      this.note(printable(error.message + hint), 'error')
       return exitCodeOf(error)
     } finally {
       this.runningLine = undefined
       this.output.flush()
     }
   }
+}
+
+/** Replaces "redo NUMBER" with that line of the history, if there is one. */
+function expandRedo(line: string, history: readonly string[]): string {
+  const number = /^\s*redo\s+(\d+)\s*$/.exec(line)?.[1]
+  return number === undefined ? line : (history[Number(number)] ?? line)
 }

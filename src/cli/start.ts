@@ -21,13 +21,16 @@ interface Program {
 
 export async function start(argv: readonly string[], root: string, { hash, scripts }: Build): Promise<unknown> {
   if (asksForFirstScreen(argv)) return process.stdout.write(FIRST_SCREEN)
+
   const { id, isHelp } = findCommand(Object.keys(scripts), argv)
   const job = isHelp || !Object.hasOwn(scripts, id) ? 'help' : id
   const name = [hash, process.version, process.arch, ...job.split(':')].join('-')
   const cached = readCache(name)
+
   const filename = `${root}/dist/${scripts[job]}.cjs`
   const script = new Script(readFileSync(filename, 'latin1'), { filename, ...(cached && { cachedData: cached.code }) })
   saveAtExit(name, script, script.cachedDataRejected ? undefined : cached)
+
   const loaded = { exports: {} as Program }
   script.runInThisContext()(loaded, createRequire(filename), filename, `${root}/dist`)
   return loaded.exports.main(argv, root)

@@ -1,6 +1,6 @@
 import { conflictsText, type PreparedZnodes, previewText, type ZnodeChangeDetails } from '../render/znode/change.ts'
 import type { ChangeResult, PlanResult } from '../support/change.ts'
-import { ChangeCommand } from './change-command.ts'
+import { ChangeCommand, type ExecutionFlags } from './change-command.ts'
 import type { ChangeFlags } from './flags/znode-change.ts'
 
 export type ZnodeChangeResult = (PlanResult | ChangeResult) & ZnodeChangeDetails
@@ -19,7 +19,7 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   /** `confirmation` is the text that the user must type to confirm. A failed check after the change gives exit code 1. */
   protected async applyPrepared(
     { change, details }: PreparedZnodes,
-    flags: { readonly 'dry-run': boolean; readonly execute: boolean },
+    flags: ExecutionFlags,
     confirmation: string | null = null,
   ): Promise<ZnodeChangeResult> {
     const { style } = this.stdoutTerminal

@@ -25,6 +25,7 @@ export async function extractInputs(
     .filter((value): value is string => typeof value === 'string' && ARCHIVE_PATH.test(value))
     .filter((value) => otherArgs.every((name) => args[name] !== value))
   if (paths.length === 0) return
+
   const { extractPaths } = await import('./paths.ts')
   const extracted = await extractPaths(paths, signal, progress())
   const substitute = (value: unknown): unknown =>

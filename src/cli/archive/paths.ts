@@ -73,8 +73,13 @@ export async function extractArchive(
 ): Promise<void> {
   try {
     const target = new ExtractionTarget(file, directory, limits)
-    if (format === 'zip') await (await import('./zip.ts')).extractZip(file, target, signal)
-    else await (await import('./tar.ts')).extractTar(file, format === 'tar.gz', target, signal)
+    if (format === 'zip') {
+      const { extractZip } = await import('./zip.ts')
+      await extractZip(file, target, signal)
+    } else {
+      const { extractTar } = await import('./tar.ts')
+      await extractTar(file, format === 'tar.gz', target, signal)
+    }
     target.finish()
   } catch (error) {
     if (error instanceof ZkopsError) throw error

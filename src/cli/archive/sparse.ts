@@ -15,10 +15,13 @@ const MAX_REGIONS = 1 << 20
 
 /** Returns undefined unless the pax records describe an entry of this format. */
 export function sparseFile(records: string): SparseFile | undefined {
-  const [major, minor, name, size] = ['major', 'minor', 'name', 'realsize'].map(
-    (key) => new RegExp(`^\\d+ GNU\\.sparse\\.${key}=(.*)$`, 'm').exec(records)?.[1],
-  )
-  const isValid = major === '1' && minor === '0' && name !== undefined && /^\d{1,15}$/.test(size ?? '')
+  const valueOfKey = (key: string): string | undefined =>
+    new RegExp(`^\\d+ GNU\\.sparse\\.${key}=(.*)$`, 'm').exec(records)?.[1]
+  if (valueOfKey('major') !== '1' || valueOfKey('minor') !== '0') return undefined
+
+  const name = valueOfKey('name')
+  const size = valueOfKey('realsize')
+  const isValid = name !== undefined && /^\d{1,15}$/.test(size ?? '')
   return isValid ? { name, size: Number(size) } : undefined
 }
 
@@ -28,39 +31,53 @@ export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omi
   const hasMap = (): boolean => map.length > 2 * map[0]!
   let digits = ''
   let mapBytes = 0
-  let next = 1
-  let end = 0
-  let left = 0
+  /** The index in `map` of the next region's offset. */
+  let nextRegion = 1
+  let regionEnd = 0
+  let bytesLeft = 0
+
+  /** Reads the map and its padding. Returns the position in `chunk` at which the regions begin. */
+  const readMap = (chunk: Buffer): number => {
+    let at = 0
+    for (; at < chunk.length && (!hasMap() || mapBytes % BLOCK_BYTES > 0); at++, mapBytes++) {
+      if (hasMap()) continue
+      digits += String.fromCharCode(chunk[at]!)
+      if (!/^\d{1,15}\n?$/.test(digits) || map[0]! > MAX_REGIONS) throw invalid()
+      if (!digits.endsWith('\n')) continue
+      map.push(Number(digits))
+      digits = ''
+    }
+    return at
+  }
+
   /** Moves to the next region that has data. */
   const advance = (): void => {
-    for (; left === 0 && next < map.length; next += 2) {
-      if (map[next]! < end || (end = map[next]! + (left = map[next + 1]!)) > size) throw invalid()
-      file.seek(map[next]!)
+    while (bytesLeft === 0 && nextRegion < map.length) {
+      const offset = map[nextRegion]!
+      if (offset < regionEnd) throw invalid()
+      bytesLeft = map[nextRegion + 1]!
+      regionEnd = offset + bytesLeft
+      if (regionEnd > size) throw invalid()
+      file.seek(offset)
+      nextRegion += 2
     }
   }
+
   return {
     write(chunk: Buffer): void {
-      let at = 0
-      for (; at < chunk.length && (!hasMap() || mapBytes % BLOCK_BYTES > 0); at++, mapBytes++) {
-        if (hasMap()) continue
-        digits += String.fromCharCode(chunk[at]!)
-        if (!/^\d{1,15}\n?$/.test(digits) || map[0]! > MAX_REGIONS) throw invalid()
-        if (!digits.endsWith('\n')) continue
-        map.push(Number(digits))
-        digits = ''
-      }
+      let at = readMap(chunk)
       while (at < chunk.length) {
         advance()
-        if (left === 0) throw invalid()
-        const part = chunk.subarray(at, at + left)
+        if (bytesLeft === 0) throw invalid()
+        const part = chunk.subarray(at, at + bytesLeft)
         file.write(part)
         at += part.length
-        left -= part.length
+        bytesLeft -= part.length
       }
     },
     close(): void {
       if (hasMap()) advance()
-      if (!hasMap() || left > 0) throw invalid()
+      if (!hasMap() || bytesLeft > 0) throw invalid()
       file.seek(size)
       file.close()
     },

@@ -20,7 +20,9 @@ export async function extractTar(
   const parser = new Parser({ strict: true })
   // The parser drops the pax keywords that it does not know, so those of the next entry are collected here.
   let keywords = ''
-  parser.on('meta', (text: string) => (keywords += text))
+  parser.on('meta', (text: string) => {
+    keywords += text
+  })
   parser.on('entry', (entry: ReadEntry) => {
     addEntry(entry, keywords, target)
     keywords = ''
@@ -31,6 +33,7 @@ export async function extractTar(
     .on('eof', () => {
       isComplete = true
     })
+
   const input = createReadStream(file, { highWaterMark: CHUNK_BYTES })
   const chunks: Readable = isGzip ? pipeline(input, createGunzip({ chunkSize: CHUNK_BYTES }), () => {}) : input
   let bytes = 0

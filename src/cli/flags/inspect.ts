@@ -57,9 +57,12 @@ export function inspectInput(inputPath: string | undefined, flags: InspectFlags,
     names.find((name) => Boolean((flags as unknown as Readonly<Record<string, unknown>>)[name]))
   const hasMember = flags.member !== undefined
   const offline = hasMember ? 'member' : firstPassed(OFFLINE_FLAGS)
-  const selectsFiles = (name: string): boolean =>
-    (name === 'ensemble' && hasMember) || (name === 'connect' && isHostAddress(flags.connect))
+  const selectsFiles = (name: string): boolean => {
+    if (name === 'ensemble') return hasMember
+    return name === 'connect' && isHostAddress(flags.connect)
+  }
   const live = firstPassed(LIVE_FLAGS.filter((name) => !selectsFiles(name)))
+
   if (inputPath === undefined && offline === undefined) {
     return { live: liveOptions(flags), context: liveContext(signal), sync: flags.sync, heavy: flags.heavy ?? false }
   }
@@ -72,6 +75,7 @@ export function inspectInput(inputPath: string | undefined, flags: InspectFlags,
           : 'Put a subcommand directly after "inspect", and pass a znode with --root.',
     })
   }
+
   const history = flags.history ? { sinceMs: flags.since?.timeMs, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
   return { tree: { ...inputOf(flags), location: inputPath }, history }
 }

@@ -55,7 +55,7 @@ export function memberRequest(flags: MemberFlags, paths: readonly (string | unde
     return undefined
   }
   const others = [...paths, isHostAddress(flags.connect) ? undefined : flags.connect]
-  const other = others.find((one) => one !== undefined)
+  const other = others.find((location) => location !== undefined)
   if (other !== undefined) throw new ZkopsError('usage', `cannot use both --member and "${other}": pass one of them`)
   const live = liveOptions({ ...flags, config: undefined })
   return { id: flags.member, live, starts: !flags['no-start'], waitMs: flags.wait, accept: flags.accept ?? [] }

@@ -53,7 +53,9 @@ export function recoverOptions(flags: FlagValues<typeof RECOVER>) {
   const { config, truth, inventory, ensemble, zookeeper, output, epoch, sessions } = flags
   const isRemote = flags.install || flags.member !== undefined
   if (output === undefined && !flags.install) throw missingFlag('--output')
-  if (!isRemote && ((flags.server === undefined) === (inventory === undefined) || (flags.server && ensemble))) {
+  const hasBothOrNeither = (flags.server === undefined) === (inventory === undefined)
+  const hasUnusedEnsemble = flags.server !== undefined && Boolean(ensemble)
+  if (!isRemote && (hasBothOrNeither || hasUnusedEnsemble)) {
     throw new ZkopsError('usage', 'specify the new members with either --server or --inventory', {
       hint: 'Pass --member for each survivor in an inventory.',
     })

@@ -2,6 +2,8 @@ import { fstatSync } from 'node:fs'
 import { printable } from '../../render/common/style.ts'
 import type { Progress } from '../../support/progress.ts'
 
+const MIN_LINE_WIDTH = 20
+const FIRST_DRAW_MS = 500
 const REDRAW_MS = 100
 
 /** The stream that shows a progress line. All operations of a command share that line. */
@@ -34,7 +36,7 @@ export function terminalProgress(stream: NodeJS.WriteStream): Progress {
       total = newTotal
       unit = newUnit
       startedAt = performance.now()
-      drawnAt = startedAt + 400
+      drawnAt = startedAt + FIRST_DRAW_MS - REDRAW_MS
     },
     update(done) {
       const now = performance.now()
@@ -43,7 +45,7 @@ export function terminalProgress(stream: NodeJS.WriteStream): Progress {
       const seconds = (now - startedAt) / 1000
       const text = progressLine(label, done, total, unit, seconds)
       clearProgressLine()
-      stream.write(text.slice(0, Math.max(20, (stream.columns || 80) - 1)))
+      stream.write(text.slice(0, Math.max(MIN_LINE_WIDTH, (stream.columns || 80) - 1)))
       drawnOn = stream
     },
     step(text) {

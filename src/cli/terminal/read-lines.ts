@@ -21,13 +21,15 @@ export async function* inputLines(reader: LineReader, signal: AbortSignal): Asyn
       process.stdin.destroy()
     }
   }
-  for (let begun: string | undefined = ''; begun !== undefined && !signal.aborted; ) {
-    const typed: Typed = await prompt(reader, begun, signal)
-    begun = typed.begun
+
+  let partialLine: string | undefined = ''
+  while (partialLine !== undefined && !signal.aborted) {
+    const typed: Typed = await prompt(reader, partialLine, signal)
+    partialLine = typed.partialLine
     for (const line of typed.lines) {
       yield line
       if (!reader.hasFailed()) continue
-      begun &&= ''
+      if (partialLine !== undefined) partialLine = ''
       break
     }
   }
@@ -37,11 +39,11 @@ interface Typed {
   /** Several, if they were pasted. */
   readonly lines: readonly string[]
   /** The start of the next line. Undefined at the end of the input. */
-  readonly begun: string | undefined
+  readonly partialLine: string | undefined
 }
 
 /** The terminal is released after each line, because a command may ask for confirmation or start an editor. */
-function prompt(reader: LineReader, begun: string, signal: AbortSignal): Promise<Typed> {
+function prompt(reader: LineReader, partialLine: string, signal: AbortSignal): Promise<Typed> {
   const lines: string[] = []
   const editor = createInterface({
     input: process.stdin,
@@ -55,19 +57,21 @@ function prompt(reader: LineReader, begun: string, signal: AbortSignal): Promise
   })
   return new Promise((resolve) => {
     const finish = (next: string): void => {
-      resolve({ lines, begun: next })
+      resolve({ lines, partialLine: next })
       editor.close()
     }
     editor.on('line', (line) => {
-      if (lines.push(line) === 1) queueMicrotask(() => finish(editor.line))
+      lines.push(line)
+      // Pasted lines arrive in the same turn as the first.
+      if (lines.length === 1) queueMicrotask(() => finish(editor.line))
     })
     editor.on('SIGINT', () => {
       process.stdout.write(editor.line === '' ? '^C (to leave, type exit or press Ctrl-D)\n' : '^C\n')
       finish('')
     })
     // A terminal that has hung up fails when its mode is reset.
-    for (const end of ['close', 'error']) editor.on(end, () => resolve({ lines, begun: undefined }))
+    for (const end of ['close', 'error']) editor.on(end, () => resolve({ lines, partialLine: undefined }))
     editor.prompt()
-    editor.write(begun)
+    editor.write(partialLine)
   })
 }

@@ -28,9 +28,10 @@ export interface ScreenEvents {
 }
 
 const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[H\x1b[2J'
+const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l'
 /** How long to wait for the rest of an escape sequence, which a slow connection can split. */
 const SEQUENCE_MS = 50
-const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l'
+const RESUME_MS = 50
 
 /** Whether there is a terminal that can move its cursor. */
 export function hasScreen(output: NodeJS.WriteStream, environment: NodeJS.ProcessEnv = process.env): boolean {
@@ -42,6 +43,7 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
   const isInputTty = input.isTTY === true
   let previousFrame: readonly string[] = []
   let open = false
+
   const enter = () => {
     open = true
     previousFrame = []
@@ -59,6 +61,7 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
     previousFrame = []
     redraw()
   }
+
   const onResume = () => {
     if (!open) enter()
     repaint()
@@ -68,14 +71,13 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
     leave()
     process.kill(0, 'SIGTSTP')
     // Without a job-control shell the process is not stopped, so no SIGCONT arrives.
-    resumeTimer = setTimeout(onResume, 50)
+    resumeTimer = setTimeout(onResume, RESUME_MS)
   }
   const onHangup = () => {
     leave()
     exitByHangup()
   }
-  let pendingInput = ''
-  let timer: NodeJS.Timeout | undefined
+
   const dispatchKeys = (names: readonly string[]) => {
     for (const name of names) {
       if (name === 'suspend') suspend()
@@ -84,19 +86,8 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
       else key(name)
     }
   }
-  const onInput = (data: Buffer) => {
-    clearTimeout(timer)
-    const read = readKeys(pendingInput + data.toString('utf8'))
-    pendingInput = read.rest
-    if (pendingInput !== '') {
-      timer = setTimeout(() => {
-        const pendingKeys = decodeKeys(pendingInput)
-        pendingInput = ''
-        dispatchKeys(pendingKeys)
-      }, SEQUENCE_MS)
-    }
-    dispatchKeys(read.keys)
-  }
+  const { onInput, cancel: cancelInput } = keyReader(dispatchKeys)
+
   process.on('exit', leave)
   // Leave the alternate screen before an exception is printed, or the report would disappear with it.
   process.on('uncaughtExceptionMonitor', leave)
@@ -109,6 +100,7 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
     input.on('error', onHangup)
   }
   enter()
+
   return {
     get size() {
       return { columns: (output.columns || 80) - 1, rows: output.rows || 24 }
@@ -124,7 +116,7 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
     close() {
       leave()
       clearTimeout(resumeTimer)
-      clearTimeout(timer)
+      cancelInput()
       process.off('exit', leave)
       process.off('uncaughtExceptionMonitor', leave)
       process.off('SIGHUP', onHangup)
@@ -133,6 +125,26 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
       if (isInputTty) input.off('data', onInput).off('end', onHangup).off('error', onHangup).pause()
     },
   }
+}
+
+/** Decodes input to keys. The start of an escape sequence is held back until its rest arrives, or is overdue. */
+function keyReader(dispatchKeys: (names: readonly string[]) => void): { onInput(data: Buffer): void; cancel(): void } {
+  let pendingInput = ''
+  let timer: NodeJS.Timeout | undefined
+  const onInput = (data: Buffer) => {
+    clearTimeout(timer)
+    const read = readKeys(pendingInput + data.toString('utf8'))
+    pendingInput = read.rest
+    if (pendingInput !== '') {
+      timer = setTimeout(() => {
+        const pendingKeys = decodeKeys(pendingInput)
+        pendingInput = ''
+        dispatchKeys(pendingKeys)
+      }, SEQUENCE_MS)
+    }
+    dispatchKeys(read.keys)
+  }
+  return { onInput, cancel: () => clearTimeout(timer) }
 }
 
 /** Returns the output that turns the screen `before` into `after`. If `before` is empty, it clears the screen first. */

@@ -15,6 +15,9 @@ export interface TerminalOptions {
   readonly verbose?: boolean
 }
 
+/** For a terminal that does not report its size. */
+export const DEFAULT_COLUMNS = 80
+
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** In order of precedence: `--no-color`, a non-empty NO_COLOR, FORCE_COLOR, TERM=dumb, and `isTTY`. */
@@ -38,8 +41,13 @@ export function terminalOf(
   env: Environment = process.env,
 ): Terminal {
   const isTTY = stream.isTTY === true
-  const forcedWidth = Number.parseInt(env.OCLIF_COLUMNS ?? env.COLUMNS ?? '', 10)
-  const width = forcedWidth > 0 ? forcedWidth : isTTY ? stream.columns || 80 : undefined
+  const width = widthOf(stream, env)
   const style = createStyle({ color: usesColor(isTTY, env, color), unicode: usesUnicode(env), verbose })
   return { isTTY, width, style }
+}
+
+function widthOf(stream: NodeJS.WriteStream, env: Environment): number | undefined {
+  const forcedWidth = Number.parseInt(env.OCLIF_COLUMNS ?? env.COLUMNS ?? '', 10)
+  if (forcedWidth > 0) return forcedWidth
+  return stream.isTTY === true ? stream.columns || DEFAULT_COLUMNS : undefined
 }

@@ -4,7 +4,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
 import { call, quoted } from '../../support/shell-words.ts'
 import type { Advice } from '../../support/words/table.ts'
-import { argumentsOf, mayBeAddress, type Token, wordsOf } from './tokens.ts'
+import { argumentsOf, isConnectFlag, isLoginFlag, isTargetFlag, mayBeAddress, type Token, wordsOf } from './tokens.ts'
 
 export interface AdvisedLine {
   readonly name: readonly string[]
@@ -13,12 +13,20 @@ export interface AdvisedLine {
   readonly cause?: Token
 }
 
-const TARGET_FLAG = /^--(ensemble|inventory|config|sudo|jaas|client-config|password-file|(tls|auth)-\w+)$/
+const ACCESS_FLAG = /^--(sudo|jaas|client-config|tls-\w+)$/
 const OWN_SWITCH = /^(-y|--(yes|execute|dry-run|json))$/
 
 const isConnect = ({ flag = '', value, meaning }: Token): boolean =>
-  mayBeAddress(value) && (meaning === '--connect {}' || ['-c', '--connect'].includes(flag))
-const selectsTarget = (token: Token): boolean => isConnect(token) || TARGET_FLAG.test(token.flag ?? '')
+  mayBeAddress(value) && (meaning === '--connect {}' || isConnectFlag(flag))
+
+/** Whether a suggested command needs the token to reach the same servers. */
+function selectsTarget(token: Token): boolean {
+  const { flag = '' } = token
+  if (isConnect(token)) return true
+  // Without an address, -c is a switch of zkCli.sh.
+  if (isConnectFlag(flag)) return false
+  return isTargetFlag(flag) || isLoginFlag(flag) || ACCESS_FLAG.test(flag)
+}
 
 export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError {
   const values = placeholders(line)

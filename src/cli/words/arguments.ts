@@ -49,6 +49,7 @@ export function withKnownArguments(line: Line): Line {
     implied: [...kept, `${flag}=${wordsOf(moved).join(',')}`],
     tokens: tokens.filter((token) => !moved.includes(token)),
   })
+
   const address = /^(ensemble|health):/.test(id) ? addressIn(line) : undefined
   if (address !== undefined) return { ...asFlag('--connect', args), implied: [...implied, `--connect=${address}`] }
   if (id === 'znode:create' && ACL.test(third ?? '')) return asFlag('--acl', [args[2]!])
@@ -57,8 +58,14 @@ export function withKnownArguments(line: Line): Line {
   if (id === 'data:purge' && second !== undefined) return asFlag('--log-dir', [args[0]!])
   if (id === 'roll:restart' && tokens.some(({ flag }) => flag === '--member')) return { ...line, implied: [] }
   if (id === 'roll:restart' && first !== undefined) return asFlag('--member', args, [])
-  // Like etcdctl, put reads a missing value from standard input.
-  const hasValue = second !== undefined || tokens.some(({ flag }) => /^(-e|--(data|file|null|edit))$/.test(flag ?? ''))
+  return withValueFromInput(line)
+}
+
+/** Like etcdctl, put reads a missing value from standard input. */
+function withValueFromInput(line: Line): Line {
+  const { implied, tokens } = line
+  const hasValue =
+    argumentsOf(tokens).length > 1 || tokens.some(({ flag }) => /^(-e|--(data|file|null|edit))$/.test(flag ?? ''))
   if (implied.includes('--create') && !hasValue && !process.stdin.isTTY) {
     return { ...line, implied: [...implied, '--file=-'] }
   }

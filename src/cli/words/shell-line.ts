@@ -5,7 +5,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { findCommand } from '../../support/words/find-command.ts'
 import { entriesOf, WORDS } from '../../support/words/table.ts'
-import { type Token, tokenize, wordsOf } from './tokens.ts'
+import { isConnectFlag, isTargetFlag, type Token, tokenize, wordsOf } from './tokens.ts'
 import { helpLine, type Translated, translate, type Vocabulary, withFlags } from './translate.ts'
 
 /** Other commands assume that they have the process to themselves. */
@@ -48,11 +48,9 @@ export async function shellLine(
 ): Promise<Translated> {
   const found = findCommand(vocabulary.ids, shellSpelling(typed))
   if (found.isHelp) return helpLine(found)
-  // Advice must name the servers of this shell.
-  const target = wordsOf(flags.filter(({ flag }) => /^(-c|--connect|--ensemble)$/.test(flag ?? '')))
-  const { id, argv } = await translate(found, vocabulary, cwd).catch(() =>
-    translate({ ...found, leading: [...target, ...found.leading] }, vocabulary, cwd),
-  )
+
+  const target = wordsOf(flags.filter(({ flag }) => isConnectFlag(flag) || flag === '--ensemble'))
+  const { id, argv } = await translate(found, vocabulary, { cwd, target })
   if (!RUNS_IN_SHELL.test(id)) {
     throw new ZkopsError('usage', `${found.name.join(' ')} does not run in the shell`, {
       hint: `Run: ${call('zkops', ...id.split(':'), ...withFlags(argv, target))}`,
@@ -63,13 +61,14 @@ export async function shellLine(
       hint: 'Pass the value, or --file FILE.',
     })
   }
+
   const known = (await vocabulary.syntaxOf(id)).flags
   const own = tokenize(id, known, argv).flatMap((token) =>
     id === 'znode:cp' ? withZnodePath(token, cwd) : token.words,
   )
   const isTaken = ({ flag = '' }: Token): boolean => (flag.startsWith('-c') ? 'connect' : flag.slice(2)) in known
   // A pasted command has its own target and login.
-  const hasTarget = argv.some((word) => /^(-c|--(connect|ensemble|config|inventory))(=|$)/.test(word))
+  const hasTarget = argv.some((word) => isTargetFlag(word.split('=', 1)[0]))
   const inherited = flags.filter(
     (token) => isTaken(token) && (!hasTarget || /^--(execute|dry-run)$/.test(token.flag ?? '')),
   )

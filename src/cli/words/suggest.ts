@@ -53,14 +53,11 @@ async function correctedLine(
   )
   const words = new Set([...names.flat(), ...SYNONYMS.flat()])
   const isKnown = [...words].some((known) => known.toLowerCase() === word)
-  // A known word is no typing error: it is in the wrong place, or its name is incomplete.
   const candidates = isKnown
-    ? [
-        [...after.slice(0, 1), typed, ...after.slice(1)],
-        [typed, ...after],
-        ...names.filter((parts) => parts.includes(word)).map((parts) => [...parts, ...after]),
-      ]
+    ? rearrangements(typed, after, names)
     : misspellings(word, words).map((near) => [...name, near, ...after])
+
+  // A command that only reads is preferred to a change.
   let change: string[] | undefined
   for (const line of candidates) {
     const { id, name: used } = findCommand(ids, line)
@@ -70,6 +67,14 @@ async function correctedLine(
     change ??= line
   }
   return isKnown || word.length >= MIN_MISTYPED_CHANGE ? change : undefined
+}
+
+/** A known word is not a typing error: it is in the wrong position, or is only part of a command's name. */
+function rearrangements(typed: string, after: readonly string[], names: readonly string[][]): string[][] {
+  const swapped = [...after.slice(0, 1), typed, ...after.slice(1)]
+  const withoutTopic = [typed, ...after]
+  const completed = names.filter((parts) => parts.includes(typed.toLowerCase())).map((parts) => [...parts, ...after])
+  return [swapped, withoutTopic, ...completed]
 }
 
 /** The words that are nearest to `word`, if they are near enough. */

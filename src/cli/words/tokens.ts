@@ -21,6 +21,14 @@ export const argumentsOf = (tokens: readonly Token[]): Token[] => tokens.filter(
 
 export const mayBeAddress = (word = ''): boolean => /^[^/-]/.test(word)
 
+const TARGET_FLAGS = ['-c', '--connect', '--ensemble', '--config', '--inventory']
+
+/** Whether the flag selects the servers. */
+export const isTargetFlag = (flag = ''): boolean => TARGET_FLAGS.includes(flag)
+export const isConnectFlag = (flag = ''): boolean => flag === '-c' || flag === '--connect'
+/** Whether the flag is part of a login with a password. */
+export const isLoginFlag = (flag = ''): boolean => /^--(auth-\w+|password-file)$/.test(flag)
+
 export function tokenize(id: string, flags: KnownFlags, argv: readonly string[]): Token[] {
   const foreign = new Map(entriesOf([...FLAGS['*']!, ...(FLAGS[commandName(id)] ?? [])]))
   const tokens: Token[] = []
@@ -41,19 +49,26 @@ function flagToken(
   foreign: ReadonlyMap<string, Meaning>,
 ): Token {
   const [, flag = word, attached] = /^([^=]+)=(.*)$/s.exec(word) ?? []
-  const value = attached ?? next
   const alone: Token = { words: [word], flag }
-  const withValue: Token = { words: attached === undefined && next !== undefined ? [word, next] : [word], flag, value }
+  const withValue = attached === undefined ? withNextWord(flag, next) : { ...alone, value: attached }
+  const { value } = withValue
+
   const own = ownFlag(flags, flag)
   // In zkCli.sh, -c is a switch. It stands for --connect if an address follows.
-  const isConnect = flag === '-c' && mayBeAddress(value)
-  const isForeignSwitch = foreign.has(flag) && !isConnect && (own === undefined || flag === '-c')
-  if (isConnect || (own?.type === 'option' && !isForeignSwitch)) return withValue
+  if (flag === '-c' && mayBeAddress(value)) return withValue
+  const isForeignSwitch = foreign.has(flag) && (own === undefined || flag === '-c')
+  if (own?.type === 'option' && !isForeignSwitch) return withValue
+
   const meaning = foreign.get(`${flag} ${value}`) ?? (own === undefined ? foreign.get(`${flag} {}`) : undefined)
   if (meaning !== undefined && value !== undefined) return { ...withValue, meaning }
-  // A value such as --yes=false must not be dropped.
-  const isOn = attached === undefined || attached === 'true'
-  return isForeignSwitch && isOn ? { ...alone, meaning: foreign.get(flag)! } : alone
+  return isForeignSwitch && isOn(attached) ? { ...alone, meaning: foreign.get(flag)! } : alone
+}
+
+/** A value such as --yes=false must not be dropped. */
+const isOn = (attached: string | undefined): boolean => attached === undefined || attached === 'true'
+
+function withNextWord(flag: string, next: string | undefined): Token {
+  return { words: next === undefined ? [flag] : [flag, next], flag, value: next }
 }
 
 function ownFlag(flags: KnownFlags, typed: string): KnownFlag | undefined {

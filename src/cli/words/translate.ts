@@ -34,35 +34,59 @@ const CONNECTION_ONLY = 'shell'
 /** The keys of etcd need no slash. An address such as zk1:2181 is no such key. */
 const RELATIVE_KEY = /^\w[\w./-]*$/
 
-/** `cwd` is the current znode of a shell. Throws `usage` and `usage.unknown-command`. */
-export async function translate(found: FoundCommand, vocabulary: Vocabulary, cwd?: string): Promise<Translated> {
+interface ShellContext {
+  /** The current znode. */
+  readonly cwd?: string
+  /** The flags that select the servers of the shell, which a suggested command must name too. */
+  readonly target?: readonly string[]
+}
+
+/** Throws `usage` and `usage.unknown-command`. */
+export async function translate(
+  found: FoundCommand,
+  vocabulary: Vocabulary,
+  { cwd, target = [] }: ShellContext = {},
+): Promise<Translated> {
   const { ids, syntaxOf } = vocabulary
   const { name, advice } = found
   const read = async (id: string, implied: readonly string[], argv: readonly string[]): Promise<Line> => {
     const { flags } = await syntaxOf(ids.includes(id) ? id : CONNECTION_ONLY)
     return { id, implied, tokens: tokenize(id, flags, argv) }
   }
+  const tokensForAdvice = async ({ id, tokens }: Line): Promise<Token[]> => {
+    const inherited = await read(id, [], target)
+    return [...inherited.tokens, ...tokens]
+  }
+
   const typed = await read(found.id, found.implied, [...found.leading, ...found.rest])
-  if (advice !== undefined) throw adviceError(advice, { name, tokens: typed.tokens })
+  if (advice !== undefined) throw adviceError(advice, { name, tokens: await tokensForAdvice(typed) })
+
   const isShortForm = name.join(':') !== found.id
-  const other = redirection(typed, ids) ?? (isShortForm && cwd === undefined ? byArguments(typed, name) : undefined)
+  const followsArguments = isShortForm && cwd === undefined
+  const other = redirection(typed, ids) ?? (followsArguments ? byArguments(typed, name) : undefined)
   let line = other === undefined ? typed : await read(other.id, other.implied, wordsOf(other.tokens))
-  if (!ids.includes(line.id)) throw await unknownCommand(found, vocabulary)
+  if (!ids.includes(line.id)) {
+    throw await unknownCommand({ ...found, leading: [...target, ...found.leading] }, vocabulary)
+  }
 
   const cause = line.tokens.find(({ meaning }) => typeof meaning === 'object')
   if (typeof cause?.meaning === 'object') {
     const shown = other === undefined ? name : [...commandName(line.id).split(' '), ...line.implied]
-    throw adviceError(cause.meaning, { name: shown, tokens: line.tokens, cause })
+    throw adviceError(cause.meaning, { name: shown, tokens: await tokensForAdvice(line), cause })
   }
+
   const { flags, args } = await syntaxOf(line.id)
   line = withPlaceholdersFilled(line, name)
-  const isRelativeKey = isShortForm && RELATIVE_KEY.test(argumentsOf(line.tokens)[0]?.words[0] ?? '')
-  if (args.znode !== undefined && (cwd !== undefined || isRelativeKey)) {
-    line = withZnodeBelow(cwd ?? '/', line, args.znode.required !== true)
-  }
+  const base = cwd ?? baseOutsideShell(line, isShortForm)
+  if (args.znode !== undefined && base !== undefined) line = withZnodeBelow(base, line, args.znode.required !== true)
   if (isShortForm) line = withKnownArguments(line)
   const argv = line.tokens.flatMap((token) => ownWords(token, flags))
   return { id: line.id, argv: withFlags(argv, withPrefixRule(line).implied) }
+}
+
+/** Outside a shell, only a short form takes a relative key, which starts at the root. */
+function baseOutsideShell({ tokens }: Line, isShortForm: boolean): string | undefined {
+  return isShortForm && RELATIVE_KEY.test(argumentsOf(tokens)[0]?.words[0] ?? '') ? '/' : undefined
 }
 
 /** The line that prints what --help asks for. */

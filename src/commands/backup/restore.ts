@@ -87,14 +87,16 @@ export default class BackupRestore extends ChangeCommand {
       acceptLoss: flags['accept-loss'],
       ...this.context,
     }
+
     const install = installOptions(flags, this.context)
     if (install !== undefined) {
       const { withInstalledRestore } = await import('../../operations/backup/restore-install.ts')
       const { changeOnPods } = await import('../../operations/member/on-pods.ts')
       const request = { ...install, hold: flags.hold === true }
-      const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+      const dialog = this.podDialog(flags)
       return changeOnPods('backup restore', request, dialog, (use) => withInstalledRestore(options, request, use))
     }
+
     if (output === undefined) throw missingFlag('--output')
     if (epoch !== undefined && flags.server === undefined) {
       throw new ZkopsError('usage', '--epoch requires --server or --install')

@@ -51,7 +51,7 @@ export default class DataInit extends ChangeCommand {
       const { changeOnPods, planOnMember, initJob } = await import('../../operations/member/jobs.ts')
       const job = initJob(role)
       const request = { ...member, ...this.context }
-      const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+      const dialog = this.podDialog(flags)
       return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
     }
     return this.change(await planInit({ directory: args.target, config, logDir: flags['log-dir'], myid, role }), flags)

@@ -48,16 +48,18 @@ export default class DataPurge extends ChangeCommand {
       hasDefaultRetention,
       ...this.input(flags),
     }
+
     const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']])
     const flagBlocked = (change: PurgeChange): PurgeChange => {
       if (change.blocked) process.exitCode = ExitCode.Findings
       return change
     }
     if (member === undefined) return this.change(checkCaller(flagBlocked(await planPurge(options))), flags)
+
     const { planMemberPurge } = await import('../../operations/member/purge.ts')
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const request = { ...member, ...this.context, hold: flags.hold === true }
-    const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+    const dialog = this.podDialog(flags)
     return changeOnPods('data purge', request, dialog, (use) =>
       planMemberPurge(request, options).then(flagBlocked).then(use),
     )

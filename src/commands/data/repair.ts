@@ -42,6 +42,7 @@ export default class DataRepair extends ChangeCommand {
     const flags = await withDefaultInput(typed, [args.directory, swallowedPath(typed)], 'member')
     const context = { ...liveContext(this.signal), ...this.context }
     const hold = flags.hold === true
+
     const subject: RepairRequest['subject'] = () => {
       const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']], { ...RUNNING, ...LOGIN })
       const options = { ...doctorOptions(member === undefined ? args.directory : '', flags), ...this.context }
@@ -62,10 +63,12 @@ export default class DataRepair extends ChangeCommand {
       subject,
       prompt: context.prompt,
     }
+
     const selected = flags.remedy === 'data.save-tree' ? undefined : subject()
     if (selected === undefined || !('member' in selected)) return this.changeFiles(await chooseRepair(request), flags)
+
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
-    const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+    const dialog = this.podDialog(flags)
     return changeOnPods('data repair', selected.member, dialog, (use) => chooseRepair(request).then(use))
   }
 }

@@ -37,7 +37,7 @@ export default class DataSeed extends ChangeCommand {
       const { changeOnPods, planOnMember, seedJob } = await import('../../operations/member/jobs.ts')
       const job = seedJob({ server: zookeeper, juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss })
       const request = { ...member, ...this.context }
-      const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+      const dialog = this.podDialog(flags)
       return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
     }
     const source = await openInput({ ...this.input(flags), directory: args.directory }, 'server')

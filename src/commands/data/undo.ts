@@ -41,7 +41,8 @@ export default class DataUndo extends ChangeCommand {
     const flags = scope === 'server' ? await withDefaultInput(typed, [], 'member') : typed
     const undoInput = { args: argv as string[], config: flags.config }
     const context = { ...this.context, hold: flags.hold === true }
-    const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+    const dialog = this.podDialog(flags)
+
     if (scope === 'ensemble') {
       if (flags.list || flags.config !== undefined) {
         throw new ZkopsError('usage', '--list and --config select one server: pass --member or a path')
@@ -51,18 +52,22 @@ export default class DataUndo extends ChangeCommand {
       const request = { live: liveOptions(flags), waitMs: flags.wait, ...context }
       return changeOnPods('data undo', request, dialog, (use) => planEnsembleUndo(undoInput.args, request).then(use))
     }
+
     const member = memberRequest(flags, [flags.config], { wait: MEMBER_CHANGE.wait })
-    const remote = member && {
-      ...(await import('../../operations/member/jobs.ts')),
-      request: { ...member, ...context },
+    if (member === undefined) {
+      if (flags.list) return this.showListing(await listUndo(undoInput))
+      const change = await guardLocalChange(await planUndo(undoInput), flags.config)
+      return this.change(change, flags)
     }
-    if (remote !== undefined && !flags.list) {
-      const { changeOnPods, planOnMember, request } = remote
-      const job = remote.undoJob(undoInput.args)
-      return changeOnPods('data undo', request, dialog, (use) => planOnMember(job, request).then(use))
-    }
-    if (!flags.list) return this.change(await guardLocalChange(await planUndo(undoInput), flags.config), flags)
-    const listing = await (remote?.listMemberUndo(remote.request) ?? listUndo(undoInput))
+
+    const { changeOnPods, listMemberUndo, planOnMember, undoJob } = await import('../../operations/member/jobs.ts')
+    const request = { ...member, ...context }
+    if (flags.list) return this.showListing(await listMemberUndo(request))
+    const job = undoJob(undoInput.args)
+    return changeOnPods('data undo', request, dialog, (use) => planOnMember(job, request).then(use))
+  }
+
+  private showListing(listing: UndoListing): UndoListing {
     this.print(undoListText(listing))
     if (listing.unreadable.length > 0) process.exitCode = ExitCode.Findings
     return listing

@@ -39,7 +39,7 @@ export default class EpochRepair extends ChangeCommand {
       const { changeOnPods, planOnMember, epochJob } = await import('../../operations/member/jobs.ts')
       const job = epochJob({ juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss: flags['accept-loss'] })
       const request = { ...member, ...this.context }
-      const dialog = this.podDialog((change) => this.changeFiles(change, flags))
+      const dialog = this.podDialog(flags)
       return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
     }
     const servers = { ...multiInputOf(argv, flags), members: undefined }
