@@ -76,6 +76,7 @@ export default class Diagnose extends ZkopsCommand {
     if (evidence !== 'hosts' && (flags.since ?? flags.save) !== undefined) {
       throw new ZkopsError('usage', `--${flags.since ? 'since' : 'save'} requires --collect`)
     }
+
     let bundle: CollectedBundle | undefined
     if (evidence === 'hosts') {
       const { collectBundle } = await import('../operations/diagnose/collect/collect.ts')
@@ -83,6 +84,7 @@ export default class Diagnose extends ZkopsCommand {
       paths.push(bundle.directory)
       if (flags.save !== undefined) this.note(`Saved the bundle as ${flags.save}.`)
     }
+
     const result = await diagnoseIncident({
       paths,
       // A bundle contains its own health check.
@@ -93,10 +95,12 @@ export default class Diagnose extends ZkopsCommand {
       withWriteRates: flags.html !== undefined,
       ...this.context,
     })
+
     if (!this.jsonEnabled()) this.print(diagnoseText(result, this.stdoutTerminal.style, flags.all))
-    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
-      (await import('../render/diagnose/page.ts')).diagnosePage(result, pageInfo),
-    )
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
+      const { diagnosePage } = await import('../render/diagnose/page.ts')
+      return diagnosePage(result, pageInfo)
+    })
     process.exitCode = exitCodeOfFindings(result.findings)
     if (evidence !== 'files' || result.configs.length > 0) this.exitAfterOutput()
     return result

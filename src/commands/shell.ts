@@ -4,7 +4,7 @@ import { SECRETS } from '../cli/flags/value.ts'
 import { ShellCommand } from '../cli/shell-command.ts'
 import { isInteractive } from '../cli/terminal/read-lines.ts'
 import { SHELL_HELP, SHELL_VERBS, shellLine } from '../cli/words/shell-line.ts'
-import { type Token, tokenize, wordsOf } from '../cli/words/tokens.ts'
+import { isLoginFlag, isTargetFlag, type Token, tokenize, wordsOf } from '../cli/words/tokens.ts'
 import { addToHistory, readHistory } from '../operations/znode/shell/history.ts'
 import { openShellSession, type ShellSession } from '../operations/znode/shell/session.ts'
 import { printable } from '../render/common/style.ts'
@@ -60,8 +60,8 @@ export default class Shell extends ShellCommand {
     await previous?.close()
   }
 
-  private reconnect(replaced: RegExp, ...flags: readonly string[]): Promise<void> {
-    return this.connect([...wordsOf(this.inherited.filter(({ flag = '' }) => !replaced.test(flag))), ...flags])
+  private reconnect(isReplaced: (flag: string) => boolean, ...flags: readonly string[]): Promise<void> {
+    return this.connect([...wordsOf(this.inherited.filter(({ flag = '' }) => !isReplaced(flag))), ...flags])
   }
 
   private async evaluate(words: readonly string[], signal: AbortSignal): Promise<void> {
@@ -69,16 +69,17 @@ export default class Shell extends ShellCommand {
     if (verb === 'help' && first === undefined) return this.output.write(SHELL_HELP)
     if (verb === 'version') return this.output.write(`zkops ${this.config.version}\n`)
     if (verb === 'whoami') {
-      return this.output.write((await this.session!.identities()).map((name) => `${printable(name)}\n`).join(''))
+      const identities = await this.session!.identities()
+      return this.output.write(identities.map((name) => `${printable(name)}\n`).join(''))
     }
     if (verb === 'addauth') return this.logIn(first, second)
     if (verb === 'connect' && first !== undefined) {
-      // As in zkCli.sh, a password is not sent to the new servers.
-      await this.reconnect(/^(-c|--(connect|ensemble|config|inventory|sudo|auth-|password-file))/, `--connect=${first}`)
+      await this.reconnect(belongsToOldTarget, `--connect=${first}`)
       return this.position.cd('/')
     }
     const line = await shellLine(words, { cwd: this.position.path(), flags: this.inherited }, this.program)
-    await (await this.program.create(line)).runInShell(signal)
+    const command = await this.program.create(line)
+    await command.runInShell(signal)
   }
 
   private async logIn(scheme: string | undefined, credentials = ''): Promise<void> {
@@ -87,6 +88,13 @@ export default class Shell extends ShellCommand {
     // A watch opens a session of its own, and finds the password there.
     process.env.ZKOPS_PASSWORD =
       password ?? (await liveContext(this.signal).prompt(`Password for ${printable(user)}: `))
-    await this.reconnect(/^--(auth-|password-file)/, `--auth-user=${user}`, `--auth-scheme=${scheme}`)
+    await this.reconnect(isLoginFlag, `--auth-user=${user}`, `--auth-scheme=${scheme}`)
   }
+}
+
+/** The flags that "connect" drops. As in zkCli.sh, a password is not sent to the new servers. */
+function belongsToOldTarget(flag: string): boolean {
+  // The value of -c may be attached to it.
+  const selectsServers = isTargetFlag(flag) || flag.startsWith('-c')
+  return selectsServers || flag === '--sudo' || isLoginFlag(flag)
 }

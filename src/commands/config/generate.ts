@@ -64,8 +64,10 @@ export default class ConfigGenerate extends ChangeCommand {
     if (install && flags.server !== undefined) {
       throw new ZkopsError('usage', '--install needs the exec of an inventory: pass --inventory in place of --server')
     }
+
     const login = { reconfig: flags.reconfig, user: flags['auth-user'], file: flags['password-file'] }
     const superuser = await readSuperuser(login, (question) => askSecret(question, this.signal))
+    const limitSetting = metadata.flags['jute-maxbuffer']?.setFromDefault ? [] : [`jute.maxbuffer=${limit}`]
     const options = {
       profile: flags.profile,
       servers: flags.server ?? [],
@@ -80,10 +82,7 @@ export default class ConfigGenerate extends ChangeCommand {
       logDir: flags['log-dir'],
       confDir: flags['conf-dir'],
       zookeeperHome: flags['zookeeper-home'],
-      set: [
-        ...(metadata.flags['jute-maxbuffer']?.setFromDefault ? [] : [`jute.maxbuffer=${limit}`]),
-        ...(flags.set ?? []),
-      ],
+      set: [...limitSetting, ...(flags.set ?? [])],
       detect: flags.detect,
       superuser,
       acceptUnsafe: flags.accept === 'unsafe',
@@ -101,14 +100,18 @@ export default class ConfigGenerate extends ChangeCommand {
         roundTripMs: flags['round-trip'],
       },
     }
+
     const reading = { location: flags['from-data'], logDir: flags['from-logs'], juteMaxbuffer: limit, ...this.context }
-    const planInstalled = async (all: GenerateOptions) =>
-      (await import('../../operations/install/generate.ts')).planInstalled(all, installOptions(flags, this.context)!)
+    const planInstalled = async (resolved: GenerateOptions) => {
+      const installer = await import('../../operations/install/generate.ts')
+      return installer.planInstalled(resolved, installOptions(flags, this.context)!)
+    }
     const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(
       options,
       reading,
       install ? planInstalled : undefined,
     )
+
     const { style } = this.stdoutTerminal
     if (flags.explain) this.print(explainedText(members, evidence, style))
     this.print(groupedDiffsText(diffs, style))

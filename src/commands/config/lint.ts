@@ -65,12 +65,13 @@ export default class ConfigLint extends ZkopsCommand {
       ignore: flags.ignore,
       signal: this.signal,
     })
-    const sarif = flags.format === 'sarif'
-    this.print(
-      sarif
-        ? sarifText(result, await listExplanations(result.findings.map(({ code }) => code)), this.config.version)
-        : lintText(result, this.stdoutTerminal.style, (finding) => reachesLevel([finding], flags['fail-on'])),
-    )
+
+    if (flags.format === 'sarif') {
+      const explanations = await listExplanations(result.findings.map(({ code }) => code))
+      this.print(sarifText(result, explanations, this.config.version))
+    } else {
+      this.print(lintText(result, this.stdoutTerminal.style, (finding) => reachesLevel([finding], flags['fail-on'])))
+    }
     process.exitCode = reachesLevel(result.findings, flags['fail-on']) ? ExitCode.Findings : ExitCode.Ok
     // An abandoned DNS lookup would keep the process alive. The output is complete before the callback runs.
     if (hasAbandonedLookups()) setImmediate(() => process.exit())

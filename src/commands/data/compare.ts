@@ -39,9 +39,10 @@ export default class DataCompare extends ZkopsCommand {
       ...this.context,
     })
     this.print(dataCompareText(result, this.stdoutTerminal.style))
-    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
-      (await import('../../render/html/data-compare.ts')).dataComparePage(result, pageInfo),
-    )
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
+      const { dataComparePage } = await import('../../render/html/data-compare.ts')
+      return dataComparePage(result, pageInfo)
+    })
     process.exitCode = membersAgree(result) ? ExitCode.Ok : ExitCode.Findings
     return result
   }

@@ -32,7 +32,9 @@ export default class DataLs extends ZkopsCommand {
       directory: args.directory,
       verify: flags.verify,
       ...this.input(flags),
-      onFreeSpace: (found) => (free = found),
+      onFreeSpace: (found) => {
+        free = found
+      },
     })
     process.exitCode = exitCodeOfFindings(result.findings)
     return this.present(result, (listing, style) => dataLsText(listing, style, free))

@@ -9,6 +9,8 @@ import { jsonLine } from '../../render/common/json.ts'
 import { ensembleStatusText } from '../../render/ensemble/status.ts'
 import { ZkopsError } from '../../support/errors.ts'
 
+const CLEAR_SCREEN = '\x1b[H\x1b[J'
+
 export default class EnsembleStatusCommand extends ZkopsCommand {
   static override summary = 'Show the status, role and lag of every member.'
   static override description =
@@ -39,12 +41,13 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
       if (status.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
       return status
     }
+
     if (this.jsonEnabled()) {
       throw new ZkopsError('usage.stream', '--watch writes a stream, so it takes no --json: use --format jsonl')
     }
     this.exitsOnClosedPipe = true
     for await (const status of watchStatus({ ...options, everyMs: flags.interval }, this.signal)) {
-      if (flags.format === 'text' && hasScreen(process.stdout)) this.output.write('\x1b[H\x1b[J')
+      if (flags.format === 'text' && hasScreen(process.stdout)) this.output.write(CLEAR_SCREEN)
       this.show(status, flags.format)
       this.output.flush()
     }

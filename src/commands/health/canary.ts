@@ -7,6 +7,8 @@ import { jsonText } from '../../render/common/json.ts'
 import { canaryText } from '../../render/health/canary.ts'
 import { canaryNagios } from '../../render/health/nagios.ts'
 
+const DEFAULT_ROUNDS = 50
+
 export default class HealthCanary extends NagiosCommand {
   static override summary = 'Test create, read, watch and delete on every member.'
   static override description =
@@ -21,7 +23,7 @@ export default class HealthCanary extends NagiosCommand {
 
   async run(): Promise<CanaryResult> {
     const { flags } = await this.parse(HealthCanary)
-    const { parent, rounds = 50, format, warn = [], critical = [] } = flags
+    const { parent, rounds = DEFAULT_ROUNDS, format, warn = [], critical = [] } = flags
     const options = {
       ...liveOptions(flags),
       parent,

@@ -1,6 +1,7 @@
 import { example } from '../../cli/base-command.ts'
 import { NARROW_CRONTAB } from '../../cli/crontab.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
+import type { FlagValues } from '../../cli/flags/common.ts'
 import { HEALTH } from '../../cli/flags/health.ts'
 import { liveOptions } from '../../cli/flags/live.ts'
 import { exitCodeOfStatus, NagiosCommand } from '../../cli/nagios-command.ts'
@@ -15,6 +16,8 @@ import { failedPrometheus, healthPrometheus } from '../../render/health/promethe
 import { healthText } from '../../render/health/text.ts'
 import { DAY_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
+
+type HealthFlags = FlagValues<typeof HEALTH>
 
 export default class HealthCheck extends NagiosCommand {
   static override summary = 'Check ensemble health, for cron, Nagios, Prometheus or Kubernetes.'
@@ -40,21 +43,15 @@ export default class HealthCheck extends NagiosCommand {
 
   async run(): Promise<HealthResult | undefined> {
     const { flags } = await this.parse(HealthCheck)
-    const { state, member: server, local, output, format, only = [], skip = [], warn = [], critical = [] } = flags
+    const { output, format } = flags
     if (output && format !== 'prometheus') throw new ZkopsError('usage', '--output requires --format prometheus')
-    const isMonitor = format === 'nagios' || format === 'prometheus'
-    if (flags.changes && isMonitor) throw new ZkopsError('usage', `--changes cannot be used with --format ${format}`)
-    const kind = isMonitor ? format : flags.changes ? `changes ${format}` : flags.quiet ? `quiet ${format}` : undefined
-    // Trying a job's command in a terminal must not take a message from that job.
-    const reader = kind === undefined ? 'plain' : process.stdout.isTTY ? `${kind} terminal` : kind
-    const job = { output: reader, remindMs: flags.changes ? (flags.remind ?? DAY_MS) : undefined }
-    const lists = { only, skip, warn, critical }
-    const backup = flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] }
-    const holdMs = flags.hold ?? (isMonitor ? HOLD_MS : 0)
-    const extraOptions = { state, server, local, backup, holdMs, splayMs: flags.splay, signal: this.signal }
+    if (flags.changes && isMonitor(flags)) {
+      throw new ZkopsError('usage', `--changes cannot be used with --format ${format}`)
+    }
+
     let result: HealthResult
     try {
-      result = await checkHealth({ ...liveOptions(flags), ...lists, ...job, ...extraOptions })
+      result = await checkHealth(checkOptions(flags, this.signal))
     } catch (error) {
       // Overwrite the previous report under the same cluster name, or its stale metrics would still look healthy.
       const fallbackName = flags.ensemble ?? flags.connect ?? flags.config ?? 'unknown'
@@ -62,13 +59,14 @@ export default class HealthCheck extends NagiosCommand {
       if (format === 'prometheus') await this.publish(failedPrometheus(cluster, Date.now()), output)
       throw error
     }
+
     process.exitCode = format === 'prometheus' ? ExitCode.Ok : exitCodeOfStatus(result, format)
-    const isDue = result.changes ? result.changes.length > 0 : result.status !== 'ok' || !(flags.quiet || flags.changes)
     if (format === 'prometheus') await this.publish(healthPrometheus(result), output)
-    else if (isDue) this.print(this.text(result, format, flags['max-output']))
-    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
-      (await import('../../render/html/health-check.ts')).healthCheckPage(result, pageInfo),
-    )
+    else if (shouldPrint(result, flags)) this.print(this.text(result, format, flags['max-output']))
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
+      const { healthCheckPage } = await import('../../render/html/health-check.ts')
+      return healthCheckPage(result, pageInfo)
+    })
     if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
     return result
   }
@@ -82,4 +80,45 @@ export default class HealthCheck extends NagiosCommand {
     if (file === undefined) this.print(text)
     else await writeReport(file, text)
   }
+}
+
+const isMonitor = ({ format }: HealthFlags): boolean => format === 'nagios' || format === 'prometheus'
+
+function checkOptions(flags: HealthFlags, signal: AbortSignal): Parameters<typeof checkHealth>[0] {
+  const { state, local, only = [], skip = [], warn = [], critical = [] } = flags
+  return {
+    ...liveOptions(flags),
+    only,
+    skip,
+    warn,
+    critical,
+    output: readerOf(flags),
+    remindMs: flags.changes ? (flags.remind ?? DAY_MS) : undefined,
+    state,
+    server: flags.member,
+    local,
+    backup: flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] },
+    holdMs: flags.hold ?? (isMonitor(flags) ? HOLD_MS : 0),
+    splayMs: flags.splay,
+    signal,
+  }
+}
+
+/** Identifies the reader of the output. Trying a job's command in a terminal must not take a message from that job. */
+function readerOf(flags: HealthFlags): string {
+  const job = jobKind(flags)
+  if (job === undefined) return 'plain'
+  return process.stdout.isTTY ? `${job} terminal` : job
+}
+
+function jobKind(flags: HealthFlags): string | undefined {
+  if (isMonitor(flags)) return flags.format
+  if (flags.changes) return `changes ${flags.format}`
+  return flags.quiet ? `quiet ${flags.format}` : undefined
+}
+
+function shouldPrint(result: HealthResult, flags: HealthFlags): boolean {
+  if (result.changes) return result.changes.length > 0
+  const isSilentIfOk = flags.quiet || flags.changes
+  return result.status !== 'ok' || !isSilentIfOk
 }

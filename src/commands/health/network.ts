@@ -22,9 +22,13 @@ export default class HealthNetwork extends ZkopsCommand {
   async run(): Promise<NetworkCheck> {
     const { flags } = await this.parse(HealthNetwork)
     const result = await checkNetwork({ ...liveOptions(flags), localOnly: flags.here }, this.signal)
-    const isUnreachable = result.links.every(({ outcome }) => outcome !== 'open')
-    process.exitCode = isUnreachable ? ExitCode.Unreachable : result.verdict === 'ok' ? ExitCode.Ok : ExitCode.Findings
+    process.exitCode = exitCodeOf(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return this.present(result, networkText)
   }
+}
+
+function exitCodeOf({ links, verdict }: NetworkCheck): number {
+  if (links.every(({ outcome }) => outcome !== 'open')) return ExitCode.Unreachable
+  return verdict === 'ok' ? ExitCode.Ok : ExitCode.Findings
 }

@@ -37,9 +37,11 @@ export default class LogDump extends StreamCommand {
     const { argv, flags } = await this.parse(LogDump)
     const parquet = parquetOutputOf(flags)
     const command = flags['decode-with']
-    if (flags.format === 'toolkit' && (flags['no-data'] || flags.decode || command !== undefined)) {
+    const altersData = flags['no-data'] || flags.decode || command !== undefined
+    if (flags.format === 'toolkit' && altersData) {
       throw new ZkopsError('usage', '--format toolkit cannot be combined with --no-data, --decode or --decode-with')
     }
+
     const decode = command === undefined ? flags.decode : { command }
     const logs = await openInput({ ...this.input(flags), logPaths: argv as string[], window: flags }, 'logs')
     this.report(logs.findings)
@@ -51,6 +53,7 @@ export default class LogDump extends StreamCommand {
       // A decoder program or standard input can be slow, so flush after each batch.
       return this.render(parts, renderer, command !== undefined || argv.includes('-'))
     }
+
     const { txnParquet } = await import('../../render/log/txn-parquet.ts')
     const { writeParquetFile } = await import('../../datadir/write/parquet-file.ts')
     const rows = await writeParquetFile({ ...parquet!, version: this.config.version }, async (output) => {

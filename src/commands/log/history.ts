@@ -55,6 +55,7 @@ export default class LogHistory extends ZkopsCommand {
     const logs = await openInput({ ...this.input(flags), logPaths, window: flags, needsState: true }, 'logs')
     this.report(logs.findings)
     const window = await resolveSelection(flags, logs)
+
     const options = { format: flags.format, style: this.stdoutTerminal.style, ...valueOptions(flags) }
     const document = historyDocument(path, flags.recursive, options)
     const write = json ? document.events : historyRenderer(options, (text) => this.output.write(text))
@@ -68,18 +69,19 @@ export default class LogHistory extends ZkopsCommand {
       decode: flags.decode,
       limit: flags.limit ?? (json ? DEFAULT_JSON_LIMIT : undefined),
     })
+
     for await (const part of parts) {
       if (part.kind === 'events') {
         write(part)
-      } else {
-        document.end(part)
-        if (!json) this.reportAfterOutput(part.findings)
-        if (part.kind === 'done') {
-          const result = document.result(part)
-          return { ...result, findings: [...logs.findings, ...result.findings] }
-        }
-        if (!part.readable) process.exitCode = ExitCode.Input
+        continue
       }
+      document.end(part)
+      if (!json) this.reportAfterOutput(part.findings)
+      if (part.kind === 'done') {
+        const result = document.result(part)
+        return { ...result, findings: [...logs.findings, ...result.findings] }
+      }
+      if (!part.readable) process.exitCode = ExitCode.Input
     }
     return undefined
   }

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
+import type { FlagValues } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'
 import { DEFAULT_JSON_LIMIT, LOG_HISTORY_FLAGS, LOG_INPUTS_ARG, TXN_DATA } from '../../cli/flags/log.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
@@ -14,6 +15,9 @@ import type { SessionJson, SessionListJson } from '../../render/log/json-types.t
 import { sessionDocument, sessionLines, sessionsJson, summaryText } from '../../render/log/session.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { parseId } from '../../support/id64.ts'
+
+type OutputFlags = FlagValues<typeof LOG_HISTORY_FLAGS>
+type SessionList = Awaited<ReturnType<typeof listSessions>>
 
 export default class LogSession extends ZkopsCommand {
   static override summary = 'Show the history of a session, or list all sessions.'
@@ -55,32 +59,42 @@ export default class LogSession extends ZkopsCommand {
     const id = flags.list ? undefined : parseId(args.session!, 'session id')
     const logs = await openInput({ ...this.input(flags), logPaths: argv.slice(flags.list ? 0 : 1) as string[] }, 'logs')
     this.report(logs.findings)
-    const json = this.jsonEnabled()
-    const { style } = this.stdoutTerminal
-    const format = flags.format
-    const limit = flags.limit ?? (json ? DEFAULT_JSON_LIMIT : Number.POSITIVE_INFINITY)
+    const limit = flags.limit ?? (this.jsonEnabled() ? DEFAULT_JSON_LIMIT : Number.POSITIVE_INFINITY)
     const { session, ...window } = await resolveSelection({ ...flags, session: id }, logs)
 
-    if (session === undefined) {
-      const list = await listSessions(logs, window, limit)
-      if (!list.readable) process.exitCode = ExitCode.Input
-      if (json) return sessionsJson(list)
-      for (const line of sessionLines(list.sessions, format, style)) this.output.write(line)
-      this.reportAfterOutput(list.findings)
-      return undefined
-    }
+    if (session === undefined) return this.showList(await listSessions(logs, window, limit), flags)
+    return this.showSession(logSession({ ...logs, session, window, limit }), flags)
+  }
+
+  private showList(list: SessionList, { format }: OutputFlags): SessionListJson | undefined {
+    const { style } = this.stdoutTerminal
+    if (!list.readable) process.exitCode = ExitCode.Input
+    if (this.jsonEnabled()) return sessionsJson(list)
+    for (const line of sessionLines(list.sessions, format, style)) this.output.write(line)
+    this.reportAfterOutput(list.findings)
+    return undefined
+  }
+
+  private async showSession(
+    parts: ReturnType<typeof logSession>,
+    flags: OutputFlags,
+  ): Promise<SessionJson | undefined> {
+    const { format } = flags
+    const { style } = this.stdoutTerminal
+    const json = this.jsonEnabled()
     const options = { format, style, ...valueOptions(flags) }
     const document = sessionDocument(options)
     const write = json ? document.records : dumpRenderer(options, (text) => this.output.write(text)).records
-    for await (const part of logSession({ ...logs, session, window, limit })) {
+
+    for await (const part of parts) {
       if (part.kind === 'records') {
         write(part)
-      } else {
-        document.end(part)
-        if (part.kind === 'life' && format === 'text') this.print(summaryText(part, style))
-        if (!json) this.reportAfterOutput(part.findings)
-        if (part.kind === 'end' && !part.readable) process.exitCode = ExitCode.Input
+        continue
       }
+      document.end(part)
+      if (part.kind === 'life' && format === 'text') this.print(summaryText(part, style))
+      if (!json) this.reportAfterOutput(part.findings)
+      if (part.kind === 'end' && !part.readable) process.exitCode = ExitCode.Input
     }
     return document.result()
   }

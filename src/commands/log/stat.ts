@@ -52,7 +52,6 @@ export default class LogStat extends ZkopsCommand {
 
   async run(): Promise<StatLogResult> {
     const { argv, flags } = await this.parse(LogStat)
-    const csv = flags.format === 'csv'
     const logs = await openInput({ ...this.input(flags), logPaths: argv as string[], window: flags }, 'logs')
     this.report(logs.findings)
     const result = await statLogs({
@@ -62,16 +61,20 @@ export default class LogStat extends ZkopsCommand {
       depth: flags.depth,
       exact: flags.exact,
     })
+
     if (!this.jsonEnabled()) {
-      if (csv) this.report(result.findings)
-      const text = csv
-        ? (await import('../../render/log/stat-csv.ts')).statCsv(result, { rawCsv: flags['raw-csv'] })
-        : statText(result, this.stdoutTerminal.style, flags.top ?? TOP_IN_TEXT)
-      this.print(text)
+      if (flags.format === 'csv') {
+        this.report(result.findings)
+        const { statCsv } = await import('../../render/log/stat-csv.ts')
+        this.print(statCsv(result, { rawCsv: flags['raw-csv'] }))
+      } else {
+        this.print(statText(result, this.stdoutTerminal.style, flags.top ?? TOP_IN_TEXT))
+      }
     }
-    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
-      (await import('../../render/html/log-stat.ts')).logStatPage(result, pageInfo),
-    )
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
+      const { logStatPage } = await import('../../render/html/log-stat.ts')
+      return logStatPage(result, pageInfo)
+    })
     if (!result.readable) process.exitCode = ExitCode.Input
     return result
   }

@@ -11,7 +11,7 @@ import { withDefaultInput } from '../../input/default.ts'
 import { isRepositoryPath, openInput } from '../../input/open.ts'
 import { dumpFilter } from '../../operations/log/dump.ts'
 import { tailLogs } from '../../operations/log/tail/tail-logs.ts'
-import { dumpRenderer } from '../../render/log/dump.ts'
+import { type DumpRenderer, dumpRenderer } from '../../render/log/dump.ts'
 import { ZkopsError } from '../../support/errors.ts'
 
 export default class LogTail extends StreamCommand {
@@ -56,6 +56,7 @@ export default class LogTail extends StreamCommand {
         hint: 'Run the command on the member, or watch the changes with "zkops znode watch".',
       })
     }
+
     const logs = await openInput({ ...this.input(flags), logPaths: paths }, 'logs')
     this.report(logs.findings)
     const filter = dumpFilter({ ...flags, ...(await resolveSelection(flags, logs)) })
@@ -69,10 +70,14 @@ export default class LogTail extends StreamCommand {
       (text) => this.output.write(text),
     )
     const options = { location: logs.logPaths[0]!, lines: flags.lines, follow: flags.follow, filter, decode }
-    for await (const part of tailLogs({ ...logs, ...options })) {
+    await this.render(tailLogs({ ...logs, ...options }), renderer, flags.follow)
+  }
+
+  private async render(parts: ReturnType<typeof tailLogs>, renderer: DumpRenderer, follow: boolean): Promise<void> {
+    for await (const part of parts) {
       if (part.kind === 'records') renderer.records(part)
       // With --follow, the reader is waiting for each record. Otherwise the final flush is sufficient.
-      if (flags.follow || part.kind === 'note') this.output.flush()
+      if (follow || part.kind === 'note') this.output.flush()
       if (part.kind === 'note') {
         this.report(part.findings)
         if (!part.readable) process.exitCode = ExitCode.Input

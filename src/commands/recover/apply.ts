@@ -39,11 +39,13 @@ export default class RecoverApply extends ChangeCommand {
     const { argv, flags: given } = await this.parse(RecoverApply)
     const flags = given.install ? given : await withDefaultInput(given, argv as string[], 'files')
     const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
-    const needsConfirmation =
-      flags.execute && !flags['dry-run'] && (flags.output === undefined || flags.confirm !== flags.output)
+
+    const isOutputConfirmed = flags.output !== undefined && flags.confirm === flags.output
+    const needsConfirmation = flags.execute && !flags['dry-run'] && !isOutputConfirmed
     if (needsConfirmation && !flags.install) requireConfirmation('--execute', flags.confirm, flags.output!)
     const { change, next, typed } = await prepareRecovery(request, installOptions(flags, this.context))
     if (needsConfirmation && change.refused === null) requireConfirmation('--execute', flags.confirm, typed)
+
     const result = await this.change(change, flags, typed)
     this.print(stepsText('Next steps', next))
     return { ...result, next }

@@ -28,12 +28,14 @@ export default class RecoverVerify extends ZkopsCommand {
     const { directory } = args
     const { signal, progress } = this
     const isLive = flags.config !== undefined || runningOptions(flags) !== undefined
-    const result =
-      directory !== undefined && !isLive
-        ? await checkFiles({ directory, zookeeper: flags.zookeeper, signal, progress })
-        : await (await import('../../operations/recover/check-ensemble.ts')).checkEnsemble(
-            ...([directory, liveOptions(flags), liveContext(signal)] as const),
-          )
+
+    let result: VerifyRecovery
+    if (directory !== undefined && !isLive) {
+      result = await checkFiles({ directory, zookeeper: flags.zookeeper, signal, progress })
+    } else {
+      const { checkEnsemble } = await import('../../operations/recover/check-ensemble.ts')
+      result = await checkEnsemble(directory, liveOptions(flags), liveContext(signal))
+    }
     if (result.verified.some(({ ok }) => ok === false)) process.exitCode = ExitCode.Findings
     return this.present(result, verifiedText)
   }

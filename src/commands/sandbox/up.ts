@@ -68,11 +68,10 @@ export default class SandboxUp extends ZkopsCommand {
       timeoutMs: flags.timeout,
       ...this.context,
     }
-    const fromBackup = source && { ...options, source, at: flags.at, onFindings: this.report.bind(this) }
-    const status =
-      fromBackup === undefined
-        ? await sandboxUp(options)
-        : await (await import('../../operations/backup/sandbox.ts')).sandboxFromBackup(fromBackup)
+    if (source === undefined) return this.present(await sandboxUp(options), sandboxText)
+
+    const { sandboxFromBackup } = await import('../../operations/backup/sandbox.ts')
+    const status = await sandboxFromBackup({ ...options, source, at: flags.at, onFindings: this.report.bind(this) })
     return this.present(status, sandboxText)
   }
 }

@@ -59,9 +59,10 @@ export default class SnapshotDiff extends ZkopsCommand {
     const { format, stat, config } = flags
     const { style } = this.stdoutTerminal
     const writer = changeWriter({ format, style, ...valueOptions(flags) }, (text) => this.output.write(text))
-    const sides = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: false })
+    const [a, second] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: false })
     // A single member is compared with itself, at two points in time.
-    const [a, b = typeof a === 'string' ? undefined : a] = sides
+    const b = second ?? (typeof a === 'string' ? undefined : a)
+
     const result = await diffSnapshots({
       before: { ...treeOf(a, config, flags['log-dir-a'] ?? flags['log-dir']), at: flags['at-a'] },
       after: { ...treeOf(b, config, flags['log-dir-b'] ?? flags['log-dir']), at: flags['at-b'] },
@@ -70,6 +71,7 @@ export default class SnapshotDiff extends ZkopsCommand {
       juteMaxbuffer: flags['jute-maxbuffer'],
       ...this.context,
     }).finally(writer.flush)
+
     if (format === 'jsonl' && !this.jsonEnabled()) this.reportAfterOutput(result.findings)
     else this.print(diffSummaryText(result, style))
     process.exitCode = result.added + result.removed + result.changed === 0 ? ExitCode.Ok : ExitCode.Findings

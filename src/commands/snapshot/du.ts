@@ -41,9 +41,10 @@ export default class SnapshotDu extends ZkopsCommand {
     })
     this.print(diskUsageText(result.usage, this.stdoutTerminal.style))
     if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
-    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
-      (await import('../../render/html/snapshot-du.ts')).snapshotDuPage(result, pageInfo),
-    )
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
+      const { snapshotDuPage } = await import('../../render/html/snapshot-du.ts')
+      return snapshotDuPage(result, pageInfo)
+    })
     process.exitCode = treeExitCode(result.findings)
     return usageJson(result)
   }

@@ -58,15 +58,19 @@ export default class ZnodeExport extends ZkopsCommand {
       throw new ZkopsError('usage', '--at and --log-dir require --from: a running ensemble has only its current state')
     }
     if (output !== '-') await checkNewFile(output)
+
     const write = (chunk: Uint8Array) => this.output.write(chunk)
     const options = { path: args.znode, output, write, showSecrets: flags['show-secrets'], progress }
-    const source = { config: undefined, location: flags.from, live: liveOptions(flags) }
-    const result =
-      from === undefined
-        ? await withConnection(liveOptions(flags), { ...liveContext(signal), readOnly: true }, (live) =>
-            exportLive(live, flags.rate, options),
-          )
-        : await exportOffline(await openInput({ ...this.input(flags), ...source }, 'tree'), from, options)
+    let result: ExportResult
+    if (from === undefined) {
+      const context = { ...liveContext(signal), readOnly: true }
+      result = await withConnection(liveOptions(flags), context, (live) => exportLive(live, flags.rate, options))
+    } else {
+      const source = { config: undefined, location: flags.from, live: liveOptions(flags) }
+      const input = await openInput({ ...this.input(flags), ...source }, 'tree')
+      result = await exportOffline(input, from, options)
+    }
+
     if (output === '-') this.reportAfterOutput(result.findings)
     else this.present(result, exportText)
     process.exitCode = treeExitCode(result.findings)

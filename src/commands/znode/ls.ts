@@ -54,17 +54,7 @@ export default class ZnodeLs extends ZkopsCommand {
       this.reportAfterOutput(source.findings)
       return listingJson({ path, children: [] }, source)
     }
-    if (flags.recursive) {
-      const line = foundLine({ format: 'text', long: flags.long }, source)
-      const children = packedZnodes(path)
-      for await (const batch of descendants(source, path, { acl })) {
-        // Text is printed as it arrives, so that a large tree needs little memory.
-        if (this.jsonEnabled()) batch.forEach(children.push)
-        else this.output.write(batch.map(line).join(''))
-      }
-      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
-      return listingJson({ path, children }, source)
-    }
+    if (flags.recursive) return this.listDescendants(source, path, flags.long)
     if (!flags.long && !this.jsonEnabled()) {
       for (const name of await listNames(source, { path, onFindings })) this.output.write(nameLine(name))
       return listingJson({ path, children: [] }, source)
@@ -74,5 +64,17 @@ export default class ZnodeLs extends ZkopsCommand {
       for (const line of longListingLines(listing, this.stdoutTerminal.style)) this.output.write(line)
     }
     return listingJson(listing, source)
+  }
+
+  private async listDescendants(source: TreeSource, path: string, long: boolean): Promise<ListingJson> {
+    const line = foundLine({ format: 'text', long }, source)
+    const children = packedZnodes(path)
+    for await (const batch of descendants(source, path, { acl: this.jsonEnabled() })) {
+      // Text is printed as it arrives, so that a large tree needs little memory.
+      if (this.jsonEnabled()) batch.forEach(children.push)
+      else this.output.write(batch.map(line).join(''))
+    }
+    if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
+    return listingJson({ path, children }, source)
   }
 }

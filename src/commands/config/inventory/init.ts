@@ -77,23 +77,18 @@ export default class ConfigInventoryInit extends ChangeCommand {
     if (args.address !== undefined && (config ?? flags.connect) !== undefined) {
       throw new ZkopsError('usage', 'pass only one of ADDRESS, --connect and --config')
     }
+
     const connect = config === undefined ? (args.address ?? flags.connect ?? defaultAddress()) : undefined
     const credentials = credentialFileOptions(flags)
+    const relay = exec === undefined ? undefined : { exec, via }
     const live =
-      connect === undefined
-        ? undefined
-        : {
-            connect,
-            sudo,
-            timeoutMs: timeout,
-            executor: exec === undefined ? undefined : { exec, via },
-            ...credentials,
-          }
+      connect === undefined ? undefined : { connect, sudo, timeoutMs: timeout, executor: relay, ...credentials }
     const executor = { exec, via, restart: flags.restart, config: flags['member-config'] }
     const { change, diffs, jobs } = await planInit(
       { config, live, ensemble, inventory, executor, credentials },
       this.signal,
     )
+
     this.print(fmtText(diffs, this.stdoutTerminal.style))
     const result = await this.change(change, flags)
     this.print(readinessText(jobs, this.stdoutTerminal.style))
@@ -103,6 +98,7 @@ export default class ConfigInventoryInit extends ChangeCommand {
 
 function defaultAddress(): string {
   const { ZKOPS_CONNECT, ZKOPS_NO_LOCAL } = process.env
-  if (ZKOPS_CONNECT || !ZKOPS_NO_LOCAL) return ZKOPS_CONNECT || THIS_HOST
+  if (ZKOPS_CONNECT) return ZKOPS_CONNECT
+  if (!ZKOPS_NO_LOCAL) return THIS_HOST
   throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect', { missing: 'argument' })
 }
