@@ -73,9 +73,11 @@ export async function compareEnsemble(
   const paths = Object.keys(recorded.witnesses)
   const found = await readCreationStamps(connection, paths)
   if (paths.some((path) => found[path] === recorded.witnesses[path])) return 'same'
+  if (!sharesAddress) return 'other'
+
   const { rootZxid: recordedZxid } = recorded
   const { rootZxid: now } = current
   const hasGoneBack = recordedZxid !== null && now !== null && BigInt(now) < BigInt(recordedZxid)
-  if (!sharesAddress || hasGoneBack) return 'other'
+  if (hasGoneBack) return 'other'
   return paths.length === 0 ? 'same' : 'doubtful'
 }

@@ -98,7 +98,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
     change,
     diffs: drafts.flatMap(diffOf),
     members: converted.map(({ member, result }) => ({ file: member.file, changes: result.changes.map(redactChange) })),
-    order: [...rollingOrder({ release, lacksClientAddresses, moved, changes: changes })],
+    order: [...rollingOrder({ release, lacksClientAddresses, moved, changes })],
   }
 }
 

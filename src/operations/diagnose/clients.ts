@@ -1,3 +1,5 @@
+/* The problems in the logs of clients, correlated with those of the servers. */
+
 import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'

@@ -1,3 +1,5 @@
+/* Reassesses the problems in the logs by the present state of the ensemble. */
+
 import type { MemberEvent } from '../../serverlog/members.ts'
 import { areServing, type Ids, type LiveState, mayBe } from './present.ts'
 import {

@@ -1,3 +1,5 @@
+/* The steps for members whose histories may differ. Pure. */
+
 import { forbidsStop } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
 import { type Evidence, isError, type MemberFacts } from './evidence.ts'

@@ -1,3 +1,5 @@
+/* The steps that repair, resync and start members, in a safe order. Pure. */
+
 import { latestFirst } from '../../../ensemble/start-order.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Draft } from '../draft.ts'

@@ -37,7 +37,10 @@ export interface HeapProblem {
   readonly message: string
 }
 
-/** A growing heap is compared only with the memory, and a shrinking one only with the tree. Pure. */
+/**
+ * A growing heap is compared only with the memory, and a shrinking one only with the tree, because a step in the right
+ * direction must not be refused for the limit that it moves away from. Pure.
+ */
 export function heapProblem({
   heapBytes,
   directBytes,
