@@ -96,5 +96,6 @@ export default class Shell extends ShellCommand {
 function belongsToOldTarget(flag: string): boolean {
   // The value of -c may be attached to it.
   const selectsServers = isTargetFlag(flag) || flag.startsWith('-c')
-  return selectsServers || flag === '--sudo' || isLoginFlag(flag)
+  const hasCredentials = isLoginFlag(flag) || ['--jaas', '--admin-auth-user', '--admin-password-file'].includes(flag)
+  return selectsServers || flag === '--sudo' || hasCredentials
 }

@@ -187,6 +187,13 @@ describe('a line of the shell', () => {
     fc.assert(property, { seed: 1 })
   })
 
+  test('a command to run outside the shell selects the same ensemble', async () => {
+    const inventory = [{ flag: '--inventory', words: ['--inventory', 'test.yaml'] }]
+    await expect(shellLine(['health'], { cwd: '/', flags: inventory }, vocabulary)).rejects.toMatchObject({
+      hint: 'Run: zkops health check --inventory test.yaml',
+    })
+  })
+
   test.each(['restart', 'shell', 'set mode -'])('%s is a usage error', async (line) => {
     await expect(inShell(line)).rejects.toMatchObject({ code: 'usage' })
   })

@@ -5,7 +5,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { findCommand } from '../../support/words/find-command.ts'
 import { entriesOf, WORDS } from '../../support/words/table.ts'
-import { isConnectFlag, isTargetFlag, type Token, tokenize, wordsOf } from './tokens.ts'
+import { isTargetFlag, type Token, tokenize, wordsOf } from './tokens.ts'
 import { helpLine, type Translated, translate, type Vocabulary, withFlags } from './translate.ts'
 
 /** Other commands assume that they have the process to themselves. */
@@ -49,7 +49,7 @@ export async function shellLine(
   const found = findCommand(vocabulary.ids, shellSpelling(typed))
   if (found.isHelp) return helpLine(found)
 
-  const target = wordsOf(flags.filter(({ flag }) => isConnectFlag(flag) || flag === '--ensemble'))
+  const target = wordsOf(flags.filter(({ flag }) => isTargetFlag(flag) || flag === '--sudo'))
   const { id, argv } = await translate(found, vocabulary, { cwd, target })
   if (!RUNS_IN_SHELL.test(id)) {
     throw new ZkopsError('usage', `${found.name.join(' ')} does not run in the shell`, {
