@@ -114,7 +114,7 @@ function leafFinding(
       : { lacks: sides.flatMap((side) => missingUsage(leaf, side) ?? []) }
   const location = file === null ? ` (${where})` : ''
   const message = `the certificate of ${oneLine(leaf.subject)} ${why}${location}`
-  return finding({ code: `certs.${fault}`, severity, message, member, file, evidence, remedy })
+  return finding({ code: `certs.${fault}` as const, severity, message, member, file, evidence, remedy })
 }
 
 /** Reports a server certificate that lacks the member's host name, even if no verifier checks that. */
