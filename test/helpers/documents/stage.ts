@@ -72,6 +72,8 @@ export async function createStage(ensemble: TestEnsemble): Promise<Stage> {
     ['/home/ops', home],
     ['/home/ops', root],
     ['ops@admin', `${userInfo().username}@${hostname()}`],
+    [' zk1:/', ` ${hostname()}:/`],
+    [' by ops:', ` by ${userInfo().username}:`],
   ]
   const env = {
     PATH: `${join(root, 'bin')}:${process.env.PATH}`,
