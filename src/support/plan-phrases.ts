@@ -27,3 +27,13 @@ export const isNewFileDetail = (detail: string): boolean => detail === newFileDe
 export function precheckMessage({ check, detail }: { readonly check: string; readonly detail: string }): string {
   return `${check}: ${detail}`
 }
+
+/** The phrases by which a passed check says that it left something out. Such a check is printed, not only counted. */
+export const LIMITS = {
+  notChecked: 'not checked',
+  notCompared: 'not compared',
+  notComparable: 'could not be compared',
+  notDetectable: 'cannot be detected',
+} as const
+
+export const statesLimit = (text: string): boolean => Object.values(LIMITS).some((limit) => text.includes(limit))

@@ -1,4 +1,5 @@
 /* The collections of a Solr cluster, from their own state.json or from the shared clusterstate.json of Solr 8 and older. */
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { bytesOf, type Context, jsonObject, readParsed, stringOrNull } from '../application.ts'
 import { compareText, type TreeNode } from '../node.ts'
 import { ALIASES, currentShards, type Request, STATE, type StoredCollection, type StoredShard } from './formats.ts'
@@ -127,7 +128,7 @@ async function readCollection(
     ownRequests.find((request) => COLLECTION_CHANGES.has(request.operation))?.operation ??
     operationFromLock(root, name, file, stored)
   if (operation !== undefined) {
-    const message = `collection ${name} was not checked, because ${operation.toUpperCase()} is in progress`
+    const message = `collection ${name} was ${LIMITS.notChecked}, because ${operation.toUpperCase()} is in progress`
     context.report.add('solr.in-progress', 'info', message, { path })
   }
   if (!stored) {

@@ -2,6 +2,7 @@
  * Probes the quorum and election ports that a change will need, between all pairs of members. Existing connections
  * prove nothing: followers do not connect to each other's quorum ports, and firewalls keep established ones open.
  */
+
 import { isIP } from 'node:net'
 import { loadMember } from '../../config/files/load.ts'
 import { hostKind } from '../../config/topology.ts'
@@ -9,6 +10,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import { clock } from '../../support/clock.ts'
 import { groupBy } from '../../support/group.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { isLocalHost } from '../member-host.ts'
 import { observerMasterPortOf } from './member-config.ts'
@@ -28,7 +30,7 @@ import { probeFrom } from './probe.ts'
 /** The value of --accept that overrides a refusal. */
 export const BLOCKED_PATH = 'blocked-path'
 
-export const IDLE_CAVEAT = 'a firewall that rejects connections to an idle quorum port cannot be detected'
+export const IDLE_CAVEAT = `a firewall that rejects connections to an idle quorum port ${LIMITS.notDetectable}`
 
 export interface PathOptions {
   /** Whether the change needs connections from one member to the other. */

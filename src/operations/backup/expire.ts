@@ -40,6 +40,7 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import type { TaskContext } from '../../support/progress.ts'
@@ -294,6 +295,6 @@ async function checkKept(catalog: Catalog): Promise<Check> {
   const missing = objects.find(({ key }) => !present.has(key))
   const detail = missing
     ? `${missing.key} is missing; run "zkops backup verify"`
-    : `the ${plural(objects.length, 'remaining object')} exist; their content was not checked`
+    : `the ${plural(objects.length, 'remaining object')} exist; their content was ${LIMITS.notChecked}`
   return { check: 'the window', ok: missing === undefined, detail }
 }

@@ -10,6 +10,7 @@ import { hex64, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { noProgress, type TaskContext } from '../../support/progress.ts'
 import { findMixture } from './legacy-mixture.ts'
@@ -100,7 +101,7 @@ function summarizeReplays(results: readonly ReplayResult[]): { check: Check; fin
   const unproved = results.filter(({ proof }) => proof.verdict !== 'proved' && proof.txns > 0 && proof.checked === 0)
   const hasDigests = results.some(({ proof }) => proof.verdict === 'proved' || proof.checked > 0)
   if (!hasDigests) return { check: check(null, `${replayed}, but the data has no digests`), findings }
-  const rest = unproved.length === 0 ? '' : `; ${sum('txns', unproved)} could not be compared`
+  const rest = unproved.length === 0 ? '' : `; ${sum('txns', unproved)} ${LIMITS.notComparable}`
   return { check: check(true, `${replayed}, all ${sum('checked')} compared digests match${rest}`), findings }
 }
 

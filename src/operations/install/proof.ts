@@ -1,4 +1,5 @@
 /* Collects the evidence that a started member has loaded the installed files, and serves their tree. */
+
 import { listInstalled, type Placement } from '../../change/install/files.ts'
 import { queryServer, type ServerWork } from '../../change/install/servers.ts'
 import type { Site } from '../../change/install/site.ts'
@@ -16,6 +17,7 @@ import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { checkOf } from '../member/verify.ts'
 import { judgeLoaded } from './loaded.ts'
 import { compareServed, readSample, type TreeSample } from './served.ts'
@@ -102,7 +104,7 @@ export function treeCheck(
   const detail = zxid === undefined ? 'it has loaded the earlier files' : `it has loaded the snapshot of ${hex64(zxid)}`
   if (served === undefined) return { check, ok: true, detail }
   const limit =
-    served.answer === 'yes' ? 'a sample of its znodes agrees' : `its znodes were not compared: ${served.why}`
+    served.answer === 'yes' ? 'a sample of its znodes agrees' : `its znodes were ${LIMITS.notCompared}: ${served.why}`
   return { check, ok: true, detail: `${detail}; ${limit}` }
 }
 

@@ -9,6 +9,7 @@ import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
 import { idOf } from '../../net/observe/model.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { compareMembers } from '../../znodes/members/compare.ts'
 import { checkResultFor } from '../../znodes/members/gate.ts'
 import { SERVES } from './course.ts'
@@ -78,7 +79,11 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
   const isOnlyUnreadable =
     trees?.unreadable.count && trees.failures.size + trees.unservable.size + trees.differing.count === 0
   if (answer === 'unknown' && isOnlyUnreadable) {
-    return { check, ok: true, detail: 'the readable znodes are equal; those that need a login were not compared' }
+    return {
+      check,
+      ok: true,
+      detail: `the readable znodes are equal; those that need a login were ${LIMITS.notCompared}`,
+    }
   }
   const isAnother = id !== null && differing.length > 0 && !differing.includes(id)
   return { check: isAnother ? 'warning' : check, ok: answer === 'yes' || isAnother, detail }

@@ -20,7 +20,7 @@ import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
-import { VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
+import { LIMITS, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { canaryParent, createCanary } from '../health/canary/parent.ts'
 import { storedCheck } from './host-checks.ts'
@@ -202,7 +202,8 @@ function votesCheck({ overview }: Settled, { membership }: CommittedConfig): Che
   }
   if (reporting.length === 0) return { check, ok: null, detail: SETUP_GAPS.noVotes }
   const unreportedIds = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
-  const rest = unreportedIds.length === 0 ? '' : `; not checked: ${names(unreportedIds)} (${SETUP_GAPS.noAdmin})`
+  const rest =
+    unreportedIds.length === 0 ? '' : `; ${LIMITS.notChecked}: ${names(unreportedIds)} (${SETUP_GAPS.noAdmin})`
   return { check, ok: true, detail: `confirmed by ${reporting.length} of ${membership.servers.size} members${rest}` }
 }
 

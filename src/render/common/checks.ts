@@ -1,10 +1,10 @@
 /* The text of the checks before and after a change, and the rules for which of them are only counted. */
 
 import type { ChangeResult, Check } from '../../support/change.ts'
-import { QUORUM_CHECK, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
+import { QUORUM_CHECK, statesLimit, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
-import { findingsText, hiddenText, statesLimit } from './findings.ts'
+import { findingsText, hiddenText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 
 /** Check names in the JSON output must not change. Text output replaces these names with standard terms. */

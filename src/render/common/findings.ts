@@ -3,12 +3,12 @@
 import { hex64 } from '../../support/bigint.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
+import { statesLimit } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { printable, SEVERITY_COLORS, type Style } from './style.ts'
 
 /** Matches the codes of findings about something that could not be examined. */
 const UNKNOWN_CODE = /[.-](not-(checked|compared|seen|asked|told|listed)|unknown|unreadable|unverified)\b/
-const LIMIT = /\b(not|not be|cannot be) (checked|compared|detected)\b/
 
 /** The codes of `info` findings that are shown even without --verbose. */
 export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
@@ -16,10 +16,16 @@ export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
   'backup.other-timelines',
   'backup.unconfirmed',
   'backup.undecided',
+  'certs.no-ca',
+  'compare.no-logs',
   'config.newer-release',
   'convert.assumed-port',
+  'data.owner-mismatch',
   'health.backup-age',
+  'health.exec-failed',
   'health.keeper',
+  'health.next-start',
+  'health.restart-pending',
   'inspect.history-omitted',
   'inspect.history-start',
   'inspect.no-watches',
@@ -61,12 +67,12 @@ export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
   'story.nothing',
 ])
 
-/** Whether a text says that something was not examined. */
-export const statesLimit = (text: string): boolean => LIMIT.test(text)
-
 /** Whether a finding is only counted without --verbose. */
 export function isNote({ severity, code, message }: Finding): boolean {
-  return severity === 'info' && !ESSENTIAL_CODES.has(code) && !UNKNOWN_CODE.test(code) && !statesLimit(message)
+  if (severity !== 'info') return false
+  // Only some findings of this code report a skipped collection, and no field tells them apart.
+  if (code === 'solr.in-progress') return !statesLimit(message)
+  return !ESSENTIAL_CODES.has(code) && !UNKNOWN_CODE.test(code)
 }
 
 /** The summary line for output that only --verbose prints. `count` is a phrase such as `3 notes`. */

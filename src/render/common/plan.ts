@@ -5,10 +5,16 @@ import { hex64 } from '../../support/bigint.ts'
 import type { ChangeResult, Loss, Plan, PlanResult, PlanStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy, runsOf } from '../../support/group.ts'
-import { isNewFileDetail, NOTHING_TO_UNDO, PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
+import {
+  isNewFileDetail,
+  NOTHING_TO_UNDO,
+  PASSED_NOTE,
+  statesLimit,
+  UNCHECKED_NOTE,
+} from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { checksText, countsText, isSetupGap, withoutLabels } from './checks.ts'
-import { findingsText, hiddenText, statesLimit } from './findings.ts'
+import { findingsText, hiddenText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 
 const LISTED_FILES = 4

@@ -5,6 +5,7 @@ import { memberKey } from '../../ensemble/overview.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
+import { LIMITS } from '../../support/plan-phrases.ts'
 import { compareMembers, type MemberComparison } from './compare.ts'
 import { dataFindings, treesCommand } from './findings.ts'
 
@@ -45,7 +46,8 @@ export function checkResultFor(
   const { verdict, zxid, examined, outliers } = comparison.verdict
   const noOutliers = { differing: [], resolvesDivergence: false }
   if (verdict === 'same') {
-    const detail = `equal up to ${hex64(zxid!)}${examined.acls ? '' : '; ACLs were not compared'}`
+    const caveat = examined.acls ? '' : `; ACLs were ${LIMITS.notCompared}`
+    const detail = `equal up to ${hex64(zxid!)}${caveat}`
     return { answer: 'yes', detail, ...noOutliers }
   }
   const [first] = dataFindings(comparison, target)

@@ -3,6 +3,7 @@ import { listExplanations } from '../../../src/operations/meta/explain.ts'
 import { ESSENTIAL_CODES, findingsText, isNote } from '../../../src/render/common/findings.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import type { Finding } from '../../../src/support/finding.ts'
+import { LIMITS } from '../../../src/support/plan-phrases.ts'
 
 const style = createStyle({ color: false, unicode: false })
 const note: Finding = { code: 'health.leader-young', severity: 'info', message: 'new leader', remedy: 'Wait.' }
@@ -52,9 +53,21 @@ test.each([
   ['divergence.acls-not-compared', 'a message'],
   ['roll.unverified-executor', 'a message'],
   ['health.next-start', 'not checked whether server 1 could complete a handshake'],
+  ['certs.no-ca', 'a message'],
+  ['compare.no-logs', 'a message'],
+  ['data.owner-mismatch', 'a message'],
+  ['health.exec-failed', 'a message'],
+  ['health.next-start', 'a message'],
+  ['health.restart-pending', 'a message'],
+  ['solr.in-progress', `${LIMITS.notChecked}: collection books`],
   ['data.dead-ephemerals', 'a message'],
 ])('%s is about something unknown or lost, so it is not a note', (code, message) => {
   expect(isNote({ code, severity: 'info', message })).toBe(false)
+})
+
+test('a note stays a note when it is reworded', () => {
+  expect(isNote({ ...note, message: 'the leader is new, and was not checked before' })).toBe(true)
+  expect(isNote({ ...note, code: 'solr.in-progress' })).toBe(true)
 })
 
 test('every essential code is in a catalogue', async () => {
