@@ -11,7 +11,7 @@ import { electionOrder } from '../datadir/startup/epoch/vote.ts'
 import { epochOf } from '../formats/zxid.ts'
 import { ascending, hex64, maxOf } from '../support/bigint.ts'
 import { type Check, type Refusal, refusal } from '../support/change.ts'
-import { PASSED_NOTE, UNCHECKED_NOTE } from '../support/plan-phrases.ts'
+import { PASSED_NOTE, reasonText, uncheckedNote } from '../support/plan-phrases.ts'
 
 /** The value of --accept that lets a quorum form without the latest data. */
 export const OLDER_DATA = 'older-data'
@@ -216,8 +216,8 @@ export function electionNotes({ members }: Election): readonly string[] {
   const read = members.filter(isRead).map(({ id, data }) => `server ${id} at ${hex64(data.lastZxid)}`)
   const unread = members.filter((member) => !isRead(member))
   return [
-    ...(read.length < 2 ? [] : [`${PASSED_NOTE}the order of the starts (${read.join(', ')})`]),
-    ...unread.map(({ id, data }) => `${UNCHECKED_NOTE}whether server ${id} has later data: ${data}`),
+    ...(read.length < 2 ? [] : [`${PASSED_NOTE}the order of the starts ${reasonText(read.join(', '))}`]),
+    ...unread.map(({ id, data }) => uncheckedNote(`whether server ${id} has later data`, String(data))),
   ]
 }
 

@@ -10,7 +10,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import { clock } from '../../support/clock.ts'
 import { groupBy } from '../../support/group.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
+import { LIMITS, reasonText } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { isLocalHost } from '../member-host.ts'
 import { observerMasterPortOf } from './member-config.ts'
@@ -175,6 +175,6 @@ export const misdirectedText = (faults: readonly PathFault[]): string =>
 /** `server 1 (reason), servers 2, 3 (reason)`. */
 export function uncheckedText(unchecked: Iterable<readonly [id: number, why: string]>): string {
   return [...groupBy([...unchecked], ([, why]) => why)]
-    .map(([why, group]) => `${nameList(group.map(([id]) => String(id)))} (${why})`)
+    .map(([why, group]) => `${nameList(group.map(([id]) => String(id)))} ${reasonText(why)}`)
     .join(', ')
 }

@@ -4,6 +4,7 @@ import type { Problem } from '../../config/security/verdict.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
+import { reasonText } from '../../support/plan-phrases.ts'
 import { nameList } from '../network/model.ts'
 import { type Remedy, remedyText } from '../remedies.ts'
 import type { UnsafeStop } from '../stop/verdict.ts'
@@ -136,6 +137,6 @@ export function examinedIfPassed(answers: readonly Answer[]): string | undefined
 export function unknownText(answers: readonly Answer[]): string {
   const unknowns = answers.filter((outcome) => outcome.answer === 'unknown')
   return [...groupBy(unknowns, ({ why }) => why)]
-    .map(([why, group]) => (serversOf(group).length === 0 ? why : `${nameList(serversOf(group))} (${why})`))
+    .map(([why, group]) => (serversOf(group).length === 0 ? why : `${nameList(serversOf(group))} ${reasonText(why)}`))
     .join('; ')
 }

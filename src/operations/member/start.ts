@@ -23,7 +23,7 @@ import {
 import { minOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import { UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
+import { uncheckedNote } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { type OwnWrites, writesNotOn } from '../data/repair/live-history.ts'
 import { type MemberReading, storedDataOf } from '../data/stored-data.ts'
@@ -105,7 +105,7 @@ export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: 
     }
   } catch (error) {
     nullOnFailure(error)
-    notes.push(`${UNCHECKED_NOTE}whether the leader has the writes of ${member.name}: ${(error as Error).message}`)
+    notes.push(uncheckedNote(`whether the leader has the writes of ${member.name}`, (error as Error).message))
   }
   const next = nextStartOf(member.id, rehearsed.copy.survey)
   const list = typeof next === 'string' ? undefined : next.list

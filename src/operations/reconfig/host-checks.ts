@@ -2,6 +2,7 @@
  * The host checks of a membership change: runs the preflight (disk, next start, dynamic file, quorum TLS, data) on the
  * hosts of the future members, and verifies their files afterwards.
  */
+
 import type { ServerLine } from '../../config/ensemble.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/release.ts'
 import { versionOfName } from '../../config/verdict/verdict.ts'
@@ -28,6 +29,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
+import { reasonText } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { type PreflightMember, preflight } from '../ensemble/preflight.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
@@ -227,7 +229,7 @@ export async function storedCheck(
   }
   const done = names(true).length === 0 ? [] : [`${stored} is stored by ${nameList(names(true))}`]
   const failure = all.find((result) => result.failure !== undefined)?.failure
-  const cause = failure === undefined ? '' : ` (${failure})`
+  const cause = failure === undefined ? '' : ` ${reasonText(failure)}`
   const open = names(null).length === 0 ? [] : [`${SETUP_GAPS.noFiles} ${nameList(names(null))}${cause}`]
   return { check, ok: open.length === 0 ? true : null, detail: [...done, ...open].join('; ') }
 }

@@ -20,7 +20,7 @@ import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
-import { LIMITS, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
+import { LIMITS, nextStepText, reasonText, STOP_REMOVED_LABEL, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { canaryParent, createCanary } from '../health/canary/parent.ts'
 import { storedCheck } from './host-checks.ts'
@@ -203,7 +203,9 @@ function votesCheck({ overview }: Settled, { membership }: CommittedConfig): Che
   if (reporting.length === 0) return { check, ok: null, detail: SETUP_GAPS.noVotes }
   const unreportedIds = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
   const rest =
-    unreportedIds.length === 0 ? '' : `; ${LIMITS.notChecked}: ${names(unreportedIds)} (${SETUP_GAPS.noAdmin})`
+    unreportedIds.length === 0
+      ? ''
+      : `; ${LIMITS.notChecked}: ${names(unreportedIds)} ${reasonText(SETUP_GAPS.noAdmin)}`
   return { check, ok: true, detail: `confirmed by ${reporting.length} of ${membership.servers.size} members${rest}` }
 }
 
@@ -223,7 +225,7 @@ function staleEntries({ target: { source, servers }, removed, stopping, updatesI
   const listed = removed.filter(({ answer }) => !updatesInventory || (!stopping && answer !== null))
   const ids = listed.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
   if (source.kind !== 'inventory' || ids.length === 0) return ''
-  return `; once retired, delete ${names(ids)} from ${source.file}`
+  return nextStepText(`once retired, delete ${names(ids)} from ${source.file}`)
 }
 
 export const safeToStop = (id: number): string => `safe to stop server ${id}`
@@ -244,6 +246,10 @@ function removedChecks(checks: readonly Check[], { removed, stopping }: VerifyCo
     }
     if (stopping) return { check, ok: true, detail: VERIFIED_EARLIER }
     const detailText = member.answer === null ? 'it was already down' : 'it runs as a non-voter until it is stopped'
-    return { check, ok: true, detail: `${VERIFIED_EARLIER}; ${detailText} (POST7: stop and disable it)` }
+    return {
+      check,
+      ok: true,
+      detail: `${VERIFIED_EARLIER}; ${detailText} (${STOP_REMOVED_LABEL}: stop and disable it)`,
+    }
   })
 }

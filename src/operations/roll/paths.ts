@@ -19,7 +19,7 @@ import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { refusal } from '../../support/change.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
-import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
+import { clauseList, PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
 import { readConfig } from './member-config.ts'
@@ -99,7 +99,10 @@ const relevantFaults = ({ faults }: PathReport, ids: readonly number[]): PathRep
 function notesOf({ passed, unchecked }: PathReport): readonly string[] {
   const ports = 'quorum and election ports'
   const notes: string[] = []
-  if (passed.length > 0) notes.push(`${PASSED_NOTE}${plural(passed.length, 'path')} to the ${ports}; ${IDLE_CAVEAT}`)
+  if (passed.length > 0) {
+    const probed = `${plural(passed.length, 'path')} to the ${ports}`
+    notes.push(`${PASSED_NOTE}${clauseList([probed, IDLE_CAVEAT])}`)
+  }
   if (unchecked.size > 0) notes.push(`${UNCHECKED_NOTE}the paths to the ${ports} from ${uncheckedText(unchecked)}`)
   return notes
 }

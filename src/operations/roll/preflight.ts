@@ -24,7 +24,7 @@ import { listDifferences, type Membership } from '../../net/observe/membership.t
 import { throwIfRefused } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
+import { clauseList, PASSED_NOTE, reasonText, uncheckedNote } from '../../support/plan-phrases.ts'
 import { type Preflight, type PreflightMember, preflight } from '../ensemble/preflight.ts'
 import { rollFinding } from './findings.ts'
 import { executorOf } from './runtime.ts'
@@ -201,16 +201,16 @@ export async function requirePreflight(view: RollView, step: RollStep, surveys: 
 export function preflightNotes(answers: readonly Answer[]): readonly string[] {
   const questions = [...groupBy(answers, ({ question }) => question)]
   const clauses = (subset: readonly (readonly [Question, unknown])[]): string =>
-    subset.map(([question]) => QUESTIONS[question]).join('; ')
+    clauseList(subset.map(([question]) => QUESTIONS[question]))
   const passed = questions.filter(([, all]) => examinedIfPassed(all) !== undefined)
   // A result for the whole ensemble names no server, so the note lists what was examined.
   const checked = passed.map(([question, all]) =>
-    all[0]!.server === null ? `${QUESTIONS[question]} (${examinedIfPassed(all)})` : QUESTIONS[question],
+    all[0]!.server === null ? `${QUESTIONS[question]} ${reasonText(examinedIfPassed(all)!)}` : QUESTIONS[question],
   )
   const open = groupBy(questions, ([, all]) => unknownText(all) || undefined)
   return [
-    ...(passed.length === 0 ? [] : [`${PASSED_NOTE}${checked.join('; ')}`]),
-    ...[...open].map(([where, same]) => `${UNCHECKED_NOTE}whether ${clauses(same)}: ${where}`),
+    ...(passed.length === 0 ? [] : [`${PASSED_NOTE}${clauseList(checked)}`]),
+    ...[...open].map(([where, same]) => uncheckedNote(`whether ${clauses(same)}`, where)),
   ]
 }
 

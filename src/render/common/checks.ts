@@ -1,7 +1,15 @@
 /* The text of the checks before and after a change, and the rules for which of them are only counted. */
 
 import type { ChangeResult, Check } from '../../support/change.ts'
-import { QUORUM_CHECK, statesLimit, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
+import {
+  hasReason,
+  nextStepOf,
+  QUORUM_CHECK,
+  reasonText,
+  STOP_REMOVED_LABEL,
+  statesLimit,
+  VERIFIED_EARLIER,
+} from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
 import { findingsText, hiddenText } from './findings.ts'
@@ -40,7 +48,7 @@ export function checksText(verified: readonly Check[], style: Style): string {
   const summary = `${style.color.green('verified')}: ${countsText([`${count} passed`], reasons, style)}`
 
   // Only the first clause of a reminder is the same on every run.
-  const next = verified.flatMap(({ check, detail }) => (isReminder(check) ? (/; (.*)/s.exec(detail)?.[1] ?? []) : []))
+  const next = verified.flatMap(({ check, detail }) => (isReminder(check) ? (nextStepOf(detail) ?? []) : []))
   const nextText = next.map((step) => `next: ${printable(step)}\n`).join('')
   return `${lines(shown)}${shown.length === checks.length ? '' : summary}${nextText}`
 }
@@ -55,7 +63,10 @@ export function verifiedText(
 
 /** Warnings, the instruction to stop a removed server (POST7) and the state of a stopped roll are always printed. */
 const isPlainPass = ({ check, ok, detail }: Check): boolean =>
-  ok === true && !statesLimit(detail) && !detail.includes('POST7') && ![QUORUM_CHECK, 'warning'].includes(check)
+  ok === true &&
+  !statesLimit(detail) &&
+  !detail.includes(STOP_REMOVED_LABEL) &&
+  ![QUORUM_CHECK, 'warning'].includes(check)
 
 function checkLine({ check, ok, detail }: Check, style: Style): string {
   if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
@@ -84,13 +95,13 @@ const STEPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
 /** These checks are reminders that never run. */
 export const isReminder = (check: string): boolean => /^(PRE|POST)8\b/.test(check)
 
-/** Whether the setup is the only reason in a text. The reasons of single members are in parentheses. */
+/** Whether the setup is the only reason in a text. */
 export function isSetupGap(text: string): boolean {
   const rest = Object.values(SETUP_GAPS).reduce(
-    (left, gap) => left.replaceAll(`(${gap})`, '').replaceAll(gap, ''),
+    (left, gap) => left.replaceAll(reasonText(gap), '').replaceAll(gap, ''),
     text,
   )
-  return rest !== text && !rest.includes('(')
+  return rest !== text && !hasReason(rest)
 }
 
 /** `gaps` has the reason of each check that the setup never runs. */

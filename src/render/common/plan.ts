@@ -6,6 +6,7 @@ import type { ChangeResult, Loss, Plan, PlanResult, PlanStep } from '../../suppo
 import type { Finding } from '../../support/finding.ts'
 import { groupBy, runsOf } from '../../support/group.ts'
 import {
+  clausesOf,
   isNewFileDetail,
   NOTHING_TO_UNDO,
   PASSED_NOTE,
@@ -108,12 +109,6 @@ function noteLines(notes: readonly string[], counted: readonly Finding[], style:
   const lines = notes.filter((note) => !passed.includes(note) && !unchecked.includes(note)).map(line)
   if (count + gaps.length === 0) return lines
   return [...lines, `  note:  ${countsText([`${plural(count, 'pre-check')} passed`], gaps, style)}`]
-}
-
-/** The checks that a note lists: `checked: A; B (evidence)` or `not checked: A; B: reason`. */
-function clausesOf(note: string): readonly string[] {
-  const [, list = ''] = note.replace(/\(.*?\)/g, '').split(': ')
-  return list.split('; ')
 }
 
 export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult, style: Style): string {

@@ -2,7 +2,7 @@ import type { ChangeAborted, ChangeStatus, Changes } from '../../change/ensemble
 import type { PreCheck } from '../../operations/reconfig/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
-import { precheckMessage } from '../../support/plan-phrases.ts'
+import { precheckMessage, soleReasonOf } from '../../support/plan-phrases.ts'
 import { checksText, countsText, isReminder, isSetupGap } from '../common/checks.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -59,9 +59,9 @@ function checkName(check: string, { verbose }: Style): string {
   return /^(joiner|member) \d+$/.test(check) ? `${check}  ` : ''
 }
 
-/** Merges the checks whose details end with the same reason in parentheses. */
+/** Merges the checks whose details end with the same reason. */
 function byReason(checks: PreChecks): PreChecks {
-  const groups = groupBy(checks, (check) => /^[^(]*\(([^(]+)\)$/.exec(check.detail)?.[1] ?? check)
+  const groups = groupBy(checks, (check) => soleReasonOf(check.detail) ?? check)
   return [...groups].map(([reason, group]) => {
     if (typeof reason !== 'string' || group.length === 1) return group[0]!
     const all = (field: 'check' | 'about'): readonly string[] => [...new Set(group.map((check) => check[field]))]
