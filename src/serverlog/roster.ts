@@ -1,7 +1,9 @@
 /* Decides which server or client wrote each stream and event. */
+
 import { basename, dirname } from 'node:path'
 import { getOrInsert, groupBy } from '../support/group.ts'
 import type { LogEvent, Stream } from './events.ts'
+import { CLIENT_NAME, numberedName } from './member-names.ts'
 import type { Member } from './members.ts'
 import { withoutPid } from './scanner.ts'
 import { serversOf } from './twins.ts'
@@ -124,8 +126,8 @@ function newMember({ tag, file }: Stream, owner: Owner | undefined, hasDuplicate
   const isClient = owner === undefined
   const [, host, program] = HOST_AND_PROCESS.exec(tag) ?? []
   const location = host === undefined ? `of ${origin}` : `on ${host} (${program})`
-  const kind = isClient ? 'client' : 'server'
-  const qualifier = hasDuplicateId ? ` (${origin})` : ''
-  const name = id === null ? `the ${kind} ${location}` : `server ${id}${qualifier}`
+  const kind = isClient ? CLIENT_NAME : 'the server'
+  const place = hasDuplicateId ? origin : undefined
+  const name = id === null ? `${kind} ${location}` : numberedName(id, place)
   return { id, name, origin, isClient, files: [], votes: new Map(), events: [], states: [], lastTime: Number.NaN }
 }

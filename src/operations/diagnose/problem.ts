@@ -4,6 +4,7 @@
  * The times of a log without timestamps are NaN. Throughout the diagnosis, a negated comparison such as `!(a < b)` is
  * meant to hold for an unknown time too.
  */
+import { numberedName } from '../../serverlog/member-names.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import type { Severity } from '../../support/finding.ts'
@@ -87,7 +88,7 @@ export function secondsText(ms: number): string {
 export function namesOf(events: readonly Pick<MemberEvent, 'member'>[]): string {
   const members = [...new Set(events.map(({ member }) => member))].sort((a, b) => (a.id ?? 0) - (b.id ?? 0))
   if (members.length === 1) return members[0]!.name
-  const areNumbered = members.every(({ id, name }) => name === `server ${id}`)
+  const areNumbered = members.every(({ id, name }) => id !== null && name === numberedName(id))
   const names = members.map(({ id, name }) => (areNumbered ? String(id) : name))
   return `${areNumbered ? 'servers ' : ''}${listText(names)}`
 }

@@ -2,6 +2,7 @@
 
 import { SWAPS_DIRECTORIES } from '../../config/patch-releases.ts'
 import type { Fact } from '../../datadir/resolve/fact.ts'
+import { numberedName } from '../../serverlog/member-names.ts'
 import type { Member } from '../../serverlog/members.ts'
 import type { ExaminedDirectory } from './directories.ts'
 import { type DiagnosedClient, type DiagnosedServer, isoOrNull } from './result.ts'
@@ -35,7 +36,7 @@ function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefin
   const known = <T>(fact: Fact<T> | undefined): T | null => (fact && fact.status !== 'unknown' ? fact.value : null)
   return {
     id,
-    name: member.name ?? (id === null ? `the server of ${examined?.directory}` : `server ${id}`),
+    name: member.name ?? (id === null ? `the server of ${examined?.directory}` : numberedName(id)),
     version: version ?? null,
     dataDir: dataDir ?? known(evidence?.dataDir),
     dataLogDir: dataLogDir ?? known(evidence?.dataLogDir),

@@ -1,6 +1,7 @@
 /* The detail sections of a diagnosis: routine records, servers, clients and the timeline. */
 
 import type { DiagnoseResult } from '../../operations/diagnose/result.ts'
+import { idAndPlaceOf, isClientName } from '../../serverlog/member-names.ts'
 import { clockText, countText, preciseClockText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
@@ -26,7 +27,7 @@ export function serverLines(result: DiagnoseResult, { color }: Style): readonly 
   const { servers, health } = result
   const rows = servers.map(({ id, name, version, role, state, lastTime, dataDir, dataLogDir }) =>
     [
-      id === null ? null : name.replace('server ', ''),
+      id === null ? null : idAndPlaceOf(name),
       version,
       role,
       state,
@@ -74,7 +75,7 @@ export function timelineLines(result: DiagnoseResult, { color }: Style, maxRows:
     if (!isShown(i)) return i === 0 || isShown(i - 1) ? [['...', '', '', '']] : []
     const clock = time === null ? '-' : preciseClockText(time)
     if (event === undefined) return [[clock, '', color.yellow(text), '']]
-    const unnamed = event.serverName.startsWith('the client') ? 'client' : '-'
+    const unnamed = isClientName(event.serverName) ? 'client' : '-'
     const name = event.server === null ? unnamed : printable(event.serverName)
     return [[clock, name, text, color.dim(printable(`${event.file}:${event.line}`))]]
   })

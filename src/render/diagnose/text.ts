@@ -1,5 +1,6 @@
 import { listText } from '../../operations/diagnose/problem.ts'
 import type { DiagnoseResult, DiagnosisFinding } from '../../operations/diagnose/result.ts'
+import { isClientName, isNumberedName, withoutServerName } from '../../serverlog/member-names.ts'
 import { groupBy } from '../../support/group.ts'
 import { clockText, countOf, countText } from '../common/amounts.ts'
 import { findingLocations, headline, hiddenText } from '../common/findings.ts'
@@ -163,7 +164,7 @@ export function withoutRepeats(findings: readonly DiagnosisFinding[]): readonly 
     const { source, member, severity, code, message, remedy, consequenceOf } = finding
     if (source === 'lint') return `${severity} ${code} ${message}`
     if (source === 'input' && severity === 'info') {
-      return `${code} ${remedy} ${message.replace(/server \d+ \(.*?\)/, '')}`
+      return `${code} ${remedy} ${withoutServerName(message)}`
     }
     return source === 'health' && member !== undefined
       ? `${severity} ${code} ${message} ${remedy} ${consequenceOf}`
@@ -228,8 +229,8 @@ export function nextText({ next, nextHost }: DiagnosisFinding): string | undefin
 }
 
 function hostOwner(name: string): string {
-  if (name.startsWith('server ')) return name
-  return name.startsWith('the client') ? 'that client' : 'that server'
+  if (isNumberedName(name)) return name
+  return isClientName(name) ? 'that client' : 'that server'
 }
 
 export function whenText({ time, until, count = 1 }: DiagnosisFinding): string | undefined {

@@ -10,6 +10,7 @@ import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
 import { epochIn } from '../../../ensemble/survey/epochs.ts'
 import { SERVER_LOG_FINDINGS } from '../../../serverlog/findings.ts'
+import { numberedName } from '../../../serverlog/member-names.ts'
 import { type Finding, findingFactory } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -25,7 +26,7 @@ const knownFinding = findingFactory({ ...DATA_FINDINGS, ...SERVER_LOG_FINDINGS }
 export function hostFindings(bundle: Bundle, present: Present): readonly Draft[] {
   const memberFindings = bundle.members.flatMap((member) => {
     const config = member.files.find(({ kind, status }) => kind === 'config' && status === 'read')?.source
-    const host = { id: member.id, name: `server ${member.id}` }
+    const host = { id: member.id, name: numberedName(member.id) }
     const inquiry = config === undefined ? undefined : { command: 'data doctor', args: quoted(config), host }
     const onDisk = [
       ...missingDirectories(member),

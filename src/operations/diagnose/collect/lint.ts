@@ -1,4 +1,5 @@
 /* Lints the configurations in a bundle. Their paths and host names refer to the members and are not resolved here. */
+
 import { join } from 'node:path'
 import { keysOf } from '../../../config/file-membership.ts'
 import { loadMember } from '../../../config/files/load.ts'
@@ -8,6 +9,7 @@ import type { Member } from '../../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../../config/release.ts'
 import { predictVerdict, type Verdict } from '../../../config/verdict/verdict.ts'
 import type { Facts } from '../../../serverlog/events.ts'
+import { numberedName } from '../../../serverlog/member-names.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { ruleFindings } from '../../config/lint.ts'
 import type { Draft } from '../draft.ts'
@@ -39,7 +41,7 @@ export function lintBundle(bundle: Bundle, servers: readonly Pick<Facts, 'versio
       const { collected } = judged.find(({ member }) => found.file?.startsWith(join(member.file, '../'))) ?? judged[0]!
       const { source } = collected.files.find(({ kind }) => kind === 'config')!
       const { id } = collected
-      const inquiry = { command: 'config lint', args: quoted(source), host: { id, name: `server ${id}` } }
+      const inquiry = { command: 'config lint', args: quoted(source), host: { id, name: numberedName(id) } }
       const finding: Draft = { ...found, member: String(id), source: 'lint', inquiry }
       // A fault that may prevent a start is the best lead for a server that does not run.
       const mayBeCause = isCause(collected.process === 'absent' ? { ...finding, severity: 'error' } : finding)

@@ -1,6 +1,8 @@
 /* Notes about the completeness of a bundle. */
+
 import { join } from 'node:path'
 import { POD_PERMISSIONS } from '../../../net/platform/model.ts'
+import { numberedName } from '../../../serverlog/member-names.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { incomplete } from '../inputs.ts'
@@ -49,7 +51,7 @@ export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>)
   })
 }
 
-const nameOf = ({ id, host }: CollectedMember): string => `server ${id} (${host})`
+const nameOf = ({ id, host }: CollectedMember): string => numberedName(id, host)
 
 function problemNote(problem: CollectionProblem, collected: CollectedMember): Finding {
   const { id, host, answered, platform } = collected

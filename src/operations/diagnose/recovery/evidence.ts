@@ -3,6 +3,7 @@
 import { type CommandTarget, memberCommand } from '../../../ensemble/member-command.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { containerOf } from '../../../net/platform/container.ts'
+import { numberedName } from '../../../serverlog/member-names.ts'
 import { attemptUnless, ZkopsError } from '../../../support/errors.ts'
 import type { CollectedMember } from '../collect/result.ts'
 import type { Draft } from '../draft.ts'
@@ -64,7 +65,7 @@ export function memberFacts(faults: readonly Draft[], evidence: Evidence): reado
       ...observed[i],
       ...member,
       ...(hostFacts?.hasData === undefined && loggedEpochs(ownFaults)),
-      name: id === null ? host : `server ${id}`,
+      name: id === null ? host : numberedName(id),
       logged: servers.find((server) => server.id === id || all.length === 1),
       listsNoPeer: entries === undefined ? undefined : hasPeers && entries <= 1,
       isOverruled: overruled.includes(id) && member.condition !== 'serving',
