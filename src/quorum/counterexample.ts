@@ -41,15 +41,18 @@ function whenText(step: number, phase: Phase, unavailable: string): string {
   return texts[phase]
 }
 
+/** Ends each `neededText`. A table omits it. */
+export const NEEDED_SUFFIX = ' needed'
+
 /** Describes what a quorum requires. */
 export function neededText(membership: Membership): string {
   const { groups, weights } = membership
   if (groups.size > 0) {
     const groupCount = [...groups.values()].filter((ids) => ids.some((id) => (weights.get(id) ?? 1) > 0)).length
-    return `a majority of weight in ${Math.floor(groupCount / 2) + 1} of ${groupCount} groups needed`
+    return `a majority of weight in ${Math.floor(groupCount / 2) + 1} of ${groupCount} groups${NEEDED_SUFFIX}`
   }
   const voters = votersOf(membership).length
-  return `${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? 'voter' : 'voters'} needed`
+  return `${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? 'voter' : 'voters'}${NEEDED_SUFFIX}`
 }
 
 function sharesOf(quorum: readonly number[], membership: Membership): string {

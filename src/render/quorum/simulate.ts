@@ -1,5 +1,7 @@
 /* Renders a simulated plan as a diagram with one row per membership, and reports its problems. */
+
 import type { SimulatedStep, SimulateResult } from '../../operations/quorum/simulate.ts'
+import { NEEDED_SUFFIX } from '../../quorum/counterexample.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
 
@@ -13,7 +15,7 @@ export function simulationText(result: SimulateResult, style: Style): string {
   const rows = result.steps.map((step) => [
     step.action === 'now' ? 'now' : `${step.n}. ${step.action}`,
     ...step.servers.map((server) => mark(server, style)),
-    step.needed.replace(/ needed$/, ''),
+    step.needed.replace(NEEDED_SUFFIX, ''),
     step.survives < 0 ? 'no quorum' : String(step.survives),
   ])
   const [title, ...lines] = columns([head, ...rows])
