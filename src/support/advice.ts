@@ -16,3 +16,9 @@ export const SET_ASIDE =
 export function whileStopped(action: string): string {
   return `If "zkops health check --local" on its host reports no other error, stop the server, ${action}, and start it.`
 }
+
+/** The flag that makes an oversized record readable. Commands that only read follow this advice by themselves. */
+export const largerLimitFlag = (bytes: number | undefined): string => `--jute-maxbuffer ${bytes}`
+
+/** Whether a text contains a `largerLimitFlag` with a size. */
+export const asksForLimit = (text = ''): boolean => /--jute-maxbuffer \d/.test(text)

@@ -11,6 +11,7 @@
  *
  * A snapshot loads if it is valid for any server settings. The optional sections are detected from the trailing bytes.
  */
+
 import { FormatError } from '../formats/errors.ts'
 import { INT_BYTES, LONG_BYTES } from '../formats/jute/reader.ts'
 import { juteWriter } from '../formats/jute/writer.ts'
@@ -27,6 +28,7 @@ import {
 import { PERM } from '../formats/txnlog/perms.ts'
 import { encodeAcls } from '../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../formats/txnlog/types.ts'
+import { largerLimitFlag } from '../support/advice.ts'
 import { LOAD, type TreeKernel } from './kernel/tree-kernel.ts'
 import { RULE } from './rules.ts'
 import type { Tree } from './tree.ts'
@@ -243,7 +245,7 @@ class SnapshotLoader {
 /** A length above the limit is either damage or a znode from servers with a higher limit. */
 function badLengthMessage(bytes: number): string {
   if (bytes < 0) return `a znode has an unreasonable length (${bytes})`
-  return `a znode has ${bytes} bytes, more than this jute.maxbuffer allows; if the servers use a larger limit, pass --jute-maxbuffer ${bytes}`
+  return `a znode has ${bytes} bytes, more than this jute.maxbuffer allows; if the servers use a larger limit, pass ${largerLimitFlag(bytes)}`
 }
 
 /** Loads the tree of a server without a snapshot (DataTree's constructor), with /zookeeper/config since 3.5. */

@@ -9,6 +9,7 @@
 import { ANY_JUTE_MAXBUFFER, DEFAULT_JUTE_MAXBUFFER, payloadLimit } from '../../formats/txnlog/scan.ts'
 import { follows } from '../../formats/zxid.ts'
 import { spoolStdin } from '../../io/stdin-copy.ts'
+import { asksForLimit } from '../../support/advice.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -100,7 +101,6 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
 
 /** For commands that only read. If the default limit is too low for a record, a second pass accepts any size. */
 export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
-  const asksForLimit = (text = ''): boolean => /--jute-maxbuffer \d/.test(text)
   const again = (): Promise<OpenTree> => openTree({ ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER })
   if (options.juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) return openTree(options)
   return openTree(options).then(
