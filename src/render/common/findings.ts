@@ -24,8 +24,6 @@ export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
   'health.backup-age',
   'health.exec-failed',
   'health.keeper',
-  'health.next-start',
-  'health.restart-pending',
   'inspect.history-omitted',
   'inspect.history-start',
   'inspect.no-watches',
@@ -67,9 +65,13 @@ export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
   'story.nothing',
 ])
 
+/** An `info` finding with one of these codes is either a limit of the check or a silenced fault. */
+const LIMIT_UNLESS_SILENCED: ReadonlySet<string> = new Set(['health.next-start', 'health.restart-pending'])
+
 /** Whether a finding is only counted without --verbose. */
-export function isNote({ severity, code, message }: Finding): boolean {
+export function isNote({ severity, code, message, evidence }: Finding): boolean {
   if (severity !== 'info') return false
+  if (LIMIT_UNLESS_SILENCED.has(code)) return evidence?.silenced !== undefined
   // Only some findings of this code report a skipped collection, and no field tells them apart.
   if (code === 'solr.in-progress') return !statesLimit(message)
   return !ESSENTIAL_CODES.has(code) && !UNKNOWN_CODE.test(code)

@@ -70,6 +70,10 @@ test('a note stays a note when it is reworded', () => {
   expect(isNote({ ...note, code: 'solr.in-progress' })).toBe(true)
 })
 
+test.each(['health.next-start', 'health.restart-pending'])('a silenced %s is a note', (code) => {
+  expect(isNote({ ...note, code, evidence: { silenced: 'warning' } })).toBe(true)
+})
+
 test('every essential code is in a catalogue', async () => {
   const known = (await listExplanations()).map(({ code }) => code)
   expect([...ESSENTIAL_CODES].filter((code) => !known.includes(code))).toEqual([])
