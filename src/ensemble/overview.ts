@@ -194,7 +194,17 @@ const epochOrZero = ({ answer }: ObservedMember): bigint => epochOf(answer?.zxid
 export function memberName(member: ObservedMember): string {
   const id = idOf(member)
   const { host, clientPort, securePort } = member.address
-  return id === null ? hostText(host, clientPort ?? securePort) : `server ${id}`
+  return id === null ? hostText(host, clientPort ?? securePort) : serverName(id)
+}
+
+const serverName = (id: number | string): string => `server ${id}`
+
+/** A message whose subject is a member. `startsWithMember` recognizes it even if the member has no id. */
+export const memberStateText = (name: string, state: string): string => `${name} is ${state}`
+
+/** Whether a message begins with the name of the member that has this `memberKey`. */
+export function startsWithMember(message: string, key: string): boolean {
+  return message.startsWith(`${serverName(key)} `) || message.startsWith(memberStateText(key, ''))
 }
 
 /** Like memberName, but without the prefix `server`, which findings add themselves. */

@@ -5,6 +5,7 @@
  *
  * Perfdata thresholds are exclusive and those of zkops are inclusive. The difference is not visible in a graph.
  */
+import { startsWithMember } from '../../ensemble/overview.ts'
 import type { CanaryResult } from '../../operations/health/canary/run.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import type { HealthMetric } from '../../operations/health/metrics.ts'
@@ -97,9 +98,7 @@ export function nagiosUnknown(message: string): string {
 }
 
 const findingLine = ({ member, message }: Finding): string =>
-  member === undefined || [`server ${member} `, `${member} is `].some((name) => message.startsWith(name))
-    ? message
-    : `server ${member}: ${message}`
+  member === undefined || startsWithMember(message, member) ? message : `server ${member}: ${message}`
 
 /** A `|` would start the perfdata. */
 const sanitize = (text: string): string => printable(text).replaceAll('|', '/')

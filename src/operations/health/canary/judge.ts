@@ -4,7 +4,7 @@ import type { Threshold } from '../../../config/inventory/inventory.ts'
 import { areAllMembersKnown, membersUnknown } from '../../../ensemble/clients/query-all.ts'
 import type { ObservedTarget } from '../../../ensemble/observe-target.ts'
 import { cutOffHint } from '../../../ensemble/outage.ts'
-import { memberKey, memberName, type Overview } from '../../../ensemble/overview.ts'
+import { memberKey, memberName, memberStateText, type Overview } from '../../../ensemble/overview.ts'
 import { hasUnlistedVoters } from '../../../ensemble/reachability.ts'
 import { type Remedy, remedyText } from '../../../ensemble/remedies.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
@@ -152,7 +152,10 @@ export function coverageFindings(observed: ObservedTarget): readonly Finding[] {
   const cutOff = overview.members
     .filter(({ unreachable }) => unreachable === 'cut-off')
     .map((member): Issue => {
-      const message = `${memberName(member)} is not reachable from here (${member.failures.at(-1)?.message}); its state is unknown`
+      const message = memberStateText(
+        memberName(member),
+        `not reachable from here (${member.failures.at(-1)?.message}); its state is unknown`,
+      )
       return { severity: 'warning', member, message, remedy: cutOffHint({ members: [member] }) }
     })
   const untested = [

@@ -3,7 +3,7 @@
 import type { PortAnswer } from '../../../ensemble/client-ports/check.ts'
 import type { ClientPortKind } from '../../../ensemble/client-ports/configured.ts'
 import type { PortFault } from '../../../ensemble/client-ports/judge.ts'
-import { memberKey, memberName, type Overview } from '../../../ensemble/overview.ts'
+import { memberKey, memberName, memberStateText, type Overview } from '../../../ensemble/overview.ts'
 import { isCountedByLeader } from '../../../ensemble/reachability.ts'
 import { type ObservedMember, platformOf, sessionTimeoutOf, stateOf } from '../../../net/observe/model.ts'
 import { secondsText } from '../../../support/duration.ts'
@@ -25,7 +25,10 @@ function unresolvedIssues({ members }: Overview): readonly Issue[] {
     .map((member) => ({
       severity: 'warning',
       member,
-      message: `${memberName(member)} is reachable only through exec: ${member.address.host} does not resolve on this host`,
+      message: memberStateText(
+        memberName(member),
+        `reachable only through exec: ${member.address.host} does not resolve on this host`,
+      ),
     }))
 }
 
@@ -46,7 +49,7 @@ function networkIssues(overview: Overview): readonly Issue[] {
         // If an advertised address fails, clients on this host cannot use the member either.
         severity: synced && byDesign !== undefined ? 'info' : 'warning',
         member,
-        message: `${memberName(member)} is not reachable from here (${why}); ${state}`,
+        message: memberStateText(memberName(member), `not reachable from here (${why}); ${state}`),
         evidence: { countedByLeader: synced },
         remedy: platform?.state === 'down' ? OTHER_CONTAINER : platform?.remedy,
       }
