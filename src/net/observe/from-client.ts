@@ -10,8 +10,10 @@ import { serverIdOfSession } from '../client/session-id.ts'
 import { probeSession } from '../client/session-probe.ts'
 import { isKeeper, KEEPER, KEEPER_ROOT, keeperMembership, notInAllowList } from './keeper.ts'
 import { type Membership, membershipOf } from './membership.ts'
-import { type MemberResponse, nothingReported } from './model.ts'
+import { type MemberResponse, nothingReported, ownData } from './model.ts'
 import { exchangeOptions, noClientPort, type SourceContext, sessionEndpoint } from './source.ts'
+
+const STATUS_DATA = ownData((its) => `${its} role, zxid, version and metrics`)
 
 export async function fromClient(context: SourceContext): Promise<MemberResponse> {
   const started = performance.now()
@@ -25,7 +27,7 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
     membership,
     missingData: [
       {
-        what: 'its role, zxid, version and metrics',
+        ...STATUS_DATA,
         why: 'neither the AdminServer nor four-letter commands are available',
         setting: '4lw.commands.whitelist=srvr,mntr,conf',
       },
@@ -48,7 +50,7 @@ export async function detectKeeperBySession(context: SourceContext): Promise<Mem
     state: 'serving',
     ...nothingReported(),
     answerMs: 0,
-    missingData: [notInAllowList('its role, zxid, version and metrics', 'srvr and mntr')],
+    missingData: [notInAllowList(STATUS_DATA, 'srvr and mntr')],
   }
   const { membership } = await configZnode({ ...context, answer })
   return membership === null ? undefined : { ...answer, membership, answerMs: performance.now() - started }

@@ -2,13 +2,21 @@
  * Queries a member with four-letter commands: srvr, which is allowed by default, and mntr and conf if whitelisted.
  * The server that responds on the client port is taken to be the member, whatever id it reports.
  */
+
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import { isKeeperLooking, isKeeperReply, KEEPER, keeperVersion, keeperZxid, notInAllowList } from './keeper.ts'
 import { idFrom, metricsFrom, mntrEntries, srvrFields, srvrMetrics, stateFrom, versionFrom, zxidFrom } from './keys.ts'
 import { membershipOfConf, settingsOfConf } from './membership.ts'
-import { type MemberResponse, type Metrics, type MissingData, nothingReported } from './model.ts'
+import {
+  type DataName,
+  type MemberResponse,
+  type Metrics,
+  type MissingData,
+  nothingReported,
+  ownData,
+} from './model.ts'
 import { clientEndpoint, exchangeOptions, noClientPort, orUndefined, type SourceContext } from './source.ts'
 
 export async function fromFourLetter(context: SourceContext): Promise<MemberResponse> {
@@ -68,9 +76,9 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
   if (state === undefined) return undefined
 
   const missingData: MissingData[] = []
-  if (srvr === '') missingData.push(notInAllowList('its zxid', 'srvr'))
+  if (srvr === '') missingData.push(notInAllowList(ZXID_DATA, 'srvr'))
   if (mntr === '') missingData.push(notInAllowList(COMMAND_DATA.mntr!, 'mntr'))
-  if (conf === '') missingData.push(notInAllowList('its id', 'conf'))
+  if (conf === '') missingData.push(notInAllowList(ID_DATA, 'conf'))
 
   const settings = settingsOfConf(conf)
   return {
@@ -112,15 +120,18 @@ function noAnswer(where: string, srvr: string): ZkopsError {
   return new ZkopsError('server.answer', `${where} sent an invalid response to srvr`, { hint })
 }
 
-const COMMAND_DATA: Readonly<Record<string, string>> = {
-  srvr: 'its role, zxid and version',
-  mntr: 'its metrics beyond those of srvr',
-  conf: 'its limits and its view of the membership',
+const ZXID_DATA = ownData((its) => `${its} zxid`)
+const ID_DATA = ownData((its) => `${its} id`)
+
+const COMMAND_DATA: Readonly<Record<string, DataName>> = {
+  srvr: ownData((its) => `${its} role, zxid and version`),
+  mntr: ownData((its) => `${its} metrics beyond those of srvr`),
+  conf: ownData((its) => `${its} limits and ${its} view of the membership`),
 }
 
 /** Reports a command that the whitelist blocks. Other failures are omitted, because no setting would fix them. */
 export function notAllowed(answer: string | undefined, command: string): readonly MissingData[] {
   if (answer === undefined || !isNotAllowed(answer, command)) return []
   const why = `${command} is not in the whitelist`
-  return [{ what: COMMAND_DATA[command]!, why, setting: `4lw.commands.whitelist=srvr,mntr,conf` }]
+  return [{ ...COMMAND_DATA[command]!, why, setting: `4lw.commands.whitelist=srvr,mntr,conf` }]
 }

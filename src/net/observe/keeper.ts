@@ -9,9 +9,10 @@
  * It closes the connection without a reply if a command is not allowed. Its zxids have no epoch, and its session ids do
  * not contain the server id. Source: src/Coordination/FourLetterCommand.cpp and RaftServerConfig.h in ClickHouse.
  */
+
 import { ZkopsError } from '../../support/errors.ts'
 import { type Membership, membershipOf } from './membership.ts'
-import { addressKey, type MissingData, type ObservedMember } from './model.ts'
+import { addressKey, type DataName, type MissingData, type ObservedMember } from './model.ts'
 
 export const KEEPER = 'ClickHouse Keeper'
 export const KEEPER_ROOT = '/keeper'
@@ -44,10 +45,10 @@ export function keeperMembership(text: string): Membership | null {
   return membershipOf(lines, 'config-znode')
 }
 
-export function notInAllowList(what: string, commands: string): MissingData {
+export function notInAllowList(data: DataName, commands: string): MissingData {
   const setting = 'keeper_server.four_letter_word_allow_list'
   const remedy = `Add srvr, mntr and conf to ${setting} (four_letter_word_white_list in old releases).`
-  return { what, why: `${KEEPER} did not answer ${commands}`, setting, remedy }
+  return { ...data, why: `${KEEPER} did not answer ${commands}`, setting, remedy }
 }
 
 /** Throws `refused.keeper` if one of the members is a Keeper. */

@@ -11,7 +11,7 @@ import type { Route } from '../transport.ts'
 import { fromAdmin } from './from-admin.ts'
 import { EmptyReply, fromFourLetter } from './from-four-letter.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
-import { nothingReported } from './model.ts'
+import { nothingReported, ownData } from './model.ts'
 import { withPlatformState } from './platform-state.ts'
 import { failureOf, type SourceContext, type SourceQuery } from './source.ts'
 
@@ -108,7 +108,7 @@ function withAdminProblem(answer: MemberResponse, failure: SourceFailure | undef
   const remedy = ADMIN_REMEDIES[failure?.code ?? '']
   if (failure === undefined || remedy === undefined) return answer
   const missingData = {
-    what: 'the data of its AdminServer',
+    ...ownData((its) => `the data of ${its} AdminServer`),
     why: failure.message,
     setting: 'admin in zkops.yaml',
     remedy,

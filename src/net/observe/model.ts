@@ -107,10 +107,19 @@ export function selectMetrics(answer: MemberResponse | null, names: readonly str
 /** Data that could not be collected, and the setting that would make it available. */
 export interface MissingData {
   readonly what: string
+  /** Replaces `what` in a sentence about several members. */
+  readonly whatOfSeveral?: string
   readonly why: string
   readonly setting: string
   /** Replaces the default advice, which is to apply `setting`. */
   readonly remedy?: string
+}
+
+export type DataName = Pick<MissingData, 'what' | 'whatOfSeveral'>
+
+/** Names data that belongs to a member, both for one member and for several. */
+export function ownData(describe: (possessive: string) => string): DataName {
+  return { what: describe('its'), whatOfSeveral: describe('their') }
 }
 
 export interface MemberResponse {

@@ -12,11 +12,11 @@ import { reach } from '../reach.ts'
 import { isKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
 import type { Membership } from './membership.ts'
-import { idOf, type MissingData, type ObservedMember, type ObserveOptions, stateOf } from './model.ts'
+import { idOf, type MissingData, type ObservedMember, type ObserveOptions, ownData, stateOf } from './model.ts'
 import { trySession } from './source.ts'
 
 const MISSING_LEADER_DATA: MissingData = {
-  what: 'its zxid, version and metrics',
+  ...ownData((its) => `${its} zxid, version and metrics`),
   why: 'it is the leader and serves no clients (leaderServes=no)',
   setting: 'admin.enableServer=true',
   remedy:

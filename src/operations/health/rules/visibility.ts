@@ -49,10 +49,14 @@ function missingDataOf(member: ObservedMember): readonly MissingData[] {
   return answer?.missingData ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
 }
 
-function unreportedText(what: string, affected: readonly ObservedMember[], memberCount: number): string {
+function unreportedText(
+  { what, whatOfSeveral = what }: MissingData,
+  affected: readonly ObservedMember[],
+  memberCount: number,
+): string {
   if (affected.length === memberCount) return `no member reports ${what}`
   if (affected.length === 1) return `${namesOf(affected)} does not report ${what}`
-  return `${namesOf(affected)} do not report ${what.replace(/\bits\b/g, 'their')}`
+  return `${namesOf(affected)} do not report ${whatOfSeveral}`
 }
 
 export const VISIBILITY_RULES: readonly Rule[] = [
@@ -70,11 +74,11 @@ export const VISIBILITY_RULES: readonly Rule[] = [
     *check({ members }) {
       const missing = members.flatMap((member) => missingDataOf(member).map((data) => ({ ...data, member })))
       for (const group of groupBy(missing, ({ what, setting }) => `${what} ${setting}`).values()) {
-        const { what, why, setting, remedy } = group[0]!
+        const { why, setting, remedy } = group[0]!
         const affected = group.map(({ member }) => member)
         yield {
           severity: 'info',
-          message: `${unreportedText(what, affected, members.length)}: ${why}`,
+          message: `${unreportedText(group[0]!, affected, members.length)}: ${why}`,
           evidence: { members: idsOf(affected) },
           remedy: remedy ?? `${settingAdvice(setting)} to collect this data.`,
         }
