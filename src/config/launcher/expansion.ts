@@ -38,21 +38,26 @@ export function expand(word: Word, scope: Scope): ShellValue {
 }
 
 function expandPart(part: WordPart, scope: Scope): ShellValue {
-  const opaque: ShellValue = [{ ...scope.at, kind: 'opaque', text: part.text }]
+  const opaqueValue: ShellValue = [{ ...scope.at, kind: 'opaque', text: part.text }]
   if ('value' in part) return [{ ...scope.at, kind: 'literal', text: part.value }]
   if (part.type === 'DoubleQuoted') return part.parts.flatMap((child) => expandPart(child, scope))
-  if (part.type === 'ParameterExpansion') return expandParameter(part, scope) ?? opaque
-  const value = part.type === 'SimpleExpansion' ? scope.get(part.text.slice(1)) : undefined
-  return value === null ? [] : (value ?? opaque)
+  if (part.type === 'ParameterExpansion') return expandParameter(part, scope) ?? opaqueValue
+  if (part.type !== 'SimpleExpansion') return opaqueValue
+  const value = scope.get(part.text.slice('$'.length))
+  if (isUnset(value)) return []
+  return value ?? opaqueValue
 }
 
+const isUnset = (value: ShellValue | null | undefined): value is null => value === null
+
+/** Returns undefined if the expansion cannot be evaluated. */
 function expandParameter(part: ParameterExpansionPart, scope: Scope): ShellValue | undefined {
   const { parameter, operation } = part
   if (part.prefix !== undefined || part.index !== undefined) return undefined
   const value = scope.get(parameter)
-  if (operation === undefined) return value === null ? [] : value
+  if (operation === undefined) return isUnset(value) ? [] : value
   if (operation.type !== 'Default') return undefined
-  const mayBeEmpty = value?.length && value.every(({ kind }) => kind !== 'literal')
+  const mayBeEmpty = value != null && value.length > 0 && value.every(({ kind }) => kind !== 'literal')
   if (mayBeEmpty) return undefined
   return applyDefault(parameter, value, operation, scope)
 }
@@ -95,8 +100,8 @@ export function splitFields(value: ShellValue): readonly Field[] {
 
 function fieldOf(parts: ShellValue): Field {
   const strings = parts.map(({ text }) => text)
-  const opaque = parts.findIndex(({ kind }) => kind === 'opaque')
+  const firstOpaqueIndex = parts.findIndex(({ kind }) => kind === 'opaque')
   const { file, line } = parts[0]!
-  const prefix = (opaque === -1 ? strings : strings.slice(0, opaque)).join('')
+  const prefix = (firstOpaqueIndex === -1 ? strings : strings.slice(0, firstOpaqueIndex)).join('')
   return { file, line, text: strings.join(''), prefix, certain: parts.every(({ kind }) => kind === 'literal') }
 }

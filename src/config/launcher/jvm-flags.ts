@@ -14,6 +14,8 @@ export interface UnknownFlag extends Diagnostic {
   readonly prefix: string
 }
 
+export const mayBeAnyFlag = ({ prefix }: UnknownFlag): boolean => prefix === ''
+
 export interface RemovedFlag extends SourceLine {
   readonly option: string
   /** The first Java version that is known to reject it. */
@@ -40,21 +42,26 @@ const SIZE_FLAG = /^(?:-Xm[xsn]|-Xss|-XX:(?:MaxDirectMemory|MaxHeap|InitialHeap|
 const ALIASES: Readonly<Record<string, string>> = { '-XX:MaxHeapSize=': '-Xmx', '-XX:InitialHeapSize=': '-Xms' }
 const TAKES_ARGUMENT =
   /^(?:-cp|-classpath|-p|--(?:add-\w+|[\w-]+-path|patch-module|limit-modules|enable-native-access))$/
+const MEMORY_FLAGS = ['-Xmx', '-Xms', '-XX:MaxDirectMemorySize=']
+/** At least three characters after the dash, but neither a property nor a bare `-XX:`. */
+const IDENTIFIABLE_OPTION = /^-(?!D|XX:$).{3}/
+/** A carriage return on its own, or after a switch or a number. In other options it becomes a part of the value. */
+const BROKEN_BY_CARRIAGE_RETURN = /^(?:-XX:[+-]\w+|-XX:\w+=\d+[kmg]?|-server|-ea)?\r+$/i
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 }
 const MIN_HEAP_BYTES = 2 ** 21
 
 export function interpretFlags(mainFile: string, fields: readonly Field[]): JvmFlags {
-  const { named, others, unknown, fatal } = classifyFields(fields)
+  const { fieldsByName, others, unknown, fatal } = classifyFields(fields)
 
   const properties = new Map<string, JvmFlag>()
   const sizes = new Map<string, number | undefined>()
-  for (const [name, field] of named) {
+  for (const [name, field] of fieldsByName) {
     const { text } = field
     if (!field.certain) {
       unknown.push(unknownFlag(field, name))
     } else if (name.startsWith('-D')) {
       properties.set(name.slice('-D'.length, -'='.length), propertyFlag(name, field, mainFile))
-    } else if (/^-Xm[xs]|Direct/.test(name)) {
+    } else if (MEMORY_FLAGS.includes(name)) {
       sizes.set(name, javaSize(text))
     } else {
       others.push(text)
@@ -64,8 +71,8 @@ export function interpretFlags(mainFile: string, fields: readonly Field[]): JvmF
   const heapBytes = sizes.get('-Xmx') ?? null
   const startHeapBytes = sizes.get('-Xms') ?? null
   const directBytes = sizes.get('-XX:MaxDirectMemorySize=') ?? null
-  const mayBeOverridden = unknown.some(({ prefix }) => prefix === '')
-  if (heapBytes !== null && !mayBeOverridden) fatal.push(...heapErrors(named, heapBytes, startHeapBytes))
+  const mayBeOverridden = unknown.some(mayBeAnyFlag)
+  if (heapBytes !== null && !mayBeOverridden) fatal.push(...heapErrors(fieldsByName, heapBytes, startHeapBytes))
   return { properties, heapBytes, startHeapBytes, directBytes, others, unknown, fatal, removed: removedFlags(fields) }
 }
 
@@ -76,46 +83,48 @@ function propertyFlag(name: string, { text, file, line }: Field, mainFile: strin
 
 interface ClassifiedFields {
   /** The last property or size flag of each name. */
-  readonly named: ReadonlyMap<string, Field>
+  readonly fieldsByName: ReadonlyMap<string, Field>
   readonly others: string[]
   readonly unknown: UnknownFlag[]
   readonly fatal: Diagnostic[]
 }
 
 function classifyFields(fields: readonly Field[]): ClassifiedFields {
-  const named = new Map<string, Field>()
+  const fieldsByName = new Map<string, Field>()
   const others: string[] = []
   const unknown: UnknownFlag[] = []
   const fatal: Diagnostic[] = []
   for (const [i, field] of fields.entries()) {
     const { text, file, line, certain } = field
     const isArgument = TAKES_ARGUMENT.test(fields[i - 1]?.text ?? '')
-    const rejected = certain && !isArgument ? rejection(text) : undefined
-    if (rejected !== undefined) fatal.push({ file, line, ...rejected })
+    const startupError = certain && !isArgument ? rejection(text) : undefined
+    if (startupError !== undefined) fatal.push({ file, line, ...startupError })
 
     const name = nameOf(field)
-    if (name !== undefined) named.set(name, field)
+    if (name !== undefined) fieldsByName.set(name, field)
     else if (isArgument || isOtherOption(field)) others.push(text)
-    else if (rejected === undefined) unknown.push(unknownFlag(field, optionPrefix(field)))
+    else if (startupError === undefined) unknown.push(unknownFlag(field, optionPrefix(field)))
   }
-  return { named, others, unknown, fatal }
+  return { fieldsByName, others, unknown, fatal }
 }
 
 /** An uncertain field counts only if its known start is long enough to identify an option. */
 function isOtherOption({ certain, text, prefix }: Field): boolean {
-  return certain ? text.startsWith('-') : /^-(?!D|XX:$).{3}/.test(prefix)
+  return certain ? text.startsWith('-') : IDENTIFIABLE_OPTION.test(prefix)
 }
 
 const optionPrefix = ({ prefix }: Field): string => (prefix.startsWith('-') ? prefix : '')
 
 function heapErrors(
-  named: ReadonlyMap<string, Field>,
+  fieldsByName: ReadonlyMap<string, Field>,
   heapBytes: number,
   startHeapBytes: number | null,
 ): readonly Diagnostic[] {
-  const { file, line, text } = named.get('-Xmx')!
+  const { file, line, text } = fieldsByName.get('-Xmx')!
   if (heapBytes < MIN_HEAP_BYTES) return [{ file, line, message: `${text} is a heap of only ${heapBytes} bytes` }]
-  if (heapBytes < (startHeapBytes ?? 0)) return [{ file, line, message: `${named.get('-Xms')!.text} exceeds ${text}` }]
+  if (heapBytes < (startHeapBytes ?? 0)) {
+    return [{ file, line, message: `${fieldsByName.get('-Xms')!.text} exceeds ${text}` }]
+  }
   return []
 }
 
@@ -132,7 +141,9 @@ function removedFlags(fields: readonly Field[]): readonly RemovedFlag[] {
 function nameOf({ prefix, text }: Field): string | undefined {
   const size = SIZE_FLAG.exec(prefix)?.[0]
   if (size !== undefined) return ALIASES[size] ?? size
-  return /^-D[^=]+=/.exec(prefix === text ? `${text}=` : prefix)?.[0]
+  // A fully known `-Dname` without a value is the same as `-Dname=`.
+  const knownText = prefix === text ? `${text}=` : prefix
+  return /^-D[^=]+=/.exec(knownText)?.[0]
 }
 
 function unknownFlag({ file, line }: Field, prefix: string): UnknownFlag {
@@ -143,7 +154,7 @@ function unknownFlag({ file, line }: Field, prefix: string): UnknownFlag {
 /** Returns why Java rejects an argument. A stray word is not quoted, because it may be part of a password. */
 function rejection(text: string): Pick<Diagnostic, 'message' | 'isLineEnding'> | undefined {
   const badSize = SIZE_FLAG.test(text) && javaSize(text) === undefined
-  if (text.includes('\r') && (badSize || /^(?:-XX:[+-]\w+|-XX:\w+=\d+[kmg]?|-server|-ea)?\r+$/i.test(text))) {
+  if (text.includes('\r') && (badSize || BROKEN_BY_CARRIAGE_RETURN.test(text))) {
     const message = `the argument ${JSON.stringify(text)} contains a carriage return (CRLF line ending)`
     return { message, isLineEnding: true }
   }

@@ -22,6 +22,9 @@ export interface Diagnostic extends SourceLine {
 const EXPANSION_BUDGET = 2 ** 20
 const OPAQUE_COMMANDS = ['.', 'source', 'eval', 'read', 'mapfile', 'let']
 
+/** Whether a statement always runs, or only under a condition. */
+type Execution = 'always' | 'maybe'
+
 export class Shell {
   readonly variables = new Map<string, ShellValue | null>()
   readonly exported = new Set<string>()
@@ -48,10 +51,11 @@ export class Shell {
     this.#file = file
     this.#returned = 'no'
     this.#lines = lineNumbers(text)
-    const { commands, errors: [error] = [] } = parseBash(text)
+    const { commands, errors } = parseBash(text)
+    const error = errors?.[0]
     // The shell stops reading a sourced file at the first syntax error.
     for (const statement of commands) {
-      if (error === undefined || statement.end < error.pos) this.#run(statement, true)
+      if (error === undefined || statement.end < error.pos) this.#run(statement, 'always')
     }
     if (error !== undefined) this.syntaxErrors.push({ ...this.#at(error), message: 'shell syntax error' })
   }
@@ -60,41 +64,42 @@ export class Shell {
     return { file: this.#file, line: this.#lines[pos] ?? 1 }
   }
 
-  /** `always` is false for a statement that runs only under a condition. */
-  #run(node: SyntaxNode | undefined, always: boolean): void {
+  #run(node: SyntaxNode | undefined, execution: Execution): void {
     if (node === undefined || this.#returned === 'yes') return
     switch (node.type) {
       case 'Command':
-        this.#command(node, always && this.#returned === 'no')
+        this.#command(node, this.#returned === 'no' ? execution : 'maybe')
         break
       case 'Statement':
-        if (!node.background) this.#run(node.command, always)
+        if (!node.background) this.#run(node.command, execution)
         break
       case 'Redirected':
-        this.#run(node.command, always)
+        this.#run(node.command, execution)
         break
       case 'BraceGroup':
-        this.#run(node.body, always)
+        this.#run(node.body, execution)
         break
       case 'CompoundList':
-        for (const child of node.commands) this.#run(child, always)
+        for (const child of node.commands) this.#run(child, execution)
         break
       case 'AndOr':
-        for (const [i, child] of node.commands.entries()) this.#run(child, always && i === 0)
+        // Only the first command of `a && b || c` is certain to run.
+        this.#run(node.commands[0], execution)
+        for (const child of node.commands.slice(1)) this.#run(child, 'maybe')
         break
       default:
-        for (const child of branchesOf(node)) this.#run(child, false)
+        for (const child of branchesOf(node)) this.#run(child, 'maybe')
     }
   }
 
-  #command(command: Command, always: boolean): void {
+  #command(command: Command, execution: Execution): void {
     const at = this.#at(command)
     const name = command.name?.value
     const words = command.args.filter((argument): argument is Word => argument.type === 'Word')
     switch (name) {
       case undefined:
         for (const node of command.prefix) {
-          if (node.type === 'Assignment') this.#assign(node, always)
+          if (node.type === 'Assignment') this.#assign(node, execution)
         }
         break
       case 'export':
@@ -102,28 +107,29 @@ export class Shell {
       case 'typeset':
       case 'readonly':
       case 'local':
-        this.#declaration(command, words, always)
+        this.#declaration(command, words, execution)
         break
       case 'unset':
-        for (const { value } of words) this.#set(value, null, at, always)
+        for (const { value } of words) this.#set(value, null, at, execution)
         break
       case ':':
-        for (const word of words) expand(word, this.#scope(at, always))
+        for (const word of words) expand(word, this.#scope(at, execution))
         break
       case 'return':
       case 'exit':
-        this.#returned = always ? 'yes' : 'maybe'
+        this.#returned = execution === 'always' ? 'yes' : 'maybe'
         break
       default:
         this.#unevaluatedCommand(name, words, at)
     }
   }
 
-  #declaration({ name, args }: Command, words: readonly Word[], always: boolean): void {
+  #declaration({ name, args }: Command, words: readonly Word[], execution: Execution): void {
     const isExport = name?.value === 'export' || words.some(({ value }) => value === '-x')
     for (const argument of args) {
-      const declared = argument.type === 'Word' ? this.#declare(argument, always) : this.#assign(argument, always)
-      if (isExport) this.exported.add(declared)
+      const variableName =
+        argument.type === 'Word' ? this.#declare(argument, execution) : this.#assign(argument, execution)
+      if (isExport) this.exported.add(variableName)
     }
   }
 
@@ -139,26 +145,26 @@ export class Shell {
     }
   }
 
-  #assign(assignment: Assignment, always: boolean): string {
+  #assign(assignment: Assignment, execution: Execution): string {
     const { name, value, append, index } = assignment
     const at = this.#at(assignment)
     // In NAME="$NAME more", the inherited value is assumed to be empty.
     if (!this.variables.has(name)) this.variables.set(name, null)
-    const scope = this.#scope(at, always)
-    const added: ShellValue =
+    const scope = this.#scope(at, execution)
+    const assignedValue: ShellValue =
       value.type === 'Word' && index === undefined ? expand(value, scope) : [{ ...at, kind: 'opaque', text: name }]
-    scope.set(name, append ? [...(scope.get(name) ?? []), ...added] : added)
+    scope.set(name, append ? [...(scope.get(name) ?? []), ...assignedValue] : assignedValue)
     return name
   }
 
   /** Handles a word after `export`: a name, a quoted assignment or a stray option. */
-  #declare(word: Word, always: boolean): string {
+  #declare(word: Word, execution: Execution): string {
     const at = this.#at(word)
-    const value = expand(word, this.#scope(at, always))
+    const value = expand(word, this.#scope(at, execution))
     const [first, ...rest] = value
     const name = /^(\w+)=/.exec(first?.text ?? '')?.[1]
     if (name !== undefined) {
-      this.#set(name, [{ ...first!, text: first!.text.slice(name.length + 1) }, ...rest], at, always)
+      this.#set(name, [{ ...first!, text: first!.text.slice(name.length + 1) }, ...rest], at, execution)
     } else if (literalText(value) === undefined) {
       this.unknown.push({ ...at, message: 'the variable name is computed' })
     } else {
@@ -167,8 +173,8 @@ export class Shell {
     return name ?? word.value
   }
 
-  #scope(at: SourceLine, always: boolean): Scope {
-    return { at, get: (name) => this.#get(name, at), set: (name, value) => this.#set(name, value, at, always) }
+  #scope(at: SourceLine, execution: Execution): Scope {
+    return { at, get: (name) => this.#get(name, at), set: (name, value) => this.#set(name, value, at, execution) }
   }
 
   #get(name: string, at: SourceLine): ShellValue | null | undefined {
@@ -178,9 +184,12 @@ export class Shell {
     return value
   }
 
-  #set(name: string, value: ShellValue | null, at: SourceLine, always: boolean): void {
+  #set(name: string, value: ShellValue | null, at: SourceLine, execution: Execution): void {
     if (value !== null) this.assignments.push({ name, value, at })
-    this.variables.set(name, always ? value : mergeConditionalValue(this.#get(name, at) ?? [], value ?? [], at))
+    this.variables.set(
+      name,
+      execution === 'always' ? value : mergeConditionalValue(this.#get(name, at) ?? [], value ?? [], at),
+    )
   }
 }
 
@@ -197,11 +206,15 @@ function lineNumbers(text: string): Uint32Array<ArrayBuffer> {
 
 /** Merges the values before and after a conditional assignment. Only fragments present in both remain certain. */
 function mergeConditionalValue(before: ShellValue, after: ShellValue, at: SourceLine): ShellValue {
-  const old = new Set(before)
-  const kept = new Set(after)
-  const dropped = before.filter((fragment) => !kept.has(fragment)).map(conditional)
-  const separator: ShellValue = dropped.length === 0 ? [] : [{ ...at, kind: 'conditional', text: ' ' }]
-  return [...dropped, ...separator, ...after.map((fragment) => (old.has(fragment) ? fragment : conditional(fragment)))]
+  const oldFragments = new Set(before)
+  const newFragments = new Set(after)
+  const droppedFragments = before.filter((fragment) => !newFragments.has(fragment)).map(conditional)
+  const separator: ShellValue = droppedFragments.length === 0 ? [] : [{ ...at, kind: 'conditional', text: ' ' }]
+  return [
+    ...droppedFragments,
+    ...separator,
+    ...after.map((fragment) => (oldFragments.has(fragment) ? fragment : conditional(fragment))),
+  ]
 }
 
 /** Returns the parts of a compound command that may run in the current shell. */
