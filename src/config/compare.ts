@@ -1,21 +1,12 @@
-/* Compares a member's configuration semantically with that of another member, or with its running settings. */
+/* Compares the configurations of two members by meaning. */
 
-import { posix } from 'node:path'
 import type { Int } from '../support/json-types.ts'
 import { deriveValue } from './effective.ts'
 import { canonicalServer, type Ensemble, isEntryKey, type ServerLine } from './ensemble.ts'
 import type { JvmEnv } from './jvm-env.ts'
 import { normalizeSettingValue } from './keys/meaning.ts'
 import { keySpec } from './keys/table.ts'
-import {
-  configuredKeys,
-  displaySettingValue,
-  effectiveOf,
-  type Member,
-  memberId,
-  type Setting,
-  settingOf,
-} from './member.ts'
+import { configuredKeys, displaySettingValue, effectiveOf, type Member, type Setting, settingOf } from './member.ts'
 import type { Release } from './release.ts'
 
 export interface Side {
@@ -75,11 +66,15 @@ export function comparedValue(member: Member, key: string, release: Release): Co
 
   const setting = dynamicEntry(member, key) ?? settingOf(member, key) ?? otherFlag(member, key)
   const value = setting?.value ?? effectiveOf(member, key, release)
+  const shownValue = value ? displaySettingValue(key, value) : value
+  const side = sideOf(shownValue, setting)
+  const server = setting === undefined ? undefined : serverOf(key, member.ensemble)
+  if (server !== undefined) return { side, meaning: canonicalServer(server), setting }
+
   const isUnset = value === null || (value === '-1' && key.endsWith('SessionTimeout'))
-  const inEffect = isUnset ? (deriveValue(key, member, release)?.value ?? null) : value
-  const server = setting && serverOf(key, member.ensemble)
-  const meaning = server ? canonicalServer(server) : inEffect && normalizeSettingValue(key, inEffect)
-  return { side: sideOf(value && displaySettingValue(key, value), setting), meaning, setting }
+  const valueInEffect = isUnset ? (deriveValue(key, member, release)?.value ?? null) : value
+  const meaning = valueInEffect ? normalizeSettingValue(key, valueInEffect) : valueInEffect
+  return { side, meaning, setting }
 }
 
 /** Finds the JVM flags that `settingOf` does not consider. */
@@ -89,7 +84,7 @@ function otherFlag({ flags }: Member, key: string): Setting | undefined {
   return keySpec(key) ? undefined : flags.get(key)
 }
 
-function sideOf(value: string | null, setting: Setting | undefined): Side {
+export function sideOf(value: string | null, setting: Setting | undefined): Side {
   return { value, file: setting?.file ?? null, line: setting?.line ?? null }
 }
 
@@ -102,93 +97,4 @@ function serverOf(key: string, { servers }: Ensemble): ServerLine | undefined {
   const id = /^server\.([+-]?\d+)$/.exec(key)?.[1]
   const server = id === undefined ? undefined : servers.get(BigInt(id.replace('+', '')))
   return server?.setting.key === key ? server : undefined
-}
-
-export interface RunningValues {
-  /** A display name such as `server 3`. */
-  readonly name: string
-  readonly id: number | null
-  /** The output of `conf`, by zoo.cfg key. */
-  readonly settings: ReadonlyMap<string, string>
-  /** The committed membership, or null if the member does not report it. */
-  readonly membership: Ensemble | null
-  /** The working directory of the process, if it is known. */
-  readonly cwd?: string | undefined
-}
-
-/** Compares only the settings that the member reports. */
-export function compareRunning(member: Member, running: RunningValues, release: Release): readonly Difference[] {
-  const own = member.ensemble.servers.get(memberId(member) ?? BigInt(running.id ?? -1))
-  const settings = [...running.settings].flatMap(([key, raw]): Difference[] => {
-    const reported = runningValue(key, raw)
-    if (reported === undefined) return []
-    const configured = configuredValue(key, member, own, release)
-    if (configured === undefined) return []
-    if (configured.value !== null && isInEffect(key, configured.value, reported, running.cwd)) return []
-    return [{ key, a: configured, b: { value: reported, file: running.name, line: null } }]
-  })
-  return [...settings, ...(running.membership === null ? [] : membershipDifferences(member, running))]
-}
-
-/** A server reports a relative directory appended to its working directory. If that is unknown, any will do. */
-function isInEffect(key: string, configured: string, reported: string, cwd: string | undefined): boolean {
-  const wanted = normalizeSettingValue(key, configured)
-  const actual = normalizeSettingValue(key, reported)
-  if (wanted === actual) return true
-  const isRelativeDirectory = isDirectory(key) && !wanted.startsWith('/')
-  if (!isRelativeDirectory) return false
-  return cwd === undefined ? actual.endsWith(`/${wanted}`) : posix.resolve(cwd, wanted) === posix.resolve(cwd, actual)
-}
-
-const isDirectory = (key: string): boolean => key === 'dataDir' || key === 'dataLogDir'
-
-/** Converts a reported value to its zoo.cfg form. Returns undefined if it has none. */
-function runningValue(key: string, raw: string): string | undefined {
-  if (isDirectory(key)) return raw.replace(/\/version-2\/?$/, '')
-  if (key === 'peerType') return raw === '1' ? 'observer' : 'participant'
-  const isDisabled = (key === 'secureClientPort' || key === 'clientPort') && !/^[1-9]/.test(raw)
-  return isDisabled ? undefined : raw
-}
-
-/** Returns the configured value or the default, or undefined for a key that is not compared. */
-function configuredValue(key: string, member: Member, own: ServerLine | undefined, release: Release): Side | undefined {
-  const { quorumPort, electionPort } = own?.addresses[0] ?? {}
-  const entry = { quorumPort, electionPort, clientPort: own?.client?.port, peerType: own?.role }
-  const inEntry = new Map(Object.entries(entry)).get(key)
-  if (inEntry != null) return sideOf(String(inEntry), own!.setting)
-  const { meaning, setting } = comparedValue(member, key, release)
-  return COMPARED_RUNNING_KEYS.includes(key) ? sideOf(meaning, setting) : undefined
-}
-
-const COMPARED_RUNNING_KEYS = [
-  'tickTime',
-  'initLimit',
-  'syncLimit',
-  'minSessionTimeout',
-  'maxSessionTimeout',
-  'maxClientCnxns',
-  'dataDir',
-  'dataLogDir',
-  'clientPort',
-  'secureClientPort',
-  'electionAlg',
-]
-
-function membershipDifferences(member: Member, { name, membership }: RunningValues): readonly Difference[] {
-  const configuredServers = member.ensemble.servers
-  const runningServers = membership!.servers
-  const ids = [...new Set([...configuredServers.keys(), ...runningServers.keys()])].sort((a, b) => (a < b ? -1 : 1))
-  return ids.flatMap((id): Difference[] => {
-    const file = configuredServers.get(id)
-    const live = runningServers.get(id)
-    if (file !== undefined && live !== undefined && isSameEntry(file, live)) return []
-    const a = sideOf(file?.setting.value ?? null, file?.setting)
-    return [{ key: `server.${id}`, a, b: { value: live?.setting.value ?? null, file: name, line: null } }]
-  })
-}
-
-/** The client address is compared only if both entries have one. */
-function isSameEntry(a: ServerLine, b: ServerLine): boolean {
-  if (a.client != null && b.client != null) return canonicalServer(a) === canonicalServer(b)
-  return canonicalServer({ ...a, client: null }) === canonicalServer({ ...b, client: null })
 }

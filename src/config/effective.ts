@@ -9,8 +9,8 @@ import {
   displaySettingValue,
   effectiveOf,
   type Member,
-  memberId,
   type Setting,
+  serverEntryOf,
   settingOf,
 } from './member.ts'
 import type { Release } from './release.ts'
@@ -36,8 +36,10 @@ export function effectiveValues(member: Member, release: Release): readonly Effe
   const flags = configuredKeys(member).flatMap((key) => fromFlag(key, member, release) ?? [])
   const values = [...fileSettings.map((setting) => fromFile(setting, member, release)), ...flags]
   const explicitKeys = new Set(values.map(({ key }) => key))
-  const rest = KEYS.filter((spec) => spec.place !== 'member' && !explicitKeys.has(spec.name) && isReadBy(spec, release))
-  return [...values, ...rest.map(({ name }) => fromDefault(name, member, release))]
+  const unsetKeys = KEYS.filter(
+    (spec) => spec.place !== 'member' && !explicitKeys.has(spec.name) && isReadBy(spec, release),
+  )
+  return [...values, ...unsetKeys.map(({ name }) => fromDefault(name, member, release))]
 }
 
 function fromFile(setting: Setting, member: Member, release: Release): EffectiveValue {
@@ -74,31 +76,38 @@ function fromFlag(key: string, member: Member, release: Release): EffectiveValue
   const isFromFile = flag === member.settings.get(key)
   if (isFromFile || !isReadBy(spec, release)) return undefined
 
-  const common = { key, value: displaySettingValue(key, flag.value), file: flag.file, line: flag.line }
-  return { ...common, origin: 'flag', default: defaultOf(spec, release), used: true, note: null }
+  const commonFields = { key, value: displaySettingValue(key, flag.value), file: flag.file, line: flag.line }
+  return { ...commonFields, origin: 'flag', default: defaultOf(spec, release), used: true, note: null }
 }
 
 function fromDefault(key: string, member: Member, release: Release): EffectiveValue {
   const defaultValue = defaultOf(keySpec(key)!, release)
-  const found = deriveValue(key, member, release, member.ensemble.servers.get(memberId(member) ?? -1n))
-  const common = { key, file: null, line: null, default: defaultValue, used: true } as const
-  if (found === undefined) return { ...common, value: defaultValue, origin: 'default', note: null }
-  return { ...common, value: found.value, origin: 'derived', note: found.from }
+  const derivedValue = deriveValue(key, member, release, serverEntryOf(member))
+  const commonFields = { key, file: null, line: null, default: defaultValue, used: true } as const
+  if (derivedValue === undefined) return { ...commonFields, value: defaultValue, origin: 'default', note: null }
+  return { ...commonFields, value: derivedValue.value, origin: 'derived', note: derivedValue.from }
 }
 
 type DerivedValue = Readonly<Record<'value' | 'from', string>>
 
-/** The value that an unset key takes from other keys, or from `own`, the member's server entry. */
-export function deriveValue(key: string, member: Member, release: Release, own?: ServerLine): DerivedValue | undefined {
+/** The value that an unset key takes from other keys, or from the member's server entry. */
+export function deriveValue(
+  key: string,
+  member: Member,
+  release: Release,
+  ownEntry?: ServerLine,
+): DerivedValue | undefined {
   const tick = Number(effectiveOf(member, 'tickTime', release))
   const dataDir = settingOf(member, 'dataDir')?.value
   if (key === 'dataLogDir' && dataDir !== undefined) return { value: dataDir, from: 'dataDir' }
   if (key === 'minSessionTimeout' && Number.isFinite(tick)) return { value: String(2 * tick), from: '2 ticks' }
   if (key === 'maxSessionTimeout' && Number.isFinite(tick)) return { value: String(20 * tick), from: '20 ticks' }
-  if (key === 'peerType' && own !== undefined) return { value: own.role, from: 'the server entry' }
-  if (key === 'clientPort' && own?.client != null) return { value: String(own.client.port), from: 'the server entry' }
+  if (key === 'peerType' && ownEntry !== undefined) return { value: ownEntry.role, from: 'the server entry' }
+  if (key === 'clientPort' && ownEntry?.client != null) {
+    return { value: String(ownEntry.client.port), from: 'the server entry' }
+  }
   if (key === 'jute.maxbuffer.extrasize') {
-    return { value: settingOf(member, 'jute.maxbuffer')?.value ?? '1048575', from: 'jute.maxbuffer' }
+    return { value: effectiveOf(member, 'jute.maxbuffer', release)!, from: 'jute.maxbuffer' }
   }
   return undefined
 }

@@ -2,6 +2,9 @@
 import { ZkopsError } from '../support/errors.ts'
 import { LIMITS, readTextInput } from '../support/limits.ts'
 
+/** A comment starts with `#` at the beginning of a word, or with `!` at the beginning of the line. */
+const COMMENT = /(^|\s)#.*|^\s*!.*/
+
 /** Skips `version=` and comments. Throws `usage` unless exactly one source is given, and `input.*`. */
 export async function readMembershipEntries(
   file: string | undefined,
@@ -14,7 +17,7 @@ export async function readMembershipEntries(
   const text = await readTextInput(file!, LIMITS.membership)
   return text
     .split(/[\r\n]/)
-    .map((line) => unescapeEntry(line.replace(/(^|\s)#.*|^\s*!.*/, '').trim()))
+    .map((line) => unescapeEntry(line.replace(COMMENT, '').trim()))
     .filter((line) => line !== '' && !/^version\s*=/.test(line))
 }
 

@@ -34,19 +34,21 @@ export function membershipText(bytes: Uint8Array): string | undefined {
 export function withCurrentMembership(bytes: Uint8Array, current: Uint8Array): Uint8Array {
   const dynamicFile = keysOf(current).get(DYNAMIC_FILE)
   const keys = keysOf(bytes)
-  const own = [...keys.keys()].filter(isMembershipKey)
-  if (dynamicFile === undefined || own.length === 0) return bytes
-  if (own.length === 1 && keys.get(DYNAMIC_FILE) === dynamicFile) return bytes
-  const changes = new Map<string, string | null>(own.map((key) => [key, null]))
+  const membershipKeys = [...keys.keys()].filter(isMembershipKey)
+  if (dynamicFile === undefined || membershipKeys.length === 0) return bytes
+  if (membershipKeys.length === 1 && keys.get(DYNAMIC_FILE) === dynamicFile) return bytes
+  const changes = new Map<string, string | null>(membershipKeys.map((key) => [key, null]))
   return rewriteProperties(parseProperties(bytes), changes.set(DYNAMIC_FILE, dynamicFile))
 }
 
 /** Whether the static list in a zoo.cfg has these members. Without a client address in it, zoo.cfg sets the port. */
 export function listsSameMembers(bytes: Uint8Array, ensemble: Ensemble): boolean {
-  const own = readEnsemble(settingsOf('', parseProperties(bytes)))
-  const servers = new Map(own.servers)
+  const staticEnsemble = readEnsemble(settingsOf('', parseProperties(bytes)))
+  const servers = new Map(staticEnsemble.servers)
   for (const [id, line] of servers) {
     servers.set(id, { ...line, client: line.client ?? ensemble.servers.get(id)?.client ?? null })
   }
-  return servers.size > 0 && isDeepStrictEqual(canonicalEntries({ ...own, servers }), canonicalEntries(ensemble))
+  return (
+    servers.size > 0 && isDeepStrictEqual(canonicalEntries({ ...staticEnsemble, servers }), canonicalEntries(ensemble))
+  )
 }

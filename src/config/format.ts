@@ -15,17 +15,18 @@ export function formatConfig(file: PropertiesFile): Uint8Array {
     previousEnd = entry.end
   }
   for (const line of commentLines(file.bytes, previousEnd, file.bytes.length)) lines.push(line)
-  const kept = lines.filter((line, i) => line !== '' || (lines[i - 1] !== '' && i > 0))
-  while (kept.at(-1) === '') kept.pop()
-  return Buffer.from(kept.map((line) => `${line}\n`).join(''), 'latin1')
+  const followsText = (i: number): boolean => i > 0 && lines[i - 1] !== ''
+  const keptLines = lines.filter((line, i) => line !== '' || followsText(i))
+  while (keptLines.at(-1) === '') keptLines.pop()
+  return Buffer.from(keptLines.map((line) => `${line}\n`).join(''), 'latin1')
 }
 
 /** Removes trailing whitespace, except for a character that is escaped with a backslash. */
 function trimValueEnd(value: string): string {
-  const end = trimTrailingBlanks(value)
-  let escapes = 0
-  while (end[end.length - 1 - escapes] === '\\') escapes++
-  return escapes % 2 === 1 ? value.slice(0, end.length + 1) : end
+  const trimmedValue = trimTrailingBlanks(value)
+  let backslashes = 0
+  while (trimmedValue[trimmedValue.length - 1 - backslashes] === '\\') backslashes++
+  return backslashes % 2 === 1 ? value.slice(0, trimmedValue.length + 1) : trimmedValue
 }
 
 /** Trims trailing whitespace in a loop, because a regular expression would take quadratic time. */
@@ -42,6 +43,6 @@ function commentLines(bytes: Uint8Array, from: number, to: number): readonly str
   const lines = text.split(/\r\n|\r|\n/)
   if (lines.at(-1) === '') lines.pop()
   const trimmed = lines.map((line) => trimTrailingBlanks(line).replace(/^[ \t\f]+/, ''))
-  // A lone backslash has no effect here, but could act as a line continuation elsewhere.
+  // The only other text between entries is a lone backslash. It is dropped so that it cannot continue a line.
   return trimmed.map((line) => (/^[#!]/.test(line) ? line : ''))
 }

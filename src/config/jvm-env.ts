@@ -6,6 +6,7 @@
  *   debian         The init script sources conf/environment and /etc/default/zookeeper, and passes $JAVA_OPTS.
  *   debian-script  A unit runs Debian's zkServer.sh, which sources conf/environment and passes $SERVER_JVMFLAGS $JVMFLAGS.
  */
+
 import { basename } from 'node:path'
 import {
   conditional,
@@ -15,7 +16,7 @@ import {
   type SourceLine,
   splitFields,
 } from './launcher/expansion.ts'
-import { interpretFlags, type JvmFlags } from './launcher/jvm-flags.ts'
+import { interpretFlags, type JvmFlags, mayBeAnyFlag } from './launcher/jvm-flags.ts'
 import { type Diagnostic, Shell, type ShellFile } from './launcher/shell.ts'
 
 export type Launcher = 'apache' | 'debian' | 'debian-script'
@@ -52,7 +53,7 @@ export function parseLauncherEnv(sources: readonly ShellFile[], launcher: Launch
   const flags = interpretFlags(file, values.flatMap(splitFields))
   const unevaluated = [...shell.unknown, ...shell.syntaxErrors].map((diagnostic) => ({ ...diagnostic, prefix: '' }))
   const unknown = [...unevaluated, ...flags.unknown]
-  const mayPassAnyFlag = unknown.some(({ prefix }) => prefix === '')
+  const mayPassAnyFlag = unknown.some(mayBeAnyFlag)
 
   const ignored = [
     ...shell.syntaxErrors.map((error) => ({ ...error, message: `${error.message}: the rest of the file is ignored` })),
@@ -111,32 +112,47 @@ export function flagFileName(env: JvmEnv | null): 'environment' | 'java.env' {
 
 /** Returns the values that reach the JVM, from the lowest precedence to the highest. */
 function commandLine({ variables, exported }: Shell, launcher: Launcher): readonly ShellValue[] {
-  const get = (name: string): ShellValue => variables.get(name) ?? []
-  const inherited = (name: string): ShellValue => (exported.has(name) ? get(name) : [])
-  const [heap] = get('ZK_SERVER_HEAP')
-  const [disable] = get('ZOO_DATADIR_AUTOCREATE_DISABLE')
-  const autocreate: ShellValue = disable ? [{ ...disable, text: '-Dzookeeper.datadir.autocreate=false' }] : []
-  const maxHeap: ShellValue = heap
-    ? [{ ...heap, kind: 'literal', text: '-Xmx' }, ...get('ZK_SERVER_HEAP'), { ...heap, kind: 'literal', text: 'm' }]
-    : []
-  const script = [autocreate, get('SERVER_JVMFLAGS'), get('JVMFLAGS')]
+  const variable = (name: string): ShellValue => variables.get(name) ?? []
+  const exportedVariable = (name: string): ShellValue => (exported.has(name) ? variable(name) : [])
+  const autocreate = autocreateFlag(variable('ZOO_DATADIR_AUTOCREATE_DISABLE'))
+  const maxHeap = maxHeapFlag(variable('ZK_SERVER_HEAP'))
+  const scriptFlags = [autocreate, variable('SERVER_JVMFLAGS'), variable('JVMFLAGS')]
   // On Debian, the variables of zkServer.sh apply only if that script is used instead of the service.
-  const passed = {
-    apache: [maxHeap, ...script],
-    debian: [...script.map((value) => value.map(conditional)), get('JAVA_OPTS')],
-    'debian-script': script,
+  const passedFlags = {
+    apache: [maxHeap, ...scriptFlags],
+    debian: [...scriptFlags.map((value) => value.map(conditional)), variable('JAVA_OPTS')],
+    'debian-script': scriptFlags,
   }[launcher]
-  return [inherited('JAVA_TOOL_OPTIONS'), inherited('JDK_JAVA_OPTIONS'), ...passed, inherited('_JAVA_OPTIONS')]
+  return [
+    exportedVariable('JAVA_TOOL_OPTIONS'),
+    exportedVariable('JDK_JAVA_OPTIONS'),
+    ...passedFlags,
+    exportedVariable('_JAVA_OPTIONS'),
+  ]
 }
 
-function unusedFlags({ assignments, variables }: Shell, passed: ShellValue): readonly Diagnostic[] {
-  const key = ({ file, line }: SourceLine): string => `${file}:${line}`
-  const used = new Set([...passed, ...(variables.get('CLIENT_JVMFLAGS') ?? [])].map(key))
+/** zkServer.sh adds this flag if the variable has any value. The flag is attributed to the line that sets it. */
+function autocreateFlag([origin]: ShellValue): ShellValue {
+  return origin === undefined ? [] : [{ ...origin, text: '-Dzookeeper.datadir.autocreate=false' }]
+}
+
+/** Builds `-Xmx${ZK_SERVER_HEAP}m`. */
+function maxHeapFlag(megabytes: ShellValue): ShellValue {
+  const [origin] = megabytes
+  if (origin === undefined) return []
+  return [{ ...origin, kind: 'literal', text: '-Xmx' }, ...megabytes, { ...origin, kind: 'literal', text: 'm' }]
+}
+
+const JVM_FLAG_START = /(?:^|[\s=])-[XD]\w/
+
+function unusedFlags({ assignments, variables }: Shell, passedFlags: ShellValue): readonly Diagnostic[] {
+  const lineId = ({ file, line }: SourceLine): string => `${file}:${line}`
+  const usedLines = new Set([...passedFlags, ...(variables.get('CLIENT_JVMFLAGS') ?? [])].map(lineId))
   return assignments.flatMap(({ name, value, at }) => {
-    const hasFlags = value.some((part) => key(part) === key(at) && /(?:^|[\s=])-[XD]\w/.test(part.text))
+    const hasFlags = value.some((part) => lineId(part) === lineId(at) && JVM_FLAG_START.test(part.text))
     if (!hasFlags || name === 'ZOOMAIN') return []
     if (name === null) return [{ ...at, message: 'the flags on this line are not part of a valid shell assignment' }]
-    if (used.has(key(at))) return []
+    if (usedLines.has(lineId(at))) return []
     const cause = variables.get(name) === value ? 'the launcher does not pass' : 'a later line reassigns'
     return [{ ...at, message: `the flags on this line do not reach the server: ${cause} ${name}` }]
   })

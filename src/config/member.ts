@@ -1,7 +1,7 @@
 /* The model of a member, built from its files: settings with their source lines, JVM flags, and the membership. */
 
 import { isSecretName } from '../support/secrets.ts'
-import type { Ensemble } from './ensemble.ts'
+import type { Ensemble, ServerLine } from './ensemble.ts'
 import type { PropertiesFile } from './java/properties.ts'
 import { integerProperty, javaTrim } from './java/values.ts'
 import type { JvmEnv } from './jvm-env.ts'
@@ -64,15 +64,19 @@ export function configuredKeys({ settings, flags }: Member): readonly string[] {
 export function settingOf(member: Member, key: string): Setting | undefined {
   const place = keySpec(key)?.place ?? 'passed'
   if (place === 'flag') return member.flags.get(key)
-  const setting = member.settings.get(key) ?? (place === 'passed' ? member.flags.get(`zookeeper.${key}`) : undefined)
+  const inFile = member.settings.get(key)
+  if (inFile !== undefined || place !== 'passed') return inFile
+
+  const prefixedFlag = member.flags.get(`zookeeper.${key}`)
+  if (prefixedFlag !== undefined) return prefixedFlag
   // Only this property also works without the prefix.
-  return setting ?? (key === 'fsync.warningthresholdms' ? member.flags.get(key) : undefined)
+  return key === 'fsync.warningthresholdms' ? member.flags.get(key) : undefined
 }
 
 /** Returns the configured value or else the default, or null if there is neither. */
 export function effectiveOf(member: Member, key: string, release: Release): string | null {
-  const found = settingOf(member, key)
-  if (found !== undefined) return found.value
+  const setting = settingOf(member, key)
+  if (setting !== undefined) return setting.value
   const spec = keySpec(key)
   return spec === undefined ? null : defaultOf(spec, release)
 }
@@ -93,6 +97,14 @@ export function isNetty(member: Member): boolean {
 
 export function memberId(member: Member): bigint | null {
   return member.myid.state === 'id' ? member.myid.id : null
+}
+
+/** QuorumPeerConfig.UNSET_SERVERID, the id of a server without a myid file. */
+export const UNSET_SERVER_ID = -1n
+
+/** The member's own `server.N` entry. */
+export function serverEntryOf(member: Member): ServerLine | undefined {
+  return member.ensemble.servers.get(memberId(member) ?? UNSET_SERVER_ID)
 }
 
 /** Returns a value for display, with secrets hidden. */

@@ -22,9 +22,9 @@ export interface AssumedRelease {
 }
 
 /** Replaces a release that is newer than all known ones with the newest known release line. */
-export function assumeRelease(given: string | undefined): AssumedRelease {
-  if (given === undefined || !isNewerLine(given)) return { zookeeper: given, findings: [] }
-  const { name } = versionOf(given)!
+export function assumeRelease(version: string | undefined): AssumedRelease {
+  if (version === undefined || !isNewerLine(version)) return { zookeeper: version, findings: [] }
+  const { name } = versionOf(version)!
   const message = `ZooKeeper ${name} is newer than the releases that zkops knows, and was treated as ${NEWEST_RELEASE_LINE}`
   const remedy = 'Use a version of zkops that supports this release before you change files or settings.'
   const evidence = { release: name, assumed: NEWEST_RELEASE_LINE }

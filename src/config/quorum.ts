@@ -21,14 +21,14 @@ export interface VotingRules<Id> {
 }
 
 export function votingGroups<Id>({ voters, groups, weights }: VotingRules<Id>): readonly VotingGroup<Id>[] {
-  const voting = new Set(voters)
+  const voterIds = new Set(voters)
   const weightOf = (id: Id) => Number(weights.get(id) ?? 1)
-  const hierarchical = [...groups].map((ids) => ({
+  const weightedGroups = [...groups].map((ids) => ({
     half: ids.reduce((sum, id) => sum + weightOf(id), 0) / 2,
-    votes: ids.filter((id) => voting.has(id)).map((id) => ({ id, weight: weightOf(id) })),
+    votes: ids.filter((id) => voterIds.has(id)).map((id) => ({ id, weight: weightOf(id) })),
   }))
-  if (hierarchical.length === 0) return [{ half: voters.length / 2, votes: voters.map((id) => ({ id, weight: 1 })) }]
-  return hierarchical.filter(({ half }) => half > 0)
+  if (weightedGroups.length === 0) return [{ half: voters.length / 2, votes: voters.map((id) => ({ id, weight: 1 })) }]
+  return weightedGroups.filter(({ half }) => half > 0)
 }
 
 export function hasQuorum<Id>(groups: readonly VotingGroup<Id>[], acknowledged: (id: Id) => boolean): boolean {
@@ -50,27 +50,33 @@ export function quorumMargin<Id>(groups: readonly VotingGroup<Id>[], acknowledge
   // A group with a majority has an entry in the first list, and any other group has one in the second.
   const failuresToLose: number[] = []
   const votesToWin: number[] = []
-  let missing = 0
+  let absentCount = 0
   for (const { half, votes } of groups) {
     const byWeight = votes.toSorted((a, b) => b.weight - a.weight)
-    const acknowledging = byWeight.filter(({ id }) => acknowledged(id))
-    const absent = byWeight.filter(({ id }) => !acknowledged(id))
-    missing += absent.length
-    let sum = acknowledging.reduce((all, { weight }) => all + weight, 0)
-    let count = 0
-    if (sum > half) {
-      while (sum > half) sum -= acknowledging[count++]!.weight
-      failuresToLose.push(count)
-    } else {
-      while (sum <= half && count < absent.length) sum += absent[count++]!.weight
-      votesToWin.push(sum > half ? count : Infinity)
-    }
+    const presentVotes = byWeight.filter(({ id }) => acknowledged(id))
+    const absentVotes = byWeight.filter(({ id }) => !acknowledged(id))
+    absentCount += absentVotes.length
+    const lead = presentVotes.reduce((sum, { weight }) => sum + weight, 0) - half
+    if (lead > 0) failuresToLose.push(votesUntil(presentVotes, (lostWeight) => lostWeight >= lead))
+    else votesToWin.push(votesUntil(absentVotes, (gainedWeight) => lead + gainedWeight > 0))
   }
 
   const surplusGroups = failuresToLose.length - Math.floor(groups.length / 2)
+  // The quorum ends with the loss of that many groups, so it survives one failure less than the cheapest such loss.
   if (surplusGroups > 0) return sumOfSmallest(failuresToLose, surplusGroups) - 1
-  const shortfall = Math.min(missing, sumOfSmallest(votesToWin, 1 - surplusGroups))
+  const groupsToWin = 1 - surplusGroups
+  const shortfall = Math.min(absentCount, sumOfSmallest(votesToWin, groupsToWin))
   return -Math.max(1, shortfall)
+}
+
+/** Counts votes, in order, until their total weight is enough. Returns Infinity if it never is. */
+function votesUntil(votes: readonly { readonly weight: number }[], isEnough: (weight: number) => boolean): number {
+  let totalWeight = 0
+  for (const [i, { weight }] of votes.entries()) {
+    totalWeight += weight
+    if (isEnough(totalWeight)) return i + 1
+  }
+  return Infinity
 }
 
 const sumOfSmallest = (costs: readonly number[], count: number): number =>

@@ -34,7 +34,7 @@ export function releaseOf(text: string): Release | undefined {
   const version = versionOf(text)
   if (version === undefined) return undefined
   const { name, major, minor, patch } = version
-  const line = RELEASE_LINES.find((known) => known === `${major}.${minor}`)
+  const line = RELEASE_LINES.find((knownLine) => knownLine === `${major}.${minor}`)
   return line === undefined ? undefined : { name, line, minor, patch: patch ?? NEWEST_PATCH[line] }
 }
 
@@ -88,10 +88,10 @@ export function isSince(release: Release, since: string): boolean {
 
 /** The versions to assume for a member: the one that it reports, or else the inventory's, or else those of its peers. */
 export function assumedVersions<Peers>(
-  reported: string | null | undefined,
-  listed: string | null | undefined,
+  reportedVersion: string | null | undefined,
+  inventoryVersion: string | null | undefined,
   ofPeers: () => Peers,
 ): readonly string[] | Peers {
-  const version = reported ?? listed
+  const version = reportedVersion ?? inventoryVersion
   return version == null ? ofPeers() : [version]
 }

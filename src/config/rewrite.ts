@@ -23,7 +23,7 @@ export function rewriteProperties(
 ): Uint8Array {
   const changes = new Map<string, string | Renamed | null>([...trailingContinuation(file), ...edits])
   const parts: Uint8Array[] = []
-  const newline = file.bytes[file.bytes.indexOf(LF) - 1] === CR ? '\r\n' : '\n'
+  const newline = firstLineEnding(file.bytes)
   const copyBytes = (from: number, to: number) => parts.push(file.bytes.subarray(from, to))
   const writeEntry = (key: string, value: string | Renamed) => {
     const text = typeof value === 'string' ? formatEntry(key, value) : formatEntry(value.key, value.value)
@@ -31,18 +31,18 @@ export function rewriteProperties(
   }
 
   const lastByKey = new Map(file.entries.map((entry) => [javaTrim(entry.key), entry]))
-  const added = [...changes]
-    .filter(([key, value]) => value !== null && !lastByKey.has(key))
-    .sort(([a], [b]) => Number(a === DYNAMIC_FILE) - Number(b === DYNAMIC_FILE))
+  const newEntries = [...changes].filter(([key, value]) => value !== null && !lastByKey.has(key)).sort(dynamicFileLast)
   const writeNewKeys = () => {
-    if (added.length > 0 && !endsLine(parts)) parts.push(Buffer.from(newline))
-    for (const [key, value] of added.splice(0)) writeEntry(key, value!)
+    if (newEntries.length > 0 && !endsLine(parts)) parts.push(Buffer.from(newline))
+    for (const [key, value] of newEntries) writeEntry(key, value!)
   }
+  const finalEntry = file.entries.at(-1)
+  const endsWithDynamicFile = finalEntry !== undefined && javaTrim(finalEntry.key) === DYNAMIC_FILE
 
   let copiedUpTo = 0
   for (const entry of file.entries) {
     const key = javaTrim(entry.key)
-    if (key === DYNAMIC_FILE && entry === file.entries.at(-1)) {
+    if (endsWithDynamicFile && entry === finalEntry) {
       copyBytes(copiedUpTo, entry.start)
       copiedUpTo = entry.start
       writeNewKeys()
@@ -54,8 +54,17 @@ export function rewriteProperties(
     if (value !== null && lastByKey.get(key) === entry) writeEntry(key, value)
   }
   copyBytes(copiedUpTo, file.bytes.length)
-  writeNewKeys()
+  if (!endsWithDynamicFile) writeNewKeys()
   return Buffer.concat(parts)
+}
+
+function firstLineEnding(bytes: Uint8Array): string {
+  const lineFeed = bytes.indexOf(LF)
+  return lineFeed > 0 && bytes[lineFeed - 1] === CR ? '\r\n' : '\n'
+}
+
+function dynamicFileLast([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
+  return Number(a === DYNAMIC_FILE) - Number(b === DYNAMIC_FILE)
 }
 
 /** A last line that ends in a continuation backslash would absorb appended entries, so it is rewritten. */
@@ -63,8 +72,8 @@ function trailingContinuation({ bytes, entries }: PropertiesFile): readonly (rea
   const last = entries.at(-1)
   if (last?.end !== bytes.length) return []
   const text = Buffer.from(bytes.subarray(last.start)).toString('latin1')
-  const escapes = /(\\*)(\r\n|\r|\n)?$/.exec(text)![1]!.length
-  return escapes % 2 === 1 ? [[javaTrim(last.key), last.value]] : []
+  const trailingBackslashes = /(\\*)(\r\n|\r|\n)?$/.exec(text)![1]!.length
+  return trailingBackslashes % 2 === 1 ? [[javaTrim(last.key), last.value]] : []
 }
 
 function endsLine(parts: readonly Uint8Array[]): boolean {

@@ -3,6 +3,7 @@
 import { isSecretName, SECRET_WORD } from '../support/secrets.ts'
 import { splitEntry } from './java/properties.ts'
 
+const ODD_TRAILING_BACKSLASHES = /(?<!\\)(\\\\)*\\\r?$/
 const SECRET_FLAG = new RegExp(String.raw`(-D[\w.]*${SECRET_WORD}=)[^\s"']+`, 'gi')
 
 export function redactConfigLines(lines: readonly string[]): readonly string[] {
@@ -13,7 +14,7 @@ export function redactConfigLines(lines: readonly string[]): readonly string[] {
     // Trailing whitespace stays visible, because it may be the only change in a diff.
     let end = line.length
     while (end > valueStart && ' \t\f\r\\'.includes(line[end - 1]!)) end--
-    secretContinues = /(?<!\\)(\\\\)*\\\r?$/.test(line.slice(end))
+    secretContinues = ODD_TRAILING_BACKSLASHES.test(line.slice(end))
     return end === valueStart ? line : `${line.slice(0, valueStart)}(hidden)${line.slice(end)}`
   })
 }

@@ -18,8 +18,8 @@ export function hostKind(host: string): HostKind {
 
 /** True if this configuration starts an ensemble member rather than a standalone server. */
 export function isEnsembleMember(member: Member): boolean {
-  const standalone = member.settings.get('standaloneEnabled')?.value.toLowerCase() !== 'false'
-  return votersOf(member.ensemble).length > (standalone ? 1 : 0)
+  const allowsStandalone = member.settings.get('standaloneEnabled')?.value.toLowerCase() !== 'false'
+  return votersOf(member.ensemble).length > (allowsStandalone ? 1 : 0)
 }
 
 /** Whether server entries may be missing because the dynamic file or a line could not be read. */
@@ -29,8 +29,8 @@ export function isMembershipUnknown({ settings, ensemble }: Member): boolean {
 
 /** The member's own entry, or all entries if its id is unknown. Rules report only what is true for all of them. */
 export function ownEntries(member: Member): readonly ServerLine[] {
-  const own = memberId(member)
-  return [...member.ensemble.servers.values()].filter(({ id }) => own === null || id === own)
+  const ownId = memberId(member)
+  return [...member.ensemble.servers.values()].filter(({ id }) => ownId === null || id === ownId)
 }
 
 /** Returns each voter's failure domain: its zone, or else its group. Empty if any voter has neither. */
@@ -90,22 +90,23 @@ export function unreachableLoopback(lines: readonly ServerLine[]): ServerLine | 
   return lines.every(isLocal) ? undefined : lines.find(isLocal)
 }
 
-/** Resolves wildcard hosts from the other members' lists, or else from `listed`. Unresolved ones are left unchanged. */
+const LEADING_HOST = /^(\[[^\]]*\]|[^:]*)/
+
+/** Resolves wildcard hosts from the other members' lists, or else from the inventory. Unresolved ones are kept. */
 export function withPeerHosts<T extends Ensemble>(
   ensemble: T,
   others: readonly Ensemble[],
-  listed: readonly { readonly id: number; readonly host: string }[] = [],
+  inventoryServers: readonly { readonly id: number; readonly host: string }[] = [],
 ): T {
   const servers = new Map(ensemble.servers)
   for (const { id, setting, addresses } of wildcardEntries(ensemble)) {
-    const host = [
-      ...others.flatMap((other) => other.servers.get(id)?.addresses[0]?.host ?? []),
-      ...listed.flatMap((server) => (BigInt(server.id) === id ? [server.host] : [])),
-    ].find((candidate) => hostKind(candidate) !== 'wildcard')
+    const peerHosts = others.flatMap((other) => other.servers.get(id)?.addresses[0]?.host ?? [])
+    const inventoryHosts = inventoryServers.filter((server) => BigInt(server.id) === id).map((server) => server.host)
+    const host = [...peerHosts, ...inventoryHosts].find((candidate) => hostKind(candidate) !== 'wildcard')
     if (host === undefined || addresses.length > 1) continue
-    const value = setting.value.replace(/^(\[[^\]]*\]|[^:]*)/, () => bracketed(host))
-    const resolved = readEnsemble([{ ...setting, value }]).servers.get(id)
-    if (resolved !== undefined) servers.set(id, resolved)
+    const value = setting.value.replace(LEADING_HOST, () => bracketed(host))
+    const resolvedEntry = readEnsemble([{ ...setting, value }]).servers.get(id)
+    if (resolvedEntry !== undefined) servers.set(id, resolvedEntry)
   }
   return { ...ensemble, servers }
 }
@@ -118,9 +119,19 @@ export function numberedHost({ servers }: Ensemble, id: bigint): string | undefi
   const guesses = [...servers.values()].flatMap((other) => {
     const host = other.addresses[0]?.host ?? ''
     if (hostKind(host) === 'wildcard') return []
-    const [, prefix, digits, domain] = /^([a-z][^.:]*?)(\d+)(\..*)?$/i.exec(host) ?? []
-    const number = digits === undefined ? -1n : BigInt(digits) + id - other.id
-    return [number < 0n ? undefined : `${prefix}${String(number).padStart(digits!.length, '0')}${domain ?? ''}`]
+    return [shiftHostNumber(host, id - other.id)]
   })
   return guesses.length > 1 && new Set(guesses).size === 1 ? guesses[0] : undefined
+}
+
+/** A host name whose first label ends in a number. */
+const NUMBERED_HOST = /^([a-z][^.:]*?)(\d+)(\..*)?$/i
+
+/** Turns `zk-01.example` into `zk-03.example` for a distance of 2. Undefined if there is no such host name. */
+function shiftHostNumber(host: string, distance: bigint): string | undefined {
+  const [, prefix, digits, domain = ''] = NUMBERED_HOST.exec(host) ?? []
+  if (digits === undefined) return undefined
+  const number = BigInt(digits) + distance
+  if (number < 0n) return undefined
+  return `${prefix}${String(number).padStart(digits.length, '0')}${domain}`
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { compareRunning } from '../../src/config/compare.ts'
+import { compareRunning } from '../../src/config/compare-running.ts'
 import { loadMember } from '../../src/config/files/load.ts'
 import { releaseOf } from '../../src/config/release.ts'
 

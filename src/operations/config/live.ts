@@ -1,6 +1,7 @@
 /* --live: compares configuration files with the settings of the running members. */
 
-import { compareRunning, type Difference } from '../../config/compare.ts'
+import type { Difference } from '../../config/compare.ts'
+import { compareRunning } from '../../config/compare-running.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'

@@ -3,7 +3,7 @@
  * and the configuration. Hosts are surveyed in parallel, so hung hosts delay the check only once.
  */
 
-import { compareRunning } from '../../config/compare.ts'
+import { compareRunning } from '../../config/compare-running.ts'
 import { loadMember } from '../../config/files/load.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import type { Member } from '../../config/member.ts'

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
-import { compareRunning } from '../../config/compare.ts'
+import { compareRunning } from '../../config/compare-running.ts'
 import { DYNAMIC_FILE, isMovedByServer, keysOf, withCurrentMembership } from '../../config/file-membership.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { displaySettingValue } from '../../config/member.ts'

@@ -1,7 +1,7 @@
 /* The deployed settings that a restart will bring into effect, as far as the servers report their running values. */
 
 import type { RollMember } from '../../change/restart/view.ts'
-import { compareRunning } from '../../config/compare.ts'
+import { compareRunning } from '../../config/compare-running.ts'
 import { isPublicSetting } from '../../config/disclosure.ts'
 import { isMembershipKey } from '../../config/file-membership.ts'
 import type { Member } from '../../config/member.ts'
