@@ -1,8 +1,10 @@
 /* Reads the key store and the trust store that the properties file of a Java client names. */
+
 import type { X509Certificate } from 'node:crypto'
 import { getCiphers } from 'node:tls'
 import type { JavaTls, StoreFile } from '../config/client/settings.ts'
-import { openKey, openStore } from '../config/files/open-store.ts'
+import { openKey } from '../config/files/open-key.ts'
+import { openStore } from '../config/files/open-store.ts'
 import { isJks } from '../formats/keystore/jks.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import { ZkopsError } from '../support/errors.ts'

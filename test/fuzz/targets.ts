@@ -1,4 +1,5 @@
 /* What is fuzzed: readers of bytes and text that somebody else wrote, with inputs to begin with. */
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +11,8 @@ import { listBundles, staleOutsideTarget } from '../../src/change/files/undo-bun
 import { bundleState, findChangedSibling } from '../../src/change/files/undo-state.ts'
 import { jaasLogin } from '../../src/config/client/jaas-login.ts'
 import { parseClientConfig } from '../../src/config/client/properties.ts'
-import { openKey, openStore } from '../../src/config/files/open-store.ts'
+import { openKey } from '../../src/config/files/open-key.ts'
+import { openStore } from '../../src/config/files/open-store.ts'
 import { formatConfig } from '../../src/config/format.ts'
 import { inventoryProblems } from '../../src/config/inventory/check.ts'
 import { inventoryEnsemble, type RawEnsemble } from '../../src/config/inventory/inventory.ts'

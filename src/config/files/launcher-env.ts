@@ -1,51 +1,64 @@
 /* Decides which launcher starts the server of a configuration directory, and which environment files it sources. */
+
 import { join, resolve } from 'node:path'
 import { DEBIAN_HOME, type JvmEnv, parseLauncherEnv } from '../jvm-env.ts'
+import { mayBeAnyFlag } from '../launcher/jvm-flags.ts'
 import type { ShellFile } from '../launcher/shell.ts'
+import { isProblem } from './problem.ts'
 import { readBytes } from './server-view.ts'
 
 /** Returns the file at a path, or an empty list if there is none. */
 type ReadFile = (file: string) => readonly ShellFile[]
 
-const UNIT = '/etc/systemd/system/zookeeper.service'
+const UNIT_FILE = '/etc/systemd/system/zookeeper.service'
+const DEBIAN_SCRIPT_START = new RegExp(`^ExecStart=${DEBIAN_HOME}/bin/zkServer\\.sh `, 'm')
 
 /** Returns null if there is no environment file. The JVM flags are then unknown, not empty. */
 export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile): JvmEnv | null {
-  const apache = ['zookeeper-env.sh', 'java.env'].flatMap((name) => read(join(confDir, name)))
-  const debian = read(join(confDir, 'environment')).filter(assigns('ZOOMAIN|ZOOCFG|ZOOCFGDIR|JAVA_OPTS'))
-  if (apache.length + debian.length === 0) return null
+  const apacheFiles = ['zookeeper-env.sh', 'java.env'].flatMap((name) => read(join(confDir, name)))
+  const debianFiles = read(join(confDir, 'environment')).filter(assigns('ZOOMAIN|ZOOCFG|ZOOCFGDIR|JAVA_OPTS'))
+  if (apacheFiles.length + debianFiles.length === 0) return null
   // If confDir is in a copy of another host's /etc, read the systemd unit from that copy.
-  const [, root = '', installedDir = resolve(confDir)] = /^(.*)(\/etc\/.*)$/.exec(resolve(confDir)) ?? []
-  const unit = read(root + UNIT)[0]?.text ?? ''
-  const runsDebianScript = new RegExp(`^ExecStart=${DEBIAN_HOME}/bin/zkServer\\.sh `, 'm').test(unit)
+  const { root, installedDir } = splitAtEtc(resolve(confDir))
+  const unitText = read(root + UNIT_FILE)[0]?.text ?? ''
+  const runsDebianScript = DEBIAN_SCRIPT_START.test(unitText)
 
-  if (runsDebianScript && (debian.length > 0 || unitSets(unit, 'ZOOCFGDIR', installedDir))) {
-    const sourcesJavaEnv = unitSets(unit, 'BASH_ENV', `${installedDir}/java.env`)
-    const sourced = apache.filter(({ file }) => sourcesJavaEnv && file.endsWith('java.env'))
-    const unread = apache.filter((file) => !sourced.includes(file))
-    const message = `${root + UNIT} runs Debian's zkServer.sh, which does not read this file`
-    const sources = [...sourced, ...debian]
-    const env = parseLauncherEnv(sources.length > 0 ? sources : apache, 'debian-script')
-    return withUnread(env, unread, message)
+  if (runsDebianScript && (debianFiles.length > 0 || unitSets(unitText, 'ZOOCFGDIR', installedDir))) {
+    // The script reads none of Apache's files, but the unit can make bash source java.env first.
+    const sourcesJavaEnv = unitSets(unitText, 'BASH_ENV', `${installedDir}/java.env`)
+    const preloadedFiles = sourcesJavaEnv ? apacheFiles.filter(({ file }) => file.endsWith('java.env')) : []
+    const unreadFiles = apacheFiles.filter((file) => !preloadedFiles.includes(file))
+    const sourcedFiles = [...preloadedFiles, ...debianFiles]
+    // parseLauncherEnv needs at least one file, even if all of them are then reported as unread.
+    const env = parseLauncherEnv(sourcedFiles.length > 0 ? sourcedFiles : apacheFiles, 'debian-script')
+    return withUnread(env, unreadFiles, `${root + UNIT_FILE} runs Debian's zkServer.sh, which does not read this file`)
   }
-  if (debian.length === 0) return parseLauncherEnv(apache, 'apache')
+  if (debianFiles.length === 0) return parseLauncherEnv(apacheFiles, 'apache')
+
   const defaults = read(join(confDir, '../../default/zookeeper')).filter(assigns('JAVA_OPTS'))
-  const env = parseLauncherEnv([...debian, ...defaults], 'debian')
-  return withUnread(env, apache, `Debian's launcher reads ${debian[0]!.file} instead of this file`)
+  const env = parseLauncherEnv([...debianFiles, ...defaults], 'debian')
+  return withUnread(env, apacheFiles, `Debian's launcher reads ${debianFiles[0]!.file} instead of this file`)
+}
+
+/** Splits `/backup/etc/zookeeper` into the root of the copy, `/backup`, and the path on the original host. */
+function splitAtEtc(directory: string): { readonly root: string; readonly installedDir: string } {
+  const match = /^(.*)(\/etc\/.*)$/.exec(directory)
+  if (match === null) return { root: '', installedDir: directory }
+  return { root: match[1]!, installedDir: match[2]! }
 }
 
 /** Whether an `Environment=` line of a systemd unit gives a variable this value, with or without quotes. */
-function unitSets(unit: string, name: string, value: string): boolean {
-  return unit
+function unitSets(unitText: string, name: string, value: string): boolean {
+  return unitText
     .split('\n')
     .filter((line) => line.startsWith('Environment='))
     .some((line) => line.replace(/[="\s]/g, ' ').includes(` ${name} ${value}`))
 }
 
-function withUnread(env: JvmEnv, unread: readonly ShellFile[], message: string): JvmEnv {
+function withUnread(env: JvmEnv, unreadFiles: readonly ShellFile[], message: string): JvmEnv {
   // A statement that could not be evaluated may source the other files.
-  if (env.unknown.some(({ prefix }) => prefix === '')) return env
-  return { ...env, ignored: [...env.ignored, ...unread.map(({ file }) => ({ file, line: 1, message }))] }
+  if (env.unknown.some(mayBeAnyFlag)) return env
+  return { ...env, ignored: [...env.ignored, ...unreadFiles.map(({ file }) => ({ file, line: 1, message }))] }
 }
 
 function assigns(names: string): (source: ShellFile) => boolean {
@@ -55,5 +68,5 @@ function assigns(names: string): (source: ShellFile) => boolean {
 function readShellFile(file: string): readonly ShellFile[] {
   const bytes = readBytes(file)
   if (bytes === 'missing' || bytes === 'hidden' || bytes === 'directory') return []
-  return [{ file, text: typeof bytes === 'string' ? null : Buffer.from(bytes).toString('utf8') }]
+  return [{ file, text: isProblem(bytes) ? null : Buffer.from(bytes).toString('utf8') }]
 }

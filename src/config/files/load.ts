@@ -13,6 +13,7 @@ import { type JvmEnv, propertyValues } from '../jvm-env.ts'
 import { type Member, type MyId, type Setting, settingsOf } from '../member.ts'
 import type { Problem } from '../verdict/verdict.ts'
 import { readLauncherEnv } from './launcher-env.ts'
+import { isProblem } from './problem.ts'
 import { type DiskView, diskView, readBytes } from './server-view.ts'
 
 export interface LoadedMember {
@@ -32,29 +33,31 @@ export function loadMember(
   relocated?: ReadonlyMap<string, string>,
   jvm: JvmEnv | null = contents === undefined ? readLauncherEnv(dirname(file)) : null,
 ): LoadedMember {
+  const isOnDisk = contents === undefined
   const flags = propertyValues(jvm)
   const bytes = contents ?? readBytes(file)
-  const properties = typeof bytes === 'string' ? EMPTY : parseProperties(bytes)
+  const properties = isProblem(bytes) ? EMPTY : parseProperties(bytes)
   const values = new Map(properties.entries.map(({ key, value }) => [key, javaTrim(value)]))
   const dataDir = values.get('dataDir')
   const dynamicFile = values.get('dynamicConfigFile')
 
-  const adjacent = contents === undefined ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
+  const adjacent = isOnDisk ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
   const pathOverrides = new Map([...adjacent.pathOverrides, ...(relocated ?? [])])
+  // An adjacent file is not read, and therefore not reported, if the caller has relocated its path.
   const findings = adjacent.findings.filter(({ evidence }) => !relocated?.has(String(evidence?.wanted)))
   const view = diskView({
     flags,
     pathOverrides,
-    known: typeof bytes === 'string' ? new Map() : new Map([[file, bytes]]),
+    preloadedFiles: isProblem(bytes) ? new Map() : new Map([[file, bytes]]),
   })
 
   const member: Member = {
     ...buildMember(file, properties, jvm, readDynamic(dynamicFile, view, pathOverrides)),
     myid: readMyId(dataDir, view),
-    hasNextDynamicFile: contents === undefined && existsSync(`${file}.dynamic.next`),
-    writable: contents !== undefined || view.writable(file),
+    hasNextDynamicFile: isOnDisk && existsSync(`${file}.dynamic.next`),
+    writable: !isOnDisk || view.writable(file),
   }
-  return { member, view, problem: typeof bytes === 'string' ? bytes : null, findings }
+  return { member, view, problem: isProblem(bytes) ? bytes : null, findings }
 }
 
 /** A member whose files are in memory. Server entries are accepted from both files. */
@@ -83,17 +86,17 @@ const NO_ADJACENT_FILES: AdjacentFiles = { pathOverrides: new Map(), findings: [
 /** Finds files next to zoo.cfg that stand in for paths on another machine, as in the output of `config generate`. */
 function adjacentFiles(file: string, dataDir: string | undefined, dynamicFile: string | undefined): AdjacentFiles {
   const pathOverrides = new Map<string, string>()
-  const adjacent = (name: string) => join(dirname(file), name)
-  const staged = isStaged(dirname(file), dynamicFile)
-  if (dataDir !== undefined && (staged || !existsSync(dataDir))) {
+  const besideConfig = (name: string) => join(dirname(file), name)
+  const prefersCopies = isStaged(dirname(file), dynamicFile)
+  if (dataDir !== undefined && (prefersCopies || !existsSync(dataDir))) {
     // A server resolves a relative path against its working directory.
     const candidates = isAbsolute(dataDir) ? ['myid'] : [join(dataDir, 'myid'), 'myid']
-    const own = candidates.map(adjacent).find(existsSync)
-    if (own !== undefined) pathOverrides.set(`${dataDir}/myid`, own)
+    const myidCopy = candidates.map(besideConfig).find(existsSync)
+    if (myidCopy !== undefined) pathOverrides.set(`${dataDir}/myid`, myidCopy)
   }
-  if (dynamicFile !== undefined && (staged || !existsSync(dynamicFile))) {
-    const own = adjacent(basename(dynamicFile))
-    if (own !== file && existsSync(own)) pathOverrides.set(dynamicFile, own)
+  if (dynamicFile !== undefined && (prefersCopies || !existsSync(dynamicFile))) {
+    const dynamicCopy = besideConfig(basename(dynamicFile))
+    if (dynamicCopy !== file && existsSync(dynamicCopy)) pathOverrides.set(dynamicFile, dynamicCopy)
   }
   const findings = [...pathOverrides].map(([wanted, read]): Finding => {
     const message = `${relative(dirname(file), read)} next to the configuration was read instead of ${wanted}`
@@ -125,15 +128,15 @@ function readDynamic(
   if (path === undefined) return null
   const file = pathOverrides.get(path) ?? path
   const properties = view.properties(path)
-  return { file, settings: typeof properties === 'string' ? [] : settingsOf(file, properties) }
+  return { file, settings: isProblem(properties) ? [] : settingsOf(file, properties) }
 }
 
 export function readMyId(dataDir: string | undefined, view: DiskView): MyId {
-  const state = dataDir === undefined ? 'missing' : view.myid(dataDir)
-  if (state === 'missing' || state === 'hidden' || state === 'directory') return { state: 'missing' }
-  if (typeof state === 'string') return { state: 'bad', text: null }
-  const id = attemptUnless(JavaError, () => parseInt64(state.line ?? ''))
-  return id === undefined ? { state: 'bad', text: state.line } : { state: 'id', id }
+  const myid = dataDir === undefined ? 'missing' : view.myid(dataDir)
+  if (myid === 'missing' || myid === 'hidden' || myid === 'directory') return { state: 'missing' }
+  if (isProblem(myid)) return { state: 'bad', text: null }
+  const id = attemptUnless(JavaError, () => parseInt64(myid.line ?? ''))
+  return id === undefined ? { state: 'bad', text: myid.line } : { state: 'id', id }
 }
 
 /**

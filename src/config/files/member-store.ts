@@ -1,4 +1,5 @@
 /* Reads a member's key stores and trust stores on this machine, with the configured passwords. */
+
 import { attempt } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { type Member, settingOf } from '../member.ts'
@@ -11,14 +12,9 @@ import {
   type ReadAccess,
   type StoreEvidence,
 } from '../security/store.ts'
-import {
-  openStore,
-  pemCertificates,
-  privateKeys,
-  type StoreKind,
-  storeKind,
-  withoutPaddedBlocks,
-} from './open-store.ts'
+import { privateKeys } from './open-key.ts'
+import { openStore, pemCertificates, type StoreKind, storeKind, withoutPaddedBlocks } from './open-store.ts'
+import { isProblem } from './problem.ts'
 import { readBytes } from './server-view.ts'
 
 export function storesOf(member: Member, release?: Release, access?: ReadAccess): readonly MemberStore[] {
@@ -29,12 +25,12 @@ export function storesOf(member: Member, release?: Release, access?: ReadAccess)
 
 export function readLocalStore(member: Member, { name, role, location }: ConfiguredStore): StoreEvidence {
   const bytes = readBytes(location.value, LIMITS.certificate)
-  if (typeof bytes === 'string') return unread('missing', 'the file', bytes)
-  const path = settingOf(member, `${name}.passwordPath`)?.value
-  const stored = path ? readBytes(path, LIMITS.password) : undefined
-  if (typeof stored === 'string') return unread('password-file', `the file named by ${name}.passwordPath`, stored)
+  if (isProblem(bytes)) return unread('missing', 'the file', bytes)
+  const passwordPath = settingOf(member, `${name}.passwordPath`)?.value
+  const passwordBytes = passwordPath ? readBytes(passwordPath, LIMITS.password) : undefined
+  if (isProblem(passwordBytes)) return unread('password-file', `the file named by ${name}.passwordPath`, passwordBytes)
   // The server removes one line feed, and keeps a carriage return.
-  const password = stored?.toString().replace(/\n$/, '') ?? settingOf(member, `${name}.password`)?.value ?? ''
+  const password = passwordBytes?.toString().replace(/\n$/, '') ?? settingOf(member, `${name}.password`)?.value ?? ''
   return examineStore(bytes, role, password)
 }
 
@@ -47,9 +43,16 @@ export function unread(state: 'missing' | 'password-file', file: string, problem
 export function examineStore(bytes: Buffer, role: ConfiguredStore['role'], password: string): StoreEvidence {
   const kind = storeKind(bytes)
   if (kind !== 'PEM') return examineContents(bytes, kind, role, password)
-  const visible = Buffer.from(withoutPaddedBlocks(bytes.toString('latin1')), 'latin1')
-  return { ...examineContents(visible, kind, role, password), hasPaddedBlock: visible.length < bytes.length }
+  const readableBlocks = Buffer.from(withoutPaddedBlocks(bytes.toString('latin1')), 'latin1')
+  return {
+    ...examineContents(readableBlocks, kind, role, password),
+    hasPaddedBlock: readableBlocks.length < bytes.length,
+  }
 }
+
+/** Captures the label of a private key, such as RSA or ENCRYPTED, and the start of its body. */
+const PEM_KEY_START = /-----BEGIN (\w*) ?PRIVATE KEY-----\s+(.{0,24})/
+const NOT_PRINTABLE_ASCII = /[^ -~]/
 
 function examineContents(
   bytes: Buffer,
@@ -58,19 +61,20 @@ function examineContents(
   password: string,
 ): StoreEvidence {
   const text = kind === 'PEM' ? bytes.toString('latin1') : ''
-  const pem = /-----BEGIN (\w*) ?PRIVATE KEY-----\s+(.{0,24})/.exec(text)
-  const outcome = kind === 'PEM' ? pemCertificates(text, pem !== null) : openStore(bytes, password)
-  const hasRiskyPassword = kind !== 'JKS' && /[^ -~]/.test(password) && outcome.state === 'opened'
+  const keyMatch = PEM_KEY_START.exec(text)
+  const outcome = kind === 'PEM' ? pemCertificates(text, keyMatch !== null) : openStore(bytes, password)
+  const hasRiskyPassword = kind !== 'JKS' && NOT_PRINTABLE_ASCII.test(password) && outcome.state === 'opened'
   const gap = hasRiskyPassword ? 'Java may reject a password that is not ASCII' : undefined
   if (role === 'trustStore' || outcome.state !== 'opened' || outcome.keyCount === 0) return { outcome, kind, gap }
 
-  const pemKey = pem ? { label: pem[1]!, header: pem[2]!, hasPassword: password !== '' } : undefined
-  const withKey = kind === 'PEM' ? openStore(bytes, password) : outcome
-  if (withKey.state !== 'opened') return { outcome: withKey, kind, pemKey }
+  const pemKey = keyMatch ? { label: keyMatch[1]!, header: keyMatch[2]!, hasPassword: password !== '' } : undefined
+  // Of a PEM file, only the certificates have been read so far.
+  const storeWithKey = kind === 'PEM' ? openStore(bytes, password) : outcome
+  if (storeWithKey.state !== 'opened') return { outcome: storeWithKey, kind, pemKey }
   const key = attempt((): StoreEvidence['key'] => {
-    const [first] = privateKeys(withKey, bytes, password, [password])
-    if (first === undefined) return 'locked'
-    return outcome.own[0]?.checkPrivateKey(first) ? 'matches' : 'differs'
+    const [firstKey] = privateKeys(storeWithKey, bytes, password, [password])
+    if (firstKey === undefined) return 'locked'
+    return outcome.own[0]?.checkPrivateKey(firstKey) ? 'matches' : 'differs'
   })
   return { outcome, kind, pemKey, key, gap }
 }

@@ -1,12 +1,13 @@
-/* Opens key stores and trust stores, for their certificates or as a TLS client identity. */
-import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
+/* Opens key stores and trust stores, and reads their certificates. */
+
+import { createPrivateKey, type X509Certificate } from 'node:crypto'
 import { readCertificate } from '../../formats/keystore/certificate.ts'
-import { decryptKey, type StoredKey, UnknownCipher } from '../../formats/keystore/decrypt.ts'
+import type { StoredKey } from '../../formats/keystore/decrypt.ts'
 import { isJks, readJks } from '../../formats/keystore/jks.ts'
 import { legacyCipherOf } from '../../formats/keystore/legacy-cipher.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
 import { getOrInsert } from '../../support/group.ts'
-import { expiryOf, issuerChain, missingUsage } from '../security/certificate.ts'
+import { issuerChain } from '../security/certificate.ts'
 
 export type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
 
@@ -43,19 +44,19 @@ export function storeKind(bytes: Uint8Array): StoreKind | null {
   return bytes[0] === DER_SEQUENCE_TAG ? 'PKCS12' : null
 }
 
-/** `unchecked` skips the integrity check of a JKS store, whose certificates are not encrypted. */
-export function openStore(bytes: Uint8Array, password: string, unchecked = false): OpenedStore {
+/** `skipsIntegrityCheck` applies to a JKS store, whose certificates are not encrypted. */
+export function openStore(bytes: Uint8Array, password: string, skipsIntegrityCheck = false): OpenedStore {
   const kind = storeKind(bytes)
-  if (kind === 'JKS') return openJks(bytes, password, unchecked)
+  if (kind === 'JKS') return openJks(bytes, password, skipsIntegrityCheck)
   if (kind === 'PEM') return openPem(Buffer.from(bytes).toString('latin1'), password)
   if (kind === 'PKCS12') return openPkcs12(bytes, password)
   return { state: 'unknown', why: 'unsupported store type: expected PEM, PKCS12 or JKS' }
 }
 
-function openJks(bytes: Uint8Array, password: string, unchecked: boolean): OpenedStore {
+function openJks(bytes: Uint8Array, password: string, skipsIntegrityCheck: boolean): OpenedStore {
   const store = readJks(bytes, password)
   if (store === undefined) return { state: 'damaged', why: 'the JKS store is corrupt' }
-  if (!store.opened && !unchecked) return { state: 'password', why: 'incorrect password' }
+  if (!store.opened && !skipsIntegrityCheck) return { state: 'password', why: 'incorrect password' }
   const keys = store.entries.filter(({ kind }) => kind === 'key')
   const trusted = store.entries.filter(({ kind }) => kind === 'trusted').flatMap(({ certificates }) => certificates)
   return storeOf('JKS', {
@@ -70,7 +71,7 @@ const CONVERT_KEY =
   'Encrypt the key with AES, and replace the key in a copy of the store with the output of: openssl pkcs8 -topk8 -v2 aes-256-cbc -provider legacy -provider default -in'
 
 const PASSWORD_ERROR = /decrypt|passphrase|password/i
-const PROBES = ['probe 1', 'probe 2', 'probe 3']
+const PROBE_PASSWORDS = ['probe 1', 'probe 2', 'probe 3']
 
 function keyError(key: string, passphrase: string): string | undefined {
   try {
@@ -94,9 +95,10 @@ function keyFailure(key: string, error: string): StoreFailure {
     const why = `the private key is encrypted with the legacy cipher ${cipher}, which Node.js does not support`
     return { state: 'unknown', why, hint: CONVERT_KEY }
   }
-  // One in 256 wrong passwords gives the same error as a damaged key. A damaged key gives it for every password.
+  // One in 256 wrong passwords gives the same error as a damaged key. A damaged key gives it for every password,
+  // so a few more passwords tell the two apart.
   const isWrongPassword =
-    PASSWORD_ERROR.test(error) || PROBES.some((probe) => PASSWORD_ERROR.test(keyError(key, probe) ?? ''))
+    PASSWORD_ERROR.test(error) || PROBE_PASSWORDS.some((probe) => PASSWORD_ERROR.test(keyError(key, probe) ?? ''))
   if (isWrongPassword) return { state: 'password', why: 'incorrect password for the private key' }
   return { state: 'damaged', why: error }
 }
@@ -108,26 +110,32 @@ export function certificateBlocks(text: string): readonly Buffer[] {
 }
 
 export function pemCertificates(text: string, hasKey: boolean): OpenedStore {
-  const all = certificateBlocks(text)
-  return storeOf('PEM', { chains: hasKey ? [all] : [], trusted: all, others: all, keyCount: Number(hasKey) })
+  const blocks = certificateBlocks(text)
+  return storeOf('PEM', { chains: hasKey ? [blocks] : [], trusted: blocks, others: blocks, keyCount: Number(hasKey) })
 }
+
+const PEM_DELIMITERS = /^-----.*?-----\s*|-----END .*$/g
 
 /** Removes the blocks that a server ignores because their Base64 text has spaces. OpenSSL reads most of them. */
 export function withoutPaddedBlocks(text: string): string {
-  const isPadded = (pem: string): boolean => /[ \t]/.test(pem.replace(/^-----.*?-----\s*|-----END .*$/g, ''))
-  return [...pemBlocks(text)]
-    .filter(({ pem }) => isPadded(pem) && !pem.includes('Proc-Type:'))
-    .reduce((rest, { pem }) => rest.replace(pem, ''), text)
+  let remainingText = text
+  for (const { pem } of pemBlocks(text)) {
+    const body = pem.replace(PEM_DELIMITERS, '')
+    // The headers of a key with traditional encryption always contain spaces.
+    const isPadded = /[ \t]/.test(body) && !pem.includes('Proc-Type:')
+    if (isPadded) remainingText = remainingText.replace(pem, '')
+  }
+  return remainingText
 }
 
 /** Stops at the first block that has no END line. */
 function* pemBlocks(text: string): Generator<{ readonly name: string; readonly pem: string }> {
   const begin = /-----BEGIN ([A-Z0-9 ]{1,40})-----/g
   for (let match = begin.exec(text); match !== null; match = begin.exec(text)) {
-    const last = `-----END ${match[1]}-----`
-    const end = text.indexOf(last, begin.lastIndex)
+    const endLine = `-----END ${match[1]}-----`
+    const end = text.indexOf(endLine, begin.lastIndex)
     if (end === -1) return
-    begin.lastIndex = end + last.length
+    begin.lastIndex = end + endLine.length
     yield { name: match[1]!, pem: text.slice(match.index, begin.lastIndex) }
   }
 }
@@ -138,16 +146,16 @@ function openPkcs12(bytes: Uint8Array, password: string): OpenedStore {
   const { keys, certificates } = store
   const keyCertificates = certificates.filter(({ keyId }) => keyId !== null && keys.includes(keyId))
   // A store with a single key may not link the key to its certificate.
-  const own = keyCertificates.length === 0 && keys.length > 0 ? certificates.slice(0, 1) : keyCertificates
-  const rest = certificates.filter((certificate) => !own.includes(certificate))
+  const leafCertificates = keyCertificates.length === 0 && keys.length > 0 ? certificates.slice(0, 1) : keyCertificates
+  const otherCertificates = certificates.filter((certificate) => !leafCertificates.includes(certificate))
   const encoded = (subset: typeof certificates) => subset.map((certificate) => certificate.encoded)
-  const opened = storeOf('PKCS12', {
-    chains: own.map((leaf) => encoded([leaf, ...rest.filter(({ trusted }) => !trusted)])),
-    trusted: encoded([...rest.filter(({ trusted }) => trusted), ...own]),
-    others: encoded(rest),
+  const openedStore = storeOf('PKCS12', {
+    chains: leafCertificates.map((leaf) => encoded([leaf, ...otherCertificates.filter(({ trusted }) => !trusted)])),
+    trusted: encoded([...otherCertificates.filter(({ trusted }) => trusted), ...leafCertificates]),
+    others: encoded(otherCertificates),
     keyCount: keys.length,
   })
-  return opened.state === 'opened' ? { ...opened, privateKeys: store.privateKeys } : opened
+  return openedStore.state === 'opened' ? { ...openedStore, privateKeys: store.privateKeys } : openedStore
 }
 
 interface StoreContents {
@@ -165,79 +173,21 @@ export function storeOf(kind: StoreKind, { chains, trusted, others, keyCount }: 
     return getOrInsert(byFingerprint, certificate.fingerprint256, () => certificate)
   }
   try {
-    const all = [...chains.flat(), ...others].map(read)
-    const stored = (chains[0] ?? []).map(read)
-    const own = issuerChain(stored)
+    const allCertificates = [...chains.flat(), ...others].map(read)
+    const storedChain = (chains[0] ?? []).map(read)
+    const ownChain = issuerChain(storedChain)
     // PKCS12 stores no chains, so Java builds them.
-    const sent = kind === 'PKCS12' ? own : stored
-    return { state: 'opened', kind, certificates: [...new Set(all)], own, sent, trusted: trusted.map(read), keyCount }
+    const sentChain = kind === 'PKCS12' ? ownChain : storedChain
+    return {
+      state: 'opened',
+      kind,
+      certificates: [...new Set(allCertificates)],
+      own: ownChain,
+      sent: sentChain,
+      trusted: trusted.map(read),
+      keyCount,
+    }
   } catch (error) {
     return { state: 'damaged', why: `invalid certificate: ${(error as Error).message}` }
   }
-}
-
-interface Identity {
-  readonly state: 'opened'
-  readonly key: KeyObject
-  /** The key's certificate, followed by its issuers. */
-  readonly chain: readonly X509Certificate[]
-}
-
-export type OpenedKey =
-  | Identity
-  | { readonly state: 'password' | 'key-password' | 'damaged' | 'unknown' | 'empty'; readonly why: string }
-
-/** The key exists only in memory. It is tried with `keyPassword`, then with the store's password. */
-export function openKey(bytes: Uint8Array, password: string, keyPassword: string | null): OpenedKey {
-  const passwords = keyPassword === null ? [password] : [keyPassword, password]
-  const storePassword = storeKind(bytes) === 'PEM' ? passwords[0]! : password
-  const store = openStore(bytes, storePassword)
-  if (store.state !== 'opened') return store
-  if (store.keyCount === 0) return { state: 'empty', why: 'it contains no private key' }
-  try {
-    const keys = privateKeys(store, bytes, storePassword, passwords)
-    if (keys.length === 0) return { state: 'key-password', why: 'the private key has another password than the store' }
-    const identities = keys.flatMap((key) => identitiesOf(key, store.certificates))
-    const identity = identities.find(isUsable) ?? identities[0]
-    return identity ?? { state: 'empty', why: 'it contains no certificate for its private key' }
-  } catch (error) {
-    if (!(error instanceof UnknownCipher)) throw error
-    return { state: 'unknown', why: `the private key is encrypted with unsupported ${error.message}` }
-  }
-}
-
-export function privateKeys(
-  { kind, privateKeys: storedKeys }: Extract<OpenedStore, { state: 'opened' }>,
-  bytes: Uint8Array,
-  storePassword: string,
-  passwords: readonly string[],
-): readonly KeyObject[] {
-  if (kind === 'PEM') return [createPrivateKey({ key: Buffer.from(bytes), passphrase: storePassword })]
-  return (storedKeys ?? jksKeys(bytes, storePassword)).flatMap((stored) => {
-    for (const password of passwords) {
-      const key = decryptKey(stored, password)
-      if (key !== null) return [key]
-    }
-    return []
-  })
-}
-
-function jksKeys(bytes: Uint8Array, password: string): readonly StoredKey[] {
-  const entries = readJks(bytes, password)?.entries ?? []
-  return entries.flatMap(({ key }) => (key === undefined ? [] : [{ encrypted: true, encoded: key }]))
-}
-
-function identitiesOf(key: KeyObject, certificates: readonly X509Certificate[]): readonly Identity[] {
-  return certificates
-    .filter((certificate) => certificate.checkPrivateKey(key))
-    .map((leaf) => ({
-      state: 'opened',
-      key,
-      chain: issuerChain([leaf, ...certificates.filter((other) => other !== leaf)]),
-    }))
-}
-
-/** A store may also hold an expired certificate, or one that is only for servers. */
-function isUsable({ chain: [leaf] }: Identity): boolean {
-  return expiryOf(leaf!) > Date.now() && missingUsage(leaf!, 'client') === undefined
 }

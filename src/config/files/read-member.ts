@@ -25,13 +25,13 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
   if (inputPath === '-' || !isDirectory(inputPath)) return [{ file: inputPath, name: '' }]
   // An inaccessible directory may contain a zoo.cfg, and the attempt to read it reports the cause.
   if (!isDirectory(`${inputPath}/.`)) return [{ file: join(inputPath, 'zoo.cfg'), name: '' }]
-  const all = [...walkConfigFiles(inputPath, '', MAX_DEPTH)]
-  const preferred = CONFIG_NAMES.find((name) => all.some((file) => basename(file) === name))
-  const found = all.filter((file) => basename(file) === preferred)
-  if (found.length === 0) return [{ file: inputPath, name: '' }]
-  if (found.length === 1) return [{ file: join(inputPath, found[0]!), name: '' }]
-  found.sort(new Intl.Collator('en', { numeric: true }).compare)
-  return found.map((name) => ({ file: join(inputPath, name), name }))
+  const candidateFiles = [...walkConfigFiles(inputPath, '', MAX_DEPTH)]
+  const preferredName = CONFIG_NAMES.find((name) => candidateFiles.some((file) => basename(file) === name))
+  const configFiles = candidateFiles.filter((file) => basename(file) === preferredName)
+  if (configFiles.length === 0) return [{ file: inputPath, name: '' }]
+  if (configFiles.length === 1) return [{ file: join(inputPath, configFiles[0]!), name: '' }]
+  configFiles.sort(new Intl.Collator('en', { numeric: true }).compare)
+  return configFiles.map((name) => ({ file: join(inputPath, name), name }))
 }
 
 function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {

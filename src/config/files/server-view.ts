@@ -9,13 +9,14 @@ import { LIMITS, type SizeLimit, tooLarge } from '../../support/limits.ts'
 import type { Resolved } from '../java/inet.ts'
 import { type PropertiesFile, parseProperties } from '../java/properties.ts'
 import type { Problem, ServerView } from '../verdict/verdict.ts'
+import { isProblem } from './problem.ts'
 
 export interface DiskViewOptions {
   readonly flags: ReadonlyMap<string, string>
   /** Maps a path to the file that is read instead. */
   readonly pathOverrides?: ReadonlyMap<string, string>
   /** Contents that were read already, e.g. from standard input. */
-  readonly known?: ReadonlyMap<string, Uint8Array>
+  readonly preloadedFiles?: ReadonlyMap<string, Uint8Array>
 }
 
 /** A synchronous view. Host names that have not been looked up yet are collected in `unresolved`. */
@@ -24,7 +25,7 @@ export interface DiskView extends ServerView {
   addResolved(host: string, resolved: Resolved): void
 }
 
-export function diskView({ flags, pathOverrides, known }: DiskViewOptions): DiskView {
+export function diskView({ flags, pathOverrides, preloadedFiles }: DiskViewOptions): DiskView {
   const files = new Map<string, PropertiesFile | Problem>()
   const ids = new Map<string, ReturnType<typeof readFirstLine>>()
   const names = new Map<string, Resolved>()
@@ -34,8 +35,8 @@ export function diskView({ flags, pathOverrides, known }: DiskViewOptions): Disk
     unresolved,
     properties(path) {
       return getOrInsert(files, path, () => {
-        const bytes = known?.get(path) ?? readBytes(pathOverrides?.get(path) ?? path)
-        return typeof bytes === 'string' ? bytes : parseProperties(bytes)
+        const bytes = preloadedFiles?.get(path) ?? readBytes(pathOverrides?.get(path) ?? path)
+        return isProblem(bytes) ? bytes : parseProperties(bytes)
       })
     },
     myid(dataDir) {
@@ -43,9 +44,9 @@ export function diskView({ flags, pathOverrides, known }: DiskViewOptions): Disk
       return getOrInsert(ids, path, () => readFirstLine(pathOverrides?.get(path) ?? path))
     },
     lookup(host) {
-      const found = names.get(host)
-      if (found === undefined) unresolved.add(host)
-      return found ?? { error: host }
+      const resolution = names.get(host)
+      if (resolution === undefined) unresolved.add(host)
+      return resolution ?? { error: host }
     },
     addResolved(host, resolved) {
       names.set(host, resolved)
