@@ -17,7 +17,8 @@ import { type Member, type Setting, settingOf } from '../member.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import { hostKind, isAdminOptIn } from '../topology.ts'
-import { type Joiner, type KeyValue, reboundSettings } from './addresses.ts'
+import { type Joiner, reboundSettings } from './addresses.ts'
+import type { KeyValue } from './host-findings.ts'
 
 export interface JoinerPaths {
   /** The directory in which zoo.cfg will be installed. */
@@ -64,16 +65,17 @@ export const COMPANION_NAMES = [
   'log4j.properties',
 ] as const
 export const DYNAMIC_NAME = 'zoo.cfg.dynamic'
+const LINE_FEED = 0x0a
 const AUTOCREATE = 'zookeeper.db.autocreate'
 
 export function joinerFiles(joiner: Joiner, inputs: JoinerInputs): readonly JoinerFile[] {
   const { present, joiners, layout } = inputs
-  const lines = [...present, ...joiners.map(({ id, value }) => ({ key: `server.${id}`, value }))]
-  const members = lines.map(({ key, value }) => `${formatEntry(key, value)}\n`).join('')
+  const entries = [...present, ...joiners.map(({ id, value }) => ({ key: `server.${id}`, value }))]
+  const membershipText = entries.map(({ key, value }) => `${formatEntry(key, value)}\n`).join('')
   const isStatic = layout === 'static'
   return [
-    { name: 'zoo.cfg', bytes: zooCfg(joiner, inputs, isStatic ? lines : []) },
-    ...(isStatic ? [] : [{ name: DYNAMIC_NAME, bytes: Buffer.from(members, 'latin1') } as const]),
+    { name: 'zoo.cfg', bytes: zooCfg(joiner, inputs, isStatic ? entries : []) },
+    ...(isStatic ? [] : [{ name: DYNAMIC_NAME, bytes: Buffer.from(membershipText, 'latin1') } as const]),
     { name: 'myid', bytes: Buffer.from(`${joiner.id}\n`) },
     ...companionFiles(inputs),
   ]
@@ -87,12 +89,12 @@ export function membershipLines({ settings, dynamic, ensemble }: Member): readon
     .map((setting) => entries.get(setting.key) ?? setting)
 }
 
-/** Copies the base's zoo.cfg except for per-member settings, keeping comments and order. `lines` are static entries. */
-function zooCfg({ line }: Joiner, inputs: JoinerInputs, lines: readonly KeyValue[]): Uint8Array {
+/** Copies the base's zoo.cfg except for per-member settings, keeping comments and order. */
+function zooCfg({ line }: Joiner, inputs: JoinerInputs, staticEntries: readonly KeyValue[]): Uint8Array {
   const { base, hasOtherLauncher } = inputs
   const edits = new Map<string, string | null>([
     ...reboundSettings(base, line),
-    ...membershipEdits(line, inputs, lines),
+    ...membershipEdits(line, inputs, staticEntries),
     ...pathAndPortEdits(line, inputs),
   ])
   if (hasOtherLauncher && mayVoteEmpty(inputs)) edits.set('db.autocreate', 'false')
@@ -109,16 +111,16 @@ const isPerMemberKey = (key: string): boolean =>
 function* membershipEdits(
   line: ServerLine,
   { base, paths, release }: JoinerInputs,
-  lines: readonly KeyValue[],
+  staticEntries: readonly KeyValue[],
 ): Generator<Edit> {
   for (const key of base.settings.keys()) {
     if (isPerMemberKey(key)) yield [key, null]
   }
   if (line.role === 'observer') yield ['peerType', 'observer']
-  yield ['dynamicConfigFile', lines.length === 0 ? `${paths.confDir}/${DYNAMIC_NAME}` : null]
+  yield ['dynamicConfigFile', staticEntries.length === 0 ? `${paths.confDir}/${DYNAMIC_NAME}` : null]
 
   // 3.4 cannot parse client addresses in server entries.
-  for (const { key, value } of lines) yield [key, release.minor === 4 ? value.split(';', 1)[0]! : value]
+  for (const { key, value } of staticEntries) yield [key, release.minor === 4 ? value.split(';', 1)[0]! : value]
   if (release.minor === 4 && line.client !== null) {
     const { host, port } = line.client
     yield ['clientPort', String(port)]
@@ -147,8 +149,10 @@ function companionFiles(inputs: JoinerInputs): readonly JoinerFile[] {
   const { base, companions, hasOtherLauncher } = inputs
   if (hasOtherLauncher || !mayVoteEmpty(inputs)) return companions
   const name = flagFileName(base.jvm)
-  const old = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
-  const newline = old.length === 0 || old.at(-1) === 0x0a ? '' : '\n'
-  const flag = `${newline}# Keep this server from voting until it has data.\n${flagAssignment(base.jvm, `-D${AUTOCREATE}=false`)}\n`
-  return [{ name, bytes: Buffer.concat([old, Buffer.from(flag)]) }, ...companions.filter((file) => file.name !== name)]
+  const oldBytes = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
+  const separator = oldBytes.length === 0 || oldBytes.at(-1) === LINE_FEED ? '' : '\n'
+  const assignment = flagAssignment(base.jvm, `-D${AUTOCREATE}=false`)
+  const addedText = `${separator}# Keep this server from voting until it has data.\n${assignment}\n`
+  const flagFile = { name, bytes: Buffer.concat([oldBytes, Buffer.from(addedText)]) }
+  return [flagFile, ...companions.filter((file) => file.name !== name)]
 }

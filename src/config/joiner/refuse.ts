@@ -23,24 +23,26 @@ export interface LiveSetting {
 export function refuseJoiners(
   inputs: JoinerInputs,
   members: readonly Member[],
-  live: readonly LiveSetting[],
+  liveSettings: readonly LiveSetting[],
 ): Refusal | undefined {
   const { servers, groups } = readEnsemble(inputs.present)
-  const present = [...servers.values()]
+  const currentServers = [...servers.values()]
   const { joiners, release } = inputs
+  if (currentServers.length === 0) return standaloneRefusal(inputs.base)
+
+  const joinersNeedingGroup = groups.size > 0 ? joiners : []
   return (
-    (present.length === 0 ? standaloneRefusal(inputs.base) : undefined) ??
     oldRelease(release) ??
     wildcardHost(inputs) ??
     // An id that appears only in a file has been used before.
-    firstRefusal(joiners, (joiner) => idTaken(joiner, [...present, ...inputs.base.ensemble.servers.values()])) ??
-    firstRefusal(joiners, (joiner) => addressTaken(joiner, [...present, ...joiners.map(({ line }) => line)])) ??
-    loopbackHost(present, joiners) ??
+    firstRefusal(joiners, (joiner) => idTaken(joiner, [...currentServers, ...inputs.base.ensemble.servers.values()])) ??
+    firstRefusal(joiners, (joiner) => addressTaken(joiner, [...currentServers, ...joiners.map(({ line }) => line)])) ??
+    loopbackHost(currentServers, joiners) ??
     twoParticipants(joiners) ??
-    (groups.size > 0 ? firstRefusal(joiners, ungroupedVoterRefusal) : undefined) ??
+    firstRefusal(joinersNeedingGroup, ungroupedVoterRefusal) ??
     membersDisagree(members, release) ??
-    liveDiffers(inputs.base, live, release) ??
-    firstRefusal(joiners, (joiner) => sharedDirectories(joiner, inputs, present))
+    liveDiffers(inputs.base, liveSettings, release) ??
+    firstRefusal(joiners, (joiner) => sharedDirectories(joiner, inputs, currentServers))
   )
 }
 
@@ -63,10 +65,10 @@ function wildcardHost({ present, joiners }: JoinerInputs): Refusal | undefined {
   return refusal('wildcard-host', reason)
 }
 
-function loopbackHost(present: readonly ServerLine[], joiners: readonly Joiner[]): Refusal | undefined {
-  const entry = unreachableLoopback([...present, ...joiners.map(({ line }) => line)])
+function loopbackHost(currentServers: readonly ServerLine[], joiners: readonly Joiner[]): Refusal | undefined {
+  const entry = unreachableLoopback([...currentServers, ...joiners.map(({ line }) => line)])
   if (entry === undefined) return undefined
-  const remedy = present.includes(entry)
+  const remedy = currentServers.includes(entry)
     ? 'Give that member its real host first: see "zkops reconfig address --help"'
     : 'Pass its real host in --server'
   const reason = `server.${entry.id}=${entry.setting.value} has a loopback host, which servers on other hosts cannot connect to. ${remedy}`
@@ -79,25 +81,30 @@ function oldRelease({ minor, name }: Release): Refusal | undefined {
   return refusal('no-reconfig', reason)
 }
 
-function idTaken({ id, value }: Joiner, present: readonly ServerLine[]): Refusal | undefined {
-  const taken = present.find((server) => server.id === id)
-  if (taken === undefined) return undefined
-  const line = `server.${id}=${taken.setting.value}`
+function idTaken({ id, value }: Joiner, currentServers: readonly ServerLine[]): Refusal | undefined {
+  const holder = currentServers.find((server) => server.id === id)
+  if (holder === undefined) return undefined
+  const line = `server.${id}=${holder.setting.value}`
   const reason = `the id ${id} is already in use: ${line}. Adding it would silently replace that member; choose an id that was never used.`
   return refusal('id-taken', reason, { present: line, joining: `server.${id}=${value}` })
 }
 
 function addressTaken({ id, line, value }: Joiner, others: readonly ServerLine[]): Refusal | undefined {
-  const pairs = (server: ServerLine) =>
+  const endpointsOf = (server: ServerLine) =>
     server.addresses.flatMap(({ host, quorumPort, electionPort }) =>
       [quorumPort, electionPort].map((port) => `${host.toLowerCase()}:${port}`),
     )
-  const own = new Set(pairs(line))
+  const ownEndpoints = new Set(endpointsOf(line))
   for (const other of others) {
-    const same = other.id === id ? undefined : pairs(other).find((pair) => own.has(pair))
-    if (same === undefined) continue
+    const sharedEndpoint =
+      other.id === id ? undefined : endpointsOf(other).find((endpoint) => ownEndpoints.has(endpoint))
+    if (sharedEndpoint === undefined) continue
     const counterexample = { present: `server.${other.id}=${other.setting.value}`, joining: `server.${id}=${value}` }
-    return refusal('address-taken', `server.${id} and server.${other.id} would both use ${same}`, counterexample)
+    return refusal(
+      'address-taken',
+      `server.${id} and server.${other.id} would both use ${sharedEndpoint}`,
+      counterexample,
+    )
   }
   return undefined
 }
@@ -130,11 +137,11 @@ function membersDisagree(members: readonly Member[], release: Release): Refusal 
   return refusal('members-differ', reason, { differences })
 }
 
-function liveDiffers(base: Member, live: readonly LiveSetting[], release: Release): Refusal | undefined {
-  const differences = live.flatMap(({ member, key, value }) => {
-    const file = effectiveOf(base, key, release)
-    const same = file === null || normalizeSettingValue(key, file) === normalizeSettingValue(key, value)
-    return same ? [] : [{ member, key, running: value, file }]
+function liveDiffers(base: Member, liveSettings: readonly LiveSetting[], release: Release): Refusal | undefined {
+  const differences = liveSettings.flatMap(({ member, key, value }) => {
+    const fileValue = effectiveOf(base, key, release)
+    const isSame = fileValue === null || normalizeSettingValue(key, fileValue) === normalizeSettingValue(key, value)
+    return isSame ? [] : [{ member, key, running: value, file: fileValue }]
   })
   const [first] = differences
   if (first === undefined) return undefined
@@ -146,20 +153,20 @@ function liveDiffers(base: Member, live: readonly LiveSetting[], release: Releas
 function sharedDirectories(
   { id, line }: Joiner,
   inputs: JoinerInputs,
-  present: readonly ServerLine[],
+  currentServers: readonly ServerLine[],
 ): Refusal | undefined {
   const { base, paths, joiners } = inputs
   const hosts = new Set(line.addresses.map(({ host }) => host.toLowerCase()))
   const isOnSameHost = (other: ServerLine) =>
     other.id !== id && other.addresses.some(({ host }) => hosts.has(host.toLowerCase()))
-  const neighbour = [...present, ...joiners.map((joiner) => joiner.line)].find(isOnSameHost)
+  const neighbour = [...currentServers, ...joiners.map((joiner) => joiner.line)].find(isOnSameHost)
   if (neighbour === undefined) return undefined
-  const joining = joiners.some((joiner) => joiner.id === neighbour.id)
+  const isNeighbourJoining = joiners.some((joiner) => joiner.id === neighbour.id)
   // Only the directories of the base member are known.
   const baseId = memberId(base)
   const isOtherThanBase = baseId !== null && baseId !== neighbour.id
   const hasOwnDirectory = paths.dataDir !== undefined || isOtherThanBase
-  if (!joining && hasOwnDirectory) return undefined
+  if (!isNeighbourJoining && hasOwnDirectory) return undefined
 
   const reason = `server.${id} and server.${neighbour.id} are on the same host and would share dataDir`
   return refusal('shared-directory', `${reason}: pass --data-dir and --log-dir for the new member`, {

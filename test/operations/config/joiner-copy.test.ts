@@ -1,7 +1,9 @@
 /* What a joiner copies from a member, for the layouts that the tests on hosts do not have. */
+
 import { expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
-import { completeJoiner, hostFindings } from '../../../src/config/joiner/addresses.ts'
+import { completeJoiner } from '../../../src/config/joiner/addresses.ts'
+import { hostFindings } from '../../../src/config/joiner/host-findings.ts'
 import { byHandFiles, callerFlags, withCallerEnvironment } from '../../../src/operations/config/joiner/by-hand.ts'
 import { copyOf } from '../../../src/operations/config/joiner/copy.ts'
 import { parsePeer } from '../../../src/operations/config/joiner/peer.ts'
