@@ -1,7 +1,4 @@
-import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
-import { heapSize, memberFacts, mib } from './sizing.ts'
-import { isLogDeviceSmall, logSpaceOf, type SpaceInputs } from './space.ts'
-import type { MemberPaths, ValueInputs } from './values.ts'
+import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 
 export const DETECT_FINDINGS = {
   'detect.swap': {
@@ -141,99 +138,5 @@ export const GENERATE_FINDINGS = {
     source: 'zkops config profiles',
   },
 } satisfies FindingCatalogue
-
-/** Round-trip times up to this are negligible. */
-const NEAR_MS = 10
-const SMALL_PROFILE_BYTES = 4 * 2 ** 30
-/** The kernel reserves some of the nominal memory. */
-const USABLE_RAM_SHARE = 0.9
-
-/** `dedicated` is the result of --detect for the log device: null if inconclusive, undefined without --detect. */
-export function generateFindings(
-  inputs: ValueInputs,
-  paths: MemberPaths,
-  dedicated?: boolean | null,
-): readonly Finding[] {
-  return [...capacityFindings(inputs, paths), ...deviceFindings(inputs, paths, dedicated), ...machineFindings(inputs)]
-}
-
-function* capacityFindings(inputs: SpaceInputs, { logDir }: MemberPaths): Generator<Finding> {
-  if (logDir === null || !isLogDeviceSmall(inputs)) return
-  const { logDeviceBytes } = inputs.facts
-  const neededBytes = 2 * logSpaceOf(inputs)
-  const message = `the device of ${logDir} has a capacity of ${mib(logDeviceBytes!)}, but the logs need ${mib(neededBytes)}`
-  yield finding('generate.log-device-small', 'warning', message, {
-    evidence: { dataLogDir: logDir, logDeviceBytes, neededBytes },
-  })
-}
-
-function areNested(a: string, b: string): boolean {
-  return `${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`)
-}
-
-function* deviceFindings(
-  inputs: SpaceInputs,
-  { dataDir, logDir }: MemberPaths,
-  dedicated: boolean | null | undefined,
-): Generator<Finding> {
-  const { logDevice } = inputs.facts
-  const wanted = inputs.profile.logDevice
-  if (logDir === null || wanted === 'any' || wanted === 'none') return
-
-  const evidence = { dataDir, dataLogDir: logDir, device: logDevice, wanted }
-  // A nested directory can be a mount point, but only --detect checks for that.
-  const isMounted = dedicated === true || dedicated === null
-  if (logDevice === 'shared' || (areNested(dataDir, logDir) && !isMounted)) {
-    const message = `${logDir} shares its device, but the profile requires a dedicated one`
-    yield finding('generate.log-device-shared', 'warning', message, { evidence })
-  } else if (logDevice === 'hdd' || logDevice === 'network') {
-    const kind = logDevice === 'hdd' ? 'a spinning disk' : 'a network disk'
-    yield finding('generate.log-device-slow', 'warning', `${logDir} is on ${kind}`, { evidence })
-  } else if (logDevice === null && dedicated === undefined) {
-    yield finding('generate.log-device-unknown', 'info', `the device type of ${logDir} is unknown`, { evidence })
-  } else if (logDevice === null) {
-    const message = dedicated
-      ? `${logDir} is on a dedicated disk, but the system does not report its type`
-      : `the system does not report which disks hold ${logDir} and ${dataDir}`
-    const remedy = 'Find out which storage backs the directory, and pass --log-device.'
-    yield finding('generate.log-device-unknown', 'info', message, { evidence, remedy })
-  }
-}
-
-function* machineFindings({ profile, facts, members }: ValueInputs): Generator<Finding> {
-  const membersPerHost = Math.max(...members.map(({ hostMembers }) => hostMembers))
-  const { wantedBytes, liveBytes, value } = heapSize(profile, memberFacts(facts, membersPerHost))
-  if (wantedBytes !== null) {
-    const message = `the data takes about ${mib(liveBytes)} in memory and needs a heap of ${mib(wantedBytes)}, but the memory and profile allow ${mib(value)}`
-    yield finding('generate.heap-short', liveBytes > value ? 'error' : 'warning', message, {
-      evidence: { wantedBytes, heapBytes: value },
-    })
-  }
-
-  const { ramBytes, cores } = facts
-  // "small" is the smallest production profile, so no smaller one can be suggested.
-  const advice =
-    profile.ramBytes > SMALL_PROFILE_BYTES
-      ? {}
-      : { remedy: 'Use a larger machine for production. For tests, the files work as they are.' }
-  if (ramBytes !== null && ramBytes < USABLE_RAM_SHARE * profile.ramBytes) {
-    const message = `the machine has ${mib(ramBytes)} of memory, but the profile requires ${mib(profile.ramBytes)}`
-    const evidence = { ramBytes, wantedBytes: profile.ramBytes }
-    yield finding('generate.small-machine', 'warning', message, { evidence, ...advice })
-  }
-  if (cores !== null && cores < profile.cores) {
-    const message = `the profile requires ${profile.cores} cores, but the machine has ${cores}`
-    const evidence = { cores, wanted: profile.cores }
-    yield finding('generate.small-machine', 'warning', message, { evidence, ...advice })
-  }
-
-  const { roundTripMs } = facts
-  // A profile that sets this key is designed for links between sites.
-  const isForMultipleSites = profile.settings['leader.maxTimeToWaitForEpoch'] !== undefined
-  if (roundTripMs !== null && roundTripMs > NEAR_MS && !isForMultipleSites) {
-    const message = `every write waits for a round trip of ${roundTripMs} ms to the nearest majority`
-    yield finding('generate.far-apart', 'warning', message, { evidence: { roundTripMs, nearMs: NEAR_MS } })
-  }
-}
 
 export const finding = findingFactory({ ...GENERATE_FINDINGS, ...DETECT_FINDINGS })

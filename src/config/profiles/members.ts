@@ -40,7 +40,8 @@ export function splitServerList(text: string): readonly string[] {
 export function parseServerFlags(values: readonly string[]): readonly MemberSpec[] {
   if (values.some((text) => text.includes('='))) return values.flatMap(splitServerList).map(memberLine)
   const hosts = values.flatMap((text) => text.match(/[^\s,]+/g) ?? [''])
-  return hosts.map((host, i) => memberLine(host && `${i + 1}=${host}`))
+  // An empty value stays empty, so that `newMembers` rejects it as it was written.
+  return hosts.map((host, i) => memberLine(host === '' ? '' : `${i + 1}=${host}`))
 }
 
 export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone' | 'secure'> {
@@ -56,7 +57,7 @@ export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone'
   readonly hostMembers: number
 }
 
-const HOST = /^(?:\w[\w.-]*|[\da-f]*:[\da-f:.]+(?:%[\w.-]+)?)$/i
+const HOST_NAME_OR_IP = /^(?:\w[\w.-]*|[\da-f]*:[\da-f:.]+(?:%[\w.-]+)?)$/i
 
 /** A member whose `ID=HOST…` has been split but not yet validated. */
 interface GivenMember {
@@ -69,8 +70,8 @@ interface GivenMember {
 
 /** Throws `usage` for an entry that no server accepts. */
 export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[] {
-  const given = servers.map(splitMember)
-  const members = given.map((member) => completeMember(member, given))
+  const givenMembers = servers.map(splitMember)
+  const members = givenMembers.map((member) => completeMember(member, givenMembers))
 
   const duplicate = members.find(({ id }, i) => members.findIndex((other) => other.id === id) !== i)
   if (duplicate !== undefined) throw new ZkopsError('usage', `duplicate id ${duplicate.id} in --server`)
@@ -110,11 +111,11 @@ function parseEntry({ id, text }: GivenMember, value: string): ServerLine {
 
 /** Hosts are inserted into YAML and shell text without escaping. */
 function checkHosts({ id, options }: GivenMember, line: ServerLine): void {
-  const invalid = [...line.addresses, line.client, line.secureClient, options.secure]
+  const invalidHost = [...line.addresses, line.client, line.secureClient, options.secure]
     .flatMap((address) => address?.host ?? [])
-    .find((host) => !HOST.test(host))
-  if (invalid === undefined) return
-  const message = `invalid host "${invalid}" for server ${id}: expected a host name or IP address`
+    .find((host) => !HOST_NAME_OR_IP.test(host))
+  if (invalidHost === undefined) return
+  const message = `invalid host "${invalidHost}" for server ${id}: expected a host name or IP address`
   const hint = 'Give each member its own id, for example --server 1=zk1 2=zk2 3=zk3.'
   throw new ZkopsError('usage', message, { hint })
 }
@@ -128,13 +129,13 @@ export function membership(members: readonly NewMember[]): string {
 export function fullLine(value: string, portOffset: number = 0): string {
   const [peers, ...clients] = value.split(';')
   const defaultPorts = `${DEFAULT_PORTS.quorum + portOffset}:${DEFAULT_PORTS.election + portOffset}`
-  const full = peers!.split('|').map((peer) => {
+  const completePeers = peers!.split('|').map((peer) => {
     const isBareHost = /^(\[[^\]]*\]|[^:[\]]+)$/.test(peer)
     const withPorts = isBareHost ? `${peer}:${defaultPorts}` : peer
     return /:(participant|observer)$/i.test(withPorts) ? withPorts : `${withPorts}:participant`
   })
   const client = clients.length === 0 ? DEFAULT_PORTS.client + portOffset : clients.join(';')
-  return `${full.join('|')};${client}`.replace(/;+$/, '')
+  return `${completePeers.join('|')};${client}`.replace(/;+$/, '')
 }
 
 /** Empties the plaintext client address. A TLS address, which 3.10 allows after it, is kept. */

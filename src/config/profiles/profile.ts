@@ -38,7 +38,31 @@ export interface Profile {
 }
 
 /** The validated contents of a profile file, before they are merged with the profile that it extends. */
-export type ProfilePart = Readonly<Record<string, unknown>>
+export type ProfilePart = Partial<Omit<ProfileFile, 'heap'>> & {
+  readonly extends?: string
+  readonly heap?: Partial<ProfileFile['heap']>
+}
+
+type VerbatimField =
+  | 'summary'
+  | 'members'
+  | 'cores'
+  | 'pauseMs'
+  | 'preTouch'
+  | 'logDevice'
+  | 'openFiles'
+  | 'initLimitAtLeast'
+  | 'accepts'
+
+/** A complete profile as it is written in YAML, where sizes are text such as `4GiB`. */
+interface ProfileFile extends Pick<Profile, VerbatimField> {
+  readonly ram: string
+  readonly heap: { readonly share: number; readonly most: string; readonly start?: string | null }
+  readonly directMemory: string | null
+  readonly dataSpace: string
+  readonly logSpace: string
+  readonly settings: Readonly<Record<string, { readonly value: unknown; readonly why: string } | null>>
+}
 
 /** Returns what is wrong with a value, or undefined if it is valid. */
 type Check = (value: unknown) => string | undefined
@@ -64,16 +88,16 @@ const oneOf =
     words.includes(value as string) ? undefined : `expected one of ${words.join(', ')}`
 const checkScalar: Check = (value) => (['number', 'boolean'].includes(typeof value) ? undefined : checkText(value))
 
-const HEAP: Readonly<Record<string, Check>> = { share: checkShare, most: checkSize, start: orNull(checkSize) }
-const SETTING: Readonly<Record<string, Check>> = { value: checkScalar, why: checkText }
-const ACCEPTED: Readonly<Record<string, Check>> = { code: checkText, why: checkText }
+const HEAP_FIELDS: Readonly<Record<string, Check>> = { share: checkShare, most: checkSize, start: orNull(checkSize) }
+const SETTING_FIELDS: Readonly<Record<string, Check>> = { value: checkScalar, why: checkText }
+const ACCEPTS_FIELDS: Readonly<Record<string, Check>> = { code: checkText, why: checkText }
 const FIELDS: Readonly<Record<string, Check>> = {
   extends: checkText,
   summary: checkText,
   members: checkText,
   cores: checkInteger,
   ram: checkSize,
-  heap: (value) => fieldProblem(value, HEAP, []),
+  heap: (value) => fieldProblem(value, HEAP_FIELDS, []),
   directMemory: orNull(checkSize),
   pauseMs: checkInteger,
   preTouch: checkBoolean,
@@ -90,18 +114,22 @@ const REQUIRED_FIELDS = Object.keys(FIELDS).filter((field) => field !== 'extends
 function checkSettings(settings: unknown): string | undefined {
   if (!isRecord(settings)) return 'expected a mapping of zoo.cfg keys'
   // Null removes an inherited setting.
-  const present = Object.entries(settings).filter(([, setting]) => setting !== null)
-  return firstProblem(present.map(([key, setting]) => [key, fieldProblem(setting, SETTING, ['value', 'why'])]))
+  const keptSettings = Object.entries(settings).filter(([, setting]) => setting !== null)
+  return firstProblem(
+    keptSettings.map(([key, setting]) => [key, fieldProblem(setting, SETTING_FIELDS, ['value', 'why'])]),
+  )
 }
 
 function checkAccepts(accepts: unknown): string | undefined {
   if (!Array.isArray(accepts)) return 'expected a list'
-  return firstProblem(accepts.map((entry, i) => [String(i), fieldProblem(entry, ACCEPTED, ['code', 'why'])]))
+  return firstProblem(accepts.map((entry, i) => [String(i), fieldProblem(entry, ACCEPTS_FIELDS, ['code', 'why'])]))
 }
 
-function firstProblem(checked: readonly (readonly [string, string | undefined])[]): string | undefined {
-  const found = checked.find(([, problem]) => problem !== undefined)
-  return found === undefined ? undefined : `${found[0]}: ${found[1]}`
+function firstProblem(results: readonly (readonly [string, string | undefined])[]): string | undefined {
+  for (const [field, problem] of results) {
+    if (problem !== undefined) return `${field}: ${problem}`
+  }
+  return undefined
 }
 
 function fieldProblem(
@@ -110,8 +138,8 @@ function fieldProblem(
   required: readonly string[],
 ): string | undefined {
   if (!isRecord(value)) return `expected fields ${Object.keys(fields).join(', ')}`
-  const missing = required.find((field) => !Object.hasOwn(value, field))
-  if (missing !== undefined) return `the field ${missing} is missing`
+  const missingField = required.find((field) => !Object.hasOwn(value, field))
+  if (missingField !== undefined) return `the field ${missingField} is missing`
   return firstProblem(
     Object.entries(value).map(([field, fieldValue]) => {
       const check = Object.hasOwn(fields, field) ? fields[field] : undefined
@@ -133,49 +161,56 @@ export function checkProfilePart(raw: unknown, file: string): ProfilePart {
 
 /** Merges two profiles, with `overrides` taking precedence. Settings are overridden individually. */
 export function mergeProfileParts(parent: ProfilePart, overrides: ProfilePart): ProfilePart {
-  const mergeField = (field: string) => ({ ...(parent[field] as object), ...(overrides[field] as object) })
-  const lists = [...((parent.accepts as object[]) ?? []), ...((overrides.accepts as object[]) ?? [])]
-  return { ...parent, ...overrides, heap: mergeField('heap'), settings: mergeField('settings'), accepts: lists }
+  return {
+    ...parent,
+    ...overrides,
+    heap: { ...parent.heap, ...overrides.heap },
+    settings: { ...parent.settings, ...overrides.settings },
+    accepts: [...(parent.accepts ?? []), ...(overrides.accepts ?? [])],
+  }
 }
 
-/** Throws `input.malformed` if a required field is missing from the merged profile. */
-export function profileOf(name: string, part: ProfilePart, file: string): Profile {
-  const missing = [
+function assertComplete(part: ProfilePart, file: string): asserts part is ProfileFile {
+  const missingFields = [
     ...REQUIRED_FIELDS.filter((field) => !Object.hasOwn(part, field)),
-    ...['share', 'most'].flatMap((field) => (Object.hasOwn(part.heap as object, field) ? [] : [`heap.${field}`])),
+    ...['share', 'most'].filter((field) => !Object.hasOwn(part.heap!, field)).map((field) => `heap.${field}`),
   ]
-  if (missing.length > 0) {
-    throw new ZkopsError('input.malformed', `invalid profile ${file}: missing ${missing.join(', ')}`, {
+  if (missingFields.length > 0) {
+    throw new ZkopsError('input.malformed', `invalid profile ${file}: missing ${missingFields.join(', ')}`, {
       file,
       hint: 'Add the missing fields, or extend another profile with "extends: medium".',
     })
   }
-  const heap = part.heap as { share: number; most: string; start?: string | null }
-  const settings = part.settings as Readonly<Record<string, { value: unknown; why: string } | null>>
+}
+
+/** Throws `input.malformed` if a required field is missing from the merged profile. */
+export function profileOf(name: string, part: ProfilePart, file: string): Profile {
+  assertComplete(part, file)
+  const { heap, settings } = part
   return {
     name,
-    summary: part.summary as string,
-    members: part.members as string,
-    cores: part.cores as number,
+    summary: part.summary,
+    members: part.members,
+    cores: part.cores,
     ramBytes: bytesOf(part.ram),
     heap: { share: heap.share, mostBytes: bytesOf(heap.most), startBytes: heap.start ? bytesOf(heap.start) : null },
     directBytes: part.directMemory === null ? null : bytesOf(part.directMemory),
-    pauseMs: part.pauseMs as number,
-    preTouch: part.preTouch as boolean,
-    logDevice: part.logDevice as Profile['logDevice'],
-    openFiles: part.openFiles as number,
+    pauseMs: part.pauseMs,
+    preTouch: part.preTouch,
+    logDevice: part.logDevice,
+    openFiles: part.openFiles,
     dataSpaceBytes: bytesOf(part.dataSpace),
     logSpaceBytes: bytesOf(part.logSpace),
-    initLimitAtLeast: part.initLimitAtLeast as number,
+    initLimitAtLeast: part.initLimitAtLeast,
     settings: Object.fromEntries(
       Object.entries(settings).flatMap(([key, setting]) =>
         setting === null ? [] : [[key, { value: String(setting.value), why: setting.why }] as const],
       ),
     ),
-    accepts: part.accepts as Profile['accepts'],
+    accepts: part.accepts,
   }
 }
 
-function bytesOf(size: unknown): number {
-  return sizeBytes(size as string)!
+function bytesOf(size: string): number {
+  return sizeBytes(size)!
 }

@@ -31,6 +31,16 @@ export const JVM_BYTES = 512 * MIB
 const NET_BYTES_PER_S = 125e6
 export const DISK_BYTES_PER_S = 80e6
 export const ZNODES_PER_S = 300_000
+/** The safety factors over the estimated live data, sync time, stall time and session count. */
+const HEAP_HEADROOM = 2
+export const INIT_HEADROOM = 3
+const SYNC_HEADROOM = 2
+const SESSION_HEADROOM = 2
+const CONNECTION_STEP = 1000
+const BUSY_WRITES_PER_S = 1000
+const BUSY_SNAP_COUNT = 500_000
+/** Keeps a write rate of zero from being used as a divisor. */
+const MIN_WRITES_PER_S = 1e-9
 const MIN_DATA_HEAP = 1024 * MIB
 const SPARE_FILE_DESCRIPTORS = 256
 /** With a limit above this many ticks, a member waits a long time for an unresponsive leader. */
@@ -78,46 +88,61 @@ export function heapSize(profile: Profile, facts: SizingFacts): HeapSize {
   const { ramBytes, dataBytes } = facts
   const ram = ramBytes ?? profile.ramBytes
   // The heap exceeds the default cap only if the data size is known, or the profile is designed for a larger heap.
-  const cap = dataBytes === null ? Math.max(MAX_DEFAULT_HEAP, profile.heap.share * profile.ramBytes) : Infinity
-  const maximum = Math.min(availableHeap(profile, facts), Math.max(profile.heap.mostBytes, HEAP_STEP), cap)
-  const shareBytes = Math.min(Math.max(roundDown(profile.heap.share * ram, HEAP_STEP), HEAP_STEP), maximum)
-  const live = dataBytes === null ? 0 : liveBytes({ ...facts, dataBytes })
-  const wanted = dataBytes === null ? shareBytes : Math.max(roundUp(2 * live, HEAP_STEP), MIN_DATA_HEAP)
-  const value = Math.min(wanted, maximum)
+  const defaultCap = dataBytes === null ? Math.max(MAX_DEFAULT_HEAP, profile.heap.share * profile.ramBytes) : Infinity
+  const maximum = Math.min(availableHeap(profile, facts), Math.max(profile.heap.mostBytes, HEAP_STEP), defaultCap)
+  const demand = dataBytes === null ? demandFromMemory(profile, ram, maximum) : demandFromData({ ...facts, dataBytes })
+  const value = Math.min(demand.heapBytes, maximum)
 
-  const rule =
-    dataBytes === null
-      ? `${Math.round(profile.heap.share * 100)} % of ${mib(ram)} of memory`
-      : `twice the in-memory size of ${loadText({ ...facts, dataBytes })} (${mib(live)}), at least 1024 MiB`
-  const isLimited = value < profile.heap.share * ram || wanted > maximum
-  const limitScope = maximum === cap ? 'without --data-size' : 'here'
+  const isLimited = value < profile.heap.share * ram || demand.heapBytes > maximum
+  const limitScope = maximum === defaultCap ? 'without --data-size' : 'here'
   const limitNote = isLimited ? `; at most ${mib(maximum)} ${limitScope}` : ''
 
   const startBytes = Math.min(profile.heap.startBytes ?? value, value)
   return {
     value,
     startBytes,
-    liveBytes: live,
-    wantedBytes: wanted > value ? wanted : null,
-    why: `${rule}${limitNote}; ${capacityText(value)}`,
+    liveBytes: demand.liveBytes,
+    wantedBytes: demand.heapBytes > value ? demand.heapBytes : null,
+    why: `${demand.rule}${limitNote}; ${capacityText(value)}`,
   }
+}
+
+interface HeapDemand extends Pick<HeapSize, 'liveBytes'> {
+  readonly heapBytes: number
+  readonly rule: string
+}
+
+function demandFromMemory({ heap }: Profile, ramBytes: number, maxHeapBytes: number): HeapDemand {
+  const shareBytes = Math.max(roundDown(heap.share * ramBytes, HEAP_STEP), HEAP_STEP)
+  const rule = `${Math.round(heap.share * 100)} % of ${mib(ramBytes)} of memory`
+  return { heapBytes: Math.min(shareBytes, maxHeapBytes), liveBytes: 0, rule }
+}
+
+function demandFromData(load: Load): HeapDemand {
+  const liveBytes = liveBytesOf(load)
+  const heapBytes = Math.max(roundUp(HEAP_HEADROOM * liveBytes, HEAP_STEP), MIN_DATA_HEAP)
+  const rule = `twice the in-memory size of ${loadText(load)} (${mib(liveBytes)}), at least 1024 MiB`
+  return { heapBytes, liveBytes, rule }
 }
 
 /** The largest heap that leaves space for direct memory and the JVM itself. */
 function availableHeap(profile: Profile, facts: SizingFacts): number {
   const ram = facts.ramBytes ?? profile.ramBytes
-  const free = Math.min(MAX_HEAP_SHARE * ram, ram - (directMemory(profile, facts) ?? 0) - jvmOverhead(ram))
-  return roundDown(free, free < HEAP_STEP ? SMALL_STEP : HEAP_STEP)
+  const freeBytes = Math.min(MAX_HEAP_SHARE * ram, ram - (directMemory(profile, facts) ?? 0) - jvmOverhead(ram))
+  return roundDown(freeBytes, freeBytes < HEAP_STEP ? SMALL_STEP : HEAP_STEP)
 }
 
 function capacityText(heapBytes: number): string {
-  const znodes = Math.max(0, Math.floor((heapBytes / 2 - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)))
+  const znodes = Math.max(
+    0,
+    Math.floor((heapBytes / HEAP_HEADROOM - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)),
+  )
   return `enough for about ${znodes} znodes of ${BYTES_PER_ZNODE} B`
 }
 
 type Load = SizingFacts & { readonly dataBytes: number }
 
-function liveBytes(load: Load): number {
+function liveBytesOf(load: Load): number {
   const { dataBytes, ephemerals, watches, sessions } = load
   const tree = dataBytes + ZNODE_OVERHEAD * znodesOf(load) + EPHEMERAL_OVERHEAD * (ephemerals ?? 0)
   return tree + WATCH_BYTES * (watches ?? 0) + Math.max(BASE_LIVE_BYTES, SESSION_BYTES * (sessions ?? 0))
@@ -137,11 +162,12 @@ export function initLimit(profile: Profile, tickTime: number, facts: SizingFacts
   const minimum = profile.initLimitAtLeast
   if (dataBytes === null) {
     const seconds = (minimum * tickTime) / 1000
-    const bytes = seconds / 3 / syncSeconds({ ...facts, dataBytes: 1, znodes: null })
+    const secondsPerByte = syncSeconds({ ...facts, dataBytes: 1, znodes: null })
+    const bytes = seconds / INIT_HEADROOM / secondsPerByte
     return { value: minimum, why: `${seconds} s: three times the sync time of a ${mib(bytes)} tree over 1 Gb/s` }
   }
   const seconds = syncSeconds({ ...facts, dataBytes })
-  const ticks = Math.ceil((3 * seconds * 1000) / tickTime)
+  const ticks = Math.ceil((INIT_HEADROOM * seconds * 1000) / tickTime)
   const why = `three times the ${seconds.toFixed(1)} s needed to sync ${mib(dataBytes)} over 1 Gb/s, at least ${minimum}`
   return { value: Math.max(minimum, ticks), why }
 }
@@ -167,10 +193,11 @@ export function heapBoundLimit(heapBytes: number, defaultValue: number): SizedVa
 }
 
 /** Raises snapCount if there are more than 1000 writes per second, so that snapshots are not taken back to back. */
-export function snapCount(base: string, { writesPerSecond }: SizingFacts): SizedValue | undefined {
+export function snapCount(profileValue: string, { writesPerSecond }: SizingFacts): SizedValue | undefined {
   if (writesPerSecond === null) return undefined
-  const value = writesPerSecond > 1000 ? Math.max(500_000, Number(base)) : Number(base)
-  const minutes = ((MEAN_SNAP_COUNT_SHARE * value) / Math.max(writesPerSecond, 1e-9) / 60).toFixed(0)
+  const value =
+    writesPerSecond > BUSY_WRITES_PER_S ? Math.max(BUSY_SNAP_COUNT, Number(profileValue)) : Number(profileValue)
+  const minutes = ((MEAN_SNAP_COUNT_SHARE * value) / Math.max(writesPerSecond, MIN_WRITES_PER_S) / 60).toFixed(0)
   return { value, why: `a snapshot about every ${minutes} minutes at ${writesPerSecond} writes/s; 500000 above 1000/s` }
 }
 
@@ -179,25 +206,30 @@ const PAUSE_MS = 1000
 const FSYNC_MS = 1000
 
 /** Returns the ticks until an unresponsive follower is dropped, or undefined if the profile's value is sufficient. */
-export function syncLimit(base: string, tickTime: number, { roundTripMs }: SizingFacts): SizedValue | undefined {
+export function syncLimit(
+  profileValue: string,
+  tickTime: number,
+  { roundTripMs }: SizingFacts,
+): SizedValue | undefined {
   if (roundTripMs === null) return undefined
-  const ticks = Math.ceil((2 * (PAUSE_MS + FSYNC_MS + roundTripMs)) / tickTime)
-  if (ticks <= Number(base)) return undefined
+  const ticks = Math.ceil((SYNC_HEADROOM * (PAUSE_MS + FSYNC_MS + roundTripMs)) / tickTime)
+  if (ticks <= Number(profileValue)) return undefined
   const why = `twice the sum of a ${PAUSE_MS} ms pause, a ${FSYNC_MS} ms fsync and a ${roundTripMs} ms round trip`
   return { value: ticks, why }
 }
 
 /** Lets one server hold twice the total session count. Returns undefined if the profile's limit suffices. */
-export function connectionLimit(base: string, { sessions }: SizingFacts): SizedValue | undefined {
-  const limit = Number(base)
-  if (sessions === null || limit === 0 || 2 * sessions <= limit) return undefined
-  const why = `twice the ${sessions} sessions, because all may connect to one server; the profile sets ${base}`
-  return { value: roundUp(2 * sessions, 1000), why }
+export function connectionLimit(profileValue: string, { sessions }: SizingFacts): SizedValue | undefined {
+  const limit = Number(profileValue)
+  const isUnlimited = limit === 0
+  if (sessions === null || isUnlimited || SESSION_HEADROOM * sessions <= limit) return undefined
+  const why = `twice the ${sessions} sessions, because all may connect to one server; the profile sets ${profileValue}`
+  return { value: roundUp(SESSION_HEADROOM * sessions, CONNECTION_STEP), why }
 }
 
 /** Returns the open file limit. Each connection uses one file descriptor. */
 export function openFiles(profile: Profile, { sessions }: SizingFacts): number {
-  return Math.max(profile.openFiles, 2 * (sessions ?? 0) + SPARE_FILE_DESCRIPTORS)
+  return Math.max(profile.openFiles, SESSION_HEADROOM * (sessions ?? 0) + SPARE_FILE_DESCRIPTORS)
 }
 
 export function mib(bytes: number): string {

@@ -57,8 +57,12 @@ const NETTY = 'org.apache.zookeeper.server.NettyServerCnxnFactory'
 /** These keys also work in zoo.cfg, but some releases read them too late. */
 const FLAGS_ONLY = ['db.autocreate', 'datadir.autocreate']
 
-export function valuesFor(member: NewMember, paths: MemberPaths, shared: ValueInputs): readonly GeneratedValue[] {
-  const inputs = { ...shared, facts: memberFacts(shared.facts, member.hostMembers) }
+export function valuesFor(
+  member: NewMember,
+  paths: MemberPaths,
+  ensembleInputs: ValueInputs,
+): readonly GeneratedValue[] {
+  const inputs = { ...ensembleInputs, facts: memberFacts(ensembleInputs.facts, member.hostMembers) }
   const { release, set } = inputs
   const values = [
     ...fileValues(member, paths, inputs),
@@ -66,13 +70,16 @@ export function valuesFor(member: NewMember, paths: MemberPaths, shared: ValueIn
     ...memberValues(member, paths, inputs),
     ...jvmValues(member, inputs),
   ]
-  // The profile's explicit settings take precedence over computed ones.
-  const distinct = values.filter(({ key }, i) => values.findIndex((first) => first.key === key) === i)
-  const supported = distinct.filter(({ key, place }) => place !== 'zoo.cfg' || isSupportedBy(release, key))
+  // The first value of a key wins. The profile's explicit settings come before the computed ones.
+  const distinctValues = values.filter(({ key }, i) => values.findIndex((first) => first.key === key) === i)
+  const supportedValues = distinctValues.filter(({ key, place }) => place !== 'zoo.cfg' || isSupportedBy(release, key))
 
   const overrides = [...set].map(([key, value]) => ({ ...targetOfKey(key), value, why: 'Set by --set.' }))
-  const rest = overrides.filter(({ key }) => !supported.some((generated) => generated.key === key))
-  return [...supported.map((generated) => overrides.find(({ key }) => key === generated.key) ?? generated), ...rest]
+  const addedValues = overrides.filter(({ key }) => !supportedValues.some((generated) => generated.key === key))
+  return [
+    ...supportedValues.map((generated) => overrides.find(({ key }) => key === generated.key) ?? generated),
+    ...addedValues,
+  ]
 }
 
 /** Selects the file for a key that the profile or the user sets. */
@@ -92,40 +99,45 @@ function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs)
   const { profile, facts, set } = inputs
   const { settings } = profile
   const tickTime = Number(set.get('tickTime') ?? settings.tickTime?.value ?? DEFAULT_TICK_MS)
-  const init = initLimit(profile, tickTime, facts)
+  const initTicks = initLimit(profile, tickTime, facts)
   const heap = heapSize(profile, facts).value
-  const resized = [
-    ...sizedSetting('snapCount', settings.snapCount && snapCount(settings.snapCount.value, facts)),
-    ...sizedSetting('syncLimit', settings.syncLimit && syncLimit(settings.syncLimit.value, tickTime, facts)),
-    ...sizedSetting('maxCnxns', settings.maxCnxns && connectionLimit(settings.maxCnxns.value, facts)),
-  ]
-  const given = Object.entries(settings).map(([key, { value, why }]) => ({ ...targetOfKey(key), value, why }))
+  const adjustedValues = [...loadAdjustedValues(inputs, tickTime)]
+  const profileValues = Object.entries(settings).map(([key, { value, why }]) => ({ ...targetOfKey(key), value, why }))
 
   yield setting('dataDir', paths.dataDir, dataDirReason(inputs))
   if (paths.logDir !== null) yield setting('dataLogDir', paths.logDir, logDirReason(inputs))
-  yield* given.filter(({ key }) => key === 'tickTime')
-  if (settings.initLimit === undefined) yield* sizedSetting('initLimit', init)
-  for (const value of given) {
-    if (value.key !== 'tickTime') yield resized.find(({ key }) => key === value.key) ?? value
+  yield* profileValues.filter(({ key }) => key === 'tickTime')
+  if (settings.initLimit === undefined) yield* sizedSetting('initLimit', initTicks)
+  for (const value of profileValues) {
+    if (value.key !== 'tickTime') yield adjustedValues.find(({ key }) => key === value.key) ?? value
   }
-  if (init.value > LONG_INIT_LIMIT_TICKS) {
+  if (initTicks.value > LONG_INIT_LIMIT_TICKS) {
     yield setting('connectToLearnerMasterLimit', '10', 'Detects a dead leader quickly despite the long initLimit.')
   }
 
-  yield setting('admin.serverPort', String(member.adminPort ?? ADMIN_PORT + (member.onHost ?? 0)), adminReason(member))
+  const defaultAdminPort = ADMIN_PORT + (member.onHost ?? 0)
+  yield setting('admin.serverPort', String(member.adminPort ?? defaultAdminPort), adminReason(member))
   if (inputs.metrics) yield* metricsValues(member)
   for (const [key, defaultValue] of Object.entries(HEAP_BOUND_DEFAULTS)) {
     yield* sizedSetting(key, heapBoundLimit(heap, defaultValue))
   }
 }
 
+/** The settings of the profile whose values depend on the load. */
+function* loadAdjustedValues({ profile, facts }: ValueInputs, tickTime: number): Generator<GeneratedValue> {
+  const { settings } = profile
+  if (settings.snapCount) yield* sizedSetting('snapCount', snapCount(settings.snapCount.value, facts))
+  if (settings.syncLimit) yield* sizedSetting('syncLimit', syncLimit(settings.syncLimit.value, tickTime, facts))
+  if (settings.maxCnxns) yield* sizedSetting('maxCnxns', connectionLimit(settings.maxCnxns.value, facts))
+}
+
 /** A TLS port is useless without a key store, so the inventory's is left closed if the member has a plaintext port. */
 function tlsValues({ line, secure }: NewMember, { set, profile }: ValueInputs): readonly GeneratedValue[] {
-  const has = (key: string): boolean =>
+  const isConfigured = (key: string): boolean =>
     [key, `zookeeper.${key}`].some((name) => set.has(name) || name in profile.settings)
   const netty = setting('serverCnxnFactory', NETTY, 'Only Netty supports TLS.')
-  if (has('secureClientPort') || line.secureClient != null) return [netty]
-  if (secure === undefined || (line.client !== null && !has('ssl.keyStore.location'))) return []
+  if (isConfigured('secureClientPort') || line.secureClient != null) return [netty]
+  if (secure === undefined || (line.client !== null && !isConfigured('ssl.keyStore.location'))) return []
   return [
     setting('secureClientPort', String(secure.port), 'The TLS client port from the inventory.'),
     ...(secure.host === null ? [] : [setting('secureClientPortAddress', secure.host, 'The TLS listen address.')]),
@@ -162,12 +174,15 @@ function* memberValues(member: NewMember, paths: MemberPaths, inputs: ValueInput
 
 function* jvmValues(member: NewMember, { profile, release, members, facts }: ValueInputs): Generator<GeneratedValue> {
   const heap = heapSize(profile, facts)
-  const direct = directMemory(profile, facts)
+  const directBytes = directMemory(profile, facts)
   const suffix = member.onHost === null ? '' : `-${member.id}`
-  const start = heap.startBytes < heap.value ? 'A small initial heap, to save memory.' : 'The full heap at startup.'
-  yield flag('-Xms', size(heap.startBytes), start)
+  const startReason =
+    heap.startBytes < heap.value ? 'A small initial heap, to save memory.' : 'The full heap at startup.'
+  yield flag('-Xms', size(heap.startBytes), startReason)
   yield flag('-Xmx', size(heap.value), `Heap: ${heap.why}.`)
-  if (direct !== null) yield flag('-XX:MaxDirectMemorySize=', size(direct), 'Off-heap memory for connection buffers.')
+  if (directBytes !== null) {
+    yield flag('-XX:MaxDirectMemorySize=', size(directBytes), 'Off-heap memory for connection buffers.')
+  }
 
   yield flag('-XX:+UseG1GC', '', 'Keeps pauses short with a full heap; the default since Java 9.')
   yield flag(
@@ -245,8 +260,10 @@ function setting(key: string, value: string, why: string): GeneratedValue {
   return { key, value, place: 'zoo.cfg', why }
 }
 
-function sizedSetting(key: string, sized: SizedValue | undefined): readonly GeneratedValue[] {
-  return sized ? [setting(key, String(sized.value), `${sized.why[0]!.toUpperCase()}${sized.why.slice(1)}.`)] : []
+function sizedSetting(key: string, sizedValue: SizedValue | undefined): readonly GeneratedValue[] {
+  if (sizedValue === undefined) return []
+  const sentence = `${sizedValue.why[0]!.toUpperCase()}${sizedValue.why.slice(1)}.`
+  return [setting(key, String(sizedValue.value), sentence)]
 }
 
 function flag(key: string, value: string, why: string): GeneratedValue {
