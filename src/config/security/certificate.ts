@@ -31,11 +31,13 @@ export function certificateView(certificate: X509Certificate, now: number): Cert
     fingerprint: certificate.fingerprint256,
     validFrom: new Date(certificate.validFrom).toISOString(),
     validTo: new Date(certificate.validTo).toISOString(),
-    daysLeft: Math.floor(((expiryOf(certificate) - now) / DAY_MS) * 100) / 100,
+    daysLeft: floorToHundredths((expiryOf(certificate) - now) / DAY_MS),
     names: namesOf(certificate),
     authority: certificate.ca,
   }
 }
+
+const floorToHundredths = (value: number): number => Math.floor(value * 100) / 100
 
 export const startOf = ({ validFrom }: X509Certificate): number => Date.parse(validFrom)
 
@@ -44,11 +46,11 @@ export const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(val
 /** Formats a name as `CN=zk1, O=Example`. A certificate may have no subject. */
 export const oneLine = (name: string | undefined): string => (name ?? '').replaceAll('\n', ', ')
 
-const details = new WeakMap<X509Certificate, CertificateDetails | undefined>()
+const detailsCache = new WeakMap<X509Certificate, CertificateDetails | undefined>()
 
 /** Undefined if an extension is malformed. */
 export function detailsOf(certificate: X509Certificate): CertificateDetails | undefined {
-  return getOrInsert(details, certificate, () => attempt(() => readDetails(certificate.raw)))
+  return getOrInsert(detailsCache, certificate, () => attempt(() => readDetails(certificate.raw)))
 }
 
 function alternativeNames(
@@ -69,30 +71,37 @@ export const commonName = ({ subject }: X509Certificate): string | undefined =>
 /** The subject alternative names. The common name counts only if there are none. */
 export function namesOf(certificate: X509Certificate): readonly string[] {
   const names = alternativeNames(certificate)
-  const common = commonName(certificate)
-  return names.length > 0 || common === undefined ? names : [common]
+  const fallbackName = commonName(certificate)
+  return names.length > 0 || fallbackName === undefined ? names : [fallbackName]
 }
 
 export const addressOf = (host: string): string | undefined => ipv4(host) ?? ipv6(unbracketed(host))
 
-/** An address in a DNS name does not count. ZooKeeper, unlike HTTPS, takes the common name if there is no other name. */
+/**
+ * The IP addresses for which a certificate is valid. An address that is written as a DNS name does not count.
+ * ZooKeeper falls back to the common name if there is no alternative name; with `asHttps`, there is no such fallback.
+ */
 export function addressesIn(certificate: X509Certificate, asHttps: boolean): readonly string[] {
   const usesCommonName = !asHttps && alternativeNames(certificate).length === 0
   const names = usesCommonName ? namesOf(certificate) : alternativeNames(certificate, ['IP Address'])
   return names.flatMap((name) => addressOf(name) ?? [])
 }
 
-/** HTTPS takes the common name for a host name if there is no DNS name. ZooKeeper takes it if there is no name at all. */
+/**
+ * Whether a certificate is valid for a host. With `asHttps`, the common name counts if there is no DNS name. Otherwise
+ * ZooKeeper's rule applies, under which it counts only if there is no alternative name of any type.
+ */
 export function matchesHost(certificate: X509Certificate, host: string, asHttps = true): boolean {
   const address = addressOf(host)
   if (address !== undefined) return addressesIn(certificate, asHttps).includes(address)
-  // Unlike Java, OpenSSL ignores a wildcard that is followed by a single label.
-  if (namesOf(certificate).includes(host.replace(/^[^.]+(?=\.)/, '*'))) return true
+  // Wildcards are compared here, because checkHost, unlike Java, ignores one that is followed by a single label.
+  const wildcardName = host.replace(/^[^.]+(?=\.)/, '*')
+  if (namesOf(certificate).includes(wildcardName)) return true
   const subject = asHttps || alternativeNames(certificate).length === 0 ? 'default' : 'never'
   return certificate.checkHost(host, { subject }) !== undefined
 }
 
-/** Explains a mismatch that the list of names does not show. It is empty for any other. */
+/** A suffix for an error message if the certificate lists an IP address as a DNS name, and otherwise empty. */
 export function mistypedText(certificate: X509Certificate): string {
   const name = alternativeNames(certificate, ['DNS']).find(addressOf)
   return name === undefined ? '' : ` (it has DNS:${name} instead of IP:${name})`
@@ -109,18 +118,22 @@ const NETSCAPE_TYPES = { client: 0x80, server: 0x40 } as const
 /** A certificate without usages is valid for both sides. */
 export function missingUsage(certificate: X509Certificate, side: Side): string | undefined {
   // Node's keyUsage is the extended key usage.
-  const extended = certificate.keyUsage
-  if (extended !== undefined && !extended.includes(USES[side]) && !extended.includes(ANY_USE)) return `${side}Auth`
+  const extendedUsages = certificate.keyUsage
+  if (extendedUsages !== undefined && !extendedUsages.includes(USES[side]) && !extendedUsages.includes(ANY_USE)) {
+    return `${side}Auth`
+  }
   const { keyUsage, nsCertType } = detailsOf(certificate) ?? {}
   if (keyUsage !== undefined && (keyUsage & DIGITAL_SIGNATURE) === 0) return 'digitalSignature'
   return nsCertType !== undefined && (nsCertType & NETSCAPE_TYPES[side]) === 0 ? `nsCertType=${side}` : undefined
 }
 
-const canonical = (name: string | undefined): string => (name ?? '').toLowerCase().replace(/ +/g, ' ')
+const canonicalName = (name: string | undefined): string => (name ?? '').toLowerCase().replace(/ +/g, ' ')
 
 /** Compares only the names. */
 export const namesIssuer = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
-  canonical(certificate.issuer) === canonical(issuer.subject)
+  canonicalName(certificate.issuer) === canonicalName(issuer.subject)
+
+export const isSelfIssued = (certificate: X509Certificate): boolean => namesIssuer(certificate, certificate)
 
 export const isSignedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
   attempt(() => certificate.verify(issuer.publicKey)) === true

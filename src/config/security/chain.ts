@@ -2,38 +2,45 @@
  * Decides whether Java's trust manager accepts a certificate chain (sun.security.validator.PKIXValidator). Each reason
  * continues "a certificate that". Revocation is not judged. Pure.
  */
+
 import type { X509Certificate } from 'node:crypto'
 import { EXTENSIONS } from '../../formats/keystore/extensions.ts'
-import { dateProblem, detailsOf, isSignedBy, issuerChain, namesIssuer, oneLine } from './certificate.ts'
+import { dateProblem, detailsOf, isSelfIssued, isSignedBy, issuerChain, namesIssuer, oneLine } from './certificate.ts'
 import { meetsConstraints } from './name-constraints.ts'
 import { asLikely, fails, type Problem, undecided } from './verdict.ts'
 
 type Certificates = readonly X509Certificate[]
 
-/** If `trusted` is unknown, only the links within the chain are judged, and a trust store might still override them. */
-export function judgeChain(chain: Certificates, trusted: Certificates | null, now: number): readonly Problem[] {
+/** Without `anchors`, only the links within the chain are judged, and a trust store might still override them. */
+export function judgeChain(chain: Certificates, anchors: Certificates | null, now: number): readonly Problem[] {
   const leaf = chain[0]!
-  if (trusted === null) return namesIssuer(leaf, leaf) ? [] : judgeWithoutAnchor(chain, now)
-  if (trusted.some(({ fingerprint256 }) => fingerprint256 === leaf.fingerprint256)) return []
-  const ordered = orderedPath(chain, trusted)
-  const paths = ordered === undefined ? builtPaths(chain) : [ordered]
-  const results = paths.flatMap((path) =>
-    trusted
-      .filter((anchor) => path.at(-1)!.checkIssued(anchor) && isSignedBy(path.at(-1)!, anchor))
-      .map((anchor) => [
-        ...anchorProblems(anchor),
-        ...(ordered ? [] : builderProblems(anchor, now)),
-        ...pathProblems(path),
-        ...dateProblems(path, now),
-      ]),
-  )
-  const [best] = results.sort((a, b) => weightOf(a) - weightOf(b))
-  return best ?? [unknownIssuer(ordered ?? issuerChain(chain), trusted)]
+  if (anchors === null) return isSelfIssued(leaf) ? [] : judgeWithoutAnchor(chain, now)
+  if (anchors.some(({ fingerprint256 }) => fingerprint256 === leaf.fingerprint256)) return []
+
+  const sentPath = orderedPath(chain, anchors)
+  const buildsPath = sentPath === undefined
+  const paths = buildsPath ? builtPaths(chain) : [sentPath]
+  const judgePath = (path: Certificates, anchor: X509Certificate): readonly Problem[] => {
+    const problems = [...anchorProblems(anchor)]
+    if (buildsPath) problems.push(...builderProblems(anchor, now))
+    return [...problems, ...pathProblems(path), ...dateProblems(path, now)]
+  }
+
+  // One valid path is enough for Java, so the path with the mildest problems decides.
+  const problemsByPath = paths.flatMap((path) => anchorsOf(path, anchors).map((anchor) => judgePath(path, anchor)))
+  const [mildestProblems] = problemsByPath.sort((a, b) => weightOf(a) - weightOf(b))
+  return mildestProblems ?? [unknownIssuer(sentPath ?? issuerChain(chain), anchors)]
+}
+
+function anchorsOf(path: Certificates, anchors: Certificates): Certificates {
+  const top = path.at(-1)!
+  return anchors.filter((anchor) => top.checkIssued(anchor) && isSignedBy(top, anchor))
 }
 
 /** Whether the chain leads to a trust anchor, whatever else is wrong with it. */
-export function isTrusted(chain: Certificates, trusted: Certificates): boolean {
-  return !judgeChain(chain, trusted, 0).some(({ fault }) => fault === 'untrusted')
+export function isTrusted(chain: Certificates, anchors: Certificates): boolean {
+  const anyTime = 0
+  return !judgeChain(chain, anchors, anyTime).some(({ fault }) => fault === 'untrusted')
 }
 
 /** Ranks a path with a certain failure below any path that has only undecided problems. */
@@ -45,18 +52,18 @@ const weightOf = (problems: readonly Problem[]): number =>
 function judgeWithoutAnchor(chain: Certificates, now: number): readonly Problem[] {
   const isOrdered = chain.slice(1).every((issuer, i) => namesIssuer(chain[i]!, issuer))
   const path = isOrdered ? chain : issuerChain(chain)
-  return [...pathProblems(path, true).map(asLikely), ...dateProblems(chain.slice(0, 1), now)]
+  return [...pathProblems(path, { mayEndInRoot: true }).map(asLikely), ...dateProblems(chain.slice(0, 1), now)]
 }
 
 /** Java validates a chain as it is if its names lead to a trusted subject, and then tries no other path. */
-function orderedPath(chain: Certificates, trusted: Certificates): Certificates | undefined {
+function orderedPath(chain: Certificates, anchors: Certificates): Certificates | undefined {
   for (const [i, issuer] of chain.slice(1).entries()) {
     if (!namesIssuer(chain[i]!, issuer)) return undefined
-    if (trusted.some((anchor) => namesIssuer(chain[i]!, anchor) && anchor.publicKey.equals(issuer.publicKey))) {
+    if (anchors.some((anchor) => namesIssuer(chain[i]!, anchor) && anchor.publicKey.equals(issuer.publicKey))) {
       return chain.slice(0, i + 1)
     }
   }
-  return trusted.some((anchor) => namesIssuer(chain.at(-1)!, anchor)) ? chain : undefined
+  return anchors.some((anchor) => namesIssuer(chain.at(-1)!, anchor)) ? chain : undefined
 }
 
 /** Certificates that certify each other would give a number of paths that grows exponentially. */
@@ -65,6 +72,7 @@ const MAX_PATHS = 100
 /** The paths that start at the leaf, shortest first. */
 function builtPaths(chain: Certificates): readonly Certificates[] {
   const paths = [chain.slice(0, 1)]
+  // This is a breadth-first search: the loop also visits the paths that it appends.
   for (const path of paths) {
     if (paths.length > MAX_PATHS) break
     const issuers = chain.filter((issuer) => !path.includes(issuer) && path.at(-1)!.checkIssued(issuer))
@@ -75,11 +83,11 @@ function builtPaths(chain: Certificates): readonly Certificates[] {
 
 const REISSUE = 'Have the certificate issued again'
 
-function unknownIssuer(path: Certificates, trusted: Certificates): Problem {
+function unknownIssuer(path: Certificates, anchors: Certificates): Problem {
   const last = path.at(-1)!
   const issuer = oneLine(last.issuer)
-  const namesake = trusted.some((anchor) => namesIssuer(last, anchor)) ? ', only another certificate of that name' : ''
-  const remedy = namesIssuer(last, last)
+  const namesake = anchors.some((anchor) => namesIssuer(last, anchor)) ? ', only another certificate of that name' : ''
+  const remedy = isSelfIssued(last)
     ? `Trust ${issuer}, or use a certificate from a trusted CA`
     : `If ${issuer} is an intermediate CA, append its certificate to the chain. Otherwise add it to the trusted certificates`
   return fails('untrusted', `cannot be verified: ${issuer} is not trusted${namesake}`, remedy)
@@ -95,26 +103,26 @@ function anchorProblems(anchor: X509Certificate): readonly Problem[] {
 
 /** Java may not find an expired anchor if it has to build the path itself. */
 function builderProblems(anchor: X509Certificate, now: number): readonly Problem[] {
-  const outdated = dateProblem(anchor, now)
-  if (outdated === undefined) return []
-  const why = `has a chain that is out of order, and a trusted CA that ${outdated}, which zkops does not evaluate`
+  const dateFault = dateProblem(anchor, now)
+  if (dateFault === undefined) return []
+  const why = `has a chain that is out of order, and a trusted CA that ${dateFault}, which zkops does not evaluate`
   return [undecided('chain', why, 'Store each certificate directly before its issuer, and remove all others')]
 }
 
 function dateProblems(path: Certificates, now: number): readonly Problem[] {
-  const [outdated] = path.flatMap((certificate) => dateProblem(certificate, now) ?? [])
-  return outdated === undefined ? [] : [fails('expired', outdated)]
+  const [dateFault] = path.flatMap((certificate) => dateProblem(certificate, now) ?? [])
+  return dateFault === undefined ? [] : [fails('expired', dateFault)]
 }
 
 /** `path` starts with the leaf. With `mayEndInRoot`, a self-signed certificate at its end is taken for the anchor. */
-function pathProblems(path: Certificates, mayEndInRoot = false): readonly Problem[] {
+function pathProblems(path: Certificates, { mayEndInRoot = false } = {}): readonly Problem[] {
   return path.flatMap((certificate, i) => {
-    const below = path.slice(0, i)
-    const link = i === 0 ? [] : signatureProblems(below.at(-1)!, certificate)
-    if (mayEndInRoot && namesIssuer(certificate, certificate)) return [...link, ...anchorProblems(certificate)]
+    const descendants = path.slice(0, i)
+    const linkProblems = i === 0 ? [] : signatureProblems(descendants.at(-1)!, certificate)
+    if (mayEndInRoot && isSelfIssued(certificate)) return [...linkProblems, ...anchorProblems(certificate)]
     if (i === 0) return [...contentProblems(certificate, 'has')]
-    const own = contentProblems(certificate, `has an issuer, ${oneLine(certificate.subject)}, with`)
-    return [...link, ...own, ...authorityProblems(certificate, below)]
+    const issuerProblems = contentProblems(certificate, `has an issuer, ${oneLine(certificate.subject)}, with`)
+    return [...linkProblems, ...issuerProblems, ...authorityProblems(certificate, descendants)]
   })
 }
 
@@ -134,7 +142,7 @@ const POLICIES: readonly string[] = [
   EXTENSIONS.inhibitAnyPolicy,
 ]
 /** The extensions that may be critical. */
-const SUPPORTED: readonly string[] = [
+const SUPPORTED_EXTENSIONS: readonly string[] = [
   ...POLICIES,
   EXTENSIONS.keyUsage,
   EXTENSIONS.subjectAltName,
@@ -143,37 +151,45 @@ const SUPPORTED: readonly string[] = [
   EXTENSIONS.extendedKeyUsage,
 ]
 
-/** `has` starts each reason. */
-function* contentProblems(certificate: X509Certificate, has: string): Generator<Problem> {
+function* contentProblems(certificate: X509Certificate, reasonPrefix: string): Generator<Problem> {
   const details = detailsOf(certificate)
   if (details === undefined) {
-    yield undecided('chain', `${has} an extension that zkops cannot decode`)
+    yield undecided('chain', `${reasonPrefix} an extension that zkops cannot decode`)
     return
   }
   const { signatureAlgorithm, extensions } = details
-  if (MD2_AND_MD5.includes(signatureAlgorithm)) yield fails('chain', `${has} an MD2 or MD5 signature`, REISSUE)
-  const bits = certificate.publicKey.asymmetricKeyDetails?.modulusLength ?? MIN_RSA_BITS
-  if (bits < MIN_RSA_BITS) yield fails('chain', `${has} a key of only ${bits} bits`, REISSUE)
-  const critical = [...extensions.keys()].filter((oid) => extensions.get(oid))
-  const unsupported = critical.find((oid) => !SUPPORTED.includes(oid))
-  if (unsupported !== undefined) {
-    yield fails('chain', `${has} the critical extension ${unsupported}, which Java rejects`, `${REISSUE} without it`)
+  if (MD2_AND_MD5.includes(signatureAlgorithm)) yield fails('chain', `${reasonPrefix} an MD2 or MD5 signature`, REISSUE)
+  const bits = certificate.publicKey.asymmetricKeyDetails?.modulusLength
+  if (bits !== undefined && bits < MIN_RSA_BITS) {
+    yield fails('chain', `${reasonPrefix} a key of only ${bits} bits`, REISSUE)
   }
-  if (extensions.has(EXTENSIONS.policyConstraints) || critical.includes(EXTENSIONS.certificatePolicies)) {
-    yield undecided('chain', `${has} policy constraints, which zkops does not evaluate`)
+  const criticalOids = [...extensions.keys()].filter((oid) => extensions.get(oid))
+  const unsupportedOid = criticalOids.find((oid) => !SUPPORTED_EXTENSIONS.includes(oid))
+  if (unsupportedOid !== undefined) {
+    yield fails(
+      'chain',
+      `${reasonPrefix} the critical extension ${unsupportedOid}, which Java rejects`,
+      `${REISSUE} without it`,
+    )
+  }
+  if (extensions.has(EXTENSIONS.policyConstraints) || criticalOids.includes(EXTENSIONS.certificatePolicies)) {
+    yield undecided('chain', `${reasonPrefix} policy constraints, which zkops does not evaluate`)
   }
 }
 
-function* authorityProblems(authority: X509Certificate, below: Certificates): Generator<Problem> {
+function* authorityProblems(authority: X509Certificate, descendants: Certificates): Generator<Problem> {
   const name = oneLine(authority.subject)
   if (!authority.ca) yield notAuthority(authority)
   const { pathLength = Number.POSITIVE_INFINITY, nameConstraints } = detailsOf(authority) ?? {}
   // A CA's certificate for its own new key does not count.
-  const issued = below.filter((certificate, i) => i === 0 || !namesIssuer(certificate, certificate))
-  if (issued.length - 1 > pathLength) {
+  const countedCertificates = descendants.filter((certificate, i) => i === 0 || !isSelfIssued(certificate))
+  const [, ...intermediates] = countedCertificates
+  if (intermediates.length > pathLength) {
     yield fails('chain', `has more intermediate CAs than ${name} allows (pathlen:${pathLength})`, REISSUE)
   }
-  const answers = nameConstraints ? issued.map((certificate) => meetsConstraints(certificate, nameConstraints)) : []
+  const answers = nameConstraints
+    ? countedCertificates.map((certificate) => meetsConstraints(certificate, nameConstraints))
+    : []
   if (answers.includes('no')) {
     yield fails('chain', `violates the name constraints of ${name}`, `${REISSUE} by a CA that may issue all its names`)
   } else if (answers.includes('unknown')) {

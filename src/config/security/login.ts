@@ -22,41 +22,50 @@ export type LoginVerdict = Verdict & { readonly isRequired: boolean }
 const SASL_PROVIDER = 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule'
 const KERBEROS_MODULE = 'com.sun.security.auth.module.Krb5LoginModule'
-const LEARNER = 'quorum.auth.learner.saslLoginContext'
-const SERVER = 'quorum.auth.server.saslLoginContext'
+const LEARNER_KEY = 'quorum.auth.learner.saslLoginContext'
+const SERVER_KEY = 'quorum.auth.server.saslLoginContext'
 
-/** A leading "=" tells Java to use only this file. */
+/** The path of the JAAS file, without a `file:` scheme or the leading "=" that tells Java to use only this file. */
 export function jaasPath({ flags }: Member): string | undefined {
   return flags.get('java.security.auth.login.config')?.value.replace(/^=?(file:\/*(?=\/))?/, '')
 }
 
 /** Returns one verdict for each kind of login that the member enables. */
-export function judgeLogins(own: LoginEvidence, peers: readonly LoginEvidence[] = []): readonly LoginVerdict[] {
-  const { config, release, jaas } = own
+export function judgeLogins(member: LoginEvidence, peers: readonly LoginEvidence[] = []): readonly LoginVerdict[] {
+  const { config, release, jaas } = member
   if (jaas !== undefined && 'error' in jaas) {
     return [
       { ...fails('login', `Java rejects line ${jaas.line} of ${jaasPath(config)}: ${jaas.error}`), isRequired: true },
     ]
   }
 
-  const isSet = (key: string): boolean => isOn(config, key, release)
-  const isRequired =
-    isSet('sessionRequireClientSASLAuth') ||
-    (isSet('enforce.auth.enabled') && settingOf(config, 'enforce.auth.schemes')?.value === 'sasl')
-  const hasProvider = [...config.settings.values(), ...config.flags.values()].some(
-    ({ value }) => value === SASL_PROVIDER,
-  )
-  const verdicts = isRequired || hasProvider ? [{ ...judgeSection(own, 'sasl.serverconfig'), isRequired }] : []
-  if (!isSet('quorum.auth.enableSasl')) return verdicts
+  const verdicts: LoginVerdict[] = []
+  const isRequired = requiresClientLogin(member)
+  if (isRequired || hasSaslProvider(config)) verdicts.push({ ...judgeSection(member, 'sasl.serverconfig'), isRequired })
+  if (isOn(config, 'quorum.auth.enableSasl', release)) verdicts.push(judgeQuorumLogin(member, peers))
+  return verdicts
+}
 
-  const lacksSection = jaas !== undefined && [LEARNER, SERVER].some((key) => modulesOf(own, key).length === 0)
-  const quorum = worstOf([
-    judgeSection(own, LEARNER),
-    judgeSection(own, SERVER),
-    ...peers.map((peer) => judgePassword(own, peer)),
-    ...[own, ...peers].flatMap((server) => judgePrincipal(own, server)),
+function requiresClientLogin({ config, release }: LoginEvidence): boolean {
+  if (isOn(config, 'sessionRequireClientSASLAuth', release)) return true
+  return isOn(config, 'enforce.auth.enabled', release) && settingOf(config, 'enforce.auth.schemes')?.value === 'sasl'
+}
+
+function hasSaslProvider({ settings, flags }: Member): boolean {
+  return [...settings.values(), ...flags.values()].some(({ value }) => value === SASL_PROVIDER)
+}
+
+function judgeQuorumLogin(member: LoginEvidence, peers: readonly LoginEvidence[]): LoginVerdict {
+  const { config, release, jaas } = member
+  const lacksSection =
+    jaas !== undefined && [LEARNER_KEY, SERVER_KEY].some((key) => modulesOf(member, key).length === 0)
+  const verdict = worstOf([
+    judgeSection(member, LEARNER_KEY),
+    judgeSection(member, SERVER_KEY),
+    ...peers.map((peer) => judgePassword(member, peer)),
+    ...[member, ...peers].flatMap((server) => judgePrincipal(member, server)),
   ])
-  return [...verdicts, { ...quorum, isRequired: lacksSection || isSet('quorum.auth.learnerRequireSasl') }]
+  return { ...verdict, isRequired: lacksSection || isOn(config, 'quorum.auth.learnerRequireSasl', release) }
 }
 
 function modulesOf({ config, release, jaas }: LoginEvidence, key: string): readonly JaasModule[] {
@@ -65,12 +74,13 @@ function modulesOf({ config, release, jaas }: LoginEvidence, key: string): reado
 }
 
 /** `key` is the setting that names a JAAS section. */
-const usersOf = (key: string): 'members' | 'clients' => (key === LEARNER || key === SERVER ? 'members' : 'clients')
+const usersOf = (key: string): 'members' | 'clients' =>
+  key === LEARNER_KEY || key === SERVER_KEY ? 'members' : 'clients'
 
 /** The failure of a DIGEST-MD5 login with this section, or undefined if fips-mode does not prevent one. */
 function digestRefusal({ config, release }: LoginEvidence, key: string): Problem | undefined {
   const fips = fipsEffects(settingOf(config, 'fips-mode')?.value, release)
-  const refusesDigest = key === LEARNER ? fips.sendsNoDigest : fips.refusesDigest
+  const refusesDigest = key === LEARNER_KEY ? fips.sendsNoDigest : fips.refusesDigest
   if (!refusesDigest) return undefined
   const why = `${usersOf(key)} cannot log in with DIGEST-MD5 unless fips-mode=false`
   const remedy =
@@ -78,8 +88,8 @@ function digestRefusal({ config, release }: LoginEvidence, key: string): Problem
   return { ...fails('login', why, remedy), cause: 'fips-digest' }
 }
 
-function judgeUnreadSection(own: LoginEvidence, key: string): Verdict {
-  const { config } = own
+function judgeUnreadSection(member: LoginEvidence, key: string): Verdict {
+  const { config } = member
   // The flag may have been added where the survey does not look, such as in a container's environment.
   if (jaasPath(config) === undefined && config.hasUnknownFlags === false) {
     return undecided(
@@ -88,25 +98,25 @@ function judgeUnreadSection(own: LoginEvidence, key: string): Verdict {
       'Set -Djava.security.auth.login.config',
     )
   }
-  const refusal = digestRefusal(own, key)
+  const refusal = digestRefusal(member, key)
   const names = [...config.settings.keys(), ...config.flags.keys()]
   const suggestsKerberos = names.some((name) => /kerberos|krb5/.test(name))
   if (refusal !== undefined && !suggestsKerberos) return asLikely(refusal)
   return undecided('login', 'no JAAS file was read')
 }
 
-function judgeSection(own: LoginEvidence, key: string): Verdict {
-  const { config, release, jaas } = own
-  if (jaas === undefined) return judgeUnreadSection(own, key)
+function judgeSection(member: LoginEvidence, key: string): Verdict {
+  const { config, release, jaas } = member
+  if (jaas === undefined) return judgeUnreadSection(member, key)
 
   const users = usersOf(key)
   const section = `the section ${effectiveOf(config, key, release)} of ${jaasPath(config)}`
-  const modules = modulesOf(own, key)
+  const modules = modulesOf(member, key)
   if (modules.length === 0) return fails('login', `${users} cannot log in: ${section} is missing`)
   if (modules.some(({ className }) => className !== DIGEST_MODULE)) {
     return undecided('login', `only a login can test the module in ${section}`)
   }
-  const refusal = digestRefusal(own, key)
+  const refusal = digestRefusal(member, key)
   if (refusal !== undefined) return refusal
 
   const hasSuperuser =
@@ -117,27 +127,28 @@ function judgeSection(own: LoginEvidence, key: string): Verdict {
 
 function hasCredentials(modules: readonly JaasModule[], key: string): boolean {
   const names = modules.flatMap(({ options }) => [...options.keys()])
-  if (key === LEARNER) return names.includes('username') && names.includes('password')
+  if (key === LEARNER_KEY) return names.includes('username') && names.includes('password')
   return names.some((name) => name.startsWith('user_'))
 }
 
-function judgePassword(own: LoginEvidence, peer: LoginEvidence): Verdict {
-  const [learner] = modulesOf(own, LEARNER)
-  const servers = modulesOf(peer, SERVER)
+function judgePassword(member: LoginEvidence, peer: LoginEvidence): Verdict {
+  const [learner] = modulesOf(member, LEARNER_KEY)
+  const servers = modulesOf(peer, SERVER_KEY)
   const user = learner?.options.get('username')
   const password = learner?.options.get('password')
-  const expected = servers.flatMap(({ options }) => options.get(`user_${user}`) ?? []).at(-1)
-  // Java expands system properties in values.
-  if (user === undefined || servers[0]?.className !== DIGEST_MODULE || /\$\{/.test(`${user}${password}${expected}`)) {
+  const expectedPassword = servers.flatMap(({ options }) => options.get(`user_${user}`) ?? []).at(-1)
+  // Java expands system properties in values, so the text of such a value cannot be compared.
+  const usesProperty = /\$\{/.test(`${user}${password}${expectedPassword}`)
+  if (user === undefined || servers[0]?.className !== DIGEST_MODULE || usesProperty) {
     return undecided('login', 'the passwords of the members were not compared')
   }
-  if (password === expected) return WORKS
+  if (password === expectedPassword) return WORKS
   return fails('login', `members cannot log in: the JAAS file of a peer has no matching password for ${user}`)
 }
 
-function judgePrincipal(own: LoginEvidence, server: LoginEvidence): readonly Verdict[] {
-  const [module, ...others] = modulesOf(server, SERVER)
+function judgePrincipal(member: LoginEvidence, server: LoginEvidence): readonly Verdict[] {
+  const [module, ...others] = modulesOf(server, SERVER_KEY)
   if (module?.className !== KERBEROS_MODULE || others.length > 0) return []
   const id = server.mayBeOfPeer ? null : memberId(server.config)
-  return [judgeQuorumPrincipal(own.config, own.release, { principal: module.options.get('principal'), id })]
+  return [judgeQuorumPrincipal(member.config, member.release, { principal: module.options.get('principal'), id })]
 }

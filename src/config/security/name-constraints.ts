@@ -11,15 +11,22 @@ const isModelled = (name: GeneralName): boolean =>
 
 function isWithin(name: GeneralName, subtree: GeneralName): boolean {
   if (name.type === 'DNS') return `.${textOf(name)}`.endsWith(`.${textOf(subtree)}`)
-  // An IP subtree is an address followed by its mask.
-  const { length } = name.bytes
-  return name.bytes.every((byte, i) => (byte & subtree.bytes[length + i]!) === subtree.bytes[i])
+  // An IP subtree is a network address followed by its mask.
+  const mask = subtree.bytes.subarray(name.bytes.length)
+  return name.bytes.every((byte, i) => (byte & mask[i]!) === subtree.bytes[i])
+}
+
+/** An IP subtree holds an address and a mask, so it is twice as long as an address of its family. */
+function mixesIpFamilies(name: GeneralName, subtree: GeneralName): boolean {
+  return name.type === 'IP' && subtree.type === 'IP' && subtree.bytes.length !== 2 * name.bytes.length
 }
 
 function isAllowed(name: GeneralName, { permitted, excluded }: NameConstraints): boolean {
   const hasSameType = ({ type }: GeneralName): boolean => type === name.type
   const contains = (subtree: GeneralName): boolean => hasSameType(subtree) && isWithin(name, subtree)
-  return !excluded.some(contains) && (!permitted.some(hasSameType) || permitted.some(contains))
+  if (excluded.some(contains)) return false
+  const isTypeRestricted = permitted.some(hasSameType)
+  return !isTypeRestricted || permitted.some(contains)
 }
 
 /** Only constraints on DNS names and IP addresses are modelled. */
@@ -28,13 +35,19 @@ export function meetsConstraints(certificate: X509Certificate, constraints: Name
   if (!subtrees.every(isModelled)) return 'unknown'
   const names = detailsOf(certificate)?.names ?? []
   // Java 17 throws an exception when it compares an address with a range of the other family.
-  const isMixed = ({ type, bytes }: GeneralName): boolean =>
-    type === 'IP' && names.some((name) => name.type === 'IP' && 2 * name.bytes.length !== bytes.length)
-  if (subtrees.some(isMixed)) return 'unknown'
+  if (subtrees.some((subtree) => names.some((name) => mixesIpFamilies(name, subtree)))) return 'unknown'
   if (!names.every((name) => isAllowed(name, constraints))) return 'no'
-  // If the common name looks like a host, Java may use it in place of a missing alternative name.
-  const common = commonName(certificate) ?? ''
-  if (addressOf(common) !== undefined) return names.some(({ type }) => type === 'IP') ? 'yes' : 'unknown'
-  if (!/^[\w*.-]+$/.test(common) || names.some(({ type }) => type === 'DNS')) return 'yes'
-  return isAllowed({ type: 'DNS', bytes: Buffer.from(common) }, constraints) ? 'yes' : 'unknown'
+  return judgeCommonName(commonName(certificate) ?? '', names, constraints)
+}
+
+/** If the common name looks like a host, Java may use it in place of a missing alternative name. */
+function judgeCommonName(
+  subjectName: string,
+  names: readonly GeneralName[],
+  constraints: NameConstraints,
+): 'yes' | 'unknown' {
+  if (addressOf(subjectName) !== undefined) return names.some(({ type }) => type === 'IP') ? 'yes' : 'unknown'
+  const looksLikeHost = /^[\w*.-]+$/.test(subjectName)
+  if (!looksLikeHost || names.some(({ type }) => type === 'DNS')) return 'yes'
+  return isAllowed({ type: 'DNS', bytes: Buffer.from(subjectName) }, constraints) ? 'yes' : 'unknown'
 }

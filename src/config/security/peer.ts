@@ -1,12 +1,13 @@
 /* Decides whether a member accepts the certificate of a peer (PKIXValidator, ZKTrustManager). Pure. */
 
 import type { X509Certificate } from 'node:crypto'
-import { isOn, type Member, memberId, settingOf } from '../member.ts'
+import { isOn, type Member, serverEntryOf, settingOf } from '../member.ts'
 import { isSince, type Release } from '../release.ts'
 import { hostKind } from '../topology.ts'
 import {
   addressesIn,
   addressOf,
+  isSelfIssued,
   matchesHost,
   missingUsage,
   mistypedText,
@@ -51,7 +52,7 @@ export const BASIC_POLICY: TlsPolicy = { clientAuth: 'need', verifiesNames: [], 
 
 /** The host in the member's own `server.N` entry, unless that is a wildcard address. */
 export function ownHost(member: Member): string | null {
-  const host = member.ensemble.servers.get(memberId(member) ?? -1n)?.addresses[0]?.host
+  const host = serverEntryOf(member)?.addresses[0]?.host
   return host === undefined || hostKind(host) === 'wildcard' ? null : host
 }
 
@@ -87,25 +88,29 @@ export function judgePeer(
   now: number,
 ): readonly Problem[] {
   const { policy, isTrustAssumed, verifiesCaller } = verifier
+  const leaf = chain[0]!
   // A member with a self-signed certificate may trust only those of its peers.
-  const trusted = isTrustAssumed && namesIssuer(chain[0]!, chain[0]!) ? null : verifier.trusted
+  const anchors = isTrustAssumed && isSelfIssued(leaf) ? null : verifier.trusted
   // A Java client sends a certificate only if the server names one of its issuers.
-  const isNamed = trusted?.some((anchor) => chain.some((certificate) => namesIssuer(certificate, anchor))) ?? true
-  const isSent = side === 'server' || verifiesCaller || isNamed
+  const isIssuerNamed = anchors?.some((anchor) => chain.some((certificate) => namesIssuer(certificate, anchor))) ?? true
+  const isSent = side === 'server' || verifiesCaller || isIssuerNamed
   const isOptionalAndUnsent = policy.clientAuth === 'want' && !isSent
   if (side === 'client' && (policy.clientAuth === 'none' || isOptionalAndUnsent)) return []
 
-  const problems = judgeChain(chain, trusted, now)
-  const isUnsent = !isSent && problems.length === 0
-  const unsent = fails('untrusted', `cannot be verified: ${oneLine(chain.at(-1)!.issuer)} is not trusted`)
-  const usage = missingUsage(chain[0]!, side)
-  return [
-    ...(isUnsent ? [unsent] : problems).map((problem) =>
-      isTrustAssumed && problem.fault !== 'expired' ? asLikely(problem) : problem,
-    ),
-    usage === undefined ? WORKS : fails('usage', `lacks the key usage ${usage}`),
-    policy.verifiesNames.includes(side) ? judgeName(chain[0]!, side, verifier) : WORKS,
-  ].filter((verdict) => verdict.answer !== 'yes')
+  let chainProblems = judgeChain(chain, anchors, now)
+  if (!isSent && chainProblems.length === 0) {
+    chainProblems = [fails('untrusted', `cannot be verified: ${oneLine(chain.at(-1)!.issuer)} is not trusted`)]
+  }
+  if (isTrustAssumed) {
+    // Only an expiry is certain without the real trust store.
+    chainProblems = chainProblems.map((problem) => (problem.fault === 'expired' ? problem : asLikely(problem)))
+  }
+
+  const verdicts: Verdict[] = [...chainProblems]
+  const usage = missingUsage(leaf, side)
+  if (usage !== undefined) verdicts.push(fails('usage', `lacks the key usage ${usage}`))
+  if (policy.verifiesNames.includes(side)) verdicts.push(judgeName(leaf, side, verifier))
+  return verdicts.filter((verdict) => verdict.answer !== 'yes')
 }
 
 function judgeName(leaf: X509Certificate, side: Side, { policy, peer }: Verifier): Verdict {
@@ -120,17 +125,17 @@ function judgeName(leaf: X509Certificate, side: Side, { policy, peer }: Verifier
 
   // Connections to every loopback address come from the first one.
   const isLoopback = side === 'client' && (peer.address ?? addressOf(peer.host))?.startsWith('127.')
-  const seen = isLoopback ? asFirstLoopback(peer) : peer
-  const { host, address } = seen
-  const candidates = comparedNames(seen, side, policy)
+  const apparentPeer = isLoopback ? asFirstLoopback(peer) : peer
+  const { host, address } = apparentPeer
+  const candidates = comparedNames(apparentPeer, side, policy)
   if (candidates.some((name) => name !== undefined && matchesHost(leaf, name, isFips))) return WORKS
   if (address === undefined && candidates.includes(undefined)) {
     return undecided('host', `could not be compared with ${host}, which was not resolved`)
   }
 
-  const wanted = candidates[0]!
-  const why = `is not valid for ${wanted}${mistypedText(leaf)}`
-  const remedy = `Add ${wanted} to the certificate as a subject alternative name`
+  const expectedName = candidates[0]!
+  const why = `is not valid for ${expectedName}${mistypedText(leaf)}`
+  const remedy = `Add ${expectedName} to the certificate as a subject alternative name`
   // A host with several addresses may connect from another one than that of its entry.
   const isCertain = side === 'server' || isLoopback
   return isCertain ? fails('host', why, remedy) : undecided('host', why, remedy)
@@ -147,8 +152,8 @@ function comparedNames(
   side: Side,
   { isFips, usesReverseDns }: TlsPolicy,
 ): readonly (string | undefined)[] {
-  const reverse = usesReverseDns ? [reverseName] : []
-  if (side === 'client') return [address ?? addressOf(host), ...reverse]
-  const dialed = isFips ? [host] : [host, address]
-  return addressOf(host) ? [...dialed, ...reverse] : dialed
+  const reverseNames = usesReverseDns ? [reverseName] : []
+  if (side === 'client') return [address ?? addressOf(host), ...reverseNames]
+  const dialedNames = isFips ? [host] : [host, address]
+  return addressOf(host) ? [...dialedNames, ...reverseNames] : dialedNames
 }

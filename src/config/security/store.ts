@@ -2,14 +2,13 @@
 
 import type { X509Certificate } from 'node:crypto'
 import { groupBy } from '../../support/group.ts'
-import { quoted } from '../../support/shell-words.ts'
 import type { OpenedStore, StoreKind } from '../files/open-store.ts'
 import { type Member, type Setting, settingOf } from '../member.ts'
 import { hasBehavior } from '../patch-releases.ts'
 import type { Release } from '../release.ts'
 import type { Side } from './certificate.ts'
-import { MIN_RSA_BITS } from './chain.ts'
-import { allOf, asLikely, fails, type Problem, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
+import { judgeContents } from './store-contents.ts'
+import { allOf, asLikely, fails, undecided, type Verdict, WORKS } from './verdict.ts'
 
 /** `ssl.` applies to client connections, and `ssl.quorum.` to quorum connections and the AdminServer. */
 export type StorePrefix = 'ssl.' | 'ssl.quorum.'
@@ -69,28 +68,37 @@ export interface MemberStore extends ConfiguredStore, Pick<StoreEvidence, 'outco
 }
 
 export function configuredStores(member: Member, release?: Release): readonly ConfiguredStore[] {
-  const locationOf = (name: string): Setting | undefined => settingOf(member, `${name}.location`)
-  const storesOf = (prefix: StorePrefix, role: ConfiguredStore['role'], all: readonly Side[]) => {
-    // Since 3.10, a member can have a separate key for outgoing connections, and a trust store for incoming ones.
-    const separate = role === 'keyStore' ? 'client' : 'server'
-    const hasSeparate = (release?.minor ?? 10) >= 10 && locationOf(`${prefix}${separate}.${role}`)?.value
-    const names = groupBy(all, (side) =>
-      hasSeparate && side === separate ? `${prefix}${side}.${role}` : prefix + role,
-    )
-    return [...names].flatMap(([name, sides]) =>
-      locationOf(name)?.value ? [{ name, prefix, role, sides, location: locationOf(name)! }] : [],
-    )
+  const storesOf = (prefix: StorePrefix, role: ConfiguredStore['role'], usedSides: readonly Side[]) => {
+    const sidesByName = groupBy(usedSides, (side) => storeName(member, { prefix, role }, side, release))
+    return [...sidesByName].flatMap(([name, sides]) => {
+      const location = settingOf(member, `${name}.location`)
+      return location?.value ? [{ name, prefix, role, sides, location }] : []
+    })
   }
   const roles = ['keyStore', 'trustStore'] as const
   // The AdminServer may be the only user of the quorum stores.
   const isAdminOnly =
     settingOf(member, 'admin.forceHttps')?.value === 'true' && settingOf(member, 'sslQuorum')?.value !== 'true'
-  return [
-    ...roles.flatMap((role) => storesOf('ssl.', role, ['server'])),
-    ...roles
-      .flatMap((role) => storesOf('ssl.quorum.', role, isAdminOnly ? ['server'] : ['server', 'client']))
-      .map((store) => ({ ...store, isAdminOnly })),
-  ]
+  const quorumSides: readonly Side[] = isAdminOnly ? ['server'] : ['server', 'client']
+  const clientStores = roles.flatMap((role) => storesOf('ssl.', role, ['server']))
+  const quorumStores = roles.flatMap((role) => storesOf('ssl.quorum.', role, quorumSides))
+  return [...clientStores, ...quorumStores.map((store) => ({ ...store, isAdminOnly }))]
+}
+
+/** Since 3.10, a member can have a separate key store for outgoing connections, and trust store for incoming ones. */
+function storeName(
+  member: Member,
+  { prefix, role }: Pick<ConfiguredStore, 'prefix' | 'role'>,
+  side: Side,
+  release?: Release,
+): string {
+  const commonName = prefix + role
+  const isOldRelease = release !== undefined && release.minor < 10
+  const separableSide = role === 'keyStore' ? 'client' : 'server'
+  if (isOldRelease || side !== separableSide) return commonName
+
+  const separateName = `${prefix}${side}.${role}`
+  return settingOf(member, `${separateName}.location`)?.value ? separateName : commonName
 }
 
 /** `stores` have the same prefix. */
@@ -110,22 +118,23 @@ export function judgeStore(
   release?: Release,
   access: ReadAccess = () => undefined,
 ): MemberStore {
-  const judged = judgeFile(member, store, evidence, release)
-  const denied = denials(filesOfStore(member, store), access)
-  const failures = denied.map((denial) => fails('access', `the server ${denial}`, MAKE_READABLE))
-  return { ...judged, verdict: allOf([...failures, judged.verdict]) }
+  const judgedStore = judgeFile(member, store, evidence, release)
+  const deniedReads = denials(filesOfStore(member, store), access)
+  const failures = deniedReads.map((denial) => fails('access', `the server ${denial}`, MAKE_READABLE))
+  return { ...judgedStore, verdict: allOf([...failures, judgedStore.verdict]) }
 }
 
 function judgeFile(member: Member, store: ConfiguredStore, evidence: StoreEvidence, release?: Release): MemberStore {
   const { outcome } = evidence
   const setting = (key: string): string | undefined => settingOf(member, key)?.value || undefined
-  // A setting that zoo.cfg lacks may be in a JVM flag that is not visible.
+  // A setting that zoo.cfg lacks may be in a JVM flag that is not visible, so a failure is then only likely.
   const dependingOn = (keys: readonly string[], verdict: Verdict): Verdict => {
     const mayBeInFlag = member.hasUnknownFlags && !keys.some((key) => setting(`${store.name}.${key}`))
     return verdict.answer === 'no' && mayBeInFlag ? asLikely(verdict) : verdict
   }
 
-  const type = setting(`${store.name}.type`)?.toUpperCase() ?? TYPES[store.location.value.replace(/.*\./, '.')]
+  const extension = store.location.value.replace(/.*\./, '.')
+  const type = setting(`${store.name}.type`)?.toUpperCase() ?? TYPE_BY_EXTENSION[extension]
   const hasProvider = (setting(`${store.prefix}authProvider`) ?? 'x509') !== 'x509'
   const isBouncyCastle = type === 'BCFKS' && outcome.state !== 'missing'
   if (isBouncyCastle || hasProvider || setting(`${store.prefix}context.supplier.class`)) {
@@ -137,14 +146,15 @@ function judgeFile(member: Member, store: ConfiguredStore, evidence: StoreEviden
     }
   }
 
-  let content = judgeContents(store, evidence)
-  if (content.answer === 'no' && content.fault === 'password') {
+  let contentVerdict = judgeContents(store, evidence)
+  if (contentVerdict.answer === 'no' && contentVerdict.fault === 'password') {
     const passwordKey = setting(`${store.name}.passwordPath`) ? 'passwordPath' : 'password'
-    const remedy = content.remedy ?? `Correct ${store.name}.${passwordKey}`
-    content = dependingOn(['password', 'passwordPath'], { ...content, remedy })
+    const remedy = contentVerdict.remedy ?? `Correct ${store.name}.${passwordKey}`
+    contentVerdict = dependingOn(['password', 'passwordPath'], { ...contentVerdict, remedy })
   }
-  const found = allOf([dependingOn(['type'], judgeType(store, type, evidence)), content])
-  const verdict = found.answer === 'yes' ? found : { ...found, why: `${store.location.value}: ${found.why}` }
+  const fileVerdict = allOf([dependingOn(['type'], judgeType(store, type, evidence)), contentVerdict])
+  const verdict =
+    fileVerdict.answer === 'yes' ? fileVerdict : { ...fileVerdict, why: `${store.location.value}: ${fileVerdict.why}` }
   return { ...store, outcome, verdict, certificates: certificatesOf(store, evidence, release) }
 }
 
@@ -162,7 +172,12 @@ function certificatesOf(
   return [...lastBySubject.values()]
 }
 
-const TYPES: Readonly<Record<string, string>> = { '.jks': 'JKS', '.pem': 'PEM', '.p12': 'PKCS12', '.bcfks': 'BCFKS' }
+const TYPE_BY_EXTENSION: Readonly<Record<string, string>> = {
+  '.jks': 'JKS',
+  '.pem': 'PEM',
+  '.p12': 'PKCS12',
+  '.bcfks': 'BCFKS',
+}
 
 /** Java reads JKS and PKCS12 under either name. */
 function judgeType({ name }: ConfiguredStore, type: string | undefined, { kind }: StoreEvidence): Verdict {
@@ -172,82 +187,4 @@ function judgeType({ name }: ConfiguredStore, type: string | undefined, { kind }
     ? `the server would read this ${kind} store as ${type}`
     : 'the server does not know this file extension'
   return fails('format', why, `Set ${name}.type=${kind}`)
-}
-
-type StoreUse = Pick<ConfiguredStore, 'name' | 'role'> & { readonly location: Pick<Setting, 'value'> }
-
-/** Judges what does not depend on a member's settings. */
-export function judgeContents(store: StoreUse, evidence: StoreEvidence): Verdict {
-  const verdict = worstOf([judgePemKey(store, evidence), judgeEntries(store, evidence)])
-  if (!evidence.hasPaddedBlock) return verdict
-  const why = 'the server ignores a PEM block that contains spaces'
-  const remedy = 'Remove the spaces at the start and end of its lines'
-  if (verdict.answer !== 'no') return undecided('format', why, remedy)
-  const remedies = verdict.remedy === undefined ? remedy : `${remedy}. ${verdict.remedy}`
-  return fails(verdict.fault, `${why}, and ${verdict.why}`, remedies)
-}
-
-/** The object identifier 1.2.840.113549.1.5.13 in DER. */
-const PBES2 = Buffer.from('2a864886f70d01050d', 'hex')
-
-function judgePemKey({ name, role, location }: StoreUse, { pemKey }: StoreEvidence): Verdict {
-  if (pemKey === undefined || role !== 'keyStore') return WORKS
-  const { label, header, hasPassword } = pemKey
-  const encryption = hasPassword ? '-v1 PBE-SHA1-3DES' : '-nocrypt'
-  const convert = `Replace the key in the store with the output of "openssl pkcs8 -topk8 ${encryption} -in ${quoted(location.value)}"`
-  if (label === '' && hasPassword) {
-    return fails('password', 'a password is set, but the key is not encrypted', `Remove the password of ${name}`)
-  }
-  if (label === '') return WORKS
-  if (label !== 'ENCRYPTED') return fails('format', `the ${label} key is not in PKCS8 format`, convert)
-  if (!hasPassword) return fails('password', 'the key is encrypted, but no password is set')
-  const isPbes2 = Buffer.from(header, 'base64').includes(PBES2)
-  return isPbes2 ? undecided('format', 'the key is encrypted with PBES2, which Java 17 cannot read', convert) : WORKS
-}
-
-const FAULTS = { missing: 'missing', 'password-file': 'password', password: 'password', damaged: 'format' } as const
-
-type Opened = Extract<OpenedStore, { state: 'opened' }>
-type Unopened = Exclude<StoreEvidence['outcome'], Opened>
-
-function judgeEntries({ role }: StoreUse, evidence: StoreEvidence): Verdict {
-  const { outcome, gap } = evidence
-  if (outcome.state !== 'opened') return openingProblem(outcome, evidence)
-  const problem = role === 'trustStore' ? trustProblem(outcome) : keyProblem(outcome, evidence)
-  if (problem !== undefined) return problem
-  return gap ? undecided('format', gap) : WORKS
-}
-
-function openingProblem({ state, why }: Unopened, { kind, gap, timedOut }: StoreEvidence): Problem {
-  if (state !== 'unknown') return gap ? undecided(FAULTS[state], why) : fails(FAULTS[state], why)
-  if (timedOut) return undecided('timeout', why, 'Retry with a longer --timeout')
-  return kind === null ? fails('format', why) : undecided('format', why)
-}
-
-function trustProblem({ trusted }: Opened): Problem | undefined {
-  if (trusted.length > 0) return undefined
-  return fails('format', 'the store contains no certificate that Java treats as trusted')
-}
-
-const COMMON_CURVE = /^(prime256v|secp(384|521)r)1$/
-
-function keyProblem(outcome: Opened, { kind, key, gap }: StoreEvidence): Problem | undefined {
-  if (outcome.keyCount === 0) return fails('no-key', 'the store contains no private key')
-  if (outcome.keyCount > 1) return undecided('format', 'the store has several keys')
-  if (outcome.own.length === 0) return fails('no-key', 'the store contains no certificate for its key')
-  if (key === 'locked') return fails('password', 'incorrect password for the private key')
-  if (key === 'differs') {
-    return fails(
-      'no-key',
-      'the private key does not belong to the first certificate',
-      'Store the key with its own certificate, followed by the issuers',
-    )
-  }
-
-  const { asymmetricKeyType: type, asymmetricKeyDetails: details } = outcome.own[0]!.publicKey
-  if (kind === 'PEM' && type?.startsWith('ed')) return fails('format', `the server cannot read ${type} keys from PEM`)
-  const isCommon =
-    type === 'rsa' ? details!.modulusLength! >= MIN_RSA_BITS : COMMON_CURVE.test(details?.namedCurve ?? '')
-  if (!isCommon) return undecided('format', `support for this ${type} key depends on the Java version`)
-  return key === undefined ? undecided('format', gap ?? 'the private key was not examined') : undefined
 }

@@ -1,6 +1,7 @@
 /* Who verifies a certificate, and with which settings. Every command takes its verifiers from here. Pure. */
+
 import type { X509Certificate } from 'node:crypto'
-import type { Member } from '../member.ts'
+import { type Member, UNSET_SERVER_ID } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Side } from './certificate.ts'
 import { BASIC_POLICY, type PeerHost, tlsPolicy, type Verifier } from './peer.ts'
@@ -47,10 +48,11 @@ function memberVerifier(
   side: Side,
   release: Release,
 ): Omit<MemberVerifier, 'peer'> {
-  const own = stores.filter((store) => store.prefix === prefix)
-  const store = storeFor(own, side === 'server' ? 'client' : 'server', 'trustStore')
+  const portStores = stores.filter((store) => store.prefix === prefix)
+  const verifierSide = side === 'server' ? 'client' : 'server'
+  const trustStore = storeFor(portStores, verifierSide, 'trustStore')
   const policy = tlsPolicy(config, release, prefix)
-  return { member: id, file: store?.location.value, policy, trusted: store?.certificates ?? null }
+  return { member: id, file: trustStore?.location.value, policy, trusted: trustStore?.certificates ?? null }
 }
 
 /** The member verifies the client certificate of zkops. */
@@ -67,10 +69,12 @@ export function quorumVerifiers(
 ): readonly MemberVerifier[] {
   const others = members.filter(({ id }) => id !== owner.id)
   const isTrustAssumed = others.length === 0
-  const unresolved = owner.host === null ? undefined : { host: owner.host }
-  return (isTrustAssumed ? members : others).map((member) => ({
+  const unresolvedHost = owner.host === null ? undefined : { host: owner.host }
+  const ownerAsSeenBy = ({ peers }: StoredMember) => peers?.get(owner.id ?? Number(UNSET_SERVER_ID)) ?? unresolvedHost
+  const verifyingMembers = isTrustAssumed ? members : others
+  return verifyingMembers.map((member) => ({
     ...memberVerifier(member, 'ssl.quorum.', side, release),
     isTrustAssumed,
-    peer: (isTrustAssumed ? undefined : member.peers?.get(owner.id ?? -1)) ?? unresolved,
+    peer: isTrustAssumed ? unresolvedHost : ownerAsSeenBy(member),
   }))
 }

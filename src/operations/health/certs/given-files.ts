@@ -1,11 +1,13 @@
 /* Certificates and stores that are passed as arguments, typically before they are deployed. */
+
 import type { X509Certificate } from 'node:crypto'
 import { examineStore } from '../../../config/files/member-store.ts'
 import { type OpenedStore, openStore, storeKind, storeOf } from '../../../config/files/open-store.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { isKnownKey } from '../../../config/keys/table.ts'
 import { issuerChain } from '../../../config/security/certificate.ts'
-import { judgeContents, type StoreEvidence } from '../../../config/security/store.ts'
+import type { StoreEvidence } from '../../../config/security/store.ts'
+import { judgeContents } from '../../../config/security/store-contents.ts'
 import { undecided, type Verdict, WORKS } from '../../../config/security/verdict.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { statOf } from '../../../support/file-status.ts'
