@@ -21,15 +21,25 @@ export interface PropertiesSource {
 
 const SSL = 'zookeeper.ssl.'
 const VERSIONS: readonly TlsVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3']
-/** These settings affect only servers or the JVM. A store's type is detected from its content. */
-const NO_EFFECT =
-  /^zookeeper\.ssl\.(quorum\.|(key|trust)store\.type$|clientauth$|clienthostnameverification$|authprovider$|sslprovider$|handshakedetectiontimeoutmillis$)/
+/** SSL properties that affect only servers or the JVM. A store's type is detected from its content. */
+const IRRELEVANT_SSL_KEYS = [
+  'keystore.type',
+  'truststore.type',
+  'clientauth',
+  'clienthostnameverification',
+  'authprovider',
+  'sslprovider',
+  'handshakedetectiontimeoutmillis',
+].map((name) => SSL + name)
+/** SERVICE/HOST, optionally followed by @REALM. */
+const SERVICE_PRINCIPAL = /^([^/@\s]+)\/([\w.:-]+)(?:@([\w.-]+))?$/
 
+/** Typed access to the properties. Where a method takes several spellings of a key, the first one that is set wins. */
 class Properties {
   readonly source: PropertiesSource
   readonly warnings: string[] = []
   readonly entries = new Map<string, { readonly key: string; readonly value: string }>()
-  readonly used = new Set<string>()
+  readonly readKeys = new Set<string>()
 
   constructor(bytes: Uint8Array, source: PropertiesSource) {
     this.source = source
@@ -40,7 +50,7 @@ class Properties {
 
   raw(...keys: readonly string[]): string | undefined {
     const names = keys.map((key) => key.toLowerCase())
-    for (const name of names) this.used.add(name)
+    for (const name of names) this.readKeys.add(name)
     return names.map((name) => this.entries.get(name)?.value).find((value) => value !== undefined)
   }
 
@@ -82,17 +92,32 @@ export function parseClientConfig(bytes: Uint8Array, source: PropertiesSource): 
   const tls = tlsOf(properties)
   const sasl = saslOf(properties)
   const jaas = properties.path('java.security.auth.login.config')
-  const unknown = keys.filter((key) => key.startsWith(SSL) && !properties.used.has(key) && !NO_EFFECT.test(key))
-  // A line without a separator has no value, and its key may end in a password.
-  const unknownWithValue = unknown.map((key) => properties.entries.get(key)!).filter(({ value }) => value !== '')
-  const ignored = unknownWithValue.map(({ key }) => `${key} in ${source.file} is not supported and was ignored.`)
-  return { file: source.file, tls, sasl, jaas, warnings: [...properties.warnings, ...ignored] }
+  // This must come last, because a key counts as unsupported if none of the steps above has read it.
+  const warnings = [...properties.warnings, ...unsupportedKeyWarnings(properties)]
+  return { file: source.file, tls, sasl, jaas, warnings }
+}
+
+function unsupportedKeyWarnings({ entries, readKeys, source }: Properties): readonly string[] {
+  const warnings: string[] = []
+  for (const [lowerCaseKey, { key, value }] of entries) {
+    if (!affectsClientTls(lowerCaseKey) || readKeys.has(lowerCaseKey)) continue
+    // A line without a separator has no value. It is not reported, because its key may end in a password.
+    if (value === '') continue
+    warnings.push(`${key} in ${source.file} is not supported and was ignored.`)
+  }
+  return warnings
+}
+
+function affectsClientTls(key: string): boolean {
+  return key.startsWith(SSL) && !key.startsWith(`${SSL}quorum.`) && !IRRELEVANT_SSL_KEYS.includes(key)
 }
 
 function tlsOf(properties: Properties): JavaTls | null {
   const { file } = properties.source
   const switches = [properties.flag('zookeeper.client.secure'), properties.flag(`${SSL}client.enable`)]
-  if (switches.includes(true) && switches.includes(false)) {
+  const isSwitchedOn = switches.includes(true)
+  const isSwitchedOff = switches.includes(false)
+  if (isSwitchedOn && isSwitchedOff) {
     throw properties.invalid(`zookeeper.client.secure and ${SSL}client.enable contradict each other`)
   }
   const tls: JavaTls = {
@@ -102,16 +127,16 @@ function tlsOf(properties: Properties): JavaTls | null {
     ...versionsOf(properties),
     cipherSuites: properties.list(`${SSL}ciphersuites`, `${SSL}cipher.suites`),
   }
-  const revocation = ['crl', 'ocsp', 'crl.enable', 'ocsp.enable'].filter((key) => properties.flag(`${SSL}${key}`))
+  const revocationKeys = ['crl', 'ocsp', 'crl.enable', 'ocsp.enable'].filter((key) => properties.flag(`${SSL}${key}`))
   const hasStore = tls.keyStore !== null || tls.trustStore !== null
-  if (switches.includes(false) && hasStore) {
+  if (isSwitchedOff && hasStore) {
     properties.warnings.push(`${file} switches TLS off, so its key and trust stores are not used.`)
   }
   // TLS is often enabled by a JVM flag instead, so a configured store implies TLS.
-  const isImplied = hasStore && !switches.includes(false)
-  if (!switches.includes(true) && !isImplied) return null
-  if (revocation.length > 0) {
-    properties.warnings.push(`zkops does not check certificate revocation (${SSL}${revocation[0]} in ${file}).`)
+  const isImplied = hasStore && !isSwitchedOff
+  if (!isSwitchedOn && !isImplied) return null
+  if (revocationKeys.length > 0) {
+    properties.warnings.push(`zkops does not check certificate revocation (${SSL}${revocationKeys[0]} in ${file}).`)
   }
   return tls
 }
@@ -136,25 +161,27 @@ function verifiesHostname(properties: Properties): boolean {
   if (algorithm !== undefined && algorithm !== '' && algorithm !== 'HTTPS') {
     throw properties.invalid(`${key} must be HTTPS or empty`)
   }
-  return properties.flag(`${SSL}hostnameVerification`) ?? algorithm !== ''
+  // In Kafka's files, an empty algorithm switches the verification off.
+  const verifiesByDefault = algorithm !== ''
+  return properties.flag(`${SSL}hostnameVerification`) ?? verifiesByDefault
 }
 
 function versionsOf(properties: Properties): Pick<JavaTls, 'minVersion' | 'maxVersion'> {
-  const enabled = properties.list(`${SSL}enabledProtocols`, `${SSL}enabled.protocols`)
+  const enabledProtocols = properties.list(`${SSL}enabledProtocols`, `${SSL}enabled.protocols`)
   const protocol = properties.list(`${SSL}protocol`).filter((name) => !/^(TLS|SSL|Default)$/i.test(name))
-  const names = (enabled.length > 0 ? enabled : protocol).map((name) => name.toLowerCase())
+  const names = (enabledProtocols.length > 0 ? enabledProtocols : protocol).map((name) => name.toLowerCase())
   const versions = VERSIONS.filter((version) => names.includes(version.toLowerCase()))
   if (names.length > 0 && versions.length === 0) {
     throw properties.invalid(`no supported TLS protocol is enabled: expected ${VERSIONS.join(', ')}`)
   }
-  // Kafka's files name TLSv1.2 as the protocol, which a server that accepts only TLS 1.3 would reject.
-  return { minVersion: versions[0], maxVersion: enabled.length > 0 ? versions.at(-1) : undefined }
+  // `protocol` sets no maximum: Kafka's files name TLSv1.2 there, even if the server accepts only TLS 1.3.
+  return { minVersion: versions[0], maxVersion: enabledProtocols.length > 0 ? versions.at(-1) : undefined }
 }
 
 function saslOf(properties: Properties): SaslSettings | null {
   if (properties.flag('zookeeper.sasl.client') === false) return null
   const principal = properties.text('zookeeper.server.principal')
-  const parts = principal === null ? [] : /^([^/@\s]+)\/([\w.:-]+)(?:@([\w.-]+))?$/.exec(principal)
+  const parts = principal === null ? [] : SERVICE_PRINCIPAL.exec(principal)
   if (parts === null) throw properties.invalid('zookeeper.server.principal must be SERVICE/HOST or SERVICE/HOST@REALM')
   const [, service, host, realm] = parts
   const serviceRealm = realm ?? properties.text('zookeeper.server.realm')
