@@ -5,12 +5,13 @@
  * 2. Server entries get client addresses, and are written to zoo.cfg or the dynamic file (members.ts).
  * 3. Everything else is preserved byte for byte, including comments, order and unknown keys.
  */
+
 import { basename } from 'node:path'
 import { isTrue } from '../java/values.ts'
 import { flagAssignment } from '../jvm-env.ts'
 import { aliasOf, isReadBy, keySpec } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
-import { type Member, memberId, type Setting, settingOf } from '../member.ts'
+import { type Member, type Setting, serverEntryOf, settingOf } from '../member.ts'
 import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
@@ -27,6 +28,11 @@ const PREFERRED_FLAGS: Readonly<Record<string, string>> = {
   'datadir.autocreate': 'some releases read zoo.cfg too late for this setting',
   'multiAddress.enabled': 'only the JVM flag allows server entries with multiple addresses',
 }
+
+/** Text that needs no quoting in java.env. */
+const SHELL_SAFE_VALUE = /^[\w.,:/@%+=-]*$/
+
+type Rationale = Pick<ConfigChange, 'why' | 'takesEffect'>
 
 /** Converts zoo.cfg keys for another release: renames them, moves them to JVM flags, and fixes rejected values. */
 function convertKeys(member: Member, release: Release, draft: Draft): void {
@@ -54,17 +60,17 @@ function keepAdminServer(member: Member, draft: Draft): void {
 
 function convertKey(setting: Setting, member: Member, release: Release, draft: Draft): void {
   const { key } = setting
-  const intended = key.startsWith('zookeeper.') ? keySpec(key.slice('zookeeper.'.length)) : aliasOf(key)
+  const intendedSpec = key.startsWith('zookeeper.') ? keySpec(key.slice('zookeeper.'.length)) : aliasOf(key)
   const spec = keySpec(key)
-  const renamed = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
-  if (intended !== undefined) {
-    correctKeyName(setting, intended, draft)
-  } else if (renamed !== undefined) {
-    rename(setting, renamed, `${key} was renamed in 3.6`, draft)
+  const newName = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
+  if (intendedSpec !== undefined) {
+    correctKeyName(setting, intendedSpec, draft)
+  } else if (newName !== undefined) {
+    rename(setting, newName, { why: `${key} was renamed in 3.6`, takesEffect: false }, draft)
   } else if (spec?.place === 'flag') {
-    moveToFlags(setting, key, 'works only as a JVM flag', true, draft)
+    moveToFlags(setting, key, { why: 'works only as a JVM flag', takesEffect: true }, draft)
   } else if (Object.hasOwn(PREFERRED_FLAGS, key) && isReadBy(spec!, release)) {
-    moveToFlags(setting, `zookeeper.${key}`, PREFERRED_FLAGS[key]!, false, draft)
+    moveToFlags(setting, `zookeeper.${key}`, { why: PREFERRED_FLAGS[key]!, takesEffect: false }, draft)
   } else if (spec !== undefined && spec.place !== 'member' && isRemoved(spec, release)) {
     drop(setting, `releases after ${spec.until} do not read this key`, draft)
   } else if (key === 'electionAlg' && release.minor > 5) {
@@ -82,13 +88,13 @@ function isRemoved(spec: KeySpec, release: Release): boolean {
 }
 
 /** Corrects a name that appears only in the documentation, or that has a superfluous prefix. */
-function correctKeyName(setting: Setting, intended: KeySpec, draft: Draft): void {
-  const why = `no server reads ${setting.key}`
-  if (intended.place === 'flag') moveToFlags(setting, intended.name, why, true, draft)
-  else rename(setting, intended.name, why, draft, true)
+function correctKeyName(setting: Setting, intendedSpec: KeySpec, draft: Draft): void {
+  const rationale = { why: `no server reads ${setting.key}`, takesEffect: true }
+  if (intendedSpec.place === 'flag') moveToFlags(setting, intendedSpec.name, rationale, draft)
+  else rename(setting, intendedSpec.name, rationale, draft)
 }
 
-function rename({ key, value }: Setting, name: string, why: string, draft: Draft, takesEffect = false): void {
+function rename({ key, value }: Setting, name: string, { why, takesEffect }: Rationale, draft: Draft): void {
   if (draft.member.settings.has(name)) {
     setKey(draft, { key, before: value, after: null, why: `${why}; ${name} is already set` })
     return
@@ -97,15 +103,15 @@ function rename({ key, value }: Setting, name: string, why: string, draft: Draft
   recordChange(draft, { key, before: value, after: `${name}=${value}`, why, takesEffect })
 }
 
-function moveToFlags({ key, value }: Setting, property: string, why: string, takesEffect: boolean, draft: Draft): void {
-  if (!/^[\w.,:/@%+=-]*$/.test(value)) {
+function moveToFlags({ key, value }: Setting, property: string, { why, takesEffect }: Rationale, draft: Draft): void {
+  if (!SHELL_SAFE_VALUE.test(value)) {
     draft.manualKeys.push(key)
     return
   }
-  const existing = draft.member.flags.get(property)
-  const envName = basename(existing?.file ?? draft.member.jvm?.file ?? 'java.env')
-  if (existing !== undefined) {
-    setKey(draft, { key, before: value, after: null, why: `${why}; ${envName} already sets ${existing.value}` })
+  const existingFlag = draft.member.flags.get(property)
+  const envName = basename(existingFlag?.file ?? draft.member.jvm?.file ?? 'java.env')
+  if (existingFlag !== undefined) {
+    setKey(draft, { key, before: value, after: null, why: `${why}; ${envName} already sets ${existingFlag.value}` })
     return
   }
   draft.zooCfg.set(key, null)
@@ -119,9 +125,9 @@ function drop({ key, value }: Setting, why: string, draft: Draft): void {
 
 /** Drops peerType if the server entry, which all members see, already specifies the role. */
 function dropRedundantPeerType(setting: Setting, member: Member, draft: Draft): void {
-  const own = member.ensemble.servers.get(memberId(member) ?? -1n)
-  if (own === undefined || setting.value.toLowerCase() !== own.role) return
-  drop(setting, `the server entry already specifies ${own.role}`, draft)
+  const ownEntry = serverEntryOf(member)
+  if (ownEntry === undefined || setting.value.toLowerCase() !== ownEntry.role) return
+  drop(setting, `the server entry already specifies ${ownEntry.role}`, draft)
 }
 
 /** 3.7 and later accept only true and false. Earlier releases treat everything except true as false. */

@@ -35,14 +35,14 @@ export function convertMembers(input: MembersInput, draft: Draft): ConvertedMemb
   if (member.dynamic !== null && layout !== 'static') return { dynamic: null, assumed: [] }
   const lines = linesOf(member)
   const { values, assumed } = addClientAddresses(input, draft)
-  const after = (setting: Setting) => values.get(setting.key) ?? setting.value
-  if (layout === 'dynamic') return { dynamic: moveToDynamicFile(input, lines, after, draft), assumed }
-  if (member.dynamic !== null) moveToStaticFile(member, lines, after, draft)
+  const convertedValue = (setting: Setting) => values.get(setting.key) ?? setting.value
+  if (layout === 'dynamic') return { dynamic: moveToDynamicFile(input, lines, convertedValue, draft), assumed }
+  if (member.dynamic !== null) moveToStaticFile(member, lines, convertedValue, draft)
   else for (const [key, value] of values) draft.zooCfg.set(key, value)
   return { dynamic: null, assumed }
 }
 
-const DYNAMIC = 'zoo.cfg.dynamic'
+const DYNAMIC_NAME = 'zoo.cfg.dynamic'
 const CLIENT_ADDRESS_REASON = 'since 3.5, the client address is part of the server entry'
 
 function linesOf({ settings, dynamic }: Member): readonly Setting[] {
@@ -55,26 +55,38 @@ type ConvertValue = (setting: Setting) => string
 function moveToDynamicFile(
   { dynamicFile }: MembersInput,
   lines: readonly Setting[],
-  after: ConvertValue,
+  convertedValue: ConvertValue,
   draft: Draft,
 ): string {
   for (const setting of lines) {
     const { key, value } = setting
     draft.zooCfg.set(key, null)
-    const why = `the membership moves to the dynamic file${after(setting) === value ? '' : `; ${CLIENT_ADDRESS_REASON}`}`
-    recordChange(draft, { key, before: value, after: `${DYNAMIC}: ${key}=${after(setting)}`, why })
+    const newValue = convertedValue(setting)
+    const moveReason = 'the membership moves to the dynamic file'
+    const why = newValue === value ? moveReason : `${moveReason}; ${CLIENT_ADDRESS_REASON}`
+    recordChange(draft, { key, before: value, after: `${DYNAMIC_NAME}: ${key}=${newValue}`, why })
   }
   const why = 'the membership file, which servers rewrite when the membership changes'
   setKey(draft, { key: 'dynamicConfigFile', before: null, after: dynamicFile, why })
-  return lines.map((setting) => `${formatEntry(setting.key, after(setting))}\n`).join('')
+  return lines.map((setting) => `${formatEntry(setting.key, convertedValue(setting))}\n`).join('')
 }
 
-function moveToStaticFile({ settings }: Member, lines: readonly Setting[], after: ConvertValue, draft: Draft): void {
+function moveToStaticFile(
+  { settings }: Member,
+  lines: readonly Setting[],
+  convertedValue: ConvertValue,
+  draft: Draft,
+): void {
   const before = settings.get('dynamicConfigFile')!.value
   setKey(draft, { key: 'dynamicConfigFile', before, after: null, why: 'the membership moves to zoo.cfg' })
   for (const setting of lines) {
     const { key, value } = setting
-    setKey(draft, { key, before: `${DYNAMIC}: ${value}`, after: after(setting), why: 'moved from the dynamic file' })
+    setKey(draft, {
+      key,
+      before: `${DYNAMIC_NAME}: ${value}`,
+      after: convertedValue(setting),
+      why: 'moved from the dynamic file',
+    })
   }
 }
 
@@ -88,13 +100,13 @@ function addClientAddresses(
   // 3.4 cannot parse client addresses in server entries.
   if (release.minor === 4) return { values, assumed }
 
-  const incomplete = [...member.ensemble.servers.values()].filter(({ client }) => client === null)
-  for (const server of incomplete) {
-    const own = others.find((other) => memberId(other) === server.id)
-    const port = (own ?? member).settings.get('clientPort')?.value
+  const serversWithoutClient = [...member.ensemble.servers.values()].filter(({ client }) => client === null)
+  for (const server of serversWithoutClient) {
+    const serverConfig = others.find((other) => memberId(other) === server.id)
+    const port = (serverConfig ?? member).settings.get('clientPort')?.value
     if (port === undefined || !/^[1-9]\d*$/.test(port)) continue
-    if (own === undefined) assumed.push(server.id)
-    const client = clientAddress(own?.settings.get('clientPortAddress')?.value, port)
+    if (serverConfig === undefined) assumed.push(server.id)
+    const client = clientAddress(serverConfig?.settings.get('clientPortAddress')?.value, port)
     const { key, value: before } = server.setting
     const after = `${before};${client}`
     values.set(key, after)
