@@ -56,11 +56,13 @@ type SemanticProblem = readonly [code: InventoryCode, path: YamlPath, message: s
 /** Reports only problems that the schema does not cover. */
 function* semanticProblems(value: unknown): Generator<SemanticProblem> {
   const { ensembles, default: defaultName } = recordOf(value)
-  const all = recordOf(ensembles)
-  if (typeof defaultName === 'string' && !Object.hasOwn(all, defaultName)) {
+  const ensemblesByName = recordOf(ensembles)
+  if (typeof defaultName === 'string' && !Object.hasOwn(ensemblesByName, defaultName)) {
     yield ['inventory.wrong-value', ['default'], `unknown ensemble ${defaultName}`]
   }
-  for (const [name, ensemble] of Object.entries(all)) yield* ensembleProblems(['ensembles', name], recordOf(ensemble))
+  for (const [name, ensemble] of Object.entries(ensemblesByName)) {
+    yield* ensembleProblems(['ensembles', name], recordOf(ensemble))
+  }
 }
 
 function* ensembleProblems(path: YamlPath, ensemble: Raw): Generator<SemanticProblem> {
@@ -83,14 +85,14 @@ function isTooLong(timeout: string): boolean {
 }
 
 function* serverProblems(path: YamlPath, servers: readonly unknown[], { via, exec }: Raw): Generator<SemanticProblem> {
-  const seen = new Set<unknown>()
+  const seenIds = new Set<unknown>()
   for (const [i, server] of servers.entries()) {
-    const { id, addresses, ...own } = recordOf(server)
-    if ((own.via ?? via) === 'exec' && (own.exec ?? exec) === undefined) {
+    const { id, addresses, ...serverFields } = recordOf(server)
+    if ((serverFields.via ?? via) === 'exec' && (serverFields.exec ?? exec) === undefined) {
       yield ['inventory.missing-field', [...path, i], '"via: exec" requires exec']
     }
-    if (seen.has(id)) yield ['inventory.duplicate-server', [...path, i], `duplicate server id ${id}`]
-    if (id !== undefined) seen.add(id)
+    if (seenIds.has(id)) yield ['inventory.duplicate-server', [...path, i], `duplicate server id ${id}`]
+    if (id !== undefined) seenIds.add(id)
     if (Array.isArray(addresses)) yield* addressProblems([...path, i, 'addresses'], addresses)
   }
 }

@@ -12,13 +12,22 @@ export interface Connect {
   readonly chroot: string | null
 }
 
+const OPTIONAL_SCHEME_AND_REST = /^(?:(\w+):\/\/)?(.*)$/s
+const LEADING_CREDENTIALS = /^[^/]*@/
+/** The lookbehind keeps the search linear in a long run of slashes. */
+const TRAILING_SLASHES = /(?<!\/)\/+$/
+/** Matches the second host of `zk1:2181/app,zk2:2181/app`. */
+const HOST_INSIDE_CHROOT = /,[^/,]+:\d+(\/|,|$)/
+/** `[IPV6]` or `HOST`, optionally followed by `:PORT`. */
+const ADDRESS = /^(?:\[([0-9a-fA-F:.%]+)\]|([\w.-]+))(?::(\d{1,5}))?$/
+
 /**
  * A host may be an IPv6 literal in brackets, and the default port is 2181. A `zk://` prefix and a trailing comma are
  * accepted. Throws `usage`.
  */
 export function parseConnect(input: string): Connect {
-  const [, scheme, text = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(input.trim())!
-  if (/^[^/]*@/.test(text)) {
+  const [, scheme, text = ''] = OPTIONAL_SCHEME_AND_REST.exec(input.trim())!
+  if (LEADING_CREDENTIALS.test(text)) {
     // The error omits the input, because it contains a password.
     throw new ZkopsError('usage', 'invalid connect string: credentials are not accepted before the host', {
       hint: 'Pass --auth-user, and the password in ZKOPS_PASSWORD or --password-file.',
@@ -27,8 +36,8 @@ export function parseConnect(input: string): Connect {
   if (scheme !== undefined && !/^(zk|zookeeper)$/i.test(scheme)) throw invalidAddress(input)
 
   const slash = text.indexOf('/')
-  const chroot = slash === -1 ? '' : text.slice(slash).replace(/(?<!\/)\/+$/, '')
-  if (/,[^/,]+:\d+(\/|,|$)/.test(chroot)) {
+  const chroot = slash === -1 ? '' : text.slice(slash).replace(TRAILING_SLASHES, '')
+  if (HOST_INSIDE_CHROOT.test(chroot)) {
     throw new ZkopsError('usage', `invalid connect string "${input}": the chroot must come once, after the last host`, {
       hint: 'For example --connect zk1:2181,zk2:2181/kafka.',
       hasExample: true,
@@ -43,9 +52,9 @@ export function parseConnect(input: string): Connect {
 
 /** Throws `usage`. */
 export function parseAddress(text: string): Address {
-  const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([\w.-]+))(?::(\d{1,5}))?$/.exec(text)
-  const host = match?.[1] ?? match?.[2]
-  const port = Number(match?.[3] ?? DEFAULT_PORTS.client)
+  const [, ipv6Host, plainHost, portText] = ADDRESS.exec(text) ?? []
+  const host = ipv6Host ?? plainHost
+  const port = Number(portText ?? DEFAULT_PORTS.client)
   const isValidHost = host !== undefined && !host.startsWith('-')
   const isValidPort = port >= 1 && port <= 65_535
   if (isValidHost && isValidPort) return { host, port }

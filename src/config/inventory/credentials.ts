@@ -73,39 +73,41 @@ const ADMIN_PORT: Port = { prefix: '--admin-', variable: 'ZKOPS_ADMIN_PASSWORD' 
 
 /** Throws `usage` for incomplete flags. */
 export function credentialsOf(
-  stored: StoredCredentials,
+  inventory: StoredCredentials,
   options: CredentialOptions,
   environment: Environment,
   { client, admin }: ClientConfigs,
 ): Credentials {
-  const file = options.jaas ?? stored.jaas ?? client?.jaas ?? undefined
-  const settings = client === undefined ? DEFAULT_SASL : client.sasl
-  const adminTls = tlsOf(stored.admin?.tls ?? null, options.admin ?? {}, admin, ADMIN_PORT)
-  const adminAuth = authOf(stored.admin?.auth ?? null, options.admin ?? {}, environment, ADMIN_PORT)
+  const jaasFile = options.jaas ?? inventory.jaas ?? client?.jaas ?? undefined
+  const saslSettings = client === undefined ? DEFAULT_SASL : client.sasl
+  const adminTls = tlsOf(inventory.admin?.tls ?? null, options.admin ?? {}, admin, ADMIN_PORT)
+  const adminAuth = authOf(inventory.admin?.auth ?? null, options.admin ?? {}, environment, ADMIN_PORT)
   return {
-    tls: tlsOf(stored.tls, options, client, CLIENT_PORT),
-    auth: authOf(stored.auth, options, environment, CLIENT_PORT),
-    sasl: file === undefined || settings === null ? undefined : { ...settings, file },
+    tls: tlsOf(inventory.tls, options, client, CLIENT_PORT),
+    auth: authOf(inventory.auth, options, environment, CLIENT_PORT),
+    sasl: jaasFile === undefined || saslSettings === null ? undefined : { ...saslSettings, file: jaasFile },
     admin: adminTls === null && adminAuth === null ? undefined : { tls: adminTls, auth: adminAuth },
   }
 }
 
 function tlsOf(
-  stored: TlsFiles | null,
+  storedTls: TlsFiles | null,
   { tlsCa, tlsCert, tlsKey, tlsServername, clientConfig }: PortOptions,
   config: ClientConfig | undefined,
   { prefix }: Port,
 ): TlsFiles | null {
   const java = config?.tls ?? undefined
-  const given = [tlsCa, tlsCert, tlsKey, tlsServername, java].some((value) => value !== undefined)
-  if (!given && stored === null) return null
+  const hasTlsOption = [tlsCa, tlsCert, tlsKey, tlsServername, java].some((value) => value !== undefined)
+  if (!hasTlsOption && storedTls === null) return null
   // The stores of a properties file on the command line replace the inventory's PEM files.
-  const { trustStore, keyStore } = (clientConfig === undefined ? undefined : java) ?? {}
+  const commandLineStores = clientConfig === undefined ? undefined : java
+  const storedTrust = commandLineStores?.trustStore ? null : storedTls
+  const storedIdentity = commandLineStores?.keyStore ? null : storedTls
   const tls = {
-    ca: tlsCa ?? (trustStore ? null : stored?.ca) ?? null,
-    cert: tlsCert ?? (keyStore ? null : stored?.cert) ?? null,
-    key: tlsKey ?? (keyStore ? null : stored?.key) ?? null,
-    servername: tlsServername ?? stored?.servername ?? null,
+    ca: tlsCa ?? storedTrust?.ca ?? null,
+    cert: tlsCert ?? storedIdentity?.cert ?? null,
+    key: tlsKey ?? storedIdentity?.key ?? null,
+    servername: tlsServername ?? storedTls?.servername ?? null,
   }
   if ((tls.cert === null) !== (tls.key === null)) {
     throw new ZkopsError('usage', `${prefix}tls-cert and ${prefix}tls-key must be used together`, {
@@ -119,14 +121,17 @@ function tlsOf(
 export const isImplicitScheme = (scheme: string): boolean => scheme === 'x509' || scheme === 'ip'
 
 function authOf(
-  stored: InventoryAuth | null,
+  storedAuth: InventoryAuth | null,
   options: PortOptions,
   environment: Environment,
   { prefix, variable }: Port,
 ): TargetAuth | null {
   const { authUser, authScheme, passwordFile } = options
-  const user = authUser ?? (stored?.user || undefined)
-  const scheme = authScheme ?? (authUser === undefined ? stored?.scheme : undefined)
+  // The inventory represents a missing user as an empty name.
+  const storedUser = storedAuth?.user || undefined
+  const user = authUser ?? storedUser
+  const inheritedScheme = authUser === undefined ? storedAuth?.scheme : undefined
+  const scheme = authScheme ?? inheritedScheme
   if (prefix === ADMIN_PORT.prefix && scheme !== undefined && isImplicitScheme(scheme)) {
     return { scheme, user: '', password: { kind: 'prompt' } }
   }
@@ -136,13 +141,13 @@ function authOf(
     throw new ZkopsError('usage', `${prefix}${flag} needs ${prefix}auth-user`)
   }
   // The inventory's password applies only if the user is the one in the inventory.
-  const own = stored?.user === user ? stored : null
-  const password = passwordSource(own, options, environment, variable)
-  return { scheme: authScheme ?? own?.scheme ?? 'digest', user, password }
+  const matchingAuth = storedAuth?.user === user ? storedAuth : null
+  const password = passwordSource(matchingAuth, options, environment, variable)
+  return { scheme: authScheme ?? matchingAuth?.scheme ?? 'digest', user, password }
 }
 
 function passwordSource(
-  stored: InventoryAuth | null,
+  storedAuth: InventoryAuth | null,
   { enteredPassword, passwordFile }: PortOptions,
   environment: Environment,
   variable: string,
@@ -150,8 +155,8 @@ function passwordSource(
   if (enteredPassword !== undefined) return { kind: 'entered', read: enteredPassword }
   if (passwordFile !== undefined) return { kind: 'file', file: passwordFile }
   if (environment[variable] !== undefined) return { kind: 'environment', variable }
-  if (stored?.passwordEnv != null) return { kind: 'environment', variable: stored.passwordEnv }
-  return stored?.passwordFile == null ? { kind: 'prompt' } : { kind: 'file', file: stored.passwordFile }
+  if (storedAuth?.passwordEnv != null) return { kind: 'environment', variable: storedAuth.passwordEnv }
+  return storedAuth?.passwordFile == null ? { kind: 'prompt' } : { kind: 'file', file: storedAuth.passwordFile }
 }
 
 /** Returns the flags by name, for commands that zkops prints. */
@@ -166,7 +171,7 @@ export function printedUser(user: string, scheme = 'digest'): string {
 }
 
 function portFlags(port: PortOptions): Readonly<Record<string, string | undefined>> {
-  const user = port.authUser && printedUser(port.authUser, port.authScheme)
+  const user = port.authUser === undefined ? undefined : printedUser(port.authUser, port.authScheme)
   return {
     'auth-user': user,
     'password-file': port.passwordFile,

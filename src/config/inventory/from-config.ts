@@ -1,5 +1,7 @@
 /* Derives the target of a live command from server entries or a zoo.cfg. */
+
 import { ZkopsError } from '../../support/errors.ts'
+import { MAX_PORT } from '../../support/host-address.ts'
 import type { Ensemble, ServerLine } from '../ensemble.ts'
 import { type Member, memberId, settingOf } from '../member.ts'
 import { hostKind } from '../topology.ts'
@@ -47,18 +49,18 @@ export function serversOf(ensemble: Ensemble, defaults: MemberDefaults): readonl
 
 function targetServer(line: ServerLine, { groups, weights }: Ensemble, defaults: MemberDefaults): TargetServer {
   const { id, addresses, role, client, secureClient } = line
-  const [first, ...others] = addresses
+  const [mainAddress, ...otherAddresses] = addresses
   const host = firstHost(line)
   const clientHost = client?.host ?? defaults.clientHost ?? host
   const group = [...groups].find(([, ids]) => ids.includes(id))?.[0]
   const weight = weights.get(id)
   return {
     ...serverOf({ id: Number(id), host, role }, {}),
-    addresses: others.map((address) => `${address.host}:${address.quorumPort}:${address.electionPort}`),
+    addresses: otherAddresses.map((address) => `${address.host}:${address.quorumPort}:${address.electionPort}`),
     clientHost: hostKind(clientHost) === 'wildcard' ? host : clientHost,
     ports: {
-      quorum: first?.quorumPort ?? DEFAULT_PORTS.quorum,
-      election: first?.electionPort ?? DEFAULT_PORTS.election,
+      quorum: mainAddress?.quorumPort ?? DEFAULT_PORTS.quorum,
+      election: mainAddress?.electionPort ?? DEFAULT_PORTS.election,
       client: client?.port ?? defaults.clientPort,
       secure: secureClient?.port ?? defaults.secure,
       admin: defaults.admin,
@@ -71,12 +73,12 @@ function targetServer(line: ServerLine, { groups, weights }: Ensemble, defaults:
 }
 
 export function memberDefaults(member: Member): MemberDefaults {
-  const isDisabled = settingOf(member, 'admin.enableServer')?.value.toLowerCase() === 'false'
+  const isAdminDisabled = settingOf(member, 'admin.enableServer')?.value.toLowerCase() === 'false'
   const hasPlainPort = portOf(member, 'clientPort') !== null || settingOf(member, 'clientPortAddress') !== undefined
   return {
     clientPort: portOf(member, 'clientPort'),
     secure: portOf(member, 'secureClientPort'),
-    admin: isDisabled ? null : (portOf(member, 'admin.serverPort') ?? undefined),
+    admin: isAdminDisabled ? null : (portOf(member, 'admin.serverPort') ?? undefined),
     dataDir: settingOf(member, 'dataDir')?.value ?? null,
     dataLogDir: settingOf(member, 'dataLogDir')?.value ?? null,
     clientHost: settingOf(member, hasPlainPort ? 'clientPortAddress' : 'secureClientPortAddress')?.value ?? null,
@@ -91,10 +93,14 @@ export function baseOfConfig(member: Member): TargetBase {
   const withoutClientAddress = [...member.ensemble.servers.values()].filter(
     ({ id, client }) => client === null && id !== defaults.ownId,
   )
-  const connect = servers.length > 0 ? clientAddresses(servers, false) : standaloneAddress(member)
-  const secure = servers.length > 0 ? clientAddresses(servers, true) : standaloneAddress(member, true)
-  const secureConnect = servers.length + secure.length > 0 ? secure : undefined
-  if (connect.length === 0 && !secureConnect?.length) {
+  const isStandalone = servers.length === 0
+  const addressesOf = ({ secure }: { secure: boolean }) =>
+    isStandalone ? standaloneAddress(member, secure) : clientAddresses(servers, secure)
+  const connect = addressesOf({ secure: false })
+  const tlsAddresses = addressesOf({ secure: true })
+  // A standalone server without a TLS port is contacted on its plaintext port, even if TLS is enabled.
+  const secureConnect = isStandalone && tlsAddresses.length === 0 ? undefined : tlsAddresses
+  if (connect.length === 0 && tlsAddresses.length === 0) {
     throw new ZkopsError('usage', `${member.file} specifies no client port`, {
       hint: 'Specify the servers with --connect host:port instead.',
     })
@@ -115,5 +121,5 @@ export function standaloneAddress(member: Member, secure: boolean = false): read
 
 function portOf(member: Member, key: string): number | null {
   const value = settingOf(member, key)?.value ?? ''
-  return /^\d+$/.test(value) && Number(value) > 0 && Number(value) < 65_536 ? Number(value) : null
+  return /^\d+$/.test(value) && Number(value) > 0 && Number(value) <= MAX_PORT ? Number(value) : null
 }

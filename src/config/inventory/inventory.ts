@@ -197,13 +197,12 @@ function tlsFilesOf({ ca, cert, key, servername }: Raw<TlsFiles>): TlsFiles {
 }
 
 export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>): InventoryServer {
-  const ports = { ...defaults.ports, ...rawServer.ports }
-  const { quorum, election, client, secure, admin } = ports
-  const inheritedField = (key: 'dataDir' | 'dataLogDir' | 'config' | 'exec') => rawServer[key] ?? defaults[key] ?? null
   const expandPlaceholders = (text: string): string =>
     text.replaceAll('{id}', String(rawServer.id)).replaceAll('{host}', rawServer.host)
-  const path = (key: 'dataDir' | 'dataLogDir' | 'config') =>
-    inheritedField(key) === null ? null : expandPlaceholders(inheritedField(key)!)
+  const path = (key: 'dataDir' | 'dataLogDir' | 'config') => {
+    const template = rawServer[key] ?? defaults[key]
+    return template == null ? null : expandPlaceholders(template)
+  }
   const logs = rawServer.logs ?? defaults.logs
   const via = rawServer.via ?? defaults.via
   const command = (key: CommandName) => commandOf(rawServer[key] ?? defaults[key] ?? null)
@@ -213,13 +212,7 @@ export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>)
     addresses: rawServer.addresses ?? [],
     clientHost: rawServer.clientHost ?? rawServer.host,
     ...(rawServer.clientAddress == null ? {} : { clientAddress: rawServer.clientAddress }),
-    ports: {
-      quorum: quorum ?? DEFAULT_PORTS.quorum,
-      election: election ?? DEFAULT_PORTS.election,
-      client: client === undefined ? DEFAULT_PORTS.client : client,
-      secure: secure ?? null,
-      admin,
-    },
+    ports: withDefaultPorts({ ...defaults.ports, ...rawServer.ports }),
     role: rawServer.role ?? 'participant',
     zone: rawServer.zone ?? null,
     group: rawServer.group ?? null,
@@ -227,7 +220,7 @@ export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>)
     dataDir: path('dataDir'),
     dataLogDir: path('dataLogDir'),
     config: path('config'),
-    exec: inheritedField('exec'),
+    exec: rawServer.exec ?? defaults.exec ?? null,
     ...(logs == null ? {} : { logs: [logs].flat().map(expandPlaceholders) }),
     ...(via == null ? {} : { via }),
     restart: command('restart'),
@@ -237,11 +230,22 @@ export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>)
   }
 }
 
+function withDefaultPorts({ quorum, election, client, secure, admin }: Raw<ServerPorts>): ServerPorts {
+  return {
+    quorum: quorum ?? DEFAULT_PORTS.quorum,
+    election: election ?? DEFAULT_PORTS.election,
+    // An explicit null closes the plaintext port, so it must not get the default.
+    client: client === undefined ? DEFAULT_PORTS.client : client,
+    secure: secure ?? null,
+    admin,
+  }
+}
+
 function podFields(rawServer: RawServer, defaults: RawEnsemble, ensemble: string): Partial<Pod> {
   const pod = rawServer.pod ?? defaults.pod
-  const used =
-    pod != null || rawServer.ordinal != null || /\{(pod|ordinal)\}/.test(rawServer.exec ?? defaults.exec ?? '')
-  return used ? podOf({ ...rawServer, pod }, defaults.servers ?? [], ensemble) : {}
+  const exec = rawServer.exec ?? defaults.exec ?? ''
+  const runsInPod = pod != null || rawServer.ordinal != null || /\{(pod|ordinal)\}/.test(exec)
+  return runsInPod ? podOf({ ...rawServer, pod }, defaults.servers ?? [], ensemble) : {}
 }
 
 function commandOf(raw: string | { readonly here: string } | null): ServerCommand | null {

@@ -2,9 +2,9 @@
  * Merges the known facts about an ensemble into an inventory. Existing servers are updated, and new servers are
  * appended. A server is removed only on request, and comments are preserved.
  */
+
 import { Document, isMap, isScalar, isSeq, YAMLMap, YAMLSeq } from 'yaml'
 import { ZkopsError } from '../../support/errors.ts'
-import { lineDiff } from '../../support/line-diff.ts'
 import {
   DEFAULT_PORTS,
   type InventoryEnsemble,
@@ -13,6 +13,7 @@ import {
   type RawEnsemble,
 } from './inventory.ts'
 import type { YamlText } from './yaml.ts'
+import { DEFAULT_STYLE, styleOf, textOf } from './yaml-style.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -42,7 +43,7 @@ export function newInventory(discovered: DiscoveredEnsemble): string {
   document.commentBefore = HEADER_COMMENT
   document.set('ensembles', document.createNode({}))
   putEnsemble(document, undefined, discovered)
-  return textOf(document, STYLES[0]!)
+  return textOf(document, DEFAULT_STYLE)
 }
 
 /** Throws `refused.inventory-alias` if the entry to change is a YAML alias. */
@@ -52,18 +53,19 @@ export function mergedInventory(text: string, { document, value }: YamlText, dis
     readonly default?: string
     readonly ensembles: Readonly<Record<string, RawEnsemble>>
   }
-  const [only, ...others] = Object.keys(ensembles)
-  putEnsemble(document, withoutRemoved(document, discovered) ?? ensembles[discovered.name], discovered)
+  const [firstName, ...otherNames] = Object.keys(ensembles)
+  const remainingEnsemble = removeServers(document, discovered) ?? ensembles[discovered.name]
+  putEnsemble(document, remainingEnsemble, discovered)
   // Make the former sole ensemble the default, so that commands without --ensemble still select it.
-  const addsSecondEnsemble = only !== undefined && others.length === 0 && only !== discovered.name
+  const addsSecondEnsemble = firstName !== undefined && otherNames.length === 0 && firstName !== discovered.name
   if (defaultName === undefined && addsSecondEnsemble) {
-    document.set('default', only)
+    document.set('default', firstName)
   }
   return textOf(document, style)
 }
 
 /** Renames and removes servers, and returns the resulting ensemble. Undefined if none was requested. */
-function withoutRemoved(
+function removeServers(
   document: Document,
   { name, removed = [], renamed = [] }: DiscoveredEnsemble,
 ): RawEnsemble | undefined {
@@ -79,21 +81,23 @@ function withoutRemoved(
   return document.toJS().ensembles[name]
 }
 
-function putEnsemble(document: Document, raw: RawEnsemble | undefined, discovered: DiscoveredEnsemble): void {
+function putEnsemble(document: Document, rawEnsemble: RawEnsemble | undefined, discovered: DiscoveredEnsemble): void {
   const path = ['ensembles', discovered.name]
-  const common = raw === undefined ? commonFields(discovered) : {}
-  if (raw === undefined) document.setIn(path, document.createNode({}))
+  const ensembleDefaults = rawEnsemble === undefined ? commonFields(discovered) : {}
+  if (rawEnsemble === undefined) document.setIn(path, document.createNode({}))
   const entry = mapAt(document, path)
-  if (discovered.zookeeper !== null && raw?.zookeeper === undefined) entry.set('zookeeper', discovered.zookeeper)
+  if (discovered.zookeeper !== null && rawEnsemble?.zookeeper === undefined) {
+    entry.set('zookeeper', discovered.zookeeper)
+  }
   if (discovered.servers.length === 0 && discovered.connect !== null) entry.set('connect', discovered.connect)
   for (const server of discovered.servers) {
     if (!entry.has('servers')) entry.set('servers', new YAMLSeq())
     const list = entry.get('servers')
     if (!isSeq(list)) throw aliasError(path.join('.'))
-    const listed = putServer(document, list, { ...raw, ...common }, server, discovered.exact === true)
-    putFields(document, listed, discovered.serverFields?.get(server.id) ?? {})
+    const serverEntry = putServer(document, list, { ...rawEnsemble, ...ensembleDefaults }, server, discovered)
+    putFields(document, serverEntry, discovered.serverFields?.get(server.id) ?? {})
   }
-  putFields(document, entry, { ...common, ...discovered.fields })
+  putFields(document, entry, { ...ensembleDefaults, ...discovered.fields })
 }
 
 function putFields(document: Document, entry: YAMLMap, fields: Fields): void {
@@ -107,17 +111,17 @@ function putFields(document: Document, entry: YAMLMap, fields: Fields): void {
 function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports' | 'dataDir' | 'dataLogDir'> {
   const [first] = servers
   if (first === undefined || servers.length === 1) return {}
-  const shared = <T>(select: (server: InventoryServer) => T) =>
+  const commonValue = <T>(select: (server: InventoryServer) => T) =>
     servers.every((server) => select(server) === select(first)) ? select(first) : null
-  const ports: Record<string, number | null> = Object.fromEntries(
-    PORT_NAMES.flatMap((name) => {
-      const port = shared((server) => server.ports[name])
-      return port == null || port === (DEFAULT_PORTS as Record<string, number>)[name] ? [] : [[name, port]]
-    }),
-  )
+  const defaultPorts: Readonly<Record<string, number>> = DEFAULT_PORTS
+  const ports: Record<string, number | null> = {}
+  for (const name of PORT_NAMES) {
+    const port = commonValue((server) => server.ports[name])
+    if (port != null && port !== defaultPorts[name]) ports[name] = port
+  }
   if (servers.every((server) => server.ports.client === null && server.ports.secure !== null)) ports.client = null
-  const dataDir = shared((server) => server.dataDir)
-  const dataLogDir = shared((server) => server.dataLogDir)
+  const dataDir = commonValue((server) => server.dataDir)
+  const dataLogDir = commonValue((server) => server.dataLogDir)
   return {
     ...(Object.keys(ports).length === 0 ? {} : { ports }),
     ...(dataDir === null ? {} : { dataDir }),
@@ -130,22 +134,25 @@ function putServer(
   list: YAMLSeq,
   ensemble: RawEnsemble,
   desired: InventoryServer,
-  exact: boolean,
+  { exact }: DiscoveredEnsemble,
 ): YAMLMap {
   const { id, host } = desired
-  const index = list.items.findIndex((item) => isMap(item) && Number(item.get('id')) === id)
-  const raw = (ensemble.servers ?? []).find((server) => Number(server.id) === id)
-  if (raw !== undefined && index === -1) throw aliasError(`servers: ${id}`)
+  let entry = list.items.find((item): item is YAMLMap => isMap(item) && Number(item.get('id')) === id)
+  const rawServer = (ensemble.servers ?? []).find((server) => Number(server.id) === id)
+  if (rawServer !== undefined && entry === undefined) throw aliasError(`servers: ${id}`)
 
-  const [current] = inventoryEnsemble('', { ...ensemble, servers: [raw ?? { id, host }] }).servers
-  const updates = [...differences(current!, desired)]
-  const isClientPortKnown = exact || (desired.ports.secure !== null && current!.ports.client === DEFAULT_PORTS.client)
-  if (isClientPortKnown && desired.ports.client === null && current!.ports.client !== null) {
+  // The server is compared with its inherited defaults applied, so that its entry does not repeat them.
+  const current = inventoryEnsemble('', { ...ensemble, servers: [rawServer ?? { id, host }] }).servers[0]!
+  const updates = [...differences(current, desired)]
+  const isClientPortKnown = exact || (desired.ports.secure !== null && current.ports.client === DEFAULT_PORTS.client)
+  if (isClientPortKnown && desired.ports.client === null && current.ports.client !== null) {
     updates.push(['ports.client', null])
   }
 
-  if (index === -1) list.add(document.createNode({ id, host }, { flow: true }))
-  const entry = list.items.at(index) as YAMLMap
+  if (entry === undefined) {
+    entry = document.createNode({ id, host }, { flow: true })
+    list.add(entry)
+  }
   for (const field of updates) putServerField(document, entry, id, field)
   return entry
 }
@@ -202,25 +209,4 @@ function aliasError(subject: string): ZkopsError {
   return new ZkopsError('refused.inventory-alias', `cannot update ${subject}: it is a YAML alias`, {
     hint: 'Replace the alias with its value, or edit the entry manually.',
   })
-}
-
-interface YamlStyle {
-  readonly flowCollectionPadding: boolean
-  readonly indentSeq: boolean
-}
-
-const STYLES: readonly YamlStyle[] = [true, false].flatMap((indentSeq) =>
-  [false, true].map((flowCollectionPadding) => ({ flowCollectionPadding, indentSeq })),
-)
-
-/** Selects the YAML style that changes the fewest lines of the file. */
-function styleOf(text: string, document: Document): YamlStyle {
-  const lines = text.split('\n')
-  const changed = (style: YamlStyle) => lineDiff(lines, textOf(document, style).split('\n')).length
-  const costs = STYLES.map(changed)
-  return STYLES[costs.indexOf(Math.min(...costs))]!
-}
-
-function textOf(document: Document, style: YamlStyle): string {
-  return document.toString({ ...style, lineWidth: 0 })
 }

@@ -13,12 +13,13 @@ export interface Pod {
   readonly ordinal: number
 }
 
+const SERVICE_DOMAIN = /\.svc(\.|$)|headless/
+const FIRST_POD = /^[^.]+-0(\.|$)/
 const POD_NAME = /^[^.]+-\d+(?=\.|$)/
 
 /** Extracts the pod name from a host such as `zk-0.zk-headless`. `zk-1`, `zk-2` and `zk-3` may be ordinary hosts. */
 export function podOfHost(host: string, servers: readonly PodFields[]): string | undefined {
-  const inStatefulSet =
-    /\.svc(\.|$)|headless/.test(host) || servers.some((server) => /^[^.]+-0(\.|$)/.test(server.host))
+  const inStatefulSet = SERVICE_DOMAIN.test(host) || servers.some((server) => FIRST_POD.test(server.host))
   return inStatefulSet ? POD_NAME.exec(host)?.[0] : undefined
 }
 
@@ -26,9 +27,17 @@ export function podOfHost(host: string, servers: readonly PodFields[]): string |
 export function podOf(server: PodFields, servers: readonly PodFields[], ensemble: string | null): Pod {
   const fromHost = podOfHost(server.host, servers)
   const configuredPod = server.pod?.replaceAll('{id}', String(server.id))
-  const suffix = (/-(\d+)$/.exec(configuredPod ?? '') ?? /-(\d+)$/.exec(fromHost ?? ''))?.[1]
-  const position = new Set(servers.map(({ id }) => id).filter((id) => id < server.id)).size
-  const ordinal = server.ordinal ?? (suffix === undefined ? position : Number(suffix))
-  const generated = ensemble === null ? (POD_NAME.exec(server.host)?.[0] ?? null) : `${ensemble}-${ordinal}`
-  return { ordinal, pod: configuredPod?.replaceAll('{ordinal}', String(ordinal)) ?? fromHost ?? generated }
+  const ordinalInName = trailingNumber(configuredPod) ?? trailingNumber(fromHost)
+  const lowerIds = new Set(servers.map(({ id }) => id).filter((id) => id < server.id))
+  const ordinal = server.ordinal ?? ordinalInName ?? lowerIds.size
+
+  if (configuredPod !== undefined) return { ordinal, pod: configuredPod.replaceAll('{ordinal}', String(ordinal)) }
+  if (fromHost !== undefined) return { ordinal, pod: fromHost }
+  if (ensemble !== null) return { ordinal, pod: `${ensemble}-${ordinal}` }
+  return { ordinal, pod: POD_NAME.exec(server.host)?.[0] ?? null }
+}
+
+function trailingNumber(podName = ''): number | undefined {
+  const match = /-(\d+)$/.exec(podName)
+  return match === null ? undefined : Number(match[1])
 }

@@ -39,29 +39,38 @@ export interface SchemaProblem {
 /** Returns the problems in document order. */
 export function schemaProblems(document: unknown): readonly SchemaProblem[] {
   if (validate(document)) return []
-  const mistyped = new Set(
+  const mistypedPaths = new Set(
     validate.errors!.filter((error) => error.keyword === 'type').map((error) => error.instancePath),
   )
   const errors = validate.errors!.filter(({ keyword, schemaPath, instancePath }) => {
     // propertyNames repeats the error of its subschema, and check.ts reports "servers or connect" (anyOf).
     if (keyword === 'propertyNames' || schemaPath.includes('/anyOf')) return false
-    return keyword === 'type' || !mistyped.has(instancePath)
+    return keyword === 'type' || !mistypedPaths.has(instancePath)
   })
   const positions = new Map<unknown, Map<string, number>>()
   const problems = errors.map(({ keyword, instancePath, parentSchema, params, propertyName }) => {
     const key = propertyName ?? params.additionalProperty
-    const names = [...segments(instancePath), ...(key === undefined ? [] : [key])]
+    const names = key === undefined ? segments(instancePath) : [...segments(instancePath), key]
     const { path, order, value } = locate(document, names, positions)
     const problem = describe(keyword, parentSchema, propertyName ?? value, params.missingProperty ?? key)
     return { order, problem: { ...problem, path } }
   })
-  return problems.sort((a, b) => Number(a.order > b.order) - Number(a.order < b.order)).map(({ problem }) => problem)
+  return problems.sort(inDocumentOrder).map(({ problem }) => problem)
 }
 
+function inDocumentOrder(a: { readonly order: string }, b: { readonly order: string }): number {
+  if (a.order === b.order) return 0
+  return a.order < b.order ? -1 : 1
+}
+
+/** Splits and unescapes a JSON Pointer (RFC 6901). */
 function segments(pointer: string): readonly string[] {
   const parts = pointer.split('/').slice(1)
   return parts.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
 }
+
+/** The position at each level is padded to this width, so that the joined positions sort as text. */
+const POSITION_DIGITS = 8
 
 /** Follows a path. `order` sorts by position in the document; `positions` caches the key order of each parent. */
 function locate(document: unknown, names: readonly string[], positions: Map<unknown, Map<string, number>>) {
@@ -71,7 +80,7 @@ function locate(document: unknown, names: readonly string[], positions: Map<unkn
   for (const name of names) {
     if (!positions.has(value)) positions.set(value, new Map(Object.keys(value as object).map((key, i) => [key, i])))
     path.push(Array.isArray(value) ? Number(name) : name)
-    order += String(positions.get(value)!.get(name)).padStart(8, '0')
+    order += String(positions.get(value)!.get(name)).padStart(POSITION_DIGITS, '0')
     value = (value as Record<string, unknown>)[name]
   }
   return { path, order, value }
@@ -86,15 +95,17 @@ function describe(keyword: string, schema: FileSchema, value: unknown, field = '
   return { kind: 'unknown', message: 'unknown field', suggestedField: suggestion }
 }
 
-function wrongValue(keyword: string, schema: FileSchema, found: string): string {
+function wrongValue(keyword: string, schema: FileSchema, actualText: string): string {
   const { type = [], minimum, maximum, examples } = schema
   const types = [type].flat().map((name) => TYPE_LABELS[name])
-  if (keyword === 'type' || keyword === 'enum') return `expected ${(schema.enum ?? types).join(' or ')}, found ${found}`
+  if (keyword === 'type' || keyword === 'enum') {
+    return `expected ${(schema.enum ?? types).join(' or ')}, found ${actualText}`
+  }
   if (keyword === 'minimum' || keyword === 'maximum') {
-    return `expected a number from ${minimum} to ${maximum}, found ${found}`
+    return `expected a number from ${minimum} to ${maximum}, found ${actualText}`
   }
   if (keyword === 'minItems') return 'expected at least one entry'
-  return `invalid value ${found}${examples === undefined ? '' : `: expected a value such as ${examples[0]}`}`
+  return `invalid value ${actualText}${examples === undefined ? '' : `: expected a value such as ${examples[0]}`}`
 }
 
 const MAX_SHOWN_LENGTH = 60

@@ -13,8 +13,9 @@ export function serverLineOf(server: InventoryServer, others: Iterable<ServerLin
   const { host, addresses, role, clientHost, clientAddress, ports } = server
   const peers = [`${bracketed(host)}:${ports.quorum}:${ports.election}`, ...addresses]
   const hostPrefix = clientBindHost(server) === null ? '' : `${bracketed(clientHost)}:`
-  const plain = clientAddress ?? (ports.client === null ? '' : `${hostPrefix}${ports.client}`)
+  const defaultAddress = ports.client === null ? '' : `${hostPrefix}${ports.client}`
+  const plainAddress = clientAddress ?? defaultAddress
   const listsTlsPort = ports.secure !== null && [...others].some((other) => other.secureClient)
-  const secure = listsTlsPort ? `${hostPrefix}${ports.secure}` : ''
-  return [peers.map((peer) => `${peer}:${role}`).join('|'), plain, secure].join(';').replace(/;+$/, '')
+  const tlsAddress = listsTlsPort ? `${hostPrefix}${ports.secure}` : ''
+  return [peers.map((peer) => `${peer}:${role}`).join('|'), plainAddress, tlsAddress].join(';').replace(/;+$/, '')
 }

@@ -101,21 +101,24 @@ export const DEFAULT_TIMEOUT_MS = 5000
 /** ZKOPS_CONNECT stands for --connect, unless a flag or ZKOPS_ENSEMBLE selects the target. */
 export function withConnectVariable(options: LiveOptions, { ZKOPS_CONNECT, ZKOPS_ENSEMBLE }: Environment): LiveOptions {
   const { inventory, ensemble, connect, config } = options
-  const isSelected = (inventory ?? ensemble ?? connect ?? config) !== undefined || Boolean(ZKOPS_ENSEMBLE)
-  return isSelected || !ZKOPS_CONNECT ? options : { ...options, connect: ZKOPS_CONNECT }
+  const hasTargetFlag = [inventory, ensemble, connect, config].some((flag) => flag !== undefined)
+  if (hasTargetFlag || ZKOPS_ENSEMBLE) return options
+  return ZKOPS_CONNECT ? { ...options, connect: ZKOPS_CONNECT } : options
 }
 
 /** Throws `usage` if more than one source is specified. */
 export function selectTargetSource(options: LiveOptions, environment: Environment): TargetSelection {
   const { inventory, ensemble, connect, config } = options
-  const given = Object.entries({ ensemble, connect, config }).filter(([, value]) => value !== undefined)
-  if (given.length > 1) {
-    throw new ZkopsError('usage', `${given.map(([name]) => `--${name}`).join(' and ')} cannot be used together`, {
+  const sourceFlags = Object.entries({ ensemble, connect, config })
+    .filter(([, value]) => value !== undefined)
+    .map(([name]) => `--${name}`)
+  if (sourceFlags.length > 1) {
+    throw new ZkopsError('usage', `${sourceFlags.join(' and ')} cannot be used together`, {
       hint: 'Pass only one of --ensemble, --connect and --config.',
     })
   }
-  if (inventory !== undefined && (connect ?? config) !== undefined) {
-    throw new ZkopsError('usage', `--inventory cannot be used with --${given[0]![0]}`)
+  if (inventory !== undefined && (connect !== undefined || config !== undefined)) {
+    throw new ZkopsError('usage', `--inventory cannot be used with ${sourceFlags[0]}`)
   }
   if (isHostAddress(connect)) return { kind: 'host', address: parseHostAddress(connect!) }
   if (connect !== undefined) return { kind: 'connect', connect: parseConnect(connect) }
@@ -144,7 +147,7 @@ export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): Targe
   // `exec` is defined per member, so a relayed session cannot use the address of a service in front of the members.
   const usesMembers = parsedConnect === undefined || servers.some(({ via }) => via === 'exec')
   const addresses = usesMembers ? clientAddresses(servers, tls !== null) : parsedConnect.addresses
-  const secure = usesMembers ? clientAddresses(servers, true) : []
+  const tlsAddresses = usesMembers ? clientAddresses(servers, true) : []
   return {
     ensemble: name,
     source: { kind: 'inventory', file },
@@ -158,16 +161,16 @@ export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): Targe
     jaas: ensemble.jaas,
     clientConfig: ensemble.clientConfig,
     admin: ensemble.admin,
-    secureConnect: secure.length > 0 ? secure : undefined,
+    secureConnect: tlsAddresses.length > 0 ? tlsAddresses : undefined,
     zookeeper,
     ...(ensemble.backup === undefined ? {} : { backup: ensemble.backup }),
   }
 }
 
 /** Returns the plaintext or the TLS client addresses. */
-export function clientAddresses(servers: readonly InventoryServer[], secure: boolean): readonly Address[] {
+export function clientAddresses(servers: readonly InventoryServer[], usesTls: boolean): readonly Address[] {
   return servers.flatMap(({ clientHost, ports }) => {
-    const port = secure ? ports.secure : ports.client
+    const port = usesTls ? ports.secure : ports.client
     return port === null ? [] : [{ host: clientHost, port }]
   })
 }
@@ -179,45 +182,53 @@ export function withOptions(
   environment: Environment,
   configs: ClientConfigs = {},
 ): Target {
-  const { jaas, clientConfig, admin, secureConnect, ...common } = base
-  const credentials = credentialsOf({ ...common, jaas, clientConfig, admin }, options, environment, configs)
-  const secure = credentials.tls !== null
-  const connect = secure ? (secureConnect ?? base.connect) : base.connect
-  if (connect.length === 0) throw noClientPort(base, secure)
+  const { jaas, clientConfig, admin, secureConnect, ...baseFields } = base
+  const credentials = credentialsOf({ ...baseFields, jaas, clientConfig, admin }, options, environment, configs)
+  const usesTls = credentials.tls !== null
+  const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
+  if (connect.length === 0) throw noClientPort(base, usesTls)
   const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
   const selector = selectorOf({ ...options, ensemble: base.source.kind === 'inventory' ? base.ensemble! : undefined })
   const flags = targetFlags({ ...options, ...selector })
-  const target = { ...common, connect, timeoutMs, flags, selector, clientConfig: options.clientConfig ?? clientConfig }
-  return { ...target, ...credentials, ...(options.executor && { executor: options.executor }) }
+  const target = {
+    ...baseFields,
+    connect,
+    timeoutMs,
+    flags,
+    selector,
+    clientConfig: options.clientConfig ?? clientConfig,
+    ...credentials,
+  }
+  return options.executor ? { ...target, executor: options.executor } : target
 }
 
-function noClientPort(base: TargetBase, secure: boolean): ZkopsError {
-  const missing = (port: string, hint: string): ZkopsError =>
+function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
+  const missingPortError = (port: string, hint: string): ZkopsError =>
     new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
-  if (secure) {
-    return missing(
+  if (usesTls) {
+    return missingPortError(
       'TLS client port',
       'Specify the servers with --connect host:port, or set ports.secure in the inventory. If only the AdminServer uses TLS, pass --admin-tls-ca or set admin.tls instead.',
     )
   }
   if (base.secureConnect?.length) {
-    return missing(
+    return missingPortError(
       'plaintext client port',
       'The servers accept only TLS: pass --client-config, or --tls-ca with --tls-cert and --tls-key.',
     )
   }
-  return missing(
+  return missingPortError(
     'client port',
     'Specify the servers with --connect host:port, or set ports.client or ports.secure in the inventory.',
   )
 }
 
-export function targetFlags(live: LiveOptions): string {
-  const { inventory, ensemble, connect, config } = live
-  const values = Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(live) })
+export function targetFlags(options: LiveOptions): string {
+  const { inventory, ensemble, connect, config } = options
+  const values = Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(options) })
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${quoted(value)}`))
     .join('')
-  return live.sudo ? `${values} --sudo` : values
+  return options.sudo ? `${values} --sudo` : values
 }
 
 function nameOf({ ensemble, source }: TargetBase): string {
@@ -229,7 +240,7 @@ export function selectedServer({ ensemble, servers }: Pick<Target, 'ensemble' | 
   const server = servers.find((candidate) => candidate.id === id)
   if (server !== undefined) return server
   throw new ZkopsError('usage', `${ensemble} has no server ${id}`, {
-    hint: `Pass one of these ids to --member: ${servers.map((known) => known.id).join(', ')}.`,
+    hint: `Pass one of these ids to --member: ${servers.map((candidate) => candidate.id).join(', ')}.`,
   })
 }
 

@@ -92,22 +92,22 @@ function isTooDeep(text: string): boolean {
 
 /** Returns the offset of a duplicate key. */
 function duplicateKeyOffset(document: Document): number | undefined {
-  let found: number | undefined
+  let duplicateOffset: number | undefined
   visit(document, {
     Map(_, { items }) {
-      const seen = new Set<unknown>()
+      const seenKeys = new Set<unknown>()
       for (const { key } of items) {
         const name = isScalar(key) ? key.value : key
-        if (seen.has(name) && name !== '<<') {
-          found = startOf(key)
+        if (seenKeys.has(name) && name !== '<<') {
+          duplicateOffset = startOf(key)
           return visit.BREAK
         }
-        seen.add(name)
+        seenKeys.add(name)
       }
       return undefined
     },
   })
-  return found
+  return duplicateOffset
 }
 
 function firstLine({ message }: Error): string {
