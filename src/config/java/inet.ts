@@ -19,18 +19,24 @@ export interface SocketAddress {
 
 type Lookup = (host: string) => Resolved
 
+const IPV4_BYTES = 4
+const MAX_IPV4_LENGTH = '255.255.255.255'.length
+const IPV6_GROUPS = 8
+const IPV4_MAPPED_PREFIX = [0, 0, 0, 0, 0, 0xffff]
+const HEX_OCTAL_OR_DECIMAL = /^(0[xX][0-9a-fA-F]+|0[0-7]*|[1-9]\d*)$/
+
 /** InetAddress.getByName; throws UnknownHostException. */
 export function inetAddress(host: string, lookup: Lookup): { name: string | null; address: string } {
   if (host === '') return { name: 'localhost', address: '127.0.0.1' }
-  const bracketed = host.startsWith('[')
-  if (bracketed && (host.length < 3 || !host.endsWith(']'))) throw invalidLiteral(host)
-  const text = bracketed ? host.slice(1, -1) : host
+  const isBracketed = host.startsWith('[')
+  if (isBracketed && (host.length < 3 || !host.endsWith(']'))) throw invalidLiteral(host)
+  const text = isBracketed ? host.slice(1, -1) : host
   const literal = parseLiteral(host, text)
   if (literal !== undefined) return { name: null, address: literal }
 
-  const found = lookup(text)
-  if ('error' in found) throw unknownHost(found.error)
-  return { name: text, address: ipv6(found.address) ?? found.address }
+  const resolution = lookup(text)
+  if ('error' in resolution) throw unknownHost(resolution.error)
+  return { name: text, address: ipv6(resolution.address) ?? resolution.address }
 }
 
 /** `text` is `host` without its brackets. Returns undefined for a name, which has to be looked up. */
@@ -55,7 +61,8 @@ function invalidLiteral(host: string): JavaError {
 /** new InetSocketAddress(host, port): a name that is not found stays unresolved. */
 export function socketAddress(host: string, port: number, lookup: Lookup): SocketAddress {
   checkPort(port)
-  return { ...(attemptUnless(JavaError, () => inetAddress(host, lookup)) ?? { name: host, address: null }), port }
+  const resolvedHost = attemptUnless(JavaError, () => inetAddress(host, lookup))
+  return resolvedHost === undefined ? { name: host, address: null, port } : { ...resolvedHost, port }
 }
 
 /** new InetSocketAddress(port): every interface. */
@@ -96,10 +103,10 @@ function unknownHost(message: string): JavaError {
 
 /** Parses an IPv4 literal of one to four decimal parts, of which the last fills the remaining bytes. */
 export function ipv4(text: string): string | undefined {
-  if (text.length > 15 || !/^\d+(\.\d+){0,3}$/.test(text)) return undefined
+  if (text.length > MAX_IPV4_LENGTH || !/^\d+(\.\d+){0,3}$/.test(text)) return undefined
   const parts = text.split('.').map(Number)
   const last = parts.pop()!
-  const remainingBytes = 4 - parts.length
+  const remainingBytes = IPV4_BYTES - parts.length
   if (parts.some((part) => part > 255) || last >= 256 ** remainingBytes) return undefined
   const bytes = Array.from(
     { length: remainingBytes },
@@ -111,29 +118,38 @@ export function ipv4(text: string): string | undefined {
 /** Detects octal and hexadecimal parts, which other programs accept but Java 17.0.5 and later reject. */
 function isAmbiguous(text: string): boolean {
   const parts = text.split('.')
-  if (parts.length > 4 || !parts.every((part) => /^(0[xX][0-9a-fA-F]+|0[0-7]*|[1-9]\d*)$/.test(part))) return false
+  if (parts.length > IPV4_BYTES || !parts.every((part) => HEX_OCTAL_OR_DECIMAL.test(part))) return false
   const values = parts.map((part) => (/^0[0-7]/.test(part) ? Number.parseInt(part, 8) : Number(part)))
   const last = values.pop()!
-  return values.every((value) => value <= 255) && last < 256 ** (4 - values.length)
+  return values.every((value) => value <= 255) && last < 256 ** (IPV4_BYTES - values.length)
 }
 
 /** Expands an IPv6 literal to eight groups, or to IPv4 if it is IPv4-mapped. The zone is dropped. */
 export function ipv6(text: string): string | undefined {
-  const plain = text.replace(/%.*$/, '')
+  const literal = text.replace(/%.*$/, '')
   // Check for a colon first, because the regular expression of isIPv6 takes 5 ms to compile.
-  if (!plain.includes(':') || !isIPv6(plain)) return undefined
-  const dotted = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(plain)
-  const hex = (high: string, low: string) => (Number(high) * 256 + Number(low)).toString(16)
-  const groups = dotted === null ? plain : `${dotted[1]}${hex(dotted[2]!, dotted[3]!)}:${hex(dotted[4]!, dotted[5]!)}`
-  const [head = '', tail] = groups.split('::')
-  const left = head === '' ? [] : head.split(':')
-  const right = tail === undefined || tail === '' ? [] : tail.split(':')
-  const words = [...left, ...Array<string>(8 - left.length - right.length).fill('0'), ...right].map((word) =>
-    Number.parseInt(word, 16),
-  )
-  const isIpv4Mapped = words.slice(0, 5).every((word) => word === 0) && words[5] === 0xffff
-  if (isIpv4Mapped) {
-    return [words[6]! >> 8, words[6]! & 255, words[7]! >> 8, words[7]! & 255].join('.')
-  }
-  return words.map((word) => word.toString(16)).join(':')
+  if (!literal.includes(':') || !isIPv6(literal)) return undefined
+
+  const groups = ipv6Groups(literal)
+  const isIpv4Mapped = IPV4_MAPPED_PREFIX.every((group, i) => groups[i] === group)
+  if (!isIpv4Mapped) return groups.map((group) => group.toString(16)).join(':')
+  const ipv4Bytes = groups.slice(IPV4_MAPPED_PREFIX.length).flatMap((group) => [group >> 8, group & 0xff])
+  return ipv4Bytes.join('.')
+}
+
+/** The eight 16-bit groups of a valid literal. */
+function ipv6Groups(literal: string): readonly number[] {
+  const parseGroups = (text: string) => (text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16)))
+  const [head = [], tail = []] = withoutDottedSuffix(literal).split('::').map(parseGroups)
+  const omittedZeros = Array<number>(IPV6_GROUPS - head.length - tail.length).fill(0)
+  return [...head, ...omittedZeros, ...tail]
+}
+
+/** Rewrites `::ffff:10.0.0.1` as `::ffff:a00:1`. */
+function withoutDottedSuffix(literal: string): string {
+  const match = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(literal)
+  if (match === null) return literal
+  const [, prefix, ...bytes] = match
+  const groupAt = (i: number) => (Number(bytes[i]) * 256 + Number(bytes[i + 1])).toString(16)
+  return `${prefix}${groupAt(0)}:${groupAt(2)}`
 }

@@ -28,6 +28,7 @@ interface Token {
 
 class JaasSyntaxError extends Error {
   readonly line: number
+
   constructor(message: string, line: number) {
     super(message)
     this.line = line
@@ -59,13 +60,15 @@ function readSections(tokens: Tokens): ReadonlyMap<string, readonly JaasModule[]
 
 function readModule(tokens: Tokens): JaasModule {
   const { text: className, line } = tokens.expect('a login module or "}"', 'word', 'string')
-  const flags = 'required, requisite, sufficient or optional after the login module'
-  const flag = tokens.expect(flags, 'word', 'string')
+  const expectedFlag = 'required, requisite, sufficient or optional after the login module'
+  const flag = tokens.expect(expectedFlag, 'word', 'string')
   if (!/^(required|requisite|sufficient|optional)$/i.test(flag.text)) {
-    throw new JaasSyntaxError(`expected ${flags}`, flag.line)
+    throw new JaasSyntaxError(`expected ${expectedFlag}`, flag.line)
   }
   const options = new Map<string, string>()
-  while (!tokens.skip(';') && (tokens.isStrict || tokens.next.kind !== '}')) {
+  while (!tokens.skip(';')) {
+    const endsWithoutSemicolon = !tokens.isStrict && tokens.next.kind === '}'
+    if (endsWithoutSemicolon) break
     const key = tokens.expect('an option or ";"', 'word', 'string')
     tokens.expect('"=" after the option name', '=')
     options.set(key.text, tokens.expect('a value after "="', 'word', 'string').text)
@@ -77,16 +80,19 @@ class Tokens {
   private readonly source: Iterator<Token, Token>
   next: Token
   readonly isStrict: boolean
+
   constructor(text: string, isStrict: boolean) {
     this.isStrict = isStrict
     this.source = tokenize(text, isStrict)
     this.next = this.source.next().value
   }
+
   skip(kind: Token['kind']): boolean {
     if (this.next.kind !== kind) return false
     if (kind !== 'end') this.next = this.source.next().value
     return true
   }
+
   expect(what: string, ...kinds: readonly Token['kind'][]): Token {
     const token = this.next
     if (kinds.some((kind) => this.skip(kind))) return token
@@ -94,16 +100,27 @@ class Tokens {
   }
 }
 
-/** The tokens that Java itself accepts. */
+const BLANK_OR_LINE_COMMENT = /(\s+|\/\/[^\n]*|#[^\n]*)/
+const BLOCK_COMMENT_START = /(\/\*)/
+const PUNCTUATION = /([{};=])/
+const QUOTE = /(["'])/
+/** A slash belongs to a word unless it starts a comment. */
+const WORD = /(?:[^\s{};="'/]|\/(?![/*]))+/
+/** Each alternative except the last has one capture group. */
+const TOKEN = [BLANK_OR_LINE_COMMENT, BLOCK_COMMENT_START, PUNCTUATION, QUOTE, WORD]
+  .map(({ source }) => source)
+  .join('|')
+
+/** The tokens that Java itself accepts: no `#` comment or single quote, and only words that resemble an identifier. */
 const STRICT_TOKEN = /^(?:\s|\/[/*]|[{};="]|(?![\d.])[\w$*.\xa0-\uffff-]+$)/
 
 function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   const text = input.replace(/\r\n?/g, '\n')
-  const pattern = /(\s+|\/\/[^\n]*|#[^\n]*)|(\/\*)|([{};=])|(["'])|(?:[^\s{};="'/]|\/(?![/*]))+/y
+  const pattern = new RegExp(TOKEN, 'y')
   let line = 1
   for (let at = 0; at < text.length; ) {
     pattern.lastIndex = at
-    const [matched, blank, comment, mark, quote] = pattern.exec(text)!
+    const [matched, blank, comment, punctuation, quote] = pattern.exec(text)!
     if (isStrict && !STRICT_TOKEN.test(matched)) {
       throw new JaasSyntaxError('expected a word, a value in double quotes or a Java comment', line)
     }
@@ -114,7 +131,7 @@ function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
       end = stringEnd(text, at, line)
       yield { kind: 'string', text: unescapeString(text.slice(at + 1, end - 1)), line }
     } else if (blank === undefined) {
-      yield { kind: (mark ?? 'word') as Token['kind'], text: matched, line }
+      yield { kind: (punctuation ?? 'word') as Token['kind'], text: matched, line }
     }
     line += countNewlines(text, at, end)
     at = end
@@ -144,10 +161,11 @@ function stringEnd(text: string, start: number, line: number): number {
   throw new JaasSyntaxError('the closing quote is missing', line)
 }
 
+const OCTAL_OR_CHARACTER_ESCAPE = /\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|(.))/gs
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
 function unescapeString(text: string): string {
-  return text.replace(/\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|(.))/gs, (_, octal: string | undefined, char: string) =>
+  return text.replace(OCTAL_OR_CHARACTER_ESCAPE, (_, octal: string | undefined, char: string) =>
     octal === undefined ? (ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(octal, 8)),
   )
 }

@@ -69,79 +69,78 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
   const end = bytes.length
   // Collect pieces in an array, because appending to and trimming a string would copy it each time.
   let pieces: string[] = []
-  let size = 0
+  let textLength = 0
   let line = 1
   let firstLine = 1
   let start = 0
   // The start position for the next logical line.
-  let lineStart = { line: 1, start: 0 }
+  let nextEntry = { line: 1, start: 0 }
   let skipBlanks = true
   let isContinuation = false
-  let backslash = false
+  let endsInOddBackslash = false
   for (let at = 0; at < end; ) {
     const from = at
     const code = latin1.charCodeAt(at++)
-    const lineEnd = code === LF || code === CR
+    const isLineEnd = code === LF || code === CR
     if (skipBlanks) {
       if (code === BLANK || code === TAB || code === FORM_FEED) continue
-      if (!isContinuation && lineEnd) {
+      if (!isContinuation && isLineEnd) {
         at = skipLineEnding(latin1, code, at)
         line++
-        lineStart = { line, start: at }
+        nextEntry = { line, start: at }
         continue
       }
       skipBlanks = false
       isContinuation = false
     }
-    if (size === 0) {
+    if (textLength === 0) {
       if (code === HASH || code === BANG) {
         at = skipLine(latin1, at)
         line++
-        lineStart = { line, start: at }
+        nextEntry = { line, start: at }
         skipBlanks = true
         continue
       }
-      firstLine = lineStart.line
-      start = lineStart.start
+      firstLine = nextEntry.line
+      start = nextEntry.start
     }
-    if (!lineEnd) {
+    if (!isLineEnd) {
       // Copy everything up to the next line ending or backslash in one step.
       while (at < end && !isSpecial(latin1.charCodeAt(at)) && code !== BACKSLASH) at++
       pieces.push(latin1.slice(from, at))
-      size += at - from
-      backslash = code === BACKSLASH ? !backslash : false
+      textLength += at - from
+      endsInOddBackslash = code === BACKSLASH && !endsInOddBackslash
       continue
     }
     at = skipLineEnding(latin1, code, at)
     line++
-    if (size === 0) {
+    if (textLength === 0) {
       skipBlanks = true
-      lineStart = { line, start: at }
+      nextEntry = { line, start: at }
       continue
     }
     // Java checks for the end of the file before it skips the LF of a CRLF.
-    if (backslash && from + 1 < end) {
+    if (endsInOddBackslash && from + 1 < end) {
       pieces.push(pieces.pop()!.slice(0, -1))
-      size--
+      textLength--
       skipBlanks = true
       isContinuation = true
-      backslash = false
+      endsInOddBackslash = false
       continue
     }
-    yield { text: joinPieces(pieces, backslash), line: firstLine, start, end: at }
+    yield { text: joinPieces(pieces, endsInOddBackslash), line: firstLine, start, end: at }
     pieces = []
-    size = 0
-    backslash = false
+    textLength = 0
+    endsInOddBackslash = false
     skipBlanks = true
-    lineStart = { line, start: at }
+    nextEntry = { line, start: at }
   }
-  if (size > 0) yield { text: joinPieces(pieces, backslash), line: firstLine, start, end }
+  if (textLength > 0) yield { text: joinPieces(pieces, endsInOddBackslash), line: firstLine, start, end }
 }
 
-/** If `backslash` is set, the trailing backslash is dropped. */
-function joinPieces(pieces: readonly string[], backslash: boolean): string {
+function joinPieces(pieces: readonly string[], endsInOddBackslash: boolean): string {
   const text = pieces.join('')
-  return backslash ? text.slice(0, -1) : text
+  return endsInOddBackslash ? text.slice(0, -1) : text
 }
 
 function isSpecial(code: number): boolean {
@@ -161,12 +160,19 @@ function skipLine(text: string, from: number): number {
   return at
 }
 
+const KEY_TERMINATORS = '=: \t\f'
+const SEPARATOR = /^[ \t\f]*[=:]?[ \t\f]*/
+
 /** Finds the end of the key and the start of the value in a logical line. */
 export function splitEntry(text: string): { keyEnd: number; valueStart: number } {
   let keyEnd = 0
-  while (keyEnd < text.length && !'=: \t\f'.includes(text[keyEnd]!)) keyEnd += text[keyEnd] === '\\' ? 2 : 1
+  while (keyEnd < text.length && !KEY_TERMINATORS.includes(text[keyEnd]!)) {
+    // A backslash makes the next character a part of the key.
+    keyEnd += text[keyEnd] === '\\' ? 2 : 1
+  }
   keyEnd = Math.min(keyEnd, text.length)
-  return { keyEnd, valueStart: keyEnd + /^[ \t\f]*[=:]?[ \t\f]*/.exec(text.slice(keyEnd))![0].length }
+  const [separator] = SEPARATOR.exec(text.slice(keyEnd))!
+  return { keyEnd, valueStart: keyEnd + separator.length }
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n', f: '\f' }
@@ -175,11 +181,11 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n', f
 function unescapeText(text: string): string | undefined {
   if (!text.includes('\\')) return text
   let isMalformed = false
-  const plain = text.replace(/\\(?:u([0-9a-fA-F]{4})|(.?))/gs, (_, hex: string | undefined, letter: string) => {
+  const unescapedText = text.replace(/\\(?:u([0-9a-fA-F]{4})|(.?))/gs, (_, hex: string | undefined, letter: string) => {
     isMalformed ||= letter === 'u'
     return hex === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(hex, 16))
   })
-  return isMalformed ? undefined : plain
+  return isMalformed ? undefined : unescapedText
 }
 
 /** Formats a `key=value` line, without a line ending, that parses back unchanged. Only Latin-1 is left unescaped. */

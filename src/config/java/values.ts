@@ -45,8 +45,8 @@ export function javaSplit(text: string, separator: string): string[] {
 
 /** Returns the part at index `n`, or throws ArrayIndexOutOfBoundsException. */
 export function part(parts: readonly string[], n: number): string {
-  const found = parts[n]
-  if (found !== undefined) return found
+  const element = parts[n]
+  if (element !== undefined) return element
   const message = `Index ${n} out of bounds for length ${parts.length}`
   throw new JavaError('ArrayIndexOutOfBoundsException', message)
 }
@@ -54,9 +54,9 @@ export function part(parts: readonly string[], n: number): string {
 export function equalsIgnoreCase(a: string, b: string): boolean {
   if (a.length !== b.length) return false
   for (let i = 0; i < a.length; i++) {
-    const x = a[i]!.toUpperCase()
-    const y = b[i]!.toUpperCase()
-    if (x !== y && x.toLowerCase() !== y.toLowerCase()) return false
+    const upperA = a[i]!.toUpperCase()
+    const upperB = b[i]!.toUpperCase()
+    if (upperA !== upperB && upperA.toLowerCase() !== upperB.toLowerCase()) return false
   }
   return true
 }
@@ -76,25 +76,30 @@ export function parseInt64(text: string, radix: 10 | 16 = 10): bigint {
   return parseInteger(text, radix, 64)
 }
 
+/** Captures the sign, a hexadecimal prefix, an octal prefix and the digits. */
+const PREFIXED_INTEGER = /^([+-]?)(?:(0[xX]|#)|(0(?=.)))?(.*)$/s
+
 /**
  * Parses an integer system property as Integer.getInteger does: decimal, hexadecimal (`0x`, `#`) or octal (leading `0`).
  * Returns undefined for any other text and for values outside 32 bits, because Java then uses the default.
  */
 export function integerProperty(text: string | undefined): number | undefined {
-  const [, sign, hex, octal, rest = ''] = /^([+-]?)(?:(0[xX]|#)|(0(?=.)))?(.*)$/s.exec(text ?? '')!
-  const radix = hex === undefined ? 10 : 16
+  const [, sign, hexPrefix, octalPrefix, rest = ''] = PREFIXED_INTEGER.exec(text ?? '')!
+  const radix = hexPrefix === undefined ? 10 : 16
   const digits = asciiDigits(rest, radix)
-  if (digits === undefined || (octal !== undefined && /[89]/.test(digits))) return undefined
-  const magnitude = Number.parseInt(digits, octal === undefined ? radix : 8)
+  if (digits === undefined || (octalPrefix !== undefined && /[89]/.test(digits))) return undefined
+  const magnitude = Number.parseInt(digits, octalPrefix === undefined ? radix : 8)
+  // Unlike a negation, the subtraction never yields -0.
   const value = sign === '-' ? 0 - magnitude : magnitude
-  return (value | 0) === value ? value : undefined
+  const fitsInt32 = (value | 0) === value
+  return fitsInt32 ? value : undefined
 }
 
 function parseInteger(text: string, radix: 10 | 16, bits: 32 | 64): bigint {
   const digits = asciiDigits(/^[+-]/.test(text) ? text.slice(1) : text, radix)
   if (digits !== undefined) {
-    const size = BigInt(radix === 16 ? `0x${digits}` : digits)
-    const value = text.startsWith('-') ? -size : size
+    const magnitude = BigInt(radix === 16 ? `0x${digits}` : digits)
+    const value = text.startsWith('-') ? -magnitude : magnitude
     if (BigInt.asIntN(bits, value) === value) return value
   }
   const underRadix = radix === 10 ? '' : ` under radix ${radix}`
@@ -103,15 +108,15 @@ function parseInteger(text: string, radix: 10 | 16, bits: 32 | 64): bigint {
 
 /** Character.digit accepts the decimal digits of every script and full-width letters. Other text yields undefined. */
 function asciiDigits(text: string, radix: 10 | 16): string | undefined {
-  const plain = radix === 10 ? /^[0-9]+$/ : /^[0-9a-fA-F]+$/
-  if (plain.test(text)) return text
+  const asciiPattern = radix === 10 ? /^[0-9]+$/ : /^[0-9a-fA-F]+$/
+  if (asciiPattern.test(text)) return text
   const digits = text.replace(/\p{Nd}|[\uff21-\uff26\uff41-\uff46]/gu, (char) => {
     // Java iterates over UTF-16 code units, so it rejects digits outside the Basic Multilingual Plane.
     if (char.length > 1) return '?'
     const code = char.charCodeAt(0)
     return code >= FULL_WIDTH_A ? String.fromCharCode(code - FULL_WIDTH_OFFSET) : decimalDigit(code)
   })
-  return plain.test(digits) ? digits : undefined
+  return asciiPattern.test(digits) ? digits : undefined
 }
 
 /** Unicode encodes decimal digits in runs of ten that start with zero. */
