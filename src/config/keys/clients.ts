@@ -25,7 +25,7 @@ const PARSER_KEYS = keySpecs('own', 'QuorumPeerConfig.parseProperties', [
 
 const MULTI_READ_LIMIT = { min: 0, implied: '0' }
 
-const PASSED = keySpecs('passed', 'ServerCnxnFactory, ZooKeeperServer, BlueThrottle, RequestThrottler', [
+const PASSED_KEYS = keySpecs('passed', 'ServerCnxnFactory, ZooKeeperServer, BlueThrottle, RequestThrottler', [
   ['maxCnxns', 'int', '0', '3.6.0', 'Total connections per client port; 0: no limit.', { min: 0 }],
   [
     'globalOutstandingLimit',
@@ -247,7 +247,7 @@ const PASSED = keySpecs('passed', 'ServerCnxnFactory, ZooKeeperServer, BlueThrot
   ],
 ])
 
-const FLAGS = keySpecs('flag', 'BinaryInputArchive, ContainerManager, QuorumPeer, Leader, Follower', [
+const FLAG_KEYS = keySpecs('flag', 'BinaryInputArchive, ContainerManager, QuorumPeer, Leader, Follower', [
   [
     'jute.maxbuffer',
     'int bytes',
@@ -278,4 +278,4 @@ const FLAGS = keySpecs('flag', 'BinaryInputArchive, ContainerManager, QuorumPeer
   ['java.security.auth.login.config', 'path', null, '3.4.0', 'The JAAS file for SASL.'],
 ])
 
-export const CLIENT_KEYS = [...PARSER_KEYS, ...PASSED, ...FLAGS]
+export const CLIENT_KEYS = [...PARSER_KEYS, ...PASSED_KEYS, ...FLAG_KEYS]

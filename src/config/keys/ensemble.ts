@@ -1,6 +1,6 @@
 import { keySpecs } from './types.ts'
 
-const MEMBER = keySpecs('member', 'QuorumPeer.QuorumServer, QuorumHierarchical', [
+const MEMBER_KEYS = keySpecs('member', 'QuorumPeer.QuorumServer, QuorumHierarchical', [
   [
     'server.N',
     'text',
@@ -87,7 +87,7 @@ const PARSER_KEYS = keySpecs('own', 'QuorumPeerConfig.parseProperties', [
   ],
 ])
 
-const PASSED = keySpecs('passed', 'Leader, QuorumPeer, LearnerHandler, ObserverMaster', [
+const PASSED_KEYS = keySpecs('passed', 'Leader, QuorumPeer, LearnerHandler, ObserverMaster', [
   ['leaderServes', 'yes-no', 'yes', '3.4.0', 'Whether the leader serves clients; only "no" disables this.'],
   ['observer.syncEnabled', 'boolean', 'true', '3.4.6', 'Same as syncEnabled, and takes precedence over it.'],
   ['observerMaster.sizeLimit', 'int bytes', '33554432', '3.6.0', "Size of a follower's buffer for observers."],
@@ -135,4 +135,4 @@ const PASSED = keySpecs('passed', 'Leader, QuorumPeer, LearnerHandler, ObserverM
   ['request.timeout', 'int ms', '0', '3.5.5', 'How long a client waits for a response.'],
 ])
 
-export const ENSEMBLE_KEYS = [...MEMBER, ...PARSER_KEYS, ...PASSED]
+export const ENSEMBLE_KEYS = [...MEMBER_KEYS, ...PARSER_KEYS, ...PASSED_KEYS]

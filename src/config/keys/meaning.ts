@@ -16,5 +16,8 @@ export function normalizeSettingValue(key: string, value: string): string {
 }
 
 export function listItems(value = ''): readonly string[] {
-  return value.split(',').flatMap((item) => item.trim() || [])
+  return value
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '')
 }

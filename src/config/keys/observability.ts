@@ -61,7 +61,7 @@ const PROMETHEUS = keySpecs('own', 'PrometheusMetricsProvider', PROMETHEUS_ROWS)
   name: `metricsProvider.${spec.name}`,
 }))
 
-const PASSED = keySpecs('passed', 'FourLetterCommands, JettyAdminServer, ZKAuditProvider, PathStats', [
+const PASSED_KEYS = keySpecs('passed', 'FourLetterCommands, JettyAdminServer, ZKAuditProvider, PathStats', [
   [
     '4lw.commands.whitelist',
     'list',
@@ -104,4 +104,4 @@ const PASSED = keySpecs('passed', 'FourLetterCommands, JettyAdminServer, ZKAudit
   ['jmx.log4j.disable', 'boolean', 'false', '3.4.0', 'Disables the log4j beans in JMX.'],
 ])
 
-export const OBSERVABILITY_KEYS = [...PARSER_KEYS, ...PROMETHEUS, ...PASSED]
+export const OBSERVABILITY_KEYS = [...PARSER_KEYS, ...PROMETHEUS, ...PASSED_KEYS]

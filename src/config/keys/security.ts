@@ -1,6 +1,6 @@
 import { type KeyRow, type KeySpec, keySpecs } from './types.ts'
 
-const PASSED = keySpecs(
+const PASSED_KEYS = keySpecs(
   'passed',
   'ZooKeeperServer, DigestAuthenticationProvider, X509Util, SaslServerCallbackHandler',
   [
@@ -75,7 +75,7 @@ function separateStore(name: string, description: string): readonly KeyRow[] {
 }
 
 /** Returns the keys for client or quorum TLS. `since` is the release that introduced the prefix. */
-function tls(prefix: string, connections: string, since: string): readonly KeySpec[] {
+function tlsKeys(prefix: string, connections: string, since: string): readonly KeySpec[] {
   const rows: readonly KeyRow[] = [
     ['keyStore.location', 'path', null, since, 'The key store.'],
     ['keyStore.password', 'password', null, since, 'The key store password.'],
@@ -121,14 +121,15 @@ function tls(prefix: string, connections: string, since: string): readonly KeySp
     ['sslProvider', 'text', 'JDK', '3.9.0', 'JDK or OpenSSL.'],
     ['authProvider', 'text', 'x509', '3.5.0', 'Authentication scheme for certificates.'],
   ]
-  const named = rows.map(([name, type, value, first, description, more]): KeyRow => {
-    return [`${prefix}${name}`, type, value, first, `${description.slice(0, -1)} (TLS ${connections}).`, more ?? {}]
+  const prefixedRows = rows.map(([name, type, defaultValue, firstRelease, description, more]): KeyRow => {
+    const withoutPeriod = description.slice(0, -1)
+    return [prefix + name, type, defaultValue, firstRelease, `${withoutPeriod} (TLS ${connections}).`, more ?? {}]
   })
-  return keySpecs('passed', 'X509Util', named)
+  return keySpecs('passed', 'X509Util', prefixedRows)
 }
 
 export const SECURITY_KEYS = [
-  ...PASSED,
-  ...tls('ssl.', 'for clients', '3.5.0'),
-  ...tls('ssl.quorum.', 'between servers', '3.5.5'),
+  ...PASSED_KEYS,
+  ...tlsKeys('ssl.', 'for clients', '3.5.0'),
+  ...tlsKeys('ssl.quorum.', 'between servers', '3.5.5'),
 ]

@@ -20,7 +20,7 @@ const PARSER_KEYS = keySpecs('own', 'QuorumPeerConfig.parseProperties', [
   ['autopurge.snapRetainCount', 'int', '3', '3.4.0', 'Snapshots kept by a purge; at least 3.', { min: 3 }],
 ])
 
-const PASSED = keySpecs('passed', 'FileTxnLog, FilePadding, SyncRequestProcessor, ZKDatabase, FileTxnSnapLog', [
+const PASSED_KEYS = keySpecs('passed', 'FileTxnLog, FilePadding, SyncRequestProcessor, ZKDatabase, FileTxnSnapLog', [
   [
     'preAllocSize',
     'int KB',
@@ -105,4 +105,4 @@ const PASSED = keySpecs('passed', 'FileTxnLog, FilePadding, SyncRequestProcessor
   ['forceSnapshotSync', 'boolean', 'false', '3.5.5', 'The leader always sends a snapshot; for tests.'],
 ])
 
-export const STORAGE_KEYS = [...PARSER_KEYS, ...PASSED]
+export const STORAGE_KEYS = [...PARSER_KEYS, ...PASSED_KEYS]

@@ -49,7 +49,7 @@ const PARSER_KEYS = keySpecs('own', 'QuorumPeerConfig.parseProperties', [
   ],
 ])
 
-const PASSED = keySpecs('passed', 'QuorumCnxManager, FastLeaderElection, Leader, Learner', [
+const PASSED_KEYS = keySpecs('passed', 'QuorumCnxManager, FastLeaderElection, Leader, Learner', [
   ['cnxTimeout', 'int ms', '5000', '3.4.0', 'Connect timeout for election connections.'],
   ['quorumCnxnTimeoutMs', 'int ms', '-1', '3.6.0', 'Read timeout for election connections; -1: syncLimit ticks.'],
   ['fastleader.minNotificationInterval', 'int ms', '200', '3.6.0', 'Initial election notification interval.'],
@@ -76,4 +76,4 @@ const PASSED = keySpecs('passed', 'QuorumCnxManager, FastLeaderElection, Leader,
   ],
 ])
 
-export const TIME_KEYS = [...PARSER_KEYS, ...PASSED]
+export const TIME_KEYS = [...PARSER_KEYS, ...PASSED_KEYS]
