@@ -23,15 +23,24 @@ export function absentSecurity(member: Member, release: Release): readonly Findi
   const checksClients =
     certifiesClients || isEnabled('sessionRequireClientSASLAuth') || isEnabled('enforce.auth.enabled')
 
-  const features = [
-    ['sslQuorum', !hasPeers || isEnabled('sslQuorum'), 'no quorum TLS: traffic between servers is not encrypted'],
-    ['quorum.auth.serverRequireSasl', !hasPeers || checksPeers, 'no quorum authentication: any host can act as a peer'],
-    ['secureClientPort', hasClientTls, 'no client TLS: data and passwords of clients are not encrypted'],
-    ['sessionRequireClientSASLAuth', checksClients, 'no client authentication is required: only ACLs limit access'],
-  ] as const
+  const gaps: { readonly key: string; readonly message: string }[] = []
+  if (hasPeers && !isEnabled('sslQuorum')) {
+    gaps.push({ key: 'sslQuorum', message: 'no quorum TLS: traffic between servers is not encrypted' })
+  }
+  if (hasPeers && !checksPeers) {
+    gaps.push({ key: 'quorum.auth.serverRequireSasl', message: 'no quorum authentication: any host can act as a peer' })
+  }
+  if (!hasClientTls) {
+    gaps.push({ key: 'secureClientPort', message: 'no client TLS: data and passwords of clients are not encrypted' })
+  }
+  if (!checksClients) {
+    gaps.push({
+      key: 'sessionRequireClientSASLAuth',
+      message: 'no client authentication is required: only ACLs limit access',
+    })
+  }
+
   const { remedy } = OTHER_FINDINGS['config.not-secured']
   const details = { file: member.file, member: memberId(member)?.toString(), remedy }
-  return features.flatMap(([key, isPresent, message]) =>
-    isPresent ? [] : lintFinding('config.not-secured', 'INFO', message, { ...details, key }),
-  )
+  return gaps.map(({ key, message }) => lintFinding('config.not-secured', 'INFO', message, { ...details, key }))
 }

@@ -36,17 +36,18 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     remedy: 'Correct the JAAS file or the service principal. For DIGEST-MD5, set fips-mode=false.',
     source: 'SecurityUtils, ServerCnxnFactory, SaslQuorumAuthServer',
     *check(member, { release, facts, members }) {
-      const evidence = (config: Member) => ({
+      const loginEvidence = (config: Member) => ({
         config,
         release,
         jaas: facts.jaas?.get(jaasPath(config) ?? ''),
         mayBeOfPeer: members.some((peer) => peer !== config && jaasPath(peer) === jaasPath(config)),
       })
-      for (const verdict of judgeLogins(evidence(member), members.filter((peer) => peer !== member).map(evidence))) {
+      const peers = members.filter((peer) => peer !== member)
+      for (const verdict of judgeLogins(loginEvidence(member), peers.map(loginEvidence))) {
         if (verdict.answer === 'yes' || (verdict.answer === 'unknown' && verdict.remedy === undefined)) continue
         yield {
           message: verdict.why,
-          remedy: verdict.remedy && `${verdict.remedy}.`,
+          remedy: verdict.remedy ? `${verdict.remedy}.` : undefined,
           level: verdict.answer === 'no' ? 'HIGH' : 'LOW',
         }
       }
@@ -76,14 +77,14 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     remedy: 'Close clientPort once all clients use TLS.',
     source: 'QuorumPeerConfig',
     *check(member, { release }) {
-      const plain = settingOf(member, 'clientPort')
-      const secure = settingOf(member, 'secureClientPort')
-      if (release.minor < 5 || plain === undefined || secure === undefined) return
-      if (plain.value !== '0' && secure.value !== '0') {
+      const plainPort = settingOf(member, 'clientPort')
+      const tlsPort = settingOf(member, 'secureClientPort')
+      if (release.minor < 5 || plainPort === undefined || tlsPort === undefined) return
+      if (plainPort.value !== '0' && tlsPort.value !== '0') {
         yield {
-          setting: plain,
-          message: `clients may use port ${plain.value} without TLS`,
-          evidence: { clientPort: plain.value, secureClientPort: secure.value },
+          setting: plainPort,
+          message: `clients may use port ${plainPort.value} without TLS`,
+          evidence: { clientPort: plainPort.value, secureClientPort: tlsPort.value },
         }
       }
     },
@@ -97,7 +98,7 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'If changes must be audited, set audit.enable=true and configure the audit logger.',
     source: 'ZKAuditProvider',
-    check: whenSet('audit.enable', false, 'changes are not audited', 6),
+    check: whenSet('audit.enable', false, 'changes are not audited', { sinceMinor: 6 }),
   }),
   memberRule({
     id: 'L-X17',
@@ -111,11 +112,11 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     source: 'DigestAuthenticationProvider',
     *check(member) {
       const setting = settingOf(member, 'DigestAuthenticationProvider.superDigest')
-      const secure = settingOf(member, 'secureClientPort') !== undefined
-      const plain =
+      const hasTlsPort = settingOf(member, 'secureClientPort') !== undefined
+      const hasPlainPort =
         settingOf(member, 'clientPort') !== undefined ||
         [...member.ensemble.servers.values()].some(({ client }) => client !== null)
-      if (setting !== undefined && (plain || !secure)) {
+      if (setting !== undefined && (hasPlainPort || !hasTlsPort)) {
         yield { setting, message: 'superDigest is set and clients connect without TLS' }
       }
     },

@@ -54,7 +54,7 @@ export const DURABILITY_RULES: readonly Rule[] = [
         effect,
         'Create version-2 in dataDir and dataLogDir first.',
       )
-      // A member does not start without the myid file in its dataDir.
+      // The risk is low in an ensemble, whose members do not start without the myid file in dataDir.
       if (issue !== undefined) yield { ...issue, level: isEnsembleMember(member) ? 'LOW' : undefined }
     },
   }),
@@ -78,7 +78,7 @@ export const DURABILITY_RULES: readonly Rule[] = [
     evidence: 'The line.',
     remedy: 'Remove digest.enabled=false.',
     source: 'ZooKeeperServer, DataTree',
-    check: whenSet('digest.enabled', false, 'divergence between members is not detected', 6),
+    check: whenSet('digest.enabled', false, 'divergence between members is not detected', { sinceMinor: 6 }),
   }),
   memberRule({
     id: 'L-D15',
@@ -110,10 +110,15 @@ export const DURABILITY_RULES: readonly Rule[] = [
       for (const key of ['dataDir', 'dataLogDir']) {
         const path = member.settings.get(key)?.value ?? ''
         const options = facts.directories.get(path)?.mountOptions ?? []
-        const unsafe = options.filter((option) => /^(nobarrier|barrier=0|data=writeback)$/.test(option))
-        const level = unsafe.some((option) => option.includes('barrier')) ? undefined : 'LOW'
-        if (unsafe.length > 0) {
-          yield { key, level, message: `${path} is mounted with ${unsafe.join(', ')}`, evidence: { options: unsafe } }
+        const unsafeOptions = options.filter((option) => /^(nobarrier|barrier=0|data=writeback)$/.test(option))
+        const level = unsafeOptions.some((option) => option.includes('barrier')) ? undefined : 'LOW'
+        if (unsafeOptions.length > 0) {
+          yield {
+            key,
+            level,
+            message: `${path} is mounted with ${unsafeOptions.join(', ')}`,
+            evidence: { options: unsafeOptions },
+          }
         }
       }
     },

@@ -7,8 +7,8 @@ import { adminAddress, adminSettings, hostKind, isAdminOptIn } from '../topology
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
 /** Any client can stall a server by listing all its watches. */
-const EXPENSIVE = new Set(['*', 'wchc', 'wchp'])
-const RISKY = new Set([...EXPENSIVE, 'cons', 'dump', 'stat', 'crst', 'srst', 'stmk', 'envi'])
+const EXPENSIVE_COMMANDS = new Set(['*', 'wchc', 'wchp'])
+const RISKY_COMMANDS = new Set([...EXPENSIVE_COMMANDS, 'cons', 'dump', 'stat', 'crst', 'srst', 'stmk', 'envi'])
 
 export const EXPOSURE_RULES: readonly Rule[] = [
   memberRule({
@@ -101,15 +101,15 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     *check(member) {
       const setting = settingOf(member, '4lw.commands.whitelist')
       const words = listItems(setting?.value)
-      const risky = words.filter((word) => RISKY.has(word))
-      if (risky.length === 0) return
-      const isExpensive = risky.some((word) => EXPENSIVE.has(word))
+      const riskyCommands = words.filter((word) => RISKY_COMMANDS.has(word))
+      if (riskyCommands.length === 0) return
+      const isExpensive = riskyCommands.some((word) => EXPENSIVE_COMMANDS.has(word))
       const effect = isExpensive ? ': any client can stall the server by listing all watches' : ''
       yield {
         setting,
         level: isExpensive ? undefined : 'LOW',
-        message: `the whitelist includes ${risky.join(', ')}${effect}`,
-        evidence: { words: risky },
+        message: `the whitelist includes ${riskyCommands.join(', ')}${effect}`,
+        evidence: { words: riskyCommands },
       }
     },
   }),

@@ -3,6 +3,7 @@
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { isFlagKnown, type JvmEnv } from '../jvm-env.ts'
 import { aliasOf, isReadBy, KEYS, keySpec, propertyOf } from '../keys/table.ts'
+import type { KeySpec } from '../keys/types.ts'
 import type { Diagnostic } from '../launcher/shell.ts'
 import { configuredKeys, type Member, settingOf } from '../member.ts'
 import { minimumJava, type Release } from '../release.ts'
@@ -23,33 +24,41 @@ function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string
 function unreadProperties(member: Member): readonly MemberIssue[] {
   return [...member.flags].flatMap(([name, flag]) => {
     const key = name.replace(/^zookeeper\./i, '')
-    const spec = KEYS.find((known) => known.name.toLowerCase() === key.toLowerCase()) ?? aliasOf(key)
-    const intended = /^authProvider\./.test(key) ? `zookeeper.${key}` : spec && propertyOf(spec)
+    const spec = KEYS.find((candidate) => candidate.name.toLowerCase() === key.toLowerCase()) ?? aliasOf(key)
+    const intendedName = intendedProperty(key, spec)
     // Launchers often pass both spellings.
     const isRedundant = settingOf(member, spec?.name ?? key)?.value === flag.value
-    if (!intended || intended === name || isRedundant) return []
-    const cause = intended.toLowerCase() === name.toLowerCase() ? ': property names are case-sensitive' : ''
+    if (!intendedName || intendedName === name || isRedundant) return []
+    const cause = intendedName.toLowerCase() === name.toLowerCase() ? ': property names are case-sensitive' : ''
     const message = `no server reads -D${name}${cause}`
-    const remedy = `Rename the flag to -D${intended}.`
+    const remedy = `Rename the flag to -D${intendedName}.`
     return { file: flag.file, message, evidence: { line: flag.line }, remedy }
   })
+}
+
+function intendedProperty(key: string, spec: KeySpec | undefined): string | null {
+  if (key.startsWith('authProvider.')) return `zookeeper.${key}`
+  return spec === undefined ? null : propertyOf(spec)
 }
 
 /** A removed option is an error if the Java version is known to reject it, and a warning if that is unknown. */
 function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly MemberIssue[] {
   if (jvm.removed.length === 0) return []
-  const detected = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
-  const oldest = Math.max(detected ?? 0, minimumJava(release.name))
+  const installedJava = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
+  const oldestPossibleJava = Math.max(installedJava ?? 0, minimumJava(release.name))
   const isStrict = isFlagKnown(jvm, '-XX:+IgnoreUnrecognizedVMOptions')
   return jvm.removed.slice(0, MAX_REPORTED).flatMap(({ file, line, option, since }) => {
-    if (oldest < since && detected !== undefined) return []
-    const isCertain = oldest >= since && isStrict
-    const version =
-      oldest === detected ? `Java ${detected} is installed` : `ZooKeeper ${release.line} needs Java ${oldest}`
+    const isRemoved = oldestPossibleJava >= since
+    if (!isRemoved && installedJava !== undefined) return []
+    const isCertain = isRemoved && isStrict
+    const javaNote =
+      oldestPossibleJava === installedJava
+        ? `Java ${installedJava} is installed`
+        : `ZooKeeper ${release.line} needs Java ${oldestPossibleJava}`
     return {
       file,
       level: isCertain ? undefined : 'MEDIUM',
-      message: `Java ${since} and later do not start with ${option}${oldest >= since ? `, and ${version}` : ''}`,
+      message: `Java ${since} and later do not start with ${option}${isRemoved ? `, and ${javaNote}` : ''}`,
       evidence: { line, since },
       remedy:
         'Remove the option. From Java 9 on, G1 is the default collector, and -Xlog:gc* replaces the GC logging options.',
@@ -57,6 +66,7 @@ function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly 
   })
 }
 
+const QUALIFIED_CLASS_NAME = /^[\w$]+(\.[\w$]+)+$/
 const PACKAGE = 'org.apache.zookeeper.'
 
 /** Returns the bundled classes that a key can name, relative to ZooKeeper's package. */
@@ -90,19 +100,19 @@ function unknownClass(member: Member, key: string, release: Release): MemberIssu
 
   const { value } = setting
   // Classes of other vendors may be on the server's class path.
-  const isThirdParty = /^[\w$]+(\.[\w$]+)+$/.test(value) && !didYouMean(value.slice(0, PACKAGE.length), [PACKAGE])
+  const isThirdParty = QUALIFIED_CLASS_NAME.test(value) && !didYouMean(value.slice(0, PACKAGE.length), [PACKAGE])
   if (classes.includes(value) || isThirdParty) return undefined
 
-  const nearest = classes.find((name) => name.endsWith(`.${value}`)) ?? didYouMean(value, classes)
-  const isPlugin = nearest === undefined && value.startsWith('org.apache.') && !value.startsWith(PACKAGE)
+  const nearestClass = classes.find((name) => name.endsWith(`.${value}`)) ?? didYouMean(value, classes)
+  const isPlugin = nearestClass === undefined && value.startsWith('org.apache.') && !value.startsWith(PACKAGE)
   if (isPlugin) return undefined
   return {
     setting,
     message: `ZooKeeper ${release.name} has no class "${value}" for ${key}`,
     // A server starts without an authentication provider or audit logger that it does not use.
     level: /^(authProvider|audit)\./.test(key) ? 'HIGH' : 'ERROR',
-    remedy: nearest === undefined ? undefined : `Set ${setting.key}=${nearest}`,
-    evidence: { value, didYouMean: nearest ?? null },
+    remedy: nearestClass === undefined ? undefined : `Set ${setting.key}=${nearestClass}`,
+    evidence: { value, didYouMean: nearestClass ?? null },
   }
 }
 

@@ -22,8 +22,10 @@ function defaultHeap(jvm: JvmEnv, release: Release): Pick<MemberIssue, 'message'
     return { message: `${message}, which is below -Xms, so Java does not start`, level: 'ERROR' }
   }
   // The launcher's -Xmx takes precedence over flags that size the heap relative to the memory.
-  const relative = jvm.others.findLast((flag) => /^-XX:MaxRAM(?:Percentage|Fraction)=[\d.]+$/.test(flag))
-  return relative === undefined ? { message } : { message: `${message} and overrides ${relative}`, level: 'MEDIUM' }
+  const relativeSizeFlag = jvm.others.findLast((flag) => /^-XX:MaxRAM(?:Percentage|Fraction)=[\d.]+$/.test(flag))
+  return relativeSizeFlag === undefined
+    ? { message }
+    : { message: `${message} and overrides ${relativeSizeFlag}`, level: 'MEDIUM' }
 }
 
 export const MEMORY_RULES: readonly Rule[] = [

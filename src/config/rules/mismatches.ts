@@ -6,7 +6,7 @@ import { comparedKeys, comparedValue } from '../compare.ts'
 import { isPublicSetting } from '../disclosure.ts'
 import { isFlagKnown, LAUNCHER_HEAP_MIB } from '../jvm-env.ts'
 import { aliasOf, isKnownKey, isReadBy, keySpec } from '../keys/table.ts'
-import { displaySettingValue, effectiveOf, type Member, memberId } from '../member.ts'
+import { displaySettingValue, effectiveOf, type Member, serverEntryOf } from '../member.ts'
 import { MIB } from '../profiles/sizing.ts'
 import type { Release } from '../release.ts'
 import type { Issue, LintContext } from './rule.ts'
@@ -68,27 +68,34 @@ export function mustAgree(key: string, hasSameRole: boolean): boolean {
 }
 
 /** Pairs each member outside the largest group of equal values with a member of that group. */
-export function outliers(members: readonly Member[], by: (member: Member) => string): readonly [Member, Member][] {
-  const [largest, ...others] = [...groupBy(members, by).values()].sort((a, b) => b.length - a.length)
-  return others.flat().map((member) => [member, largest![0]!])
+export function outliers(
+  members: readonly Member[],
+  groupKey: (member: Member) => string,
+): readonly [Member, Member][] {
+  const [largestGroup, ...otherGroups] = [...groupBy(members, groupKey).values()].sort((a, b) => b.length - a.length)
+  return otherGroups.flat().map((member) => [member, largestGroup![0]!])
 }
 
 /** Observers are sized and tuned for their own load, so most keys are compared only within a role. */
 export function allMismatches({ members, release }: LintContext): readonly Issue[] {
   const roleOf = (member: Member): string =>
-    member.ensemble.servers.get(memberId(member) ?? -1n)?.role ??
-    effectiveOf(member, 'peerType', release)!.toLowerCase()
-  const roles = [...groupBy(members, roleOf).values()]
+    serverEntryOf(member)?.role ?? effectiveOf(member, 'peerType', release)!.toLowerCase()
+  const membersByRole = [...groupBy(members, roleOf).values()]
   return comparedKeys(members).flatMap((key) => {
-    if (key === '-Xmx') return roles.flatMap(heapMismatches)
-    const spec = keySpec(key)
-    const hasEffect =
-      spec === undefined ? isPublicSetting(key) && !aliasOf(key) : spec.place !== 'member' && isReadBy(spec, release)
-    if (!hasEffect || PER_MEMBER_KEY.test(key) || CRITICAL_KEYS.includes(key)) return []
-    const groups = isSharedKey(key) ? [members] : roles
+    if (key === '-Xmx') return membersByRole.flatMap(heapMismatches)
+    if (!hasEffect(key, release) || PER_MEMBER_KEY.test(key) || CRITICAL_KEYS.includes(key)) return []
+    const groups = isSharedKey(key) ? [members] : membersByRole
     const issues = groups.flatMap((group) => findMismatches(group, key, release))
     return PER_HOST_KEY.test(key) ? issues.map((issue): Issue => ({ ...issue, level: 'LOW' })) : issues
   })
+}
+
+/** Whether a key is a setting that the release reads. Server entries have a rule of their own. */
+function hasEffect(key: string, release: Release): boolean {
+  const spec = keySpec(key)
+  // Keys with a user-defined suffix are not in the key table.
+  if (spec === undefined) return isPublicSetting(key) && !aliasOf(key)
+  return spec.place !== 'member' && isReadBy(spec, release)
 }
 
 /** Paths, hosts and ports belong to one member, so only their presence is compared. */
@@ -102,14 +109,23 @@ export function findMismatches(members: readonly Member[], key: string, release:
     if (meaning === null) return 'not set'
     return isLocal ? 'set' : meaning
   }
-  // A member whose flags are unknown may have the flag that another one has.
-  const flag = members.map(settingIn).find((setting, i) => setting && setting !== members[i]!.settings.get(key))
-  const known = members.filter((member) => !flag || settingIn(member) || isFlagKnown(member.jvm, `-D${flag.key}=`))
-  return outliers(known, textOf).map((pair) => {
-    const [value, others] = pair.map((member) => displaySettingValue(key, textOf(member)))
+
+  const usesFlag = (member: Member): boolean =>
+    settingIn(member) !== undefined && settingIn(member) !== member.settings.get(key)
+  const [flag] = members.filter(usesFlag).map(settingIn)
+  // A member whose flags are unknown is left out, because it may have the flag that another one has.
+  const hasKnownValue = (member: Member): boolean =>
+    flag === undefined || settingIn(member) !== undefined || isFlagKnown(member.jvm, `-D${flag.key}=`)
+
+  return outliers(members.filter(hasKnownValue), textOf).map(([member, majorityMember]) => {
+    const value = displaySettingValue(key, textOf(member))
+    const majorityValue = displaySettingValue(key, textOf(majorityMember))
+    // Different secrets are displayed alike.
     const message =
-      value === others ? `${key} differs from most members` : `${key} is ${value} here and ${others} on most members`
-    return { member: pair[0], setting: settingIn(pair[0]), key, message, evidence: { value, others } }
+      value === majorityValue
+        ? `${key} differs from most members`
+        : `${key} is ${value} here and ${majorityValue} on most members`
+    return { member, setting: settingIn(member), key, message, evidence: { value, others: majorityValue } }
   })
 }
 
@@ -118,12 +134,13 @@ function heapMismatches(members: readonly Member[]): readonly Issue[] {
   const bytesOf = ({ jvm }: Member): number => jvm!.heapBytes ?? DEFAULT_HEAP_BYTES
   const textOf = (member: Member): string =>
     member.jvm!.heapBytes === null ? 'not set' : exactSizeText(bytesOf(member))
-  const known = members.filter(({ jvm }) => jvm?.heapBytes != null || isFlagKnown(jvm, '-Xmx'))
-  return outliers(known, textOf).map(([member, usual]) => {
+  const membersWithKnownHeap = members.filter(({ jvm }) => jvm?.heapBytes != null || isFlagKnown(jvm, '-Xmx'))
+  return outliers(membersWithKnownHeap, textOf).map(([member, majorityMember]) => {
     const value = textOf(member)
-    const others = textOf(usual)
-    const level = Math.abs(Math.log2(bytesOf(member) / bytesOf(usual))) < 1 ? 'LOW' : undefined
-    const message = `-Xmx is ${value} here and ${others} on most members`
-    return { member, file: member.jvm!.file, key: '-Xmx', level, message, evidence: { value, others } }
+    const majorityValue = textOf(majorityMember)
+    const isWithinFactorOfTwo = Math.abs(Math.log2(bytesOf(member) / bytesOf(majorityMember))) < 1
+    const level = isWithinFactorOfTwo ? 'LOW' : undefined
+    const message = `-Xmx is ${value} here and ${majorityValue} on most members`
+    return { member, file: member.jvm!.file, key: '-Xmx', level, message, evidence: { value, others: majorityValue } }
   })
 }

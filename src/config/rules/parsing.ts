@@ -18,10 +18,12 @@ import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
 function remedyFor(member: Member, serverError: string): string | undefined {
   const settings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
   const servers = settings.filter(({ key }) => key.startsWith('server.'))
-  const padded = servers.find(({ value, padded }) => padded && serverError.includes(value.split(/[:;]/).at(-1)!))
-  if (padded !== undefined) {
-    const fix = padded.file === '-' ? 'Remove it.' : `Remove it with: zkops config fmt ${quoted(padded.file)}`
-    return `${padded.key} on line ${padded.line} has trailing whitespace. ${fix}`
+  // If trailing whitespace breaks an entry, the error quotes its last field.
+  const lastField = (value: string): string => value.split(/[:;]/).at(-1)!
+  const paddedEntry = servers.find((server) => server.padded && serverError.includes(lastField(server.value)))
+  if (paddedEntry !== undefined) {
+    const fix = paddedEntry.file === '-' ? 'Remove it.' : `Remove it with: zkops config fmt ${quoted(paddedEntry.file)}`
+    return `${paddedEntry.key} on line ${paddedEntry.line} has trailing whitespace. ${fix}`
   }
   if (serverError === NO_PROMETHEUS_PORT) {
     return `Set metricsProvider.httpPort=${DEFAULT_PROMETHEUS_PORT}, which was the default up to 3.9.`
@@ -53,7 +55,7 @@ const MAX_SUGGESTIONS = 100
 const REQUIRE_SASL =
   'Clients can connect without a login. To require one, replace the key with sessionRequireClientSASLAuth=true (3.6 and later).'
 
-const NAMES = KEYS.map(({ name }) => name)
+const KEY_NAMES = KEYS.map(({ name }) => name)
 
 const PROPERTY_PREFIX = 'zookeeper.'
 const MISSPELLED_SERVER_KEY = /^servers?\.?\d+$/i
@@ -67,7 +69,7 @@ function* unknownKeys({ settings }: Member): Generator<MemberIssue> {
       yield misspelledServer(setting)
       continue
     }
-    const suggestion = remainingSuggestions > 0 ? didYouMean(key, NAMES) : undefined
+    const suggestion = remainingSuggestions > 0 ? didYouMean(key, KEY_NAMES) : undefined
     remainingSuggestions--
     if (suggestion !== undefined || !isKnownKey(key)) yield unreadKey(setting, suggestion)
   }
@@ -82,24 +84,65 @@ function mayBeMisspelled(key: string): boolean {
 }
 
 function misspelledServer(setting: Setting): MemberIssue {
-  const intended = `server.${setting.key.replace(/\D/g, '')}`
+  const intendedKey = `server.${setting.key.replace(/\D/g, '')}`
   return {
     setting,
-    message: `${setting.key} is not read as a member: expected ${intended}`,
+    message: `${setting.key} is not read as a member: expected ${intendedKey}`,
     level: 'HIGH',
-    remedy: `Rename the key to ${intended}.`,
-    evidence: { didYouMean: intended },
+    remedy: `Rename the key to ${intendedKey}.`,
+    evidence: { didYouMean: intendedKey },
   }
 }
 
 function unreadKey(setting: Setting, suggestion: string | undefined): MemberIssue {
   const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
-  const rename = suggestion && `Rename the key to ${suggestion}, or remove the line.`
+  const rename = suggestion === undefined ? undefined : `Rename the key to ${suggestion}, or remove the line.`
   return {
     setting,
     message: `no server reads ${setting.key}${hint}`,
     remedy: setting.key === 'requireClientAuthScheme' ? REQUIRE_SASL : rename,
     evidence: { didYouMean: suggestion ?? null },
+  }
+}
+
+function ineffectiveKey(member: Member, setting: Setting): MemberIssue | undefined {
+  const { key } = setting
+  const value = displaySettingValue(key, setting.value)
+  const hasPrefix = key.startsWith(PROPERTY_PREFIX)
+  const intendedSpec = hasPrefix ? keySpec(key.slice(PROPERTY_PREFIX.length)) : aliasOf(key)
+  if (intendedSpec !== undefined) {
+    const { name, place } = intendedSpec
+    const replacement = place === 'flag' ? `-D${name}=${value} as a JVM flag` : `${name}=${value}`
+    const message = `${key} has no effect here: no server reads it`
+    return {
+      setting,
+      message,
+      remedy: `Use ${replacement} instead.`,
+      evidence: { write: replacement, didYouMean: name },
+    }
+  }
+  if (hasPrefix) {
+    const message = `${key} has no effect here: the server adds the "zookeeper." prefix again`
+    return { setting, message, remedy: `Use ${key.slice(PROPERTY_PREFIX.length)} instead, if that key exists.` }
+  }
+
+  // jute.maxbuffer has a rule of its own.
+  if (keySpec(key)?.place !== 'flag' || key === 'jute.maxbuffer') return undefined
+  const flag = `-D${key}=${value}`
+  const message = `${key} has no effect here: it works only as a JVM flag`
+  return { setting, message, remedy: flagRemedy(member, flag), evidence: { write: flag } }
+}
+
+function* duplicateKeys(settings: readonly Setting[]): Generator<MemberIssue> {
+  const lastByKey = new Map<string, Setting>()
+  for (const setting of settings) {
+    const previous = lastByKey.get(setting.key)
+    lastByKey.set(setting.key, setting)
+    if (previous === undefined || previous.value === setting.value) continue
+
+    const values = [previous, setting].map(({ key, value }) => displaySettingValue(key, value))
+    const message = `${setting.key} is set to ${values[0]} on line ${previous.line} and to ${values[1]} on line ${setting.line}; the last value applies`
+    yield { setting, message, evidence: { lines: [previous.line, setting.line], values } }
   }
 }
 
@@ -156,33 +199,8 @@ export const PARSING_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig.parseProperties; the classes that read the properties',
     *check(member) {
       for (const setting of member.settings.values()) {
-        const { key } = setting
-        const value = displaySettingValue(key, setting.value)
-        const intended = key.startsWith(PROPERTY_PREFIX) ? keySpec(key.slice(PROPERTY_PREFIX.length)) : aliasOf(key)
-        if (intended !== undefined) {
-          const write =
-            intended.place === 'flag' ? `-D${intended.name}=${value} as a JVM flag` : `${intended.name}=${value}`
-          yield {
-            setting,
-            message: `${key} has no effect here: no server reads it`,
-            remedy: `Use ${write} instead.`,
-            evidence: { write, didYouMean: intended.name },
-          }
-        } else if (key.startsWith(PROPERTY_PREFIX)) {
-          yield {
-            setting,
-            message: `${key} has no effect here: the server adds the "zookeeper." prefix again`,
-            remedy: `Use ${key.slice(PROPERTY_PREFIX.length)} instead, if that key exists.`,
-          }
-        } else if (keySpec(key)?.place === 'flag' && key !== 'jute.maxbuffer') {
-          const flag = `-D${key}=${value}`
-          yield {
-            setting,
-            message: `${key} has no effect here: it works only as a JVM flag`,
-            remedy: flagRemedy(member, flag),
-            evidence: { write: flag },
-          }
-        }
+        const issue = ineffectiveKey(member, setting)
+        if (issue !== undefined) yield issue
       }
     },
   }),
@@ -222,23 +240,8 @@ export const PARSING_RULES: readonly Rule[] = [
     remedy: 'Remove the unwanted line.',
     source: 'java.util.Properties',
     *check(member) {
-      const lists = [settingsOf(member.file, member.properties), member.dynamic?.settings ?? []]
-      for (const settings of lists) {
-        const seen = new Map<string, Setting>()
-        for (const setting of settings) {
-          const first = seen.get(setting.key)
-          if (first !== undefined && first.value !== setting.value) {
-            const values = [first, setting].map(({ key, value }) => displaySettingValue(key, value))
-            const message = `${setting.key} is set to ${values[0]} on line ${first.line} and to ${values[1]} on line ${setting.line}; the last value applies`
-            yield {
-              setting,
-              message,
-              evidence: { lines: [first.line, setting.line], values },
-            }
-          }
-          seen.set(setting.key, setting)
-        }
-      }
+      yield* duplicateKeys(settingsOf(member.file, member.properties))
+      yield* duplicateKeys(member.dynamic?.settings ?? [])
     },
   }),
   memberRule({

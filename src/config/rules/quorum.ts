@@ -7,7 +7,7 @@ import { isEnsembleMember, isMembershipUnknown } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
 import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
-/** Limits the size of the ensemble, because the rule simulates every failure. */
+/** config.blocking-group skips larger ensembles, because it simulates every failure. */
 const MAX_VOTERS = 255
 
 export const QUORUM_RULES: readonly Rule[] = [
@@ -23,8 +23,8 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'dynamic reconfiguration guide',
     *check(member, { release }) {
       if (release.minor < 5 || effectiveOf(member, 'standaloneEnabled', release)?.toLowerCase() === 'false') return
-      const voters = votersOf(member.ensemble).length
-      const isSingle = voters < 2 && !isMembershipUnknown(member)
+      const voterCount = votersOf(member.ensemble).length
+      const isSingle = voterCount < 2 && !isMembershipUnknown(member)
       const issue = { setting: member.settings.get('standaloneEnabled'), key: 'standaloneEnabled' }
       if (isSingle) {
         yield {
@@ -36,7 +36,7 @@ export const QUORUM_RULES: readonly Rule[] = [
       } else {
         yield {
           ...issue,
-          level: voters === 2 ? undefined : 'LOW',
+          level: voterCount === 2 ? undefined : 'LOW',
           message: 'standaloneEnabled is not false: reconfig cannot shrink the ensemble to one voter',
         }
       }
@@ -87,9 +87,9 @@ export const QUORUM_RULES: readonly Rule[] = [
     remedy: 'Remove skipACL.',
     source: 'PrepRequestProcessor, ZooKeeperServer.skipACL',
     *check(member, { release }) {
-      const skip = settingOf(member, 'skipACL')
-      if (release.minor >= 5 && isOn(member, 'reconfigEnabled', release) && skip?.value === 'yes') {
-        yield { setting: skip, message: 'with skipACL=yes, any client that can connect can change the membership' }
+      const skipAcl = settingOf(member, 'skipACL')
+      if (release.minor >= 5 && isOn(member, 'reconfigEnabled', release) && skipAcl?.value === 'yes') {
+        yield { setting: skipAcl, message: 'with skipACL=yes, any client that can connect can change the membership' }
       }
     },
   }),
@@ -131,9 +131,12 @@ export const QUORUM_RULES: readonly Rule[] = [
       const blockingServers = [...groupedIds]
         .filter((id) => !isQuorum(member.ensemble, without([id])))
         .map((id) => `server.${id}`)
-      const blocking = [...blockingGroups, ...blockingServers]
-      if (blocking.length > 0) {
-        yield { message: `there is no quorum without ${blocking.join(', or without ')}`, evidence: { blocking } }
+      const blockingKeys = [...blockingGroups, ...blockingServers]
+      if (blockingKeys.length > 0) {
+        yield {
+          message: `there is no quorum without ${blockingKeys.join(', or without ')}`,
+          evidence: { blocking: blockingKeys },
+        }
       }
     },
   }),
@@ -151,9 +154,14 @@ export const QUORUM_RULES: readonly Rule[] = [
       const withOracle = members.filter(({ settings }) => settings.has('oraclePath'))
       for (const member of withOracle) {
         const setting = member.settings.get('oraclePath')!
-        const voters = votersOf(member.ensemble).length
-        if (voters !== 2) {
-          yield { member, setting, message: `oraclePath requires two voters, not ${voters}`, evidence: { voters } }
+        const voterCount = votersOf(member.ensemble).length
+        if (voterCount !== 2) {
+          yield {
+            member,
+            setting,
+            message: `oraclePath requires two voters, not ${voterCount}`,
+            evidence: { voters: voterCount },
+          }
         }
         const other = withOracle.find(
           (peer) => peer !== member && peer.settings.get('oraclePath')!.value === setting.value,

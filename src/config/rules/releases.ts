@@ -62,10 +62,16 @@ export const RELEASE_RULES: readonly Rule[] = [
     source: 'the ZooKeeper security page',
     *check({ members: [member], release, exactRelease }) {
       if (member === undefined || !exactRelease) return
-      const known = VULNERABILITIES.flatMap(({ description, since, fixed }) =>
+      const vulnerabilities = VULNERABILITIES.flatMap(({ description, since, fixed }) =>
         isSince(release, since) && !isSince(release, fixed) ? [description] : [],
       )
-      if (known.length > 0) yield { member, message: `${release.name}: ${known.join('; ')}`, evidence: { known } }
+      if (vulnerabilities.length > 0) {
+        yield {
+          member,
+          message: `${release.name}: ${vulnerabilities.join('; ')}`,
+          evidence: { known: vulnerabilities },
+        }
+      }
     },
   }),
   memberRule({

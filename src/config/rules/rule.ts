@@ -139,12 +139,17 @@ export function ensembleRule({ check, ...metadata }: Definition): Rule {
   return filesRule({ ...metadata, check: (context) => (context.members.length < 2 ? [] : check(context)) })
 }
 
-/** Reports a switch with this value, from release 3.`minor` on. Servers ignore the case of booleans, but not of words. */
-export function whenSet(key: string, value: boolean | 'yes' | 'no', effect: string, minor: number = 4): MemberCheck {
+/** Reports a switch with this value, from 3.`sinceMinor` on. Servers ignore the case only of booleans. */
+export function whenSet(
+  key: string,
+  value: boolean | 'yes' | 'no',
+  effect: string,
+  { sinceMinor = 4 } = {},
+): MemberCheck {
   return (member, { release }) => {
     const setting = settingOf(member, key)
-    const written = typeof value === 'boolean' ? setting?.value.toLowerCase() : setting?.value
-    if (release.minor < minor || written !== String(value)) return []
+    const writtenValue = typeof value === 'boolean' ? setting?.value.toLowerCase() : setting?.value
+    if (release.minor < sinceMinor || writtenValue !== String(value)) return []
     return [{ setting, message: `${key}=${value}: ${effect}` }]
   }
 }

@@ -10,6 +10,7 @@ import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
 const LARGE_RECORD_BYTES = 4 * 2 ** 20
 const MIN_CONNECTIONS_PER_ADDRESS = 10
+const MAX_BUFFERED_HEAP_SHARE = 0.25
 const MIN_OPEN_FILES = 4096
 /** The response caches exist since 3.6. */
 const CACHE_KEYS = ['maxResponseCacheSize', 'maxGetChildrenResponseCacheSize']
@@ -34,21 +35,22 @@ export const RUNTIME_RULES: readonly Rule[] = [
     remedy: 'Set largeRequestThreshold and reduce the cache sizes, or increase the heap.',
     source: 'ZooKeeperServer, ResponseCache',
     *check(member, { release }) {
-      const heap = member.jvm?.heapBytes
-      const buffer = numberOf(member, 'jute.maxbuffer', release)
-      if (heap == null || buffer === null || (numberOf(member, 'largeRequestThreshold', release) ?? -1) > 0) return
+      const heapBytes = member.jvm?.heapBytes
+      const maxRecordBytes = numberOf(member, 'jute.maxbuffer', release)
+      const throttlesLargeRequests = (numberOf(member, 'largeRequestThreshold', release) ?? 0) > 0
+      if (heapBytes == null || maxRecordBytes === null || throttlesLargeRequests) return
       const isRaised = (key: string): boolean =>
         (numberOf(member, key, release) ?? 0) > Number(defaultOf(keySpec(key)!, release))
       const cacheKeys = release.minor < 6 ? [] : CACHE_KEYS
       for (const key of ['globalOutstandingLimit', ...cacheKeys]) {
         if (!isRaised(key) && !isRaised('jute.maxbuffer')) continue
         const count = numberOf(member, key, release)
-        if (count === null || count * buffer <= heap / 4) continue
+        if (count === null || count * maxRecordBytes <= heapBytes * MAX_BUFFERED_HEAP_SHARE) continue
         yield {
           setting: settingOf(member, key),
           key,
-          message: `${key} (${count}) times jute.maxbuffer (${buffer}) is more than a quarter of the heap`,
-          evidence: { count, juteMaxbuffer: buffer, heapBytes: heap },
+          message: `${key} (${count}) times jute.maxbuffer (${maxRecordBytes}) is more than a quarter of the heap`,
+          evidence: { count, juteMaxbuffer: maxRecordBytes, heapBytes },
         }
         return
       }

@@ -17,7 +17,8 @@ function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemb
   const servers = new Map(member.ensemble.servers)
   for (const [id, server] of servers) {
     const host = hosts.get(id)
-    if (host === undefined || (memberId(member) ?? id) !== id) continue
+    const mayBeOwnEntry = memberId(member) === null || memberId(member) === id
+    if (host === undefined || !mayBeOwnEntry) continue
     const addresses = server.addresses.map((address) =>
       hostKind(address.host) === 'wildcard' ? { ...address, host } : address,
     )
@@ -33,15 +34,15 @@ const linesOf = (ensemble: Ensemble): readonly string[] =>
 /** The maximum number of differences that are listed individually. */
 const MAX_DIFFERENCES = 20
 
-function differencesOf(majorityList: Ensemble, own: Ensemble): readonly string[] {
+function differencesOf(majorityList: Ensemble, ownList: Ensemble): readonly string[] {
   const majorityEntries = new Set(linesOf(majorityList))
-  const ownEntries = new Set(linesOf(own))
-  const all = [
+  const ownEntries = new Set(linesOf(ownList))
+  const differences = [
     ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
     ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
   ]
-  if (all.length <= MAX_DIFFERENCES) return all
-  return [...all.slice(0, MAX_DIFFERENCES), `and ${all.length - MAX_DIFFERENCES} more`]
+  if (differences.length <= MAX_DIFFERENCES) return differences
+  return [...differences.slice(0, MAX_DIFFERENCES), `and ${differences.length - MAX_DIFFERENCES} more`]
 }
 
 /** True if the two memberships can form quorums that have no member in common. */
@@ -51,9 +52,13 @@ function haveDisjointQuorums(a: Ensemble, b: Ensemble): boolean {
   if (votersOfA.size === 0 || votersOfB.size === 0) return false
 
   // Each majority uses all voters that only its own list has, and takes the rest from the shared voters.
-  const shared = [...votersOfA].filter((id) => votersOfB.has(id)).length
-  const sharedNeeded = (size: number) => Math.max(0, Math.floor(size / 2) + 1 - (size - shared))
-  return sharedNeeded(votersOfA.size) + sharedNeeded(votersOfB.size) <= shared
+  const sharedCount = [...votersOfA].filter((id) => votersOfB.has(id)).length
+  const sharedNeeded = (voterCount: number) => {
+    const majority = Math.floor(voterCount / 2) + 1
+    const exclusiveCount = voterCount - sharedCount
+    return Math.max(0, majority - exclusiveCount)
+  }
+  return sharedNeeded(votersOfA.size) + sharedNeeded(votersOfB.size) <= sharedCount
 }
 
 function isHostName(host: string): boolean {
@@ -62,6 +67,31 @@ function isHostName(host: string): boolean {
 
 function myidIssue(member: Member, message: string, evidence: Readonly<Record<string, unknown>>): Issue {
   return { member, key: 'myid', message, evidence }
+}
+
+function* invalidMyid(member: Member): Generator<Issue> {
+  const { myid, ensemble } = member
+  const ids = [...ensemble.servers.keys()].map(String)
+  if (myid.state === 'missing') {
+    if (myid.unchecked) return
+    yield { ...myidIssue(member, 'the myid file is missing', { ids }), remedy: MISSING_MYID }
+  } else if (myid.state === 'bad') {
+    const { text } = myid
+    yield myidIssue(member, `invalid myid ${JSON.stringify(text)}: expected only a number`, { text, ids })
+  } else if (!ensemble.servers.has(myid.id)) {
+    yield myidIssue(member, `the id ${myid.id} is not in the server list`, { id: String(myid.id), ids })
+  }
+}
+
+function* duplicateMyids(members: readonly Member[]): Generator<Issue> {
+  for (const [id, [owner, ...duplicates]] of groupBy(members, (member) => memberId(member)?.toString())) {
+    for (const member of duplicates) {
+      yield myidIssue(member, `the id ${id} is already used by ${owner!.file}`, {
+        id,
+        files: [owner!.file, member.file],
+      })
+    }
+  }
 }
 
 export const SERVER_LIST_RULES: readonly Rule[] = [
@@ -77,30 +107,9 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
       'Write only the id of this host to dataDir/myid. Never reuse the current or former id of another server: the two would displace each other in elections.',
     source: 'QuorumPeerConfig.setupMyId, QuorumPeer.start',
     *check({ members }) {
-      for (const member of members.filter(isEnsembleMember)) {
-        const { myid, ensemble } = member
-        const ids = [...ensemble.servers.keys()].map(String)
-        if (myid.state === 'missing') {
-          if (myid.unchecked) continue
-          yield { ...myidIssue(member, 'the myid file is missing', { ids }), remedy: MISSING_MYID }
-        } else if (myid.state === 'bad') {
-          yield myidIssue(member, `invalid myid ${JSON.stringify(myid.text)}: expected only a number`, {
-            text: myid.text,
-            ids,
-          })
-        } else if (!ensemble.servers.has(myid.id)) {
-          yield myidIssue(member, `the id ${myid.id} is not in the server list`, { id: String(myid.id), ids })
-        }
-      }
-      const byId = groupBy(members.filter(isEnsembleMember), (member) => memberId(member)?.toString())
-      for (const [id, [first, ...others]] of byId) {
-        for (const member of others) {
-          yield myidIssue(member, `the id ${id} is already used by ${first!.file}`, {
-            id,
-            files: [first!.file, member.file],
-          })
-        }
-      }
+      const ensembleMembers = members.filter(isEnsembleMember)
+      for (const member of ensembleMembers) yield* invalidMyid(member)
+      yield* duplicateMyids(ensembleMembers)
     },
   }),
   memberRule({
@@ -114,15 +123,15 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     remedy: 'Use an id from 1 to 255 (254 with extendedTypesEnabled).',
     source: 'SessionTrackerImpl, EphemeralType',
     *check(member, { release }) {
-      const last = isOn(member, 'extendedTypesEnabled', release) ? 254n : 255n
+      const maxId = isOn(member, 'extendedTypesEnabled', release) ? 254n : 255n
       for (const { id, setting } of member.ensemble.servers.values()) {
-        if (id < 1n || id > last) {
+        if (id < 1n || id > maxId) {
           yield {
             setting,
             // The session ids of server 0 do not collide with those of any other server.
             level: id === 0n ? 'LOW' : undefined,
-            message: `the id ${id} is outside 1 to ${last}`,
-            evidence: { id: String(id), last: Number(last) },
+            message: `the id ${id} is outside 1 to ${maxId}`,
+            evidence: { id: String(id), last: Number(maxId) },
           }
         }
       }
@@ -142,17 +151,18 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     *check({ members }) {
       const hosts = advertisedHosts(members)
       // A dynamic file that could not be read is reported by another finding.
-      const known = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
-      for (const [member, majorityList] of outliers(known, (peer) => linesOf(withOwnHost(peer, hosts)).join('\n'))) {
-        const split = haveDisjointQuorums(majorityList.ensemble, member.ensemble)
-        const differences = differencesOf(withOwnHost(majorityList, hosts), withOwnHost(member, hosts))
-        const message = `the server list differs from that of ${majorityList.file}: ${differences.join('; ')}`
-        const riskNote = split ? '; two leaders at once are possible' : ''
+      const readableMembers = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
+      const listText = (member: Member): string => linesOf(withOwnHost(member, hosts)).join('\n')
+      for (const [member, majorityMember] of outliers(readableMembers, listText)) {
+        const maySplitBrain = haveDisjointQuorums(majorityMember.ensemble, member.ensemble)
+        const differences = differencesOf(withOwnHost(majorityMember, hosts), withOwnHost(member, hosts))
+        const message = `the server list differs from that of ${majorityMember.file}: ${differences.join('; ')}`
+        const riskNote = maySplitBrain ? '; two leaders at once are possible' : ''
         yield {
           member,
           message: `${message}${riskNote}`,
-          level: split ? 'ERROR' : 'HIGH',
-          evidence: { differences, disjointQuorums: split },
+          level: maySplitBrain ? 'ERROR' : 'HIGH',
+          evidence: { differences, disjointQuorums: maySplitBrain },
         }
       }
     },
@@ -171,8 +181,8 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
       const servers = [...member.ensemble.servers.values()]
       const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host))
       // If all members are on loopback, this is a test setup and not a mistake.
-      const local = hosts.every((host) => hostKind(host) === 'loopback')
-      if (servers.length < 2 || local) return
+      const isTestSetup = hosts.every((host) => hostKind(host) === 'loopback')
+      if (servers.length < 2 || isTestSetup) return
       for (const { id, addresses, setting } of servers) {
         for (const { host } of addresses) {
           const kind = hostKind(host)

@@ -48,9 +48,9 @@ function whitelistProblem(name: string, value: string): MemberIssue | undefined 
 }
 
 function protocolProblem(name: string, value: string): MemberIssue | undefined {
-  const obsolete = listItems(value).filter((protocol) => /^(SSLv[23]|TLSv1(\.[01])?)$/.test(protocol))
-  if (obsolete.length === 0) return undefined
-  const message = `${name} allows obsolete protocols, which current Java releases disable: ${obsolete.join(', ')}`
+  const obsoleteProtocols = listItems(value).filter((protocol) => /^(SSLv[23]|TLSv1(\.[01])?)$/.test(protocol))
+  if (obsoleteProtocols.length === 0) return undefined
+  const message = `${name} allows obsolete protocols, which current Java releases disable: ${obsoleteProtocols.join(', ')}`
   return { message, remedy: 'Use only TLSv1.2 or TLSv1.3.', evidence: { value } }
 }
 
@@ -61,7 +61,7 @@ function numberProblem({ name, place, min, max }: KeySpec, value: string): Membe
     return { message: `${name}=${value} is not a number`, evidence: { value }, level: 'HIGH' }
   }
   const number = Number(value)
-  const isInRange = number >= (min ?? number) && number <= (max ?? number)
+  const isInRange = number >= (min ?? -Infinity) && number <= (max ?? Infinity)
   if (CHECKED_BY_OTHER_RULES.has(name) || isInRange) return undefined
   return { message: `${name}=${value} is out of range: expected ${rangeText(min, max)}`, evidence: { value, min, max } }
 }
@@ -137,7 +137,8 @@ export const SETTING_RULES: readonly Rule[] = [
       for (const key of configuredKeys(member)) {
         const spec = keySpec(key)
         const setting = settingOf(member, key)
-        const problem = spec && setting && spec.place !== 'member' ? problemWith(spec, setting.value) : undefined
+        if (spec === undefined || setting === undefined || spec.place === 'member') continue
+        const problem = problemWith(spec, setting.value)
         if (problem !== undefined) yield { setting, ...problem }
       }
     },

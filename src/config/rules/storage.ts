@@ -8,14 +8,14 @@ import { type DirectoryFacts, type Level, memberRule, type Rule } from './rule.t
 type Device = Pick<DirectoryFacts, 'device' | 'disks'>
 
 /** Whether the logs share no disk with the data. Returns null if the disks of either directory are unknown. */
-export function isDedicated(data: Device, log: Device): boolean | null {
-  if (log.device !== null && log.device === data.device) return false
-  if (data.disks.length === 0 || log.disks.length === 0) return null
-  return !log.disks.some((disk) => data.disks.includes(disk))
+export function isDedicated(dataDevice: Device, logDevice: Device): boolean | null {
+  if (logDevice.device !== null && logDevice.device === dataDevice.device) return false
+  if (dataDevice.disks.length === 0 || logDevice.disks.length === 0) return null
+  return !logDevice.disks.some((disk) => dataDevice.disks.includes(disk))
 }
 
 /** Sharing a disk costs little unless the disk has to seek. */
-const levelOn = (log: DirectoryFacts | undefined): Level => (log?.rotational === true ? 'HIGH' : 'LOW')
+const levelOn = (logFacts: DirectoryFacts | undefined): Level => (logFacts?.rotational === true ? 'HIGH' : 'LOW')
 
 export const STORAGE_RULES: readonly Rule[] = [
   memberRule({
@@ -30,26 +30,26 @@ export const STORAGE_RULES: readonly Rule[] = [
       'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough. Before the next start, move the existing logs with zkops data repair --remedy data.mixed.',
     source: 'deployment guide; configuration parameters',
     *check(member, { facts }) {
-      const data = member.settings.get('dataDir')
-      const log = member.settings.get('dataLogDir')
-      if (data === undefined) return
-      if (log === undefined || log.value === data.value) {
+      const dataDir = member.settings.get('dataDir')
+      const logDir = member.settings.get('dataLogDir')
+      if (dataDir === undefined) return
+      if (logDir === undefined || logDir.value === dataDir.value) {
         yield {
-          setting: log ?? data,
+          setting: logDir ?? dataDir,
           key: 'dataLogDir',
-          level: levelOn(facts.directories.get(data.value)),
-          message: `transaction logs and snapshots share ${data.value}`,
-          evidence: { dataDir: data.value, dataLogDir: log?.value ?? null },
+          level: levelOn(facts.directories.get(dataDir.value)),
+          message: `transaction logs and snapshots share ${dataDir.value}`,
+          evidence: { dataDir: dataDir.value, dataLogDir: logDir?.value ?? null },
         }
         return
       }
-      const dataFacts = facts.directories.get(data.value)
-      const logFacts = facts.directories.get(log.value)
+      const dataFacts = facts.directories.get(dataDir.value)
+      const logFacts = facts.directories.get(logDir.value)
       if (dataFacts === undefined || logFacts === undefined || isDedicated(dataFacts, logFacts) !== false) return
       yield {
-        setting: log,
+        setting: logDir,
         level: levelOn(logFacts),
-        message: `${log.value} and ${data.value} are on the same ${dataFacts.device === logFacts.device ? 'file system' : 'disk'}`,
+        message: `${logDir.value} and ${dataDir.value} are on the same ${dataFacts.device === logFacts.device ? 'file system' : 'disk'}`,
         evidence: { device: logFacts.device, disks: logFacts.disks, rotational: logFacts.rotational },
       }
     },
@@ -111,22 +111,22 @@ export const STORAGE_RULES: readonly Rule[] = [
     remedy: 'Move the logs to dataLogDir with zkops data repair --remedy data.mixed.',
     source: 'FileTxnSnapLog.checkSnapDir; ZOOKEEPER-2967',
     *check(member, { facts }) {
-      const data = member.settings.get('dataDir')
-      const log = member.settings.get('dataLogDir')
-      if (data === undefined || log === undefined || log.value === data.value) return
-      const { logs = 0 } = facts.directories.get(data.value) ?? {}
-      const snapshots = facts.directories.get(log.value)?.snapshots ?? 0
+      const dataDir = member.settings.get('dataDir')
+      const logDir = member.settings.get('dataLogDir')
+      if (dataDir === undefined || logDir === undefined || logDir.value === dataDir.value) return
+      const logs = facts.directories.get(dataDir.value)?.logs ?? 0
+      const snapshots = facts.directories.get(logDir.value)?.snapshots ?? 0
       if (logs > 0) {
         yield {
-          setting: log,
-          message: `${logs} logs are in ${data.value}, but dataLogDir is ${log.value}`,
+          setting: logDir,
+          message: `${logs} logs are in ${dataDir.value}, but dataLogDir is ${logDir.value}`,
           evidence: { logs },
         }
       }
       if (snapshots > 0) {
         yield {
-          setting: log,
-          message: `${snapshots} snapshots are in ${log.value}, which is the log directory`,
+          setting: logDir,
+          message: `${snapshots} snapshots are in ${logDir.value}, which is the log directory`,
           evidence: { snapshots },
         }
       }

@@ -1,7 +1,7 @@
 /* Lint rules about tickTime and the timeouts. */
 
 import { numberOf, settingOf } from '../member.ts'
-import { DISK_BYTES_PER_S, LONG_INIT_LIMIT_TICKS, ZNODES_PER_S } from '../profiles/sizing.ts'
+import { DISK_BYTES_PER_S, INIT_HEADROOM, LONG_INIT_LIMIT_TICKS, ZNODES_PER_S } from '../profiles/sizing.ts'
 import { domainsOf, isEnsembleMember } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
 import { ensembleRule, memberRule, type Rule } from './rule.ts'
@@ -10,6 +10,7 @@ const MIN_TICK_MS = 500
 const MAX_TICK_MS = 6000
 const MIN_SYNC_LIMIT_MS = 4000
 const MAX_SYNC_LIMIT_MS = 30_000
+const MIN_SESSION_TICKS = 2
 /** A session timeout below this was probably meant in seconds. */
 const MIN_PLAUSIBLE_SESSION_MS = 1000
 
@@ -34,13 +35,13 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Set tickTime=2000.',
     source: "Administrator's Guide: tickTime",
     *check(member, { release }) {
-      const tick = numberOf(member, 'tickTime', release)
-      if (tick !== null && (tick < MIN_TICK_MS || tick > MAX_TICK_MS)) {
+      const tickMs = numberOf(member, 'tickTime', release)
+      if (tickMs !== null && (tickMs < MIN_TICK_MS || tickMs > MAX_TICK_MS)) {
         yield {
           setting: member.settings.get('tickTime'),
           key: 'tickTime',
-          message: `tickTime is ${tick} ms`,
-          evidence: { tickTimeMs: tick },
+          message: `tickTime is ${tickMs} ms`,
+          evidence: { tickTimeMs: tickMs },
         }
       }
     },
@@ -59,15 +60,15 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     *check(member, { release, facts }) {
       if (!isEnsembleMember(member)) return
       const bytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes
-      const tick = numberOf(member, 'tickTime', release)
-      const init = numberOf(member, 'initLimit', release)
-      if (bytes == null || tick === null || init === null) return
+      const tickMs = numberOf(member, 'tickTime', release)
+      const initLimit = numberOf(member, 'initLimit', release)
+      if (bytes == null || tickMs === null || initLimit === null) return
       const syncMs = snapshotSyncMs(bytes)
-      if (tick * init >= 3 * syncMs) return
+      if (tickMs * initLimit >= INIT_HEADROOM * syncMs) return
       yield {
         setting: member.settings.get('initLimit'),
-        message: `initLimit allows ${tick * init} ms, and syncing a follower takes about ${syncMs} ms`,
-        evidence: { snapshotBytes: bytes, syncMs, limitMs: tick * init },
+        message: `initLimit allows ${tickMs * initLimit} ms, and syncing a follower takes about ${syncMs} ms`,
+        evidence: { snapshotBytes: bytes, syncMs, limitMs: tickMs * initLimit },
       }
     },
   }),
@@ -81,13 +82,13 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Use at least initLimit=10, syncLimit=5.',
     source: "Administrator's Guide: initLimit, syncLimit",
     *check(member, { release }) {
-      const init = numberOf(member, 'initLimit', release)
-      const sync = numberOf(member, 'syncLimit', release)
-      if (init !== null && sync !== null && init < sync) {
+      const initLimit = numberOf(member, 'initLimit', release)
+      const syncLimit = numberOf(member, 'syncLimit', release)
+      if (initLimit !== null && syncLimit !== null && initLimit < syncLimit) {
         yield {
           setting: member.settings.get('initLimit'),
-          message: `initLimit=${init} is below syncLimit=${sync}`,
-          evidence: { initLimit: init, syncLimit: sync },
+          message: `initLimit=${initLimit} is below syncLimit=${syncLimit}`,
+          evidence: { initLimit, syncLimit },
         }
       }
     },
@@ -103,13 +104,13 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: "LearnerHandler; Administrator's Guide: tickTime, syncLimit",
     *check(member, { release }) {
       if (!isEnsembleMember(member)) return
-      const tick = numberOf(member, 'tickTime', release)
-      const sync = numberOf(member, 'syncLimit', release)
-      if (tick === null || sync === null || tick * sync >= MIN_SYNC_LIMIT_MS) return
+      const tickMs = numberOf(member, 'tickTime', release)
+      const syncLimit = numberOf(member, 'syncLimit', release)
+      if (tickMs === null || syncLimit === null || tickMs * syncLimit >= MIN_SYNC_LIMIT_MS) return
       yield {
         setting: member.settings.get('syncLimit'),
-        message: `a follower is dropped after ${tick * sync} ms`,
-        evidence: { limitMs: tick * sync },
+        message: `a follower is dropped after ${tickMs * syncLimit} ms`,
+        evidence: { limitMs: tickMs * syncLimit },
       }
     },
   }),
@@ -123,13 +124,13 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Lower syncLimit.',
     source: "Administrator's Guide: tickTime, syncLimit",
     *check(member, { release }) {
-      const tick = numberOf(member, 'tickTime', release)
-      const sync = numberOf(member, 'syncLimit', release)
-      if (tick === null || sync === null || tick * sync <= MAX_SYNC_LIMIT_MS) return
+      const tickMs = numberOf(member, 'tickTime', release)
+      const syncLimit = numberOf(member, 'syncLimit', release)
+      if (tickMs === null || syncLimit === null || tickMs * syncLimit <= MAX_SYNC_LIMIT_MS) return
       yield {
         setting: member.settings.get('syncLimit'),
-        message: `detecting a dead leader takes up to ${tick * sync} ms`,
-        evidence: { limitMs: tick * sync },
+        message: `detecting a dead leader takes up to ${tickMs * syncLimit} ms`,
+        evidence: { limitMs: tickMs * syncLimit },
       }
     },
   }),
@@ -144,23 +145,23 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Set minSessionTimeout to two ticks or more.',
     source: 'SessionTrackerImpl',
     *check(member, { release }) {
-      const tick = numberOf(member, 'tickTime', release)
-      if (tick === null) return
-      const min = numberOf(member, 'minSessionTimeout', release)
-      const max = numberOf(member, 'maxSessionTimeout', release)
-      if (max !== null && max >= 0 && max < Math.min(2 * tick, MIN_PLAUSIBLE_SESSION_MS)) {
+      const tickMs = numberOf(member, 'tickTime', release)
+      if (tickMs === null) return
+      const minMs = numberOf(member, 'minSessionTimeout', release)
+      const maxMs = numberOf(member, 'maxSessionTimeout', release)
+      if (maxMs !== null && maxMs >= 0 && maxMs < Math.min(MIN_SESSION_TICKS * tickMs, MIN_PLAUSIBLE_SESSION_MS)) {
         yield {
           setting: member.settings.get('maxSessionTimeout'),
           level: 'HIGH',
-          message: `maxSessionTimeout=${max} limits every session to ${max} ms, so clients reconnect constantly`,
-          evidence: { maxMs: max, tickMs: tick },
-          remedy: `Specify minSessionTimeout and maxSessionTimeout in milliseconds: ${max} seconds are ${max * 1000}.`,
+          message: `maxSessionTimeout=${maxMs} limits every session to ${maxMs} ms, so clients reconnect constantly`,
+          evidence: { maxMs, tickMs },
+          remedy: `Specify minSessionTimeout and maxSessionTimeout in milliseconds: ${maxMs} seconds are ${maxMs * 1000}.`,
         }
-      } else if (min !== null && min >= 0 && min < 2 * tick) {
+      } else if (minMs !== null && minMs >= 0 && minMs < MIN_SESSION_TICKS * tickMs) {
         yield {
           setting: member.settings.get('minSessionTimeout'),
-          message: `minSessionTimeout=${min} is below two ticks (${2 * tick})`,
-          evidence: { minMs: min, tickMs: tick },
+          message: `minSessionTimeout=${minMs} is below two ticks (${MIN_SESSION_TICKS * tickMs})`,
+          evidence: { minMs, tickMs },
         }
       }
     },
@@ -186,14 +187,14 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     remedy: 'Set connectToLearnerMasterLimit=10.',
     source: 'Learner.connectToLeader',
     *check(member, { release }) {
-      const init = numberOf(member, 'initLimit', release)
-      const isLong = init !== null && init > LONG_INIT_LIMIT_TICKS
+      const initLimit = numberOf(member, 'initLimit', release)
+      const isLong = initLimit !== null && initLimit > LONG_INIT_LIMIT_TICKS
       const hasConnectLimit = (numberOf(member, 'connectToLearnerMasterLimit', release) ?? 0) > 0
       if (release.minor < 6 || !isLong || hasConnectLimit) return
       yield {
         setting: member.settings.get('initLimit'),
-        message: `connecting to an unreachable leader takes up to ${init} ticks`,
-        evidence: { initLimit: init },
+        message: `connecting to an unreachable leader takes up to ${initLimit} ticks`,
+        evidence: { initLimit },
       }
     },
   }),

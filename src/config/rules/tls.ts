@@ -8,19 +8,25 @@ import { fipsEffects } from '../security/fips.ts'
 import { ownEntries } from '../topology.ts'
 import { type MemberIssue, memberRule, type Rule } from './rule.ts'
 
-/** The private, loopback, carrier-grade NAT, link-local and documentation ranges. */
-const RESERVED_IPV4 =
-  /^(0|10|127|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|192\.0\.2|198\.51\.100|203\.0\.113)\./
+const RESERVED_IPV4_RANGES = {
+  currentNetwork: /^0\./,
+  loopback: /^127\./,
+  private: /^(10|172\.(1[6-9]|2\d|3[01])|192\.168)\./,
+  carrierGradeNat: /^100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\./,
+  linkLocal: /^169\.254\./,
+  documentation: /^(192\.0\.2|198\.51\.100|203\.0\.113)\./,
+}
+/** 2000::/3. */
+const GLOBAL_UNICAST_IPV6 = /^[23][0-9a-f]{3}:/
 const DOCUMENTATION_IPV6 = '2001:db8:'
 
 /** True for an IP literal outside the private ranges. */
 function isPublic(host: string): boolean {
   const v4 = ipv4(host)
-  if (v4 !== undefined) return !RESERVED_IPV4.test(v4)
+  if (v4 !== undefined) return !Object.values(RESERVED_IPV4_RANGES).some((range) => range.test(v4))
   const v6 = ipv6(unbracketed(host))
   if (v6 === undefined) return false
-  const isGlobalUnicast = /^[23]/.test(v6) && v6.split(':')[0]!.length === 4
-  return isGlobalUnicast && !v6.startsWith(DOCUMENTATION_IPV6)
+  return GLOBAL_UNICAST_IPV6.test(v6) && !v6.startsWith(DOCUMENTATION_IPV6)
 }
 
 function incompleteClientTls(member: Member, release: Release): readonly MemberIssue[] {
@@ -29,25 +35,31 @@ function incompleteClientTls(member: Member, release: Release): readonly MemberI
   // Before 3.9, port 0 disables the listener.
   const isPortOpen = port !== undefined && (port.value !== '0' || release.minor >= 9)
   const entries = release.minor >= 10 ? ownEntries(member) : []
-  const entry = entries.every(({ secureClient }) => secureClient != null) ? entries[0]?.setting : undefined
-  if (!isPortOpen && entry === undefined) return []
+  const tlsEntry = entries.every(({ secureClient }) => secureClient != null) ? entries[0]?.setting : undefined
+  if (!isPortOpen && tlsEntry === undefined) return []
 
-  const missing: string[] = []
-  if (!isNetty(member)) missing.push('serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory')
-  if (settingOf(member, 'ssl.keyStore.location') === undefined) missing.push('ssl.keyStore.location')
-  if (missing.length === 0) return []
+  const missingSettings: string[] = []
+  if (!isNetty(member)) missingSettings.push('serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory')
+  if (settingOf(member, 'ssl.keyStore.location') === undefined) missingSettings.push('ssl.keyStore.location')
+  if (missingSettings.length === 0) return []
 
   const subject = port === undefined ? 'a TLS client address' : 'secureClientPort'
-  return [{ setting: port ?? entry, message: `${subject} needs ${missing.join(' and ')}`, evidence: { missing } }]
+  return [
+    {
+      setting: port ?? tlsEntry,
+      message: `${subject} needs ${missingSettings.join(' and ')}`,
+      evidence: { missing: missingSettings },
+    },
+  ]
 }
 
 function incompleteQuorumTls(member: Member, release: Release): readonly MemberIssue[] {
   if (!isSince(release, '3.5.5') || !isOn(member, 'sslQuorum', release)) return []
-  const required = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location']
-  const missing = required.filter((key) => settingOf(member, key) === undefined)
-  if (missing.length === 0) return []
-  const message = `sslQuorum needs ${missing.join(' and ')}`
-  return [{ setting: settingOf(member, 'sslQuorum'), message, evidence: { missing } }]
+  const requiredKeys = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location']
+  const missingSettings = requiredKeys.filter((key) => settingOf(member, key) === undefined)
+  if (missingSettings.length === 0) return []
+  const message = `sslQuorum needs ${missingSettings.join(' and ')}`
+  return [{ setting: settingOf(member, 'sslQuorum'), message, evidence: { missing: missingSettings } }]
 }
 
 export const TLS_RULES: readonly Rule[] = [
@@ -61,15 +73,16 @@ export const TLS_RULES: readonly Rule[] = [
     remedy: 'Enable sslQuorum or quorum SASL, or use a private network.',
     source: 'CVE-2018-8012',
     *check(member, { release, facts }) {
-      const guarded = isOn(member, 'sslQuorum', release) || isOn(member, 'quorum.auth.serverRequireSasl', release)
-      if (guarded) return
+      const authenticatesPeers =
+        isOn(member, 'sslQuorum', release) || isOn(member, 'quorum.auth.serverRequireSasl', release)
+      if (authenticatesPeers) return
       const hosts = [...member.ensemble.servers.values()].flatMap(({ addresses }) => addresses.map(({ host }) => host))
-      const open = [...new Set(hosts)].filter((host) => (facts.addresses.get(host) ?? [host]).some(isPublic))
-      if (open.length > 0) {
+      const publicHosts = [...new Set(hosts)].filter((host) => (facts.addresses.get(host) ?? [host]).some(isPublic))
+      if (publicHosts.length > 0) {
         yield {
           key: 'sslQuorum',
-          message: `the quorum ports of ${open.join(', ')} are on public addresses without authentication`,
-          evidence: { hosts: open },
+          message: `the quorum ports of ${publicHosts.join(', ')} are on public addresses without authentication`,
+          evidence: { hosts: publicHosts },
         }
       }
     },
@@ -97,17 +110,17 @@ export const TLS_RULES: readonly Rule[] = [
     source: 'zkops help roll',
     *check(member, { release }) {
       if (!isSince(release, '3.5.5')) return
-      const ssl = isOn(member, 'sslQuorum', release)
-      const unified = isOn(member, 'portUnification', release)
+      const usesTls = isOn(member, 'sslQuorum', release)
+      const acceptsBoth = isOn(member, 'portUnification', release)
       const store = settingOf(member, 'ssl.quorum.keyStore.location')
-      if (store !== undefined && !ssl && !unified) {
+      if (store !== undefined && !usesTls && !acceptsBoth) {
         yield { setting: store, message: 'quorum stores are configured, but sslQuorum is off' }
       }
-      if (unified) {
+      if (acceptsBoth) {
         yield {
           setting: settingOf(member, 'portUnification'),
           message: 'portUnification=true: plaintext is still accepted between servers',
-          evidence: { sslQuorum: ssl },
+          evidence: { sslQuorum: usesTls },
         }
       }
     },
@@ -164,14 +177,14 @@ export const TLS_RULES: readonly Rule[] = [
     source: 'configuration parameters',
     *check(member, { release }) {
       if (release.minor < 7 || !isOn(member, 'sslQuorum', release)) return
-      const missing = ['leader.closeSocketAsync', 'learner.closeSocketAsync'].filter(
+      const missingSettings = ['leader.closeSocketAsync', 'learner.closeSocketAsync'].filter(
         (key) => !isOn(member, key, release),
       )
-      if (missing.length > 0) {
+      if (missingSettings.length > 0) {
         yield {
-          key: missing[0],
-          message: `sslQuorum is enabled without ${missing.join(' and ')}`,
-          evidence: { missing },
+          key: missingSettings[0],
+          message: `sslQuorum is enabled without ${missingSettings.join(' and ')}`,
+          evidence: { missing: missingSettings },
         }
       }
     },

@@ -1,15 +1,13 @@
 /* Lint rules about how transaction logs are synced, extended and rolled. */
 
 import { numberOf, settingOf } from '../member.ts'
-import { DEFAULT_PRE_ALLOC_KIB } from '../profiles/space.ts'
+import { DEFAULT_PRE_ALLOC_KIB, DEFAULT_SNAP_COUNT, MIN_RETAINED_SNAPSHOTS } from '../profiles/space.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
 const MAX_FSYNC_THRESHOLD_MS = 1000
 const MIN_PRE_ALLOC_KIB = 1024
 const MIN_SNAP_COUNT = 10_000
-const DEFAULT_SNAP_COUNT = 100_000
 const MAX_SNAP_COUNT_ON_HDD = 1_000_000
-const MIN_RETAINED_SNAPSHOTS = 3
 
 export const TRANSACTION_LOG_RULES: readonly Rule[] = [
   memberRule({
@@ -36,9 +34,10 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       const threshold = numberOf(member, 'fsync.warningthresholdms', release)
       const setting = settingOf(member, 'fsync.warningthresholdms')
       if (threshold === null || setting === undefined) return
-      const tick = numberOf(member, 'tickTime', release)
-      const sync = numberOf(member, 'syncLimit', release)
-      const halfSyncLimitMs = tick === null || sync === null ? Number.POSITIVE_INFINITY : (tick * sync) / 2
+      const tickMs = numberOf(member, 'tickTime', release)
+      const syncLimit = numberOf(member, 'syncLimit', release)
+      const halfSyncLimitMs =
+        tickMs === null || syncLimit === null ? Number.POSITIVE_INFINITY : (tickMs * syncLimit) / 2
       if (threshold > MAX_FSYNC_THRESHOLD_MS || threshold >= halfSyncLimitMs) {
         yield {
           setting,
@@ -59,14 +58,14 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     source: 'FileTxnLog; configuration parameters',
     *check(member, { release }) {
       const limit = numberOf(member, 'txnLogSizeLimitInKb', release)
-      const step = numberOf(member, 'preAllocSize', release)
-      if (release.minor < 6 || limit === null || step === null) return
+      const preAllocKb = numberOf(member, 'preAllocSize', release)
+      if (release.minor < 6 || limit === null || preAllocKb === null) return
       const isDisabled = limit <= 0
-      if (isDisabled || limit >= 2 * step) return
+      if (isDisabled || limit >= 2 * preAllocKb) return
       yield {
         setting: settingOf(member, 'txnLogSizeLimitInKb'),
-        message: `txnLogSizeLimitInKb=${limit} is less than twice preAllocSize=${step}`,
-        evidence: { limitKb: limit, preAllocKb: step },
+        message: `txnLogSizeLimitInKb=${limit} is less than twice preAllocSize=${preAllocKb}`,
+        evidence: { limitKb: limit, preAllocKb },
       }
     },
   }),
@@ -82,17 +81,22 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     source: 'FilePadding',
     *check(member, { release }) {
       const setting = settingOf(member, 'preAllocSize')
-      const step = numberOf(member, 'preAllocSize', release)
+      const preAllocKb = numberOf(member, 'preAllocSize', release)
       const count = numberOf(member, 'snapCount', release)
-      if (setting === undefined || step === null || step <= 0) return
+      if (setting === undefined || preAllocKb === null || preAllocKb <= 0) return
+      // At an assumed 1 KB per transaction, the number of transactions is also the size of a log in KB.
       const expectedKb = count ?? DEFAULT_SNAP_COUNT
-      if (step < MIN_PRE_ALLOC_KIB) {
-        yield { setting, message: `preAllocSize=${step} KB: logs are extended too often`, evidence: { kb: step } }
-      } else if (step > Math.max(DEFAULT_PRE_ALLOC_KIB, expectedKb)) {
+      if (preAllocKb < MIN_PRE_ALLOC_KIB) {
         yield {
           setting,
-          message: `preAllocSize=${step} KB is more than a log of ${count} transactions of 1 KB`,
-          evidence: { kb: step, expectedKb },
+          message: `preAllocSize=${preAllocKb} KB: logs are extended too often`,
+          evidence: { kb: preAllocKb },
+        }
+      } else if (preAllocKb > Math.max(DEFAULT_PRE_ALLOC_KIB, expectedKb)) {
+        yield {
+          setting,
+          message: `preAllocSize=${preAllocKb} KB is more than a log of ${count} transactions of 1 KB`,
+          evidence: { kb: preAllocKb, expectedKb },
         }
       }
     },
@@ -111,14 +115,15 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       const setting = settingOf(member, 'snapCount')
       const count = numberOf(member, 'snapCount', release)
       if (setting === undefined || count === null) return
-      const slow = facts.directories.get(member.settings.get('dataLogDir')?.value ?? '')?.rotational === true
+      const isOnSpinningDisk =
+        facts.directories.get(member.settings.get('dataLogDir')?.value ?? '')?.rotational === true
       if (count < MIN_SNAP_COUNT) {
         yield {
           setting,
           message: `snapCount=${count}: a snapshot every ${Math.floor(count / 2)} to ${count} writes`,
           evidence: { count },
         }
-      } else if (count > MAX_SNAP_COUNT_ON_HDD && slow) {
+      } else if (count > MAX_SNAP_COUNT_ON_HDD && isOnSpinningDisk) {
         yield {
           setting,
           message: `snapCount=${count} on a spinning disk: startup replays up to ${count} writes`,
@@ -138,24 +143,28 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     remedy: 'Free space, purge more often, or use a larger device.',
     source: "Administrator's Guide: Ongoing Data Directory Cleanup; PurgeTxnLog, FilePadding",
     *check(member, { release, facts }) {
-      const data = member.settings.get('dataDir')?.value
-      const log = member.settings.get('dataLogDir')?.value ?? data
+      const dataDir = member.settings.get('dataDir')?.value
+      const logDir = member.settings.get('dataLogDir')?.value ?? dataDir
       const logBytes = (numberOf(member, 'preAllocSize', release) ?? DEFAULT_PRE_ALLOC_KIB) * 1024
-      const snapshotBytes = facts.directories.get(data ?? '')?.snapshotBytes ?? 0
-      const retained = Math.max(MIN_RETAINED_SNAPSHOTS, numberOf(member, 'autopurge.snapRetainCount', release) ?? 0)
+      const snapshotBytes = facts.directories.get(dataDir ?? '')?.snapshotBytes ?? 0
+      const retainedSnapshots = Math.max(
+        MIN_RETAINED_SNAPSHOTS,
+        numberOf(member, 'autopurge.snapRetainCount', release) ?? 0,
+      )
       // Allow for two more files of each kind before the next purge.
-      const files = retained + 2
+      const fileCount = retainedSnapshots + 2
       const needs = [
-        [data, files * (snapshotBytes + 1)],
-        [log, files * logBytes],
+        // The extra byte keeps the requirement above zero if there is no snapshot yet.
+        [dataDir, fileCount * (snapshotBytes + 1)],
+        [logDir, fileCount * logBytes],
       ] as const
-      for (const [directory, needed] of needs) {
-        const free = facts.directories.get(directory ?? '')?.freeBytes
-        if (free == null || free >= needed) continue
+      for (const [directory, neededBytes] of needs) {
+        const freeBytes = facts.directories.get(directory ?? '')?.freeBytes
+        if (freeBytes == null || freeBytes >= neededBytes) continue
         yield {
-          key: directory === log ? 'dataLogDir' : 'dataDir',
-          message: `${directory} has ${free} bytes free, but needs at least ${needed}`,
-          evidence: { freeBytes: free, neededBytes: needed },
+          key: directory === logDir ? 'dataLogDir' : 'dataDir',
+          message: `${directory} has ${freeBytes} bytes free, but needs at least ${neededBytes}`,
+          evidence: { freeBytes, neededBytes },
         }
       }
     },

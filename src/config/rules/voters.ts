@@ -8,16 +8,21 @@ import { isSince } from '../release.ts'
 import { domainsOf, hostKind } from '../topology.ts'
 import { type MemberIssue, memberRule, type Rule } from './rule.ts'
 
+const MAX_RECOMMENDED_VOTERS = 7
+
+const isMinority = (count: number, total: number): boolean => count < total / 2
+
 /** A host is a failure domain too. Loopback addresses mark a test ensemble, and groups have their own quorum rule. */
 function* sharedHosts({ ensemble }: Member): Iterable<MemberIssue> {
   const voters = votersOf(ensemble)
   if (voters.length < 3 || ensemble.groups.size > 0) return
-  for (const [host, inside] of groupBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
-    if (hostKind(host) !== 'other' || 2 * inside.length < voters.length) continue
+  for (const [host, hostVoters] of groupBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
+    if (hostKind(host) !== 'other' || isMinority(hostVoters.length, voters.length)) continue
     yield {
-      setting: inside[1]!.setting,
-      message: `the host ${host} has ${inside.length} of ${voters.length} voters: losing it breaks the quorum`,
-      evidence: { domain: host, voters: inside.map(({ id }) => String(id)) },
+      // The second entry is the first that repeats the host.
+      setting: hostVoters[1]!.setting,
+      message: `the host ${host} has ${hostVoters.length} of ${voters.length} voters: losing it breaks the quorum`,
+      evidence: { domain: host, voters: hostVoters.map(({ id }) => String(id)) },
       remedy: 'Run each voter on its own host.',
     }
   }
@@ -35,8 +40,8 @@ export const VOTER_RULES: readonly Rule[] = [
     source: 'QuorumMaj',
     *check(member, { release }) {
       const voters = votersOf(member.ensemble)
-      const oracle = isSince(release, '3.8.0') && member.settings.has('oraclePath')
-      if (voters.length === 2 && !oracle && member.ensemble.groups.size === 0) {
+      const hasOracle = isSince(release, '3.8.0') && member.settings.has('oraclePath')
+      if (voters.length === 2 && !hasOracle && member.ensemble.groups.size === 0) {
         yield {
           message: 'two voters: when either is down there is no quorum',
           evidence: { voters: voters.map(({ id }) => String(id)) },
@@ -94,7 +99,7 @@ export const VOTER_RULES: readonly Rule[] = [
     source: 'observers guide',
     *check(member) {
       const voters = votersOf(member.ensemble)
-      if (voters.length > 7) {
+      if (voters.length > MAX_RECOMMENDED_VOTERS) {
         yield {
           message: `${voters.length} voters slow down every write; observers can also serve reads`,
           evidence: { voters: voters.length },
@@ -116,11 +121,11 @@ export const VOTER_RULES: readonly Rule[] = [
       if (facts.zones.size === 0) return
       const domains = domainsOf(member, facts)
       const byDomain = groupBy(domains.keys(), (id) => domains.get(id))
-      for (const [domain, inside] of byDomain) {
-        if (byDomain.size <= 2 || 2 * inside.length < domains.size) continue
+      for (const [domain, domainVoters] of byDomain) {
+        if (byDomain.size <= 2 || isMinority(domainVoters.length, domains.size)) continue
         yield {
-          message: `${domain} contains ${inside.length} of ${domains.size} voters: losing it breaks the quorum`,
-          evidence: { domain, voters: inside.map(String) },
+          message: `${domain} contains ${domainVoters.length} of ${domains.size} voters: losing it breaks the quorum`,
+          evidence: { domain, voters: domainVoters.map(String) },
         }
       }
     },
