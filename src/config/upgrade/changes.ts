@@ -13,13 +13,13 @@ import { type LookUp, settingChanges } from './settings.ts'
  */
 export function changesBetween(from: Release, to: Release, lookUp: LookUp = () => undefined): readonly Finding[] {
   const targets = releasesIn(to)
-  const all = targets.flatMap((target) =>
+  const targetFindings = targets.flatMap((target) =>
     [...knownProblems(from, target), ...settingChanges(from, target, lookUp)].map((finding) => ({ target, finding })),
   )
-  return [...groupBy(all, ({ finding }) => finding.message).values()].map((same) => {
-    const { finding } = same[0]!
-    const affectsAll = same.length === targets.length
-    const name = affectsAll ? to.name : releaseRanges(same.map(({ target }) => target))
+  return [...groupBy(targetFindings, ({ finding }) => finding.message).values()].map((occurrences) => {
+    const { finding } = occurrences[0]!
+    const affectsAll = occurrences.length === targets.length
+    const name = affectsAll ? to.name : releaseRanges(occurrences.map(({ target }) => target))
     const severity = finding.severity === 'error' && !affectsAll ? 'warning' : finding.severity
     return { ...finding, severity, message: finding.message.replace('{to}', name) }
   })

@@ -26,10 +26,13 @@ export function downgradeRefusal(
   accept: readonly string[],
 ): Refusal | null {
   const target = nearestRelease(to)!
-  const wanted = versionOf(to)!
-  const newer = members.filter(({ version }) => compareVersions(versionOf(version ?? '') ?? wanted, wanted) > 0)
-  const refuse = (reasonOf: (member: RunningRelease, to: Release) => string | undefined): Refusal | undefined => {
-    const member = newer.find((candidate) => reasonOf(candidate, target) !== undefined)
+  const targetVersion = versionOf(to)!
+  const newerMembers = members.filter(({ version }) => {
+    const runningVersion = versionOf(version ?? '')
+    return runningVersion !== undefined && compareVersions(runningVersion, targetVersion) > 0
+  })
+  const refuse = (reasonOf: (member: RunningRelease, release: Release) => string | undefined): Refusal | undefined => {
+    const member = newerMembers.find((candidate) => reasonOf(candidate, target) !== undefined)
     if (member === undefined) return undefined
     const { id, version } = member
     return refusal('downgrade', `server ${id} runs ${version}, and ${reasonOf(member, target)}`, {
@@ -38,13 +41,13 @@ export function downgradeRefusal(
     })
   }
 
-  const certainFailure = refuse(unreadable)
+  const certainFailure = refuse(incompatibilityOf)
   if (certainFailure !== undefined) return certainFailure
   if (accept.includes(DOWNGRADE)) return null
-  return refuse(risk) ?? null
+  return refuse(riskOf) ?? null
 }
 
-function unreadable({ version, compresses }: RunningRelease, to: Release): string | undefined {
+function incompatibilityOf({ version, compresses }: RunningRelease, to: Release): string | undefined {
   if (to.minor === 4 && nearestRelease(version!)!.minor > 4) {
     return `${to.name} does not start on transaction types that 3.5 added, such as those of container znodes. Export the znodes and import them into a new ensemble instead: zkops help znodes`
   }
@@ -52,7 +55,7 @@ function unreadable({ version, compresses }: RunningRelease, to: Release): strin
   return `${to.name} cannot read its compressed snapshots. Remove snapshot.compression.method, and wait until every member has written a new snapshot`
 }
 
-function risk({ version }: RunningRelease, to: Release): string | undefined {
+function riskOf({ version }: RunningRelease, to: Release): string | undefined {
   const from = nearestRelease(version!)!
   const proceed = `Take a backup, then pass --accept ${DOWNGRADE}`
   if (hasBehavior(from, 'appliesMultiCreate2') && !hasBehavior(to, 'appliesMultiCreate2')) {

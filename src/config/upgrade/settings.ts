@@ -20,9 +20,9 @@ const METRICS_PORT = 'metricsProvider.httpPort'
 const PURGE = 'autopurge.purgeInterval'
 
 /** `evidence.set` is the line of zoo.cfg that keeps the old behavior. */
-function keep(key: string, value: string): FindingDetails {
-  const set = `${key}=${value}`
-  return { key, evidence: { set }, remedy: `To keep the old behavior, set ${set}.` }
+function keepBehavior(key: string, value: string): FindingDetails {
+  const configLine = `${key}=${value}`
+  return { key, evidence: { set: configLine }, remedy: `To keep the old behavior, set ${configLine}.` }
 }
 
 /** In messages, `{to}` stands for the target release. */
@@ -30,10 +30,16 @@ export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Gen
   yield* adminChange(from, to, lookUp)
   if (lacksPrometheusPort(lookUp, to) && !lacksPrometheusPort(lookUp, from)) {
     const message = `{to} does not start with the Prometheus provider unless ${METRICS_PORT} or httpsPort is set`
-    yield upgradeFinding('roll.upgrade-metrics', 'warning', message, keep(METRICS_PORT, DEFAULT_PROMETHEUS_PORT))
+    yield upgradeFinding(
+      'roll.upgrade-metrics',
+      'warning',
+      message,
+      keepBehavior(METRICS_PORT, DEFAULT_PROMETHEUS_PORT),
+    )
   }
   const interval = purgeIntervalOf(lookUp(PURGE) ?? '0')
-  if (from.minor < 10 && to.minor >= 10 && interval?.writtenMs !== interval?.effectiveMs) {
+  const overflows = interval !== undefined && interval.writtenMs !== interval.effectiveMs
+  if (from.minor < 10 && to.minor >= 10 && overflows) {
     const message = `${PURGE} overflows in {to}, which can stop purging`
     yield upgradeFinding('roll.upgrade-purge', 'warning', message, { key: PURGE })
   }
@@ -56,7 +62,7 @@ function* adminChange(from: Release, to: Release, lookUp: LookUp): Generator<Fin
     ? `{to} starts an AdminServer on ${address}, port ${lookUp('admin.serverPort') ?? 8080}, which by default needs no login`
     : '{to} starts no AdminServer, so metrics, session lists and digests are available only through whitelisted four-letter commands'
   const isIntended = hasAdmin && (hostKind(address) === 'loopback' || isTrue(lookUp(ADMIN)))
-  const details = to.minor > 4 ? keep(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
+  const details = to.minor > 4 ? keepBehavior(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
   yield upgradeFinding('roll.upgrade-admin', isIntended ? 'info' : 'warning', message, details)
 }
 
@@ -66,28 +72,30 @@ function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Fin
   const after = fipsEffects(lookUp(key), to)
   if (after.refusesDigest && !before.refusesDigest && lookUp(JAAS_FILE) !== undefined) {
     const message = 'if the JAAS file uses DigestLoginModule, {to} refuses its DIGEST-MD5 logins unless fips-mode=false'
-    yield upgradeFinding('roll.upgrade-sasl', 'warning', message, keep(key, 'false'))
+    yield upgradeFinding('roll.upgrade-sasl', 'warning', message, keepBehavior(key, 'false'))
   }
   if (before.skipsHosts === after.skipsHosts) return
   const message = `unlike ${from.name}, {to} ${after.skipsHosts ? 'skips' : 'applies'} host name verification in quorum TLS`
   const severity = after.skipsHosts && isTrue(lookUp('sslQuorum')) ? 'warning' : 'info'
-  const details = after.skipsHosts ? keep(key, 'false') : { key, remedy: 'Check that certificates name their hosts.' }
+  const details = after.skipsHosts
+    ? keepBehavior(key, 'false')
+    : { key, remedy: 'Check that certificates name their hosts.' }
   yield upgradeFinding('roll.upgrade-defaults', severity, message, details)
 }
 
 /** Reports a key that the member sets, and that only one of the releases reads. */
 function* supportChange(spec: KeySpec, from: Release, to: Release, value: string): Generator<Finding> {
-  const { name: key, implied } = spec
+  const { name: key, implied: impliedValue } = spec
   const isRead = isReadBy(spec, to)
-  if (isRead === isReadBy(spec, from) || value === (implied ?? spec.default)) return
+  if (isRead === isReadBy(spec, from) || value === (impliedValue ?? spec.default)) return
   const message = `{to} ${isRead ? 'applies' : 'ignores'} ${key}, unlike ${from.name}`
   yield upgradeFinding('roll.upgrade-defaults', isRead || spec.until !== null ? 'info' : 'warning', message, { key })
 }
 
 function* defaultChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
-  const { name: key, implied } = spec
-  const before = isReadBy(spec, from) ? defaultOf(spec, from) : implied
-  const after = isReadBy(spec, to) ? defaultOf(spec, to) : implied
+  const { name: key, implied: impliedValue } = spec
+  const before = isReadBy(spec, from) ? defaultOf(spec, from) : impliedValue
+  const after = isReadBy(spec, to) ? defaultOf(spec, to) : impliedValue
   const hasChanged = before != null && after != null && before !== after
   const isUnused = key.startsWith('metricsProvider.') && lookUp('metricsProvider.className') === undefined
   if (!hasChanged || isUnused) return
@@ -95,9 +103,9 @@ function* defaultChange(spec: KeySpec, from: Release, to: Release, lookUp: LookU
   const message = `the default of ${key} changes from "${before}" in ${from.name} to "${after}" in {to}`
   if (key === '4lw.commands.whitelist' && after === 'srvr') {
     const effect = `${message}, which refuses other four-letter commands such as ruok and mntr`
-    const set = `${key}=srvr,mntr,ruok,conf,isro`
-    const remedy = `Allow the commands that your monitoring uses, as in ${set}.`
-    yield upgradeFinding('roll.upgrade-words', 'warning', effect, { key, evidence: { set }, remedy })
+    const configLine = `${key}=srvr,mntr,ruok,conf,isro`
+    const remedy = `Allow the commands that your monitoring uses, as in ${configLine}.`
+    yield upgradeFinding('roll.upgrade-words', 'warning', effect, { key, evidence: { set: configLine }, remedy })
   } else {
     yield upgradeFinding('roll.upgrade-defaults', 'info', message, keepDefault(spec, before, to))
   }
@@ -109,5 +117,5 @@ function keepDefault(spec: KeySpec, oldDefault: string, to: Release): FindingDet
   if (spec.place === 'flag') {
     return { key, remedy: `To keep the old behavior, pass the JVM flag -D${key}=${oldDefault}.` }
   }
-  return keep(key, oldDefault)
+  return keepBehavior(key, oldDefault)
 }
