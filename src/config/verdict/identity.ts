@@ -1,18 +1,19 @@
 import { attempt } from '../../support/errors.ts'
+import { isProblem } from '../files/problem.ts'
 import { isAnyLocal, type SocketAddress, sameSocketAddress, socketAddressText } from '../java/inet.ts'
 import { configError, illegalArgument, JavaError, javaPath, parseInt64 } from '../java/values.ts'
 
 /** Parses an existing myid file. Like the server's parser, throws for anything but a bare number. */
 export function readMyId(
-  state: { readonly line: string | null } | 'denied' | 'directory' | 'special',
+  myid: { readonly line: string | null } | 'denied' | 'directory' | 'special',
   dataDir: string,
 ): bigint {
-  if (typeof state === 'string') {
-    const reason = state === 'denied' ? 'Permission denied' : 'Is a directory'
+  if (isProblem(myid)) {
+    const reason = myid === 'denied' ? 'Permission denied' : 'Is a directory'
     throw new JavaError('FileNotFoundException', `${javaPath(`${dataDir}/myid`)} (${reason})`)
   }
-  const id = attempt(() => parseInt64(state.line ?? ''))
-  if (id === undefined) throw illegalArgument(`serverid ${state.line} is not a number`)
+  const id = attempt(() => parseInt64(myid.line ?? ''))
+  if (id === undefined) throw illegalArgument(`serverid ${myid.line} is not a number`)
   return id
 }
 
@@ -21,13 +22,13 @@ export function checkOwnClientAddress(
   kind: 'client' | 'secure client',
   id: bigint,
   staticAddress: SocketAddress,
-  dynamic: SocketAddress,
+  entryAddress: SocketAddress,
 ): void {
   const matches = isAnyLocal(staticAddress)
-    ? staticAddress.port === dynamic.port
-    : sameSocketAddress(staticAddress, dynamic)
+    ? staticAddress.port === entryAddress.port
+    : sameSocketAddress(staticAddress, entryAddress)
   if (matches) return
   throw configError(
-    `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(staticAddress)} is different from ${kind} address found in dynamic file: ${socketAddressText(dynamic)}`,
+    `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(staticAddress)} is different from ${kind} address found in dynamic file: ${socketAddressText(entryAddress)}`,
   )
 }

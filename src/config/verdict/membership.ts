@@ -14,8 +14,8 @@ export interface Membership {
 }
 
 export interface MembershipOptions extends LineContext {
-  /** Allows other keys, because the input is the static file. */
-  readonly compatible: boolean
+  /** The static file may have other keys than those of the membership. */
+  readonly isStaticFile: boolean
   readonly standaloneEnabled: boolean
   readonly oraclePath: boolean
 }
@@ -24,11 +24,11 @@ export interface MembershipOptions extends LineContext {
 export function readMembership(pairs: Pairs, options: MembershipOptions): Membership {
   for (const [key] of pairs) {
     const name = javaTrim(key)
-    const known = isGrouping(name) || name.startsWith('server.') || name === 'version'
-    if (!known && !options.compatible) throw configError(`Unrecognised parameter: ${name}`)
+    const isMembershipKey = isGrouping(name) || name.startsWith('server.') || name === 'version'
+    if (!isMembershipKey && !options.isStaticFile) throw configError(`Unrecognised parameter: ${name}`)
   }
-  const hierarchical = isHierarchical(pairs) && !options.oraclePath
-  const membership = readVerifier(pairs, hierarchical, options)
+  const usesGroups = isHierarchical(pairs) && !options.oraclePath
+  const membership = readVerifier(pairs, usesGroups, options)
   const { servers, voters } = membership
   const observers = servers.size - voters
   if (voters === 0) {
@@ -51,21 +51,22 @@ export function isGrouping(key: string): boolean {
 }
 
 /** QuorumMaj, QuorumHierarchical and QuorumOracleMaj, as 3.5 and later build them. */
-export function readVerifier(pairs: Pairs, hierarchical: boolean, context: LineContext): Membership {
+export function readVerifier(pairs: Pairs, usesGroups: boolean, context: LineContext): Membership {
   const servers = new Map<bigint, ServerSpec>()
-  const groups = new Map<bigint, bigint>()
+  const groupByServer = new Map<bigint, bigint>()
   const weights = new Map<bigint, bigint>()
   for (const [key, value] of pairs) {
     if (key.startsWith('server.')) {
       const id = numberAfterDot(key)
       servers.set(id, parseServerLine(id, value, context))
-    } else if (hierarchical && isGrouping(key)) {
-      readGrouping(key, value, groups, weights)
+    } else if (usesGroups && isGrouping(key)) {
+      readGrouping(key, value, groupByServer, weights)
     } else if (key === 'version') {
+      // The version is only validated.
       parseInt64(value, 16)
     }
   }
-  if (hierarchical) checkGroups(servers, groups, weights)
+  if (usesGroups) checkGroups(servers, groupByServer, weights)
   const voters = [...servers.values()].filter(({ role }) => role === 'participant').length
   return { servers, voters }
 }
@@ -75,7 +76,12 @@ function numberAfterDot(key: string): bigint {
 }
 
 /** Parses one `group.N` or `weight.N` entry. */
-function readGrouping(key: string, value: string, groups: Map<bigint, bigint>, weights: Map<bigint, bigint>): void {
+function readGrouping(
+  key: string,
+  value: string,
+  groupByServer: Map<bigint, bigint>,
+  weights: Map<bigint, bigint>,
+): void {
   const id = numberAfterDot(key)
   if (key.startsWith('weight')) {
     weights.set(id, parseInt64(value))
@@ -83,34 +89,36 @@ function readGrouping(key: string, value: string, groups: Map<bigint, bigint>, w
   }
   for (const member of javaSplit(value, ':')) {
     const sid = parseInt64(member)
-    if (groups.has(sid)) throw configError(`Server ${sid}is in multiple groups`)
-    groups.set(sid, id)
+    // The server's message lacks the space too.
+    if (groupByServer.has(sid)) throw configError(`Server ${sid}is in multiple groups`)
+    groupByServer.set(sid, id)
   }
 }
 
 function checkGroups(
   servers: ReadonlyMap<bigint, ServerSpec>,
-  groups: ReadonlyMap<bigint, bigint>,
+  groupByServer: ReadonlyMap<bigint, bigint>,
   weights: Map<bigint, bigint>,
 ): void {
   for (const id of longMapOrder(servers.keys())) {
     if (servers.get(id)!.role !== 'participant') continue
-    if (!groups.has(id)) throw configError(`Server ${id}is not in a group`)
+    // The server's message lacks the space too.
+    if (!groupByServer.has(id)) throw configError(`Server ${id}is not in a group`)
     if (!weights.has(id)) weights.set(id, 1n)
   }
-  computeGroupWeights(groups, weights)
+  computeGroupWeights(groupByServer, weights)
 }
 
 /** computeGroupWeight: an id that is in a group but has no weight causes a NullPointerException. */
-function computeGroupWeights(groups: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
+function computeGroupWeights(groupByServer: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
   const sums = new Map<bigint, bigint | undefined>()
   const nullLong = (method: string) =>
     new JavaError(
       'NullPointerException',
       `Cannot invoke "java.lang.Long.longValue()" because the return value of "${method}" is null`,
     )
-  for (const id of longMapOrder(groups.keys())) {
-    const group = groups.get(id)!
+  for (const id of longMapOrder(groupByServer.keys())) {
+    const group = groupByServer.get(id)!
     const weight = weights.get(id)
     if (!sums.has(group)) {
       sums.set(group, weight)
@@ -136,12 +144,12 @@ const UDP_ELECTION = 0
 export class OldMembership {
   private readonly voters = new Map<bigint, ServerSpec>()
   private readonly observers = new Map<bigint, ServerSpec>()
-  private readonly groups = new Map<bigint, bigint>()
+  private readonly groupByServer = new Map<bigint, bigint>()
   private readonly weights = new Map<bigint, bigint>()
 
-  line(key: string, value: string, context: Pick<LineContext, 'release' | 'lookup'>): void {
+  readEntry(key: string, value: string, context: Pick<LineContext, 'release' | 'lookup'>): void {
     if (isGrouping(key)) {
-      readGrouping(key, value, this.groups, this.weights)
+      readGrouping(key, value, this.groupByServer, this.weights)
       return
     }
     const id = numberAfterDot(key)
@@ -159,14 +167,14 @@ export class OldMembership {
 
     requireQuorumLimits(values)
     if (values.get('electionAlg') !== UDP_ELECTION) this.checkElectionPorts()
-    if (this.groups.size > 0) this.checkGroups()
+    if (this.groupByServer.size > 0) this.checkGroups()
 
     const dataDir = values.get('dataDir') as string
-    const state = myid(dataDir)
-    if (state === 'missing' || state === 'hidden') {
+    const myidFile = myid(dataDir)
+    if (myidFile === 'missing' || myidFile === 'hidden') {
       throw illegalArgument(`${javaPath(`${dataDir}/myid`)} file is missing`)
     }
-    readMyId(state, dataDir)
+    readMyId(myidFile, dataDir)
   }
 
   private checkElectionPorts(): void {
@@ -177,10 +185,10 @@ export class OldMembership {
   }
 
   private checkGroups(): void {
-    if (this.voters.size !== this.groups.size) throw configError('Every server must be in exactly one group')
+    if (this.voters.size !== this.groupByServer.size) throw configError('Every server must be in exactly one group')
     for (const id of this.voters.keys()) {
       if (!this.weights.has(id)) this.weights.set(id, 1n)
     }
-    computeGroupWeights(this.groups, this.weights)
+    computeGroupWeights(this.groupByServer, this.weights)
   }
 }

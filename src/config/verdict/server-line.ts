@@ -48,43 +48,41 @@ export interface LineContext {
 
 /** Throws what the server's parser throws. */
 export function parseServerLine(id: bigint, value: string, context: LineContext): ServerSpec {
-  return context.release.minor === 4 ? parseOld(id, value) : parseNew(id, value, context)
+  return context.release.minor === 4 ? parse34(id, value) : parseSince35(id, value, context)
 }
 
-function parseOld(id: bigint, value: string): ServerSpec {
+function parse34(id: bigint, value: string): ServerSpec {
   const parts = splitBracketed(value, ']:') ?? javaSplit(value, ':')
   const host = part(parts, 0)
   const quorumPort = parseInt32(part(parts, 1))
-  const electionPort = parts.length > 2 ? parseInt32(parts[2]!) : null
-  let role: Role = 'participant'
-  if (parts.length > 3) {
-    const known = roleOf(parts[3]!)
-    if (known === undefined) throw configError(`Unrecognised peertype: ${value}`)
-    role = known
-  }
+  const [, , electionText, roleText] = parts
+  const electionPort = electionText === undefined ? null : parseInt32(electionText)
+  const role = roleOf(roleText ?? 'participant')
+  if (role === undefined) throw configError(`Unrecognised peertype: ${value}`)
+
   checkPort(quorumPort)
   const hasElection = electionPort !== null && electionPort > 0
   if (hasElection) checkPort(electionPort)
   const addresses = [{ host, quorumPort, electionPort: hasElection ? electionPort : null }]
-  return { id, addresses, role, roleGiven: parts.length > 3, client: null }
+  return { id, addresses, role, roleGiven: roleText !== undefined, client: null }
 }
 
 /** The order of the checks is the server's, because it decides which error is reported. */
-function parseNew(id: bigint, value: string, context: LineContext): ServerSpec {
+function parseSince35(id: bigint, value: string, context: LineContext): ServerSpec {
   const { minor } = context.release
   const allowsMultiple = minor >= 6
-  const servers = part(javaSplit(value, ';'), 0)
-  const list = allowsMultiple ? javaSplit(servers, '|') : [servers]
+  const peerSection = part(javaSplit(value, ';'), 0)
+  const peerAddresses = allowsMultiple ? javaSplit(peerSection, '|') : [peerSection]
   // 3.5 checks the form of the peer address before it reads the client address.
-  if (!allowsMultiple) peerParts(servers, value, minor)
+  if (!allowsMultiple) peerParts(peerSection, value, minor)
   const clients = clientAddresses(value, context)
-  if (allowsMultiple && !context.multiAddress && list.length > 1) {
+  if (allowsMultiple && !context.multiAddress && peerAddresses.length > 1) {
     throw configError(`Multiple address feature is disabled, but multiple addresses were specified for sid ${id}`)
   }
 
   const addresses: MemberAddress[] = []
   let role: Role | undefined
-  for (const address of list) {
+  for (const address of peerAddresses) {
     const parts = peerParts(address, value, minor)
     addresses.push(memberAddress(id, parts, context))
     const [, , , roleText] = parts
@@ -130,10 +128,10 @@ function memberAddress(
 }
 
 /** Parses the role of an address, which must agree with that of the earlier addresses. */
-function commonRole(earlier: Role | undefined, text: string, minor: number): Role {
+function commonRole(earlierRole: Role | undefined, text: string, minor: number): Role {
   const role = roleOf(minor >= 6 ? javaTrim(text) : text)
   if (role === undefined) throw configError(`Unrecognised peertype: ${text}`)
-  if (earlier !== undefined && earlier !== role) {
+  if (earlierRole !== undefined && earlierRole !== role) {
     throw configError(`Multiple addresses should have similar roles: PARTICIPANT vs ${role.toUpperCase()}`)
   }
   return role
@@ -156,7 +154,8 @@ function clientPart(text: string, entry: string, { release }: LineContext): Host
   if (parts.length > 2) throw formatError(entry, release.minor)
   const host = parts.length === 2 ? parts[0]! : '0.0.0.0'
   // In 3.7 to 3.9, the message prints a field that is still null.
-  const port = portOf(part(parts, parts.length - 1), release.minor >= 7 && release.minor <= 9 ? 'null' : host)
+  const hostInMessage = release.minor >= 7 && release.minor <= 9 ? 'null' : host
+  const port = portOf(part(parts, parts.length - 1), hostInMessage)
   checkPort(port)
   return { host, port }
 }
@@ -171,8 +170,10 @@ function portOf(text: string, host: string): number {
 function hostAndPorts(text: string, minor: number): readonly string[] {
   if (!text.startsWith('[')) return javaSplit(text, ':')
   if (minor === 5) return splitBracketed(text, ']:')!
-  if (text.indexOf(']') + 2 === text.length) throw configError(`${text} doesn't have a port after colon`)
-  if (text.endsWith(']') && text.indexOf(']') === text.length - 1) return [text.replace(/[[\]]/g, '')]
+  // The server assumes that the character after the bracket is a colon.
+  const bracketAt = text.indexOf(']')
+  if (bracketAt + ']:'.length === text.length) throw configError(`${text} doesn't have a port after colon`)
+  if (bracketAt === text.length - 1) return [text.replace(/[[\]]/g, '')]
   return splitBracketed(text, ']')!
 }
 
@@ -181,7 +182,7 @@ function splitBracketed(text: string, close: ']' | ']:'): readonly string[] | un
   if (!text.startsWith('[')) return undefined
   const at = text.indexOf(close)
   if (at < 0) throw configError(`${text} starts with '[' but has no matching ']:'`)
-  return [text.slice(1, at), ...javaSplit(text.slice(at + 2), ':')]
+  return [text.slice(1, at), ...javaSplit(text.slice(at + ']:'.length), ':')]
 }
 
 function roleOf(text: string): Role | undefined {
