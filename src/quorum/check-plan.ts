@@ -14,6 +14,7 @@ import {
   type Members,
   type Membership,
   membersOf,
+  NO_MEMBERS,
   type QuorumSystem,
   quorumSystem,
   subsetsOf,
@@ -100,41 +101,52 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const systems = new Map<Membership, QuorumSystem>()
   const systemOf = (membership: Membership): QuorumSystem =>
     getOrInsert(systems, membership, () => quorumSystem(membership, universe))
-  const all = (1 << universe.length) - 1
-  const running = all & ~membersOf(universe, plan.down)
-  const wiped = running & membersOf(universe, plan.empty)
-  const current = running & ~wiped & ~membersOf(universe, plan.behind)
-  let state: State = { membership: from, running, current, wipedMembers: wiped }
-  const toleranceOf = (ensembleState: State) =>
-    toleratedFailures([systemOf(ensembleState.membership)], ensembleState.current)
-  const failures = plan.failures ?? Math.max(0, Math.min(1, toleranceOf(state)))
-  const outcomeAfter = (step: number): StepOutcome => ({
-    step,
-    membership: state.membership,
-    down: idsOf(universe, all & ~state.running),
-    survives: toleranceOf(state),
-  })
+  const initialState = initialStateOf(plan, universe)
+  const defaultFailures = (): number => (toleranceOf(initialState, systemOf) > 0 ? 1 : 0)
+  const failures = plan.failures ?? defaultFailures()
+  const context: PlanContext = { universe, failures, systemOf, emptyReturns: plan.emptyReturns }
 
-  const context: Context = { universe, failures, systemOf }
-  const checkState = (step: number, stepState: StepState): Counterexample | undefined => {
-    const violation = violationIn(stepState, systemOf, plan.emptyReturns)
-    return violation && counterexampleOf(violation, step, stepState, context)
-  }
-  const worst = (step: number, states: readonly StepState[]): Counterexample | null => {
-    const found = states.flatMap((stepState) => checkState(step, stepState) ?? [])
-    return found.sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind))[0] ?? null
-  }
-
-  const outcomes = [outcomeAfter(0)]
-  let counterexample = worst(0, [stableState('before', state, failures)])
+  let state = initialState
+  const outcomes = [outcomeAfter(0, state, context)]
+  let counterexample = worstCounterexample(0, [stableState('before', state, failures)], context)
   for (const [i, step] of steps.entries()) {
     const { states, next } = statesOfStep(step, state, context)
-    // Report a lasting problem in preference to a transient one.
-    counterexample ??= worst(i + 1, [stableState('after', next, failures), ...states])
+    // The final state comes first, so that a lasting problem is reported in preference to a transient one.
+    counterexample ??= worstCounterexample(i + 1, [stableState('after', next, failures), ...states], context)
     state = next
-    outcomes.push(outcomeAfter(i + 1))
+    outcomes.push(outcomeAfter(i + 1, state, context))
   }
   return { safe: counterexample === null, failures, counterexample, outcomes }
+}
+
+interface PlanContext extends Context, Pick<QuorumPlan, 'emptyReturns'> {}
+
+const allMembers = (universe: readonly number[]): Members => membersOf(universe, universe)
+
+function initialStateOf({ from, down, empty, behind }: QuorumPlan, universe: readonly number[]): State {
+  const running = allMembers(universe) & ~membersOf(universe, down)
+  const wipedMembers = running & membersOf(universe, empty)
+  const current = running & ~wipedMembers & ~membersOf(universe, behind)
+  return { membership: from, running, current, wipedMembers }
+}
+
+function toleranceOf({ membership, current }: State, systemOf: SystemOf): number {
+  return toleratedFailures([systemOf(membership)], current)
+}
+
+function outcomeAfter(step: number, state: State, { universe, systemOf }: Context): StepOutcome {
+  const down = idsOf(universe, allMembers(universe) & ~state.running)
+  return { step, membership: state.membership, down, survives: toleranceOf(state, systemOf) }
+}
+
+function worstCounterexample(step: number, states: readonly StepState[], context: PlanContext): Counterexample | null {
+  const counterexamples: Counterexample[] = []
+  for (const stepState of states) {
+    const violation = violationIn(stepState, context)
+    if (violation !== undefined) counterexamples.push(counterexampleOf(violation, step, stepState, context))
+  }
+  counterexamples.sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind))
+  return counterexamples[0] ?? null
 }
 
 interface Violation {
@@ -170,7 +182,7 @@ function counterexampleOf(
 
 type SystemOf = Context['systemOf']
 
-function violationIn(stepState: StepState, systemOf: SystemOf, emptyReturns: boolean): Violation | undefined {
+function violationIn(stepState: StepState, { systemOf, emptyReturns }: PlanContext): Violation | undefined {
   const maxWiped = emptyReturns ? stepState.budget : 0
   return (
     findTwoLeaders(stepState, systemOf) ??
@@ -180,10 +192,11 @@ function violationIn(stepState: StepState, systemOf: SystemOf, emptyReturns: boo
 }
 
 function findTwoLeaders({ electing }: StepState, systemOf: SystemOf): Violation | undefined {
-  const [old, other] = electing
-  if (other === undefined) return undefined
-  const quorums = disjointQuorums(systemOf(old!), systemOf(other))
-  return quorums && { kind: 'two-leaders', lost: 0, membership: other, quorums }
+  const [oldMembership, newMembership] = electing
+  if (newMembership === undefined) return undefined
+  const quorums = disjointQuorums(systemOf(oldMembership!), systemOf(newMembership))
+  if (quorums === undefined) return undefined
+  return { kind: 'two-leaders', lost: NO_MEMBERS, membership: newMembership, quorums }
 }
 
 /** Tries every set of up to `maxWiped` members that fail and return with an empty disk, smallest first. */
@@ -200,7 +213,7 @@ function findLostWrites(stepState: StepState, systemOf: SystemOf, maxWiped: numb
 function lostWritesAfterWipe(lost: Members, stepState: StepState, systemOf: SystemOf): Violation | undefined {
   const { electing, acting } = stepState
   const wipedMembers = stepState.wipedMembers | lost
-  if (wipedMembers === 0) return undefined
+  if (wipedMembers === NO_MEMBERS) return undefined
   for (const membership of electing) {
     for (const before of electing) {
       const quorums = disjointQuorums(systemOf(before), systemOf(membership), { certain: acting, wipedMembers })
@@ -214,6 +227,8 @@ function findOutage({ needed, acting, budget, phase }: StepState, systemOf: Syst
   const lost = fatalLoss(needed.map(systemOf), acting, budget)
   if (lost === undefined) return undefined
   const membership = needed.find((candidate) => !systemOf(candidate).isQuorum(acting & ~lost))!
-  const undecided = phase === 'deciding' && lost === 0 && membership !== needed[0]
-  return { kind: undecided ? 'undecided' : 'stopped', lost, membership, quorums: [] }
+  // If only the new membership lacks a quorum, and without any failure, the leader rejects the change.
+  const [oldMembership] = needed
+  const isUndecided = phase === 'deciding' && lost === NO_MEMBERS && membership !== oldMembership
+  return { kind: isUndecided ? 'undecided' : 'stopped', lost, membership, quorums: [] }
 }

@@ -6,20 +6,31 @@ export type Names = (id: number) => string
 
 /** Returns one sentence, without a trailing period. */
 export function counterexampleText(example: Counterexample, names: Names): string {
-  const { kind, step, phase, lost, membership, quorums, old } = example
-  const when = whenText(step, phase, nameList(example.away, names))
-  const [first, second] = quorums
-  if (kind === 'two-leaders') {
-    const elected = `${nameList(first!, names)} (${sharesOf(first!, old!)})`
-    const others = `${nameList(second!, names)} (${sharesOf(second!, membership)})`
-    return `in step ${step}, ${elected} can form a quorum with the old files while ${others} form one with the new files: the quorums do not overlap, so there can be two leaders, or a leader that lacks acknowledged writes`
-  }
-  if (kind === 'lost-writes') {
-    const wiped = [...example.empty, ...lost]
-    const condition = lost.length === 0 ? '' : `, if ${withVerb(lost, names, 'comes', 'come')} back empty`
-    const writes = `writes that ${nameList(first!, names)} acknowledged`
-    return `${when}${condition}, ${nameList(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${withVerb(wiped, names, 'has', 'have')} lost them`
-  }
+  if (example.kind === 'two-leaders') return twoLeadersText(example, names)
+  if (example.kind === 'lost-writes') return lostWritesText(example, names)
+  return outageText(example, names)
+}
+
+function twoLeadersText({ step, membership, quorums, old }: Counterexample, names: Names): string {
+  const [oldQuorum, newQuorum] = quorums
+  const oldVoters = quorumText(oldQuorum!, old!, names)
+  const newVoters = quorumText(newQuorum!, membership, names)
+  return `in step ${step}, ${oldVoters} can form a quorum with the old files while ${newVoters} form one with the new files: the quorums do not overlap, so there can be two leaders, or a leader that lacks acknowledged writes`
+}
+
+function lostWritesText(example: Counterexample, names: Names): string {
+  const { lost, empty, membership } = example
+  const [acknowledgingQuorum, electingQuorum] = example.quorums
+  const condition = lost.length === 0 ? '' : `, if ${withVerb(lost, names, 'comes', 'come')} back empty`
+  const electors = quorumText(electingQuorum!, membership, names)
+  const writes = `writes that ${nameList(acknowledgingQuorum!, names)} acknowledged`
+  const cause = `${withVerb([...empty, ...lost], names, 'has', 'have')} lost them`
+  return `${whenText(example, names)}${condition}, ${electors} can elect a leader without ${writes}: ${cause}`
+}
+
+function outageText(example: Counterexample, names: Names): string {
+  const { kind, step, lost, membership } = example
+  const when = whenText(example, names)
   const shortfall = [neededText(membership), ...absences(example, names)].join(', ')
   if (kind === 'undecided') {
     return `step ${step} cannot be committed: ${shortfall} (the server returns NewConfigNoQuorum)`
@@ -28,14 +39,15 @@ export function counterexampleText(example: Counterexample, names: Names): strin
   return `${when}, the ensemble has no quorum: ${shortfall}`
 }
 
-function whenText(step: number, phase: Phase, unavailable: string): string {
+function whenText({ step, phase, away }: Counterexample, names: Names): string {
+  const awayNames = nameList(away, names)
   const texts: Readonly<Record<Phase, string>> = {
     before: 'before step 1',
     after: `after step ${step}`,
     deciding: `while step ${step} is being committed`,
     changing: `in the middle of step ${step}`,
-    restarting: `while ${unavailable} restarts in step ${step}`,
-    reconnecting: `while ${unavailable} reconnects in step ${step}`,
+    restarting: `while ${awayNames} restarts in step ${step}`,
+    reconnecting: `while ${awayNames} reconnects in step ${step}`,
     returning: `in step ${step}, before the started members are in sync`,
   }
   return texts[phase]
@@ -55,15 +67,16 @@ export function neededText(membership: Membership): string {
   return `${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? 'voter' : 'voters'}${NEEDED_SUFFIX}`
 }
 
-function sharesOf(quorum: readonly number[], membership: Membership): string {
-  if (membership.groups.size > 0) return 'a quorum by weight and groups'
-  return `${quorum.length} of ${votersOf(membership).length} voters`
+function quorumText(quorum: readonly number[], membership: Membership, names: Names): string {
+  const members = nameList(quorum, names)
+  if (membership.groups.size > 0) return `${members} (a quorum by weight and groups)`
+  return `${members} (${quorum.length} of ${votersOf(membership).length} voters)`
 }
 
 function absences({ down, behind, empty, observing, lost }: Counterexample, names: Names): string[] {
   const phrase = (ids: readonly number[], singular: string, plural: string) => {
-    const left = ids.filter((id) => !lost.includes(id))
-    return left.length === 0 ? [] : [withVerb(left, names, singular, plural)]
+    const remainingIds = ids.filter((id) => !lost.includes(id))
+    return remainingIds.length === 0 ? [] : [withVerb(remainingIds, names, singular, plural)]
   }
   return [
     ...phrase(down, 'is down', 'are down'),

@@ -5,7 +5,9 @@
  *
  * `line` is the value of a server.N entry. Groups and weights have the syntax of zoo.cfg.
  */
+
 import { readEnsemble, type ServerLine } from '../config/ensemble.ts'
+import { DEFAULT_PORTS } from '../config/inventory/inventory.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Membership, Role } from './quorum.ts'
 
@@ -14,6 +16,11 @@ export interface ParsedMembership extends Membership {
   readonly lines: ReadonlyMap<number, ServerLine>
 }
 
+const GROUP_OR_WEIGHT = /^(group|weight)\.(\d+)=(\d+(?::\d+)*)$/
+const ID_WITH_ROLE = /^(?:server\.)?(\d+)(?::(participant|observer))?$/i
+const ID_WITH_ADDRESS = /^(?:server\.)?(\d+)=(.+)$/s
+const BARE_HOST = /^[^:;|[\]]+$/
+
 /** Throws `usage` for an invalid entry, a duplicate id, groups that servers reject, or a list without voters. */
 export function parseMembership(entries: readonly string[]): ParsedMembership {
   const servers = new Map<number, Role>()
@@ -21,9 +28,9 @@ export function parseMembership(entries: readonly string[]): ParsedMembership {
   const groups = new Map<number, readonly number[]>()
   const weights = new Map<number, number>()
   for (const entry of entries) {
-    const grouping = /^(group|weight)\.(\d+)=(\d+(?::\d+)*)$/.exec(entry)
+    const grouping = GROUP_OR_WEIGHT.exec(entry)
     if (grouping !== null) {
-      const [, kind, id, value] = grouping as unknown as [string, string, string, string]
+      const [, kind, id = '', value = ''] = grouping
       if (kind === 'group') groups.set(idOf(id), value.split(':').map(idOf))
       else weights.set(idOf(id), Number(value))
       continue
@@ -39,12 +46,15 @@ export function parseMembership(entries: readonly string[]): ParsedMembership {
 }
 
 function serverEntry(entry: string): { id: number; role: Role; line?: ServerLine } {
-  const bare = /^(?:server\.)?(\d+)(?::(participant|observer))?$/i.exec(entry)
-  if (bare !== null) return { id: idOf(bare[1]!), role: (bare[2]?.toLowerCase() ?? 'participant') as Role }
-  const given = /^(?:server\.)?(\d+)=(.+)$/s.exec(entry)
-  if (given !== null) {
-    const id = idOf(given[1]!)
-    const value = /^[^:;|[\]]+$/.test(given[2]!) ? `${given[2]}:2888:3888` : given[2]!
+  const [, bareId, roleText] = ID_WITH_ROLE.exec(entry) ?? []
+  if (bareId !== undefined) {
+    return { id: idOf(bareId), role: roleText?.toLowerCase() === 'observer' ? 'observer' : 'participant' }
+  }
+
+  const [, idText, address = ''] = ID_WITH_ADDRESS.exec(entry) ?? []
+  if (idText !== undefined) {
+    const id = idOf(idText)
+    const value = BARE_HOST.test(address) ? `${address}:${DEFAULT_PORTS.quorum}:${DEFAULT_PORTS.election}` : address
     const setting = { key: `server.${id}`, value, file: entry, line: 0 }
     const line = readEnsemble([setting]).servers.get(BigInt(id))
     if (line !== undefined) return { id, role: line.role, line }
@@ -62,21 +72,21 @@ function idOf(text: string): number {
 
 /** Rejects the memberships that ZooKeeper's QuorumVerifiers reject. */
 function checkMembership({ servers, groups, weights }: Membership, entries: readonly string[]): void {
-  const invalid = (problem: string, hint?: string) =>
+  const usageError = (problem: string, hint?: string) =>
     new ZkopsError('usage', `${problem} in ${entries.join(',')}`, { hint })
   const voters = [...servers].filter(([, role]) => role === 'participant').map(([id]) => id)
-  if (voters.length === 0) throw invalid('there is no voter')
-  const grouped = [...groups.values()].flat()
-  if (new Set(grouped).size < grouped.length) throw invalid('a server is in two groups')
-  if (weights.size > 0 && groups.size === 0) throw invalid('there are weights, but no groups')
-  const outside = groups.size === 0 ? undefined : voters.find((id) => !grouped.includes(id))
-  if (outside !== undefined) throw invalid(`server ${outside} is not in any group`)
+  if (voters.length === 0) throw usageError('there is no voter')
+  const groupedIds = [...groups.values()].flat()
+  if (new Set(groupedIds).size < groupedIds.length) throw usageError('a server is in two groups')
+  if (weights.size > 0 && groups.size === 0) throw usageError('there are weights, but no groups')
+  const ungroupedId = groups.size === 0 ? undefined : voters.find((id) => !groupedIds.includes(id))
+  if (ungroupedId !== undefined) throw usageError(`server ${ungroupedId} is not in any group`)
   // Only voters get a default weight (QuorumHierarchical.parse). The leader reports the resulting NullPointerException
   // as a marshalling error.
-  const unweighted = grouped.find((id) => !voters.includes(id) && !weights.has(id))
-  if (unweighted === undefined) return
-  const hint = `ZooKeeper rejects this. Remove the server from the group, or add weight.${unweighted}=0.`
-  throw invalid(`server ${unweighted} is in a group, but has neither a vote nor a weight`, hint)
+  const unweightedId = groupedIds.find((id) => !voters.includes(id) && !weights.has(id))
+  if (unweightedId === undefined) return
+  const hint = `ZooKeeper rejects this. Remove the server from the group, or add weight.${unweightedId}=0.`
+  throw usageError(`server ${unweightedId} is in a group, but has neither a vote nor a weight`, hint)
 }
 
 /** Names members by host if all hosts differ, and otherwise as `server.N`. */
@@ -85,6 +95,7 @@ export function memberNames(memberships: readonly ParsedMembership[]): (id: numb
   for (const { lines } of memberships) {
     for (const [id, { addresses }] of lines) if (addresses[0] !== undefined) hosts.set(id, addresses[0].host)
   }
-  const shared = new Set(hosts.values()).size < hosts.size
-  return (id) => (shared ? undefined : hosts.get(id)) ?? `server.${id}`
+  const hasSharedHost = new Set(hosts.values()).size < hosts.size
+  if (hasSharedHost) return (id) => `server.${id}`
+  return (id) => hosts.get(id) ?? `server.${id}`
 }

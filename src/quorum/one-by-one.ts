@@ -16,11 +16,11 @@ export function oneByOne(
   const demoted = changing.filter((id) => to.get(id) === 'observer')
   const leaving = ids.filter((id) => !to.has(id))
   if (highestLeavesFirst) leaving.reverse()
-  const now = new Map(from)
+  const currentServers = new Map(from)
   return [...joining, ...promoted, ...demoted, ...leaving].map((id) => {
     const role = to.get(id)
-    if (role === undefined) now.delete(id)
-    else now.set(id, role)
-    return new Map(now)
+    if (role === undefined) currentServers.delete(id)
+    else currentServers.set(id, role)
+    return new Map(currentServers)
   })
 }

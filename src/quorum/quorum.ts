@@ -12,8 +12,18 @@ export interface Membership {
   readonly weights: ReadonlyMap<number, number>
 }
 
-/** A set of members as a bit mask, in which bit i stands for the i-th id of the universe. */
+/**
+ * A set of members as a bit mask, in which bit i stands for the i-th id of the universe. In the loops over a set,
+ * `rest & -rest` is its lowest member, and `rest &= rest - 1` removes that member.
+ */
 export type Members = number
+
+export const NO_MEMBERS: Members = 0
+
+/** The values in the cache of a quorum system. A new typed array is filled with NOT_CACHED. */
+const NOT_CACHED = 0
+const QUORUM = 1
+const NO_QUORUM = -1
 
 export interface QuorumSystem {
   readonly voters: Members
@@ -55,18 +65,20 @@ export function quorumSystem(membership: Membership, universe: readonly number[]
   const { groups, weights } = membership
   const voters = votersOf(membership)
   const bitOf = (id: number) => membersOf(universe, [id])
-  const voting = votingGroups({ voters, groups: groups.values(), weights }).map(({ half, votes }) => ({
+  const bitGroups = votingGroups({ voters, groups: groups.values(), weights }).map(({ half, votes }) => ({
     half,
     votes: votes.map(({ id, weight }) => ({ id: bitOf(id), weight })),
   }))
-  // A plan tests the same sets in each state, so results are cached: 0 is unknown, 1 a quorum and -1 no quorum.
+  // A plan tests the same sets in each state, so results are cached, indexed by their bit mask.
   const answers = new Int8Array(1 << universe.length)
   return {
     voters: membersOf(universe, voters),
     isQuorum(members) {
       const index = members & (answers.length - 1)
-      if (answers[index] === 0) answers[index] = hasQuorum(voting, (bit) => (members & bit) !== 0) ? 1 : -1
-      return answers[index] === 1
+      if (answers[index] === NOT_CACHED) {
+        answers[index] = hasQuorum(bitGroups, (bit) => (members & bit) !== 0) ? QUORUM : NO_QUORUM
+      }
+      return answers[index] === QUORUM
     },
   }
 }
@@ -79,7 +91,10 @@ export function countOf(members: Members): number {
 
 /** The subsets with `size` members, those with low bits first. */
 export function* subsetsOf(members: Members, size: number): Generator<Members> {
-  if (size === 0) return yield 0
+  if (size === 0) {
+    yield NO_MEMBERS
+    return
+  }
   for (let rest = members; rest !== 0; rest &= rest - 1) {
     const lowest = rest & -rest
     for (const others of subsetsOf(rest & ~lowest, size - 1)) yield lowest | others
@@ -112,24 +127,26 @@ export function disjointQuorums(
   b: QuorumSystem,
   { certain = 0, wipedMembers = 0 }: { readonly certain?: Members; readonly wipedMembers?: Members } = {},
 ): readonly [Members, Members] | undefined {
-  const inner = a.voters & b.voters & ~certain & ~wipedMembers
-  const always = a.voters & (certain | wipedMembers | ~b.voters)
-  // Enumerate the subsets of the members that may be in either quorum, starting with the full set.
-  for (let part = inner; ; part = (part - 1) & inner) {
-    const second = b.voters & ~part & ~(certain & ~wipedMembers)
-    if (a.isQuorum(always | part) && b.isQuorum(second)) {
-      return [smallest(a, always | part) | (a.voters & certain), smallest(b, second)]
+  const contestedVoters = a.voters & b.voters & ~certain & ~wipedMembers
+  const alwaysInA = a.voters & (certain | wipedMembers | ~b.voters)
+  const keepersOfWrite = certain & ~wipedMembers
+  // Each contested voter goes to one of the quorums. The update steps through all subsets, from the full set down.
+  for (let shareOfA = contestedVoters; ; shareOfA = (shareOfA - 1) & contestedVoters) {
+    const quorumOfA = alwaysInA | shareOfA
+    const quorumOfB = b.voters & ~shareOfA & ~keepersOfWrite
+    if (a.isQuorum(quorumOfA) && b.isQuorum(quorumOfB)) {
+      return [minimalQuorum(a, quorumOfA) | (a.voters & certain), minimalQuorum(b, quorumOfB)]
     }
-    if (part === 0) return undefined
+    if (shareOfA === 0) return undefined
   }
 }
 
 /** Removes members for as long as the rest is a quorum. */
-function smallest({ isQuorum, voters }: QuorumSystem, quorum: Members): Members {
-  let left = quorum & voters
-  for (let rest = left; rest !== 0; rest &= rest - 1) {
-    const without = left & ~(rest & -rest)
-    if (isQuorum(without)) left = without
+function minimalQuorum({ isQuorum, voters }: QuorumSystem, quorum: Members): Members {
+  let keptMembers = quorum & voters
+  for (let rest = keptMembers; rest !== 0; rest &= rest - 1) {
+    const smallerSet = keptMembers & ~(rest & -rest)
+    if (isQuorum(smallerSet)) keptMembers = smallerSet
   }
-  return left
+  return keptMembers
 }

@@ -41,15 +41,23 @@ export type RollingVerdict =
 /** Checks a rolling change for safety. Addresses are not compared. Throws `usage` if there are too many voters. */
 export function judgeRollingChange(change: RollingChange): RollingVerdict {
   const { from, to, alsoRunning = [], down = [] } = change
-  const counterexample = [from, ...alsoRunning].map((list) => findSplitBrain(list, to)).find((found) => found !== null)
+  const counterexample = [from, ...alsoRunning]
+    .map((list) => findSplitBrain(list, to))
+    .find((splitBrain) => splitBrain !== null)
   if (counterexample !== undefined) {
-    const lists = safeLists(from, to)
-    const isMixed = alsoRunning.some((list) => findSplitBrain(list, lists?.[0] ?? to) !== null)
-    return { safe: false, counterexample, lists: lists !== null && isMixed ? [from, ...lists] : lists }
+    return { safe: false, counterexample, lists: suggestedLists(change) }
   }
   const order = rolloutOrder(change)
-  const stopsFirst: Step[] = order[0]?.action === 'stop' ? [{ kind: 'stop', ids: [order[0].id] }] : []
-  return { safe: true, order, outage: firstFault(from, [...stopsFirst, { kind: 'files', to }], down) }
+  const initialStops: Step[] = order[0]?.action === 'stop' ? [{ kind: 'stop', ids: [order[0].id] }] : []
+  return { safe: true, order, outage: firstFault(from, [...initialStops, { kind: 'files', to }], down) }
+}
+
+/** If a list from an unfinished rollout conflicts with the first new one, all members return to `from` first. */
+function suggestedLists({ from, to, alsoRunning = [] }: RollingChange): readonly Membership[] | null {
+  const lists = safeLists(from, to)
+  const firstList = lists?.[0] ?? to
+  const hasConflict = alsoRunning.some((list) => findSplitBrain(list, firstList) !== null)
+  return lists !== null && hasConflict ? [from, ...lists] : lists
 }
 
 function firstFault(from: Membership, steps: readonly Step[], down: readonly number[] = []): Counterexample | null {
@@ -75,11 +83,11 @@ function rolloutOrder({ from, to, leader }: RollingChange): RolloutStep[] {
     return { action: from.servers.has(id) ? 'restart' : 'start', id }
   })
   const rank = ({ action, id }: RolloutStep): number => {
-    const votes = to.servers.get(id) === 'participant'
-    if (id === leader) return votes ? RANK.leader : RANK.outgoingLeader
+    const willVote = to.servers.get(id) === 'participant'
+    if (id === leader) return willVote ? RANK.leader : RANK.outgoingLeader
     if (action === 'stop') return RANK.leaving
-    if (votes && from.servers.get(id) !== 'participant') return RANK.newVoter
-    return votes ? RANK.voter : RANK.observer
+    if (willVote && from.servers.get(id) !== 'participant') return RANK.newVoter
+    return willVote ? RANK.voter : RANK.observer
   }
   return steps.sort((a, b) => rank(a) - rank(b))
 }
@@ -87,24 +95,28 @@ function rolloutOrder({ from, to, leader }: RollingChange): RolloutStep[] {
 /** Changes one voter at a time, in StatefulSet order. Observer-only changes are merged into the next list. */
 function safeLists(from: Membership, to: Membership): Membership[] | null {
   const lists: Membership[] = []
-  const voters = (list: Membership): string => [...votersOf(list)].sort((a, b) => a - b).join()
+  const voterKey = (list: Membership): string => [...votersOf(list)].sort((a, b) => a - b).join()
   for (const servers of oneByOne(from, to, { highestLeavesFirst: true })) {
     const list = withGroups(servers, from, to)
-    if (![lists.at(-1) ?? from, to].some((other) => voters(other) === voters(list))) lists.push(list)
+    const previousList = lists.at(-1) ?? from
+    if (voterKey(list) !== voterKey(previousList) && voterKey(list) !== voterKey(to)) lists.push(list)
   }
   lists.push(to)
-  return lists.every((list, i) => findSplitBrain(lists[i - 1] ?? from, list) === null) ? lists : null
+
+  const predecessors = [from, ...lists]
+  const isSafe = lists.every((list, i) => findSplitBrain(predecessors[i]!, list) === null)
+  return isSafe ? lists : null
 }
 
 /** Each voter keeps its old group and weight, and a new voter takes its new ones. */
 function withGroups(servers: ReadonlyMap<number, Role>, from: Membership, to: Membership): Membership {
   const groups = new Map<number, number[]>()
   const weights = new Map<number, number>()
-  const plain = { servers, groups: new Map(), weights: new Map() }
-  for (const id of votersOf(plain)) {
+  const ungroupedList = { servers, groups: new Map(), weights: new Map() }
+  for (const id of votersOf(ungroupedList)) {
     const source = from.servers.get(id) === 'participant' ? from : to
     const group = [...source.groups].find(([, ids]) => ids.includes(id))?.[0]
-    if (group === undefined) return plain
+    if (group === undefined) return ungroupedList
     groups.set(group, [...(groups.get(group) ?? []), id])
     const weight = source.weights.get(id)
     if (weight !== undefined) weights.set(id, weight)

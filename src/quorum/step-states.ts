@@ -16,6 +16,7 @@ import {
   type Members,
   type Membership,
   membersOf,
+  NO_MEMBERS,
   type QuorumSystem,
   subsetsOf,
   toleratedFailures,
@@ -39,7 +40,9 @@ export interface StepState extends Omit<State, 'membership'> {
   readonly electing: readonly Membership[]
   /** The running members that have the latest writes and can acknowledge. */
   readonly acting: Members
+  /** The members that the step itself takes down. */
   readonly unavailable: Members
+  /** The number of further failures that the state must survive. */
   readonly budget: number
 }
 
@@ -53,8 +56,16 @@ export interface State {
 }
 
 export function stableState(phase: Phase, { membership, ...members }: State, budget: number): StepState {
-  const systems = [membership]
-  return { ...members, phase, needed: systems, electing: systems, acting: members.current, unavailable: 0, budget }
+  const memberships = [membership]
+  return {
+    ...members,
+    phase,
+    needed: memberships,
+    electing: memberships,
+    acting: members.current,
+    unavailable: NO_MEMBERS,
+    budget,
+  }
 }
 
 export interface Context {
@@ -88,28 +99,41 @@ export function statesOfStep(step: Step, state: State, context: Context): Transi
 }
 
 function reconfigTransition(to: Membership, state: State, { universe, failures }: Context): Transition {
-  const { membership: old, running, current } = state
+  const { membership: oldMembership, running, current } = state
   const next = { ...state, membership: to }
-  const observers = membersOf(universe, old.servers.keys()) & ~membersOf(universe, votersOf(old))
-  const deciding = { ...stableState('deciding', state, failures), needed: [old, to], acting: current & ~observers }
-  const promoted = observers & membersOf(universe, votersOf(to))
-  if (promoted === 0) return { states: [deciding], next }
+  const observers = membersOf(universe, oldMembership.servers.keys()) & ~membersOf(universe, votersOf(oldMembership))
+  const deciding = {
+    ...stableState('deciding', state, failures),
+    needed: [oldMembership, to],
+    acting: current & ~observers,
+  }
+  const promotedMembers = observers & membersOf(universe, votersOf(to))
+  if (promotedMembers === NO_MEMBERS) return { states: [deciding], next }
 
-  const reconnecting = withMembersDown(stableState('reconnecting', next, failures), promoted & running)
+  const reconnecting = withMembersDown(stableState('reconnecting', next, failures), promotedMembers & running)
   return { states: [deciding, reconnecting], next }
 }
 
 function filesTransition(to: Membership, state: State, context: Context): Transition {
-  const old = state.membership
-  const changing = { ...stableState('changing', state, context.failures), needed: [old, to], electing: [old, to] }
-  const staying = [...old.servers.keys()].filter((id) => to.servers.has(id))
-  const restarting = restarts(changing, membersOf(context.universe, staying), context)
+  const oldMembership = state.membership
+  const changing = {
+    ...stableState('changing', state, context.failures),
+    needed: [oldMembership, to],
+    electing: [oldMembership, to],
+  }
+  const stayingIds = [...oldMembership.servers.keys()].filter((id) => to.servers.has(id))
+  const restarting = restarts(changing, membersOf(context.universe, stayingIds), context)
   return { states: [changing, ...restarting], next: { ...state, membership: to } }
 }
 
-function stopTransition(ids: Members, state: State): Transition {
+function stopTransition(members: Members, state: State): Transition {
   const { running, current, wipedMembers } = state
-  const next = { ...state, running: running & ~ids, current: current & ~ids, wipedMembers: wipedMembers & ~ids }
+  const next = {
+    ...state,
+    running: running & ~members,
+    current: current & ~members,
+    wipedMembers: wipedMembers & ~members,
+  }
   return { states: [], next }
 }
 
@@ -119,17 +143,17 @@ function startTransition(
   { universe, failures }: Context,
 ): Transition {
   const { running, current, wipedMembers } = state
-  const ids = membersOf(universe, step.ids)
-  const started = step.empty ? ids : ids & ~running
-  const returned = {
+  const members = membersOf(universe, step.ids)
+  const unsyncedMembers = step.empty ? members : members & ~running
+  const unsyncedState = {
     ...state,
-    running: running | ids,
-    current: current & ~started,
-    wipedMembers: step.empty ? wipedMembers | ids : wipedMembers,
+    running: running | members,
+    current: current & ~unsyncedMembers,
+    wipedMembers: step.empty ? wipedMembers | members : wipedMembers,
   }
-  const next = { ...returned, current: returned.current | ids, wipedMembers: wipedMembers & ~ids }
-  const returning = stableState('returning', returned, failures)
-  return { states: [withMembersDown(returning, current & started)], next }
+  const next = { ...unsyncedState, current: unsyncedState.current | members, wipedMembers: wipedMembers & ~members }
+  const returning = stableState('returning', unsyncedState, failures)
+  return { states: [withMembersDown(returning, current & unsyncedMembers)], next }
 }
 
 /** The members that the step itself takes down count against the failure budget. */
@@ -140,12 +164,12 @@ function withMembersDown(stepState: StepState, unavailable: Members): StepState 
 
 /** One state per restart of an acting voter. Memberships that tolerate no failure at full strength are exempt. */
 function restarts(stepState: StepState, members: Members, { systemOf }: Context): StepState[] {
-  const needed = stepState.needed.filter(
+  const tolerantMemberships = stepState.needed.filter(
     (membership) => toleratedFailures([systemOf(membership)], systemOf(membership).voters) >= 1,
   )
-  if (needed.length === 0) return []
+  if (tolerantMemberships.length === 0) return []
   const voters = stepState.needed.reduce((all, membership) => all | systemOf(membership).voters, 0)
   return [...subsetsOf(members & stepState.acting & voters, 1)].map((member) =>
-    withMembersDown({ ...stepState, needed, phase: 'restarting' }, member),
+    withMembersDown({ ...stepState, needed: tolerantMemberships, phase: 'restarting' }, member),
   )
 }
