@@ -59,6 +59,7 @@ const POLL_MS = 100
 const STOP_TIMEOUT_MS = 15_000
 const PAUSE_POLLS = 100
 const PAUSE_POLL_MS = 20
+const ERROR_LINE = / (ERROR|FATAL) |Exception|Caused by|Error:|Unrecognized|Invalid/
 const SHOWN_LOG_LINES = 4
 
 /** Throws `refused.*` if the name or directory is in use, `server.start-failed`, and `environment.*`. */
@@ -82,28 +83,21 @@ export async function up(options: UpOptions): Promise<SandboxStatus> {
 async function reserve(options: UpOptions): Promise<SandboxSpec> {
   const { installation } = options
   return withLock(async () => {
-    const others = await listSandboxes()
-    const name = options.name ?? freeName(others.map((other) => other.name))
-    // The state file of a sandbox is NAME.json, so a name must not end in .json.
-    if (!/^[\w][\w.-]{0,62}$/.test(name) || name.endsWith('.json')) {
-      throw new ZkopsError('usage', `invalid sandbox name "${name}": use letters, digits, "-" and "_"`)
-    }
-    if (others.some((other) => other.name === name)) {
-      throw new ZkopsError('refused.name-taken', `sandbox ${name} already exists`, {
-        hint: `Choose another name, or remove the sandbox: zkops sandbox down ${name}`,
-      })
-    }
+    const sandboxes = await listSandboxes()
+    const name = options.name ?? freeName(sandboxes.map((other) => other.name))
+    checkName(name, sandboxes)
 
     const dir = resolve(options.dir ?? join(sandboxesDirectory(), name))
     // The directory is created only after the state is written, so that `down` can find all files.
-    if ((await readdir(dir).catch(() => [])).length > 0) {
+    const existingFiles = await readdir(dir).catch(() => [])
+    if (existingFiles.length > 0) {
       throw new ZkopsError('refused.not-empty', `${dir} is not empty`, {
         file: dir,
         hint: 'Specify a new or empty directory.',
       })
     }
 
-    const servers = await newServers(rolesOf(options), 1, installation.version, others)
+    const servers = await newServers(rolesOf(options), 1, installation.version, sandboxes)
     const spec: SandboxSpec = {
       name,
       dir,
@@ -121,15 +115,29 @@ async function reserve(options: UpOptions): Promise<SandboxSpec> {
   })
 }
 
+const SANDBOX_NAME = /^\w[\w.-]{0,62}$/
+
+function checkName(name: string, sandboxes: readonly SandboxSpec[]): void {
+  // The state file of a sandbox is NAME.json, so a name must not end in .json.
+  if (!SANDBOX_NAME.test(name) || name.endsWith('.json')) {
+    throw new ZkopsError('usage', `invalid sandbox name "${name}": use letters, digits, "-" and "_"`)
+  }
+  if (sandboxes.some((sandbox) => sandbox.name === name)) {
+    throw new ZkopsError('refused.name-taken', `sandbox ${name} already exists`, {
+      hint: `Choose another name, or remove the sandbox: zkops sandbox down ${name}`,
+    })
+  }
+}
+
 function rolesOf({ standalone, members, observers }: UpOptions): readonly ServerSpec['role'][] {
   if (standalone) return ['standalone']
   return Array.from({ length: members + observers }, (_, i) => (i < members ? 'participant' : 'observer'))
 }
 
-function freeName(taken: readonly string[]): string {
+function freeName(takenNames: readonly string[]): string {
   for (let n = 1; ; n++) {
     const name = n === 1 ? 'sandbox' : `sandbox-${n}`
-    if (!taken.includes(name) && !existsSync(join(sandboxesDirectory(), name))) return name
+    if (!takenNames.includes(name) && !existsSync(join(sandboxesDirectory(), name))) return name
   }
 }
 
@@ -175,16 +183,14 @@ async function startFailure(
 /** Returns the last error lines of a server's log, or its last lines if there are no errors. */
 async function logReason(logFile: string): Promise<string> {
   const lines = (await textOrEmpty(logFile)).trimEnd().split('\n')
-  const errorLines = lines.filter((line) =>
-    / (ERROR|FATAL) |Exception|Caused by|Error:|Unrecognized|Invalid/.test(line),
-  )
+  const errorLines = lines.filter((line) => ERROR_LINE.test(line))
   return (errorLines.length > 0 ? errorLines : lines).slice(-SHOWN_LOG_LINES).join('\n')
 }
 
 /** Starts a server without waiting for it. Does nothing if it is already running. */
 export function startInBackground(spec: SandboxSpec, id: number): void {
   if (processOf(spec, id) !== undefined) return
-  for (const server of selected(spec, [id])) launch(findJava(), spec, server)
+  for (const server of serversWithIds(spec, [id])) launch(findJava(), spec, server)
 }
 
 /** Returns undefined if the server is not running. */
@@ -195,24 +201,25 @@ export function processOf(spec: SandboxSpec, id: number): ProcessIdentity | unde
 /** Starts the stopped servers in `ids`, and waits until all running servers serve. */
 export async function start(spec: SandboxSpec, ids: readonly number[], options: WaitOptions): Promise<SandboxStatus> {
   const java = findJava()
-  const before = await observe(spec, options.signal)
-  if (isServing(before)) return before
-  for (const server of selected(spec, ids)) {
-    if (before.servers.find(({ id }) => id === server.id)?.state === 'down') launch(java, spec, server)
+  const initialStatus = await observe(spec, options.signal)
+  if (isServing(initialStatus)) return initialStatus
+  for (const server of serversWithIds(spec, ids)) {
+    if (initialStatus.servers.find(({ id }) => id === server.id)?.state === 'down') launch(java, spec, server)
   }
-  const awaited = serversToAwait(spec, ids, before)
-  const voters = spec.servers.filter(({ role }) => role !== 'observer').length
+  const awaitedSpec = serversToAwait(spec, ids, initialStatus)
   // No server can serve without a quorum, so wait only if a majority is running.
-  if (awaited.servers.filter(({ role }) => role !== 'observer').length * 2 > voters) {
-    await waitUntilServing(awaited, options)
+  if (voterCount(awaitedSpec) > voterCount(spec) / 2) {
+    await waitUntilServing(awaitedSpec, options)
   }
   return observe(spec, options.signal)
 }
 
+const voterCount = ({ servers }: SandboxSpec): number => servers.filter(({ role }) => role !== 'observer').length
+
 /** Returns the servers to wait for: those in `ids`, and those that were neither down nor paused. */
-export function serversToAwait(spec: SandboxSpec, ids: readonly number[], before: SandboxStatus): SandboxSpec {
+export function serversToAwait(spec: SandboxSpec, ids: readonly number[], initialStatus: SandboxStatus): SandboxSpec {
   const isIdle = (id: number) =>
-    before.servers.some((server) => server.id === id && (server.state === 'down' || server.state === 'paused'))
+    initialStatus.servers.some((server) => server.id === id && (server.state === 'down' || server.state === 'paused'))
   return { ...spec, servers: spec.servers.filter(({ id }) => ids.includes(id) || !isIdle(id)) }
 }
 
@@ -264,9 +271,9 @@ export async function down(spec: SandboxSpec, { keepData }: { readonly keepData:
 }
 
 const processesOf = (spec: SandboxSpec, ids: readonly number[]): readonly ProcessIdentity[] =>
-  selected(spec, ids).flatMap((server) => identityOf(spec, server) ?? [])
+  serversWithIds(spec, ids).flatMap((server) => identityOf(spec, server) ?? [])
 
-function selected(spec: SandboxSpec, ids: readonly number[]): readonly ServerSpec[] {
+function serversWithIds(spec: SandboxSpec, ids: readonly number[]): readonly ServerSpec[] {
   return spec.servers.filter(({ id }) => ids.includes(id))
 }
 

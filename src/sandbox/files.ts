@@ -19,6 +19,7 @@ import { packageRoot } from '../support/package-root.ts'
 import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
+const PASSWORD_BYTES = 18
 const HOST = '127.0.0.1'
 
 export interface ServerFiles {
@@ -49,7 +50,7 @@ export const passwordFile = (spec: SandboxSpec): string => join(spec.dir, 'super
 /** Writes all files, and generates the superuser's password. */
 export async function writeFiles(spec: SandboxSpec): Promise<void> {
   await mkdir(spec.dir, { recursive: true, mode: 0o700 })
-  await writeFile(passwordFile(spec), randomBytes(18).toString('base64url'), { mode: 0o600 })
+  await writeFile(passwordFile(spec), randomBytes(PASSWORD_BYTES).toString('base64url'), { mode: 0o600 })
   for (const server of spec.servers) await writeServerFiles(spec, server)
 }
 
@@ -119,7 +120,7 @@ function isDynamic(spec: SandboxSpec, server: ServerSpec): boolean {
 /** The user's properties come last, because the last line for a key wins. */
 function configText(spec: SandboxSpec, server: ServerSpec, digest: string): string {
   const files = serverFiles(spec, server)
-  const dynamic = isDynamic(spec, server)
+  const hasDynamicFile = isDynamic(spec, server)
   const lines = [
     'tickTime=2000',
     'initLimit=10',
@@ -132,7 +133,7 @@ function configText(spec: SandboxSpec, server: ServerSpec, digest: string): stri
   if (isAtLeast(spec.zookeeper, '3.5')) {
     lines.push(`admin.serverAddress=${HOST}`, `admin.serverPort=${server.adminPort}`)
   }
-  if (dynamic) {
+  if (hasDynamicFile) {
     lines.push('standaloneEnabled=false', 'reconfigEnabled=true', `dynamicConfigFile=${files.config}.dynamic`)
   } else {
     lines.push(`clientPort=${server.clientPort}`, `clientPortAddress=${HOST}`)
@@ -140,7 +141,7 @@ function configText(spec: SandboxSpec, server: ServerSpec, digest: string): stri
   }
   lines.push(...spec.properties)
 
-  const members = server.role === 'standalone' || dynamic ? '' : memberLines(spec)
+  const members = server.role === 'standalone' || hasDynamicFile ? '' : memberLines(spec)
   return escapeNonAscii(`${lines.join('\n')}\n${members}`)
 }
 

@@ -34,14 +34,18 @@ export interface LocateOptions {
  * cache, which is installed if missing. Throws `environment.*`, `usage`, and `input.*` for an invalid home.
  */
 export async function locate(options: LocateOptions): Promise<Installation> {
-  const home = options.home ?? (options.version === undefined ? process.env.ZOOKEEPER_HOME : undefined)
+  const defaultHome = options.version === undefined ? process.env.ZOOKEEPER_HOME : undefined
+  const home = options.home ?? defaultHome
   if (home !== undefined && home !== '') {
-    const found = await fromHome(resolve(home))
-    if (options.version !== undefined && ![found.version, lineOf(found.version)].includes(options.version)) {
-      throw new ZkopsError('usage', `${home} contains ZooKeeper ${found.version}, not ${options.version}`)
+    const installation = await fromHome(resolve(home))
+    if (
+      options.version !== undefined &&
+      ![installation.version, lineOf(installation.version)].includes(options.version)
+    ) {
+      throw new ZkopsError('usage', `${home} contains ZooKeeper ${installation.version}, not ${options.version}`)
     }
-    await requireJava(found.version)
-    return found
+    await requireJava(installation.version)
+    return installation
   }
   const version = resolveRelease(options.version ?? DEFAULT_RELEASE)
   await requireJava(version)
@@ -53,10 +57,10 @@ export async function locate(options: LocateOptions): Promise<Installation> {
 /** Lists the installations in the cache, ZOOKEEPER_HOME and Debian's packages. */
 export async function listInstallations(): Promise<readonly Installation[]> {
   const names = await readdir(join(cacheDirectory(), 'zookeeper')).catch(() => [])
-  const cached = names.filter((name) => /^\d/.test(name)).map((name) => fromCache(name, releaseDirectory(name)))
+  const cachedReleases = names.filter((name) => /^\d/.test(name)).map((name) => fromCache(name, releaseDirectory(name)))
   const home = process.env.ZOOKEEPER_HOME
   const others = await Promise.all([home ? fromHome(resolve(home)).catch(() => undefined) : undefined, fromDebian()])
-  return [...cached, ...others.filter((installation) => installation !== undefined)].sort((a, b) =>
+  return [...cachedReleases, ...others.filter((installation) => installation !== undefined)].sort((a, b) =>
     a.version.localeCompare(b.version, 'en', { numeric: true }),
   )
 }
@@ -80,14 +84,25 @@ async function fromHome(home: string): Promise<Installation> {
 
 const DEBIAN_JARS = '/usr/share/java'
 /** The jars on the class path of Debian's start script, and the others that its server needs. */
-const DEBIAN_CLASS_PATH_JARS =
-  /^(zookeeper|zookeeper-jute|slf4j-api|slf4j-log4j12|slf4j-reload4j|reload4j|log4j-1\.2|logback-classic|logback-core|netty|netty-.*|metrics-core|metrics-core3|snappy-java|commons-cli|commons-io|jetty9?-.*|jackson-(core|databind|annotations)|servlet-api(-3\.1)?|jakarta-servlet-api|javax.servlet-api|jline2?|spotbugs-annotations|audience-annotations)\.jar$/
+const DEBIAN_CLASS_PATH_JARS = [
+  /^zookeeper(-jute)?\.jar$/,
+  /^slf4j-(api|log4j12|reload4j)\.jar$/,
+  /^(reload4j|log4j-1\.2|logback-classic|logback-core)\.jar$/,
+  /^netty(-.*)?\.jar$/,
+  /^(metrics-core3?|snappy-java|commons-cli|commons-io|jline2?)\.jar$/,
+  /^jetty9?-.*\.jar$/,
+  /^jackson-(core|databind|annotations)\.jar$/,
+  /^(servlet-api(-3\.1)?|jakarta-servlet-api|javax.servlet-api)\.jar$/,
+  /^(spotbugs|audience)-annotations\.jar$/,
+]
+
+const isOnDebianClassPath = (name: string): boolean => DEBIAN_CLASS_PATH_JARS.some((jar) => jar.test(name))
 
 /** Debian's libzookeeper-java, if it is installed. */
 async function fromDebian(): Promise<Installation | undefined> {
   const names = await readdir(DEBIAN_JARS).catch(() => [])
-  const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)\.jar$/.exec(name)?.[1]).find((found) => found)
+  const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)\.jar$/.exec(name)?.[1]).find(Boolean)
   if (version === undefined || !existsSync(join(DEBIAN_JARS, 'zookeeper.jar'))) return undefined
-  const classPath = names.filter((name) => DEBIAN_CLASS_PATH_JARS.test(name)).map((name) => join(DEBIAN_JARS, name))
+  const classPath = names.filter(isOnDebianClassPath).map((name) => join(DEBIAN_JARS, name))
   return { version, source: 'debian', location: DEBIAN_JARS, classPath }
 }

@@ -13,8 +13,8 @@ export async function newServers(
   zookeeper: string,
   sandboxes: readonly SandboxSpec[],
 ): Promise<readonly ServerSpec[]> {
-  const taken = new Set(sandboxes.flatMap(({ servers }) => servers.flatMap(portsOf)))
-  const ports = await freePorts(roles.length * PORTS_PER_SERVER, taken)
+  const takenPorts = new Set(sandboxes.flatMap(({ servers }) => servers.flatMap(portsOf)))
+  const ports = await freePorts(roles.length * PORTS_PER_SERVER, takenPorts)
   return roles.map((role, i) => {
     const ownPorts = ports.slice(i * PORTS_PER_SERVER)
     const [clientPort, adminPort, quorumPort, electionPort] = ownPorts as [number, number, number, number]
@@ -36,21 +36,27 @@ function portsOf({ clientPort, adminPort, quorumPort, electionPort }: ServerSpec
 
 const MIN_PORT = 10_000
 const MIN_RANGE_SIZE = 2000
+const LINUX_EPHEMERAL_START = '32768'
 const MAX_TRIES = 5000
 
 /**
- * Returns `count` free loopback ports that are not in `taken`. They are chosen at random, so that concurrent programs
- * rarely pick the same ones. Throws `environment.ports`.
+ * Returns `count` free loopback ports that are not in `takenPorts`. They are chosen at random, so that concurrent
+ * programs rarely pick the same ones. Throws `environment.ports`.
  */
-export async function freePorts(count: number, taken: ReadonlySet<number>): Promise<readonly number[]> {
+export async function freePorts(count: number, takenPorts: ReadonlySet<number>): Promise<readonly number[]> {
   // The ports are below the system's ephemeral range.
-  const ephemeralStart = Number.parseInt(textOrEmptySync('/proc/sys/net/ipv4/ip_local_port_range') || '32768', 10)
-  const highest = Math.max(ephemeralStart, MIN_PORT + MIN_RANGE_SIZE)
+  const ephemeralStart = Number.parseInt(
+    textOrEmptySync('/proc/sys/net/ipv4/ip_local_port_range') || LINUX_EPHEMERAL_START,
+    10,
+  )
+  const rangeEnd = Math.max(ephemeralStart, MIN_PORT + MIN_RANGE_SIZE)
   const ports: number[] = []
   for (let tries = 0; ports.length < count; tries++) {
-    if (tries > MAX_TRIES) throw new ZkopsError('environment.ports', `cannot find ${count} free ports below ${highest}`)
-    const port = MIN_PORT + Math.floor(Math.random() * (highest - MIN_PORT))
-    if (!taken.has(port) && !ports.includes(port) && (await isFree(port))) ports.push(port)
+    if (tries > MAX_TRIES) {
+      throw new ZkopsError('environment.ports', `cannot find ${count} free ports below ${rangeEnd}`)
+    }
+    const port = MIN_PORT + Math.floor(Math.random() * (rangeEnd - MIN_PORT))
+    if (!takenPorts.has(port) && !ports.includes(port) && (await isFree(port))) ports.push(port)
   }
   return ports
 }

@@ -86,8 +86,10 @@ export function isServing({ servers }: SandboxStatus): boolean {
 export async function isTlsPortPending(spec: SandboxSpec, { pid, state }: SandboxServer): Promise<boolean> {
   if (state !== 'standalone' || pid === null || !isAtLeast(spec.zookeeper, '3.5')) return false
   const port = Number(currentSetting(spec, 'secureClientPort'))
-  const open = port > 0 ? (await openResources(pid)).ports : []
-  return open.length > 0 && !open.includes(port)
+  const hasTlsPort = port > 0
+  if (!hasTlsPort) return false
+  const { ports: openPorts } = await openResources(pid)
+  return openPorts.length > 0 && !openPorts.includes(port)
 }
 
 /**
@@ -98,6 +100,6 @@ export function identityOf(spec: SandboxSpec, server: ServerSpec): ProcessIdenti
   const { directory, config, pidFile } = serverFiles(spec, server)
   if (existsSync(directory)) return readIdentity(pidFile)
   const pids = namesIn('/proc').map(Number).filter(Number.isInteger)
-  const pid = pids.find((pid) => textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').includes(config))
-  return pid === undefined ? undefined : processIdentity(pid)
+  const serverPid = pids.find((pid) => textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').includes(config))
+  return serverPid === undefined ? undefined : processIdentity(serverPid)
 }

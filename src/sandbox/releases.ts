@@ -71,12 +71,14 @@ export const DEFAULT_RELEASE = newestTestedOf(DEFAULT_RELEASE_LINE)
 export function resolveRelease(input: string): string {
   const version = versionOf(input)
   // A pre-release is a different artifact from the release with the same number.
-  const wanted = version?.prerelease === null ? version.name : input
-  const release = releaseOf(wanted)
-  if (release?.name === wanted) return wanted === release.line ? newestTestedOf(release.line) : wanted
-  const known = RELEASE_LINES.map(newestTestedOf)
-  throw new ZkopsError('usage', `unknown ZooKeeper release "${wanted}": expected ${KNOWN_RELEASES}`, {
-    hint: suggestionFor(wanted, known) ?? `For example: ${known.join(', ')}.`,
+  const requestedName = version?.prerelease === null ? version.name : input
+  const release = releaseOf(requestedName)
+  if (release?.name === requestedName) {
+    return requestedName === release.line ? newestTestedOf(release.line) : requestedName
+  }
+  const testedReleases = RELEASE_LINES.map(newestTestedOf)
+  throw new ZkopsError('usage', `unknown ZooKeeper release "${requestedName}": expected ${KNOWN_RELEASES}`, {
+    hint: suggestionFor(requestedName, testedReleases) ?? `For example: ${testedReleases.join(', ')}.`,
   })
 }
 

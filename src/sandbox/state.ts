@@ -53,28 +53,28 @@ export async function listSandboxes(): Promise<readonly SandboxSpec[]> {
 /** Returns the named sandbox, or else the only one. Throws `input.no-sandbox`, or `usage` if that is ambiguous. */
 export async function findSandbox(name: string | undefined): Promise<SandboxSpec> {
   const sandboxes = await listSandboxes()
-  const known = sandboxes.map((sandbox) => sandbox.name)
+  const names = sandboxes.map((sandbox) => sandbox.name)
   if (name === undefined) {
     if (sandboxes.length === 1) return sandboxes[0]!
     if (sandboxes.length === 0) {
       throw new ZkopsError('input.no-sandbox', 'no sandbox exists', { hint: 'Create one with "zkops sandbox up".' })
     }
-    throw new ZkopsError('usage', `there are ${sandboxes.length} sandboxes: ${known.join(', ')}`, {
+    throw new ZkopsError('usage', `there are ${sandboxes.length} sandboxes: ${names.join(', ')}`, {
       hint: 'Specify one by name.',
     })
   }
   const spec = sandboxes.find((sandbox) => sandbox.name === name)
   if (spec !== undefined) return spec
   throw new ZkopsError('input.no-sandbox', `sandbox ${name} does not exist`, {
-    hint: suggestionFor(name, known) ?? 'Run "zkops sandbox ls" to list the sandboxes.',
+    hint: suggestionFor(name, names) ?? 'Run "zkops sandbox ls" to list the sandboxes.',
   })
 }
 
 export async function writeState(spec: SandboxSpec): Promise<void> {
   await createAppDirectory(sandboxesDirectory())
-  const temporary = `${stateFile(spec.name)}.${process.pid}`
-  await writeFile(temporary, `${JSON.stringify(spec, null, 2)}\n`, { mode: 0o600 })
-  await rename(temporary, stateFile(spec.name))
+  const temporaryFile = `${stateFile(spec.name)}.${process.pid}`
+  await writeFile(temporaryFile, `${JSON.stringify(spec, null, 2)}\n`, { mode: 0o600 })
+  await rename(temporaryFile, stateFile(spec.name))
 }
 
 /** Sets the release for a server's next start. Once all servers have it, it becomes the release of the sandbox. */
@@ -88,9 +88,9 @@ export async function upgradeServer(
     const servers = spec.servers.map((server) => (server.id === id ? { ...server, upgraded } : server))
     const allUpgraded = servers.every((server) => server.upgraded?.zookeeper === upgraded.zookeeper)
     const withoutOverrides = servers.map(({ upgraded: _, ...server }) => server)
-    const changed = allUpgraded ? { ...spec, ...upgraded, servers: withoutOverrides } : { ...spec, servers }
-    await writeState(changed)
-    return changed
+    const updatedSpec = allUpgraded ? { ...spec, ...upgraded, servers: withoutOverrides } : { ...spec, servers }
+    await writeState(updatedSpec)
+    return updatedSpec
   })
 }
 
