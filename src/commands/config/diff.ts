@@ -4,10 +4,12 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { RUNNING, runningOptions } from '../../cli/flags/live.ts'
+import { targetFlags } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { type DiffResult, diffConfigs, diffRunning } from '../../operations/config/diff.ts'
 import { diffText } from '../../render/config/diff.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { isHostAddress } from '../../support/host-address.ts'
 
 export default class ConfigDiff extends ZkopsCommand {
   static override summary = 'Compare the effective settings of two configurations.'
@@ -23,7 +25,6 @@ export default class ConfigDiff extends ZkopsCommand {
   static override args = {
     first: Args.string({
       description: 'configuration file, or a directory with a subdirectory per member',
-      required: true,
     }),
     second: Args.string({ description: 'configuration to compare with; omit with --live' }),
   }
@@ -38,6 +39,13 @@ export default class ConfigDiff extends ZkopsCommand {
 
   async run(): Promise<DiffResult> {
     const { args, flags } = await this.parse(ConfigDiff)
+    const lacksMember = isHostAddress(flags.connect) && flags.live === undefined
+    if (args.first === undefined || lacksMember) {
+      const message = args.first === undefined ? 'missing argument FIRST' : '--connect requires --live'
+      const target = targetFlags(runningOptions(flags) ?? {}) || ' --connect ssh://HOST'
+      const hint = `To compare the configurations of all members, run: zkops config lint${target}`
+      throw new ZkopsError('usage', message, { hint, missing: 'argument' })
+    }
     const result = await this.compare(args.first, args.second, flags)
     this.report(assumeRelease(flags.zookeeper).findings)
     process.exitCode = result.verdict === 'equal' ? ExitCode.Ok : ExitCode.Findings

@@ -11,12 +11,13 @@ import { type LintResult, lintConfigs } from '../../operations/config/lint.ts'
 import { listExplanations } from '../../operations/meta/explain.ts'
 import { lintText } from '../../render/config/lint.ts'
 import { sarifText } from '../../render/config/sarif.ts'
+import { isHostAddress, parseHostAddress } from '../../support/host-address.ts'
 
 export default class ConfigLint extends ZkopsCommand {
   static override summary = 'Lint zoo.cfg and JVM flags for errors and risky settings.'
   static override description = [
     "Report whether each release line accepts a file, with the server's own message. Also find misspelled keys, unsafe settings, timeout and memory problems, exposed ports and differences between members. The worst findings come first; notes are counted unless you pass --verbose.",
-    'myid, the dynamic file and the launcher environment are read with each file. Files whose server lists share a host count as one ensemble. Without files, --ensemble reads those of its members through exec. Where dataDir does not exist, myid is not checked unless you pass --check-files.',
+    'myid, the dynamic file and the launcher environment are read with each file. Files whose server lists share a host count as one ensemble. Without files, --ensemble or --connect ssh://HOST reads those of all members. Where dataDir does not exist, myid is not checked unless you pass --check-files.',
     'To accept a finding, pass --ignore or add the comment line "# zkops-ignore: CODE -- reason" to the file. The exit code is 1 if a remaining finding reaches the level of --fail-on.',
   ].join('\n\n')
   static override examples = [
@@ -48,7 +49,10 @@ export default class ConfigLint extends ZkopsCommand {
 
   async run(): Promise<LintResult> {
     const { argv, flags: typed } = await this.parse(ConfigLint)
-    const flags = await withDefaultInput({ ...typed, config: undefined }, argv as string[], 'files')
+    const inputFlags = { ...typed, config: undefined }
+    // Like --ensemble, the address of another host selects all members, so that their differences are found.
+    const namesOtherHost = isHostAddress(typed.connect) && parseHostAddress(typed.connect!).scheme !== 'local'
+    const flags = namesOtherHost ? inputFlags : await withDefaultInput(inputFlags, argv as string[], 'files')
     const paths = flags.config === undefined ? (argv as string[]) : [flags.config]
     const members = lintedMembers(paths, flags)
     const running = runningOptions(flags) ?? (members && { sudo: flags.sudo, timeoutMs: flags.timeout })

@@ -29,7 +29,7 @@ const LOGIN = advise('zkops takes no password on the command line', 'zkops {line
 
 export const WORDS: readonly Row[] = [
   [
-    'status, leader, members, srvr, member list, member ls, get members, get nodes, cluster-info, info',
+    'status, leader, members, srvr, member list, member ls, get members, get nodes, cluster-info, info, uptime',
     'ensemble status',
   ],
   ['health, ruok, check, ping, cluster-health, ensemble health, alarm list', 'health check'],
@@ -53,7 +53,7 @@ export const WORDS: readonly Row[] = [
   ['tree', 'znode tree'],
   ['find', 'znode find'],
   ['grep', 'znode find --data={1}'],
-  ['getEphemerals', 'znode find --kind=ephemeral'],
+  ['getEphemerals, ephemerals', 'znode find --kind=ephemeral'],
   ['getAllChildrenNumber, count', 'znode ls --recursive --count'],
   ['du', 'znode du'],
   ['watch', 'znode watch'],
@@ -85,6 +85,7 @@ export const WORDS: readonly Row[] = [
   ['config show, config view, config list', 'ensemble metrics --command conf'],
   ['config get', 'ensemble metrics {1} --command conf'],
   ['config set', 'roll config --set {1}={2}'],
+  ['config unset', 'roll config --set {1}='],
   ['init', 'config inventory init'],
   ['restart', 'roll restart --here'],
   ['rollout restart, rolling-restart, ensemble restart', 'roll restart'],
@@ -119,7 +120,10 @@ export const WORDS: readonly Row[] = [
   ['move-leader', advise('the members elect their leader, and no request can choose it', 'zkops status {target}')],
   [
     'start, stop',
-    advise('zkops does this only within a change; under systemd, use systemctl instead', 'zkServer.sh {word} {args}'),
+    advise(
+      'that is left to the unit or script that runs the server, which the plan of a restart names',
+      'zkops restart {args} {target} --dry-run',
+    ),
   ],
   ['start-foreground, print-cmd', advise('zkops does not replace the launcher', 'zkServer.sh {word} {args}')],
   ['srst, crst, stmk', advise('zkops sends only the four-letter commands that read', 'echo {word} | nc {host} {port}')],
