@@ -8,7 +8,8 @@ import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import type { RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { makePlan, type Plan, type Refusal, withNotes } from '../../support/change.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
-import { preflightFindings, preflightNotes, rollPreflight, type Surveys } from './preflight.ts'
+import { rollPreflight, type Surveys } from './preflight.ts'
+import { preflightFindings, preflightNotes } from './preflight-report.ts'
 import type { RollStep, Unplanned } from './work.ts'
 
 export interface RollJudgement extends PathJudgement {
@@ -53,10 +54,10 @@ export async function checkRoll(
   const { observer, kind, accept } = roll
   const view = observer.first
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const unsafe: Answer[] = pending.unsafe ? [{ ...pending.unsafe, question: 'membership', server: null }] : []
+  const unsafeAnswers: Answer[] = pending.unsafe ? [{ ...pending.unsafe, question: 'membership', server: null }] : []
   const { blocked, acceptsDowntime } = rolloutFeasibility(view, ids, accept)
-  const unsafeList = ids.length === 0 ? null : firstRefusal(unsafe, accept)
-  const refused = unsafeList ?? refusalBeforePreflight(unhealthy, roll)
+  const listRefusal = ids.length === 0 ? null : firstRefusal(unsafeAnswers, accept)
+  const refused = listRefusal ?? refusalBeforePreflight(unhealthy, roll)
 
   const isIdle = ids.length === 0 && kind.kind !== 'reconfig enable'
   if (isIdle) return refusedRoll(refused ?? blocked ?? unhealthy)
@@ -73,7 +74,7 @@ export async function checkRoll(
   ])
   if (unhealthy !== null && !preflight.repairNeedsOutage) return refusedRoll(unhealthy)
 
-  const answers = [...unsafe, ...preflight.answers]
+  const answers = [...unsafeAnswers, ...preflight.answers]
   const outage = acceptsDowntime || preflight.repairNeedsOutage
   return {
     refused: kind.refused ?? firstRefusal(answers, accept) ?? paths.refused,
@@ -134,14 +135,24 @@ function dataAtRisk(answers: readonly Answer[], view: RollView): string | undefi
 
 /** Adds the results of the checks to a plan. */
 export function checkedPlan(plan: Plan, { notes, atRisk }: RollJudgement): Plan {
-  const loses = { ...plan.loses, ...(atRisk !== undefined && { uncounted: atRisk }) }
+  const loses = atRisk === undefined ? plan.loses : { ...plan.loses, uncounted: atRisk }
   return withNotes(makePlan({ ...plan, loses }), notes)
 }
 
 /** The refusals that a change in progress on another machine can cause. */
-const SYMPTOMS = /^refused\.(degraded|not-synced|not-seen|no-spare|blocked-path|quorum-tls|executor|members-differ)$/
+const SYMPTOMS = [
+  'refused.degraded',
+  'refused.not-synced',
+  'refused.not-seen',
+  'refused.no-spare',
+  'refused.blocked-path',
+  'refused.quorum-tls',
+  'refused.executor',
+  'refused.members-differ',
+]
 
 /** If another change holds the lock, reports the lock holder instead of the refusal that the change caused. */
 export async function rootCause(refused: Refusal, roll: Unplanned): Promise<Refusal> {
-  return (SYMPTOMS.test(refused.code) ? await lockRefusal(roll) : null) ?? refused
+  if (!SYMPTOMS.includes(refused.code)) return refused
+  return (await lockRefusal(roll)) ?? refused
 }

@@ -21,31 +21,31 @@ const SHOWN_ADDRESSES = 5
 /** `ids` are the members that the roll restarts. */
 export async function judgeClientPorts(ids: readonly number[], surveys: Surveys, roll: Roll): Promise<Judgement> {
   const { kind, members, accept, observer } = roll
-  const all = members.flatMap((member) => {
+  const allChanges = members.flatMap((member) => {
     const evidence = { id: member.id, survey: surveys.get(member.id) }
     const newConfig = kind.phases.at(-1)?.newConfig?.(member)
     const current = nextStartFor(evidence)
     const next = nextStartFor({ ...evidence, newConfig })
     return typeof current === 'string' || typeof next === 'string' ? [] : [{ ...member, current, next }]
   })
-  const changes = all.filter(({ id }) => ids.includes(id))
+  const changes = allChanges.filter(({ id }) => ids.includes(id))
   const refused = accept.includes('client-port') ? null : closingRefusal(changes, observer.first.members.length)
   const closing = refused === null ? await closingFindings(changes, roll) : []
-  return { refused, findings: [...closing, ...(kind.removesClientPort ? staysOpenFindings(all) : [])] }
+  return { refused, findings: [...closing, ...(kind.removesClientPort ? staysOpenFindings(allChanges) : [])] }
 }
 
 async function closingFindings(changes: readonly (RollMember & PortChange)[], roll: Roll): Promise<readonly Finding[]> {
-  const closed = changes.flatMap((member) => closedPorts(member).map(({ port }) => ({ member, port })))
-  if (closed.length === 0) return []
+  const closingPorts = changes.flatMap((member) => closedPorts(member).map(({ port }) => ({ member, port })))
+  if (closingPorts.length === 0) return []
   const lists = await Promise.all(
-    closed.map(({ member, port }) => {
+    closingPorts.map(({ member, port }) => {
       const { exec, values } = roll.actions.executor(actionMember(member), 'restart')
       return connectedAddresses({ ...values, exec }, port, roll.signal)
     }),
   )
   const connections = lists.flatMap((list) => list ?? [])
   const addresses = [...new Set(connections)].sort()
-  const ports = [...new Set(closed.map(({ port }) => port))]
+  const ports = [...new Set(closingPorts.map(({ port }) => port))]
   const finding = (severity: Finding['severity'], usage: string): Finding => {
     const message = `the roll closes client port ${ports.join(', ')}, which ${usage}`
     return rollFinding('roll.port-closes', severity, message, { evidence: { ports, addresses } })

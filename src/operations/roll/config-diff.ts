@@ -33,16 +33,23 @@ export interface ConfigDiff {
 }
 
 export function diffOf({ id, file, before, after, pending }: MemberDraft, release: Release): ConfigDiff {
-  const current = pending === undefined || Buffer.compare(pending, after) === 0 ? before : pending
-  const old = parseProperties(current)
-  const now = parseProperties(after)
+  // A file that a failed roll left on disk is the starting point, unless this roll only brings it into effect.
+  const replacesPending = pending !== undefined && Buffer.compare(pending, after) !== 0
+  const current = replacesPending ? pending : before
+  const oldProperties = parseProperties(current)
+  const newProperties = parseProperties(after)
   // The dynamic file is ignored: it is not replaced, and its path may refer to a different file on this machine.
   const load = (bytes: Uint8Array) => ({ ...loadMember(file, bytes).member, dynamic: null })
   const settings = compareMembers(load(current), load(after), release).map(({ key, a, b }): SettingChange => {
-    const unset = [a, b].find((side) => side.file === null)
-    return { key, before: shownValue(a), after: shownValue(b), default: unset?.value ?? null }
+    const unsetSide = [a, b].find((side) => side.file === null)
+    return { key, before: shownValue(a), after: shownValue(b), default: unsetSide?.value ?? null }
   })
-  return { id, file, lines: lineDiff(linesOf(old, now, '(old)'), linesOf(now, old, '(new)')), settings }
+  return {
+    id,
+    file,
+    lines: lineDiff(linesOf(oldProperties, newProperties, '(old)'), linesOf(newProperties, oldProperties, '(new)')),
+    settings,
+  }
 }
 
 /** Null if no file sets the key. */
@@ -52,13 +59,15 @@ function shownValue({ file, value }: { readonly file: string | null; readonly va
 }
 
 /** The lines of a file with secrets hidden. A changed secret is marked with `side`, so that it appears in the diff. */
-function linesOf(own: PropertiesFile, other: PropertiesFile, side: string): readonly string[] {
-  const text = Buffer.from(own.bytes).toString('latin1').replace(/\n$/, '').split('\n')
-  const others = new Map(other.entries.map(({ key, value }) => [key.trim(), value]))
-  const entries = new Map(own.entries.map((entry) => [entry.line, entry]))
+function linesOf(properties: PropertiesFile, other: PropertiesFile, side: string): readonly string[] {
+  const text = Buffer.from(properties.bytes).toString('latin1').replace(/\n$/, '').split('\n')
+  const otherValues = new Map(other.entries.map(({ key, value }) => [key.trim(), value]))
+  const entries = new Map(properties.entries.map((entry) => [entry.line, entry]))
   return redactConfigLines(text).map((line, i) => {
     const entry = entries.get(i + 1)
-    const key = entry?.key.trim() ?? ''
-    return isSecretName(key) && others.has(key) && others.get(key) !== entry!.value ? `${line} ${side}` : line
+    if (entry === undefined) return line
+    const key = entry.key.trim()
+    const isChangedSecret = isSecretName(key) && otherValues.has(key) && otherValues.get(key) !== entry.value
+    return isChangedSecret ? `${line} ${side}` : line
   })
 }

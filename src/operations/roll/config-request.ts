@@ -38,8 +38,8 @@ export interface ConfigRequest {
 /** Throws `usage`, `input.*`. */
 export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest {
   const wanted = jvm === undefined ? {} : requestedFlags(jvm)
-  const given = isEmpty(wanted) ? undefined : ({ kind: 'flags', wanted } as const)
-  const hasNoChange = path === undefined && set.length === 0 && given === undefined
+  const explicitFlags = isEmpty(wanted) ? undefined : ({ kind: 'flags', wanted } as const)
+  const hasNoChange = path === undefined && set.length === 0 && explicitFlags === undefined
   if (hasNoChange || (path !== undefined && set.length > 0)) {
     throw new ZkopsError('usage', 'specify either a zoo.cfg, a directory of zoo.cfg files, or --set key=value', {
       missing: 'argument',
@@ -50,32 +50,42 @@ export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest 
     const changes = new Map(set.map(parseSetting))
     const config: ConfigBuilder = (_, before) =>
       set.length === 0 ? undefined : rewriteProperties(parseProperties(before), changes)
-    return { config, flags: () => given }
+    return { config, flags: () => explicitFlags }
   }
-  return requestFromPath(path, given)
+  return requestFromPath(path, explicitFlags)
 }
 
-/** `given` has the JVM flags of the command line, if there are any. */
-function requestFromPath(path: string, given: Exclude<FlagRequest, { kind: 'saved' }> | undefined): ConfigRequest {
-  const saved = readSavedStates(path)
-  if (saved !== undefined && given !== undefined) {
+/** `explicitFlags` has the JVM flags of the command line, if there are any. */
+function requestFromPath(
+  path: string,
+  explicitFlags: Exclude<FlagRequest, { kind: 'saved' }> | undefined,
+): ConfigRequest {
+  const savedStates = readSavedStates(path)
+  if (savedStates !== undefined && explicitFlags !== undefined) {
     throw new ZkopsError('usage', `${path} has the JVM flags of an earlier roll, so no others can be specified`)
   }
 
   // A roll that has changed only flags has saved no zoo.cfg.
-  const files = configsAt(path).filter(({ file }) => saved === undefined || file !== path)
-  const loaded = files.map(({ file }) => requireReadable(loadMember(file)).member)
-  if (files[0]?.file === path) return { config: (_, before) => keepLayout(loaded[0]!, before), flags: () => given }
+  const files = configsAt(path).filter(({ file }) => savedStates === undefined || file !== path)
+  const members = files.map(({ file }) => requireReadable(loadMember(file)).member)
+  const isSingleFile = files[0]?.file === path
+  if (isSingleFile) return { config: (_, before) => keepLayout(members[0]!, before), flags: () => explicitFlags }
 
-  const byId = new Map(loaded.map((member) => [idOf(member), member]))
+  const byId = new Map(members.map((member) => [idOf(member), member]))
   return {
-    config: ({ id }, before) => byId.get(id) && keepLayout(byId.get(id)!, before),
+    config({ id }, before) {
+      const member = byId.get(id)
+      return member === undefined ? undefined : keepLayout(member, before)
+    },
     flags(id) {
-      const state = saved?.find((member) => member.id === id)
+      const state = savedStates?.find((member) => member.id === id)
       if (state !== undefined) return { kind: 'saved', state }
       const heapBytes = profileHeap(byId.get(id))
-      if (heapBytes === null) return given
-      return { kind: given?.kind ?? 'profile', wanted: { [MAX_HEAP]: heapFlag(heapBytes), ...given?.wanted } }
+      if (heapBytes === null) return explicitFlags
+      return {
+        kind: explicitFlags?.kind ?? 'profile',
+        wanted: { [MAX_HEAP]: heapFlag(heapBytes), ...explicitFlags?.wanted },
+      }
     },
   }
 }
@@ -92,15 +102,19 @@ function profileHeap(member: Member | undefined): number | null {
  * kept too if the new file only stores or spells it in another way.
  */
 function keepLayout({ properties: file, ensemble }: Member, before: Uint8Array): Uint8Array {
-  const present = keysOf(before)
-  if (present.has(DYNAMIC_FILE)) return rewriteProperties(file, new Map([[DYNAMIC_FILE, present.get(DYNAMIC_FILE)!]]))
-  const given = keysOf(file.bytes)
-  const keys = [...given.keys(), ...present.keys()].filter(isMovedByServer)
+  const currentSettings = keysOf(before)
+  if (currentSettings.has(DYNAMIC_FILE)) {
+    return rewriteProperties(file, new Map([[DYNAMIC_FILE, currentSettings.get(DYNAMIC_FILE)!]]))
+  }
+  const newSettings = keysOf(file.bytes)
+  const keys = [...newSettings.keys(), ...currentSettings.keys()].filter(isMovedByServer)
   const isRespelled =
-    keys.some((key) => isMembershipKey(key) && given.get(key) !== present.get(key)) &&
+    keys.some((key) => isMembershipKey(key) && newSettings.get(key) !== currentSettings.get(key)) &&
     listsSameMembers(before, ensemble)
-  const kept = keys.filter((key) => isMembershipKey(key) || !given.has(key))
-  return isRespelled ? rewriteProperties(file, new Map(kept.map((key) => [key, present.get(key) ?? null]))) : file.bytes
+  if (!isRespelled) return file.bytes
+
+  const keptKeys = keys.filter((key) => isMembershipKey(key) || !newSettings.has(key))
+  return rewriteProperties(file, new Map(keptKeys.map((key) => [key, currentSettings.get(key) ?? null])))
 }
 
 function parseSetting(text: string): readonly [string, string | null] {
@@ -110,9 +124,11 @@ function parseSetting(text: string): readonly [string, string | null] {
   return [text.slice(0, equals).trim(), value === '' ? null : value]
 }
 
+const ID_IN_PATH = /(\d+)\/(?:conf\/)?zoo\.cfg$/
+
 /** Prefers the number in the directory name, because myid may be that of this machine. Throws `usage`. */
 function idOf(member: Member): number {
-  const serverId = /(\d+)\/(?:conf\/)?zoo\.cfg$/.exec(member.file)?.[1] ?? memberId(member)
+  const serverId = ID_IN_PATH.exec(member.file)?.[1] ?? memberId(member)
   if (serverId !== null) return Number(serverId)
   throw new ZkopsError('usage', `cannot determine which member ${member.file} belongs to`, {
     hint: 'Name the files DIR/1/zoo.cfg, DIR/2/zoo.cfg and so on, or put a myid file next to each.',

@@ -35,7 +35,7 @@ export function draftPhase(
   detailPrefix = '',
 ): RollPhase {
   const draft = (member: RollMember) => drafts.find(({ id }) => id === member.id)
-  const installed = new Set<number>()
+  const installedIds = new Set<number>()
   return {
     verb: 'configure',
     detail: (member) => `${detailPrefix}new ${draft(member)?.file}`,
@@ -43,10 +43,10 @@ export function draftPhase(
     newConfig: (member) => draft(member)?.after,
     async before(member) {
       await install(member, draft(member)!.after, env)
-      installed.add(member.id)
+      installedIds.add(member.id)
     },
     replaced(member) {
-      if (!installed.has(member.id)) return undefined
+      if (!installedIds.has(member.id)) return undefined
       const { id, file, before } = draft(member)!
       return {
         path: file,
@@ -63,28 +63,32 @@ async function install(member: RollMember, bytes: Uint8Array, env: RollEnv): Pro
 }
 
 export function changedKeys({ before, after }: MemberDraft): readonly string[] {
-  const old = keysOf(before)
-  const now = keysOf(after)
-  return [...new Set([...old.keys(), ...now.keys()])].filter((key) => old.get(key) !== now.get(key))
+  const oldSettings = keysOf(before)
+  const newSettings = keysOf(after)
+  return [...new Set([...oldSettings.keys(), ...newSettings.keys()])].filter(
+    (key) => oldSettings.get(key) !== newSettings.get(key),
+  )
 }
 
 /** Checks that the roll's changes are in effect. Servers rename the dynamic file themselves, so that is ignored. */
 async function ineffectiveChange(member: RollMember, draft: MemberDraft, env: RollEnv): Promise<string | undefined> {
   const onDisk = keysOf(await readConfig(member, env))
-  const wanted = keysOf(draft.after)
+  const plannedSettings = keysOf(draft.after)
   const changed = changedKeys(draft)
   const isServerManaged = (key: string): boolean => {
     if (!onDisk.has(DYNAMIC_FILE)) return false
     return key === DYNAMIC_FILE || (isMovedByServer(key) && !onDisk.has(key))
   }
-  const lost = [...changed, ...wanted.keys()].find(
-    (key) => !isServerManaged(key) && onDisk.get(key) !== wanted.get(key),
+  const lostKey = [...changed, ...plannedSettings.keys()].find(
+    (key) => !isServerManaged(key) && onDisk.get(key) !== plannedSettings.get(key),
   )
-  if (lost !== undefined) {
-    return `${lost} in ${draft.file} no longer has the planned value: a start script or configuration management may have rewritten the file`
+  if (lostKey !== undefined) {
+    return `${lostKey} in ${draft.file} no longer has the planned value: a start script or configuration management may have rewritten the file`
   }
-  const [live] = settingMismatches(member, draft.file, draft.after).filter(({ key }) => changed.includes(key))
-  return live === undefined ? undefined : `it runs with ${live.key}=${live.running} instead of ${live.file}`
+  const [mismatch] = settingMismatches(member, draft.file, draft.after).filter(({ key }) => changed.includes(key))
+  return mismatch === undefined
+    ? undefined
+    : `it runs with ${mismatch.key}=${mismatch.running} instead of ${mismatch.file}`
 }
 
 /** The settings whose reported value differs from the value in the file. */

@@ -13,8 +13,10 @@ const LOAD_BYTES_PER_MS = 5000
 
 type BaseEnv = Omit<Unplanned, 'kind' | 'settleMs' | 'bootMs' | 'rollback'>
 
-export const loggedCause: BaseEnv['loggedCause'] = async (...args) =>
-  (await import('../diagnose/collect/since-restart.ts')).loggedCause(...args)
+export const loggedCause: BaseEnv['loggedCause'] = async (...args) => {
+  const sinceRestart = await import('../diagnose/collect/since-restart.ts')
+  return sinceRestart.loggedCause(...args)
+}
 
 export const loadMs = (bytes: number): number => Math.round(bytes / LOAD_BYTES_PER_MS)
 
@@ -24,7 +26,8 @@ export async function envOf(parts: Omit<BaseEnv, 'actions' | 'flags' | 'loggedCa
   const actions = await memberActions({ target: found.target, members, exec, to, timeoutMs })
   // Accepted lint errors belong to one change of settings, so they are not repeated.
   const risks = accept.filter((risk) => !risk.startsWith('config.')).map((risk) => ` --accept ${risk}`)
-  const flags = `${found.target.flags}${exec === undefined ? '' : ` --exec ${quoted(exec)}`}${risks.join('')}`
+  const execFlag = exec === undefined ? '' : ` --exec ${quoted(exec)}`
+  const flags = found.target.flags + execFlag + risks.join('')
   return { ...parts, actions, flags, loggedCause }
 }
 

@@ -43,7 +43,7 @@ export async function handleFailure(
   work: RollWork,
   journal: OpenJournal,
 ): Promise<Failure> {
-  const file = attempt && phaseOf(attempt, work).replaced?.(attempt.member)
+  const file = attempt === undefined ? undefined : phaseOf(attempt, work).replaced?.(attempt.member)
   const view = await work.observer.poll()
   // With downtime, a single server or container may be unreachable simply because it failed to start.
   if (isCutOff(view.overview) && view.members.length > 1) return cutOffFailure(error, attempt, file, work)
@@ -52,12 +52,12 @@ export async function handleFailure(
   const member = view.members.find(({ id }) => id === attempt?.member.id)
   if (attempt === undefined || member === undefined) return stop(resumeAdvice(work))
 
-  const failed: FailedStep = { error, attempt, member, view, file }
-  const reversal = reversalOf(failed, work)
+  const failedStep: FailedStep = { error, attempt, member, view, file }
+  const reversal = reversalOf(failedStep, work)
   const replacedNote = file === undefined ? '' : `${file.path} of ${member.name} was replaced. `
-  if (reversal === undefined || !rollbackMayHelp(failed, work)) return stop(replacedNote + resumeAdvice(work))
+  if (reversal === undefined || !rollbackMayHelp(failedStep, work)) return stop(replacedNote + resumeAdvice(work))
   if (!work.rollback) return stop(replacedNote + manualRollbackAdvice(reversal, work))
-  return rollBack(failed, reversal, work, journal)
+  return rollBack(failedStep, reversal, work, journal)
 }
 
 const phaseOf = ({ n }: Attempt, { kind, steps }: RollWork): RollPhase => kind.phases[steps[n - 1]!.phase]!
@@ -108,30 +108,34 @@ function manualRollbackAdvice(reversal: Reversal, work: RollWork): string {
 
 /** Restores the member's old file or release, restarts it, and checks that it works as before. */
 async function rollBack(
-  failed: FailedStep,
+  failedStep: FailedStep,
   reversal: Reversal,
   work: RollWork,
   journal: OpenJournal,
 ): Promise<Failure> {
-  const { error, attempt, member, view, file } = failed
+  const { error, attempt, member, view, file } = failedStep
   const cause = hintOf(error)
   work.progress.step(`rolling ${member.name} back to ${reversal.subject}`)
   const rollback = { id: member.id, restored: false, serving: false }
   try {
     await journal.step('note', attempt.n, `roll back ${member.name}`)
     const commands = await reversal.restore()
+    // A file is back at once, whereas a release is confirmed only after the restart.
     rollback.restored = file !== undefined
 
     if (member.ready) await requireSafeRestart(member, view, work)
     const lastSeen = { ...member, answer: member.answer ?? attempt.member.answer }
     const after = await restartAgain(lastSeen, attempt.view, work, commands)
-    const back = after.members.find(({ id }) => id === member.id)!
+    const restartedMember = after.members.find(({ id }) => id === member.id)!
     rollback.serving = true
 
     // The old release is back if the phase's check for the new one reports a problem.
-    rollback.restored ||= (await phaseOf(attempt, work).after?.(back)) !== undefined
-    if (!rollback.restored) throw new ZkopsError('stopped.not-as-planned', `${member.name} still runs ${back.version}`)
-    const regression = regressionOf(back, await compareWith(attempt.baseline, back, after, work), work.accept)
+    rollback.restored ||= (await phaseOf(attempt, work).after?.(restartedMember)) !== undefined
+    if (!rollback.restored) {
+      throw new ZkopsError('stopped.not-as-planned', `${member.name} still runs ${restartedMember.version}`)
+    }
+    const comparisons = await compareWith(attempt.baseline, restartedMember, after, work)
+    const regression = regressionOf(restartedMember, comparisons, work.accept)
     if (regression !== undefined) throw regression
   } catch (failure) {
     work.signal.throwIfAborted()
@@ -158,8 +162,8 @@ async function requireSafeRestart({ id }: RollMember, view: RollView, work: Roll
   const why = blockedBy(view, id, null, work.accept.includes(DOWNTIME))
   if (why !== undefined) throw new ZkopsError('refused.blocked', why)
   // The restored file is that of a server that worked. After reconfig enable, it has no membership.
-  const plain = { ...work, kind: await restartKind(), accept: [...work.accept, 'membership'] }
-  await requirePreflight(view, { id, phase: 0 }, await surveyMembers(view, [id], work), plain)
+  const plainRestart = { ...work, kind: await restartKind(), accept: [...work.accept, 'membership'] }
+  await requirePreflight(view, { id, phase: 0 }, await surveyMembers(view, [id], work), plainRestart)
 }
 
 /** An error's hint, punctuated so that more sentences can be appended. For a failed command, it is the output. */
@@ -169,11 +173,11 @@ function hintOf({ hint }: ZkopsError): string {
 
 /** Whether the new file may have prevented the member from starting. */
 function failedToStart({ member, view: before }: Attempt, view: RollView, { resumed }: RollWork): boolean {
-  const now = view.members.find(({ id }) => id === member.id)
-  if (now === undefined || now.ready) return false
+  const currentMember = view.members.find(({ id }) => id === member.id)
+  if (currentMember === undefined || currentMember.ready) return false
   // If another member went down, this one may just lack a quorum, or the command may have stopped the wrong member.
   const otherDown = lostSince(before, view, member.id).some(({ answer }) => answer === null)
-  if (otherDown) return member.ready && now.answer === null
+  if (otherDown) return member.ready && currentMember.answer === null
   return member.ready || resumed !== null
 }
 
@@ -190,6 +194,6 @@ export async function checksAfterStop({ observer }: RollWork): Promise<readonly 
   if (overview.hasQuorum) return [{ check, ok: true, detail }]
   const mayServe = notReady.some(({ tlsFailure }) => tlsFailure !== undefined)
   if (mayServe || unreachedVoters(overview).length > 0) return [{ check, ok: null, detail }]
-  const down = notReady.some(({ answer }) => answer === null)
-  return [{ check, ok: false, detail: `no, it is lost: ${detail}${down ? `. ${RECOVER_HINT}` : ''}` }]
+  const isAnyDown = notReady.some(({ answer }) => answer === null)
+  return [{ check, ok: false, detail: `no, it is lost: ${detail}${isAnyDown ? `. ${RECOVER_HINT}` : ''}` }]
 }

@@ -73,6 +73,20 @@ interface IncompleteStep {
  */
 export async function findPendingDrafts(env: RollEnv): Promise<readonly MemberDraft[]> {
   const journals = filterByKind<RollJournal>('roll', await journalsOf(ensembleName(env.found.target)))
+  const incompleteSteps = incompleteStepsIn(journals)
+  const draftsByMember = env.members.map(async (member) => {
+    const lastStep = incompleteSteps.get(member.id)
+    if (lastStep === undefined) return []
+    const wasSeenDown = false
+    if (hasRestarted(lastStep.trace, await traceOf(member), member, wasSeenDown) === true) return []
+    // Without the saved files, the pending settings are unknown.
+    return readSavedDrafts(lastStep.directory, { ...env, members: [member] }).catch(() => [])
+  })
+  return (await Promise.all(draftsByMember)).flat()
+}
+
+/** The last step of each member, by id, if it installed a file and did not complete. */
+function incompleteStepsIn(journals: readonly RollJournal[]): ReadonlyMap<number, IncompleteStep> {
   const incompleteSteps = new Map<number, IncompleteStep>()
   for (const { data, entries } of journals) {
     const { steps, kind: kindData } = data
@@ -86,11 +100,5 @@ export async function findPendingDrafts(env: RollEnv): Promise<readonly MemberDr
       }
     }
   }
-  const draftsByMember = env.members.map(async (member) => {
-    const last = incompleteSteps.get(member.id)
-    if (last === undefined || hasRestarted(last.trace, await traceOf(member), member, false) === true) return []
-    // Without the saved files, the pending settings are unknown.
-    return readSavedDrafts(last.directory, { ...env, members: [member] }).catch(() => [])
-  })
-  return (await Promise.all(draftsByMember)).flat()
+  return incompleteSteps
 }

@@ -33,10 +33,11 @@ export async function configOf(member: RollMember, env: RollEnv): Promise<Member
   const { found, actions } = env
   const server = found.target.servers.find(({ id }) => id === member.id)
   const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const known = getOrInsert(foundFiles, actions, () => new Map<number, string>())
-  const given = server?.config ?? (spec && serverFiles(actions.sandbox!, spec).config)
-  const file = given ?? known.get(member.id) ?? (await findConfig(member, env))
-  known.set(member.id, file)
+  const filesById = getOrInsert(foundFiles, actions, () => new Map<number, string>())
+  const sandboxFile = spec === undefined ? undefined : serverFiles(actions.sandbox!, spec).config
+  const configuredFile = server?.config ?? sandboxFile
+  const file = configuredFile ?? filesById.get(member.id) ?? (await findConfig(member, env))
+  filesById.set(member.id, file)
   return { file, isLocal: server?.exec == null }
 }
 
@@ -77,7 +78,7 @@ export async function readConfig(member: RollMember, env: RollEnv): Promise<Buff
 /** Reads any file of a member. Throws `stopped.command`, `refused.executor`. */
 export async function readMemberFile(member: RollMember, file: string, env: RollEnv): Promise<Buffer> {
   const bytes = await hostOf(member, env).read(file)
-  if (typeof bytes !== 'string') return bytes
+  if (bytes !== 'missing' && bytes !== 'denied') return bytes
   const failure = (cause: string, hint: string): ZkopsError =>
     new ZkopsError('stopped.command', `cannot read ${file} of ${member.name}: ${cause}`, { file, hint })
   if (bytes === 'missing') {

@@ -33,39 +33,52 @@ export async function pendingSettings(
   surveys: Surveys,
   env: RollEnv,
 ): Promise<readonly Finding[]> {
-  const all = await Promise.all(
-    members.map(async (member) => {
-      const survey = surveys.get(member.id)
-      const next = nextStartFor({ id: member.id, survey })
-      if (typeof next === 'string' || !member.ready) return []
-      const release = releaseFor(member, env)
-      const list = next.config.dynamic === null ? next.list : null
-      const running = member.answer!.membership
-      // A server with a dynamic file rewrites zoo.cfg itself.
-      const edited = next.config.dynamic === null && predatesConfig(survey)
-      const scope = edited ? 'all' : 'certain'
-      const settings = [
-        ...(list && running ? addressChanges(list, running, scope) : []),
-        ...reportedSettings(member, next.config, release),
-        ...(await systemSettings(member, next.config, release, env)),
-      ]
-      return settings.length > 0 || edited ? [{ id: member.id, settings }] : []
-    }),
-  )
+  const results = await Promise.all(members.map((member) => pendingOnMember(member, surveys, env)))
+  const affectedMembers = results.filter((result) => result !== undefined)
+  const groups = groupBy(affectedMembers, ({ settings }) => JSON.stringify(settings))
+  return [...groups.values()].map(pendingFinding)
+}
 
-  return [...groupBy(all.flat(), ({ settings }) => JSON.stringify(settings)).values()].map((same) => {
-    const ids = same.map(({ id }) => id)
-    const { settings } = same[0]!
-    const names = nameList(ids.map(String))
-    const changes = settings.map(
-      ({ key, running, deployed }) => `${key} ${running ?? 'unset'} → ${deployed ?? 'unset'}`,
-    )
-    const message =
-      changes.length > 0
-        ? `deployed settings take effect on ${names}: ${changes.join(', ')}`
-        : `zoo.cfg of ${names} was changed after the start, but in no setting whose running value is reported`
-    return rollFinding('roll.pending-settings', 'info', message, { evidence: { members: ids, settings } })
-  })
+interface AffectedMember {
+  readonly id: number
+  /** Empty if zoo.cfg was edited, but only in settings that the server does not report. */
+  readonly settings: readonly PendingSetting[]
+}
+
+async function pendingOnMember(
+  member: RollMember,
+  surveys: Surveys,
+  env: RollEnv,
+): Promise<AffectedMember | undefined> {
+  const survey = surveys.get(member.id)
+  const next = nextStartFor({ id: member.id, survey })
+  if (typeof next === 'string' || !member.ready) return undefined
+
+  const release = releaseFor(member, env)
+  const runningList = member.answer!.membership
+  const hasStaticList = next.config.dynamic === null
+  // A server with a dynamic file rewrites zoo.cfg itself, so a newer file is no sign of an edit.
+  const wasEdited = hasStaticList && predatesConfig(survey)
+
+  const settings: PendingSetting[] = []
+  if (hasStaticList && next.list && runningList) {
+    settings.push(...addressChanges(next.list, runningList, wasEdited ? 'all' : 'certain'))
+  }
+  settings.push(...reportedSettings(member, next.config, release))
+  settings.push(...(await systemSettings(member, next.config, release, env)))
+  return settings.length > 0 || wasEdited ? { id: member.id, settings } : undefined
+}
+
+function pendingFinding(group: readonly AffectedMember[]): Finding {
+  const ids = group.map(({ id }) => id)
+  const { settings } = group[0]!
+  const names = nameList(ids.map(String))
+  const changes = settings.map(({ key, running, deployed }) => `${key} ${running ?? 'unset'} → ${deployed ?? 'unset'}`)
+  const message =
+    changes.length > 0
+      ? `deployed settings take effect on ${names}: ${changes.join(', ')}`
+      : `zoo.cfg of ${names} was changed after the start, but in no setting whose running value is reported`
+  return rollFinding('roll.pending-settings', 'info', message, { evidence: { members: ids, settings } })
 }
 
 function reportedSettings({ id, name, answer }: RollMember, config: Member, release: Release): PendingSetting[] {
@@ -81,15 +94,16 @@ async function systemSettings(
   release: Release,
   { found, signal }: RollEnv,
 ): Promise<PendingSetting[]> {
-  const passed = [...config.settings.values()].filter(
+  const propertySettings = [...config.settings.values()].filter(
     ({ key }) => consumedAs(key, release) === undefined && !isMembershipKey(key) && isPublicSetting(key),
   )
-  if (passed.length === 0) return []
+  if (propertySettings.length === 0) return []
   const access = { ...(await accessOf(found.target)), signal }
-  const reported = await reportedProperties(member, access).catch(nullOnFailure)
-  if (reported === null) return []
-  return passed.flatMap(({ key, value }) => {
-    const running = reported[`zookeeper.${key}`]?.toString() ?? null
-    return running === value || /^\*+$/.test(running ?? '') ? [] : [{ key, running, deployed: value }]
+  const properties = await reportedProperties(member, access).catch(nullOnFailure)
+  if (properties === null) return []
+  return propertySettings.flatMap(({ key, value }) => {
+    const running = properties[`zookeeper.${key}`]?.toString() ?? null
+    const isMasked = /^\*+$/.test(running ?? '')
+    return running === value || isMasked ? [] : [{ key, running, deployed: value }]
   })
 }

@@ -6,15 +6,7 @@ import { rollAccess } from '../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { withCurrentMembership } from '../../config/file-membership.ts'
 import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
-import {
-  type Answer,
-  examinedIfPassed,
-  firstRefusal,
-  QUESTIONS,
-  type Question,
-  unknownText,
-  warningsOf,
-} from '../../ensemble/preflight/answer.ts'
+import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { adoptsMembership } from '../../ensemble/preflight/membership.ts'
 import { bytesOf, passwordFiles, securityFiles } from '../../ensemble/preflight/next-start.ts'
@@ -22,11 +14,7 @@ import { assumedList, judgeRollout, type RolloutVerdict } from '../../ensemble/p
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { listDifferences, type Membership } from '../../net/observe/membership.ts'
 import { throwIfRefused } from '../../support/change.ts'
-import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
-import { clauseList, PASSED_NOTE, reasonText, uncheckedNote } from '../../support/plan-phrases.ts'
 import { type Preflight, type PreflightMember, preflight } from '../ensemble/preflight.ts'
-import { rollFinding } from './findings.ts'
 import { executorOf } from './runtime.ts'
 import type { RollEnv, RollKind, RollStep } from './work.ts'
 
@@ -49,7 +37,7 @@ export async function surveyMembers(view: RollView, ids: readonly number[], env:
 function knownRelease(member: RollMember, { observer, found }: RollEnv): Release | undefined {
   const ofPeers = () => observer.first.members.map(({ version }) => version)
   const versions = assumedVersions(member.version, found.target.zookeeper, ofPeers)
-  return versions.flatMap((version) => nearestRelease(version ?? '') ?? [])[0]
+  return versions.map((version) => nearestRelease(version ?? '')).find((release) => release !== undefined)
 }
 
 export const releaseFor = (member: RollMember, env: RollEnv): Release =>
@@ -85,9 +73,10 @@ export function pendingRollout(view: RollView, surveys: Surveys, env: RollEnv): 
     answers: member.answer !== null,
   }))
   // The list in use is more complete than a voting view, so it is preferred unless the leader's own list differs.
-  const own = leader.answer?.membership
+  const leaderList = leader.answer?.membership
   const inUse = listInUse(view, surveys, env)
-  return judgeRollout(members, own != null && listDifferences(own, inUse).length > 0 ? own : inUse, leader.id)
+  const leaderDiffers = leaderList != null && listDifferences(leaderList, inUse).length > 0
+  return judgeRollout(members, leaderDiffers ? leaderList : inUse, leader.id)
 }
 
 /** `steps` are in order. Only each member's first step is checked now; later ones are checked before they run. */
@@ -101,8 +90,8 @@ export async function rollPreflight(
   const { rollout } = view
   const ids = [...new Set(steps.map(({ id }) => id))]
   const members = await Promise.all(
-    plannedMembers(view, steps, surveys, roll).map((planned, i) =>
-      withNewFilesSurveyed(planned, view.members[i]!, roll),
+    plannedMembers(view, steps, surveys, roll).map((plannedMember, i) =>
+      withNewFilesSurveyed(plannedMember, view.members[i]!, roll),
     ),
   )
 
@@ -118,10 +107,10 @@ export async function rollPreflight(
   // With reconfig, every member must be able to store the membership, whether or not it is restarted.
   const allIds = members.map(({ id }) => id)
   // In the election after the leader's restart, every voter has to write the new epoch to its disk.
-  const electing = restarts.some(({ leads }) => leads)
+  const electingIds = restarts.some(({ leads }) => leads)
     ? members.filter(({ votes, answer }) => votes && answer !== null).map(({ id }) => id)
     : []
-  const judged = kind.kind === 'reconfig enable' ? allIds : [...ids, ...electing]
+  const judged = kind.kind === 'reconfig enable' ? allIds : [...ids, ...electingIds]
 
   const { auth } = await rollAccess(roll)
   const preflightResult = await preflight({
@@ -137,11 +126,11 @@ export async function rollPreflight(
 
   const isRelevant = ({ question, server }: Answer): boolean => {
     if (question === 'config-directory' && kind.kind === 'reconfig enable') return true
-    if (question === 'disk' && electing.includes(server!)) return true
+    if (question === 'disk' && electingIds.includes(server!)) return true
     if (server === null || question === 'quorum-tls') return ids.length > 0
     return ids.includes(server)
   }
-  // In an election, a member may load its files again.
+  // A member with the only copy of some data counts even if it is not restarted: an election may reload its files.
   const isAtRisk = (result: Answer): boolean => result.answer === 'no' && result.stop?.isOnlyCopy === true
   const answers = preflightResult.answers.filter((result) => isRelevant(result) || isAtRisk(result))
   return { ...preflightResult, answers }
@@ -160,7 +149,7 @@ function plannedMembers(view: RollView, steps: readonly RollStep[], surveys: Sur
     const { id, address, answer } = member
     const survey = surveys.get(id)
     const firstStep = steps.find((step) => step.id === id)
-    const draft = firstStep && kind.phases[firstStep.phase]!.newConfig?.(member)
+    const draft = firstStep === undefined ? undefined : kind.phases[firstStep.phase]!.newConfig?.(member)
     const current = bytesOf(survey?.files.config)
     return {
       id,
@@ -180,56 +169,20 @@ function plannedMembers(view: RollView, steps: readonly RollStep[], surveys: Sur
 
 /** A new zoo.cfg can name files that the survey had no reason to look for. */
 async function withNewFilesSurveyed(
-  planned: PreflightMember,
+  plannedMember: PreflightMember,
   member: RollMember,
   roll: Roll,
 ): Promise<PreflightMember> {
-  const next = planned.newConfig && nextStartFor(planned)
-  if (typeof next !== 'object') return planned
-  const paths = [...securityFiles(next, planned.release), ...passwordFiles(next, planned.release)]
-  const isCovered = paths.every((path) => planned.survey!.paths.has(path))
-  return isCovered ? planned : { ...planned, survey: await surveyOf(member, roll, { paths }) }
+  if (plannedMember.newConfig === undefined) return plannedMember
+  const next = nextStartFor(plannedMember)
+  if (typeof next === 'string') return plannedMember
+  const paths = [...securityFiles(next, plannedMember.release), ...passwordFiles(next, plannedMember.release)]
+  const isCovered = paths.every((path) => plannedMember.survey!.paths.has(path))
+  return isCovered ? plannedMember : { ...plannedMember, survey: await surveyOf(member, roll, { paths }) }
 }
 
 /** Throws `refused.*` if the preflight finds a fault that is not accepted. */
 export async function requirePreflight(view: RollView, step: RollStep, surveys: Surveys, roll: Roll): Promise<void> {
   const { answers } = await rollPreflight(view, [step], surveys, roll)
   throwIfRefused(firstRefusal(answers, roll.accept))
-}
-
-/** Notes for the plan on which checks ran and which did not. */
-export function preflightNotes(answers: readonly Answer[]): readonly string[] {
-  const questions = [...groupBy(answers, ({ question }) => question)]
-  const clauses = (subset: readonly (readonly [Question, unknown])[]): string =>
-    clauseList(subset.map(([question]) => QUESTIONS[question]))
-  const passed = questions.filter(([, all]) => examinedIfPassed(all) !== undefined)
-  // A result for the whole ensemble names no server, so the note lists what was examined.
-  const checked = passed.map(([question, all]) =>
-    all[0]!.server === null ? `${QUESTIONS[question]} ${reasonText(examinedIfPassed(all)!)}` : QUESTIONS[question],
-  )
-  const open = groupBy(questions, ([, all]) => unknownText(all) || undefined)
-  return [
-    ...(passed.length === 0 ? [] : [`${PASSED_NOTE}${clauseList(checked)}`]),
-    ...[...open].map(([where, same]) => uncheckedNote(`whether ${clauses(same)}`, where)),
-  ]
-}
-
-export function preflightFindings(answers: readonly Answer[], view: RollView): readonly Finding[] {
-  const warnings = warningsOf(answers).map(({ server, cause, message }) =>
-    rollFinding(
-      cause === 'fips-digest' ? 'roll.upgrade-sasl' : 'roll.preflight',
-      'warning',
-      message,
-      server === null ? {} : { member: String(server) },
-    ),
-  )
-  const unchecked = view.members.filter(({ id }) =>
-    answers.some(
-      ({ question, answer, server }) => question === 'data-directory' && answer === 'unknown' && server === id,
-    ),
-  )
-  if (unchecked.length === 0) return warnings
-  const message = `not checked whether the data directory is empty: ${unchecked.map(({ name }) => name).join(', ')}`
-  const severity = unchecked.every(({ ready }) => ready) ? 'info' : 'warning'
-  return [...warnings, rollFinding('roll.data-not-checked', severity, message)]
 }

@@ -7,38 +7,19 @@ import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, type Journal } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
-import { planStepOf } from '../../change/install/job.ts'
-import { inRestartOrder } from '../../change/restart/gates.ts'
 import { refusalOf } from '../../change/restart/refusals.ts'
 import { DOWNTIME, isLeaving, rolloutObserver } from '../../change/restart/rollout.ts'
 import { startRefusal } from '../../change/restart/start-refusal.ts'
-import {
-  actionMember,
-  configText,
-  observerOf,
-  type RollMember,
-  type RollView,
-  votersIn,
-} from '../../change/restart/view.ts'
+import { actionMember, observerOf, type RollMember, type RollView, votersIn } from '../../change/restart/view.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { type MemberAction, type MemberActions, restartActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError } from '../../ensemble/outage.ts'
 import type { Rollout, RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { type Judgement, verifyExecutors } from '../../ensemble/verify-executors.ts'
-import {
-  type Change,
-  LOSES_NOTHING,
-  makePlan,
-  type PlanStep,
-  type Refusal,
-  refusal,
-  refusedChange,
-} from '../../support/change.ts'
+import { type Change, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
@@ -47,9 +28,12 @@ import { judgeClientPorts } from './client-ports.ts'
 import { defaultWaitMs, envOf } from './env.ts'
 import { rollFinding } from './findings.ts'
 import { pendingSettings } from './pending-settings.ts'
+import { orderedSteps, requireCommands, rollPlan } from './plan.ts'
 import { pendingRollout, type Surveys, surveyMembers } from './preflight.ts'
-import type { RollEnv, RollKind, RollKindOf, RollOptions, RollStep, RollWork, Unplanned } from './work.ts'
+import type { RollEnv, RollKind, RollKindOf, RollOptions, RollWork, Unplanned } from './work.ts'
 
+/** The default pause between two members, in multiples of syncLimit. */
+const SETTLE_SYNC_LIMITS = 2
 /** Added for a host that reboots, because the firmware of a physical server alone can take minutes. */
 const BOOT_MARGIN_MS = 600_000
 
@@ -70,15 +54,15 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
   const limits = healthView(view.overview, expectationsOf(found.target), null)
   const waitMs = options.waitMs ?? defaultWaitMs(view, found.target)
   const bootMs = options.waitMs ?? waitMs + BOOT_MARGIN_MS
-  const settleMs = options.settleMs ?? 2 * limits.syncLimitMs()
-  const members = selected(view, options.servers)
+  const settleMs = options.settleMs ?? SETTLE_SYNC_LIMITS * limits.syncLimitMs()
+  const members = selectMembers(view, options.servers)
   const { exec, to, accept = [], rollback = true } = options
   const env = await envOf({ found, observer, members, waitMs, accept, exec, to, ...context })
   const ids = members.map(({ id }) => id)
   const [executors, surveys] = await Promise.all([checkExecutors(members, env), surveyMembers(view, ids, env)])
   const kind = await kindOf(env).catch((error): RollKind => {
     if (!isCode(error, 'refused.executor', 'stopped.command')) throw error
-    const why = [error.message, error.hint ?? []].flat().join('. ')
+    const why = error.hint === undefined ? error.message : `${error.message}. ${error.hint}`
     return { kind: options.kind ?? 'roll config', phases: [], refused: refusal('executor', why) }
   })
 
@@ -87,13 +71,13 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
   // Only a plain restart covers every member, so other kinds are refused while a server list is pending.
   if (pending.rollout === undefined || kind.kind !== 'roll restart') return changeOf(roll, executors, surveys, pending)
 
-  const widened = withRollout(roll, pending.rollout, options.servers)
-  const all = widened.members.map(({ id }) => id)
-  const [checked, allSurveys] = await Promise.all([
-    checkExecutors(widened.members, widened),
-    surveyMembers(view, all, widened),
+  const rolloutRoll = withRollout(roll, pending.rollout, options.servers)
+  const rolloutIds = rolloutRoll.members.map(({ id }) => id)
+  const [rolloutExecutors, allSurveys] = await Promise.all([
+    checkExecutors(rolloutRoll.members, rolloutRoll),
+    surveyMembers(view, rolloutIds, rolloutRoll),
   ])
-  return changeOf(widened, checked, allSurveys, pending)
+  return changeOf(rolloutRoll, rolloutExecutors, allSurveys, pending)
 }
 
 /** A departing member is restarted only to transfer leadership, and only if its own file still lists it. */
@@ -108,11 +92,18 @@ export function withRollout(roll: Unplanned, rollout: Rollout, ids: readonly num
 }
 
 export function checkExecutors(
-  selected: readonly RollMember[],
+  selectedMembers: readonly RollMember[],
   { observer, actions, accept, signal }: RollEnv,
 ): Promise<Judgement> {
   const members = observer.first.members.map(actionMember)
-  return verifyExecutors({ actions, members, ids: selected.map(({ id }) => id), purpose: 'restart', accept, signal })
+  return verifyExecutors({
+    actions,
+    members,
+    ids: selectedMembers.map(({ id }) => id),
+    purpose: 'restart',
+    accept,
+    signal,
+  })
 }
 
 async function changeOf(
@@ -121,41 +112,12 @@ async function changeOf(
   surveys: Surveys,
   pending: RolloutVerdict,
 ): Promise<Change> {
-  const { found, kind, members, settleMs, observer } = roll
-  const view = observer.first
-  const name = targetName(found.target)
-  const steps = kind.phases.flatMap(({ isDone }, phase) =>
-    inRestartOrder(
-      members.filter((member) => isDone?.(member) !== true),
-      view.rollout,
-    ).map(({ id }): RollStep => ({ phase, id })),
-  )
+  const { found, kind, members } = roll
+  const steps = orderedSteps(roll)
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const deployed = await pendingSettings(
-    members.filter(({ id }) => ids.includes(id)),
-    surveys,
-    roll,
-  )
-  const hasChanges = deployed.length > 0 || view.rollout !== undefined
-  const restartUndo = hasChanges
-    ? 'deploy the previous zoo.cfg files, and roll again'
-    : `${NOTHING_TO_UNDO}: a restart changes no settings`
-  const plan = makePlan({
-    kind: kind.kind,
-    base: {
-      ensemble: name,
-      leader: view.leaders[0] ?? null,
-      configVersion: view.membership?.version ?? null,
-      configuration: configText(view.membership),
-      members: view.members.map(({ id, role, state, version }) => ({ id, role, state, version })),
-      ...(view.rollout && { deployed: configText(view.rollout.to)! }),
-      settleMs,
-      ...kind.base,
-    },
-    steps: steps.length === 0 ? [] : planSteps(steps, roll),
-    loses: LOSES_NOTHING,
-    undo: kind.undo ?? restartUndo,
-  })
+  const membersToRestart = members.filter(({ id }) => ids.includes(id))
+  const settingFindings = await pendingSettings(membersToRestart, surveys, roll)
+  const plan = rollPlan(steps, settingFindings, roll)
 
   const unfinished = await unfinishedJournals(ensembleName(found.target))
   const findings = [
@@ -167,87 +129,47 @@ async function changeOf(
   const blocking = blockingChange(unfinished, found.target)
   if (blocking !== null) return refusedChange(plan, blocking, findings)
 
-  const unstartable = members
-    .filter(({ id }) => ids.includes(id))
-    .flatMap((member) => startRefusal(member, surveys.get(member.id), roll, 'restart') ?? [])
-  const unusable = executors.refused ?? unstartable[0] ?? (kind.phases.length === 0 ? kind.refused : null) ?? null
+  const startRefusals = membersToRestart.flatMap(
+    (member) => startRefusal(member, surveys.get(member.id), roll, 'restart') ?? [],
+  )
+  // A kind without phases has no restart to check, so its refusal precedes those of the checks.
+  const kindRefusal = kind.phases.length === 0 ? kind.refused : null
+  const earlyRefusal = executors.refused ?? startRefusals[0] ?? kindRefusal ?? null
   const evidence = { surveys, pending, unhealthy: ensembleRefusal(ids, roll) }
-  const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
-  const { refused, outage } = checked
+  const judgement = earlyRefusal === null ? await checkRoll(steps, evidence, roll) : refusedRoll(earlyRefusal)
+  const { refused, outage } = judgement
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
 
   requireCommands(steps, roll)
   const ports = await judgeClientPorts(ids, surveys, roll)
   if (ports.refused !== null) return refusedChange(plan, ports.refused, findings)
   findings.push(...ports.findings)
-  if (steps.length > 0) findings.push(...executors.findings, ...checked.findings, ...deployed)
+  if (steps.length > 0) findings.push(...executors.findings, ...judgement.findings, ...settingFindings)
 
   const work: RollWork = { ...roll, plan, steps, done: new Set(), resumed: null, outage }
-  return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }
+  return { plan: checkedPlan(plan, judgement), refused: null, findings, apply: () => applyRoll(work) }
 }
 
 function ensembleRefusal(ids: readonly number[], { kind, flags, to, accept, observer }: Unplanned): Refusal | null {
   const view = observer.first
-  const missing = votersIn(view).filter(({ ready }) => !ready)
-  const id = missing.length === 1 ? missing[0]!.id : undefined
+  const missingVoters = votersIn(view).filter(({ ready }) => !ready)
+  const id = missingVoters.length === 1 ? missingVoters[0]!.id : undefined
   // The gates check the other members once the repaired one is back.
-  const refused = refusalOf(
-    view,
-    id !== undefined && kind.repairs?.includes(id) ? [id] : ids,
-    accept.includes(DOWNTIME),
-  )
-  if (missing.some(({ unreached }) => unreached)) return refused
+  const repairsVoter = id !== undefined && kind.repairs?.includes(id)
+  const refused = refusalOf(view, repairsVoter ? [id] : ids, accept.includes(DOWNTIME))
+  if (missingVoters.some(({ unreached }) => unreached)) return refused
   // The command of an upgrade may contain {to}, which a plain restart cannot fill.
   if (refused?.code !== 'refused.degraded' || id === undefined || to !== undefined) return refused
   return { ...refused, why: `${refused.why}: zkops roll restart --member ${id}${flags}` }
 }
 
-export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly Omit<PlanStep, 'n'>[] {
-  return [...steps.map((step) => planStep(step, roll)), ...(roll.kind.closing ?? []).map(planStepOf)]
-}
-
-/** The plan step quotes its commands verbatim. */
-function planStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
-  const { verb, detail, actions: phaseActions } = kind.phases[phase]!
-  const member = members.find((candidate) => candidate.id === id)!
-  const commands = (phaseActions?.(member) ?? shownRestart(member, actions)).map(({ text }) => text)
-  const parts: string[] = []
-  // The leader in a later phase is not known yet.
-  if (phase === 0) parts.push(member.ready ? roleText(member, observer.first) : `${member.state}, so first`)
-  if (detail !== undefined) parts.push(detail(member))
-  parts.push(`runs: ${commands.join(' ; ')}`)
-  return { action: verb, target: `${member.name} (${member.address.host})`, detail: parts.join('; '), reversible: true }
-}
-
-/** A host may show no supervisor because of a fault that has its own refusal, which then comes first. */
-function shownRestart(member: RollMember, actions: MemberActions): readonly Pick<MemberAction, 'text'>[] {
-  const supervisor = actions.supervisor(actionMember(member))
-  if (supervisor.doubt === undefined) return actions.restart(actionMember(member))
-  return restartActions(supervisor) ?? [{ text: 'unknown' }]
-}
-
-/** Throws `usage` for a step without a command. */
-export function requireCommands(steps: readonly RollStep[], { kind, actions, members }: Unplanned): void {
-  for (const { phase, id } of steps) {
-    if (kind.phases[phase]!.actions === undefined) {
-      actions.restart(actionMember(members.find((member) => member.id === id)!))
-    }
-  }
-}
-
-function roleText({ id, state, role }: RollMember, { rollout }: RollView): string {
-  if (state === 'standalone') return state
-  if (state === 'leading') return rollout?.order[0] === id ? 'leader that loses its vote, so first' : 'leader, so last'
-  return role === 'observer' ? 'observer' : 'follower'
-}
-
-function selected({ members }: RollView, ids: readonly number[] | undefined): readonly RollMember[] {
+function selectMembers({ members }: RollView, ids: readonly number[] | undefined): readonly RollMember[] {
   if (ids === undefined) return members
   return [...new Set(ids)].map((id) => {
     const member = members.find((candidate) => candidate.id === id)
     if (member !== undefined) return member
-    const known = members.map((candidate) => candidate.id).join(', ')
-    throw new ZkopsError('usage', `server ${id} is not a member`, { hint: `The members are ${known}.` })
+    const memberIds = members.map((candidate) => candidate.id).join(', ')
+    throw new ZkopsError('usage', `server ${id} is not a member`, { hint: `The members are ${memberIds}.` })
   })
 }
 

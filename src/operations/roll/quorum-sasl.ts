@@ -7,9 +7,10 @@ import type { RollEnv } from './work.ts'
 
 const PHASES = ['quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl', 'quorum.auth.serverRequireSasl']
 
+/** The index of the last phase that the file enables. A file without SASL is at -1, one step before the first. */
 const phaseOf = (file: Uint8Array): number => PHASES.findLastIndex((key) => enables(file, key))
 
-/** A member that does not serve may need the whole step to match the others. */
+/** Only serving members count, because another one may have to skip a phase to catch up with its peers. */
 export function saslSwitchRefusal(drafts: readonly MemberDraft[], env: RollEnv): Refusal | null {
   const draft = drafts.find(
     (candidate) => Math.abs(phaseOf(candidate.after) - phaseOf(candidate.before)) > 1 && memberOf(candidate, env).ready,

@@ -15,51 +15,65 @@ import { rollFinding } from './findings.ts'
 import { accessAdvice, hostOf } from './member-config.ts'
 import type { RollEnv } from './work.ts'
 
+/** A restart through Kubernetes or OpenShift, or a command that removes a Docker or Podman container. */
 const RECREATES_CONTAINER = /\b(kubectl|oc)\s|\b(docker|podman)\b.*\s(rm|down|--force-recreate)(\s|$)/
 
-/** A preview still shows whether the settings are valid, for the user to apply where the platform takes them from. */
+/** In a preview, a file that the platform regenerates is only a warning, so that the settings are still validated. */
 export async function checkReplaceable(
   drafts: readonly MemberDraft[],
   rollEnv: RollEnv,
   isPreview = false,
 ): Promise<Judgement> {
-  const checked = await Promise.all(
-    drafts.map(async (draft) => {
-      const member = memberOf(draft, rollEnv)
-      const host = hostOf(member, rollEnv)
-      const [{ stdout }, fault] = await Promise.all([host.run(factsScript(draft.file)), host.probeInput()])
-      const facts = stdout.toString()
-      const { exec } = rollEnv.actions.executor(actionMember(member), 'restart')
-      const onRecreate = entersContainer(exec) ? regeneratedFrom(facts, true) : undefined
-      return {
-        id: String(draft.id),
-        lost: onRecreate === regeneratedFrom(facts, false) ? undefined : onRecreate,
-        exposed: factOf(facts, 'public') === undefined ? [] : newSecrets(draft),
-        refused: await replaceRefusal(draft, facts, fault, rollEnv),
-      }
-    }),
-  )
-
-  const refused = checked.find((result) => result.refused !== null)?.refused ?? null
+  const inspections = await Promise.all(drafts.map((draft) => inspectFile(draft, rollEnv)))
+  const refused = inspections.find((result) => result.refused !== null)?.refused ?? null
   if (isPreview && refused?.code === 'refused.regenerated') {
     const message = `--execute will be refused: ${refused.why}`
     return { refused: null, findings: [rollFinding('roll.config-generated', 'warning', message)] }
   }
   if (refused !== null) return { refused, findings: [] }
 
+  return { refused: null, findings: warningsOf(inspections) }
+}
+
+interface FileInspection {
+  readonly id: string
+  /** Where the file comes from, if it survives a restart but not a new container. */
+  readonly containerSource: string | undefined
+  /** The keys of the new secrets, if the file is world-readable. */
+  readonly exposedKeys: readonly string[]
+  readonly refused: Refusal | null
+}
+
+async function inspectFile(draft: MemberDraft, rollEnv: RollEnv): Promise<FileInspection> {
+  const member = memberOf(draft, rollEnv)
+  const host = hostOf(member, rollEnv)
+  const [{ stdout }, fault] = await Promise.all([host.run(factsScript(draft.file)), host.probeInput()])
+  const facts = stdout.toString()
+  const { exec } = rollEnv.actions.executor(actionMember(member), 'restart')
+  const sourceAfter = (event: 'restart' | 'recreate') => regeneratedFrom(facts, event === 'recreate')
+  const onRecreate = entersContainer(exec) ? sourceAfter('recreate') : undefined
+  return {
+    id: String(draft.id),
+    containerSource: onRecreate === sourceAfter('restart') ? undefined : onRecreate,
+    exposedKeys: factOf(facts, 'public') === undefined ? [] : newSecrets(draft),
+    refused: await replaceRefusal(draft, facts, fault, rollEnv),
+  }
+}
+
+function warningsOf(inspections: readonly FileInspection[]): Finding[] {
   const findings: Finding[] = []
-  const affected = checked.filter(({ lost }) => lost !== undefined)
-  if (affected.length > 0) {
-    const message = `zoo.cfg of ${nameList(affected.map(({ id }) => id))} ${affected[0]!.lost} too, or a recreated container loses the change`
+  const transientFiles = inspections.filter(({ containerSource }) => containerSource !== undefined)
+  if (transientFiles.length > 0) {
+    const message = `zoo.cfg of ${nameList(transientFiles.map(({ id }) => id))} ${transientFiles[0]!.containerSource} too, or a recreated container loses the change`
     findings.push(rollFinding('roll.config-not-persistent', 'warning', message))
   }
-  const readable = checked.filter(({ exposed }) => exposed.length > 0)
-  if (readable.length > 0) {
-    const keys = [...new Set(readable.flatMap(({ exposed }) => exposed))]
-    const message = `zoo.cfg of ${nameList(readable.map(({ id }) => id))} is world-readable, and would contain ${keys.join(' and ')}`
+  const publicFiles = inspections.filter(({ exposedKeys }) => exposedKeys.length > 0)
+  if (publicFiles.length > 0) {
+    const keys = [...new Set(publicFiles.flatMap(({ exposedKeys }) => exposedKeys))]
+    const message = `zoo.cfg of ${nameList(publicFiles.map(({ id }) => id))} is world-readable, and would contain ${keys.join(' and ')}`
     findings.push(rollFinding('roll.secret-readable', 'warning', message, { evidence: { keys } }))
   }
-  return { refused, findings }
+  return findings
 }
 
 const newSecrets = (draft: MemberDraft): readonly string[] =>

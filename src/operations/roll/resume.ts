@@ -8,26 +8,21 @@
  */
 
 import { type JournalOptions, unfinishedChange } from '../../change/ensemble/find.ts'
-import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
-import { compareWith, regressionOf } from '../../change/restart/baseline.ts'
 import { inRestartOrder, noLeaderHint, noLeaderText } from '../../change/restart/gates.ts'
 import { refusalOf } from '../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
-import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
 import {
   actionMember,
   configText,
   type Observer,
   observerOf,
-  type RollMember,
   type RollView,
   sameConfig,
 } from '../../change/restart/view.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
-import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -38,12 +33,14 @@ import { applyRoll } from './apply.ts'
 import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
 import { resumedConfig } from './config.ts'
 import { envOf } from './env.ts'
+import { planSteps, requireCommands } from './plan.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
-import { checkExecutors, planSteps, requireCommands, withRollout } from './prepare.ts'
+import { checkExecutors, withRollout } from './prepare.ts'
 import { restartKind } from './restart.ts'
+import { baselinesOf, doneSteps } from './resume-progress.ts'
 import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
-import type { KindData, KindName, RollJournal, RollKindOf, RollPhase, RollStep, RollWork, Unplanned } from './work.ts'
+import type { KindData, KindName, RollJournal, RollKindOf, RollStep, RollWork, Unplanned } from './work.ts'
 
 export interface ResumeRollOptions extends JournalOptions {
   readonly otherKinds?: OtherKinds
@@ -94,11 +91,11 @@ async function rebuildRoll(
   const soleId = journal.plan.base.members?.length === 1 ? ids[0] : undefined
   const observe = (): Promise<Observer> => observerOf(found, context.signal, accept, soleId)
   const observer = await waitForElection(observe, Math.min(waitMs, ELECTION_MS), context.signal)
-  const listed = observer.first.members.filter(({ id }) => ids.includes(id))
+  const journalMembers = observer.first.members.filter(({ id }) => ids.includes(id))
   const env = await envOf({
     found,
     observer,
-    members: listed,
+    members: journalMembers,
     waitMs,
     accept,
     exec,
@@ -110,9 +107,11 @@ async function rebuildRoll(
   const surveys = await surveyMembers(observer.first, ids, env)
   const pending = pendingRollout(observer.first, surveys, env)
   const { deployed } = journal.plan.base
-  const plain: Unplanned = { ...env, settleMs, bootMs: bootMs ?? waitMs, rollback, kind }
-  const continues = pending.rollout && deployed !== undefined && sameConfig(configText(pending.rollout.to), deployed)
-  const roll = continues ? withRollout(plain, pending.rollout!, ids) : plain
+  const plainRoll: Unplanned = { ...env, settleMs, bootMs: bootMs ?? waitMs, rollback, kind }
+  const { rollout } = pending
+  const continuesRollout =
+    rollout !== undefined && deployed !== undefined && sameConfig(configText(rollout.to), deployed)
+  const roll = continuesRollout ? withRollout(plainRoll, rollout, ids) : plainRoll
   await env.actions.observe(roll.members.map(actionMember), context.signal)
   return { roll, evidence: { surveys, pending } }
 }
@@ -125,12 +124,12 @@ async function remainingChange(journal: RollJournal, roll: Unplanned, evidence: 
   const view = roll.observer.first
   const done = await doneSteps(journal, roll)
   const order = inRestartOrder(members, view.rollout).map(({ id }) => id)
-  const remaining = steps
+  const remainingSteps = steps
     .filter(({ id }, i) => !done.has(i + 1) && order.includes(id))
     .sort((a, b) => a.phase - b.phase || order.indexOf(a.id) - order.indexOf(b.id))
 
-  const reached = deployed !== undefined && sameConfig(configText(view.membership), deployed)
-  const configuration = reached ? configText(view.membership) : journal.plan.base.configuration
+  const isRolledOut = deployed !== undefined && sameConfig(configText(view.membership), deployed)
+  const configuration = isRolledOut ? configText(view.membership) : journal.plan.base.configuration
   const base = {
     ensemble: ensembleName(found.target).ensemble,
     journal: journal.id,
@@ -141,14 +140,15 @@ async function remainingChange(journal: RollJournal, roll: Unplanned, evidence: 
   }
   // A corrected --exec applies to the undo as well.
   const undo = journal.plan.undo.replace(` --exec ${quoted(originalExec ?? '')}`, () => ` --exec ${quoted(exec ?? '')}`)
-  const plan = resumePlan('roll resume', base, planSteps(remaining, roll), undo)
+  const plan = resumePlan('roll resume', base, planSteps(remainingSteps, roll), undo)
 
   // A rollout may have restarted a member that has left since.
   const requiredIds = deployed === undefined ? memberIds(journal) : []
   const missing = requiredIds.filter((id) => !members.some((member) => member.id === id))
-  const blocked = runningRefusal(journal) ?? membershipChangedRefusal(view, configuration, missing)
-  const checked = blocked === null ? await checkRemaining(remaining, evidence, roll) : refusedRoll(blocked)
-  if (checked.refused !== null) return refusedChange(plan, checked.refused, found.findings)
+  const earlyRefusal = runningRefusal(journal) ?? membershipChangedRefusal(view, configuration, missing)
+  const judgement =
+    earlyRefusal === null ? await checkRemaining(remainingSteps, evidence, roll) : refusedRoll(earlyRefusal)
+  if (judgement.refused !== null) return refusedChange(plan, judgement.refused, found.findings)
 
   const work: RollWork = {
     ...roll,
@@ -156,11 +156,11 @@ async function remainingChange(journal: RollJournal, roll: Unplanned, evidence: 
     steps,
     done,
     resumed: journal,
-    outage: checked.outage,
+    outage: judgement.outage,
     baselines: baselinesOf(journal),
   }
-  const findings = [...found.findings, ...checked.findings]
-  return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }
+  const findings = [...found.findings, ...judgement.findings]
+  return { plan: checkedPlan(plan, judgement), refused: null, findings, apply: () => applyRoll(work) }
 }
 
 const ELECTION_MS = 15_000
@@ -187,56 +187,10 @@ async function waitForElection(
   }
 }
 
-/** The steps that the journal records as done, plus an interrupted step that is verified to be complete. */
-async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<ReadonlySet<number>> {
-  const { steps } = journal.data
-  const done = new Set(progressOf(journal).done)
-  for (const [i, entry] of journal.entries.entries()) {
-    if (entry.event !== 'begin' || done.has(entry.step)) continue
-    const member = roll.members.find(({ id }) => id === steps[entry.step - 1]?.id)
-    const before = entry.evidence?.trace as Trace | undefined
-    if (member === undefined || !member.ready || before === undefined) continue
-    const later = journal.entries
-      .slice(i + 1)
-      .flatMap((next) => ('step' in next && next.step === entry.step ? [next] : []))
-    // Only the last attempt counts: the process may have changed because an earlier one was rolled back.
-    if (later.some(({ event }) => event === 'begin')) continue
-
-    const wasNoted = later.some(({ evidence }) => evidence?.restarted === true)
-    if (hasRestarted(before, await traceOf(member), member, wasNoted) !== true) continue
-    const phase = roll.kind.phases[steps[entry.step - 1]!.phase]!
-    if (await worksAsPlanned(member, phase, baselinesOf(journal).get(entry.step), roll)) done.add(entry.step)
-  }
-  return done
-}
-
-/** Whether the phase's change is in effect on a restarted member, and what worked before still works. */
-async function worksAsPlanned(
-  member: RollMember,
-  phase: RollPhase,
-  baseline: Baseline | undefined,
-  roll: Unplanned,
-): Promise<boolean> {
-  const problem = await phase.after?.(member)
-  if (problem !== undefined) return false
-  const comparisons = await compareWith(baseline ?? {}, member, roll.observer.first, roll)
-  return regressionOf(member, comparisons, roll.accept) === undefined
-}
-
-/** What an earlier attempt broke must work again before the roll continues. Earlier releases recorded only the login. */
-function baselinesOf({ entries }: Journal): ReadonlyMap<number, Baseline> {
-  return new Map(
-    entries.flatMap((entry) => {
-      if (entry.event !== 'begin') return []
-      const { ports, login, data, launch }: Baseline = entry.evidence ?? {}
-      return ports || login || launch ? [[entry.step, { ports, login, data, launch }]] : []
-    }),
-  )
-}
-
 function membershipChangedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {
   const now = configText(view.membership)
-  const hasChanged = !sameConfig(now, planned) && !(view.allowDifferentLists && !view.membership?.version)
+  const mayDiffer = view.allowDifferentLists && !view.membership?.version
+  const hasChanged = !sameConfig(now, planned) && !mayDiffer
   if (!hasChanged && missing.length === 0 && !isCutOff(view.overview)) return null
   if (!hasChanged && view.leaders.length === 0) {
     const why = `${noLeaderText(view)}. ${noLeaderHint(view)} Then resume`
@@ -247,25 +201,25 @@ function membershipChangedRefusal(view: RollView, planned: string | null, missin
 }
 
 async function checkRemaining(
-  remaining: readonly RollStep[],
+  remainingSteps: readonly RollStep[],
   evidence: HostEvidence,
   roll: Unplanned,
 ): Promise<RollJudgement> {
-  const [first] = remaining
+  const [first] = remainingSteps
   if (first === undefined) return refusedRoll(null)
-  const members = roll.members.filter(({ id }) => remaining.some((step) => step.id === id))
+  const members = roll.members.filter(({ id }) => remainingSteps.some((step) => step.id === id))
   const executors = await checkExecutors(members, roll)
   if (executors.refused !== null) return refusedRoll(executors.refused)
-  requireCommands(remaining, roll)
+  requireCommands(remainingSteps, roll)
   // The first member may have been left stopped. The others are checked after it has rejoined.
   const unhealthy = refusalOf(roll.observer.first, [first.id], roll.accept.includes(DOWNTIME))
   // The refusals specific to this kind of roll apply only to the state before the roll began.
-  const checked = await checkRoll(
-    remaining,
+  const judgement = await checkRoll(
+    remainingSteps,
     { ...evidence, unhealthy },
     { ...roll, kind: { ...roll.kind, refused: null } },
   )
-  return { ...checked, findings: [...executors.findings, ...checked.findings] }
+  return { ...judgement, findings: [...executors.findings, ...judgement.findings] }
 }
 
 /** The kinds of roll that other command groups define, keyed by the name recorded in the journal. */

@@ -46,23 +46,25 @@ type AdminAccess = Parameters<typeof queryAdmin>[2]
 type QueryAccess = Parameters<typeof environmentValue>[2]
 
 async function runtimeOf(member: RollMember, access: AdminAccess & QueryAccess, env: RollEnv): Promise<MemberRuntime> {
-  const [host, reported, javaVersion] = await Promise.all([
+  const [survey, adminProperties, javaVersion] = await Promise.all([
     surveyOf(member, env).catch(nullOnFailure),
     reportedProperties(member, access).catch(nullOnFailure),
     environmentValue('java.version', member, access),
   ])
-  const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
-  const live = reported && Object.entries(reported)
-  const version = javaVersion ?? host?.process?.javaVersion
+  const file = survey?.files.config?.status === 'read' ? Buffer.from(survey.files.config.content, 'latin1') : null
+  const version = javaVersion ?? survey?.process?.javaVersion
   const java = env.actions.sandbox === null ? javaMajor(String(version)) : await installedJavaMajor()
 
-  const properties = new Map<string, string>([
-    ...systemProperties(host?.process === undefined ? [] : host.flags),
-    ...(live ?? []).map(([key, value]): [string, string] => [key, String(value)]),
-    ...[...keysOf(file ?? Buffer.alloc(0))].map(([key, value]): [string, string] => [`zookeeper.${key}`, value]),
-  ])
-  const propertiesSeen = live !== null || (file !== null && host!.flagsComplete)
-  const compresses = compressesSnapshots(host?.dataDir, properties, propertiesSeen)
+  // Each source overrides those before it.
+  const jvmFlags = survey?.process === undefined ? [] : survey.flags
+  const properties = new Map<string, string>(systemProperties(jvmFlags))
+  for (const [key, value] of Object.entries(adminProperties ?? {})) properties.set(key, String(value))
+  if (file !== null) {
+    for (const [key, value] of keysOf(file)) properties.set(`zookeeper.${key}`, value)
+  }
+
+  const propertiesSeen = adminProperties !== null || (file !== null && survey!.flagsComplete)
+  const compresses = compressesSnapshots(survey?.dataDir, properties, propertiesSeen)
   return { member, java: java ?? null, properties, propertiesSeen, compresses }
 }
 

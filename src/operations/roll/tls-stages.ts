@@ -13,17 +13,17 @@ export const SENDS_TLS = 2
 const TLS_ONLY = 3
 
 export const SETTINGS: Readonly<Record<Stage, Readonly<Record<string, string | null>>>> = {
-  0: { sslQuorum: null, portUnification: null },
-  1: { sslQuorum: 'false', portUnification: 'true' },
-  2: { sslQuorum: 'true', portUnification: 'true' },
-  3: { sslQuorum: 'true', portUnification: 'false' },
+  [PLAIN_ONLY]: { sslQuorum: null, portUnification: null },
+  [SENDS_PLAIN]: { sslQuorum: 'false', portUnification: 'true' },
+  [SENDS_TLS]: { sslQuorum: 'true', portUnification: 'true' },
+  [TLS_ONLY]: { sslQuorum: 'true', portUnification: 'false' },
 }
 
 export const STAGE_NAMES: Readonly<Record<Stage, string>> = {
-  0: 'plain only',
-  1: 'speak plain, take both',
-  2: 'speak TLS, take both',
-  3: 'TLS only',
+  [PLAIN_ONLY]: 'plain only',
+  [SENDS_PLAIN]: 'speak plain, take both',
+  [SENDS_TLS]: 'speak TLS, take both',
+  [TLS_ONLY]: 'TLS only',
 }
 
 export const targetStage = ({ off }: { readonly off: boolean }): Stage => (off ? PLAIN_ONLY : TLS_ONLY)
@@ -70,6 +70,8 @@ export interface PortProbeOptions extends ReachOptions {
   readonly silenceMs: number | null
 }
 
+const WILDCARD_HOST = /^(0\.0\.0\.0|\[?::\]?)$/
+
 /**
  * Determines from the election ports whether members use TLS. A TLS handshake is sent only if the member's file enables
  * TLS, because a plaintext port would read the handshake as a server id.
@@ -85,7 +87,7 @@ export function memberPorts(
         return { member, host: null, port: null, protocol: 'unseen', served: null }
       }
       // The member's own entry may have a wildcard address.
-      const host = /^(0\.0\.0\.0|\[?::\]?)$/.test(address.host) ? member.address.host : address.host
+      const host = WILDCARD_HOST.test(address.host) ? member.address.host : address.host
       const endpoint = { host, port: address.electionPort }
       const probed = await probeElectionPort(endpoint, { ...options, expectsTls: options.acceptsTls(member.id) })
       return { member, ...endpoint, ...probed }

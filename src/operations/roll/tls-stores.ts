@@ -35,9 +35,9 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
   })
   const members: TlsMember[] = []
   for (const draft of drafts) {
-    const member = await tlsMemberOf(draft, env)
-    if (typeof member === 'string') return refuse(member, draft.id)
-    members.push(member)
+    const outcome = await tlsMemberOf(draft, env)
+    if ('problem' in outcome) return refuse(outcome.problem, draft.id)
+    members.push(outcome.member)
   }
 
   const { evidence, faults, warnings } = await judgeStoresOnDisk(members, env.signal)
@@ -61,30 +61,36 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
   return { refused: null, findings }
 }
 
-/** A text says why the member could not open its stores. */
-async function tlsMemberOf(draft: MemberDraft, env: RollEnv): Promise<TlsMember | string> {
+/** The member as it will start, or the reason why it could not open its stores. */
+type MemberOutcome = { readonly member: TlsMember } | { readonly problem: string }
+
+async function tlsMemberOf(draft: MemberDraft, env: RollEnv): Promise<MemberOutcome> {
   const { id, file, after } = draft
   const member = memberOf(draft, env)
   const { isLocal } = await configOf(member, env)
-  const config = { ...loadMember(file, after).member, ...(isLocal && { flags: loadMember(file).member.flags }) }
-  const missing = STORES.find((key) => settingOf(config, key) === undefined)
-  if (missing) return `${file} of ${member.name} lacks ${missing}: pass --key-store and --trust-store`
+  const draftConfig = loadMember(file, after).member
+  const config = isLocal ? { ...draftConfig, flags: loadMember(file).member.flags } : draftConfig
+  const missingKey = STORES.find((key) => settingOf(config, key) === undefined)
+  if (missingKey) {
+    return { problem: `${file} of ${member.name} lacks ${missingKey}: pass --key-store and --trust-store` }
+  }
 
   const paths = STORES.map((key) => settingOf(config, key)!.value)
   const stores = configuredStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.')
-  const opened = stores.flatMap((store) => filesOfStore(config, store))
-  const survey = await surveyOf(member, env, { paths: opened })
+  const storeFiles = stores.flatMap((store) => filesOfStore(config, store))
+  const survey = await surveyOf(member, env, { paths: storeFiles })
   // An incomplete survey has no paths at all.
-  const absent = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
-  if (absent !== undefined) return `cannot find ${absent} on ${member.name}`
-  const problem = survey && unreadable(id, survey, opened)
-  if (problem !== undefined) return `${problem}. ${MAKE_READABLE}`
+  const missingPath = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
+  if (missingPath !== undefined) return { problem: `cannot find ${missingPath} on ${member.name}` }
+  const problem = survey === undefined ? undefined : unreadable(id, survey, storeFiles)
+  if (problem !== undefined) return { problem: `${problem}. ${MAKE_READABLE}` }
 
   // A password may be a JVM flag, which only the survey shows.
   const next = nextStartFor({ id, survey, newConfig: after })
   const localConfig = isLocal ? config : null
-  const known = typeof next === 'string' ? localConfig : next.config
+  const nextConfig = typeof next === 'string' ? localConfig : next.config
   const executor = executorOf(member, env)
   const release = releaseFor(member, env)
-  return { id, votes: member.role === 'participant', config: known, release, election: null, executor }
+  const votes = member.role === 'participant'
+  return { member: { id, votes, config: nextConfig, release, election: null, executor } }
 }

@@ -13,14 +13,13 @@
  *    restart.
  */
 
-import type { RollMember, RollView } from '../../change/restart/view.ts'
+import type { RollMember } from '../../change/restart/view.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { isSince, releaseOf } from '../../config/release.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
-import { routesOf } from '../../ensemble/access.ts'
 import { passwordIn } from '../../ensemble/inventory/target.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
-import { type Check, type Refusal, refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { draftPhase, type MemberDraft, memberOf } from './draft.ts'
@@ -29,14 +28,11 @@ import { lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
 import { checkReplaceable } from './replaceable.ts'
+import { probePorts, protocolChecks, SILENCE_MS, stageBlocker } from './tls-probes.ts'
 import {
   acceptsTls,
   currentStage,
   isBefore,
-  type MemberPort,
-  memberPorts,
-  SENDS_PLAIN,
-  SENDS_TLS,
   SETTINGS,
   STAGE_NAMES,
   type Stage,
@@ -83,12 +79,12 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
     const files = new Map(
       await Promise.all(members.map(async (member) => [member.id, await readConfig(member, env)] as const)),
     )
-    const ports = await portsOf(observer.first, env, SILENCE_MS, (id) => acceptsTls(files.get(id)!))
-    const from = new Map(
+    const ports = await probePorts(observer.first, env, SILENCE_MS, (id) => acceptsTls(files.get(id)!))
+    const startStages = new Map(
       ports.map((port) => [port.member.id, currentStage(port, files.get(port.member.id)!, options.off)]),
     )
-    const stages = stagesFrom([...from.values()], options.off)
-    const phases = await phasesOf(stages, from, files, options, env)
+    const stages = stagesFrom([...startStages.values()], options.off)
+    const phases = await phasesOf(stages, startStages, files, options, env)
     const diff = (draft: MemberDraft): ConfigDiff => diffOf(draft, releaseFor(memberOf(draft, env), env))
     onDiffs(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
 
@@ -97,16 +93,11 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
       env,
     )
     const stores = options.off || phases.length === 0 ? null : await judgeStores(lastDrafts(phases), env)
-    const linted: Judgement[] = []
-    for (const { drafts } of phases) linted.push(await lintDrafts(drafts, env))
-    const failed = linted.find(({ refused }) => refused !== null)
-    // Warnings about a half-finished migration are expected between the phases.
-    const shownFindings =
-      failed?.findings ?? linted.at(-1)?.findings.filter(({ code }) => code.startsWith('roll.')) ?? []
+    const lint = await lintPhases(phases, env)
     return {
       ...kindOf(phases, options.off, env),
       base: {
-        from: Object.fromEntries([...from].map(([id, stage]) => [id, STAGE_NAMES[stage]])),
+        from: Object.fromEntries([...startStages].map(([id, stage]) => [id, STAGE_NAMES[stage]])),
         to: STAGE_NAMES[targetStage(options)],
       },
       refused:
@@ -114,14 +105,25 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
         releaseTooOldRefusal(members) ??
         replaceable.refused ??
         stores?.refused ??
-        failed?.refused ??
-        null,
-      findings: [...replaceable.findings, ...(stores?.findings ?? []), ...shownFindings],
+        lint.refused,
+      findings: [...replaceable.findings, ...(stores?.findings ?? []), ...lint.findings],
       begin: async () => {
         for (const { directory, drafts } of phases) await saveFiles(directory, drafts)
       },
     }
   }
+}
+
+/** Returns the judgement of the first phase that is refused, or else the roll's own findings about the last phase. */
+async function lintPhases(phases: readonly Phase[], env: RollEnv): Promise<Judgement> {
+  const judgements: Judgement[] = []
+  for (const { drafts } of phases) judgements.push(await lintDrafts(drafts, env))
+  const firstFailure = judgements.find(({ refused }) => refused !== null)
+  if (firstFailure !== undefined) return firstFailure
+
+  // The linter's warnings about a half-finished migration are expected, so they are left out.
+  const lastFindings = judgements.at(-1)?.findings ?? []
+  return { refused: null, findings: lastFindings.filter(({ code }) => code.startsWith('roll.')) }
 }
 
 /** Rebuilds the roll from its journal and the saved files. */
@@ -142,49 +144,37 @@ function kindOf(phases: readonly Phase[], off: boolean, env: RollEnv): RollKind<
   return {
     kind: 'roll tls',
     phases: phases.map(({ to, directory, drafts }, i): RollPhase => {
-      const what = `phase ${i + 1} of ${phases.length}: ${PHASE_TEXT[to]}; `
-      return { ...draftPhase(drafts, directory, env, what), gate: (view) => stageBlocker(view, to, off, env) }
+      const detailPrefix = `phase ${i + 1} of ${phases.length}: ${PHASE_TEXT[to]}; `
+      return { ...draftPhase(drafts, directory, env, detailPrefix), gate: (view) => stageBlocker(view, to, off, env) }
     }),
     data: { off, phases: phases.map(({ to, directory }) => ({ to, folder: directory })) },
     undo: `zkops roll tls${off ? '' : ' --off'}${env.flags}`,
     checks: async () => {
       // A port rejects plaintext immediately, unless the member is busy.
       const silenceMs = off ? SILENCE_MS : env.found.target.timeoutMs
-      return checksOf(await portsOf(await env.observer.poll(), env, silenceMs, () => !off), off)
+      return protocolChecks(await probePorts(await env.observer.poll(), env, silenceMs, () => !off), off)
     },
   }
 }
 
-const SILENCE_MS = 1000
-
-function portsOf(
-  view: RollView,
-  { found, signal }: RollEnv,
-  silenceMs: number | null,
-  acceptsTls: (id: number) => boolean,
-): Promise<readonly MemberPort[]> {
-  const { timeoutMs } = found.target
-  const routes = routesOf(found.target)
-  return memberPorts(view, { timeoutMs, routes, signal, silenceMs, acceptsTls })
-}
-
+/** Drafts the files of each stage. A member's draft starts from the result of its previous one. */
 async function phasesOf(
   stages: readonly Stage[],
-  from: ReadonlyMap<number, Stage>,
+  startStages: ReadonlyMap<number, Stage>,
   files: ReadonlyMap<number, Uint8Array>,
   options: TlsOptions,
   env: RollEnv,
 ): Promise<readonly Phase[]> {
-  const present = new Map(files)
+  const latestContents = new Map(files)
   const paths = new Map<RollMember, string>()
   for (const member of env.members) paths.set(member, (await configOf(member, env)).file)
   return stages.map((to) => {
-    const due = env.members.filter(({ id }) => isBefore(from.get(id)!, to, options.off))
-    const drafts = due.map((member): MemberDraft => {
-      const before = present.get(member.id)!
+    const dueMembers = env.members.filter(({ id }) => isBefore(startStages.get(id)!, to, options.off))
+    const drafts = dueMembers.map((member): MemberDraft => {
+      const before = latestContents.get(member.id)!
       const changes = new Map([...storeKeys(member, options), ...Object.entries(SETTINGS[to])])
       const after = rewriteProperties(parseProperties(before), changes)
-      present.set(member.id, after)
+      latestContents.set(member.id, after)
       return { id: member.id, file: paths.get(member)!, before, after }
     })
     return { to, drafts, directory: savedFilesDirectory(drafts) }
@@ -194,12 +184,12 @@ async function phasesOf(
 function storeKeys({ id, address }: RollMember, options: TlsOptions) {
   const { keyStore, trustStore, storePasswordFile, trustStorePasswordFile = storePasswordFile } = options
   const expandPath = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
-  const given = [
+  const stores = [
     ['keyStore', keyStore, storePasswordFile],
     ['trustStore', trustStore, trustStorePasswordFile],
   ] as const
   const settings = new Map<string, string>()
-  for (const [store, file, passwordFile] of given) {
+  for (const [store, file, passwordFile] of stores) {
     if (file !== undefined) settings.set(`ssl.quorum.${store}.location`, expandPath(file))
     if (passwordFile !== undefined) settings.set(`ssl.quorum.${store}.password`, passwordIn(passwordFile))
   }
@@ -211,29 +201,6 @@ const lastDrafts = (phases: readonly Phase[]): readonly MemberDraft[] => [
   ...new Map(phases.flatMap(({ drafts }) => drafts.map((draft) => [draft.id, draft]))).values(),
 ]
 
-/** Returns why this stage may not begin: every member must already accept its protocol. */
-async function stageBlocker(view: RollView, to: Stage, off: boolean, env: RollEnv): Promise<string | undefined> {
-  if (to === SENDS_PLAIN && !off) return undefined
-  const wanted = off && to < SENDS_TLS ? 'plain' : 'tls'
-  const ports = await portsOf(view, env, wanted === 'tls' ? null : SILENCE_MS, () => wanted === 'tls')
-  const incompatible = ports.find(({ protocol }) => protocol !== 'unseen' && protocol !== 'both' && protocol !== wanted)
-  return incompatible && `${incompatible.member.name} does not accept ${wanted === 'tls' ? 'TLS' : 'plaintext'} yet`
-}
-
-function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] {
-  const wanted = off ? 'plain' : 'tls'
-  const others = ports.filter(({ protocol }) => protocol !== wanted && protocol !== 'unseen')
-  const unreachablePorts = ports.filter(({ protocol }) => protocol === 'unseen')
-  const names = (all: readonly MemberPort[]) => all.map(({ member }) => member.name).join(', ')
-
-  const check = off ? 'members speak plain with each other' : 'members speak TLS with each other, and refuse plain'
-  if (others.length > 0) return [{ check, ok: false, detail: `failed on ${names(others)}` }]
-  if (unreachablePorts.length > 0) {
-    return [{ check, ok: null, detail: `the election port is unreachable from this host: ${names(unreachablePorts)}` }]
-  }
-  return [{ check, ok: true, detail: `checked on the election ports of ${names(ports)}` }]
-}
-
 function notReadyRefusal(members: readonly RollMember[], { flags }: RollEnv): Refusal | null {
   const notReadyMember = members.find(({ ready }) => !ready)
   if (notReadyMember === undefined) return null
@@ -242,11 +209,11 @@ function notReadyRefusal(members: readonly RollMember[], { flags }: RollEnv): Re
 }
 
 function releaseTooOldRefusal(members: readonly RollMember[]): Refusal | null {
-  const old = members.find(({ version }) => {
+  const outdatedMember = members.find(({ version }) => {
     const release = releaseOf(version ?? '')
     return release !== undefined && !isSince(release, '3.5.5')
   })
-  if (old === undefined) return null
-  const why = `${old.name} runs ${old.version}, but quorum TLS requires 3.5.5 or later`
-  return { code: 'refused.release', why, counterexample: { server: old.id, runs: old.version } }
+  if (outdatedMember === undefined) return null
+  const why = `${outdatedMember.name} runs ${outdatedMember.version}, but quorum TLS requires 3.5.5 or later`
+  return { code: 'refused.release', why, counterexample: { server: outdatedMember.id, runs: outdatedMember.version } }
 }

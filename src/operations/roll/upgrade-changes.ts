@@ -15,40 +15,48 @@ type Runtime = MemberRuntime & { readonly from: Release }
 
 const namesOf = (runtimes: readonly Runtime[]): string => runtimes.map(({ member }) => member.name).join(', ')
 
-/** A member whose JVM was not inspected may have a JAAS file. */
+/** A member whose JVM was not inspected may have a JAAS file, so that setting gets a placeholder value. */
 function lookUp({ properties, propertiesSeen }: Runtime, key: string): string | undefined {
   if (key === JAAS_FILE && !propertiesSeen) return 'unknown'
   return properties.get(keySpec(key)?.place === 'flag' ? key : `zookeeper.${key}`)
 }
 
-function unlessAssumed(finding: Finding, { properties }: Runtime): Finding {
+/** A finding that rests only on the placeholder for the JAAS file becomes a note. */
+function softenIfAssumed(finding: Finding, { properties }: Runtime): Finding {
   if (finding.code !== 'roll.upgrade-sasl' || properties.has(JAAS_FILE)) return finding
   return { ...finding, severity: 'info', message: `the use of SASL was not checked: ${finding.message}` }
 }
 
 /** Reports each change once. If a member reports no release, `from` is assumed, and only its settings are compared. */
 export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags: string): readonly Finding[] {
-  const all = runtimes.flatMap((runtime) =>
+  const changes = runtimes.flatMap((runtime) =>
     changesBetween(runtime.from, to, (key) => lookUp(runtime, key))
       .filter(({ key }) => key !== undefined || releaseOf(runtime.member.version ?? '') !== undefined)
-      .map((finding) => ({ ...runtime, finding: unlessAssumed(finding, runtime) })),
+      .map((finding) => ({ ...runtime, finding: softenIfAssumed(finding, runtime) })),
   )
-  const findings = [...groupBy(all, ({ finding }) => finding.severity + finding.message).values()].map(
-    (same): Finding => {
-      const { key, message, evidence, ...finding } = same[0]!.finding
-      if (key === undefined) return same[0]!.finding
-      const unset = same.every(({ propertiesSeen }) => propertiesSeen) ? 'is not set' : 'could not be confirmed'
-      const state = lookUp(same[0]!, key) === undefined ? unset : 'is set'
-      const command = `zkops roll config --set ${quoted(String(evidence?.set))}${flags}`
-      return {
-        ...finding,
-        message: `${message}; ${key} ${state} on ${namesOf(same)}`,
-        evidence: { ...evidence, key, members: same.map(({ member }) => member.id) },
-        ...(evidence?.set === undefined ? {} : { remedy: `${finding.remedy} First run: ${command}` }),
-      }
-    },
-  )
+  const groups = groupBy(changes, ({ finding }) => finding.severity + finding.message)
+  const findings = [...groups.values()].map((group) => findingForMembers(group[0]!.finding, group, flags))
   return [...findings, ...uncheckedCompressionFindings(runtimes, to)]
+}
+
+/** Extends a finding about a setting with the members that it affects, and the command that sets it. */
+function findingForMembers(finding: Finding, runtimes: readonly Runtime[], flags: string): Finding {
+  const { key, message, evidence, ...otherFields } = finding
+  if (key === undefined) return finding
+
+  const extendedFinding = {
+    ...otherFields,
+    message: `${message}; ${key} ${settingState(key, runtimes)} on ${namesOf(runtimes)}`,
+    evidence: { ...evidence, key, members: runtimes.map(({ member }) => member.id) },
+  }
+  if (evidence?.set === undefined) return extendedFinding
+  const command = `zkops roll config --set ${quoted(String(evidence.set))}${flags}`
+  return { ...extendedFinding, remedy: `${finding.remedy} First run: ${command}` }
+}
+
+function settingState(key: string, runtimes: readonly Runtime[]): string {
+  if (lookUp(runtimes[0]!, key) !== undefined) return 'is set'
+  return runtimes.every(({ propertiesSeen }) => propertiesSeen) ? 'is not set' : 'could not be confirmed'
 }
 
 /** Snapshot compression was added in 3.6. */
@@ -65,10 +73,12 @@ function uncheckedCompressionFindings(runtimes: readonly Runtime[], to: Release)
 
 type Runtimes = readonly MemberRuntime[]
 
-export function checkJava(all: Runtimes, to: Release, accept: readonly string[]): Judgement {
+export function checkJava(allRuntimes: Runtimes, to: Release, accept: readonly string[]): Judgement {
   const required = minimumJava(to.name)
   // A member that reports no release may still run an old one.
-  const runtimes = all.filter(({ member }) => minimumJava(releaseOf(member.version ?? '')?.name ?? '3.4') < required)
+  const runtimes = allRuntimes.filter(
+    ({ member }) => minimumJava(releaseOf(member.version ?? '')?.name ?? '3.4') < required,
+  )
   const needs = `ZooKeeper ${to.name} requires Java ${required} or later`
   const evidence = { required, members: runtimes.map(({ member, java }) => ({ id: member.id, java })) }
   const unconfirmed = runtimes.filter(({ java }) => java === null || java < required)

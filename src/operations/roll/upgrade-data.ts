@@ -58,8 +58,9 @@ function remoteDataFinding(
     return doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to)
   })
   const message = `not checked whether ${to.name} can load the content of the data files of ${namesOf(members)}: they are not on this machine`
-  const member = members[1] ? undefined : String(members[0]!.id)
-  const finding = (remedy?: string): Finding => rollFinding('roll.data-not-seen', 'info', message, { member, remedy })
+  const soleMemberId = members.length > 1 ? undefined : String(members[0]!.id)
+  const finding = (remedy?: string): Finding =>
+    rollFinding('roll.data-not-seen', 'info', message, { member: soleMemberId, remedy })
   // A container has no zkops, and the doctor can read the files through exec.
   if (hasInventory(target) && target.servers.every(({ exec }) => exec !== null)) {
     const inventory = target.source.kind === 'inventory' ? target.source.file : undefined

@@ -27,13 +27,13 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
     checks.push(view.rollout ? rolloutCheck(view, view.rollout, ids) : membershipCheck(view, work))
   }
 
-  const restarted = view.members.filter(({ id }) => ids.includes(id))
+  const restartedMembers = view.members.filter(({ id }) => ids.includes(id))
   checks.push({
     check: 'each has a new process',
-    ok: restarted.length === ids.length,
+    ok: restartedMembers.length === ids.length,
     detail: restartOrderText(rolled, steps.length),
   })
-  const kindChecks = (await kind.checks?.(restarted)) ?? []
+  const kindChecks = (await kind.checks?.(restartedMembers)) ?? []
   return [...checks, ...kindChecks]
 }
 
@@ -58,8 +58,8 @@ function leaderCheck(view: RollView): Check {
 
 function membershipCheck(view: RollView, work: RollWork): Check {
   const check = 'the membership is unchanged'
-  const differing = listsDiffer(view)
-  if (differing !== undefined) return { check, ok: false, detail: differing }
+  const difference = listsDiffer(view)
+  if (difference !== undefined) return { check, ok: false, detail: difference }
 
   const ok = isMembershipUnchanged(view, work)
   if (ok === null) return { check, ok, detail: SETUP_GAPS.noMembership }
@@ -73,10 +73,10 @@ function isMembershipUnchanged(view: RollView, { plan, observer }: RollWork): bo
   if (configs.length > 0) return sameConfig(plan.base.configuration, ...configs)
 
   // With the default whitelist, members report only the AdminServer's voting view.
-  const known = observer.first.membership
-  const reported = view.members.flatMap(({ answer }) => answer?.membership ?? [])
-  if (!known || reported.length === 0) return null
-  return !reported.some((membership) => listChange(known, membership))
+  const initialList = observer.first.membership
+  const reportedLists = view.members.flatMap(({ answer }) => answer?.membership ?? [])
+  if (!initialList || reportedLists.length === 0) return null
+  return !reportedLists.some((membership) => listChange(initialList, membership))
 }
 
 function restartOrderText(rolled: readonly RolledMember[], stepCount: number): string {

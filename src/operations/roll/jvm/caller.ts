@@ -1,4 +1,5 @@
 /* Asks a host who calls a server's launcher, with which account and environment, and from which files those come. */
+
 import { posix } from 'node:path'
 import { installationLibrary } from '../../../datadir/installation/script.ts'
 import type { Unit } from '../../../ensemble/installation/model.ts'
@@ -11,6 +12,7 @@ import type { Survey } from '../../../ensemble/survey/model.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { call } from '../../../support/shell-words.ts'
 import type { FlagFile, Texts } from './launcher.ts'
+import { isObstacle, type Obstacle } from './launcher.ts'
 import { dropInOf, type UnitFiles, unitVariables, type Variables } from './service.ts'
 
 export interface Caller {
@@ -35,8 +37,8 @@ export async function readText({ executor }: Route, path: string, signal: AbortS
   throw new DeniedRead('stopped.command', message, { file: path, hint })
 }
 
-/** A text says why the caller is unknown. Throws the failures of `exec`. */
-export async function callerOf(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | string> {
+/** Throws the failures of `exec`. */
+export async function callerOf(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
   const isRunning = survey.process !== undefined
   const choice = chooseSupervisor(survey.installation!, isRunning)
   if (choice.kind === 'systemd') return serviceCaller(choice.unit.name, choice.unit, survey, route, signal)
@@ -47,10 +49,16 @@ export async function callerOf(survey: Survey, route: Route, signal: AbortSignal
   if (launch === undefined) {
     return 'the server does not run, so the environment of its launcher is unknown. Start it first'
   }
-  if (typeof launch === 'string') return launch
+  if (isObstacle(launch)) return launch
   const { uid, gid, groups, cwd, confDir, environment } = launch
-  const variables = { ...environment, ...(confDir !== undefined && { ZOOCFGDIR: confDir }) }
+  const variables = { ...environment }
+  if (confDir !== undefined) variables.ZOOCFGDIR = confDir
   return { account: [uid, gid, groups], cwd, unit: undefined, initScript: undefined, environment: () => variables }
+}
+
+/** Parses lines of the form `NAME=value`. */
+export function parseVariables(lines: readonly string[]): Variables {
+  return Object.fromEntries(lines.map((line) => line.split(/=(.*)/s, 2)))
 }
 
 const UNIT_DIRECTORIES = '/etc/systemd/system /lib/systemd/system /usr/lib/systemd/system'
@@ -62,22 +70,25 @@ async function serviceCaller(
   survey: Survey,
   route: Route,
   signal: AbortSignal,
-): Promise<Caller | string> {
+): Promise<Caller | Obstacle> {
   const output = await askHost(route, serviceScript(name, unit, survey), { signal })
   const { user } = survey
-  const ids = output.detail('account')?.match(/\d+/g) ?? (user && [user.uid, ...user.groups].map(String))
+  const surveyedIds = user === undefined ? undefined : [user.uid, ...user.groups].map(String)
+  const ids = output.detail('account')?.match(/\d+/g) ?? surveyedIds
   if (ids === undefined) return `the user of ${name} is unknown`
 
-  const variablesIn = (kind: string): Variables =>
-    Object.fromEntries(output.lines(kind).map((line) => line.split(/=(.*)/s, 2)))
-  const loaded = { ...variablesIn('inherited'), ...variablesIn('variables') }
+  const variablesIn = (kind: string): Variables => parseVariables(output.lines(kind))
+  const loadedVariables = { ...variablesIn('inherited'), ...variablesIn('variables') }
   // What a wrapper script assigns overrides the unit's files.
-  const wrapped = Object.entries(variablesIn('exports')).filter(([variable, value]) => loaded[variable] !== value)
-  const option = output.detail('option')
-  const fixed = { ...Object.fromEntries(wrapped), ...(option && { ZOOCFGDIR: option }) }
+  const wrapperEntries = Object.entries(variablesIn('exports')).filter(
+    ([variable, value]) => loadedVariables[variable] !== value,
+  )
+  const configDirectory = output.detail('option')
+  const overrides = Object.fromEntries(wrapperEntries)
+  if (configDirectory) overrides.ZOOCFGDIR = configDirectory
 
   const isShared = (index: number): boolean => output.lines(`users.${index}`).some((path) => !belongsTo(name, path))
-  const files = unit && { name, files: await unitFiles(unit, isShared, route, signal) }
+  const files = unit === undefined ? undefined : { name, files: await unitFiles(unit, isShared, route, signal) }
   const [uid, ...gids] = ids
   const program = unit?.command[0] ?? name
   return {
@@ -85,7 +96,10 @@ async function serviceCaller(
     cwd: output.detail('cwd') || '/',
     unit: files,
     initScript: program.startsWith('/etc/init.d/') ? program : undefined,
-    environment: (edits) => ({ ...loaded, ...(files && unitVariables(files, edits)), ...fixed }),
+    environment(edits) {
+      const fileVariables = files === undefined ? {} : unitVariables(files, edits)
+      return { ...loadedVariables, ...fileVariables, ...overrides }
+    },
   }
 }
 
@@ -120,11 +134,12 @@ async function unitFiles(
   route: Route,
   signal: AbortSignal,
 ): Promise<readonly FlagFile[]> {
-  const sorted = [...new Set([...dropIns, dropInOf(name)])].sort((a, b) =>
+  // systemd applies drop-ins in the order of their names. That of zkops is listed even before it exists.
+  const sortedDropIns = [...new Set([...dropIns, dropInOf(name)])].sort((a, b) =>
     posix.basename(a) < posix.basename(b) ? -1 : 1,
   )
   const files = [
-    ...[main!, ...sorted].map((path) => {
+    ...[main!, ...sortedDropIns].map((path) => {
       return { path, syntax: 'unit' as const, isOwn: path.startsWith('/etc/') && belongsTo(name, path) }
     }),
     ...environmentFiles.map((path, i) => {
@@ -135,8 +150,8 @@ async function unitFiles(
       }
     }),
   ]
-  const read = await Promise.all(
+  const filesWithText = await Promise.all(
     files.map(async (file) => ({ ...file, text: await readText(route, file.path, signal) })),
   )
-  return read.filter(({ path, text }) => text !== null || path === dropInOf(name))
+  return filesWithText.filter(({ path, text }) => text !== null || path === dropInOf(name))
 }

@@ -1,4 +1,5 @@
 /* The part of `roll config` that changes JVM flags. */
+
 import type { RollMember } from '../../../change/restart/view.ts'
 import type { Judgement } from '../../../ensemble/verify-executors.ts'
 import { refusal } from '../../../support/change.ts'
@@ -10,6 +11,7 @@ import { DeniedRead } from './caller.ts'
 import { type FlagRequest, type PlannedFlags, planFlags, routeOf } from './draft.ts'
 import { flagProblem, installFlags } from './install.ts'
 import { judgeFlags } from './judge.ts'
+import { isObstacle } from './launcher.ts'
 import type { FlagDraft } from './saved.ts'
 
 export interface FlagChange extends Judgement {
@@ -29,52 +31,53 @@ export async function planFlagChange(
   return {
     planned: changes.flatMap((change) => change.planned),
     refused: changes.find(({ refused }) => refused !== null)?.refused ?? null,
-    findings: [...findings.values()].map((same) => same[0]!),
+    findings: [...findings.values()].map((group) => group[0]!),
   }
 }
 
 const NO_CHANGE: FlagChange = { planned: [], refused: null, findings: [] }
 
 async function memberChange(member: RollMember, request: FlagRequest | undefined, env: RollEnv): Promise<FlagChange> {
-  const planned = request && (await planFlags(member, request, env))
+  if (request === undefined) return NO_CHANGE
+  const planned = await planFlags(member, request, env)
   if (planned === undefined) return NO_CHANGE
-  const isOptional = request!.kind === 'profile'
-  const skipped = (why: string): FlagChange => {
+  const isOptional = request.kind === 'profile'
+  const skipWithWarning = (why: string): FlagChange => {
     const message = `the heap size of the profile is not applied: ${why}`
     return { ...NO_CHANGE, findings: [rollFinding('roll.heap-not-applied', 'warning', message)] }
   }
   if (planned instanceof DeniedRead) {
     const why = `${planned.message}. ${accessAdvice(routeOf(member, env).executor.exec)}`
     const refused = refusal('not-writable', why, { server: member.id, file: planned.file! })
-    return isOptional ? skipped(why) : { ...NO_CHANGE, refused }
+    return isOptional ? skipWithWarning(why) : { ...NO_CHANGE, refused }
   }
-  if (typeof planned === 'string') {
+  if (isObstacle(planned)) {
     const why = `cannot change the JVM flags of ${member.name}: ${planned}`
     const advice = `Then restart the members: zkops roll restart${env.flags}`
-    return isOptional ? skipped(why) : { ...NO_CHANGE, refused: refusal('launcher', `${why}. ${advice}`) }
+    return isOptional ? skipWithWarning(why) : { ...NO_CHANGE, refused: refusal('launcher', `${why}. ${advice}`) }
   }
-  const judged = await judgeFlags(planned, env)
-  if (isOptional && judged.refused?.code === 'refused.not-writable') return skipped(judged.refused.why)
-  return { ...judged, planned: [planned] }
+  const judgement = await judgeFlags(planned, env)
+  if (isOptional && judgement.refused?.code === 'refused.not-writable') return skipWithWarning(judgement.refused.why)
+  return { ...judgement, planned: [planned] }
 }
 
 /** Extends the phase that installs zoo.cfg. `undo` is the command that restores the saved files, and `backup` their place. */
 export function withFlags(
-  config: RollPhase,
+  configPhase: RollPhase,
   drafts: readonly FlagDraft[],
   { undo, backup }: { readonly undo: string; readonly backup: string },
   env: RollEnv,
 ): RollPhase {
   const draftOf = (member: RollMember) => drafts.find(({ id }) => id === member.id)
   const pathsOf = (member: RollMember) => Object.keys(draftOf(member)?.after.files ?? {})
-  const keepsConfig = (member: RollMember): boolean => config.isDone!(member)
-  const begun = new Set<number>()
+  const keepsConfig = (member: RollMember): boolean => configPhase.isDone!(member)
+  const begunIds = new Set<number>()
   return {
-    ...config,
+    ...configPhase,
     detail(member) {
       const { files = {} } = draftOf(member)?.after ?? {}
       const changes = Object.entries(files).map(([path, text]) => `${text === null ? 'removes' : 'new'} ${path}`)
-      if (!keepsConfig(member)) changes.unshift(config.detail!(member))
+      if (!keepsConfig(member)) changes.unshift(configPhase.detail!(member))
       return changes.join(', ') || 'the files have the flags'
     },
     isDone: (member) => keepsConfig(member) && draftOf(member) === undefined,
@@ -82,16 +85,17 @@ export function withFlags(
     async before(member) {
       const draft = draftOf(member)
       if (draft !== undefined) {
-        begun.add(member.id)
+        begunIds.add(member.id)
         await installFlags(member, draft, 'after', env)
       }
-      if (!keepsConfig(member)) await config.before!(member)
+      if (!keepsConfig(member)) await configPhase.before!(member)
     },
     replaced(member) {
-      const file = config.replaced!(member)
-      if (!begun.has(member.id) || pathsOf(member).length === 0) return file
+      const file = configPhase.replaced!(member)
+      if (!begunIds.has(member.id) || pathsOf(member).length === 0) return file
+      const paths = file === undefined ? pathsOf(member) : [file.path, ...pathsOf(member)]
       return {
-        path: [file?.path ?? [], pathsOf(member)].flat().join(' and '),
+        path: paths.join(' and '),
         backup: `in ${backup}`,
         manual: `To restore the old files, run: ${undo} --member ${member.id}.`,
         async restore() {
@@ -102,8 +106,9 @@ export function withFlags(
     },
     async after(member) {
       const draft = draftOf(member)
-      const problem = keepsConfig(member) ? undefined : await config.after!(member)
-      return problem ?? (draft && (await flagProblem(member, draft, env)))
+      const problem = keepsConfig(member) ? undefined : await configPhase.after!(member)
+      if (problem !== undefined || draft === undefined) return problem
+      return flagProblem(member, draft, env)
     },
   }
 }

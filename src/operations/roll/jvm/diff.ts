@@ -1,16 +1,25 @@
 /* The change of a member's JVM flags, as shown in the plan. Pure. */
+
 import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
-import { lineDiff } from '../../../support/line-diff.ts'
+import { type DiffLine, lineDiff } from '../../../support/line-diff.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 import type { ConfigDiff, SettingChange } from '../config-diff.ts'
 import type { PlannedFlags } from './draft.ts'
-import { unmetFlags } from './flags.ts'
+import { unmetFlags, type WantedFlags } from './flags.ts'
 
 /** A value can be quoted in too many ways to find its end, so the rest of the line is hidden. */
 const SECRET_TAIL = new RegExp(`(${SUSPECT_NAME}\\s*[=:]).*`, 'is')
 
-/** A flag with its value, which can be quoted, or continue in words that are neither flags nor variables. */
-const WRITTEN_FLAG = /(?<![^\s"'=])-(?:\\".*?\\"|\\.|(?<==)(?:"[^"]*"|'[^']*')|[^\s"']|\s+(?=[^\s"'$\\-]))+/g
+const FLAG_START = /(?<![^\s"'=])-/
+const FLAG_PARTS = [
+  /\\".*?\\"/, // text in escaped quotes
+  /\\./, // an escaped character
+  /(?<==)(?:"[^"]*"|'[^']*')/, // a quoted value
+  /[^\s"']/, // an ordinary character
+  /\s+(?=[^\s"'$\\-])/, // the space before a word that is neither a flag nor a variable
+]
+/** A flag with its value, as it is written in a file. */
+const WRITTEN_FLAG = new RegExp(`${FLAG_START.source}(?:${FLAG_PARTS.map(({ source }) => source).join('|')})+`, 'g')
 
 const shownLine = (line: string): string =>
   line.replace(WRITTEN_FLAG, redactJvmFlag).replace(SECRET_TAIL, `$1${REDACTED}`)
@@ -23,36 +32,43 @@ function shownValue(name: string, flag: string | null): string | null {
   return value === '' ? shown : value
 }
 
-/** The first file lists the flags. If no file changes, the launcher stands in for it. */
-export function flagDiffs({ draft: { id, before, after }, present, next }: PlannedFlags): readonly ConfigDiff[] {
-  const changes = (from: PlannedFlags['present']) =>
-    unmetFlags(
-      after.flags,
-      Object.values(from).flatMap((flag) => flag ?? []),
-    )
-  // A running server may already have a flag that its files lack.
-  const old = {
-    ...before.flags,
-    ...Object.fromEntries(Object.keys(changes(present)).map((name) => [name, present[name] ?? null])),
-  }
-  const settings = Object.entries(changes(old)).map(
-    ([name, flag]): SettingChange => ({
-      key: redactJvmFlag(name),
-      before: shownValue(name, old[name] ?? null),
-      after: shownValue(name, flag),
-      default: null,
-    }),
-  )
-  const linesOf = (text: string | null | undefined) => text?.replace(/\n$/, '').split('\n') ?? []
-  const paths = Object.keys(after.files)
-  return (paths.length > 0 ? paths : [next?.launcher.name ?? '']).map((file, i) => ({
+/** One diff per changed file, of which the first lists the flags. If no file changes, the diff names the launcher. */
+export function flagDiffs(plan: PlannedFlags): readonly ConfigDiff[] {
+  const { id, before, after } = plan.draft
+  const settings = settingChanges(plan)
+  const files = Object.keys(after.files)
+  if (files.length === 0) files.push(plan.next?.launcher.name ?? '')
+
+  return files.map((file, i) => ({
     id,
     file,
-    lines: lineDiff(linesOf(before.files[file]), linesOf(after.files[file])).map((line) => ({
-      ...line,
-      text: shownLine(line.text),
-    })),
+    lines: redactedDiff(before.files[file], after.files[file]),
     settings: i === 0 ? settings : [],
     isLauncher: true,
   }))
+}
+
+/** A flag changes if the process or the files lack its new value. If both do, the old value is that of the process. */
+function settingChanges({ draft: { before, after }, present: runningFlags }: PlannedFlags): SettingChange[] {
+  const changesFrom = (flagsByName: WantedFlags): WantedFlags => {
+    const flags = Object.values(flagsByName).filter((flag) => flag !== null)
+    return unmetFlags(after.flags, flags)
+  }
+
+  const oldFlags = { ...before.flags }
+  for (const name of Object.keys(changesFrom(runningFlags))) oldFlags[name] = runningFlags[name] ?? null
+
+  return Object.entries(changesFrom(oldFlags)).map(([name, flag]) => ({
+    key: redactJvmFlag(name),
+    before: shownValue(name, oldFlags[name] ?? null),
+    after: shownValue(name, flag),
+    default: null,
+  }))
+}
+
+type FileText = string | null | undefined
+
+function redactedDiff(before: FileText, after: FileText): DiffLine[] {
+  const linesOf = (text: FileText) => text?.replace(/\n$/, '').split('\n') ?? []
+  return lineDiff(linesOf(before), linesOf(after)).map((line) => ({ ...line, text: shownLine(line.text) }))
 }

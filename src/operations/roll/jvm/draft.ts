@@ -1,4 +1,5 @@
 /* Plans the change of each member's JVM flags. */
+
 import { surveyOf } from '../../../change/restart/failed-start.ts'
 import { actionMember, type RollMember } from '../../../change/restart/view.ts'
 import { factsScript, flagSourceOf } from '../../../ensemble/config-source.ts'
@@ -14,6 +15,7 @@ import { findEdit } from './edit.ts'
 import { isEmpty, unmetFlags, valuesIn, type WantedFlags, withStartHeap } from './flags.ts'
 import { hostLauncher } from './host-launcher.ts'
 import type { FlagLauncher } from './launcher.ts'
+import { isObstacle, type Obstacle } from './launcher.ts'
 import { sandboxLauncher } from './sandbox-launcher.ts'
 import type { FlagDraft, SavedState } from './saved.ts'
 
@@ -37,28 +39,32 @@ export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): Route
   return { executor: { ...values, exec }, timeoutMs: waitMs }
 }
 
-/** Undefined if the member has the flags. A text or a denied read says why it cannot get them. Throws the failures of `exec`. */
+/** Undefined if the member has the flags. Throws the failures of `exec`. */
 export async function planFlags(
   member: RollMember,
   request: FlagRequest,
   env: RollEnv,
-): Promise<PlannedFlags | string | DeniedRead | undefined> {
+): Promise<PlannedFlags | Obstacle | DeniedRead | undefined> {
   const survey = await surveyOf(member, env, { withInstallation: true })
-  const running = survey?.process === undefined ? undefined : survey.flags
+  const runningFlags = runningFlagsOf(survey)
   const planned =
     request.kind === 'saved'
-      ? await restore(member, request.state, survey, env)
-      : await edit(member, request.wanted, survey, env).catch(ifDenied)
-  if (typeof planned === 'string' || planned instanceof DeniedRead) {
+      ? await planRestore(member, request.state, survey, env)
+      : await planEdit(member, request.wanted, survey, env).catch(ifDenied)
+  if (isObstacle(planned) || planned instanceof DeniedRead) {
     const hasFlags =
       request.kind !== 'saved' && survey?.flagsComplete && isEmpty(unmetFlags(request.wanted, survey.flags))
     return hasFlags ? undefined : planned
   }
   const { before, after } = planned.draft
-  const lacksFlags = running === undefined ? !member.ready : !isEmpty(unmetFlags(after.flags, running))
+  const lacksFlags = runningFlags === undefined ? !member.ready : !isEmpty(unmetFlags(after.flags, runningFlags))
   if (Object.keys(after.files).length === 0 && !lacksFlags) return undefined
-  const present = running === undefined ? before.flags : valuesIn(running, after.flags)
+  const present = runningFlags === undefined ? before.flags : valuesIn(runningFlags, after.flags)
   return { ...planned, member, present, pid: survey?.process?.pid }
+}
+
+function runningFlagsOf(survey: Survey | undefined): readonly string[] | undefined {
+  return survey?.process === undefined ? undefined : survey.flags
 }
 
 function ifDenied(error: unknown): DeniedRead {
@@ -68,46 +74,46 @@ function ifDenied(error: unknown): DeniedRead {
 
 type Planned = Pick<PlannedFlags, 'draft' | 'next'>
 
-async function edit(
+async function planEdit(
   member: RollMember,
   requested: WantedFlags,
   survey: Survey | undefined,
   env: RollEnv,
-): Promise<Planned | string> {
+): Promise<Planned | Obstacle> {
   const launcher = await launcherOf(member, survey, env)
-  if (typeof launcher === 'string') return launcher
+  if (isObstacle(launcher)) return launcher
   const wanted = withStartHeap(requested, launcher.command.flags)
-  const found = await findEdit(launcher, wanted, survey?.process && survey.flags)
-  if (typeof found === 'string') return found
-  const edited = launcher.files.filter(({ path }) => found.edits.has(path))
+  const flagEdit = await findEdit(launcher, wanted, runningFlagsOf(survey))
+  if (isObstacle(flagEdit)) return flagEdit
+  const editedFiles = launcher.files.filter(({ path }) => flagEdit.edits.has(path))
   const draft = {
     id: member.id,
     unit: launcher.unit,
     before: {
-      files: Object.fromEntries(edited.map(({ path, text }) => [path, text])),
+      files: Object.fromEntries(editedFiles.map(({ path, text }) => [path, text])),
       flags: valuesIn(launcher.command.flags, wanted),
     },
-    after: { files: Object.fromEntries(found.edits), flags: wanted },
+    after: { files: Object.fromEntries(flagEdit.edits), flags: wanted },
   }
-  return { draft, next: { launcher, flags: found.command.flags } }
+  return { draft, next: { launcher, flags: flagEdit.command.flags } }
 }
 
 async function launcherOf(
   member: RollMember,
   survey: Survey | undefined,
   env: RollEnv,
-): Promise<FlagLauncher | string> {
-  const {
-    actions: { sandbox },
-    signal,
-  } = env
+): Promise<FlagLauncher | Obstacle> {
+  const { signal } = env
+  const { sandbox } = env.actions
   const route = routeOf(member, env)
   const server = sandbox?.servers.find(({ id }) => id === member.id)
   if (server !== undefined) {
     return sandboxLauncher(sandbox!, server, await readText(route, serverFiles(sandbox!, server).jvmFlags, signal))
   }
   if (entersContainer(route.executor.exec) && !survey?.installation?.hasSystemd) {
-    const { stdout } = await hostOf(member, env).run(factsScript((await configOf(member, env)).file), '\n')
+    const host = hostOf(member, env)
+    const { file } = await configOf(member, env)
+    const { stdout } = await host.run(factsScript(file), '\n')
     return `it runs in a container. Set the flags in ${flagSourceOf(stdout.toString())}`
   }
   if (survey === undefined) return `${SETUP_GAPS.noHost}. Add exec to the ensemble in zkops.yaml`
@@ -118,22 +124,22 @@ async function launcherOf(
   return hostLauncher(survey, route, signal)
 }
 
-async function restore(
+async function planRestore(
   member: RollMember,
   { unit, files, flags }: SavedState,
   survey: Survey | undefined,
   env: RollEnv,
 ): Promise<Planned> {
   const route = routeOf(member, env)
-  const present = await Promise.all(
+  const currentFiles = await Promise.all(
     Object.keys(files).map(async (path) => [path, await readText(route, path, env.signal)] as const),
   )
-  const differing = present.filter(([path, text]) => text !== files[path])
+  const differingFiles = currentFiles.filter(([path, text]) => text !== files[path])
   const draft = {
     id: member.id,
     unit,
-    before: { files: Object.fromEntries(differing), flags: valuesIn(survey?.flags ?? [], flags) },
-    after: { files: Object.fromEntries(differing.map(([path]) => [path, files[path] ?? null])), flags },
+    before: { files: Object.fromEntries(differingFiles), flags: valuesIn(survey?.flags ?? [], flags) },
+    after: { files: Object.fromEntries(differingFiles.map(([path]) => [path, files[path] ?? null])), flags },
   }
   return { draft, next: undefined }
 }

@@ -2,10 +2,11 @@
  * Finds the edit that gives a server the wanted flags. Flags are replaced where they are written, and the others are
  * appended. An edit counts only if the launcher then passes the wanted flags, and all others as before.
  */
+
 import { redactJvmFlag } from '../../../config/disclosure.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
 import { effectiveFlags, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
-import type { FlagLauncher, JavaCommand, Texts } from './launcher.ts'
+import type { FlagLauncher, JavaCommand, Obstacle, Texts } from './launcher.ts'
 import { mentions, occurrencesIn, replaceFlags } from './text.ts'
 
 export interface FlagEdit {
@@ -14,40 +15,58 @@ export interface FlagEdit {
   readonly command: JavaCommand
 }
 
-/** A text says why no file can carry the change. `running` has the flags of the server's process. */
+/** `running` has the flags of the server's process. */
 export async function findEdit(
   launcher: FlagLauncher,
   wanted: WantedFlags,
   running?: readonly string[],
-): Promise<FlagEdit | string> {
+): Promise<FlagEdit | Obstacle> {
   const { command, wrapper } = launcher
-  let unmet = unmetFlags(wanted, command.flags)
-  const unexplained = running && Object.keys(unmetFlags(wanted, running)).find((name) => !Object.hasOwn(unmet, name))
-  if (wrapper !== undefined && unexplained !== undefined) {
-    return `its ${redactJvmFlag(unexplained)} does not come from the present files of ${launcher.name}. Change it in ${wrapper} or in a file that this reads, unless that is already done`
+  const unmet = unmetFlags(wanted, command.flags)
+  // If the files already give a flag that the process lacks, a wrapper may override it.
+  const unmetByProcess = running === undefined ? {} : unmetFlags(wanted, running)
+  const overriddenName = Object.keys(unmetByProcess).find((name) => !Object.hasOwn(unmet, name))
+  if (wrapper !== undefined && overriddenName !== undefined) {
+    return `its ${redactJvmFlag(overriddenName)} does not come from the present files of ${launcher.name}. Change it in ${wrapper} or in a file that this reads, unless that is already done`
   }
   if (isEmpty(unmet)) return { edits: new Map(), command }
 
-  const base = await replaceInPlace(launcher, unmet, wanted)
-  unmet = unmetFlags(wanted, base.command.flags)
-  if (isEmpty(unmet)) return base
-  const unremoved = Object.keys(unmet).find((name) => unmet[name] === null)
-  if (unremoved !== undefined) return obstacle(launcher, unremoved)
+  const inPlaceEdit = await replaceInPlace(launcher, unmet, wanted)
+  return appendMissing(launcher, inPlaceEdit, wanted)
+}
 
-  const added = Object.values(unmet) as string[]
-  for (const carry of launcher.carriers(added.every((flag) => /^-Xm[xs]/.test(flag)))) {
-    const edits = carry(base.edits, added)
-    const next = edits && (await attempt(launcher, edits, wanted))
+const isHeapFlag = (flag: string): boolean => /^-Xm[xs]/.test(flag)
+
+/** Appends the flags that an edit has left unmet to the first file in which they take effect. */
+async function appendMissing(
+  launcher: FlagLauncher,
+  inPlaceEdit: FlagEdit,
+  wanted: WantedFlags,
+): Promise<FlagEdit | Obstacle> {
+  let unmet = unmetFlags(wanted, inPlaceEdit.command.flags)
+  if (isEmpty(unmet)) return inPlaceEdit
+  const unremovedName = Object.keys(unmet).find((name) => unmet[name] === null)
+  if (unremovedName !== undefined) return obstacle(launcher, unremovedName)
+
+  const missingFlags = Object.values(unmet).filter((flag) => flag !== null)
+  for (const carry of launcher.carriers(missingFlags.every(isHeapFlag))) {
+    const edits = carry(inPlaceEdit.edits, missingFlags)
+    if (edits === undefined) continue
+    const next = await commandAfter(launcher, edits, wanted)
     if (next === undefined) continue
     const stillUnmet = unmetFlags(wanted, next.flags)
-    if (isEmpty(stillUnmet)) return { edits: edits!, command: next }
+    if (isEmpty(stillUnmet)) return { edits, command: next }
     unmet = stillUnmet
   }
   return obstacle(launcher, Object.keys(unmet)[0]!)
 }
 
 /** Undefined if the launcher would fail, or would change a flag that is not in `wanted`. */
-async function attempt(launcher: FlagLauncher, edits: Texts, wanted: WantedFlags): Promise<JavaCommand | undefined> {
+async function commandAfter(
+  launcher: FlagLauncher,
+  edits: Texts,
+  wanted: WantedFlags,
+): Promise<JavaCommand | undefined> {
   const next = edits.size === 0 ? launcher.command : await launcher.ask(edits)
   return next !== undefined && keepsOthers(launcher.command.flags, next.flags, wanted) ? next : undefined
 }
@@ -56,29 +75,29 @@ async function attempt(launcher: FlagLauncher, edits: Texts, wanted: WantedFlags
 async function replaceInPlace(launcher: FlagLauncher, unmet: WantedFlags, wanted: WantedFlags): Promise<FlagEdit> {
   const files = launcher.files.filter(({ isOwn, text }) => isOwn && text !== null)
   const places = files.flatMap(({ path, text }) => occurrencesIn(text!, unmet).map((index) => ({ path, index })))
-  const replaceAt = async (chosen: typeof places): Promise<FlagEdit | undefined> => {
-    const edits = new Map(
-      files.flatMap(({ path, text }) => {
-        const isChosen = (index: number): boolean =>
-          chosen.some((place) => place.path === path && place.index === index)
-        const edited = replaceFlags(text!, unmet, isChosen)
-        return edited === text ? [] : [[path, edited] as const]
-      }),
-    )
-    const command = await attempt(launcher, edits, wanted)
-    return command && { edits, command }
+  const replaceAt = async (chosenPlaces: typeof places): Promise<FlagEdit | undefined> => {
+    const edits = new Map<string, string>()
+    for (const { path, text } of files) {
+      const isChosen = (index: number): boolean =>
+        chosenPlaces.some((place) => place.path === path && place.index === index)
+      const newText = replaceFlags(text!, unmet, isChosen)
+      if (newText !== text) edits.set(path, newText)
+    }
+    const command = await commandAfter(launcher, edits, wanted)
+    return command === undefined ? undefined : { edits, command }
   }
 
-  let needed = places
-  let edit = await replaceAt(needed)
+  // Replace every occurrence first, then drop each one that makes no difference to the server's flags.
+  let neededPlaces = places
+  let edit = await replaceAt(neededPlaces)
   if (edit === undefined) return { edits: new Map(), command: launcher.command }
-  const reached = valuesIn(edit.command.flags, wanted)
+  const reachedFlags = valuesIn(edit.command.flags, wanted)
   for (const place of places) {
-    const others = needed.filter((other) => other !== place)
-    const smaller = await replaceAt(others)
-    if (smaller === undefined || !isEmpty(unmetFlags(reached, smaller.command.flags))) continue
-    needed = others
-    edit = smaller
+    const others = neededPlaces.filter((other) => other !== place)
+    const smallerEdit = await replaceAt(others)
+    if (smallerEdit === undefined || !isEmpty(unmetFlags(reachedFlags, smallerEdit.command.flags))) continue
+    neededPlaces = others
+    edit = smallerEdit
   }
   return edit
 }
@@ -92,9 +111,9 @@ function keepsOthers(before: readonly string[], after: readonly string[], wanted
 /** Names the place that decides a flag. */
 function obstacle({ name: launcher, unit, files, environment, command }: FlagLauncher, name: string): string {
   const flag = redactJvmFlag(name)
-  const foreign = files.findLast(({ text, isOwn }) => !isOwn && mentions(text ?? '', name))
-  if (foreign !== undefined) {
-    return `${flag} is set in ${foreign.path}, which is not this server's own file. Edit that file`
+  const foreignFile = files.findLast(({ text, isOwn }) => !isOwn && mentions(text ?? '', name))
+  if (foreignFile !== undefined) {
+    return `${flag} is set in ${foreignFile.path}, which is not this server's own file. Edit that file`
   }
   const variables = Object.keys(environment).filter((variable) => mentions(environment[variable]!, name))
   const caller = unit ?? `the command that calls ${launcher}`

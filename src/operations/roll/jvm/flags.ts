@@ -17,8 +17,13 @@ export interface FlagOptions {
 
 export const MAX_HEAP = '-Xmx'
 const START_HEAP = '-Xms'
-const MIB = 2 ** 20
+export const MIB = 2 ** 20
+const MIB_PER_GIB = 1024
 const MIN_HEAP_BYTES = 16 * MIB
+/** -D, -X or -XX: without the name that must follow. */
+const NAMELESS_FLAG = /^-(?:D(?:=|$)|X$|XX:?[+-]?$)/
+const UNSUPPORTED_CHARACTER = /[^!-~]|["'\\]/
+/** The options of `java` that decide what it runs. */
 const PROGRAM_OPTION = /^--?(?:cp|class-?path|jar|version|help|dry-run|module|m)(?:=|$)/
 
 export function effectiveFlags(flags: readonly string[]): ReadonlyMap<string, string> {
@@ -31,6 +36,7 @@ export function heapBytesOf(flag: string | null | undefined): number | null {
   return heapBytes ?? startHeapBytes
 }
 
+/** Heap flags are compared by size, so that -Xmx1g equals -Xmx1024m. */
 const meaningOf = (flag: string | null): string | number | null => heapBytesOf(flag) ?? flag
 
 /** The part of `wanted` that `flags` do not fulfil. */
@@ -51,7 +57,7 @@ export function valuesIn(flags: readonly string[], wanted: WantedFlags): WantedF
 
 export function heapFlag(bytes: number): string {
   const mib = Math.round(bytes / MIB)
-  return mib % 1024 === 0 ? `${MAX_HEAP}${mib / 1024}g` : `${MAX_HEAP}${mib}m`
+  return mib % MIB_PER_GIB === 0 ? `${MAX_HEAP}${mib / MIB_PER_GIB}g` : `${MAX_HEAP}${mib}m`
 }
 
 /** The initial heap follows the maximum if they were equal, or if it would exceed it. */
@@ -69,17 +75,18 @@ export function flagText(name: string, flag: string | null): string {
   return flag === null ? `no ${redactJvmFlag(name)}` : redactJvmFlag(flag)
 }
 
+/** A value with a suspect name, or a URL with a password. */
 const SECRET = new RegExp(String.raw`${SUSPECT_NAME}\s*[=:]|//[^/]*:[^/]*@`, 'i')
 
 export const isSecretFlag = (flag: string): boolean => SECRET.test(flag)
 
 /** Throws `usage`. */
 export function requestedFlags({ heap, set, unset }: FlagOptions): WantedFlags {
-  const entries = [
-    ...(heap === undefined ? [] : [[MAX_HEAP, heapFlag(parseHeap(heap))] as const]),
-    ...set.map((flag) => [flagName(checkedFlag(flag)), checkedValue(flag)] as const),
-    ...unset.map((flag) => [flagName(checkedFlag(flag)), null] as const),
-  ]
+  const entries: [name: string, flag: string | null][] = []
+  if (heap !== undefined) entries.push([MAX_HEAP, heapFlag(parseHeap(heap))])
+  for (const flag of set) entries.push([flagName(checkedFlag(flag)), checkedValue(flag)])
+  for (const flag of unset) entries.push([flagName(checkedFlag(flag)), null])
+
   const wanted = Object.fromEntries(entries)
   const conflict = entries.find(([name, flag]) => meaningOf(flag) !== meaningOf(wanted[name] ?? null))
   if (conflict === undefined) return wanted
@@ -101,11 +108,11 @@ function checkedFlag(flag: string): string {
 }
 
 function problemOf(flag: string): string | undefined {
-  if (!/^--?[a-z]/i.test(flag) || /^-(?:D(?:=|$)|X$|XX:?[+-]?$)/.test(flag)) {
+  if (!/^--?[a-z]/i.test(flag) || NAMELESS_FLAG.test(flag)) {
     return 'expected a flag such as -Dname=value or -XX:+UseG1GC'
   }
   if (/\s/.test(flag)) return 'launchers split flags at spaces. Pass each flag separately'
-  if (/[^!-~]|["'\\]/.test(flag)) return 'quotes, backslashes and characters outside ASCII are not supported'
+  if (UNSUPPORTED_CHARACTER.test(flag)) return 'quotes, backslashes and characters outside ASCII are not supported'
   return PROGRAM_OPTION.test(flag) ? 'the launcher selects the class path and the program' : undefined
 }
 

@@ -1,4 +1,5 @@
 /* Runs the launcher of a member's host up to its call of Java, as the service's user and with its environment. */
+
 import { posix } from 'node:path'
 import type { Route } from '../../../ensemble/supervisor/command.ts'
 import { askHost } from '../../../ensemble/supervisor/host.ts'
@@ -6,8 +7,9 @@ import { withEnvironment } from '../../../ensemble/survey/flags.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import { call } from '../../../support/shell-words.ts'
-import { type Caller, callerOf, readText } from './caller.ts'
+import { type Caller, callerOf, parseVariables, readText } from './caller.ts'
 import type { Carrier, FlagFile, FlagLauncher, JavaCommand, Texts } from './launcher.ts'
+import { isObstacle, type Obstacle } from './launcher.ts'
 import { assignsVariable, commandCarriers, expandedCommand, extendsVariable, type Variables } from './service.ts'
 import { appendToShell } from './text.ts'
 
@@ -34,18 +36,26 @@ interface LauncherHost {
 }
 
 const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
+const SHELL_WORD = /(?:[^\s"']|"[^"]*"|'[^']*')+/g
+const DAEMON_OPTION = /(?<!\S)-daemon(?!\S)/g
 const NO_EDITS: Texts = new Map()
 /** Kafka's scripts cannot print their command. If one still reaches Java, the server finds no configuration. */
 const NO_CONFIG = '/dev/null/zookeeper.properties'
 /** The files of Debian's package that take new flags. */
 const DEBIAN_FILE = /^\/etc\/default\/zookeeper$|^\/etc\/zookeeper\/.*\/environment$/
 
+const SHOWN_COMPLAINT_LINES = 2
+/** Reads PATH from standard input, and runs `java FLAGS -version`. After a failure, the last line has the exit code. */
 const TRY_JAVA = 'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -version 2>&1 || echo "failed $?"'
 
-/** A text says why the launcher cannot be asked. Throws the failures of `exec`. */
-export async function hostLauncher(survey: Survey, route: Route, signal: AbortSignal): Promise<FlagLauncher | string> {
+/** Throws the failures of `exec`. */
+export async function hostLauncher(
+  survey: Survey,
+  route: Route,
+  signal: AbortSignal,
+): Promise<FlagLauncher | Obstacle> {
   const caller = await callerOf(survey, route, signal)
-  if (typeof caller === 'string') return caller
+  if (isObstacle(caller)) return caller
   const program = await programOf(caller, survey, route, signal)
   if (program === undefined) {
     return 'neither zkServer.sh nor zookeeper-server-start was found. Set the flags where Java is called'
@@ -64,7 +74,7 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
       return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn }
     }),
   )
-  // Of two files of one kind, the later can override the earlier.
+  // Of two files of one kind, the later can override the earlier, so new flags are tried there first.
   const flagFiles = [
     ...shellFiles.filter(({ path }) => DEBIAN_FILE.test(path)),
     ...shellFiles.filter(({ path }) => settings.includes(path)),
@@ -84,7 +94,7 @@ export async function hostLauncher(survey: Survey, route: Route, signal: AbortSi
       const lines = await runBash(host, asUser(caller), [TRY_JAVA, command.java, ...flags], entries)
       if (lines.at(-1) !== 'failed 1') return undefined
       const complaint = lines.slice(0, -1)
-      return complaint.slice(0, 2).join(': ')
+      return complaint.slice(0, SHOWN_COMPLAINT_LINES).join(': ')
     },
   }
 }
@@ -109,7 +119,7 @@ async function askLauncher(host: LauncherHost, edits: Texts): Promise<Answer> {
   const { program, caller, survey } = host
   // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
   const variables = { ...caller.environment(edits) }
-  if (variables.EXTRA_ARGS) variables.EXTRA_ARGS = variables.EXTRA_ARGS.replace(/(?<!\S)-daemon(?!\S)/g, '')
+  if (variables.EXTRA_ARGS) variables.EXTRA_ARGS = variables.EXTRA_ARGS.replace(DAEMON_OPTION, '')
   if (program.kind === 'java') {
     const command = commandIn([expandedCommand(caller.unit!, edits, variables)], variables)
     return { command, sourced: [], settings: [] }
@@ -121,12 +131,14 @@ async function askLauncher(host: LauncherHost, edits: Texts): Promise<Answer> {
   const prefix = program.kind === 'debian' ? '' : asUser(caller)
   const lines = await runBash(host, prefix, [packagedScript('launcher'), program.path, caller.cwd, ...words], entries)
 
-  const reported = (kind: string) => lines.flatMap((line) => new RegExp(`^zkops ${kind} (.*)`).exec(line)?.[1] ?? [])
-  const exported = Object.fromEntries(reported('variable').map((line) => line.split(/=(.*)/s, 2)))
+  // The packaged script reports what the launcher does in lines of the form `zkops KIND VALUE`.
+  const reportedValues = (kind: string) =>
+    lines.flatMap((line) => new RegExp(`^zkops ${kind} (.*)`).exec(line)?.[1] ?? [])
+  const exportedVariables = parseVariables(reportedValues('variable'))
   return {
-    command: commandIn(lines, exported),
-    sourced: [...new Set(reported('file'))],
-    settings: reported('settings'),
+    command: commandIn(lines, exportedVariables),
+    sourced: [...new Set(reportedValues('file'))],
+    settings: reportedValues('settings'),
   }
 }
 
@@ -161,7 +173,7 @@ function wrapperOf({ kind, path }: Program, { unit, initScript, environment }: C
 /** Parses the last line that has the main class. zkServer.sh prints some of its words in quotes. */
 function commandIn(lines: readonly string[], variables: Variables): JavaCommand | undefined {
   const line = lines.findLast((candidate) => MAIN_CLASS.test(candidate))
-  const quotedWords = line?.slice(0, line.search(MAIN_CLASS)).match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []
+  const quotedWords = line?.slice(0, line.search(MAIN_CLASS)).match(SHELL_WORD) ?? []
   const words = quotedWords.map((word) => word.replace(/["']/g, ''))
   const javaIndex = words.findIndex((word) => posix.basename(word) === 'java')
   if (javaIndex === -1) return undefined

@@ -11,7 +11,7 @@ import { configOf, hostOf, replaceScript } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
 import { readText } from './caller.ts'
 import { routeOf } from './draft.ts'
-import { flagText, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
+import { flagText, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
 import type { FlagDraft } from './saved.ts'
 
 export const isUnitFile = (path: string): boolean => path.startsWith('/etc/systemd/')
@@ -29,9 +29,9 @@ export async function installFlags(
   }
   const { files } = draft[side]
   for (const [path, text] of Object.entries(files)) {
-    const present = await readText(routeOf(member, env), path, env.signal)
-    if (present === text) continue
-    if (present !== draft.before.files[path] && present !== draft.after.files[path]) {
+    const currentText = await readText(routeOf(member, env), path, env.signal)
+    if (currentText === text) continue
+    if (currentText !== draft.before.files[path] && currentText !== draft.after.files[path]) {
       const hint = 'Run the command again, which plans from the present file.'
       throw new ZkopsError('stopped.not-as-planned', `${path} of ${member.name} was edited after the plan was made`, {
         hint,
@@ -42,13 +42,13 @@ export async function installFlags(
       continue
     }
     const bytes = Buffer.from(text, 'latin1')
-    const prepare = present === null ? createScript(path, (await configOf(member, env)).file) : undefined
+    const prepare = currentText === null ? createScript(path, (await configOf(member, env)).file) : undefined
     await run(`replace ${path}`, replaceScript(path, bytes, prepare), bytes)
   }
   if (draft.unit === undefined) return
   // The launcher was asked with the files on disk, so an earlier edit of the unit has to be loaded too.
-  const ifEdited = `[ "$(systemctl show -p NeedDaemonReload ${quoted(draft.unit)})" != NeedDaemonReload=yes ] || systemctl daemon-reload || :`
-  await run(`load ${draft.unit}`, Object.keys(files).some(isUnitFile) ? 'systemctl daemon-reload' : ifEdited)
+  const reloadIfEdited = `[ "$(systemctl show -p NeedDaemonReload ${quoted(draft.unit)})" != NeedDaemonReload=yes ] || systemctl daemon-reload || :`
+  await run(`load ${draft.unit}`, Object.keys(files).some(isUnitFile) ? 'systemctl daemon-reload' : reloadIfEdited)
 }
 
 const removeScript = (path: string): string =>
@@ -60,21 +60,36 @@ function createScript(path: string, config: string): string {
   return `cp -p -- ${quoted(config)} "$new"; chmod go-w "$new"`
 }
 
-/** What the process has in place of the `wanted` flags. Undefined if it cannot be seen. */
-async function missedFlags(member: RollMember, wanted: WantedFlags, env: RollEnv) {
+interface FlagComparison {
+  /** How the process differs from the wanted flags, if it does. */
+  readonly problem: string | undefined
+  /** The flags in the environment of the process could be read too. */
+  readonly isComplete: boolean
+}
+
+function flagList(flags: WantedFlags): string {
+  return Object.entries(flags)
+    .map(([name, flag]) => flagText(name, flag))
+    .join(' and ')
+}
+
+/** Undefined if the member's process cannot be seen. */
+async function compareProcess(
+  member: RollMember,
+  wanted: WantedFlags,
+  env: RollEnv,
+): Promise<FlagComparison | undefined> {
   const survey = await surveyOf(member, env)
   if (survey?.process === undefined) return undefined
   const unmet = unmetFlags(wanted, survey.flags)
-  const list = (flags: WantedFlags): string =>
-    Object.entries(flags)
-      .map(([name, flag]) => flagText(name, flag))
-      .join(' and ')
-  const problem = list(unmet) && `it runs with ${list(valuesIn(survey.flags, unmet))} instead of ${list(unmet)}`
-  return { problem: problem || undefined, present: list(wanted), isComplete: survey.flagsComplete }
+  const isComplete = survey.flagsComplete
+  if (isEmpty(unmet)) return { problem: undefined, isComplete }
+  const problem = `it runs with ${flagList(valuesIn(survey.flags, unmet))} instead of ${flagList(unmet)}`
+  return { problem, isComplete }
 }
 
 export async function flagProblem(member: RollMember, { after }: FlagDraft, env: RollEnv): Promise<string | undefined> {
-  return (await missedFlags(member, after.flags, env))?.problem
+  return (await compareProcess(member, after.flags, env))?.problem
 }
 
 export async function flagChecks(
@@ -87,18 +102,18 @@ export async function flagChecks(
       drafts.filter(({ id }) => id === member.id).map((draft) => flagCheck(member, draft, env)),
     ),
   )
-  return [...groupBy(results, ({ ok, detail }) => `${ok} ${detail}`).values()].map((same) => {
-    const { ok, detail } = same[0]!
-    return { check: 'JVM flags', ok, detail: `${nameList(same.map(({ id }) => String(id)))}: ${detail}` }
+  return [...groupBy(results, ({ ok, detail }) => `${ok} ${detail}`).values()].map((group) => {
+    const { ok, detail } = group[0]!
+    return { check: 'JVM flags', ok, detail: `${nameList(group.map(({ id }) => String(id)))}: ${detail}` }
   })
 }
 
 async function flagCheck(member: RollMember, { id, after }: FlagDraft, env: RollEnv) {
-  const seen = await missedFlags(member, after.flags, env)
-  if (seen === undefined) return { id, ok: null, detail: SETUP_GAPS.noProcess }
-  if (seen.problem !== undefined) return { id, ok: false, detail: seen.problem }
-  const detail = `the process has ${seen.present}`
-  return seen.isComplete
+  const comparison = await compareProcess(member, after.flags, env)
+  if (comparison === undefined) return { id, ok: null, detail: SETUP_GAPS.noProcess }
+  if (comparison.problem !== undefined) return { id, ok: false, detail: comparison.problem }
+  const detail = `the process has ${flagList(after.flags)}`
+  return comparison.isComplete
     ? { id, ok: true, detail }
     : { id, ok: null, detail: `${detail}, but ${SETUP_GAPS.noEnvironment}` }
 }

@@ -1,4 +1,5 @@
 /* Decides whether a member can start with its new JVM flags, before any member is restarted. */
+
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
 import { jvmOverhead } from '../../../config/profiles/sizing.ts'
@@ -13,10 +14,9 @@ import { rollFinding } from '../findings.ts'
 import { accessAdvice } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
 import { type PlannedFlags, routeOf } from './draft.ts'
-import { heapBytesOf, isSecretFlag, MAX_HEAP } from './flags.ts'
+import { heapBytesOf, isSecretFlag, MAX_HEAP, MIB } from './flags.ts'
 import { isUnitFile } from './install.ts'
 
-const MIB = 2 ** 20
 const HEAP_RISK = 'heap'
 /** A heap that takes more of the memory gets a warning. */
 const MAX_HEAP_SHARE = 0.75
@@ -56,15 +56,18 @@ export function heapProblem({
   }
   if (tree === undefined || heapBytes >= (presentBytes ?? Infinity)) return undefined
   const [finding] = heapFindings(tree, heapBytes)
-  return finding && { isFatal: finding.severity === 'error', message: finding.message }
+  if (finding === undefined) return undefined
+  return { isFatal: finding.severity === 'error', message: finding.message }
 }
+
+/** An -X or -XX flag whose value, if any, is a number or a size, and therefore names no file or port. */
+const TUNING_FLAG = /^-(?:XX:[+-]?\w+(?:=[\d.]+[a-z]?)?|Xm[xn]\w+|Xss\w+|X[a-z]+)$/i
+/** Tuning flags that make the JVM allocate memory, wait, or write a log. */
+const FLAG_WITH_SIDE_EFFECT = /PreTouch|LargePages|InitialHeap|InitialRAM|^-Xms|Pause(?:At|$)|LogVM/
 
 /** The flags that Java can check without opening a port, writing a file or filling its heap. Pure. */
 export function harmlessFlags(flags: readonly string[]): readonly string[] {
-  const isTuning = /^-(?:XX:[+-]?\w+(?:=[\d.]+[a-z]?)?|Xm[xn]\w+|Xss\w+|X[a-z]+)$/i
-  return flags.filter(
-    (flag) => isTuning.test(flag) && !/PreTouch|LargePages|InitialHeap|InitialRAM|^-Xms|Pause(?:At|$)|LogVM/.test(flag),
-  )
+  return flags.filter((flag) => TUNING_FLAG.test(flag) && !FLAG_WITH_SIDE_EFFECT.test(flag))
 }
 
 /** Prints the limits of the memory in bytes. Each control group of the process and its ancestors can have one. */
@@ -80,14 +83,19 @@ function lowestLimit(lines: readonly string[]): number | undefined {
   return limits.filter(Number.isFinite).sort((a, b) => a - b)[0]
 }
 
-/** systemd loads a unit only for root. A directory that does not exist yet is created in its parent. */
-const accessScript = (path: string): string => `file=$(${call('readlink', '-m', '--', path)}); directory=\${file%/*}
+/** Prints the path if the file cannot be replaced. A directory that does not exist yet is created in its parent. */
+function accessScript(path: string): string {
+  const isRoot = '[ "$(id -u)" = 0 ]'
+  // systemd reloads a unit only for root.
+  const mayReplace = isUnitFile(path) ? isRoot : `{ [ ! -e "$file" ] || [ -O "$file" ] || ${isRoot}; }`
+  return `file=$(${call('readlink', '-m', '--', path)}); directory=\${file%/*}
 [ -d "$directory" ] || directory=\${directory%/*}
-[ -w "$directory" ] && ${isUnitFile(path) ? '[ "$(id -u)" = 0 ]' : '{ [ ! -e "$file" ] || [ -O "$file" ] || [ "$(id -u)" = 0 ]; }'} || ${call('echo', path)}`
+[ -w "$directory" ] && ${mayReplace} || ${call('echo', path)}`
+}
 
 /** Throws the failures of `exec`. */
 export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<Judgement> {
-  const { member, draft, present, next, pid } = planned
+  const { member, draft, next, pid } = planned
   const { id, name } = member
   const route = routeOf(member, env)
   const paths = Object.keys(draft.after.files)
@@ -102,20 +110,13 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
   if (next === undefined) return { refused: null, findings: [] }
 
   const findings: Finding[] = []
-  const { heapBytes, directBytes } = parseJvmFlags(
-    '',
-    next.flags.filter((flag) => flag.startsWith('-')),
-  )
-  if (heapBytes !== null && MAX_HEAP in draft.after.flags) {
-    const memoryBytes = lowestLimit(output.lines('memory'))
-    const presentBytes = heapBytesOf(present[MAX_HEAP])
-    const problem = heapProblem({ heapBytes, directBytes, presentBytes, memoryBytes, tree: treeOf(env) })
-    if (problem?.isFatal && !env.accept.includes(HEAP_RISK)) {
-      return refuse(
-        refusal('heap', `${name}: ${problem.message}. Choose another --heap, or pass --accept ${HEAP_RISK}`),
-      )
+  const problem = plannedHeapProblem(planned, next.flags, lowestLimit(output.lines('memory')), env)
+  if (problem !== undefined) {
+    const message = `${name}: ${problem.message}`
+    if (problem.isFatal && !env.accept.includes(HEAP_RISK)) {
+      return refuse(refusal('heap', `${message}. Choose another --heap, or pass --accept ${HEAP_RISK}`))
     }
-    if (problem !== undefined) findings.push(rollFinding('roll.heap', 'warning', `${name}: ${problem.message}`))
+    findings.push(rollFinding('roll.heap', 'warning', message))
   }
 
   const complaint = await javaComplaint(next)
@@ -123,12 +124,30 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
     return refuse(refusal('jvm-flag', `the Java of ${name} does not start with the new flags: ${complaint}`))
   }
 
-  const secrets = Object.values(draft.after.flags).filter((flag) => flag !== null && isSecretFlag(flag))
-  if (secrets.length > 0) {
-    const message = `every user of a server's host can read ${secrets.map((flag) => flagName(flag!)).join(' and ')} in the process list`
-    findings.push(rollFinding('roll.secret-flag', 'warning', message))
-  }
-  return { refused: null, findings }
+  return { refused: null, findings: [...findings, ...secretFindings(planned)] }
+}
+
+/** The heap is judged only if the roll sets it. `javaWords` are the words that the launcher will pass to Java. */
+function plannedHeapProblem(
+  { draft, present }: PlannedFlags,
+  javaWords: readonly string[],
+  memoryBytes: number | undefined,
+  env: RollEnv,
+): HeapProblem | undefined {
+  const flags = javaWords.filter((word) => word.startsWith('-'))
+  const { heapBytes, directBytes } = parseJvmFlags('', flags)
+  const setsHeap = MAX_HEAP in draft.after.flags
+  if (heapBytes === null || !setsHeap) return undefined
+  const presentBytes = heapBytesOf(present[MAX_HEAP])
+  return heapProblem({ heapBytes, directBytes, presentBytes, memoryBytes, tree: treeOf(env) })
+}
+
+function secretFindings({ draft }: PlannedFlags): Finding[] {
+  const newFlags = Object.values(draft.after.flags).filter((flag) => flag !== null)
+  const secretNames = newFlags.filter(isSecretFlag).map((flag) => flagName(flag))
+  if (secretNames.length === 0) return []
+  const message = `every user of a server's host can read ${secretNames.join(' and ')} in the process list`
+  return [rollFinding('roll.secret-flag', 'warning', message)]
 }
 
 /** A complaint that Java also has about the present flags is caused by the trial itself. */
@@ -140,13 +159,12 @@ async function javaComplaint({ launcher, flags }: NonNullable<PlannedFlags['next
 
 function treeOf({ observer }: RollEnv): TreeSize | undefined {
   const metrics = observer.first.members.find(({ answer }) => answer?.metrics.has('znode_count'))?.answer?.metrics
-  const count = (name: string): number => metrics?.get(name) ?? 0
-  return (
-    metrics && {
-      dataBytes: count('approximate_data_size'),
-      znodes: count('znode_count'),
-      ephemerals: count('ephemerals_count'),
-      watches: count('watch_count'),
-    }
-  )
+  if (metrics === undefined) return undefined
+  const count = (name: string): number => metrics.get(name) ?? 0
+  return {
+    dataBytes: count('approximate_data_size'),
+    znodes: count('znode_count'),
+    ephemerals: count('ephemerals_count'),
+    watches: count('watch_count'),
+  }
 }

@@ -40,3 +40,8 @@ export interface FlagLauncher {
   /** Starts Java with these flags and no program. Returns its complaint, if any. */
   tryJava(flags: readonly string[]): Promise<string | undefined>
 }
+
+/** A sentence for the user that says why a member's flags cannot be changed. */
+export type Obstacle = string
+
+export const isObstacle = (outcome: unknown): outcome is Obstacle => typeof outcome === 'string'

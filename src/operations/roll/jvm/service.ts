@@ -1,14 +1,7 @@
 /* What systemd passes to a server, for any content of its unit's files. Pure. */
 import type { Carrier, FlagFile, Texts } from './launcher.ts'
-import {
-  type Assignment,
-  assignInUnit,
-  extendAssignment,
-  extendCommand,
-  fileAssignments,
-  unitAssignments,
-  unitCommand,
-} from './text.ts'
+import { type Assignment, fileAssignments, unitAssignments, unitCommand } from './systemd-syntax.ts'
+import { assignInUnit, extendAssignment, extendCommand } from './text.ts'
 
 export type Variables = Readonly<Record<string, string>>
 
@@ -25,15 +18,17 @@ const textOf = ({ path, text }: FlagFile, edits: Texts): string => edits.get(pat
 
 /** The assignment that decides each variable. */
 function assignments({ name, files }: UnitFiles, edits: Texts): ReadonlyMap<string, Assignment & { file: FlagFile }> {
-  const last = new Map<string, Assignment & { file: FlagFile }>()
+  const byName = new Map<string, Assignment & { file: FlagFile }>()
   for (const file of files) {
     const text = textOf(file, edits)
-    for (const found of file.syntax === 'unit' ? unitAssignments(text, instanceOf(name)) : fileAssignments(text)) {
-      if (found === null) last.clear()
-      else last.set(found.name, { ...found, file })
+    const entries = file.syntax === 'unit' ? unitAssignments(text, instanceOf(name)) : fileAssignments(text)
+    for (const assignment of entries) {
+      // An empty Environment= discards all earlier assignments.
+      if (assignment === null) byName.clear()
+      else byName.set(assignment.name, { ...assignment, file })
     }
   }
-  return last
+  return byName
 }
 
 export function unitVariables(unit: UnitFiles, edits: Texts): Variables {
@@ -45,6 +40,7 @@ function commandOf({ name, files }: UnitFiles, edits: Texts): string {
   return unitCommand(texts, instanceOf(name))
 }
 
+/** An escaped dollar sign, or a variable with or without braces. */
 const REFERENCE = /\$\$|\$(\w+)|\$\{(\w+)\}/g
 
 /** The unit's command with its variables expanded. */
@@ -58,30 +54,35 @@ export function expandedCommand(unit: UnitFiles, edits: Texts, variables: Variab
 /** Extends the assignment of a variable. Undefined unless that is in one of the server's own files. */
 export function extendsVariable(unit: UnitFiles, variable: string): Carrier {
   return (edits, flags) => {
-    const found = assignments(unit, edits).get(variable)
-    if (!found?.file.isOwn) return undefined
-    const { file } = found
-    return new Map(edits).set(file.path, extendAssignment(textOf(file, edits), file.syntax, found, flags))
+    const assignment = assignments(unit, edits).get(variable)
+    if (!assignment?.file.isOwn) return undefined
+    const { file } = assignment
+    return new Map(edits).set(file.path, extendAssignment(textOf(file, edits), file.syntax, assignment, flags))
   }
 }
 
 /** Assigns a variable in the unit's last environment file, or else in a drop-in. */
 export function assignsVariable(unit: UnitFiles, variable: string): Carrier {
   return (edits, flags) => {
-    const own = unit.files.filter(({ isOwn }) => isOwn)
+    const ownFiles = unit.files.filter(({ isOwn }) => isOwn)
     const file =
-      own.findLast(({ syntax }) => syntax === 'environment') ?? own.find(({ path }) => path === dropInOf(unit.name))
-    const present = assignments(unit, edits).get(variable)
+      ownFiles.findLast(({ syntax }) => syntax === 'environment') ??
+      ownFiles.find(({ path }) => path === dropInOf(unit.name))
+    const currentAssignment = assignments(unit, edits).get(variable)
     // The value of an environment file may be private, so it is not copied.
-    if (file === undefined || present?.file.syntax === 'environment') return undefined
-    const value = [present?.value || [], flags].flat().join(' ')
+    if (file === undefined || currentAssignment?.file.syntax === 'environment') return undefined
+    const words = currentAssignment?.value ? [currentAssignment.value, ...flags] : flags
+    const value = words.join(' ')
     return new Map(edits).set(file.path, assignInUnit(textOf(file, edits), file.syntax, variable, value))
   }
 }
 
+/** The name in a word such as `$JAVA_OPTS`, if it suggests JVM flags. */
+const FLAG_VARIABLE = /(?<= \$)\w*(?:OPT|FLAG|ARG|HEAP|MEM)\w*/g
+
 /** For a unit that calls Java itself: the variables that its command splits into words, and then the command. */
 export function commandCarriers(unit: UnitFiles): readonly Carrier[] {
-  const names = commandOf(unit, new Map()).match(/(?<= \$)\w*(?:OPT|FLAG|ARG|HEAP|MEM)\w*/g) ?? []
+  const names = commandOf(unit, new Map()).match(FLAG_VARIABLE) ?? []
   const inCommand =
     (file: FlagFile): Carrier =>
     (edits, flags) => {

@@ -1,24 +1,24 @@
-/* Edits the JVM flags in shell files, environment files and units. The launcher has the last word on the result. Pure. */
+/* Edits the JVM flags in shell files, environment files and units. edit.ts verifies each edit with the launcher. Pure. */
 
 import { flagName } from '../../../config/launcher/flag-name.ts'
 import { escapeInQuotes } from '../../../support/shell-words.ts'
-import { heapBytesOf, MAX_HEAP, type WantedFlags } from './flags.ts'
+import { heapBytesOf, MAX_HEAP, MIB, type WantedFlags } from './flags.ts'
+import type { Assignment } from './systemd-syntax.ts'
 
 export type Syntax = 'shell' | 'environment' | 'unit'
 
-/** `start` and `end` enclose the text that a longer value replaces. */
-export interface Assignment {
-  readonly name: string
-  readonly value: string
-  readonly start: number
-  readonly end: number
-}
-
-const FLAG = /( ?)(?<=^|[\s"']|^[\w ]*=|[\s"]\w+=|=\w+=)(--?[A-Za-z](?:\\\S|[^\s"'\\;]|;(?=[^\s"']))*)/g
+/** A flag begins a word, or the value of an assignment such as `JVMFLAGS=` or `Environment=JVMFLAGS=`. */
+const FLAG_POSITION = /(?<=^|[\s"']|^[\w ]*=|[\s"]\w+=|=\w+=)/
+/** A flag ends at a space, a quote, or a semicolon that ends the command. */
+const FLAG_TEXT = /--?[A-Za-z](?:\\\S|[^\s"'\\;]|;(?=[^\s"']))*/
+/** Captures the space before a flag, which is removed with it, and the flag. */
+const FLAG = new RegExp(`( ?)${FLAG_POSITION.source}(${FLAG_TEXT.source})`, 'g')
+/** The number of MiB from which zkEnv.sh builds -Xmx. */
 const SERVER_HEAP = /(?<=\bZK_SERVER_HEAP=["']?)\d+\b/g
 /** Comments, and the flags of other programs. */
 const FOREIGN_LINE = /^\s*(?:[#;]|Exec(?!Start=)|(?:export +)?\w*CLIENT\w*=)/
-const IDLE_LINE = /^(?:export +)?(\w+)="\$\1 *"$/
+/** `NAME="$NAME"`, which remains when the last flag of a line is removed. */
+const SELF_ASSIGNMENT = /^(?:export +)?(\w+)="\$\1 *"$/
 /** These characters need no quotes or escapes in any of the files. */
 const PLAIN = /^[\w.,:=/@+*-]+$/
 
@@ -39,23 +39,23 @@ export function replaceFlags(
     return replacement !== null && PLAIN.test(replacement) ? space + replacement : ''
   }
   const replaceSize = (size: string): string =>
-    heapBytes !== null && isChosen(occurrence++) ? String(Math.round(heapBytes / 2 ** 20)) : size
+    heapBytes !== null && isChosen(occurrence++) ? String(Math.round(heapBytes / MIB)) : size
   const lines = text.split('\n').flatMap((line) => {
     if (FOREIGN_LINE.test(line)) return line
     const edited = line.replace(FLAG, replaceFlag).replace(SERVER_HEAP, replaceSize)
-    return edited !== line && IDLE_LINE.test(edited) ? [] : edited
+    return edited !== line && SELF_ASSIGNMENT.test(edited) ? [] : edited
   })
   return lines.join('\n')
 }
 
 /** The numbers of the occurrences that `replaceFlags` can replace. */
 export function occurrencesIn(text: string, wanted: WantedFlags): readonly number[] {
-  const found: number[] = []
+  const occurrences: number[] = []
   replaceFlags(text, wanted, (occurrence) => {
-    found.push(occurrence)
+    occurrences.push(occurrence)
     return false
   })
-  return found
+  return occurrences
 }
 
 /** Whether the text sets a flag of this name. */
@@ -66,7 +66,10 @@ function escaped(text: string, syntax: Syntax): string {
   return syntax === 'unit' ? text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%') : escapeInQuotes(text)
 }
 
-const withLine = (text: string, line: string): string => `${text}${/(?:^|\n)$/.test(text) ? '' : '\n'}${line}\n`
+function withLine(text: string, line: string): string {
+  const separator = text === '' || text.endsWith('\n') ? '' : '\n'
+  return `${text}${separator}${line}\n`
+}
 
 export function appendToShell(text: string, variable: string, flags: readonly string[]): string {
   return withLine(text, `${variable}="$${variable} ${escaped(flags.join(' '), 'shell')}"`)
@@ -85,67 +88,18 @@ export function extendAssignment(
   assignment: Assignment,
   flags: readonly string[],
 ): string {
-  const written = text.slice(assignment.start, assignment.end)
-  const added = ` ${flags.join(' ')}`
-  const replace = (longer: string): string => text.slice(0, assignment.start) + longer + text.slice(assignment.end)
-  if (written.endsWith('"')) return replace(`${written.slice(0, -1)}${escaped(added, syntax)}"`)
-  if (syntax !== 'unit') return replace(`"${escaped(assignment.value + added, syntax)}"`)
-  if (written.endsWith("'")) return replace(`${written.slice(0, -1)}${escaped(added, syntax)}'`)
-  return replace(`"${written}${escaped(added, syntax)}"`)
+  const oldText = text.slice(assignment.start, assignment.end)
+  const suffix = ` ${flags.join(' ')}`
+  const replace = (newText: string): string => text.slice(0, assignment.start) + newText + text.slice(assignment.end)
+  if (oldText.endsWith('"')) return replace(`${oldText.slice(0, -1)}${escaped(suffix, syntax)}"`)
+  if (syntax !== 'unit') return replace(`"${escaped(assignment.value + suffix, syntax)}"`)
+  if (oldText.endsWith("'")) return replace(`${oldText.slice(0, -1)}${escaped(suffix, syntax)}'`)
+  return replace(`"${oldText}${escaped(suffix, syntax)}"`)
 }
 
 /** Adds flags to a unit that calls Java itself. */
 export function extendCommand(text: string, flags: readonly string[]): string {
-  const added = escaped(flags.join(' '), 'unit').replaceAll('$', '$$$$')
-  return text.replace(/^\s*ExecStart\s*=\S*java(?=\s)/gm, (start) => `${start} ${added}`)
-}
-
-const FILE_ASSIGNMENT = /^[ \t]*(\w+)[ \t]*=[ \t]*("(?:\\.|[^"\\])*"|'[^']*'|(?:\\.|[^\n\\])*?(?=[ \t\r]*$))/dgms
-
-/** The assignments of a file that EnvironmentFile names. */
-export function fileAssignments(text: string): readonly Assignment[] {
-  return [...text.matchAll(FILE_ASSIGNMENT)].map((match) => {
-    const [start, end] = match.indices![2]!
-    return { name: match[1]!, value: unquotedValue(match[2]!), start, end }
-  })
-}
-
-function unquotedValue(written: string): string {
-  if (written.startsWith("'")) return written.slice(1, -1)
-  const joined = written.replaceAll('\\\n', '')
-  return joined.startsWith('"') ? joined.slice(1, -1).replace(/\\(["\\$`])/g, '$1') : joined.replace(/\\(.)/g, '$1')
-}
-
-const UNIT_WORD = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\\S|[^\s"'\\])+/gs
-
-/** The values of a setting in a unit file, with their offsets. */
-function unitSettings(text: string, key: string): readonly { readonly value: string; readonly start: number }[] {
-  const setting = new RegExp(String.raw`^[ \t]*${key}[ \t]*=((?:\\.|[^\n\\])*)`, 'dgms')
-  return [...text.matchAll(setting)].map((match) => ({ value: match[1]!, start: match.indices![1]![0] }))
-}
-
-function unquotedWord(word: string, instance: string): string {
-  return word
-    .replaceAll('\\\n', ' ')
-    .replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, '$1$2')
-    .replace(/\\(["\\])/g, '$1')
-    .replace(/%[%iI]/g, (specifier) => (specifier === '%%' ? '%' : instance))
-}
-
-/** The assignments of a unit file or drop-in. Null stands for an empty Environment=, which discards the earlier ones. */
-export function unitAssignments(text: string, instance: string): readonly (Assignment | null)[] {
-  return unitSettings(text, 'Environment').flatMap((setting) => {
-    if (setting.value.trim() === '') return [null]
-    return [...setting.value.matchAll(UNIT_WORD)].flatMap((match): (Assignment | null)[] => {
-      const [, name, value = ''] = /^(\w+)=(.*)/s.exec(unquotedWord(match[0], instance)) ?? []
-      const start = setting.start + match.index
-      return name === undefined ? [] : [{ name, value, start, end: start + match[0].length }]
-    })
-  })
-}
-
-/** The last ExecStart, before its variables are expanded. */
-export function unitCommand(texts: readonly string[], instance: string): string {
-  const line = texts.flatMap((text) => unitSettings(text, 'ExecStart')).at(-1)?.value ?? ''
-  return (line.match(UNIT_WORD) ?? []).map((word) => unquotedWord(word, instance)).join(' ')
+  // systemd needs each dollar sign doubled, and so does the replacement pattern.
+  const suffix = escaped(flags.join(' '), 'unit').replaceAll('$', '$$$$')
+  return text.replace(/^\s*ExecStart\s*=\S*java(?=\s)/gm, (start) => `${start} ${suffix}`)
 }

@@ -1,0 +1,65 @@
+/* Parses the assignments and the command in systemd's units and environment files. Pure. */
+
+/** `start` and `end` enclose the text that a longer value replaces. */
+export interface Assignment {
+  readonly name: string
+  readonly value: string
+  readonly start: number
+  readonly end: number
+}
+
+const QUOTED_TEXT = /"(?:\\.|[^"\\])*"|'[^']*'/.source
+/** The rest of a line and its continuation lines, without trailing spaces. */
+const BARE_VALUE = /(?:\\.|[^\n\\])*?(?=[ \t\r]*$)/.source
+/** Captures the name and the value of `NAME=value`. */
+const FILE_ASSIGNMENT = new RegExp(String.raw`^[ \t]*(\w+)[ \t]*=[ \t]*(${QUOTED_TEXT}|${BARE_VALUE})`, 'dgms')
+
+/** The assignments of a file that EnvironmentFile names. */
+export function fileAssignments(text: string): readonly Assignment[] {
+  return [...text.matchAll(FILE_ASSIGNMENT)].map((match) => {
+    const [start, end] = match.indices![2]!
+    return { name: match[1]!, value: unquotedValue(match[2]!), start, end }
+  })
+}
+
+function unquotedValue(written: string): string {
+  if (written.startsWith("'")) return written.slice(1, -1)
+  const joined = written.replaceAll('\\\n', '')
+  return joined.startsWith('"') ? joined.slice(1, -1).replace(/\\(["\\$`])/g, '$1') : joined.replace(/\\(.)/g, '$1')
+}
+
+/** A word, which can contain quoted text and escaped characters. */
+const UNIT_WORD = new RegExp(String.raw`(?:${QUOTED_TEXT}|\\\S|[^\s"'\\])+`, 'gs')
+
+/** The values of a setting in a unit file, with their offsets. */
+function unitSettings(text: string, key: string): readonly { readonly value: string; readonly start: number }[] {
+  const setting = new RegExp(String.raw`^[ \t]*${key}[ \t]*=((?:\\.|[^\n\\])*)`, 'dgms')
+  return [...text.matchAll(setting)].map((match) => ({ value: match[1]!, start: match.indices![1]![0] }))
+}
+
+/** Joins continuation lines, removes quotes and escapes, and expands the specifiers %%, %i and %I. */
+function unquotedWord(word: string, instance: string): string {
+  return word
+    .replaceAll('\\\n', ' ')
+    .replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, '$1$2')
+    .replace(/\\(["\\])/g, '$1')
+    .replace(/%[%iI]/g, (specifier) => (specifier === '%%' ? '%' : instance))
+}
+
+/** The assignments of a unit file or drop-in. Null stands for an empty Environment=, which discards the earlier ones. */
+export function unitAssignments(text: string, instance: string): readonly (Assignment | null)[] {
+  return unitSettings(text, 'Environment').flatMap((setting) => {
+    if (setting.value.trim() === '') return [null]
+    return [...setting.value.matchAll(UNIT_WORD)].flatMap((match): (Assignment | null)[] => {
+      const [, name, value = ''] = /^(\w+)=(.*)/s.exec(unquotedWord(match[0], instance)) ?? []
+      const start = setting.start + match.index
+      return name === undefined ? [] : [{ name, value, start, end: start + match[0].length }]
+    })
+  })
+}
+
+/** The last ExecStart, before its variables are expanded. */
+export function unitCommand(texts: readonly string[], instance: string): string {
+  const line = texts.flatMap((text) => unitSettings(text, 'ExecStart')).at(-1)?.value ?? ''
+  return (line.match(UNIT_WORD) ?? []).map((word) => unquotedWord(word, instance)).join(' ')
+}

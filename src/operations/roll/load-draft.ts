@@ -1,0 +1,95 @@
+/* Loads the old and the new version of a member's zoo.cfg for the linter. */
+
+import { dirname, isAbsolute, join } from 'node:path'
+import type { RollMember } from '../../change/restart/view.ts'
+import { DYNAMIC_FILE, keysOf } from '../../config/file-membership.ts'
+import { readLauncherEnv } from '../../config/files/launcher-env.ts'
+import { buildMember, type LoadedMember, loadMember } from '../../config/files/load.ts'
+import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
+import { type JvmEnv, parseJvmFlags } from '../../config/jvm-env.ts'
+import { settingsOf } from '../../config/member.ts'
+import { rewriteProperties } from '../../config/rewrite.ts'
+import type { MemberHost } from '../../ensemble/member-host.ts'
+import { PLACEHOLDER_ADDRESS } from '../../ensemble/preflight/next-start.ts'
+import type { MemberDraft } from './draft.ts'
+import { configOf, hostOf } from './member-config.ts'
+import type { RollEnv } from './work.ts'
+
+const METRICS_CLASS = 'metricsProvider.className'
+
+/** Loads a zoo.cfg as the member's server would see it, with the files and JVM flags of the member's host. */
+export async function loadDraft(
+  draft: MemberDraft,
+  member: RollMember,
+  env: RollEnv,
+): Promise<{ readonly before: LoadedMember; readonly after: LoadedMember }> {
+  const { file, id } = draft
+  const host = hostOf(member, env)
+  const { isLocal } = await configOf(member, env)
+  const launcherEnv = isLocal ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
+  const dynamicFile = keysOf(draft.after).get(DYNAMIC_FILE)
+  const dynamic = await readDynamicFile(dynamicFile, host, env)
+  const entries = dynamicFile === undefined || dynamic === 'missing' ? [] : settingsOf(dynamicFile, dynamic)
+  // Names that a remote member already uses need not resolve on this machine.
+  const values = [...keysOf(draft.before).values(), ...entries.map(({ value }) => value)]
+  const usedNames = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
+
+  const load = (side: 'before' | 'after'): LoadedMember => {
+    const bytes = draft[side]
+    const plannedFlags = draft.jvmFlags?.[side].filter((flag) => flag.startsWith('-') && flag !== '-cp')
+    const jvm = plannedFlags === undefined ? launcherEnv : parseJvmFlags('the JVM flags', plannedFlags)
+    const loaded = loadMember(file, withDefaultMetricsProvider(bytes, draft.before), undefined, jvm)
+    const { properties, settings } = loaded.member
+    const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
+    return {
+      ...loaded,
+      member: buildMember(file, properties, jvm, usesDynamic ? { file: dynamicFile, settings: entries } : null, id),
+      view: {
+        ...loaded.view,
+        properties(path) {
+          if (path === file) return properties
+          return path === dynamicFile ? dynamic : 'missing'
+        },
+        myid: () => ({ line: String(id) }),
+        lookup: (name) => (usedNames.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name)),
+        writable: () => true,
+      },
+    }
+  }
+  return { before: load('before'), after: load('after') }
+}
+
+/** The live membership stands in for a dynamic file that only the server can locate or read. */
+async function readDynamicFile(
+  path: string | undefined,
+  host: MemberHost,
+  env: RollEnv,
+): Promise<PropertiesFile | 'missing'> {
+  if (path !== undefined && isAbsolute(path)) {
+    const content = await host.read(path)
+    if (content === 'missing') return content
+    if (content !== 'denied') return parseProperties(content)
+  }
+  return parseProperties(Buffer.from(env.observer.first.membership?.text ?? ''))
+}
+
+/** A third-party metrics provider that the member already uses is on its class path, so lint gets the default one. */
+function withDefaultMetricsProvider(bytes: Uint8Array, before: Uint8Array): Uint8Array {
+  const name = keysOf(bytes).get(METRICS_CLASS)
+  if (name === undefined || name.startsWith('org.apache.zookeeper.') || name !== keysOf(before).get(METRICS_CLASS)) {
+    return bytes
+  }
+  const builtIn = 'org.apache.zookeeper.metrics.impl.DefaultMetricsProvider'
+  return rewriteProperties(parseProperties(bytes), new Map([[METRICS_CLASS, builtIn]]))
+}
+
+async function remoteEnv(host: MemberHost, confDir: string): Promise<JvmEnv | null> {
+  const read = async (name: string) => {
+    const file = join(confDir, name)
+    const bytes = await host.read(file)
+    if (bytes === 'missing') return []
+    return [{ file, text: bytes === 'denied' ? null : bytes.toString() }]
+  }
+  const files = (await Promise.all(['environment', 'zookeeper-env.sh', 'java.env'].map(read))).flat()
+  return readLauncherEnv(confDir, (path) => files.filter(({ file }) => file === path))
+}

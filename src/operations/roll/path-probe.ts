@@ -1,0 +1,93 @@
+/* Selects and probes the paths between members that a restart depends on. */
+
+import type { RollMember, RollView } from '../../change/restart/view.ts'
+import { hostKind } from '../../config/topology.ts'
+import { networkMembers } from '../../ensemble/network/members.ts'
+import type { PathMember, PathReport, PeerAddress } from '../../ensemble/network/model.ts'
+import { executorOf, probePaths } from '../../ensemble/network/paths.ts'
+import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
+import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
+import type { Membership } from '../../net/observe/membership.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+import { readConfig } from './member-config.ts'
+import { deployedList, type Roll, type Surveys } from './preflight.ts'
+
+export function probeFor(
+  view: RollView,
+  restartedMembers: readonly RollMember[],
+  surveys: Surveys,
+  roll: Roll,
+  { betweenAllVoters }: { readonly betweenAllVoters: boolean },
+): Promise<PathReport> {
+  // Every member has to reconnect after an election.
+  const causesElection = restartedMembers.some(({ state }) => state === 'leading')
+  const isRestarted = ({ id }: PathMember): boolean => restartedMembers.some((member) => member.id === id)
+  const needs = (from: PathMember, to: PathMember): boolean => {
+    if (to.listening.length === 0) return false
+    // An observer with the higher id opens the connection itself, and elections do not depend on it.
+    if (!to.votes && (!from.votes || to.id > from.id)) return false
+    if (causesElection || isRestarted(from) || isRestarted(to)) return true
+    return betweenAllVoters && from.votes && to.votes
+  }
+  const members = view.members
+    .filter((member) => member.ready || (restartedMembers.includes(member) && isStray(member, view, surveys, roll)))
+    .map((member) => pathMember(member, view, surveys, roll))
+  return probePaths(members, { needs, timeoutMs: roll.found.target.timeoutMs, signal: roll.signal })
+}
+
+/** The keys of the entries that differ from those in use, or undefined if one of the lists is unknown. */
+function changedEntries(
+  { ready, answer }: RollMember,
+  deployed: Membership | undefined,
+  view: RollView,
+): string[] | undefined {
+  const running = ready ? answer?.membership : view.membership
+  if (!deployed || !running) return undefined
+  return addressChanges(deployed, running, 'all').map(({ key }) => key)
+}
+
+/** A voter that is not serving and has other hosts than the ensemble could start as a member of another one. */
+export function isStray(member: RollMember, view: RollView, surveys: Surveys, roll: Roll): boolean {
+  if (member.ready || member.role !== 'participant') return false
+  const changedKeys = changedEntries(member, deployedList(member, view, surveys, roll), view)
+  return changedKeys !== undefined && changedKeys.length > 0
+}
+
+function listeningPorts({ ready, state }: RollMember): PathMember['listening'] {
+  if (!ready) return []
+  return state === 'leading' ? ['election', 'quorum'] : ['election']
+}
+
+function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: Roll): PathMember {
+  const { id, role, ready } = member
+  const { target } = roll.found
+  // A member that the roll restarts will use the addresses in its file.
+  const onDisk = deployedList(member, view, surveys, roll)
+  const willRestart = view.rollout !== undefined || roll.members.some((candidate) => candidate.id === id)
+  const deployed = willRestart ? onDisk : undefined
+  const reportedAddresses = (serverId: number): readonly PeerAddress[] | undefined => {
+    const lists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
+    const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(serverId)) ?? [])
+    // A wildcard is valid only in the member's own entry.
+    return entries.find(
+      ({ addresses }) => serverId === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'),
+    )?.addresses
+  }
+  const inventoryMembers = networkMembers({ ...view.overview, membership: null }, target)
+  const addressesOf = (serverId: number): readonly PeerAddress[] =>
+    reportedAddresses(serverId) ?? inventoryMembers.find((server) => server.id === serverId)?.peers ?? []
+  const changedKeys = changedEntries(member, deployed, view)
+  const isEdited = !ready || predatesConfig(surveys.get(id))
+  return {
+    id,
+    votes: role === 'participant',
+    listening: listeningPorts(member),
+    electionPort: ready ? (addressesOf(id)[0]?.electionPort ?? undefined) : undefined,
+    assumed: reportedAddresses(id) === undefined,
+    executor: executorOf(target.servers.find((server) => server.id === id)),
+    addressesOf,
+    hasChanged: (serverId) => isEdited && (changedKeys?.includes(`server.${serverId}`) ?? true),
+    nextConfig: async () =>
+      roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullOnFailure),
+  }
+}

@@ -1,0 +1,88 @@
+/* Orders the steps of a roll, and describes them for its plan. */
+
+import { planStepOf } from '../../change/install/job.ts'
+import { inRestartOrder } from '../../change/restart/gates.ts'
+import { actionMember, configText, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { type MemberAction, type MemberActions, restartActions } from '../../ensemble/member-actions.ts'
+import { targetName } from '../../ensemble/observe-target.ts'
+import { LOSES_NOTHING, makePlan, type PlanStep } from '../../support/change.ts'
+import type { Finding } from '../../support/finding.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
+import type { RollStep, RollWork, Unplanned } from './work.ts'
+
+export function orderedSteps({ kind, members, observer }: Unplanned): RollStep[] {
+  return kind.phases.flatMap(({ isDone }, phase) => {
+    const dueMembers = members.filter((member) => isDone?.(member) !== true)
+    return inRestartOrder(dueMembers, observer.first.rollout).map(({ id }) => ({ phase, id }))
+  })
+}
+
+/** `settingFindings` report the deployed settings that the restarts bring into effect. */
+export function rollPlan(
+  steps: readonly RollStep[],
+  settingFindings: readonly Finding[],
+  roll: Unplanned,
+): RollWork['plan'] {
+  const { found, kind, settleMs, observer } = roll
+  const view = observer.first
+  const hasChanges = settingFindings.length > 0 || view.rollout !== undefined
+  const restartUndo = hasChanges
+    ? 'deploy the previous zoo.cfg files, and roll again'
+    : `${NOTHING_TO_UNDO}: a restart changes no settings`
+  return makePlan({
+    kind: kind.kind,
+    base: {
+      ensemble: targetName(found.target),
+      leader: view.leaders[0] ?? null,
+      configVersion: view.membership?.version ?? null,
+      configuration: configText(view.membership),
+      members: view.members.map(({ id, role, state, version }) => ({ id, role, state, version })),
+      ...(view.rollout && { deployed: configText(view.rollout.to)! }),
+      settleMs,
+      ...kind.base,
+    },
+    steps: steps.length === 0 ? [] : planSteps(steps, roll),
+    loses: LOSES_NOTHING,
+    undo: kind.undo ?? restartUndo,
+  })
+}
+
+export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly Omit<PlanStep, 'n'>[] {
+  return [...steps.map((step) => planStep(step, roll)), ...(roll.kind.closing ?? []).map(planStepOf)]
+}
+
+/** The plan step quotes its commands verbatim. */
+function planStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
+  const { verb, detail, actions: phaseActions } = kind.phases[phase]!
+  const member = members.find((candidate) => candidate.id === id)!
+  const commands = (phaseActions?.(member) ?? shownRestart(member, actions)).map(({ text }) => text)
+  const parts: string[] = []
+  // The leader in a later phase is not known yet.
+  if (phase === 0) parts.push(member.ready ? roleText(member, observer.first) : `${member.state}, so first`)
+  if (detail !== undefined) parts.push(detail(member))
+  parts.push(`runs: ${commands.join(' ; ')}`)
+  return { action: verb, target: `${member.name} (${member.address.host})`, detail: parts.join('; '), reversible: true }
+}
+
+/** A host may show no supervisor because of a fault that has its own refusal, which then comes first. */
+function shownRestart(member: RollMember, actions: MemberActions): readonly Pick<MemberAction, 'text'>[] {
+  const supervisor = actions.supervisor(actionMember(member))
+  if (supervisor.doubt === undefined) return actions.restart(actionMember(member))
+  return restartActions(supervisor) ?? [{ text: 'unknown' }]
+}
+
+/** Throws `usage` for a step without a command. */
+export function requireCommands(steps: readonly RollStep[], { kind, actions, members }: Unplanned): void {
+  for (const { phase, id } of steps) {
+    if (kind.phases[phase]!.actions === undefined) {
+      // This only looks up the commands, and throws if there are none.
+      actions.restart(actionMember(members.find((member) => member.id === id)!))
+    }
+  }
+}
+
+function roleText({ id, state, role }: RollMember, { rollout }: RollView): string {
+  if (state === 'standalone') return state
+  if (state === 'leading') return rollout?.order[0] === id ? 'leader that loses its vote, so first' : 'leader, so last'
+  return role === 'observer' ? 'observer' : 'follower'
+}

@@ -1,0 +1,86 @@
+/* Decides whether the members can change to another release. */
+
+import type { RollMember } from '../../change/restart/view.ts'
+import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
+import { downgradeRefusal } from '../../config/upgrade/downgrade.ts'
+import type { Judgement } from '../../ensemble/verify-executors.ts'
+import type { Refusal } from '../../support/change.ts'
+import type { Finding } from '../../support/finding.ts'
+import type { Progress } from '../../support/progress.ts'
+import type { Version } from '../../support/version.ts'
+import { rollFinding } from './findings.ts'
+import { releaseFor as assumedRelease } from './preflight.ts'
+import { type MemberRuntime, runtimesOf } from './runtime.ts'
+import { checkJava, upgradeChanges } from './upgrade-changes.ts'
+import { checkDirectories } from './upgrade-data.ts'
+import type { RollEnv } from './work.ts'
+
+interface Destination {
+  /** As the user has written it. */
+  readonly to: string
+  readonly version: Version
+  readonly release: Release
+}
+
+/** Checks the path from each member's release, its settings, its Java version and its data. */
+export async function judgeUpgrade(
+  pendingMembers: readonly RollMember[],
+  { to, version, release }: Destination,
+  env: RollEnv,
+  progress: Progress,
+): Promise<Judgement> {
+  const releaseJudgement = unknownReleases(pendingMembers, version, env)
+  const runtimes = await runtimesOf(pendingMembers, env)
+  const sources = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
+  // The --exec of an upgrade installs the release, so the remedies must not repeat it.
+  const traps = upgradeChanges(sources, release, env.found.target.flags)
+  const java = checkJava(runtimes, release, env.accept)
+  const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
+  const data = await checkDirectories(pendingMembers, release, env, progress)
+
+  return {
+    refused:
+      downgradeRefusal(running, to, env.accept) ??
+      trapRefusal(traps) ??
+      releaseJudgement.refused ??
+      java.refused ??
+      data.refused,
+    findings: [...java.findings, ...traps, ...releaseJudgement.findings, ...data.findings, ...oldFiles(runtimes)],
+  }
+}
+
+/** A server records the real path of its dynamic file, so a switched link to the release does not change it. */
+function oldFiles(runtimes: readonly MemberRuntime[]): readonly Finding[] {
+  return runtimes.flatMap(({ member: { name, version }, properties }) => {
+    const file = properties.get('zookeeper.dynamicConfigFile')
+    const release = releaseOf(version ?? '')
+    const message = `${name} keeps its membership in ${file}, inside its present release`
+    return release && file?.includes(`-${release.name}`) ? rollFinding('roll.old-release-file', 'warning', message) : []
+  })
+}
+
+/** A member that is not serving reports no release, so the releases of its peers are used instead. */
+function unknownReleases(pendingMembers: readonly RollMember[], to: Version, { observer, accept }: RollEnv): Judgement {
+  const peers = observer.first.members.filter(({ ready }) => ready)
+  const isAllowed = peers.length > 0 && downgradeRefusal(peers, to.name, accept) === null
+  const unknownMembers = pendingMembers.filter(({ version }) => nearestRelease(version ?? '') === undefined)
+  const describe = ({ name, version }: RollMember) =>
+    `${name} runs an unknown release (${version ?? 'not reported'}), so the upgrade path was not checked`
+  const messages = unknownMembers.map(describe)
+  if (pendingMembers.length > 0 && isNewerLine(to.name)) {
+    messages.push(
+      `${to.name} is newer than the releases that zkops knows: only the path to ${NEWEST_RELEASE_LINE} was checked`,
+    )
+  }
+  const findings = messages.map((message) => rollFinding('roll.unknown-release', 'warning', message))
+  const riskyMember = unknownMembers.find(({ ready }) => ready || !isAllowed)
+  if (riskyMember === undefined || accept.includes('unknown-release')) return { refused: null, findings }
+  const why = `${describe(riskyMember)}. If this is not a downgrade, pass --accept unknown-release`
+  return { refused: { code: 'refused.unknown-release', why, counterexample: { server: riskyMember.id } }, findings: [] }
+}
+
+export function trapRefusal(traps: readonly Finding[]): Refusal | null {
+  const trap = traps.find(({ severity }) => severity === 'error')
+  if (trap === undefined) return null
+  return { code: trap.code.replace('roll.', 'refused.'), why: trap.message, counterexample: null }
+}
