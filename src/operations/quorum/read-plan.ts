@@ -74,7 +74,8 @@ function toPlan(parts: PlanParts, source: string): ParsedPlan {
   return { ...rest, from, emptyReturns: false }
 }
 
-function addMembership(parts: PlanParts, list: string, method: Method, open = true): void {
+/** `isExplicit` means that the plan itself names the method. */
+function addMembership(parts: PlanParts, list: string, method: Method, { isExplicit = false } = {}): void {
   const membership = parseMembership(entriesOf(list))
   parts.memberships.push(membership)
   if (parts.now === undefined) {
@@ -82,13 +83,17 @@ function addMembership(parts: PlanParts, list: string, method: Method, open = tr
     return
   }
   parts.steps.push({ kind: method, to: membership })
-  if (open) parts.open = true
+  if (!isExplicit) parts.open = true
 }
 
+const COMMENT = /(^|\s)#.*/s
+/** Matches any line, because both parts are optional. */
+const KEYWORD_AND_LIST = /^(?:([a-z-]+)(?:\s+|$))?(.*)$/s
+
 function addLine(parts: PlanParts, line: string, number: number, method: Method): void {
-  const text = line.replace(/(^|\s)#.*/s, '').trim()
+  const text = line.replace(COMMENT, '').trim()
   if (text === '') return
-  const [, keyword, list = ''] = /^(?:([a-z-]+)(?:\s+|$))?(.*)$/s.exec(text)!
+  const [, keyword, list = ''] = KEYWORD_AND_LIST.exec(text)!
   try {
     addKeyword(parts, keyword, list, method)
   } catch (error) {
@@ -107,7 +112,7 @@ function addKeyword(parts: PlanParts, keyword: string | undefined, list: string,
     case 'reconfig':
     case 'files':
       if (parts.now === undefined) throw new ZkopsError('usage', 'the initial membership must come first: now LIST')
-      return addMembership(parts, list, keyword, false)
+      return addMembership(parts, list, keyword, { isExplicit: true })
     case 'down':
     case 'behind':
     case 'empty':
@@ -147,19 +152,30 @@ function addJson(parts: PlanParts, text: string, method: Method): void {
     for (const list of json) addMembership(parts, listText(list), method)
     return
   }
-  const { zkopsPlan = PLAN_FORMAT } = json as { zkopsPlan?: unknown }
+  addSavedPlan(parts, json as PlanDocument)
+}
+
+/** A plan, or a document that wraps one in `plan`. Its values are not validated yet. */
+interface PlanDocument {
+  readonly zkopsPlan?: unknown
+  readonly plan?: PlanDocument
+  readonly base?: Record<string, unknown>
+}
+
+function addSavedPlan(parts: PlanParts, document: PlanDocument): void {
+  const { zkopsPlan = PLAN_FORMAT } = document
   if (zkopsPlan !== PLAN_FORMAT) {
     const message = `the saved plan has version ${JSON.stringify(zkopsPlan)}, but this zkops reads only version ${PLAN_FORMAT}`
     throw new ZkopsError('usage', message, { hint: 'Use the zkops release that saved the plan, or save it again.' })
   }
-  const { base } = ((json as { plan?: unknown }).plan ?? json) as { base?: Record<string, unknown> }
+  const { base } = document.plan ?? document
   const memberships = base?.memberships
   if (!Array.isArray(memberships)) {
     throw new ZkopsError('usage', 'the plan has no base.memberships', {
       hint: 'Save a plan with zkops reconfig … -o FILE, or write one: zkops help quorum.',
     })
   }
-  for (const list of memberships) addMembership(parts, listText(list), 'reconfig', false)
+  for (const list of memberships) addMembership(parts, listText(list), 'reconfig', { isExplicit: true })
   for (const keyword of ['down', 'behind'] as const) parts[keyword].push(...idsOf(listText(base?.[keyword] ?? [])))
 }
 

@@ -127,12 +127,12 @@ async function loadPlan({ plan, servers, method }: SimulateOptions): Promise<Par
 
 /** A mistyped id would make a plan look safer than it is. */
 function refuseUnknown({ memberships, steps, down, behind, empty }: ParsedPlan): void {
-  const known = serverIds(memberships)
-  const named = [...down, ...behind, ...empty, ...steps.flatMap((step) => ('ids' in step ? step.ids : []))]
-  const unknown = named.find((id) => !known.includes(id))
-  if (unknown === undefined) return
-  throw new ZkopsError('usage', `server ${unknown} is not in any membership of the plan`, {
-    hint: `Use one of these ids: ${known.join(', ')}.`,
+  const memberIds = serverIds(memberships)
+  const namedIds = [...down, ...behind, ...empty, ...steps.flatMap((step) => ('ids' in step ? step.ids : []))]
+  const unknownId = namedIds.find((id) => !memberIds.includes(id))
+  if (unknownId === undefined) return
+  throw new ZkopsError('usage', `server ${unknownId} is not in any membership of the plan`, {
+    hint: `Use one of these ids: ${memberIds.join(', ')}.`,
   })
 }
 
