@@ -1,26 +1,22 @@
 /* The checks of the hosts on which a plan installs servers. */
 
 import { posix } from 'node:path'
-import { type Phase, phase } from '../../change/install/job.ts'
 import {
-  commandsText,
   queryServer,
   type ServerWork,
   type ServiceSite,
   serviceRefusal,
-  startServers,
-  stopServer,
   withService,
   withUnitCommands,
 } from '../../change/install/servers.ts'
-import { clearSite, idOfSite, runInstaller, siteName, sitesName, stageFiles } from '../../change/install/site.ts'
-import { runOnHost } from '../../change/member/host.ts'
+import { idOfSite, siteName } from '../../change/install/site.ts'
 import { movePods } from '../../change/pods/supervisor.ts'
 import { UNREACHED } from '../../change/restart/gates.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
 import type { LiveOptions, Target } from '../../config/inventory/target.ts'
+import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import type { PathMember } from '../../ensemble/network/model.ts'
@@ -35,7 +31,6 @@ import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { call } from '../../support/shell-words.ts'
 import {
   CONFIG_NAME,
   configPathOf,
@@ -67,6 +62,11 @@ export interface InstallOptions extends TaskContext {
   readonly acceptsMixed?: boolean
 }
 
+const POD_PLACEHOLDER = /\{(pod|ordinal)\}/
+const KUBERNETES_EXEC = /\b(kubectl|oc) |\{pod\}/
+/** Captures the absolute path of zkServer.sh in a command. */
+const LAUNCHER_PATH = /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/
+
 /** Covers a slow start of the JVM, and a minute between two election notifications. */
 const WAIT_MS = 180_000
 
@@ -82,8 +82,8 @@ export function serverWork(
 
 /** Refuses servers that zkops cannot create. */
 export function platformRefusal(servers: readonly InventoryServer[]): Refusal | null {
-  const contained = servers.find(({ exec }) => entersContainer(exec) || /\{(pod|ordinal)\}/.test(exec ?? ''))
-  if (contained !== undefined) return containerRefusal(/\b(kubectl|oc) |\{pod\}/.test(contained.exec!))
+  const containerServer = servers.find(({ exec }) => entersContainer(exec) || POD_PLACEHOLDER.test(exec ?? ''))
+  if (containerServer !== undefined) return containerRefusal(KUBERNETES_EXEC.test(containerServer.exec!))
   const executor = servers.find(({ exec }) => exec === null)
   const advice = `Pass --connect ssh://HOST --sudo, or set it for the ensemble in zkops.yaml, as in "${SUDO_EXEC}"`
   return executor === undefined ? null : refusal('no-executor', `${siteName({ executor })} has no exec. ${advice}`)
@@ -108,9 +108,10 @@ export async function siteOf(paths: InstallPaths, work: ServerWork): Promise<Ser
 /** The inventory's own commands take precedence over those of the installation. */
 function executorOf(paths: InstallPaths, { target }: ServerWork): InventoryServer {
   const { id, dataDir, logDir, unit, commands } = paths
-  const listed = target.servers.find((server) => server.id === id)!
-  const server = { ...listed, dataDir, dataLogDir: logDir, config: configPathOf(paths) }
-  if (commands === undefined || (server.restart ?? server.start) !== null) return withUnitCommands(server, unit)
+  const inventoryServer = target.servers.find((server) => server.id === id)!
+  const server = { ...inventoryServer, dataDir, dataLogDir: logDir, config: configPathOf(paths) }
+  const hasOwnCommand = server.restart !== null || server.start !== null
+  if (commands === undefined || hasOwnCommand) return withUnitCommands(server, unit)
   const onMember = (command: string): ServerCommand => ({ command, where: 'member' })
   return { ...server, start: onMember(commands.start), stop: server.stop ?? onMember(commands.stop) }
 }
@@ -122,31 +123,52 @@ export const bytesOf = ({ files }: Installer, name: string): Uint8Array =>
 export async function examineHost(
   installer: Installer,
   release: Release,
-  keepsUnit: boolean,
+  { keepsUnit }: { readonly keepsUnit: boolean },
   work: ServerWork,
 ): Promise<NewServer> {
   const site = await siteOf(installer, work)
-  const { executor, unit } = site
-  const { files, line, confDir, origin, fallbackCommands } = installer
+  const { files, line, origin, fallbackCommands } = installer
   const config = {
     ...loadMember(CONFIG_NAME, Buffer.from(bytesOf(installer, CONFIG_NAME))).member,
     ensemble: readEnsemble([line.setting]),
     flags: flagSettings(launcherOf(files)),
   }
+  const needs = { ...hostNeeds(site, installer, config, release, work), keepsUnit: keepsUnit && origin === undefined }
+
+  const [host, observed] = await Promise.all([
+    surveyNewHost(site.executor, needs, work.signal),
+    queryServer(site, work),
+  ])
+  const needsFallback = wasSurveyed(host) && host.lacksSystemd && installer.commands !== fallbackCommands
+  if (needsFallback) return examineHost({ ...installer, commands: fallbackCommands }, release, { keepsUnit }, work)
+  return { ...site, installer, needs, host, observed, servesTls: servesClientTls({ config }, release) }
+}
+
+/** The files, ports and programs that the installed server will need on its host. */
+function hostNeeds(
+  site: ServiceSite & Pick<HostRequest, 'unit'>,
+  installer: Installer,
+  config: Member,
+  release: Release,
+  work: ServerWork,
+) {
+  const { executor, unit } = site
+  const { files, line, confDir, origin } = installer
+  const passwordSettings = [...config.settings.values()].filter(({ key }) => key.endsWith('.passwordPath'))
   const requires = unit === null && origin === undefined ? writtenRequirements(executor) : installer.requires
   const ownFiles = [
     ...securityFiles({ config }, release),
-    ...[...config.settings.values()].flatMap(({ key, value }) => (key.endsWith('.passwordPath') ? value : [])),
+    ...passwordSettings.map(({ value }) => value),
     ...requires.ownFiles,
   ]
+  // A path with a variable or a systemd specifier cannot be looked up.
   const isLiteral = (path: string): boolean => /^\/[^$%]*$/.test(path)
-  const needs = {
+  return {
     ...installer,
     ...requires,
     config: configPathOf(installer),
     name: siteName(site),
     unit,
-    keepsUnit: keepsUnit && origin === undefined,
     hasPeersConfDir: origin?.hasConfDir ?? false,
     ownFiles: [...new Set(ownFiles)].filter(
       (path) => isLiteral(path) && !files.some(({ name }) => path === `${confDir}/${name}`),
@@ -160,21 +182,18 @@ export async function examineHost(
       isLocalHost(executor.host) ||
       work.target.servers.some(({ id, host }) => id !== executor.id && host === executor.host),
   }
-
-  const [host, observed] = await Promise.all([surveyNewHost(executor, needs, work.signal), queryServer(site, work)])
-  const needsFallback = typeof host !== 'string' && host.lacksSystemd && installer.commands !== fallbackCommands
-  if (needsFallback) return examineHost({ ...installer, commands: fallbackCommands }, release, keepsUnit, work)
-  return { ...site, installer, needs, host, observed, servesTls: servesClientTls({ config }, release) }
 }
 
 /** A command of the inventory starts the server in place of the generated unit, and chooses its own Java. */
 function writtenRequirements({ start, restart }: InventoryServer): Requirements {
-  const launcher = /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/.exec((start ?? restart)?.command ?? '')?.[1]
+  const launcher = LAUNCHER_PATH.exec((start ?? restart)?.command ?? '')?.[1]
   return plainRequirements(launcher, undefined)
 }
 
+const wasSurveyed = (host: NewServer['host']): host is NewHost => typeof host !== 'string'
+
 /** Undefined if the host was not reached. */
-export const factsOf = ({ host }: NewServer): NewHost | undefined => (typeof host === 'string' ? undefined : host)
+export const factsOf = ({ host }: NewServer): NewHost | undefined => (wasSurveyed(host) ? host : undefined)
 
 /** Names every host that fails. */
 export function hostsRefusal(
@@ -183,23 +202,29 @@ export function hostsRefusal(
   expected: (server: NewServer) => Occupancy,
 ): Refusal | null {
   const placeOf = (server: NewServer): string => `${factsOf(server)?.identity || server.executor.id} ${server.dataDir}`
-  const refusals = servers.flatMap((server) => {
+  const refusalOf = (server: NewServer): Refusal | null => {
     const { name } = server.needs
     const twin = servers.find((other) => placeOf(other) === placeOf(server))!
     if (twin !== server) {
       return refusal('wrong-member', `exec reaches the same host and dataDir for ${twin.needs.name} and ${name}`)
     }
-    const blocked = `the client port of ${name} is ${UNREACHED}. Open it, or set "via: exec" in zkops.yaml`
-    return (
-      serviceRefusal(server) ??
-      newHostRefusal({ ...server.needs, ...wanted }, server.host, expected(server)) ??
-      (isUnreached(server.observed) ? refusal('unreachable', blocked) : [])
+    const hostRefusal =
+      serviceRefusal(server) ?? newHostRefusal({ ...server.needs, ...wanted }, server.host, expected(server))
+    if (hostRefusal) return hostRefusal
+    if (!isUnreached(server.observed)) return null
+    return refusal(
+      'unreachable',
+      `the client port of ${name} is ${UNREACHED}. Open it, or set "via: exec" in zkops.yaml`,
     )
-  })
+  }
+  const refusals = servers.map(refusalOf).filter((refused) => refused !== null)
   return refusals.length === 0 ? null : { ...refusals[0]!, why: refusals.map(({ why }) => why).join('; ') }
 }
 
-/** A script that copies no service writes zoo.cfg. Only a unit that it installs can be pointed there from the members' `config`. */
+/**
+ * Refuses a host whose existing unit or command would read the members' `config`, while install.sh writes a file named
+ * zoo.cfg. A unit that install.sh creates refers to the right file.
+ */
 export function configNameRefusal(servers: readonly NewServer[], config: string): Refusal | null {
   const writesOtherName = ({ installer }: NewServer): boolean =>
     installer.origin === undefined && installer.configName === CONFIG_NAME && posix.basename(config) !== CONFIG_NAME
@@ -240,40 +265,3 @@ export async function checkPaths(
       : `${UNCHECKED_NOTE}the paths from ${uncheckedText(unchecked)}`
   return { refused: faults.length === 0 ? null : refusal('blocked-path', faultsText(faults)), notes: [note] }
 }
-
-export function installText(server: NewServer): string {
-  const { installer } = server
-  const { unit } = server.needs
-  const destinations = server.needs.destinations.filter((path) => !factsOf(server)?.keptFiles.includes(path))
-  const { confDir, dataDir, logDir, user, origin } = installer
-  const others = destinations.filter((path) => !path.startsWith(`${confDir}/`) && path !== `${UNIT_DIRECTORY}/${unit}`)
-  const parts = new Set([confDir, dataDir, logDir, unit ?? confDir, ...others])
-  return `runs install.sh: ${[...parts].join(', ')}, for the user ${user}${origin ? `, as on server ${origin.id}` : ''}`
-}
-
-/** The unit may never have been installed, so only its state afterwards counts. */
-function disableLines(unit: string): readonly string[] {
-  const failure = call('fail', 1, `${unit} is still enabled`)
-  return [
-    `${call('systemctl', 'disable', unit)} || :`,
-    `[ "$(${call('systemctl', 'is-enabled', unit)})" != enabled ] || ${failure}`,
-  ]
-}
-
-/** Stops a server that is no member, disables its unit, and moves its data into an undo bundle. */
-export async function retire(site: ServiceSite, unit: string | null, work: ServerWork): Promise<void> {
-  await stopServer(site, work)
-  if (unit !== null) await runOnHost(site, { lines: disableLines(unit) }, work.signal)
-  await clearSite(site, 'abandoned install', work.signal)
-}
-
-/** Installs a server without data, in place of what an earlier attempt has left. */
-export async function installEmpty(server: NewServer, work: ServerWork, after?: string): Promise<void> {
-  const { isRunning, hasSample, data } = factsOf(server)!
-  if (isRunning || hasSample || data !== undefined) await retire(server, server.needs.unit, work)
-  await stageFiles(server, server.installer.files, undefined, work.signal)
-  await runInstaller(server, server.needs.unit, { after: after ?? ':' }, work.signal)
-}
-
-export const startPhase = (sites: readonly ServiceSite[], work: ServerWork, mayRun: boolean): Phase =>
-  phase('start', sitesName(sites), commandsText(sites, 'start'), () => startServers(sites, work, mayRun))

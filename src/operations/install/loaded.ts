@@ -38,23 +38,25 @@ export function judgeLoaded(installed: Installed, evidence: LoadEvidence): Compa
   const fault = directoryFault(installed, evidence, expected)
   if (fault !== undefined) return { answer: 'no', why: fault }
   const snapshot = expected.findLast(({ kind }) => kind === 'snapshot')
-  const later = files.found.filter(({ kind, zxid }) => kind === 'snapshot' && zxid > (snapshot?.zxid ?? 0n))
+  const laterSnapshots = files.found.filter(({ kind, zxid }) => kind === 'snapshot' && zxid > (snapshot?.zxid ?? 0n))
   const missing = missingFile(expected, evidence)
-  if (later.length >= RETAINED_SNAPSHOTS && missing !== undefined) {
+  if (laterSnapshots.length >= RETAINED_SNAPSHOTS && missing !== undefined) {
     return unknown(`the installed ${missing.name} is gone, possibly through a purge`)
   }
   if (missing !== undefined) return { answer: 'no', why: `the installed ${missing.name} is not in its directory` }
 
-  const first = files.found.find(({ kind, age }) => kind === 'log' && age !== 'old')
-  const wrongStart = isStandalone ? standaloneFault(installed, evidence, expected, first) : undefined
+  const firstNewLog = files.found.find(({ kind, age }) => kind === 'log' && age !== 'old')
+  const wrongStart = isStandalone ? standaloneFault(installed, evidence, expected, firstNewLog) : undefined
   if (wrongStart !== undefined) return { answer: 'no', why: wrongStart }
-  if (first === undefined && evidence.hasLogged) {
+  if (firstNewLog === undefined && evidence.hasLogged) {
     return { answer: 'no', why: 'it writes its transactions to another directory' }
   }
-  const showsZxid = installed.zxid !== undefined && (first !== undefined || evidence.servedZxid !== null)
-  const showsBothDirectories = first !== undefined && installed.acceptedEpoch !== null
+  const showsZxid = installed.zxid !== undefined && (firstNewLog !== undefined || evidence.servedZxid !== null)
+  const showsBothDirectories = firstNewLog !== undefined && installed.acceptedEpoch !== null
   const isProven = isStandalone ? showsZxid : showsBothDirectories
-  if (isProven || conflicts !== undefined) return { answer: 'yes' }
+  // Any conflict has been returned above, so a visible process uses the right directories.
+  const isProcessVisible = conflicts !== undefined
+  if (isProven || isProcessVisible) return { answer: 'yes' }
   return unknown('the files are in place, but exec cannot see which directories the process uses')
 }
 
@@ -71,15 +73,16 @@ function directoryFault(
 ): string | undefined {
   if (conflicts.length > 0) return `it runs on other directories: ${conflicts.join('; ')}`
   if (files.placedMs === undefined) return 'the files were not installed on its host'
-  const floor = isStandalone ? null : acceptedEpoch
+  const epochFloor = isStandalone ? null : acceptedEpoch
   // After an undo, a member may receive transactions of an earlier epoch from its leader.
   const hasEarlierEpoch = (file: NamedFile): boolean =>
-    zxid !== undefined && floor !== null && epochOf(file.zxid) <= floor
-  const foreign = files.found.find(
-    (file) => (file.age === 'old' || hasEarlierEpoch(file)) && !expected.some((own) => isSameFile(own, file)),
+    zxid !== undefined && epochFloor !== null && epochOf(file.zxid) <= epochFloor
+  const foreignFile = files.found.find(
+    (file) =>
+      (file.age === 'old' || hasEarlierEpoch(file)) && !expected.some((expectedFile) => isSameFile(expectedFile, file)),
   )
-  if (foreign !== undefined) return `it has ${foreign.name}, which is not part of the installed data`
-  if (floor !== null && (files.currentEpoch ?? 0) <= floor) {
+  if (foreignFile !== undefined) return `it has ${foreignFile.name}, which is not part of the installed data`
+  if (epochFloor !== null && (files.currentEpoch ?? 0) <= epochFloor) {
     return 'it has not recorded a new epoch beside the installed files, so it has loaded others'
   }
   return undefined
@@ -96,25 +99,27 @@ function missingFile(expected: readonly NamedFile[], { files, isStandalone }: Lo
   return candidates.some(isKept) ? undefined : logs.at(-1)
 }
 
-/** `first` is the first log that was written after the installation. */
+/** `firstNewLog` is the first log that was written after the installation. */
 function standaloneFault(
   { zxid }: Installed,
   { files, servedZxid }: LoadEvidence,
   expected: readonly NamedFile[],
-  first: FoundFile | undefined,
+  firstNewLog: FoundFile | undefined,
 ): string | undefined {
-  if (first === undefined) {
+  if (firstNewLog === undefined) {
     const differs = zxid !== undefined && servedZxid !== null && servedZxid !== zxid
     return differs ? `it is at zxid ${hex64(servedZxid)}, but its files end at ${hex64(zxid)}` : undefined
   }
-  const isOriginal = first.age === 'linked'
-  if (!isOriginal && (first.firstMs ?? Infinity) < files.placedMs!) {
-    return `it has replayed ${first.name}, whose transactions are older than the installation`
+  const isOriginal = firstNewLog.age === 'linked'
+  if (!isOriginal && (firstNewLog.firstMs ?? Infinity) < files.placedMs!) {
+    return `it has replayed ${firstNewLog.name}, whose transactions are older than the installation`
   }
-  const loaded = first.zxid - 1n
-  if (zxid !== undefined && loaded !== zxid) return `it started at zxid ${hex64(loaded)} instead of ${hex64(zxid)}`
+  const loadedZxid = firstNewLog.zxid - 1n
+  if (zxid !== undefined && loadedZxid !== zxid) {
+    return `it started at zxid ${hex64(loadedZxid)} instead of ${hex64(zxid)}`
+  }
   const newest = expected.at(-1)
-  return newest !== undefined && first.zxid < newest.zxid
-    ? `it started at zxid ${hex64(loaded)}, which is before the installed ${newest.name}`
+  return newest !== undefined && firstNewLog.zxid < newest.zxid
+    ? `it started at zxid ${hex64(loadedZxid)}, which is before the installed ${newest.name}`
     : undefined
 }

@@ -2,18 +2,15 @@
 
 import { basename, dirname, resolve } from 'node:path'
 import { requireInventory } from '../../change/install/inventory.ts'
-import { type Phase, phase, unfinishedJob } from '../../change/install/job.ts'
+import { unfinishedJob } from '../../change/install/job.ts'
 import {
-  commandsText,
   queryServer,
   type ServerWork,
   type ServiceSite,
   serviceRefusal,
-  stillRuns,
-  stopServer,
   withService,
 } from '../../change/install/servers.ts'
-import { holdsOnAll, onEach, type Site, siteName, sitesName } from '../../change/install/site.ts'
+import { holdsOnAll, onEach, type Site, siteName } from '../../change/install/site.ts'
 import { accessRefusal } from '../../change/member/edits.ts'
 import { otherEnsembleRefusal, unsavedRefusal } from '../../change/member/gates.ts'
 import { type HostFiles, inspectHost, nearestEntry } from '../../change/member/host.ts'
@@ -82,9 +79,10 @@ async function keepsLogsInDataDir(site: Site, files: HostFiles, { target, signal
 
 /** The names of the snapshots and logs in a directory. */
 function filesIn({ files }: Pick<MemberSite, 'files'>, directory: string): readonly string[] {
-  return [...files.entries.keys()].flatMap((path) =>
-    dirname(path) === directory && /^(log|snapshot)\./.test(basename(path)) ? basename(path) : [],
-  )
+  return [...files.entries.keys()]
+    .filter((path) => dirname(path) === directory)
+    .map((path) => basename(path))
+    .filter((name) => name.startsWith('log.') || name.startsWith('snapshot.'))
 }
 
 export const holdsData = (site: MemberSite): boolean =>
@@ -123,48 +121,52 @@ export function onlyCopyRefusal(
   return null
 }
 
-export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Promise<Members> {
-  const { target, signal } = work
-  if (target.servers.length === 0) requireInventory(target)
+/** Opens each server of the inventory, and collects the errors of the others by id. */
+async function openSites(work: ServerWork) {
   const failures = new Map<number, ZkopsError>()
-  const open = (server: InventoryServer) =>
+  const tryOpen = (server: InventoryServer) =>
     openSite(server, work).catch((error) => {
       // This rethrows an error that is not a failure of the member.
       nullOnFailure(error)
       failures.set(server.id, error)
       return undefined
     })
-  const opened = (await onEach(target.servers, open)).filter((site) => site !== undefined)
+  const reachedSites = (await onEach(work.target.servers, tryOpen)).filter((site) => site !== undefined)
+  return { reachedSites, failures }
+}
 
-  const unsaved = onlyCopyRefusal(opened, null, target)
+export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Promise<Members> {
+  const { target, signal } = work
+  if (target.servers.length === 0) requireInventory(target)
+  const { reachedSites, failures } = await openSites(work)
+
+  const unsaved = onlyCopyRefusal(reachedSites, null, target)
   // A session is a write, which a server without its files may not survive.
   const env = unsaved === null ? await restartEnv(work) : undefined
-  const reported = env?.observer.first.membership ?? null
-  const stored = newestList(opened.flatMap(({ executor, survey }) => storedList(executor.id, survey) ?? []))
-  const membership = reported?.from === 'voting-view' ? (stored ?? reported) : (reported ?? stored)
+  const reportedList = env?.observer.first.membership ?? null
+  const listOnDisk = newestList(reachedSites.flatMap(({ executor, survey }) => storedList(executor.id, survey) ?? []))
+  // The voting view omits the observers, so a stored list is preferred to it.
+  const membership = reportedList?.from === 'voting-view' ? (listOnDisk ?? reportedList) : (reportedList ?? listOnDisk)
 
   const roles = new Map([...(membership?.servers.values() ?? target.servers)].map(({ id, role }) => [Number(id), role]))
-  const sites = opened.filter(({ executor }) => roles.has(executor.id))
-  const absent = [...roles.keys()].filter((id) => !sites.some(({ executor }) => executor.id === id))
-  const listed = target.servers.filter(({ id }) => roles.has(id))
+  const sites = reachedSites.filter(({ executor }) => roles.has(executor.id))
+  const absentIds = [...roles.keys()].filter((id) => !sites.some(({ executor }) => executor.id === id))
+  const inventoryServers = target.servers.filter(({ id }) => roles.has(id))
+  const absentVoters = absentIds.filter((id) => roles.get(id) !== 'observer')
+  const lossRefusal = acceptLoss ? null : unsaved
   const refused =
-    contradictionRefusal(absent.flatMap((id) => failures.get(id) ?? [])) ??
-    (acceptLoss ? null : unsaved) ??
-    absentRefusal(
-      absent.filter((id) => roles.get(id) !== 'observer'),
-      failures,
-      listed,
-    ) ??
-    sites.map((site) => siteRefusal(site, sites, reported)).find(Boolean) ??
+    contradictionRefusal(absentIds.flatMap((id) => failures.get(id) ?? [])) ??
+    lossRefusal ??
+    absentRefusal(absentVoters, failures, inventoryServers) ??
+    sites.map((site) => siteRefusal(site, sites, reportedList)).find(Boolean) ??
     (env === undefined ? null : await lockRefusal(env))
   if (refused === null) {
-    await onEach(
-      sites,
-      async ({ executor, survey, service }) => service && requireReachableAfterStop(executor, survey, signal),
-    )
+    await onEach(sites, async ({ executor, survey, service }) => {
+      if (service) await requireReachableAfterStop(executor, survey, signal)
+    })
   }
 
-  const notes = absent.map(
+  const notes = absentIds.map(
     (id) =>
       `observer ${id} cannot be reached, and keeps its old data. When its host is back, run: zkops data repair${target.flags} --member ${id} --remedy data.resync`,
   )
@@ -189,11 +191,11 @@ export function contradictionRefusal(failures: readonly Failure[]): Refusal | nu
 export function absentRefusal(
   voters: readonly number[],
   failures: ReadonlyMap<number, Failure>,
-  listed: readonly InventoryServer[],
+  inventoryServers: readonly InventoryServer[],
 ): Refusal | null {
   if (voters.length === 0) return null
   const reasons = voters.map((id) => {
-    const executor = listed.find((server) => server.id === id)
+    const executor = inventoryServers.find((server) => server.id === id)
     return executor === undefined
       ? `server ${id} is not in zkops.yaml`
       : `${siteName({ executor })} cannot be examined: ${failures.get(id)?.message}`
@@ -206,18 +208,20 @@ export function absentRefusal(
 /** `membership` is the one that the running members report. Pure. */
 export function siteRefusal(
   site: MemberSite,
-  all: readonly MemberSite[],
+  allSites: readonly MemberSite[],
   membership: Membership | null,
 ): Refusal | null {
   const { executor, dataDir, files, survey, pod } = site
-  const twin = all.find(
+  const twin = allSites.find(
     (other) => other.survey.identity === survey.identity && other.files.realDataDir === files.realDataDir,
   )!
   if (twin !== site && containerOf(executor) === undefined) {
     return refusal('wrong-member', `exec reaches the same host and dataDir for ${siteName(twin)} and ${siteName(site)}`)
   }
   if (files.problem !== undefined) return refusal('executor', `${files.problem} on ${siteName(site)}`)
-  const isOtherUser = ![0, survey.user?.uid, nearestEntry(files, `${dataDir}/version-2`)?.uid].includes(files.uid)
+  const ownerUid = nearestEntry(files, `${dataDir}/version-2`)?.uid
+  const isRoot = files.uid === 0
+  const isOtherUser = !isRoot && files.uid !== survey.user?.uid && files.uid !== ownerUid
   if (files.denied.length > 0 || isOtherUser) {
     return accessRefusal({ host: site, files, survey }, files.denied[0] ?? dataDir)
   }
@@ -226,29 +230,4 @@ export function siteRefusal(
     otherEnsembleRefusal({ membership }, executor.id, storedList(executor.id, survey)) ??
     (pod === undefined ? serviceRefusal(site) : null)
   )
-}
-
-/** Stops all servers. If one cannot be stopped, nothing has been changed, so those that ran are started again. */
-export function stopPhase(sites: readonly MemberSite[], work: ServerWork, mayRestart: boolean): Phase {
-  const isStopped = work.movePods === undefined && sites.every(({ pod, service }) => pod?.isHeld ?? !service)
-  const detail = isStopped ? 'check that no server runs' : commandsText(sites, 'stop')
-  return phase('stop', sitesName(sites), detail, async () => {
-    try {
-      await work.movePods?.('stop', sites)
-      await onEach(sites, (site) => stopServer(site, work))
-    } catch (error) {
-      if (mayRestart) await startAgain(sites, work)
-      throw error
-    }
-  })
-}
-
-/** Starts the servers that ran before a change that has touched none of their files. */
-export async function startAgain(sites: readonly MemberSite[], work: ServerWork): Promise<void> {
-  const ran = sites.filter(({ answer }) => answer !== null)
-  const start = async (site: MemberSite): Promise<void> => {
-    if (!(await stillRuns(site, work))) await site.service?.start.run(work.signal)
-  }
-  await onEach(ran, start).catch(nullOnFailure)
-  await work.movePods?.('start', ran).catch(nullOnFailure)
 }

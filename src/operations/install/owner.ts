@@ -7,7 +7,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { MemberSite } from './members.ts'
 
-/** The assignment for templates/exec/swap.sh. Root owns a volume that the server writes through its group. */
+/** Sets `owner` for templates/exec/swap.sh to the server's user if root owns the volume, which the server writes through its group. */
 export function ownerOf({ files, dataDir, survey: { user } }: MemberSite): readonly string[] {
   const { uid, gid } = nearestEntry(files, `${dataDir}/version-2`)!
   return uid === 0 && user !== undefined ? [`owner=${user.uid}:${user.groups[0] ?? gid}`] : []
@@ -31,13 +31,14 @@ export function ownerNotes(site: MemberSite): readonly string[] {
   return [`${guess}. If the server runs as another user, first run there: ${installCommand(site, 'USER')}`]
 }
 
-/** The other members show that the guess is wrong, but their user may have another uid on this host. */
+/** Refuses to give the files to root if a peer runs as another user. That user's uid may differ here, so it is not copied. */
 export function ownerRefusal(sites: readonly MemberSite[]): Refusal | null {
   const site = sites.find(isGuessed)
   const peer = sites.find(({ survey }) => (survey.user?.uid ?? 0) !== 0)
   if (site === undefined || peer === undefined) return null
   const { user, dataDir } = peer.survey
-  const name = (dataDir?.owner?.uid === user!.uid && dataDir.owner.user) || 'USER'
+  const peerUserName = dataDir?.owner?.uid === user!.uid ? dataDir.owner.user : undefined
+  const name = peerUserName || 'USER'
   const problem = `root would get the files of ${siteName(site)}, but ${siteName(peer)} runs as another user`
   return refusal('other-user', `${problem}. Run on ${site.executor.host}: ${installCommand(site, quoted(name))}`)
 }

@@ -19,7 +19,7 @@ import type { Check } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { LIMITS } from '../../support/plan-phrases.ts'
 import { checkOf } from '../member/verify.ts'
-import { judgeLoaded } from './loaded.ts'
+import { judgeLoaded, type LoadEvidence } from './loaded.ts'
 import { compareServed, readSample, type TreeSample } from './served.ts'
 
 /** What the servers were given. */
@@ -39,7 +39,11 @@ export interface Installation extends Placement {
   readonly launches?: Launches | undefined
 }
 
-const failureAsUnknown = (error: Error): Comparison => nullOnFailure(error) ?? unknown(error.message)
+function failureAsUnknown(error: Error): Comparison {
+  // This rethrows an error that is not a failure of the member.
+  nullOnFailure(error)
+  return unknown(error.message)
+}
 
 export async function proveMember(
   site: Site,
@@ -51,35 +55,40 @@ export async function proveMember(
   const { tree } = installation
   const { sample, members } = tree
   const isStandalone = member.state === 'standalone'
-  // A session is a transaction, which makes the server begin its log.
+  // The session is opened even without a sample: it is a transaction, so the server begins the log that is checked below.
   const served = await withMemberSession(member, env, async (session) => {
     if (sample?.stats === undefined) return undefined
     return compareServed(sample, isStandalone ? null : tree.acceptedEpoch, await readSample(session, sample))
   }).catch(failureAsUnknown)
 
-  const servedZxid = (await queryServer(site, work)).answer?.zxid ?? null
-  const hasAdvanced =
-    servedZxid !== null && counterOf(servedZxid) > 0n && servedZxid > (member.answer?.zxid ?? servedZxid)
-  const survey = await surveyStarted(site, work)
-  const isSeen = survey?.process !== undefined && survey.files.config?.status === 'read'
-  const conflicts = survey === undefined ? [] : directoryConflicts(site, { survey, isEdited: true })
-  const evidence = {
-    isStandalone,
-    servedZxid,
-    // An observer may be configured to keep no log.
-    hasLogged: hasAdvanced && member.role === 'participant',
-    conflicts: isSeen || conflicts.length > 0 ? conflicts : undefined,
-  }
-  const installed = { zxid: sample && BigInt(sample.zxid), acceptedEpoch: tree.acceptedEpoch }
+  const evidence = await processEvidence(site, member, work)
+  const installed = { zxid: sample ? BigInt(sample.zxid) : undefined, acceptedEpoch: tree.acceptedEpoch }
   const loaded = await listInstalled(site, installation, work.signal)
     .then((files) => judgeLoaded(installed, { ...evidence, files }))
     .catch(failureAsUnknown)
 
   const list = members && !isStandalone ? compareLists(members, await servedList(member, env)) : undefined
   return [
-    treeCheck(member.name, installed.zxid, loaded, sample && served),
+    treeCheck(member.name, installed.zxid, loaded, sample ? served : undefined),
     ...checkOf(`${member.name} serves the new membership`, list),
   ]
+}
+
+async function processEvidence(site: Site, member: RollMember, work: ServerWork): Promise<Omit<LoadEvidence, 'files'>> {
+  const servedZxid = (await queryServer(site, work)).answer?.zxid ?? null
+  const earlierZxid = member.answer?.zxid ?? null
+  const hasAdvanced =
+    servedZxid !== null && earlierZxid !== null && counterOf(servedZxid) > 0n && servedZxid > earlierZxid
+  const survey = await surveyStarted(site, work)
+  const isSeen = survey?.process !== undefined && survey.files.config?.status === 'read'
+  const conflicts = survey === undefined ? [] : directoryConflicts(site, { survey, isEdited: true })
+  return {
+    isStandalone: member.state === 'standalone',
+    servedZxid,
+    // An observer may be configured to keep no log.
+    hasLogged: hasAdvanced && member.role === 'participant',
+    conflicts: isSeen || conflicts.length > 0 ? conflicts : undefined,
+  }
 }
 
 async function surveyStarted(

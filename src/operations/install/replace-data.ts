@@ -31,12 +31,13 @@ import { type Check, LOSES_NOTHING, type Refusal, refusedPreview, withNotes } fr
 import { groupBy } from '../../support/group.ts'
 import type { DataReader } from '../data/stored-data.ts'
 import type { JobChange } from '../member/rehearse.ts'
-import { startPhase } from './hosts.ts'
-import { holdsData, type MemberSite, type Members, startAgain, stopPhase } from './members.ts'
+import { holdsData, type MemberSite, type Members } from './members.ts'
 import { ownerNotes, ownerOf, ownerRefusal } from './owner.ts'
 import type { InstalledTree, Launches } from './proof.ts'
 import { moveNotes, moveRefusal, transferRefusal, tryMoves } from './rehearse.ts'
 import { orderText, startInOrder } from './start.ts'
+import { startPhase } from './steps.ts'
+import { startAgain, stopPhase } from './stop.ts'
 import { verifyInstalled } from './verify.ts'
 
 export interface Replacement extends Pick<Job, 'kind' | 'base' | 'loses' | 'notes' | 'findings'> {
@@ -55,7 +56,7 @@ export interface Replacement extends Pick<Job, 'kind' | 'base' | 'loses' | 'note
   stage?(sites: readonly MemberSite[]): Promise<unknown>
   /** The calls of templates/exec/swap.sh that replace a member's data. */
   put(site: MemberSite): readonly string[]
-  /** Those that follow a complete job. */
+  /** The calls that follow a complete job. */
   readonly finish?: readonly string[]
   /** The members that are not started. */
   readonly idle?: readonly MemberSite[]
@@ -89,13 +90,14 @@ export async function replaceData(members: Members, replacement: Replacement, wo
   const { target, signal } = work
   const attempt = await attemptOf(members, replacement, work)
   const { isContinued } = attempt
-  const holds = work.movePods !== undefined
+  const holdsPods = work.movePods !== undefined
   const lacksHold = !isContinued && sites.some(({ pod }) => pod?.isHeld === false)
-  const awaitsRelease = !holds && !lacksHold && sites.some(({ pod }) => pod?.isHeld)
-  const needsHold = holds || lacksHold
+  const awaitsRelease = !holdsPods && !lacksHold && sites.some(({ pod }) => pod?.isHeld)
+  const needsHold = holdsPods || lacksHold
   const job = new DataSwap(members, replacement, attempt, work).job({ needsHold, awaitsRelease })
 
-  const refused = members.refused ?? (isContinued ? null : await changeRefusal(sites, replacement, signal))
+  let { refused } = members
+  if (!isContinued) refused ??= await changeRefusal(sites, replacement, signal)
   const hasData = sites.some((site) => holdsData(site) || counterOf(site.answer?.zxid ?? 0n) > 0n)
   const typed = hasData && !isContinued ? target.ensemble : null
   const change = { ...jobChange(job, refused, work), typed, awaitsRelease }
@@ -103,8 +105,8 @@ export async function replaceData(members: Members, replacement: Replacement, wo
 
   const outlook = await podOutlook([isContinued ? 'start' : 'stop'], sites.map(idOfSite), work)
   const plan = withNotes(change.plan, outlook.notes)
-  const unheld = holdRefusal('every pod', holds, outlook.refused)
-  return unheld === null ? { ...change, plan } : refusedPreview(plan, unheld, change.findings)
+  const podRefusal = holdRefusal('every pod', holdsPods, outlook.refused)
+  return podRefusal === null ? { ...change, plan } : refusedPreview(plan, podRefusal, change.findings)
 }
 
 async function attemptOf(
@@ -153,14 +155,14 @@ class DataSwap {
     const { kind, loses, idle = [] } = this.#replacement
     const { data, isContinued } = this.#attempt
     const { target, signal } = this.#work
-    const started = awaitsRelease ? [] : sites.filter((site) => !idle.includes(site))
+    const sitesToStart = awaitsRelease ? [] : sites.filter((site) => !idle.includes(site))
     const changes = isContinued ? [] : this.#changePhases()
     const notes = isContinued ? [CONTINUED] : changeNotes(sites, this.#replacement)
     const undo = `zkops data undo ${data.bundle}${target.flags}${needsHold ? ' --hold' : ''} --confirm ${target.ensemble}`
     return {
       ...this.#replacement,
       data,
-      phases: [...changes, this.#startPhase(started)],
+      phases: [...changes, this.#startPhase(sitesToStart)],
       loses: isContinued ? LOSES_NOTHING : loses,
       undo,
       undoCommand: undo,
@@ -172,7 +174,10 @@ class DataSwap {
           this.#sites = leased
           return run()
         }),
-      verify: async () => [...(await this.#verify(started)), ...unstartedChecks(idle, awaitsRelease, target.flags)],
+      verify: async () => [
+        ...(await this.#verify(sitesToStart)),
+        ...unstartedChecks(idle, awaitsRelease, target.flags),
+      ],
     }
   }
 
@@ -182,7 +187,7 @@ class DataSwap {
     const phases: Phase[] = []
     if (stage !== undefined) phases.push(phase('stage', name, detail, () => stage(this.#sites)))
 
-    const stop = stopPhase(this.#sites, this.#work, !this.#attempt.isMixed)
+    const stop = stopPhase(this.#sites, this.#work, { mayRestart: !this.#attempt.isMixed })
     phases.push({ ...stop, run: () => tryMoves(this.#sites, this.#work.signal).then(stop.run) })
 
     const putDetail = `${stage ? 'the staged tree' : detail}; the old files go into ${UNDO_DIRECTORY} on their disks`
@@ -212,22 +217,22 @@ class DataSwap {
     await onEach(this.#sites, (site) => runSwap(site, this.#attempt.data.bundle, callsFor(site), this.#work.signal))
   }
 
-  #startPhase(started: readonly MemberSite[]): Phase {
+  #startPhase(sitesToStart: readonly MemberSite[]): Phase {
     const { membership } = this.#members
     const { readData } = this.#replacement
     const { isContinued } = this.#attempt
-    if (started.length === 0) return phase('start', sitesName(this.#sites), 'left to the operator', async () => {})
-    if (readData === undefined) return startPhase(started, this.#work, isContinued)
-    return phase('start', sitesName(started), orderText(started), async () => {
-      this.#orderChecks = await startInOrder(started, { membership, readData }, this.#work, isContinued)
+    if (sitesToStart.length === 0) return phase('start', sitesName(this.#sites), 'left to the operator', async () => {})
+    if (readData === undefined) return startPhase(sitesToStart, this.#work, { mayRun: isContinued })
+    return phase('start', sitesName(sitesToStart), orderText(sitesToStart), async () => {
+      this.#orderChecks = await startInOrder(sitesToStart, { membership, readData }, this.#work, isContinued)
     })
   }
 
   /** Also runs the final calls of the replacement, unless a check has failed. */
-  async #verify(started: readonly MemberSite[]): Promise<readonly Check[]> {
-    if (started.length === 0) return []
+  async #verify(sitesToStart: readonly MemberSite[]): Promise<readonly Check[]> {
+    if (sitesToStart.length === 0) return []
     const { originals, finish = [] } = this.#replacement
-    const checks = await verifyInstalled(started, { ...this.#attempt.data, originals }, this.#work)
+    const checks = await verifyInstalled(sitesToStart, { ...this.#attempt.data, originals }, this.#work)
     if (finish.length > 0 && checks.every(({ ok }) => ok !== false)) await this.#runOnAll(() => finish)
     return [...this.#orderChecks, ...checks]
   }
@@ -266,8 +271,8 @@ async function changeRefusal(
 /** An interrupted run may have seen the process of a member that it has since stopped. */
 function launchesOf(sites: readonly MemberSite[], earlier: Launches = {}): Launches {
   const entries = sites.map(({ executor, survey, pod }) => {
-    const own = launchOf(survey, pod !== undefined || containerOf(executor) !== undefined)
-    return [executor.id, survey.process === undefined ? (earlier[executor.id] ?? own) : own]
+    const currentLaunch = launchOf(survey, pod !== undefined || containerOf(executor) !== undefined)
+    return [executor.id, survey.process === undefined ? (earlier[executor.id] ?? currentLaunch) : currentLaunch]
   })
   return Object.fromEntries(entries)
 }
@@ -279,7 +284,7 @@ function directoryNotes(sites: readonly MemberSite[]): readonly string[] {
   return [...groups].map(([directories, group]) => `replaces the data in ${directories} on ${sitesName(group)}`)
 }
 
-/** Also creates what a replaced disk lacks. */
+/** Takes the lease of each site in turn, and runs `work` while all are held. Missing data directories are created. */
 function withLeases<T>(
   [site, ...others]: readonly MemberSite[],
   kind: string,

@@ -19,17 +19,21 @@ export type ServedStats = ReadonlyMap<string, ZxidStat | null | undefined>
 type ZxidStat = Pick<ZnodeStat, (typeof FIELDS)[number]>
 
 const FIELDS = ['czxid', 'mzxid', 'pzxid'] as const
+const ASCII_PATH = /^\/[ -~]*$/
 const SAMPLE_SIZE = 100
 
 /** Ephemeral znodes may expire at once, and a starting server changes /zookeeper, so the sample has neither. */
 export function sampleOf({ tree, zxid }: SnapshotContent): TreeSample {
   const rows = tree.kernel.rows()
   const stats: Record<string, readonly string[]> = {}
+  /** Adds a znode after its ancestors. Returns false if any of them cannot be compared. */
   const add = (path: string): boolean => {
     if (path in stats) return true
     const stat = tree.lookup(path)?.stat
-    const isComparable = stat?.ephemeralOwner === 0n && path !== '/zookeeper' && /^\/[ -~]*$/.test(path)
-    if (!isComparable || (path !== '/' && !add(posix.dirname(path)))) return false
+    const isComparable = stat?.ephemeralOwner === 0n && path !== '/zookeeper' && ASCII_PATH.test(path)
+    if (!isComparable) return false
+    const hasAncestors = path === '/' || add(posix.dirname(path))
+    if (!hasAncestors) return false
     stats[path] = FIELDS.map((field) => hex64(stat[field]))
     return true
   }
@@ -60,14 +64,12 @@ export function compareServed(sample: TreeSample, acceptedEpoch: number | null, 
       return { answer: 'no', why: `it lacks ${path}, which no client has deleted since the start` }
     }
     if (stat == null) continue
-    const isExplained = (field: (typeof FIELDS)[number], i: number): boolean => {
-      if (hex64(stat[field]) === installed[i] || isLater(stat[field])) return true
+    for (const [i, field] of FIELDS.entries()) {
+      const servedZxid = stat[field]
       // A starting server deletes the ephemeral znodes of unknown sessions at the zxid that it has loaded.
-      return field === 'pzxid' && stat.pzxid === zxid
-    }
-    const i = FIELDS.findIndex((field, index) => !isExplained(field, index))
-    if (i !== -1) {
-      return { answer: 'no', why: `${path} has the ${FIELDS[i]} ${hex64(stat[FIELDS[i]!])} instead of ${installed[i]}` }
+      const isFromStartup = field === 'pzxid' && servedZxid === zxid
+      if (hex64(servedZxid) === installed[i] || isLater(servedZxid) || isFromStartup) continue
+      return { answer: 'no', why: `${path} has the ${field} ${hex64(servedZxid)} instead of ${installed[i]}` }
     }
   }
   return [...served.values()].some((stat) => stat !== undefined) ? { answer: 'yes' } : unknown('none is readable')

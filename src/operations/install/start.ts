@@ -36,7 +36,7 @@ export function firstQuorum(before: Election): {
     if (canElect(election)) break
   }
   const last = members.at(-1)
-  return { members, loss: last && lossOf(judgeStart(election, last.id)) }
+  return { members, loss: last === undefined ? undefined : lossOf(judgeStart(election, last.id)) }
 }
 
 /** The other members start once the first quorum serves. Throws `refused.start-order` and `stopped.*`. */
@@ -72,8 +72,8 @@ export async function startInOrder(
   const unread = readings.flatMap(({ id, data }) =>
     typeof data === 'string' ? `server ${id} was not read: ${data}` : [],
   )
-  const detail = unread.join('; ') || `the first quorum included server ${members[0]!.id}`
-  return [{ check: CHECK, ok: unread.length === 0 || null, detail }]
+  if (unread.length > 0) return [{ check: CHECK, ok: null, detail: unread.join('; ') }]
+  return [{ check: CHECK, ok: true, detail: `the first quorum included server ${members[0]!.id}` }]
 }
 
 export function orderText(sites: readonly MemberSite[]): string {

@@ -26,10 +26,10 @@ function newestRestore(sites: readonly MemberSite[]): string | undefined {
 }
 
 /** The undo id that an unfinished job has begun to work on. */
-function interruptedBundle(earlier: Awaited<ReturnType<typeof unfinishedJob>>): string | undefined {
+function interruptedBundle(earlierJob: Awaited<ReturnType<typeof unfinishedJob>>): string | undefined {
   // The key of an undo is the id that it undoes.
-  if (earlier?.kind === KIND) return earlier.data.key
-  return earlier?.begun.includes('stop') ? earlier.data.bundle : undefined
+  if (earlierJob?.kind === KIND) return earlierJob.data.key
+  return earlierJob?.begun.includes('stop') ? earlierJob.data.bundle : undefined
 }
 
 /** A shell condition: the member had a snapshot or a log before the change, whether or not they were moved since. */
@@ -42,35 +42,37 @@ function hadDataCondition(id: string): string {
 
 /** `args` may name the bundle (default: the newest). Throws `usage` and `input.*`. */
 export async function planEnsembleUndo(args: readonly string[], options: InstallOptions): Promise<JobChange> {
-  const other = args.find((arg, i) => i > 0 || !isEnsembleBundle(arg) || !isBundleId(arg))
-  if (other !== undefined) {
-    throw new ZkopsError('usage', `"${other}" is not the undo id of a restore`, {
+  const invalidArgument = args.find((arg, i) => i > 0 || !isEnsembleBundle(arg) || !isBundleId(arg))
+  if (invalidArgument !== undefined) {
+    throw new ZkopsError('usage', `"${invalidArgument}" is not the undo id of a restore`, {
       hint: 'To undo a change to one member, pass --member.',
     })
   }
 
   const { target, findings } = await findTargetToChange(options.live)
   const work = serverWork(target, options)
-  const members = await openAllMembers(work, false)
+  const acceptLoss = false
+  const members = await openAllMembers(work, acceptLoss)
   const { sites } = members
-  const earlier = await unfinishedJob(target)
-  const interrupted = interruptedBundle(earlier)
-  const newest = earlier?.kind === 'backup restore' ? undefined : newestRestore(sites)
-  const id = args[0] ?? (isEnsembleBundle(interrupted ?? '') ? interrupted : newest)
+  const earlierJob = await unfinishedJob(target)
+  const interrupted = interruptedBundle(earlierJob)
+  const newest = earlierJob?.kind === 'backup restore' ? undefined : newestRestore(sites)
+  const defaultId = isEnsembleBundle(interrupted ?? '') ? interrupted : newest
+  const id = args[0] ?? defaultId
   const base = { ensemble: target.ensemble, bundle: id ?? null }
   if (members.refused !== null) return refusedChange(emptyPlan(KIND, base), members.refused, findings)
   if (id === undefined) return idleChange(emptyPlan(KIND, base), findings)
 
   // A member that an interrupted restore has not reached still has its original files.
-  const lacking = sites.filter((site) => !idsOf(site).includes(id) && id !== interrupted)
+  const sitesWithoutBundle = sites.filter((site) => !idsOf(site).includes(id) && id !== interrupted)
   const hadData = await onEach(sites, (site) => holdsOnAll([site], id, hadDataCondition(id), options.signal))
   const voters = sites
     .filter(({ executor }, i) => hadData[i] && executor.role !== 'observer')
     .map(({ executor }) => BigInt(executor.id))
-  const hasQuorum =
-    members.membership === null ? 2 * voters.length > sites.length : isQuorum(members.membership, new Set(voters))
+  const isMajority = voters.length > sites.length / 2
+  const hasQuorum = members.membership === null ? isMajority : isQuorum(members.membership, new Set(voters))
 
-  // Clients and membership versions have seen the epochs of the restored ensemble.
+  // Clients and membership versions have seen the epochs of the restored ensemble, so the old files get the highest.
   const epoch = highestEpoch(sites)
   const replacement: Replacement = {
     kind: KIND,
@@ -84,7 +86,9 @@ export async function planEnsembleUndo(args: readonly string[], options: Install
     notes: ['restart the clients: they are not notified that the tree has changed'],
     findings,
     refused:
-      lacking.length === 0 ? null : refusal('undo-bundle', `the undo bundle ${id} is missing on ${sitesName(lacking)}`),
+      sitesWithoutBundle.length === 0
+        ? null
+        : refusal('undo-bundle', `the undo bundle ${id} is missing on ${sitesName(sitesWithoutBundle)}`),
     put: () => [`revert ${id}`, `put_back ${id} "$data/${MARKER_NAME}"`, `raise_epoch ${epoch}`, 'mark_placed'],
     finish: [`on_disks remove_bundle ${id}`],
     // Members without data could outvote those that have it.

@@ -30,40 +30,42 @@ export async function verifyInstalled(
 ): Promise<readonly Check[]> {
   const env = await restartEnv(work)
   const view = env.observer.first
-  const serving = view.members.filter(({ id, ready }) => ready && sites.some(({ executor }) => executor.id === id))
+  const servingMembers = view.members.filter(
+    ({ id, ready }) => ready && sites.some(({ executor }) => executor.id === id),
+  )
   const leader = view.members.find(({ id }) => id === view.leaders[0])
-  const detail = `${serving.length} of ${sites.length}, led by ${leader === undefined ? 'none' : nameList(view.leaders.map(String))}`
-  const serves = {
+  const detail = `${servingMembers.length} of ${sites.length}, led by ${leader === undefined ? 'none' : nameList(view.leaders.map(String))}`
+  const servingCheck = {
     check: 'every member serves',
-    ok: serving.length === sites.length && view.leaders.length === 1,
+    ok: servingMembers.length === sites.length && view.leaders.length === 1,
     detail,
   }
-  if (!serves.ok) return [serves]
+  if (!servingCheck.ok) return [servingCheck]
 
   const epoch = epochOf(leader!.answer!.zxid ?? 0n)
   const baseline = { ports: { [work.target.tls === null ? 'plain' : 'tls']: true } }
   const acceptedEpoch = leader!.state === 'standalone' ? null : (installation?.tree.acceptedEpoch ?? null)
-  const proofs = await onEach(serving, async (member) => {
+  const proofs = await onEach(servingMembers, async (member) => {
     const site = sites.find(({ executor }) => executor.id === member.id)!
     return installation === undefined ? [] : proveMember(site, member, installation, env, work)
   })
   const launchOf = (id: number): Launch | undefined =>
     installation === undefined ? NEW_SERVER : installation.launches?.[id]
-  const compared = await onEach(serving, (member) =>
+  const comparisons = await onEach(servingMembers, (member) =>
     compareWith({ ...baseline, launch: launchOf(member.id) }, member, view, env),
   )
 
-  const checks: Check[] = [serves]
+  const checks: Check[] = [servingCheck]
   if (acceptedEpoch !== null) {
     checks.push({ check: 'raised epoch', ok: epoch > acceptedEpoch, detail: `the leader is in epoch ${epoch}` })
   }
-  for (const [i, { name }] of serving.entries()) {
+  for (const [i, { name }] of servingMembers.entries()) {
     checks.push(
       ...proofs[i]!,
-      ...checkOf(`the client ports of ${name} work`, compared[i]!.ports),
-      ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, compared[i]![aspect.name], name, [])),
+      ...checkOf(`the client ports of ${name} work`, comparisons[i]!.ports),
+      ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, comparisons[i]![aspect.name], name, [])),
     )
   }
-  if (serving.length !== 1) checks.push(await sameDataCheck(null, view, env))
+  if (servingMembers.length !== 1) checks.push(await sameDataCheck(null, view, env))
   return checks
 }

@@ -12,34 +12,27 @@
  */
 
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
-import { hasLock, LOCK_PATH, requireLock } from '../../change/ensemble/lock-znode.ts'
+import { LOCK_PATH, requireLock } from '../../change/ensemble/lock-znode.ts'
 import { type ChangeStep, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
 import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { changeStepOf, type Phase } from '../../change/install/job.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { cutOffError, isCutOff } from '../../ensemble/outage.ts'
-import { overviewOf } from '../../ensemble/overview.ts'
-import type { Session } from '../../net/client/session.ts'
-import { observeEnsemble } from '../../net/observe/ensemble.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Applied, Check, Plan, PlanBase } from '../../support/change.ts'
-import { clock } from '../../support/clock.ts'
-import { type ErrorCode, errorKind, isCode, isKind, ZkopsError } from '../../support/errors.ts'
+import { type ErrorCode, errorKind, isKind, ZkopsError } from '../../support/errors.ts'
 import { entriesOf } from './current-state.ts'
-import type { PlannedChange } from './ensemble-checks.ts'
-import { preflightChecks } from './host-checks.ts'
+import { joinersReady, requirePreflight } from './gates.ts'
 import type { Joining } from './install.ts'
-import { addressesAfter, observeJoiners } from './locate.ts'
+import { addressesAfter } from './locate.ts'
 import {
   type CommittedConfig,
-  currentStateOf,
   type EnsembleObservation,
   type JoinerObservation,
   observeAgain,
   readCommittedConfig,
 } from './observe.ts'
-import { pathChecks } from './paths.ts'
 import type { ReconfigJournal, ReconfigStep } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
 import { request, versionChangedError } from './request.ts'
@@ -71,10 +64,10 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
   const { seen, requests, committed, accept, stops, resumed, signal } = work
   const plan = planOf(work)
   const steps = stepsOf(work)
-  const stored = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
-  const data = { accept, steps: stored, stop: stops.length > 0, install: work.joining?.record }
-  const settled = resumed === null ? [] : settledNumbers(resumed.journal, resumed.done)
-  const done = settled.filter((n) => !steps.some((repeated) => repeated.n === n))
+  const storedRequests = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
+  const data = { accept, steps: storedRequests, stop: stops.length > 0, install: work.joining?.record }
+  const settledSteps = resumed === null ? [] : settledNumbers(resumed.journal, resumed.done)
+  const done = settledSteps.filter((n) => !steps.some((repeated) => repeated.n === n))
   const change: OnlineChange<ReconfigJournal> = {
     head: {
       kind: 'reconfig',
@@ -84,13 +77,15 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
       plan,
       data,
     },
-    resumed: resumed && { journal: resumed.journal, done, changed: settled.length > 0 },
+    resumed: resumed === null ? null : { journal: resumed.journal, done, changed: settledSteps.length > 0 },
     signal,
     withLock: (run) =>
       seen.sessions.with(async (session) => {
         const lock = await requireLock(session, plan.kind)
-        const now = await readCommittedConfig(session)
-        if (now?.version !== committed.version) throw versionChangedError(now ?? committed, committed.version)
+        const currentConfig = await readCommittedConfig(session)
+        if (currentConfig?.version !== committed.version) {
+          throw versionChangedError(currentConfig ?? committed, committed.version)
+        }
         return run(lock)
       }),
   }
@@ -121,11 +116,16 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
   })
 
   const done = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
-  const { open, verified, stopped } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done, signal })
-  const checks = [...(lock.session === null ? [NO_LOCK] : []), ...postChecks, ...verified]
+  const {
+    open: stopsLeft,
+    verified,
+    stopped,
+  } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done, signal })
+  const lockChecks = lock.session === null ? [NO_LOCK] : []
+  const checks = [...lockChecks, ...postChecks, ...verified]
   const result = { verified: checks, journal: journal.file, undo: work.draft.undo }
   const records = ofKind(steps, 'record')
-  if (stopped !== undefined) return { stepsDone: steps.length - open - records.length, ...result, stopped }
+  if (stopped !== undefined) return { stepsDone: steps.length - stopsLeft - records.length, ...result, stopped }
   await runPhases(records, work, run)
   await journal.end('done', `version ${hex64(committed.version)}`)
   return { stepsDone: steps.length, ...result }
@@ -191,88 +191,4 @@ function stoppedError(error: ZkopsError, state: string, { seen }: ReconfigWork):
   const next = `To continue, run "zkops reconfig resume${flags}". To abort, run "zkops reconfig abort${flags}".`
   const details = { hint: hint === undefined ? next : `${hint} ${next}`, cause: error }
   return new ZkopsError(`stopped${code.slice(errorKind(code).length)}` as ErrorCode, `${message}; ${state}`, details)
-}
-
-const RETRY_MS = 200
-/** A member that was just removed has to find the leader again, and waits up to a minute between attempts. */
-const JOIN_MS = 90_000
-
-/** Waits until this step's joiners are synced followers or observers that have the latest write. */
-async function joinersReady(
-  work: ReconfigWork,
-  step: ReconfigStep,
-  committed: CommittedConfig,
-  lock: Session | null,
-): Promise<readonly JoinerObservation[]> {
-  const { seen, signal } = work
-  const lines = new Map([...step.to.lines].filter(([id]) => !committed.membership.servers.has(id)))
-  if (lines.size === 0) return []
-  const until = clock.now() + JOIN_MS
-  for (;;) {
-    const joiners = await observeJoiners(lines, seen, signal)
-    const currentState = await currentStateOf(seen, committed, joiners)
-    const behind = joiners.filter(({ id }) => currentState.seen.get(id)?.synced !== true)
-    const [unverified] = behind.length > 0 ? behind : await joinersWithoutLock(joiners, seen, lock)
-    if (unverified === undefined) return joiners
-    if (clock.now() > until) {
-      if (isCutOff(await observeAgain(seen, signal))) throw cutOffError()
-      throw new ZkopsError('refused.joiner-behind', `server ${unverified.id} is not in sync with the leader`, {
-        hint: `Check the log of server ${unverified.id}, and retry when srvr reports it as a follower or observer.`,
-      })
-    }
-    await clock.sleep(RETRY_MS, signal)
-  }
-}
-
-/** After a step, the members reconnect and reopen their election ports. */
-const REOPEN_MS = 10_000
-
-/** Repeats the preflight and path probes for one step. `joined` lists earlier steps' joiners. Throws `refused.*`. */
-async function requirePreflight(
-  { seen, requests, accept, signal }: ReconfigWork,
-  step: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,
-  joined: readonly JoinerObservation[],
-): Promise<void> {
-  const memberAddresses = addressesAfter(step.committed, seen, joined)
-  const until = clock.now() + (step.path[0] === requests[0]!.to ? 0 : REOPEN_MS)
-  // A member removed by an earlier step may not listen until it is added again. Its paths were probed for the plan.
-  const isRejoining = step.joiners.some(({ id }) => seen.access.committed!.membership.servers.has(id))
-  for (;;) {
-    const overview = overviewOf(
-      await observeEnsemble(memberAddresses, { ...seen.sessions.access, discover: false, signal }),
-    )
-    const now = { ...seen, overview }
-    const checks = await Promise.all([
-      isRejoining ? [] : pathChecks(now, step, accept, signal),
-      preflightChecks(now, step, requests.at(-1)!.to, accept, signal),
-    ])
-    const fault = checks.flat().find(({ result }) => result === 'refused')
-    if (fault === undefined) return
-    if (clock.now() >= until) throw new ZkopsError(fault.code as ErrorCode, fault.detail)
-    await clock.sleep(RETRY_MS, signal)
-  }
-}
-
-/** Returns the joiners that do not have the lock znode yet. A joiner that accepts no session counts as having it. */
-async function joinersWithoutLock(
-  joiners: readonly JoinerObservation[],
-  { sessions }: EnsembleObservation,
-  lock: Session | null,
-): Promise<readonly JoinerObservation[]> {
-  if (lock === null) return []
-  const seen = await Promise.all(
-    joiners.map(({ member }) =>
-      sessions
-        .at(member, async (session) => {
-          await session.sync('/')
-          return hasLock(session, lock)
-        })
-        .catch((error) => {
-          if (isCode(error, 'server.no-port', 'server.no-auth')) return true
-          if (isKind(error, 'server')) return false
-          throw error
-        }),
-    ),
-  )
-  return joiners.filter((_, i) => !seen[i])
 }

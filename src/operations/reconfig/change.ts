@@ -13,36 +13,26 @@ import { ensembleName } from '../../ensemble/identity.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../ensemble/member-command.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
-import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
+import { isReplaced } from '../../net/observe/model.ts'
 import { type Change, emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { NOTHING_TO_UNDO, precheckMessage } from '../../support/plan-phrases.ts'
+import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'
 import { checkAuthorization } from './authorised.ts'
-import { type PreCheck, warningOf } from './check-result.ts'
-import { applyStrict, prechecks } from './ensemble-checks.ts'
-import { preflightChecks } from './host-checks.ts'
+import type { PreCheck } from './check-result.ts'
+import { type CheckedPlan, firstRefusalIn, planAndCheck } from './checked-plan.ts'
 import type { InstallRecord, Joining } from './install.ts'
-import { joinerChecks, movedChecks } from './joiner-checks.ts'
-import { observeJoiners } from './locate.ts'
-import {
-  type CommittedConfig,
-  currentStateOf,
-  type EnsembleObservation,
-  type JoinerObservation,
-  observeReconfig,
-} from './observe.ts'
-import { pathChecks } from './paths.ts'
-import { planReconfig, type ReconfigBase, type ReconfigPlan } from './plan.ts'
+import { type CommittedConfig, type EnsembleObservation, observeReconfig } from './observe.ts'
+import type { ReconfigBase } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
 import { type Request, resolveRequest, unknownAddressError, unlistedId } from './requested.ts'
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
 import { planOf } from './steps.ts'
-import { stopsOf, withSuccessors } from './stop-removed.ts'
-import { type DesiredChange, joinerLines, movedEntries, pathsOf } from './wanted.ts'
+import { stopsOf } from './stop-removed.ts'
+import type { DesiredChange } from './wanted.ts'
 
 export interface ReconfigOptions {
   readonly live: LiveOptions
@@ -75,36 +65,38 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
   const { request } = options
-  const missing = () => missingSteps(seen, options, context.signal)
-  if (committed === null) return withSteps(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen), await missing())
+  const listMissingSteps = () => missingSteps(seen, options, context.signal)
+  if (committed === null) {
+    return withSteps(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen), await listMissingSteps())
+  }
 
   const access = checkAuthorization(seen)
-  const unlisted = unlistedId(request, committed.membership, seen.target)
-  if (access.code === 'refused.reconfig-disabled' && (options.install || unlisted !== undefined)) {
+  const unknownId = unlistedId(request, committed.membership, seen.target)
+  if (access.code === 'refused.reconfig-disabled' && (options.install || unknownId !== undefined)) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
     const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
     return withSteps(
       unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access]),
-      await missing(),
+      await listMissingSteps(),
     )
   }
-  if (unlisted !== undefined) throw unknownAddressError(unlisted, await missing())
+  if (unknownId !== undefined) throw unknownAddressError(unknownId, await listMissingSteps())
 
   const wanted = resolveRequest(request, committed.membership, seen.target, options.accept)
-  // The joiner of an unfinished change would otherwise be reported as an obstacle.
   const unfinished = await refuseIfUnfinished(seen)
   const joining = await joiningOf(seen, wanted, options, context.signal)
   const planned = await planAndCheck(seen, committed, wanted, options, context.signal, joining)
   const { accept, stop = false } = options
-  const final = planned.plan.requests.at(-1)?.to
-  if (joining !== undefined && unfinished !== null && final !== undefined) {
+  const finalMembership = planned.plan.requests.at(-1)?.to
+  if (joining !== undefined && unfinished !== null && finalMembership !== undefined) {
     const { planResume, repeatsInstallation } = await import('./resume.ts')
-    if (await repeatsInstallation(seen, final, stop)) {
+    if (await repeatsInstallation(seen, finalMembership, stop)) {
       return planResume(seen, { ...options, ...options.install, journal: undefined }, context)
     }
   }
 
-  const refused = (joining && unfinished) ?? planned.refused ?? unfinished
+  // With --install, an unfinished change comes first, because its joiner would be reported as an obstacle.
+  const refused = joining === undefined ? (planned.refused ?? unfinished) : (unfinished ?? planned.refused)
   const work = withJoining(await workOf(seen, committed, planned, options, context.signal), joining)
   return {
     change: changeOf(work, refused, planned.findings),
@@ -121,7 +113,8 @@ async function missingSteps(
   const lacksReconfig = seen.overview.members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
   const addsServers = request.kind === 'add' && request.specs.length === 0 && request.servers.length > 0
   if (!addsServers || lacksReconfig) return []
-  return (await import('./missing.ts')).missingForAddition(seen, request.servers, live, signal)
+  const { missingForAddition } = await import('./missing.ts')
+  return missingForAddition(seen, request.servers, live, signal)
 }
 
 const withSteps = (prepared: PreparedReconfig, next: readonly string[]): PreparedReconfig =>
@@ -175,98 +168,16 @@ export async function observeForChange(
 export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: readonly Finding[]): Change {
   const plan = planOf(work)
   if (refused !== null) return refusedChange(plan, refused, findings)
-  // The id stays that of the saved plan.
+  // The loss is added without makePlan, so that the plan keeps the id under which it was saved.
   const uncounted = 'whatever only some members have, because differences in their data are accepted'
   const loses = work.accept.includes('data-differs') ? { ...plan.loses, uncounted } : plan.loses
   return { plan: { ...plan, loses }, refused: null, findings, apply: () => applyReconfig(work) }
 }
 
-export interface CheckedPlan {
-  readonly plan: ReconfigPlan
-  readonly prechecks: readonly PreCheck[]
-  readonly refused: Refusal | null
-  readonly findings: readonly Finding[]
-  /** The members that the change removes. */
-  readonly leaving: readonly ObservedMember[]
-}
-
-/** Plans the change and runs all checks. */
-export async function planAndCheck(
-  observed: EnsembleObservation,
-  committed: CommittedConfig,
-  requested: DesiredChange,
-  { accept, strict }: Pick<ReconfigOptions, 'accept' | 'strict'>,
-  signal: AbortSignal,
-  installing?: Joining,
-): Promise<CheckedPlan> {
-  const { seen = observed, wanted = requested } = installing ?? {}
-  const accepted = new Set(accept)
-  const before = await currentStateOf(seen, committed, [])
-  const observedJoiners = await observeJoiners(joinerLines(wanted, before), seen, signal)
-  const joiners = observedJoiners.map((joiner) =>
-    installing?.pending.includes(joiner.id) ? asPending(joiner) : joiner,
-  )
-  const currentState = await currentStateOf(seen, committed, joiners)
-  const plan = planReconfig(wanted, currentState, accepted)
-  const path = plan.requests.map(({ to }) => to)
-  const final = path.at(-1) ?? pathsOf(wanted, currentState)[0]?.at(-1) ?? committed.membership
-  const leaving = new Set([...committed.membership.servers.keys()].filter((id) => !final.servers.has(id)))
-
-  const change = { committed, path, leaving, joiners }
-  const [joining, network, preflight] = await Promise.all([
-    Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, currentState))),
-    pathChecks(seen, change, accept, signal),
-    preflightChecks(
-      seen,
-      { ...change, joiners: joiners.filter((joiner) => !joiner.isPending) },
-      path.at(-1),
-      accept,
-      signal,
-    ),
-  ])
-  const moving = [...movedEntries(wanted, before)].flatMap(([id, line]) => movedChecks(id, line, currentState))
-  const servers = [...joining.flat(), ...moving].map((check) => applyStrict(check, strict))
-  const hosts = preflight.map((check) => (check.code === 'reconfig.accepted' ? check : applyStrict(check, strict)))
-  const disk = hosts.find(({ check }) => check === 'PRE7')
-  const options = { degraded: accepted.has('degraded'), mixed: accepted.has('mixed'), strict }
-  const pre = prechecks(seen, { ...change, disk }, options)
-  const checks = [...pre, ...servers, ...network, ...hosts.filter((check) => check !== disk)]
-
-  // A change in progress elsewhere also fails other checks, so only unsaved data is reported before the lock holder.
-  const refused =
-    firstRefusalIn(checks, ['refused.forgetful']) ??
-    firstRefusalIn(checks, ['refused.locked']) ??
-    firstRefusalIn(checks, PERMANENT_REFUSALS) ??
-    plan.refused ??
-    installing?.refused ??
-    firstRefusalIn(checks)
-  const findings = [...checks.flatMap(warningOf), ...seen.findings, ...(installing?.findings ?? [])]
-  const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))
-  return { plan, prechecks: checks, refused, findings, leaving: withSuccessors(removed, installing) }
-}
-
-/** The plan installs this joiner, so the response of a server at its address is ignored. */
-function asPending(joiner: JoinerObservation): JoinerObservation {
-  return { ...joiner, member: { ...joiner.member, answer: null }, isPending: true }
-}
-
-/** Refusals that waiting does not resolve. They take priority, so that a wrong joiner is not reported as lagging. */
-const PERMANENT_REFUSALS = [
-  'refused.reconfig-disabled',
-  'refused.wrong-id',
-  'refused.other-ensemble',
-  'refused.joiner-differs',
-]
-
-function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]): Refusal | null {
-  const found = checks.find(({ result, code }) => result === 'refused' && (codes?.includes(code!) ?? true))
-  return found === undefined ? null : { code: found.code!, why: precheckMessage(found), counterexample: null }
-}
-
 /** Refuses a new change while an earlier one is unfinished. */
 export async function refuseIfUnfinished({ target, sessions }: EnsembleObservation): Promise<Refusal | null> {
-  const open = (await unfinishedJournals(ensembleName(target, sessions.addresses))).at(-1)
-  return open === undefined ? null : unfinishedRefusal(open, target.flags)
+  const journal = (await unfinishedJournals(ensembleName(target, sessions.addresses))).at(-1)
+  return journal === undefined ? null : unfinishedRefusal(journal, target.flags)
 }
 
 /** The refusal for servers that have no dynamic configuration. */
@@ -274,10 +185,10 @@ export function noDynamicConfigRefusal(kind: string, seen: EnsembleObservation):
   const { name, overview, findings, target } = seen
   const plan = emptyPlan(kind, { ensemble: name }, NOTHING_TO_UNDO)
   const versions = overview.members.flatMap(({ answer }) => answer?.version ?? [])
-  const old = versions.find((version) => version.startsWith('3.4.'))
+  const oldVersion = versions.find((version) => version.startsWith('3.4.'))
   const why =
-    old === undefined
+    oldVersion === undefined
       ? `${name} is a standalone server or has no dynamic configuration. Reconfig needs a server.N entry, reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). To set what is missing, run "${enableCommand(target)}"`
-      : `${name} runs ${old}, and reconfig needs 3.5.5 or later. Upgrade, or edit the server lists and run zkops roll restart: see "zkops help add-a-member"`
+      : `${name} runs ${oldVersion}, and reconfig needs 3.5.5 or later. Upgrade, or edit the server lists and run zkops roll restart: see "zkops help add-a-member"`
   return unsavableReconfig(refusedChange(plan, refusal('not-kept', why), findings))
 }

@@ -16,20 +16,21 @@ export interface PreCheck {
   readonly code: string | null
 }
 
-function checkWith<Code extends [code?: string]>(result: PreCheck['result']) {
-  return (check: string, about: string, detail: string, ...[code]: Code): PreCheck => ({
-    check,
-    about,
-    result,
-    detail,
-    code: code ?? null,
-  })
+export function passed(check: string, about: string, detail: string): PreCheck {
+  return { check, about, result: 'passed', detail, code: null }
 }
 
-export const passed = checkWith<[]>('passed')
-export const notChecked = checkWith<[]>('not checked')
-export const refused = checkWith<[code: string]>('refused')
-export const warned = checkWith<[code: WarningCode]>('warned')
+export function notChecked(check: string, about: string, detail: string): PreCheck {
+  return { check, about, result: 'not checked', detail, code: null }
+}
+
+export function refused(check: string, about: string, detail: string, code: string): PreCheck {
+  return { check, about, result: 'refused', detail, code }
+}
+
+export function warned(check: string, about: string, detail: string, code: WarningCode): PreCheck {
+  return { check, about, result: 'warned', detail, code }
+}
 
 /** Converts a check that warned into a finding. */
 export function warningOf({ check, detail, code, result }: PreCheck): readonly Finding[] {

@@ -87,25 +87,27 @@ function checkMembersMatch(
   if (down.length > 0 && !degraded) return refused('PRE1', about, downMessages[0]!, 'refused.degraded')
 
   const responding = [...members, ...change.joiners.map(({ member }) => member)].filter(({ answer }) => answer !== null)
-  const versions = new Map(responding.flatMap((member) => [[nameOf(member), member.answer!.version] as const]))
+  const versions = new Map(responding.map((member) => [nameOf(member), member.answer!.version]))
   const releases = [...new Set([...versions.values()].filter((version) => version !== null))]
-  const old = releases
+  const oldRelease = releases
     .map(releaseOf)
     .find((release) => release !== undefined && !hasBehavior(release, 'reconfiguresSafely'))
-  if (old !== undefined) {
-    const why = `${old.name}: before 3.5.5, a membership change can hang servers or leave them with different configurations. Upgrade first (zkops roll upgrade)`
+  if (oldRelease !== undefined) {
+    const why = `${oldRelease.name}: before 3.5.5, a membership change can hang servers or leave them with different configurations. Upgrade first (zkops roll upgrade)`
     return refused('PRE1', about, why, 'refused.release')
   }
 
   const { differences, unseen, keys } = sharedDifferences(responding)
   const details = [...versions].map(([name, version]) => `${name} ${version}`).join(', ')
-  const mismatches = [...(releases.length > 1 ? [`releases differ: ${details}`] : []), ...differences]
+  const mismatches = releases.length > 1 ? [`releases differ: ${details}`, ...differences] : differences
   if (mismatches.length > 0 && !mixed) {
     const code = releases.length > 1 ? 'refused.releases-differ' : 'refused.settings-differ'
     return refused('PRE1', about, `${mismatches[0]} (to proceed anyway, pass --accept mixed)`, code)
   }
-  const accepted = [...downMessages, ...mismatches].join('; ')
-  if (accepted !== '') return warned('PRE1', about, accepted, down.length > 0 ? 'reconfig.degraded' : 'reconfig.mixed')
+  const acceptedFaults = [...downMessages, ...mismatches].join('; ')
+  if (acceptedFaults !== '') {
+    return warned('PRE1', about, acceptedFaults, down.length > 0 ? 'reconfig.degraded' : 'reconfig.mixed')
+  }
   return passed(
     'PRE1',
     about,
@@ -130,8 +132,8 @@ function checkOneLeader({ overview }: EnsembleObservation): PreCheck {
   const leaders = overview.members.filter((member) => stateOf(member) === 'leading')
   const [leader] = leaders
   if (leader === undefined) {
-    const hidden = overview.members.some((member) => ['serving', 'unknown'].includes(stateOf(member)))
-    if (hidden) return notChecked('PRE2', about, SETUP_GAPS.noLeader)
+    const hasUnknownRoles = overview.members.some((member) => ['serving', 'unknown'].includes(stateOf(member)))
+    if (hasUnknownRoles) return notChecked('PRE2', about, SETUP_GAPS.noLeader)
     return refused('PRE2', about, 'no leader was found', 'refused.no-leader')
   }
   if (leaders.length > 1) return refused('PRE2', about, `multiple leaders: ${namesOf(leaders)}`, 'refused.two-leaders')
@@ -158,24 +160,31 @@ function checkVotersInSync(seen: EnsembleObservation, change: PlannedChange): Pr
   if (followers === undefined || nonVoting === undefined) {
     return passed('PRE3', about, `${members.length} of ${members.length} remaining voters are in sync`)
   }
-  const counted = followers - nonVoting + 1
-  if (counted < members.length) {
-    const why = `the leader reports ${counted} of ${members.length} remaining voters in sync`
+  // The leader is a voter too, but does not count itself as a follower.
+  const syncedVoters = followers - nonVoting + 1
+  if (syncedVoters < members.length) {
+    const why = `the leader reports ${syncedVoters} of ${members.length} remaining voters in sync`
     return refused('PRE3', about, why, 'refused.degraded')
   }
-  return passed('PRE3', about, `the leader reports ${counted} voters and ${nonVoting} non-voting followers in sync`)
+  return passed(
+    'PRE3',
+    about,
+    `the leader reports ${syncedVoters} voters and ${nonVoting} non-voting followers in sync`,
+  )
 }
 
 function checkSameConfig({ configs, target }: EnsembleObservation, committed: CommittedConfig): PreCheck {
   const about = 'same configuration on all members'
   const reference = { ...membershipOf(committed.text.split('\n'), 'config-znode')!, version: committed.version }
-  const others = configs.filter(({ membership }) => membership?.version != null && differencesOf(membership, reference))
+  const differingConfigs = configs.filter(
+    ({ membership }) => membership?.version != null && differencesOf(membership, reference),
+  )
   const version = hex64(committed.version)
-  if (others.length > 0) {
-    const details = others
+  if (differingConfigs.length > 0) {
+    const details = differingConfigs
       .map(({ id, membership }) => `server ${id} has version ${hex64(membership!.version!)}`)
       .join(', ')
-    const lines = others.flatMap(({ id, membership }) =>
+    const lines = differingConfigs.flatMap(({ id, membership }) =>
       differencesOf(membership!, reference)!.map((line) => `; server ${id}, ${line}`),
     )
     return refused('PRE4', about, `${details} instead of ${version}${lines.join('')}`, 'refused.members-differ')
@@ -186,9 +195,9 @@ function checkSameConfig({ configs, target }: EnsembleObservation, committed: Co
     return refused('PRE4', about, why, 'refused.pending')
   }
   const unseen = configs.filter(({ membership, member }) => membership?.version == null && member.answer !== null)
-  const same = `version ${version} on ${configs.length - unseen.length} of ${configs.length} members`
-  if (unseen.length === 0) return passed('PRE4', about, same)
-  return notChecked('PRE4', about, `${same}; not reported by ${unseen.map(({ id }) => `server ${id}`).join(', ')}`)
+  const agreement = `version ${version} on ${configs.length - unseen.length} of ${configs.length} members`
+  if (unseen.length === 0) return passed('PRE4', about, agreement)
+  return notChecked('PRE4', about, `${agreement}; not reported by ${unseen.map(({ id }) => `server ${id}`).join(', ')}`)
 }
 
 const QUIET_MS = 5 * 60_000
@@ -197,16 +206,18 @@ const QUIET_REQUESTS = 10
 function checkQuiet({ overview }: EnsembleObservation): PreCheck {
   const about = 'quiet'
   const leaderUptime = overview.leader?.answer?.metrics.get('leader_uptime')
-  const waiting = overview.members.map(({ answer }) => answer?.metrics.get('outstanding_requests') ?? 0)
-  const max = Math.max(0, ...waiting)
-  if (max > QUIET_REQUESTS) return warned('PRE6', about, `${max} requests queued on a member`, 'reconfig.not-quiet')
+  const queueLengths = overview.members.map(({ answer }) => answer?.metrics.get('outstanding_requests') ?? 0)
+  const longestQueue = Math.max(0, ...queueLengths)
+  if (longestQueue > QUIET_REQUESTS) {
+    return warned('PRE6', about, `${longestQueue} requests queued on a member`, 'reconfig.not-quiet')
+  }
   if (leaderUptime === undefined) return notChecked('PRE6', about, SETUP_GAPS.noUptime)
   const seconds = Math.round(leaderUptime / 1000)
   if (leaderUptime < QUIET_MS) {
     const why = `the leader uptime is ${seconds} s: there was an election in the last 5 minutes`
     return warned('PRE6', about, why, 'reconfig.not-quiet')
   }
-  return passed('PRE6', about, `leader uptime ${seconds} s, at most ${max} outstanding requests`)
+  return passed('PRE6', about, `leader uptime ${seconds} s, at most ${longestQueue} outstanding requests`)
 }
 
 function checkLockFree({ access: { lock } }: EnsembleObservation): PreCheck {

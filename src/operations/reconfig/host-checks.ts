@@ -43,9 +43,19 @@ function executorFor(member: ObservedMember, line: ServerLine | undefined, targe
   const { address, answer } = member
   const id = idOf(member)
   if (id === null || answer === null) return undefined
-  const listed = listedExecutor(id, line, target)
-  if (listed?.exec == null && !isLocalHost(address.host)) return undefined
-  return listed ?? { id, host: address.host, exec: null, zone: null, config: null, dataDir: null, dataLogDir: null }
+  const inventoryExecutor = listedExecutor(id, line, target)
+  if (inventoryExecutor?.exec == null && !isLocalHost(address.host)) return undefined
+  return (
+    inventoryExecutor ?? {
+      id,
+      host: address.host,
+      exec: null,
+      zone: null,
+      config: null,
+      dataDir: null,
+      dataLogDir: null,
+    }
+  )
 }
 
 /** The port and directories that a member reports are used to identify its process on a shared host. */
@@ -79,13 +89,13 @@ export async function preflightChecks(
     [...committed.text.split('\n'), `version=${committed.version.toString(16)}`],
     'config-znode',
   )
-  const present = overview.members.filter((member) => before.servers.has(idOf(member) ?? -1))
+  const stays = (id: number): boolean => after.servers.has(id) && last.servers.has(id)
+  const currentMembers = overview.members.filter((member) => before.servers.has(idOf(member) ?? -1))
   const members = await Promise.all(
-    [...present, ...joiners.map(({ member }) => member)].map(async (observed): Promise<PreflightMember> => {
+    [...currentMembers, ...joiners.map(({ member }) => member)].map(async (observed): Promise<PreflightMember> => {
       const id = idOf(observed)!
       const { answer } = observed
-      const stays = after.servers.has(id) && last.servers.has(id)
-      const executor = stays ? executorFor(observed, after.lines.get(id), target) : undefined
+      const executor = stays(id) ? executorFor(observed, after.lines.get(id), target) : undefined
       return {
         id,
         answer,
@@ -108,7 +118,7 @@ export async function preflightChecks(
     members,
     restarts: [],
     signal,
-    judged: members.flatMap(({ id, answer }) => (answer && after.servers.has(id) && last.servers.has(id) ? [id] : [])),
+    judged: members.filter(({ id, answer }) => answer !== null && stays(id)).map(({ id }) => id),
     leaving: ids.filter((id) => rank(last, id) < rank(before, id)),
     joiningOrPromoted: ids.filter((id) => rank(last, id) > rank(before, id)),
     auth: credentials === null ? null : { scheme: target.auth!.scheme, credentials },
@@ -148,8 +158,8 @@ function answerChecks(
   )
 
   const checks = Object.entries(CHECKS).flatMap(([check, questions]) => {
-    const own = adjusted.filter(({ question }) => questions.includes(question))
-    return own.length === 0 ? [] : [preCheck(check, questions, own, accept)]
+    const checkAnswers = adjusted.filter(({ question }) => questions.includes(question))
+    return checkAnswers.length === 0 ? [] : [preCheck(check, questions, checkAnswers, accept)]
   })
   if (unsaved.length === 0) return checks
   return [preCheck('data files', ['data-directory'], unsaved, accept), ...checks]
@@ -190,8 +200,8 @@ function isStored({ config, dynamic, list }: NextStart, { version, text }: Commi
     if (list === undefined || running === null) return null
     return list !== null && listChange(list, running) === undefined
   }
-  const named = versionOfName(config.dynamic?.file ?? '')
-  return named !== null && BigInt(`0x${named}`) >= version && dynamic !== 'missing'
+  const fileVersion = versionOfName(config.dynamic?.file ?? '')
+  return fileVersion !== null && BigInt(`0x${fileVersion}`) >= version && dynamic !== 'missing'
 }
 
 /** POST6. A server that cannot write its dynamic file only logs an error, and starts with the old membership. */
@@ -202,7 +212,7 @@ export async function storedCheck(
   signal: AbortSignal,
 ): Promise<Check> {
   const { version, membership } = committed
-  const all = await Promise.all(
+  const results = await Promise.all(
     members.map(async (member) => {
       const id = idOf(member)!
       const survey = await surveyOf(member, executorFor(member, membership.lines.get(id), target), signal)
@@ -215,21 +225,26 @@ export async function storedCheck(
     }),
   )
 
-  const names = (result: boolean | null): string[] =>
-    all.flatMap(({ id, stored }) => (stored === result ? [`${id}`] : []))
+  const confirmedIds = results.filter((result) => result.stored === true).map(({ id }) => String(id))
+  const failedIds = results.filter((result) => result.stored === false).map(({ id }) => String(id))
+  const uncheckedIds = results.filter((result) => result.stored === null).map(({ id }) => String(id))
   const check = 'POST6 files on disk'
-  const stored = version === 0n ? 'the server list' : `version ${hex64(version)}`
-  if (names(false).length > 0) {
+  const subject = version === 0n ? 'the server list' : `version ${hex64(version)}`
+  if (failedIds.length > 0) {
     const remedy =
       version === 0n
         ? 'Restore its entries'
         : 'Make the directory of zoo.cfg writable for the server, and run zkops roll restart'
-    const detail = `${stored} was not stored by ${nameList(names(false))}, so a stop of all members would undo the change. ${remedy}`
+    const detail = `${subject} was not stored by ${nameList(failedIds)}, so a stop of all members would undo the change. ${remedy}`
     return { check, ok: false, detail }
   }
-  const done = names(true).length === 0 ? [] : [`${stored} is stored by ${nameList(names(true))}`]
-  const failure = all.find((result) => result.failure !== undefined)?.failure
+  const storedNotes = confirmedIds.length === 0 ? [] : [`${subject} is stored by ${nameList(confirmedIds)}`]
+  const failure = results.find((result) => result.failure !== undefined)?.failure
   const cause = failure === undefined ? '' : ` ${reasonText(failure)}`
-  const open = names(null).length === 0 ? [] : [`${SETUP_GAPS.noFiles} ${nameList(names(null))}${cause}`]
-  return { check, ok: open.length === 0 ? true : null, detail: [...done, ...open].join('; ') }
+  const uncheckedNotes = uncheckedIds.length === 0 ? [] : [`${SETUP_GAPS.noFiles} ${nameList(uncheckedIds)}${cause}`]
+  return {
+    check,
+    ok: uncheckedNotes.length === 0 ? true : null,
+    detail: [...storedNotes, ...uncheckedNotes].join('; '),
+  }
 }

@@ -83,29 +83,29 @@ function identityCheck(check: string, { id, line, member }: JoinerObservation, c
     const what = state === 'standalone' ? 'is standalone' : 'is the leader of another ensemble'
     return refused(check, about, `server ${id} ${what}`, 'refused.other-ensemble')
   }
-  const own = answer.membership
-  const mismatch = own === null ? undefined : configMismatch(id, own, committed)
+  const joinerConfig = answer.membership
+  const mismatch = joinerConfig === null ? undefined : configMismatch(id, joinerConfig, committed)
   if (mismatch !== undefined) return refused(check, about, mismatch.why, mismatch.code)
   const ports = differentPorts(line, answer.settings)
   if (ports !== null) return refused(check, about, `server ${id} has ${ports}`, 'refused.joiner-differs')
-  if (own === null) return notChecked(check, about, `server ${id} does not report its configuration`)
-  return passed(check, about, `server ${id} has adopted version ${hex64(own.version ?? committed.version)}`)
+  if (joinerConfig === null) return notChecked(check, about, `server ${id} does not report its configuration`)
+  return passed(check, about, `server ${id} has adopted version ${hex64(joinerConfig.version ?? committed.version)}`)
 }
 
 /** A configuration that shares an entry with the committed one is taken for an earlier version of it. */
 function configMismatch(
   id: number,
-  own: Membership,
+  joinerConfig: Membership,
   committed: CommittedConfig,
 ): Pick<Refusal, 'code' | 'why'> | undefined {
-  if (own.text === committed.text) return undefined
+  if (joinerConfig.text === committed.text) return undefined
   const lines = committed.text.split('\n')
-  const sharesEntries = own.text.split('\n').some((entry) => lines.includes(entry))
+  const sharesEntries = joinerConfig.text.split('\n').some((entry) => lines.includes(entry))
   if (!sharesEntries) {
-    const why = `server ${id} has the configuration of another ensemble, version ${hex64(own.version ?? 0n)}`
+    const why = `server ${id} has the configuration of another ensemble, version ${hex64(joinerConfig.version ?? 0n)}`
     return { code: 'refused.other-ensemble', why }
   }
-  const why = `server ${id} has a different configuration, version ${hex64(own.version ?? 0n)}: it has not adopted the ensemble's yet`
+  const why = `server ${id} has a different configuration, version ${hex64(joinerConfig.version ?? 0n)}: it has not adopted the ensemble's yet`
   return { code: 'refused.joiner-behind', why }
 }
 
@@ -115,8 +115,10 @@ function differentPorts({ addresses }: ServerLine, settings: ReadonlyMap<string,
   if (address === undefined || addresses.length > 1) return null
   const { quorumPort, electionPort } = address
   for (const [key, port] of Object.entries({ quorumPort, electionPort })) {
-    const own = settings.get(key)
-    if (own !== undefined && port !== null && own !== String(port)) return `${key} ${own}, but its entry has ${port}`
+    const reportedPort = settings.get(key)
+    if (reportedPort !== undefined && port !== null && reportedPort !== String(port)) {
+      return `${key} ${reportedPort}, but its entry has ${port}`
+    }
   }
   return null
 }
@@ -142,9 +144,9 @@ function loopbackCheck(check: string, id: number, line: ServerLine, { membership
   const about = 'address'
   const hostsOf = ({ addresses }: ServerLine): readonly string[] => addresses.map(({ host }) => host)
   const entry = unreachableLoopback([...new Map(membership.lines).set(id, line).values()]) ?? line
-  const local = hostsOf(entry).find((host) => hostKind(host) === 'loopback')
-  if (local === undefined) return passed(check, about, hostsOf(line).join(', '))
-  return warned(check, about, `server.${entry.id} uses the loopback address ${local}`, 'reconfig.loopback')
+  const loopbackHost = hostsOf(entry).find((host) => hostKind(host) === 'loopback')
+  if (loopbackHost === undefined) return passed(check, about, hostsOf(line).join(', '))
+  return warned(check, about, `server.${entry.id} uses the loopback address ${loopbackHost}`, 'reconfig.loopback')
 }
 
 /** Reads only this system property, because others may contain secrets. */

@@ -29,17 +29,17 @@ export async function observeJoiners(
   signal: AbortSignal,
 ): Promise<readonly JoinerObservation[]> {
   const { target, sessions } = context
-  const listed = new Map(memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint]))
+  const inventoryAddresses = new Map(memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint]))
   const query = async (endpoint: MemberAddress): Promise<ObservedMember> => {
     const member = await observeMember(endpoint, { ...sessions.access, signal })
-    return identifyMember(
-      listed.has(endpoint.id) || endpoint.clientPort === null ? member : withOwnPort(member),
-      sessions,
-    )
+    const isSecurePortGuessed = !inventoryAddresses.has(endpoint.id) && endpoint.clientPort !== null
+    return identifyMember(isSecurePortGuessed ? withOwnPort(member) : member, sessions)
   }
   return Promise.all(
     [...lines].map(async ([id, line]) => {
-      const [expected, ...alternatives] = listed.has(id) ? [listed.get(id)!] : candidates(id, line, context)
+      const [expected, ...alternatives] = inventoryAddresses.has(id)
+        ? [inventoryAddresses.get(id)!]
+        : candidates(id, line, context)
       const member = await query(expected!)
       if (member.answer?.id === id) return { id, line, member }
       const others = await Promise.all(alternatives.map(query))
@@ -62,13 +62,19 @@ function candidates(id: number, line: ServerLine, { target, overview }: Observat
   })
   const host = line.addresses[0]?.host ?? entryAddress.host
   const others = overview.members.filter((member) => member.answer !== null && idOf(member) !== id)
-  const claimed = new Set(others.map(({ address: endpoint }) => addressKey(endpoint)))
-  const guesses = [
-    ...(line.client === null || target.tls !== null ? target.connect.map(({ port }) => addressAt(host, port)) : []),
-    ...(target.servers.length === 0 ? target.connect.map((address) => addressAt(address.host, address.port)) : []),
-  ].filter((endpoint) => !claimed.has(addressKey(endpoint)))
-  const all = line.client === null && guesses.length > 0 ? guesses : [entryAddress, ...guesses]
-  return all.filter((endpoint, i) => all.findIndex((other) => addressKey(other) === addressKey(endpoint)) === i)
+  const claimedKeys = new Set(others.map(({ address: endpoint }) => addressKey(endpoint)))
+
+  const possibleAddresses: MemberAddress[] = []
+  const entryLacksPort = line.client === null || target.tls !== null
+  if (entryLacksPort) possibleAddresses.push(...target.connect.map(({ port }) => addressAt(host, port)))
+  if (target.servers.length === 0) {
+    possibleAddresses.push(...target.connect.map((address) => addressAt(address.host, address.port)))
+  }
+  const guesses = possibleAddresses.filter((endpoint) => !claimedKeys.has(addressKey(endpoint)))
+
+  const addresses = line.client === null && guesses.length > 0 ? guesses : [entryAddress, ...guesses]
+  const keys = addresses.map((address) => addressKey(address))
+  return addresses.filter((address, i) => keys.indexOf(addressKey(address)) === i)
 }
 
 /** An entry has only the plaintext client port, so the TLS port is assumed to be that of the other members. */
@@ -82,7 +88,7 @@ export function addressFromEntry(
   return { id, host, role: line.role, admin: { host, port: GUESSED_ADMIN_PORT }, clientPort: port, securePort }
 }
 
-/** Uses the secureClientPort that the member reports. */
+/** Uses the secureClientPort that the member reports, which is -1 if it has none. */
 function withOwnPort(member: ObservedMember): ObservedMember {
   const port = Number(member.answer?.settings.get('secureClientPort') ?? -1)
   return port > 0 ? { ...member, address: { ...member.address, securePort: port } } : member
@@ -94,35 +100,37 @@ export function addressesAfter(
   { target, overview, access }: Pick<EnsembleObservation, 'target' | 'overview' | 'access'>,
   joined: readonly JoinerObservation[] = [],
 ): readonly MemberAddress[] {
-  const known = new Map([
+  const knownAddresses = new Map([
     ...memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint] as const),
     ...overview.members.map((member) => [idOf(member), member.address] as const),
     ...joined.map(({ id, member }) => [id, member.address] as const),
   ])
   return [...membership.lines].map(([id, line]) => {
     const endpoint = addressFromEntry(id, line, target)
-    const old = known.get(id)
-    if (old === undefined) return endpoint
-    if (!isMoved(access.committed?.membership.lines.get(id), line)) return old
-    const entryHasPort = line.client !== null && (target.tls === null || old.clientPort !== null)
+    const oldAddress = knownAddresses.get(id)
+    if (oldAddress === undefined) return endpoint
+    if (!isMoved(access.committed?.membership.lines.get(id), line)) return oldAddress
+    const entryHasPort = line.client !== null && (target.tls === null || oldAddress.clientPort !== null)
     const isRunning = overview.members.some((member) => idOf(member) === id && member.answer !== null)
-    return movedAddress(old, endpoint, { entryHasPort, isRunning })
+    return movedAddress(oldAddress, endpoint, { entryHasPort, isRunning })
   })
 }
 
 /** The address of a member whose entry has changed. `endpoint` is the address that the new entry implies. */
 function movedAddress(
-  old: MemberAddress,
+  oldAddress: MemberAddress,
   endpoint: MemberAddress,
   { entryHasPort, isRunning }: { readonly entryHasPort: boolean; readonly isRunning: boolean },
 ): MemberAddress {
-  const admin = old.admin === null ? null : { host: endpoint.host, port: old.admin.port }
+  const admin = oldAddress.admin === null ? null : { host: endpoint.host, port: oldAddress.admin.port }
   if (entryHasPort) {
-    return old.host === endpoint.host && old.clientPort === endpoint.clientPort ? old : { ...endpoint, admin }
+    return oldAddress.host === endpoint.host && oldAddress.clientPort === endpoint.clientPort
+      ? oldAddress
+      : { ...endpoint, admin }
   }
   // The client ports come from zoo.cfg, so a running server stays where it answered.
-  if (isRunning || old.host === endpoint.host) return old
-  return { ...endpoint, clientPort: old.clientPort, securePort: old.securePort, admin }
+  if (isRunning || oldAddress.host === endpoint.host) return oldAddress
+  return { ...endpoint, clientPort: oldAddress.clientPort, securePort: oldAddress.securePort, admin }
 }
 
 /**
@@ -134,12 +142,12 @@ export async function identifyMember(member: ObservedMember, sessions: Pick<Sess
   const { answer } = member
   if (answer === null || !servesInEnsemble(answer.state)) return member
   // The voting view omits observers, groups and weights, so it cannot be compared with the configuration.
-  const complete = answer.membership?.from === 'voting-view' ? null : answer.membership
-  if (answer.id !== null && complete !== null) return member
-  const own = await sessions.at(member, readIdentity).catch(inconclusive)
-  if (own === null) return member
-  const membership = complete ?? own.membership ?? answer.membership
-  return { ...member, answer: { ...answer, id: answer.id ?? own.id, membership } }
+  const fullMembership = answer.membership?.from === 'voting-view' ? null : answer.membership
+  if (answer.id !== null && fullMembership !== null) return member
+  const identity = await sessions.at(member, readIdentity).catch(inconclusive)
+  if (identity === null) return member
+  const membership = fullMembership ?? identity.membership ?? answer.membership
+  return { ...member, answer: { ...answer, id: answer.id ?? identity.id, membership } }
 }
 
 async function readIdentity(session: Session) {

@@ -22,18 +22,18 @@ function sessionPort({ clientPort, securePort }: ObservedMember['address'], { tl
 /** Uses the observed configuration if it has a version, and otherwise opens a session with this member. */
 export async function configOf(member: ObservedMember, access: Access, signal: AbortSignal): Promise<MemberConfig> {
   const id = idOf(member) ?? -1
-  const seen = member.answer?.membership ?? null
-  if (seen?.version != null || member.answer === null) return { id, member, membership: seen }
+  const observedList = member.answer?.membership ?? null
+  if (observedList?.version != null || member.answer === null) return { id, member, membership: observedList }
   const { address } = member
   const port = sessionPort(address, access)
   if (port === null || member.answer.version?.startsWith('3.4.') === true) return { id, member, membership: null }
   const deadline = performance.now() + access.timeoutMs
-  const read = await configZnode({ ...access, address, deadline, signal }).catch(() => null)
+  const reply = await configZnode({ ...access, address, deadline, signal }).catch(() => null)
   signal.throwIfAborted()
-  const stored = read?.membership ?? null
+  const znodeList = reply?.membership ?? null
   // Without reconfig, only followers update the znode. A server that has led since startup keeps its snapshot's value.
-  const isZnodeStale = stored?.version === 0n && seen !== null && member.answer.state === 'leading'
-  return { id, member, membership: isZnodeStale ? { ...seen, version: 0n } : stored }
+  const isZnodeStale = znodeList?.version === 0n && observedList !== null && member.answer.state === 'leading'
+  return { id, member, membership: isZnodeStale ? { ...observedList, version: 0n } : znodeList }
 }
 
 export function newestOf(configs: readonly MemberConfig[]): Membership | null {
@@ -42,14 +42,14 @@ export function newestOf(configs: readonly MemberConfig[]): Membership | null {
 }
 
 /** The entries that only one configuration has; null if they match. A static list may have only its own client address. */
-export function differencesOf(own: Membership, committed: Membership): readonly string[] | null {
-  const areStatic = own.version === 0n && committed.version === 0n
-  const entries = areStatic ? listDifferences(own, committed) : entryDifferences(own, committed)
-  return entries.length === 0 && own.version === committed.version ? null : entries
+export function differencesOf(memberList: Membership, committed: Membership): readonly string[] | null {
+  const areStatic = memberList.version === 0n && committed.version === 0n
+  const entries = areStatic ? listDifferences(memberList, committed) : entryDifferences(memberList, committed)
+  return entries.length === 0 && memberList.version === committed.version ? null : entries
 }
 
-function entryDifferences(own: Membership, committed: Membership): readonly string[] {
-  const ownEntries = own.text.split('\n')
+function entryDifferences(memberList: Membership, committed: Membership): readonly string[] {
+  const ownEntries = memberList.text.split('\n')
   const committedEntries = committed.text.split('\n')
   return [
     ...committedEntries.filter((line) => !ownEntries.includes(line)).map((line) => `missing: ${line}`),

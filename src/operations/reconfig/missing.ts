@@ -11,6 +11,12 @@ import { checkAuthorization } from './authorised.ts'
 import { loginFlags } from './enable/superuser.ts'
 import type { EnsembleObservation } from './observe.ts'
 
+const LOCAL_SHELL = /^(sudo -n )?sh -c$/
+const SUPER_DIGEST_SETTING = /^[^#\n]*\.superDigest\s*=/m
+/** Splits a name such as zk01.example.com into its prefix, its number and its domain. */
+const NUMBERED_HOST = /^([a-z][\w-]*?)(\d+)((?:\.[\w.-]+)?)$/i
+const BARE_ID = /^(?:server\.)?(\d+)$/
+
 export interface Addition {
   readonly target: Target
   readonly live: LiveOptions
@@ -42,7 +48,7 @@ export async function missingForAddition(
     ),
   )
   const surveys = located.flatMap((member) => member?.survey ?? [])
-  const isThisHost = target.servers.some(({ exec }) => exec === null || /^(sudo -n )?sh -c$/.test(exec))
+  const isThisHost = target.servers.some(({ exec }) => exec === null || LOCAL_SHELL.test(exec))
   return additionSteps({
     target,
     live,
@@ -51,7 +57,7 @@ export async function missingForAddition(
     isEnabled,
     hasWriteAccess: isEnabled ? code !== 'refused.not-authorised' : access.writable === true,
     hasSuperuser: surveys.some(({ flags, files }) =>
-      /^[^#\n]*\.superDigest\s*=/m.test([...flags, files.config?.content].join('\n')),
+      SUPER_DIGEST_SETTING.test([...flags, files.config?.content].join('\n')),
     ),
     hasRoot: target.servers.length > 0 && !isThisHost && surveys.every(({ callerUid }) => callerUid === 0),
     preparations: [...new Set(surveys.flatMap((survey) => configDirectoryCommand(survey) ?? []))],
@@ -61,9 +67,10 @@ export async function missingForAddition(
 /** Continues the members' numbering, as from zk1, zk2 and zk3 to zk4. */
 function likelyHost(id: number, members: Addition['members']): string | undefined {
   const guesses = members.map((member) => {
-    const [, before, digits, after] = /^([a-z][\w-]*?)(\d+)((?:\.[\w.-]+)?)$/i.exec(member.host) ?? []
+    const [, prefix, digits, domain] = NUMBERED_HOST.exec(member.host) ?? []
     if (digits === undefined || !member.id) return undefined
-    return `${before}${String(Number(digits) + id - member.id).padStart(digits.length, '0')}${after}`
+    const hostNumber = Number(digits) + id - member.id
+    return `${prefix}${String(hostNumber).padStart(digits.length, '0')}${domain}`
   })
   return new Set(guesses).size === 1 ? guesses[0] : undefined
 }
@@ -76,12 +83,12 @@ function accessOf({ target, live, members, hasRoot }: Addition): { readonly step
     return { flags: targetFlags({ ...live, ...selector, sudo: true }) }
   }
   const host = members.find((member) => hostKind(member.host) === 'other')!.host
-  // An address in the environment would take precedence over the new inventory.
+  // An address in the environment would take precedence over the new inventory, unless the ensemble is named.
   const entry = { inventory: selector.inventory, ensemble: selector.ensemble ?? (selector.connect && 'main') }
   const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername, authUser, authScheme, passwordFile } = live
-  const recorded = targetFlags({ ...entry, jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername })
+  const initFlags = targetFlags({ ...entry, jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername })
   return {
-    step: `Give zkops access to the hosts: zkops init ${quoted(`ssh://${host}`)} --sudo${recorded}`,
+    step: `Give zkops access to the hosts: zkops init ${quoted(`ssh://${host}`)} --sudo${initFlags}`,
     flags: targetFlags({ ...entry, authUser, authScheme, passwordFile }),
   }
 }
@@ -113,8 +120,10 @@ export function additionSteps(addition: Addition): readonly string[] {
 /** The `reconfig add` command, with a likely host for each id that the inventory lacks. */
 function addStep({ target, members, servers }: Addition, flags: string): string {
   const entries = servers.map((server) => {
-    const id = Number(/^(?:server\.)?(\d+)$/.exec(server)?.[1])
-    const isComplete = Number.isNaN(id) || target.servers.some((listed) => listed.id === id)
+    const match = BARE_ID.exec(server)
+    if (match === null) return server
+    const id = Number(match[1])
+    const isComplete = target.servers.some((candidate) => candidate.id === id)
     return isComplete ? server : `server.${id}=${likelyHost(id, members) ?? 'HOST'}`
   })
   const naming = entries.some((entry, i) => entry !== servers[i])

@@ -4,14 +4,10 @@
  * 1. All members are queried. One session then syncs and reads the configuration, its version and ACL, the session's
  *    identities, and the lock.
  * 2. Joiners are queried separately, because one from another ensemble may have a higher configuration version.
- * 3. The journals on this machine supply the ids that earlier changes removed.
  */
 
-import { journalsOf } from '../../change/ensemble/find.ts'
-import { filterByKind, progressOf } from '../../change/ensemble/journal.ts'
 import { type LockHolder, lockHolder } from '../../change/ensemble/lock-znode.ts'
-import { canonicalServer, type ServerLine } from '../../config/ensemble.ts'
-import { type EnsembleName, ensembleName } from '../../ensemble/identity.ts'
+import type { ServerLine } from '../../config/ensemble.ts'
 import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
 import { memberAddressesOf, targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError, noQuorumHint } from '../../ensemble/outage.ts'
@@ -21,23 +17,13 @@ import type { Acl, Identity, Session } from '../../net/client/session.ts'
 import { type ObservedEnsemble, observeEnsemble } from '../../net/observe/ensemble.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
-import {
-  idOf,
-  isSynced,
-  type MemberState,
-  type ObservedMember,
-  type ObserveOptions,
-  stateOf,
-} from '../../net/observe/model.ts'
+import { idOf, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { type CurrentState, linesOf, type MemberObservation } from './current-state.ts'
 import { addressFromEntry } from './locate.ts'
 import { configOf, type MemberConfig } from './member-configs.ts'
-import { type ReconfigJournal, requestNumbers } from './plan.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess, type Sessions } from './sessions.ts'
-import { isMoved } from './wanted.ts'
 
 /** The committed configuration. */
 export interface CommittedConfig {
@@ -96,12 +82,13 @@ export async function observeReconfig(
   const members = await membersOf(observed.members, access.committed, target, options)
   const overview = overviewOf({ ...observed, members })
   const configs = await Promise.all(members.map((member) => configOf(member, sessions.access, signal)))
-  const known = sessions.restrictedTo(members)
-  const identities = await identitiesOf(known, members)
+  const memberSessions = sessions.restrictedTo(members)
+  const identities = await identitiesOf(memberSessions, members)
   const { committed } = access
-  const probed = committed === null || identities?.some(isSuper) ? {} : await probe(known, members, committed)
-  const fullAccess = { ...access, identities, ...probed }
-  return { name: targetName(target), target, sessions: known, overview, access: fullAccess, configs, findings }
+  const needsProbes = committed !== null && !identities?.some(isSuper)
+  const probeResults = needsProbes ? await probe(memberSessions, members, committed) : {}
+  const fullAccess = { ...access, identities, ...probeResults }
+  return { name: targetName(target), target, sessions: memberSessions, overview, access: fullAccess, configs, findings }
 }
 
 /** Extends a session error with the cause of the outage, as inferred from the members' responses. */
@@ -112,7 +99,8 @@ function withOutage(error: unknown, observed: ObservedEnsemble, target: Target):
     return new ZkopsError(error.code, message, { hint, cause: error })
   }
   const states = new Set(observed.members.map(stateOf))
-  if (states.size !== 2 || !states.has('looking') || !states.has('down')) return error
+  const lacksQuorum = states.size === 2 && states.has('looking') && states.has('down')
+  if (!lacksQuorum) return error
   return new ZkopsError(error.code, `no quorum was found: ${error.message}`, {
     hint: noQuorumHint(observed),
     cause: error,
@@ -133,7 +121,7 @@ async function probe(
 ): Promise<Pick<Access, 'writable' | 'enabled'>> {
   const writable = await sessions.with(probeWriteAccess)
   if (writable !== false) return { writable }
-  const others = !sessions.hasLogin ? [] : members.filter(({ answer }) => answer !== null)
+  const others = sessions.hasLogin ? members.filter(({ answer }) => answer !== null) : []
   const results = await Promise.all(others.map((member) => sessions.at(member, probeWriteAccess).catch(inconclusive)))
   if (results.includes(true)) return { writable: true }
   return { writable, enabled: await sessions.with((session) => probeReconfigEnabled(session, version)) }
@@ -148,26 +136,28 @@ async function membersOf(
 ): Promise<readonly ObservedMember[]> {
   if (committed === null) return observed
   const { lines } = committed.membership
-  const known = observed.filter((member) => lines.has(idOf(member) ?? -1))
-  const missing = [...lines].filter(([id]) => !known.some((member) => idOf(member) === id))
-  const found = await Promise.all(
-    missing.map(([id, line]) => observeMember(addressFromEntry(id, line, target), options)),
+  const observedMembers = observed.filter((member) => lines.has(idOf(member) ?? -1))
+  const missingLines = [...lines].filter(([id]) => !observedMembers.some((member) => idOf(member) === id))
+  const discoveredMembers = await Promise.all(
+    missingLines.map(([id, line]) => observeMember(addressFromEntry(id, line, target), options)),
   )
-  return [...known, ...found].sort((a, b) => idOf(a)! - idOf(b)!)
+  return [...observedMembers, ...discoveredMembers].sort((a, b) => idOf(a)! - idOf(b)!)
 }
 
 async function readAccess(session: Session): Promise<Access> {
   const committed = await readCommittedConfig(session)
-  const read = committed && (await session.acl(CONFIG).catch(ignoreCodes('server.no-auth', 'server.no-node')))
-  return { committed, acl: read?.acl ?? null, identities: null, lock: await lockHolder(session) }
+  const aclReply =
+    committed === null ? undefined : await session.acl(CONFIG).catch(ignoreCodes('server.no-auth', 'server.no-node'))
+  return { committed, acl: aclReply?.acl ?? null, identities: null, lock: await lockHolder(session) }
 }
 
 /** Syncs first, to see all earlier commits. Null if none is stored: 3.4, standalone, or reconfigEnabled=false. */
 export async function readCommittedConfig(session: Session): Promise<CommittedConfig | null> {
   await session.sync('/')
   const config = await session.config().catch(ignoreCodes('server.no-node', 'server.answer'))
-  const text = config && membershipOf(config.text.split('\n'), 'config-znode')?.text
-  if (config === undefined || text === undefined) return null
+  if (config === undefined) return null
+  const text = membershipOf(config.text.split('\n'), 'config-znode')?.text
+  if (text === undefined) return null
   return { version: config.version, membership: parseMembership(text.split('\n')), text }
 }
 
@@ -185,80 +175,3 @@ async function identitiesOf(sessions: Sessions, members: readonly ObservedMember
 }
 
 export const isSuper = ({ scheme }: Identity): boolean => scheme === 'super'
-
-/** The lag allowed for a joiner, which is queried slightly later than the leader. */
-const MAX_JOINER_LAG_TXNS = 1000n
-
-/** Builds the planner's input. */
-export async function currentStateOf(
-  { name, target, overview, sessions }: EnsembleObservation,
-  committed: CommittedConfig,
-  joiners: readonly JoinerObservation[],
-): Promise<CurrentState> {
-  const { version, membership, text } = committed
-  const leader = overview.leader?.answer?.zxid ?? null
-  const members = overview.members.map((member) => [idOf(member)!, toMemberObservation(member)] as const)
-  const joining = joiners.map(({ id, member, isPending }): [number, MemberObservation] => {
-    if (isPending) return [id, { runs: true, synced: true, connectedAs: 'follower' }]
-    const seen = toMemberObservation(member)
-    const zxid = member.answer?.zxid ?? null
-    const behind = leader !== null && zxid !== null && leader - zxid > MAX_JOINER_LAG_TXNS
-    const hasSameConfig = member.answer?.membership?.text === text || member.answer?.membership == null
-    return [id, { ...seen, synced: seen.synced && hasSameConfig && !behind }]
-  })
-  return {
-    ensemble: name,
-    version,
-    membership,
-    seen: new Map([...members, ...joining]),
-    ...(await historyOf(ensembleName(target, sessions.addresses), joiners)),
-    tlsOnly:
-      sessions.access.tls !== null &&
-      [...membership.lines.values()].every((line) => !line.client && !line.secureClient),
-    flags: target.flags,
-  }
-}
-
-const CONNECTED_AS: Readonly<Partial<Record<MemberState, MemberObservation['connectedAs']>>> = {
-  leading: 'leader',
-  following: 'follower',
-  serving: 'follower',
-  observing: 'observer',
-}
-
-function toMemberObservation(member: ObservedMember): MemberObservation {
-  const state = stateOf(member)
-  const connectedAs = CONNECTED_AS[state] ?? null
-  return {
-    runs: state !== 'down',
-    synced: connectedAs !== null && (isSynced(member) || state === 'serving'),
-    connectedAs,
-  }
-}
-
-/** Finds the joiners that are former members, according to the journals on this machine. */
-async function historyOf(
-  ensemble: EnsembleName,
-  joiners: readonly JoinerObservation[],
-): Promise<Pick<CurrentState, 'retired' | 'returning'>> {
-  if (joiners.length === 0) return { retired: new Set() }
-  const journals = filterByKind<ReconfigJournal>('reconfig', await journalsOf(ensemble))
-  const pastEntries = journals.flatMap((journal) => {
-    const { done } = progressOf(journal)
-    const [initial = [], ...later] = journal.plan.base.memberships
-    const requests = requestNumbers(journal)
-    return [...initial, ...later.filter((_, i) => done.has(requests[i]!)).flat()]
-  })
-  const retired = new Set<number>()
-  const returning = new Set<number>()
-  for (const { id, line } of joiners) {
-    const former = pastEntries.flatMap((entry) =>
-      entry.startsWith(`server.${id}=`) ? [...linesOf([entry]).values()] : [],
-    )
-    if (former.some((old) => peersOf(old) !== peersOf(line))) retired.add(id)
-    if (former.length > 0 && !isMoved(former.at(-1), line)) returning.add(id)
-  }
-  return { retired, returning }
-}
-
-const peersOf = (line: ServerLine): string => canonicalServer({ ...line, role: 'participant', client: null })

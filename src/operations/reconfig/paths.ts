@@ -1,4 +1,5 @@
 /* Pre-checks of the network paths between the members that must form a quorum after a membership change. */
+
 import { normalizeHost, type ServerLine } from '../../config/ensemble.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
@@ -22,6 +23,7 @@ import {
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { reach } from '../../net/reach.ts'
 import type { Executor } from '../../net/remote/command.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { notChecked, type PreCheck, passed, refused } from './check-result.ts'
@@ -41,46 +43,63 @@ export async function pathChecks(
   const after = path.at(-1)
   if (after === undefined) return []
   const { target, overview } = seen
-  const observed = [...joiners.map(({ member }) => member), ...overview.members]
-  const unchecked = new Map<number, string>()
-  const moved = (id: number): readonly PortKind[] => movedPorts(before.lines.get(id), after.lines.get(id)!)
-  const members = [...after.lines].flatMap(([id, line]): PathMember | [] => {
-    const member = observed.find((candidate) => idOf(candidate) === id)
-    const isPending = joiners.some((joiner) => joiner.id === id && joiner.isPending)
-    if (!isPending && member?.answer == null) {
-      if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
-      return []
-    }
-    const open: readonly PortKind[] = stateOf(member!) === 'leading' ? ['election', 'quorum'] : ['election']
-    const executor = executorOf(listedExecutor(id, line, target))
-    return {
-      id,
-      votes: line.role === 'participant',
-      listening: isPending ? [] : open.filter((port) => !moved(id).includes(port)),
-      electionPort: isPending ? undefined : ((before.lines.get(id) ?? line).addresses[0]?.electionPort ?? undefined),
-      assumed: false,
-      executor,
-      addressesOf: (serverId) => after.lines.get(serverId)!.addresses,
-      hasChanged: (serverId) => !isPending && (!before.lines.has(serverId) || moved(serverId).length > 0),
-      nextConfig: () => readConfig(executor, signal),
-    }
-  })
+  const { members, unchecked } = futureMembers(seen, joiners, before, after, signal)
 
-  const changes = ({ id }: PathMember): boolean =>
-    before.servers.get(id) !== after.servers.get(id) || moved(id).length > 0
+  const movedPortsOf = (id: number): readonly PortKind[] => movedPorts(before.lines.get(id), after.lines.get(id)!)
+  const isChanged = ({ id }: PathMember): boolean =>
+    before.servers.get(id) !== after.servers.get(id) || movedPortsOf(id).length > 0
   // After a handover, observers have to connect to the new leader.
   const handover = overview.leader !== null && after.servers.get(idOf(overview.leader)!) !== 'participant'
   const needs = (from: PathMember, to: PathMember): boolean => {
-    if (from.votes && (to.votes || changes(to))) return true
-    return to.votes && (handover || changes(from))
+    if (from.votes && (to.votes || isChanged(to))) return true
+    return to.votes && (handover || isChanged(from))
   }
   const report = await probePaths(members, { needs, timeoutMs: target.timeoutMs, signal })
 
   const fullReport = { ...report, unchecked: new Map([...report.unchecked, ...unchecked]) }
-  const running = joiners.filter(({ id }) => members.some((member) => member.id === id))
-  const checks = await Promise.all(running.map((joiner) => joinerCheck(joiner, fullReport, target, signal)))
-  checks.push(memberCheck(fullReport, new Set(running.map(({ id }) => id))), ...nameChecks(report))
+  const probedJoiners = joiners.filter(({ id }) => members.some((member) => member.id === id))
+  const checks = await Promise.all(probedJoiners.map((joiner) => joinerCheck(joiner, fullReport, target, signal)))
+  checks.push(memberCheck(fullReport, new Set(probedJoiners.map(({ id }) => id))), ...nameChecks(report))
   return checks.map((check) => applyAccepted(check, accept))
+}
+
+/** The members of `after` that can be probed, and for each other voter the reason why it cannot. */
+function futureMembers(
+  { target, overview }: Pick<EnsembleObservation, 'target' | 'overview'>,
+  joiners: readonly JoinerObservation[],
+  before: ParsedMembership,
+  after: ParsedMembership,
+  signal: AbortSignal,
+): { readonly members: readonly PathMember[]; readonly unchecked: ReadonlyMap<number, string> } {
+  const observed = [...joiners.map(({ member }) => member), ...overview.members]
+  const unchecked = new Map<number, string>()
+  const movedPortsOf = (id: number): readonly PortKind[] => movedPorts(before.lines.get(id), after.lines.get(id)!)
+  const members: PathMember[] = []
+  for (const [id, line] of after.lines) {
+    const member = observed.find((candidate) => idOf(candidate) === id)
+    const isPending = joiners.some((joiner) => joiner.id === id && joiner.isPending)
+    if (!isPending && member?.answer == null) {
+      if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
+      continue
+    }
+    const openPorts: readonly PortKind[] = stateOf(member!) === 'leading' ? ['election', 'quorum'] : ['election']
+    const executor = executorOf(listedExecutor(id, line, target))
+    const currentLine = before.lines.get(id) ?? line
+    const electionPort = currentLine.addresses[0]?.electionPort ?? undefined
+    members.push({
+      id,
+      votes: line.role === 'participant',
+      listening: isPending ? [] : openPorts.filter((port) => !movedPortsOf(id).includes(port)),
+      electionPort: isPending ? undefined : electionPort,
+      assumed: false,
+      executor,
+      addressesOf: (serverId) => after.lines.get(serverId)!.addresses,
+      hasChanged: (serverId) => !isPending && (!before.lines.has(serverId) || movedPortsOf(serverId).length > 0),
+      nextConfig: () => readConfig(executor, signal),
+    })
+  }
+
+  return { members, unchecked }
 }
 
 /** Turns a refusal into a warning if its risk is accepted, and otherwise names the flag that accepts it. */
@@ -108,8 +127,8 @@ function movedPorts(old: ServerLine | undefined, line: ServerLine): readonly Por
 
 /** A server that the inventory does not list is reached like the others, if they share one `exec` with `{host}`. */
 export function listedExecutor(id: number, line: ServerLine | undefined, { servers }: Target): Executor | undefined {
-  const listed = servers.find((server) => server.id === id)
-  if (listed !== undefined) return listed
+  const inventoryServer = servers.find((server) => server.id === id)
+  if (inventoryServer !== undefined) return inventoryServer
   const addresses = line?.addresses ?? []
   const [exec, ...others] = new Set(servers.map((server) => server.exec))
   if (others.length > 0 || !exec?.includes('{host}') || addresses.length === 0) return undefined
@@ -119,7 +138,7 @@ export function listedExecutor(id: number, line: ServerLine | undefined, { serve
 async function readConfig(executor: Executor | null, signal: AbortSignal): Promise<Uint8Array | null> {
   if (executor?.config == null) return null
   const bytes = await memberHost(executor.exec, executor, signal).read(executor.config).catch(nullOnFailure)
-  return typeof bytes === 'string' ? null : bytes
+  return bytes === 'missing' || bytes === 'denied' ? null : bytes
 }
 
 async function joinerCheck(
@@ -150,8 +169,8 @@ async function joinerCheck(
 function memberCheck({ passed: links, faults, unchecked }: PathReport, joiners: ReadonlySet<number>): PreCheck {
   const check = 'network'
   const about = 'quorum and election ports between the members'
-  const own = faults.filter(({ from, to }) => !joiners.has(from) && !joiners.has(to))
-  if (own.length > 0) return refused(check, about, faultsText(own), 'refused.blocked-path')
+  const memberFaults = faults.filter(({ from, to }) => !joiners.has(from) && !joiners.has(to))
+  if (memberFaults.length > 0) return refused(check, about, faultsText(memberFaults), 'refused.blocked-path')
   const uncheckedMembers = [...unchecked].filter(([id]) => !joiners.has(id))
   if (uncheckedMembers.length > 0) return notChecked(check, about, `not probed from ${uncheckedText(uncheckedMembers)}`)
   const count = links.filter(({ from, to }) => !joiners.has(Number(from)) && !joiners.has(Number(to))).length

@@ -28,7 +28,8 @@ import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
 import type { InstallRecord } from './install.ts'
-import { type Acceptable, type Accepted, refusedPath, refusedRequest } from './refusals.ts'
+import { refusedPath } from './path-refusals.ts'
+import { type Acceptable, type Accepted, refusedRequest } from './refusals.ts'
 import { argumentsOf, type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
 
 export type { Acceptable } from './refusals.ts'
@@ -99,9 +100,11 @@ function undoOf(undoRequest: UndoRequest, currentState: CurrentState, path: Path
   const afterHandover = (member: MemberObservation): MemberObservation =>
     accepted.has('leader') && member.connectedAs === 'leader' ? { ...member, connectedAs: 'follower' } : member
   const seen = new Map([...currentState.seen].map(([id, member]) => [id, afterHandover(member)]))
-  const [sole, ...others] = votersOf(path.at(-1)!)
-  if (others.length === 0) seen.set(sole!, { runs: true, synced: true, connectedAs: 'leader' })
+  const [firstVoter, ...otherVoters] = votersOf(path.at(-1)!)
+  if (otherVoters.length === 0) seen.set(firstVoter!, { runs: true, synced: true, connectedAs: 'leader' })
   const stateAfter: CurrentState = { ...currentState, membership: path.at(-1)!, seen }
+
+  // Plan the undo repeatedly, each time accepting the risk for which it was refused.
   const accept = new Set<Acceptable>()
   for (;;) {
     const { refused } = choosePath(undoRequest, stateAfter, accept)
@@ -120,16 +123,15 @@ function choosePath(wanted: DesiredChange, currentState: CurrentState, accept: A
   let refused = refusedRequest(wanted, currentState, accept)
   if (refused !== undefined) return { refused }
   for (const path of pathsOf(wanted, currentState)) {
-    const invalid =
-      refusedPath(path, currentState, accept) ??
-      (accept.has('unsafe') ? undefined : unsafeRefusal(path, currentState, accept))
-    if (invalid === undefined) return { path }
-    refused ??= invalid
+    const pathRefusal = refusedPath(path, currentState, accept) ?? unsafeRefusal(path, currentState, accept)
+    if (pathRefusal === undefined) return { path }
+    refused ??= pathRefusal
   }
   return { refused: refused! }
 }
 
 function unsafeRefusal(path: Path, currentState: CurrentState, accept: Accepted): Refusal | undefined {
+  if (accept.has('unsafe')) return undefined
   const { membership } = currentState
   // Two voters tolerate no failure, a risk that `--accept two-voters` explicitly allows.
   const allowsTwoVoters = accept.has('two-voters') && path.some((step) => votersOf(step).length === 2)
@@ -157,14 +159,14 @@ function membersDown(path: Path, { membership, seen }: CurrentState) {
 
 function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[] {
   return path.flatMap((to, i): readonly ReconfigStep[] => {
-    const before = path[i - 1] ?? from
+    const before = i === 0 ? from : path[i - 1]!
     const leaving = [...before.servers.keys()].filter((id) => !to.servers.has(id))
     const joining = [...to.servers.keys()].filter(
       (id) => !before.servers.has(id) || lineOf(before, id) !== lineOf(to, id),
     )
-    const grouped = isHierarchical(before) || isHierarchical(to)
+    const hasGroups = isHierarchical(before) || isHierarchical(to)
     // Servers reject an entry without a client address in an incremental request.
-    if (grouped || joining.some((id) => to.lines.get(id)!.client === null)) {
+    if (hasGroups || joining.some((id) => to.lines.get(id)!.client === null)) {
       const members = entriesOf(to).join(',')
       return members === entriesOf(before).join(',') ? [] : [{ joining: null, leaving: null, members, to }]
     }

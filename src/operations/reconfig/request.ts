@@ -68,12 +68,12 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
     const outcome = await send(step, version, context)
     mayBeApplied ||= outcome !== 'not-applied'
 
-    const now = await pollUntil(until, signal, readBack, (committed) => committed !== null)
-    if (now !== null && sameMembership(now.membership, step.to)) return now
-    if (now !== null && now.version !== version) {
-      throw mayBeApplied ? concurrentChangeError(now, flags) : versionChangedError(now, version)
+    const currentConfig = await pollUntil(until, signal, readBack, (committed) => committed !== null)
+    if (currentConfig !== null && sameMembership(currentConfig.membership, step.to)) return currentConfig
+    if (currentConfig !== null && currentConfig.version !== version) {
+      throw mayBeApplied ? concurrentChangeError(currentConfig, flags) : versionChangedError(currentConfig, version)
     }
-    if (clock.now() > until) throw await timeoutError(now, context)
+    if (clock.now() > until) throw await timeoutError(currentConfig, context)
     await clock.sleep(RETRY_MS, signal)
   }
 }
@@ -105,15 +105,15 @@ async function timeoutError(committed: CommittedConfig | null, context: RequestC
 }
 
 export function versionChangedError({ version, membership }: CommittedConfig, planned: bigint): ZkopsError {
-  const now = `another client changed the membership: the committed version is now ${hex64(version)}, but the plan expects ${hex64(planned)}`
-  return new ZkopsError('refused.moved', now, {
+  const message = `another client changed the membership: the committed version is now ${hex64(version)}, but the plan expects ${hex64(planned)}`
+  return new ZkopsError('refused.moved', message, {
     hint: `Plan again. Current members: ${entriesOf(membership).join(' ')}`,
   })
 }
 
 function concurrentChangeError({ version, membership }: CommittedConfig, flags: string): ZkopsError {
-  const now = `another client is changing the membership: the committed version ${hex64(version)} is not the requested membership`
-  return new ZkopsError('stopped.moved', now, {
+  const message = `another client is changing the membership: the committed version ${hex64(version)} is not the requested membership`
+  return new ZkopsError('stopped.moved', message, {
     hint: `Abort this change (zkops reconfig abort${flags}), and plan again from the current membership: ${entriesOf(membership).join(' ')}`,
   })
 }
@@ -142,7 +142,7 @@ function undecidedError(version: bigint, flags: string): ZkopsError {
 }
 
 /** The meaning of each PrepRequestProcessor error, in the order of the leader's checks. */
-const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, what: string, hint: string]>> = {
+const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, message: string, hint: string]>> = {
   'server.reconfig-disabled': [
     'reconfig-disabled',
     'the leader rejects membership changes: it runs without reconfigEnabled=true',
@@ -182,8 +182,8 @@ const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, w
 
 function explainRejection(error: unknown, flags: string): unknown {
   if (!(error instanceof ZkopsError)) return error
-  const answer = REJECTIONS[error.code]
-  if (answer === undefined) return error
-  const [code, what, hint] = answer
+  const rejection = REJECTIONS[error.code]
+  if (rejection === undefined) return error
+  const [code, what, hint] = rejection
   return new ZkopsError(`refused.${code}`, what, { hint: hint.replace('{flags}', () => flags), cause: error })
 }

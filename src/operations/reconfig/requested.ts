@@ -21,6 +21,9 @@ export type Request =
   | { readonly kind: 'apply'; readonly entries: readonly string[] }
   | { readonly kind: 'scale'; readonly voters: number; readonly joiners: readonly string[] }
 
+const ID_OF_ENTRY = /^(?:server\.)?(\d+)=/
+const ID_WITH_ROLE = /^((?:server\.)?\d+)(?::(participant|observer))?$/i
+
 type InventoryServers = Pick<Target, 'servers'>
 
 /** Throws `usage` for an argument that is neither an id nor an entry, or an id that is not in the inventory. */
@@ -31,7 +34,7 @@ export function resolveRequest(
   accept: Iterable<string> = [],
 ): DesiredChange {
   // An empty shell variable also leaves a final semicolon, so removing a client address needs consent.
-  const complete = (entry: string): string =>
+  const completeEntry = (entry: string): string =>
     entry.endsWith(';') && [...accept].includes('no-client-part')
       ? entry.slice(0, -1)
       : entryOf(entry, membership, target)
@@ -54,7 +57,7 @@ export function resolveRequest(
         server: movedEntry(parseServerId(request.id), normalizeEntry(request.spec), membership),
       }
     case 'apply':
-      return { kind: 'apply', entries: splitValues(request.entries).map(complete) }
+      return { kind: 'apply', entries: splitValues(request.entries).map(completeEntry) }
     case 'scale':
       return { ...request, joiners: joinersOf(splitValues(request.joiners), membership, target) }
   }
@@ -67,9 +70,9 @@ export function unlistedId(
   { servers }: InventoryServers,
 ): number | undefined {
   if (request.kind !== 'add' || request.specs.length > 0) return undefined
-  const ids = splitValues(request.servers).flatMap((argument) =>
-    ID_OF_ENTRY.test(argument) ? [] : [parseServerId(argument)],
-  )
+  const ids = splitValues(request.servers)
+    .filter((argument) => !ID_OF_ENTRY.test(argument))
+    .map(parseServerId)
   return ids.find((id) => !lines.has(id) && !servers.some((server) => server.id === id))
 }
 
@@ -87,23 +90,24 @@ function entriesToAdd(
 ): readonly string[] {
   const servers = splitValues(request.servers)
   const specs = splitValues(request.specs)
-  const named = specs.filter((spec) => ID_OF_ENTRY.test(spec))
-  const bare = specs.filter((spec) => !ID_OF_ENTRY.test(spec))
-  if (bare.length > 0 && (specs.length > 1 || servers.length !== 1)) {
-    throw new ZkopsError('usage', `--spec ${bare[0]} has no server id`, {
+  const namedSpecs = specs.filter((spec) => ID_OF_ENTRY.test(spec))
+  const bareSpecs = specs.filter((spec) => !ID_OF_ENTRY.test(spec))
+  if (bareSpecs.length > 0 && (specs.length > 1 || servers.length !== 1)) {
+    throw new ZkopsError('usage', `--spec ${bareSpecs[0]} has no server id`, {
       hint: "Write it as --spec 'server.4=host:2888:3888;2181'.",
     })
   }
-  const own = new Map(named.map((spec) => [Number(ID_OF_ENTRY.exec(spec)![1]), spec]))
+  const unusedSpecs = new Map(namedSpecs.map((spec) => [Number(ID_OF_ENTRY.exec(spec)![1]), spec]))
   const lines = servers.map((server) => {
     if (ID_OF_ENTRY.test(server)) return server
     const id = parseServerId(server)
-    const spec = own.get(id) ?? (bare.length === 0 ? undefined : `server.${id}=${bare[0]}`)
-    own.delete(id)
-    return spec ?? lineOf(server, membership, target)
+    const namedSpec = unusedSpecs.get(id)
+    unusedSpecs.delete(id)
+    if (namedSpec !== undefined) return namedSpec
+    return bareSpecs.length > 0 ? `server.${id}=${bareSpecs[0]}` : lineOf(server, membership, target)
   })
-  const all = [...lines, ...own.values()]
-  if (all.length > 0) return all
+  const entries = [...lines, ...unusedSpecs.values()]
+  if (entries.length > 0) return entries
   throw new ZkopsError('usage', 'no server to add was specified', {
     missing: 'argument',
     hint: "Pass its id or entry, for example: zkops reconfig add 'server.4=zk4:2888:3888;2181'.",
@@ -112,7 +116,7 @@ function entriesToAdd(
 
 /** Expands `4` and `4:observer` to entries. A member keeps its client address. Groups and weights are unchanged. */
 function entryOf(entry: string, membership: ParsedMembership, target: InventoryServers): string {
-  const [, id, role] = /^((?:server\.)?\d+)(?::(participant|observer))?$/i.exec(entry) ?? []
+  const [, id, role] = ID_WITH_ROLE.exec(entry) ?? []
   if (id === undefined) return ID_OF_ENTRY.test(entry) ? withClient(entry, membership) : entry
   const text = lineOf(id, membership, target)
   if (role === undefined) return text
@@ -129,12 +133,10 @@ function withClient(entry: string, { lines }: ParsedMembership): string {
   return `server.${id}=${canonicalServer({ ...line, client, secureClient })}`
 }
 
-const ID_OF_ENTRY = /^(?:server\.)?(\d+)=/
-
 /** Throws `usage` for an invalid number of voters. */
 export function parseVoterCount(text: string): number {
-  const voters = /^\d{1,3}$/.test(text) ? Number(text) : 0
-  if (voters >= 1 && voters <= MAX_SERVER_ID) return voters
+  const voters = Number(text)
+  if (/^\d{1,3}$/.test(text) && voters >= 1 && voters <= MAX_SERVER_ID) return voters
   throw new ZkopsError('usage', `invalid number of voters "${text}": expected 1 to ${MAX_SERVER_ID}`)
 }
 
@@ -144,8 +146,8 @@ function lineOf(text: string, { lines }: ParsedMembership, { servers }: Inventor
   const id = parseServerId(text)
   const member = lines.get(id)
   if (member !== undefined) return `server.${id}=${canonicalServer(member)}`
-  const known = servers.find((server) => server.id === id)
-  if (known !== undefined) return `server.${id}=${serverLineOf(known, lines.values())}`
+  const inventoryServer = servers.find((server) => server.id === id)
+  if (inventoryServer !== undefined) return `server.${id}=${serverLineOf(inventoryServer, lines.values())}`
   throw unknownAddressError(id, [])
 }
 

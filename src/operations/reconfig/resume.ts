@@ -21,11 +21,11 @@ import {
   noDynamicConfigRefusal,
   observeForChange,
   type PreparedReconfig,
-  planAndCheck,
   type ReconfigOptions,
   unsavableReconfig,
   withJoining,
 } from './change.ts'
+import { planAndCheck } from './checked-plan.ts'
 import { entriesOf, sameMembership } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
 import type { EnsembleObservation } from './observe.ts'
@@ -78,30 +78,35 @@ export async function planResume(
   const running = runningRefusal(journal)
   if (running !== null) return refusedResume(running)
   const memberships = journal.plan.base.memberships.map(parseMembership)
-  const done = memberships.findLastIndex((membership) => sameMembership(membership, committed.membership))
-  if (done < 0) {
+  const appliedCount = memberships.findLastIndex((membership) => sameMembership(membership, committed.membership))
+  if (appliedCount < 0) {
     const why = `version ${hex64(committed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort${seen.target.flags}" and plan again`
     return refusedResume(refusal('moved', why))
   }
 
-  const { accept: saved, stop = false, install: earlier } = journal.data
-  const accept = [...new Set([...options.accept, ...saved])]
-  const remaining = memberships.slice(Math.min(done + 1, memberships.length - 1))
+  const { accept: recordedRisks, stop = false, install: installRecord } = journal.data
+  const accept = [...new Set([...options.accept, ...recordedRisks])]
+  const isComplete = appliedCount === memberships.length - 1
+  // A complete change keeps its final membership as the target.
+  const remaining = memberships.slice(isComplete ? appliedCount : appliedCount + 1)
   const wanted = { kind: 'resume', memberships: remaining.map(entriesOf) } as const
-  const install = earlier && { waitMs: options.waitMs ?? earlier.waitMs, progress: options.progress ?? noProgress }
-  const joining = await joiningOf(seen, wanted, { ...options, accept, install }, context.signal, earlier)
+  const install =
+    installRecord === undefined
+      ? undefined
+      : { waitMs: options.waitMs ?? installRecord.waitMs, progress: options.progress ?? noProgress }
+  const joining = await joiningOf(seen, wanted, { ...options, accept, install }, context.signal, installRecord)
   const leaving = withSuccessors(await leavingOf(memberships, seen, context.signal), joining)
   const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
 
-  const resumed = { journal, done }
-  const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
-  if (done === memberships.length - 1) {
+  const resumed = { journal, done: appliedCount }
+  const commonWork = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
+  if (isComplete) {
     const draft = emptyPlan(KIND, origin, undo)
-    return unsavableReconfig(changeOf(withJoining({ ...base, draft, requests: [] }, joining), null, findings))
+    return unsavableReconfig(changeOf(withJoining({ ...commonWork, draft, requests: [] }, joining), null, findings))
   }
   const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal, joining)
   const draft = { ...planned.plan.plan, kind: KIND, undo }
-  const work = withJoining({ ...base, draft, requests: planned.plan.requests }, joining)
+  const work = withJoining({ ...commonWork, draft, requests: planned.plan.requests }, joining)
   return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
 }
 

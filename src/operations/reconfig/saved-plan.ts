@@ -10,12 +10,12 @@ import {
   noDynamicConfigRefusal,
   observeForChange,
   type PreparedReconfig,
-  planAndCheck,
   type ReconfigOptions,
   refuseIfUnfinished,
   unsavableReconfig,
   workOf,
 } from './change.ts'
+import { planAndCheck } from './checked-plan.ts'
 import type { ReconfigBase } from './plan.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
@@ -49,16 +49,16 @@ export async function prepareSaved(
   options: Omit<ReconfigOptions, 'request' | 'accept'>,
   context: LiveContext,
 ): Promise<PreparedReconfig> {
-  const { wanted, accept, stop, plan: reviewed } = saved
+  const { wanted, accept, stop, plan: reviewedPlan } = saved
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
-  if (committed === null) return noDynamicConfigRefusal(reviewed.kind, seen)
+  if (committed === null) return noDynamicConfigRefusal(reviewedPlan.kind, seen)
   const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
   const { plan } = planned.plan
-  const changed = changesIn(reviewed.base, plan.base)
-  const why = `the ensemble has changed since the plan was saved: ${changed.join('; ')}. Plan again`
+  const differences = changesIn(reviewedPlan.base, plan.base)
+  const why = `the ensemble has changed since the plan was saved: ${differences.join('; ')}. Plan again`
   const refused =
-    changed.length > 0
+    differences.length > 0
       ? refusal('base-changed', why)
       : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
   const work = await workOf(seen, committed, planned, { accept, stop }, context.signal)
@@ -78,7 +78,9 @@ function changesIn(before: ReconfigBase, after: ReconfigBase): readonly string[]
   const differ = (key: string) => text(before, key) !== text(after, key)
   const ids = (base: ReconfigBase, key: 'down' | 'behind') => base[key].join(', ') || 'none'
   const changes: string[] = []
-  if (differ('version')) changes.push(`the version was ${plain(before.version)} and is now ${plain(after.version)}`)
+  if (differ('version')) {
+    changes.push(`the version was ${versionText(before.version)} and is now ${versionText(after.version)}`)
+  }
   if (differ('memberships')) changes.push(membershipDiffText(before.memberships[0]!, after.memberships[0]!))
   for (const key of ['down', 'behind'] as const) {
     if (differ(key)) changes.push(`${key}: was ${ids(before, key)}, now ${ids(after, key)}`)
@@ -86,7 +88,7 @@ function changesIn(before: ReconfigBase, after: ReconfigBase): readonly string[]
   return changes
 }
 
-const plain = (version: unknown): string => JSON.parse(plainText(version))
+const versionText = (version: unknown): string => JSON.parse(plainText(version))
 
 function membershipDiffText(before: readonly string[], after: readonly string[]): string {
   const added = after.filter((entry) => !before.includes(entry))

@@ -82,8 +82,8 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     version: membership?.version ?? null,
     agrees: membership !== null && version !== null && differencesOf(membership, newest!) === null,
   }))
-  const queried = overview.members.map(idOf)
-  const unqueried = [...(newest?.servers.keys() ?? [])].filter((id) => !queried.includes(Number(id)))
+  const queriedIds = overview.members.map(idOf)
+  const unqueriedIds = [...(newest?.servers.keys() ?? [])].filter((id) => !queriedIds.includes(Number(id)))
   const proposals = proposalsOf(target).filter(({ version: proposed }) => proposed > (version ?? 0n))
   return {
     ensemble: name,
@@ -98,7 +98,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
       ...(version === null
         ? [noDynamicConfigFinding(overview)]
         : configs.flatMap((config) => memberFindings(config, newest!))),
-      ...unqueried.map((id) => notSeenFinding(String(id), 'no queried server has that id')),
+      ...unqueriedIds.map((id) => notSeenFinding(String(id), 'no queried server has that id')),
       ...proposals.map((proposal) => pendingFinding(proposal, version)),
       ...findings,
     ],
@@ -151,6 +151,16 @@ function notSeenFinding(member: string, why: string, remedy?: string): Finding {
   return reconfigFinding('reconfig.not-seen', 'warning', message, { member, evidence: { why }, remedy })
 }
 
+function unreadableFinding(member: ObservedMember): Finding {
+  const mayBeRunning = isUnreached(member)
+  const noResponseText = mayBeRunning ? 'the server is not reachable from here' : 'the server is down'
+  const defaultRemedy = mayBeRunning ? `Check ${memberName(member)} from another host: it may be running.` : undefined
+  const platform = platformOf(member)
+  const why = member.answer === null ? (platform?.reason ?? noResponseText) : 'neither conf nor a session returned it'
+  const remedy = platform?.remedy ?? defaultRemedy
+  return notSeenFinding(memberKey(member), why, remedy || undefined)
+}
+
 function memberFindings({ id, member, membership }: MemberConfig, newest: Membership): readonly Finding[] {
   const key = memberKey(member)
   if (isFormerMember(member, newest)) {
@@ -160,15 +170,7 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
       }),
     ]
   }
-  if (membership === null) {
-    const unreached = isUnreached(member)
-    const noResponseText = unreached ? 'the server is not reachable from here' : 'the server is down'
-    const platform = platformOf(member)
-    const why = member.answer === null ? (platform?.reason ?? noResponseText) : 'neither conf nor a session returned it'
-    const remedy =
-      platform?.remedy ?? (unreached && `Check ${memberName(member)} from another host: it may be running.`)
-    return [notSeenFinding(key, why, remedy || undefined)]
-  }
+  if (membership === null) return [unreadableFinding(member)]
   const entries = differencesOf(membership, newest)
   if (entries === null) return []
   const isStatic = membership.version === newest.version
@@ -199,7 +201,7 @@ function noDynamicConfigFinding(overview: Overview): Finding {
 }
 
 function pendingFinding({ member, file, version }: Proposal, committed: bigint | null): Finding {
-  const known = committed === null ? 'none' : hex64(committed)
-  const message = `${file} contains proposed version ${hex64(version)}; the newest committed version is ${known}`
+  const committedText = committed === null ? 'none' : hex64(committed)
+  const message = `${file} contains proposed version ${hex64(version)}; the newest committed version is ${committedText}`
   return reconfigFinding('reconfig.pending', 'warning', message, { member: member?.toString(), file })
 }

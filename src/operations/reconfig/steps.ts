@@ -17,7 +17,7 @@ type UnnumberedStep = { readonly shown: Shown } & (
   | ({ readonly kind: 'stop' } & Stop)
 )
 
-/** `n` is the number under which the journal records the step. It is 0 if a resume adds the step. */
+/** `n` is the number under which the journal records the step. */
 export type MembershipStep = UnnumberedStep & { readonly n: number }
 
 export type StepOf<Kind extends MembershipStep['kind']> = MembershipStep & { readonly kind: Kind }
@@ -37,6 +37,9 @@ export function stepsOf({ requests, stops, joining, resumed, seen }: ReconfigWor
   return withRecordedNumbers(steps, resumed.journal, resumed.done)
 }
 
+/** The number of a step that a resume adds, and that the journal's plan therefore lacks. */
+const UNRECORDED_STEP = 0
+
 /** A resume continues the journal of the first run, whose plan has more steps. `applied` counts its completed requests. */
 function withRecordedNumbers(steps: readonly UnnumberedStep[], journal: Journal, applied: number): MembershipStep[] {
   const openRequests = requestNumbers(journal).slice(applied)
@@ -44,13 +47,13 @@ function withRecordedNumbers(steps: readonly UnnumberedStep[], journal: Journal,
     if (kind === 'request') return openRequests.shift()
     return journal.plan.steps.find(({ action, target }) => action === shown.action && target === shown.target)?.n
   }
-  return steps.map((step) => ({ ...step, n: numberOf(step) ?? 0 }))
+  return steps.map((step) => ({ ...step, n: numberOf(step) ?? UNRECORDED_STEP }))
 }
 
 /** The recorded steps that the committed membership shows as done: its requests, and all that preceded the next one. */
 export function settledNumbers(journal: Journal, applied: number): readonly number[] {
   const requests = requestNumbers(journal)
-  const firstOpen = requests[applied] ?? requests.at(-1)! + 1
+  const firstOpen = applied < requests.length ? requests[applied]! : requests.at(-1)! + 1
   return journal.plan.steps.map(({ n }) => n).filter((n) => n < firstOpen)
 }
 

@@ -31,7 +31,7 @@ const COMMAND_MS = 90_000
 const STOP_TIMEOUT_MS = 30_000
 const STOP_EXAMPLE = 'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper'
 
-/** The commands of a dead member would stop the joiner that is installed on its host. */
+/** Marks the members on whose hosts a joiner is installed, because their stop commands would stop that joiner. */
 export function withSuccessors(
   leaving: readonly ObservedMember[],
   joining: Joining | undefined,
@@ -48,11 +48,11 @@ export function withSuccessors(
  * `refused.*` for a bad executor.
  */
 export async function stopsOf(
-  all: readonly ObservedMember[],
+  removedMembers: readonly ObservedMember[],
   { target, overview }: EnsembleObservation,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<readonly Stop[]> {
-  const leaving = all.filter((member) => !isReplaced(member))
+  const leaving = removedMembers.filter((member) => !isReplaced(member))
   const members = leaving.map(actionMember)
   const actions = await memberActions({ target, members, exec: undefined, timeoutMs: COMMAND_MS })
   const ids = members.map(({ id }) => id)
@@ -63,9 +63,10 @@ export async function stopsOf(
   for (const { message } of findings) warn(message)
   return leaving.flatMap((member, i) => {
     const supervisor = actions.supervisor(members[i]!)
-    const { finalStop = supervisor.stop, disable = [] } = supervisor
+    const { finalStop = supervisor.stop, disable } = supervisor
     if (finalStop === undefined) throw noCommandError(ids[i]!, 'stopped', supervisor, STOP_EXAMPLE)
-    return [finalStop, disable].flat().map((action) => ({ member, action, supervisor }))
+    const stopActions = disable === undefined ? [finalStop] : [finalStop, disable]
+    return stopActions.map((action) => ({ member, action, supervisor }))
   })
 }
 
@@ -93,7 +94,7 @@ interface StopContext {
   readonly signal: AbortSignal
 }
 
-/** Stops the servers one at a time, and aborts on the first failure. */
+/** Stops the servers one at a time, and aborts on the first failure. `open` counts the steps that remain. */
 export async function stopRemoved(
   stops: readonly (Stop & { readonly n: number })[],
   verified: readonly Check[],
@@ -110,7 +111,7 @@ export async function stopRemoved(
       })
     }
     const after = async (): Promise<void> => {
-      checks.push(action.verb === 'stop' ? await verifyStopped(member, supervisor, context) : disabled(id))
+      checks.push(action.verb === 'stop' ? await verifyStopped(member, supervisor, context) : disabledCheck(id))
     }
     return {
       // The membership is final, and the lock's session may be connected to the server that is being stopped.
@@ -135,7 +136,7 @@ export async function stopRemoved(
   return { open: stops.length - halt.index, verified: checks, stopped }
 }
 
-const disabled = (id: number): Check => ({
+const disabledCheck = (id: number): Check => ({
   check: `POST7 server ${id} is disabled`,
   ok: null,
   detail: 'the command succeeded; effect not verified',

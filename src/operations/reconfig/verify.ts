@@ -61,17 +61,25 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
   }
   // A server reports the new version shortly before it has rewritten its files.
   const checkStored = () => storedCheck(settled.overview.members, committed, context.target, context.signal)
-  const checks = [
+  const requiredChecks = [
     sameConfigCheck(settled, committed, context),
     write,
     ...quorumChecks(settled, committed, context),
+  ]
+  const furtherChecks = [
     votesCheck(settled, committed),
     epochCheck(settled),
     await pollUntil(clock.now() + STORE_MS, context.signal, checkStored, ({ ok }) => ok !== false),
   ]
+  // Before a server is stopped, the required checks must pass. The others only must not fail.
+  const blockingChecks = [
+    ...requiredChecks.filter(({ ok }) => ok !== true),
+    ...furtherChecks.filter(({ ok }) => ok === false),
+  ]
   return [
-    ...checks,
-    ...removedChecks(checks, context),
+    ...requiredChecks,
+    ...furtherChecks,
+    ...removedChecks(blockingChecks, context),
     {
       check: 'POST8 clients and monitoring',
       ok: null,
@@ -100,7 +108,7 @@ async function settle(committed: CommittedConfig, context: VerifyContext): Promi
     return { overview, configs }
   }
   return pollUntil(clock.now() + SETTLE_MS, signal, poll, (settled) => {
-    const open = [
+    const checks = [
       sameConfigCheck(settled, committed, context),
       ...quorumChecks(settled, committed, context),
       votesCheck(settled, committed),
@@ -109,7 +117,7 @@ async function settle(committed: CommittedConfig, context: VerifyContext): Promi
     const rejoining = settled.overview.members.some(
       (member) => stateOf(member) === 'looking' && !down.has(idOf(member)!),
     )
-    return !rejoining && open.every(({ ok }) => ok !== false)
+    return !rejoining && checks.every(({ ok }) => ok !== false)
   })
 }
 
@@ -118,25 +126,34 @@ const names = (ids: readonly number[]): string => ids.map((id) => `server ${id}`
 function sameConfigCheck({ configs }: Settled, committed: CommittedConfig, { down }: VerifyContext): Check {
   const check = 'POST1 the same configuration on each member'
   const version = hex64(committed.version)
-  const missing = [...committed.membership.servers.keys()].filter((id) => !configs.some((config) => config.id === id))
-  const wrong = configs.filter(
+  const missingIds = [...committed.membership.servers.keys()].filter(
+    (id) => !configs.some((config) => config.id === id),
+  )
+  const outdatedConfigs = configs.filter(
     ({ membership }) => membership?.version != null && membership.version < committed.version,
   )
-  if (wrong.length > 0) {
-    return { check, ok: false, detail: `version ${version} is missing on ${names(wrong.map(({ id }) => id))}` }
+  if (outdatedConfigs.length > 0) {
+    return {
+      check,
+      ok: false,
+      detail: `version ${version} is missing on ${names(outdatedConfigs.map(({ id }) => id))}`,
+    }
   }
-  const unseen = [...missing, ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id)]
-  const silent = unseen.filter(
+  const unseenIds = [
+    ...missingIds,
+    ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id),
+  ]
+  const silentIds = unseenIds.filter(
     (id) => !down.has(id) && !configs.some((config) => config.id === id && config.member.answer),
   )
-  if (silent.length > 0) {
-    return { check, ok: false, detail: `${names(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer` }
+  if (silentIds.length > 0) {
+    return { check, ok: false, detail: `${names(silentIds)} ${silentIds.length === 1 ? 'does' : 'do'} not answer` }
   }
-  const count = configs.length - unseen.length
+  const count = configs.length - unseenIds.length
   const detail = `version ${version} on ${count} of ${committed.membership.servers.size} members`
-  return unseen.length === 0
+  return unseenIds.length === 0
     ? { check, ok: true, detail }
-    : { check, ok: null, detail: `${detail}; not checked: ${names(unseen)}` }
+    : { check, ok: null, detail: `${detail}; not checked: ${names(unseenIds)}` }
 }
 
 /** Writes on one member and reads on another, because a sync does not prove that the new configuration is active. */
@@ -186,7 +203,8 @@ function quorumChecks({ overview }: Settled, committed: CommittedConfig, { down 
   const metrics = overview.leader?.answer?.metrics
   const reportedSize = metrics?.get('quorum_size')
   const isSizeMismatch = behind.length === 0 && reportedSize !== undefined && reportedSize !== voters.length
-  const detail = `${synced.length} of ${voters.length} voters${reportedSize === undefined ? '' : `, the leader reports ${reportedSize} voters`}`
+  const sizeNote = reportedSize === undefined ? '' : `, the leader reports ${reportedSize} voters`
+  const detail = `${synced.length} of ${voters.length} voters${sizeNote}`
   return [leaderCheck(overview), { check: 'POST3 voters in sync', ok: behind.length === 0 && !isSizeMismatch, detail }]
 }
 
@@ -194,11 +212,15 @@ function quorumChecks({ overview }: Settled, committed: CommittedConfig, { down 
 function votesCheck({ overview }: Settled, { membership }: CommittedConfig): Check {
   const check = 'POST4 votes as planned'
   const reporting = overview.members.filter(({ answer }) => answer?.voting != null)
-  const wrong = reporting.filter(
+  const wrongMembers = reporting.filter(
     (member) => member.answer!.voting !== (membership.servers.get(idOf(member)!) === 'participant'),
   )
-  if (wrong.length > 0) {
-    return { check, ok: false, detail: `unexpected voting status on ${names(wrong.map((member) => idOf(member)!))}` }
+  if (wrongMembers.length > 0) {
+    return {
+      check,
+      ok: false,
+      detail: `unexpected voting status on ${names(wrongMembers.map((member) => idOf(member)!))}`,
+    }
   }
   if (reporting.length === 0) return { check, ok: null, detail: SETUP_GAPS.noVotes }
   const unreportedIds = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
@@ -222,24 +244,20 @@ function epochCheck({ overview }: Settled): Check {
 
 /** The inventory entries are not removed, because the undo and a later stop need them. */
 function staleEntries({ target: { source, servers }, removed, stopping, updatesInventory }: VerifyContext): string {
-  const listed = removed.filter(({ answer }) => !updatesInventory || (!stopping && answer !== null))
-  const ids = listed.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
+  const retainedMembers = removed.filter(({ answer }) => !updatesInventory || (!stopping && answer !== null))
+  const ids = retainedMembers.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
   if (source.kind !== 'inventory' || ids.length === 0) return ''
   return nextStepText(`once retired, delete ${names(ids)} from ${source.file}`)
 }
 
 export const safeToStop = (id: number): string => `safe to stop server ${id}`
 
-/** The first checks (POST1, POST2 and both of POST3) must pass. For the others, it is enough that they do not fail. */
-const REQUIRED_CHECK_COUNT = 4
-
 /** A removed server is safe to stop only if the checks show that the ensemble works without it. */
-function removedChecks(checks: readonly Check[], { removed, stopping }: VerifyContext): readonly Check[] {
-  const unverified = checks.filter(({ ok }, i) => (i < REQUIRED_CHECK_COUNT ? ok !== true : ok === false))
+function removedChecks(blockingChecks: readonly Check[], { removed, stopping }: VerifyContext): readonly Check[] {
   return removed.map((member) => {
     const check = safeToStop(idOf(member)!)
-    if (unverified.length > 0) {
-      return { check, ok: null, detail: `not verified: ${unverified.map((result) => result.check).join(', ')}` }
+    if (blockingChecks.length > 0) {
+      return { check, ok: null, detail: `not verified: ${blockingChecks.map((result) => result.check).join(', ')}` }
     }
     if (isReplaced(member)) {
       return { check, ok: null, detail: 'another server runs at its address: there is nothing to stop' }

@@ -103,50 +103,61 @@ function rolePaths(id: number, role: Role, membership: ParsedMembership): readon
   if (line === undefined) return []
   const direct = withEntries(membership, new Map(membership.lines).set(id, { ...line, role, roleGiven: true }))
   if (role === 'observer') return [[direct]]
-  const without = new Map(membership.lines)
-  without.delete(id)
-  return [[direct], [withEntries(membership, without), direct]]
+  const otherLines = new Map(membership.lines)
+  otherLines.delete(id)
+  return [[direct], [withEntries(membership, otherLines), direct]]
+}
+
+function withLeaderLast(ids: readonly number[], leader: number | undefined): readonly number[] {
+  return [...ids.filter((id) => id !== leader), ...ids.filter((id) => id === leader)]
 }
 
 function scaledMembership(voters: number, joiners: readonly string[], currentState: CurrentState): ParsedMembership {
   const { membership } = currentState
-  const all = new Map(membership.lines)
+  const lines = new Map(membership.lines)
   const leader = leaderOf(currentState)
-  const now = votersOf(membership).toSorted((a, b) => Number(a === leader) - Number(b === leader) || b - a)
-  for (const id of now.slice(0, Math.max(0, now.length - voters))) all.delete(id)
-  const missing = voters - now.length
+  const removalOrder = withLeaderLast(
+    votersOf(membership).toSorted((a, b) => b - a),
+    leader,
+  )
+  for (const id of removalOrder.slice(0, Math.max(0, removalOrder.length - voters))) lines.delete(id)
+  const missingCount = voters - removalOrder.length
   const candidates = [...linesOf(joiners)].filter(([, { role }]) => role === 'participant')
-  const added = candidates.slice(0, Math.max(0, missing))
-  if (missing > added.length) {
-    const what = missing === 1 ? '1 more voter is' : `${missing} more voters are`
+  const added = candidates.slice(0, Math.max(0, missingCount))
+  if (missingCount > added.length) {
+    const what = missingCount === 1 ? '1 more voter is' : `${missingCount} more voters are`
     throw new ZkopsError('usage', `${what} needed, but the joiners provide ${added.length || 'none'}`, {
       hint: "Pass them in --with 'server.5=zk5:2888:3888;2181', and --install unless they are running and in sync.",
     })
   }
-  for (const [id, line] of added) all.set(id, line)
-  return withEntries(membership, all)
+  for (const [id, line] of added) lines.set(id, line)
+  return withEntries(membership, lines)
 }
 
+/** Both paths first move one address at a time. The first then changes the rest at once, and the second server by server. */
 function bulkPaths(currentState: CurrentState, to: ParsedMembership): readonly Path[] {
   const { membership } = currentState
-  const moving = [...to.lines].filter(([id, line]) => isMoved(membership.lines.get(id), line)).map(([id]) => id)
+  const movedIds = [...to.lines].filter(([id, line]) => isMoved(membership.lines.get(id), line)).map(([id]) => id)
   if (isHierarchical(membership) || isHierarchical(to)) return [[to]]
   const leader = leaderOf(currentState)
-  const order = moving.toSorted((a, b) => Number(a === leader) - Number(b === leader) || a - b)
-  const steps: ParsedMembership[] = []
-  let now = membership
-  for (const id of order) {
-    const line = { ...to.lines.get(id)!, role: now.lines.get(id)!.role }
-    now = withEntries(now, new Map(now.lines).set(id, line))
-    steps.push(now)
-  }
-  const lines = new Map([...now.lines, ...to.lines])
-  const stepwise = oneByOne(now, to).map((servers) =>
-    withEntries(now, new Map([...servers].map(([id, role]) => [id, { ...lines.get(id)!, role }]))),
+  const order = withLeaderLast(
+    movedIds.toSorted((a, b) => a - b),
+    leader,
   )
-  const rest = stepwise.length === 0 ? [] : [to]
+  const steps: ParsedMembership[] = []
+  let afterMoves = membership
+  for (const id of order) {
+    const line = { ...to.lines.get(id)!, role: afterMoves.lines.get(id)!.role }
+    afterMoves = withEntries(afterMoves, new Map(afterMoves.lines).set(id, line))
+    steps.push(afterMoves)
+  }
+  const lines = new Map([...afterMoves.lines, ...to.lines])
+  const stepwise = oneByOne(afterMoves, to).map((servers) =>
+    withEntries(afterMoves, new Map([...servers].map(([id, role]) => [id, { ...lines.get(id)!, role }]))),
+  )
+  const atOnce = stepwise.length === 0 ? [] : [to]
   return [
-    [...steps, ...rest],
+    [...steps, ...atOnce],
     [...steps, ...stepwise],
   ]
 }

@@ -20,7 +20,8 @@ import { canaryParent, removeParent } from '../health/canary/parent.ts'
 import { type CommittedConfig, observeReconfig } from '../reconfig/observe.ts'
 import { sessionsFor } from '../reconfig/sessions.ts'
 import { verifyReconfig } from '../reconfig/verify.ts'
-import { type MemberDirectory, readMemberDirectories, type VerifyRecovery } from './check-files.ts'
+import type { VerifyRecovery } from './check-files.ts'
+import { type MemberDirectory, readMemberDirectories } from './member-directories.ts'
 
 /**
  * `directory` is the output of `recover apply`. Throws `usage`, `input.*`, and `server.*` if no session can be opened.
@@ -64,7 +65,7 @@ function generatedMembership(generated: readonly MemberDirectory[]): CommittedCo
 
 function checkOnlyNewMembers(committed: CommittedConfig | null, generated: readonly MemberDirectory[]): Check {
   const check = 'new members only'
-  const running = committed && membershipOf(committed.text.split('\n'), 'config-znode')
+  const running = committed === null ? null : membershipOf(committed.text.split('\n'), 'config-znode')
   if (running === null) return { check, ok: null, detail: 'the servers do not report their membership' }
   const detail = `servers ${[...running.servers.keys()].join(', ')}`
   const planned = generated[0]?.membership

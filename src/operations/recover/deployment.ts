@@ -3,14 +3,15 @@
 import { UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { type InventoryUpdate, inventoryPhases, updatedInventory } from '../../change/install/inventory.ts'
 import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
-import type { ServerWork } from '../../change/install/servers.ts'
+import type { ServerWork, ServiceSite } from '../../change/install/servers.ts'
 import { holdsOnAll, inTurn, onEach, runInstaller, STAGE, sitesName } from '../../change/install/site.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { throughExec } from '../../net/remote/command.ts'
 import { type Change, LOSES_NOTHING } from '../../support/change.ts'
 import type { InstallPaths } from '../config/generate/service.ts'
-import { type InstallOptions, serverWork, siteOf, startPhase } from '../install/hosts.ts'
+import { type InstallOptions, serverWork, siteOf } from '../install/hosts.ts'
 import type { InstalledTree, Launches } from '../install/proof.ts'
+import { startPhase } from '../install/steps.ts'
 import { verifyInstalled } from '../install/verify.ts'
 
 export interface RecoveryData extends JobData {
@@ -36,14 +37,12 @@ export async function continuedRecovery(
   const { data } = earlier
   const work = serverWork(updatedInventory(target, data.update).target, install)
   const sites = await onEach(data.paths, (paths) => siteOf(paths, work))
+  // A shell condition: the recovery was not undone, and its files are either installed or still staged.
   const isPending = `[ ! -e "$kept-undo" ] && { [ -e "$kept/placed" ] || grep -q ${data.bundle} ${STAGE}/install.sh; }`
   if (!(await holdsOnAll(sites, data.bundle, isPending, work.signal))) return undefined
   const plan = { kind: KIND, base: { ensemble: target.ensemble, bundle: data.bundle }, loses: LOSES_NOTHING }
-  return jobChange(
-    { ...plan, ...(await deploymentOf(data, target, work, true)), notes: [CONTINUED], findings: [] },
-    null,
-    work,
-  )
+  const deployment = await deploymentOf(data, target, work, { mayRun: true })
+  return jobChange({ ...plan, ...deployment, notes: [CONTINUED], findings: [] }, null, work)
 }
 
 /** The part of the job that needs only the staged files. `target` has the inventory as it is now. */
@@ -51,7 +50,7 @@ export async function deploymentOf(
   data: RecoveryData,
   target: Target,
   work: ServerWork,
-  mayRun: boolean,
+  { mayRun }: { readonly mayRun: boolean },
 ): Promise<Pick<Job, 'data' | 'phases' | 'undo' | 'undoCommand' | 'verify'>> {
   // Root runs this copy of install.sh for an undo, so it is not kept in the server's directories.
   const sites = await onEach(data.paths, async (paths) => ({
@@ -66,13 +65,6 @@ export async function deploymentOf(
       { before: `install -D -m 600 install.sh ${site.script}` },
       work.signal,
     )
-  // After an interruption, a host may have neither the script nor a service to stop.
-  const unlessInstalled = ({ executor, script }: (typeof sites)[number], rest = ''): string =>
-    throughExec(`test ! -e ${script}${rest}`, executor.exec, executor).text
-  const undo = [
-    ...sites.flatMap((site) => (site.service ? `{ ${site.service.stop.text} || ${unlessInstalled(site)}; }` : [])),
-    ...sites.map((site) => unlessInstalled(site, ` || sh ${site.script} --undo`)),
-  ]
   const directories = new Set(data.paths.flatMap(({ confDir, dataDir, logDir }) => [confDir, dataDir, logDir]))
   return {
     data,
@@ -84,10 +76,23 @@ export async function deploymentOf(
         () => inTurn(sites, install),
       ),
       ...inventoryPhases(target, data.update, 'list only the new members'),
-      startPhase(sites, work, mayRun),
+      startPhase(sites, work, { mayRun }),
     ],
     undo: "a printed command stops the new members, and puts back the survivors' files and zkops.yaml",
-    undoCommand: [...undo, ...data.inventoryUndo].join(' && '),
+    undoCommand: [...undoCommands(sites), ...data.inventoryUndo].join(' && '),
     verify: () => verifyInstalled(sites, data, work),
   }
+}
+
+/** Stops all members, then undoes each installation. After an interruption, a host may have no script and no service. */
+function undoCommands(sites: readonly (ServiceSite & { readonly script: string })[]): string[] {
+  const stops: string[] = []
+  const restores: string[] = []
+  for (const { executor, service, script } of sites) {
+    const onHost = (command: string): string => throughExec(command, executor.exec, executor).text
+    const isNotInstalled = `test ! -e ${script}`
+    if (service) stops.push(`{ ${service.stop.text} || ${onHost(isNotInstalled)}; }`)
+    restores.push(onHost(`${isNotInstalled} || sh ${script} --undo`))
+  }
+  return [...stops, ...restores]
 }

@@ -37,9 +37,10 @@ import {
   platformRefusal,
   serverWork,
 } from '../install/hosts.ts'
-import { type MemberSite, onlyCopyRefusal, openSite, siteRefusal, stopPhase } from '../install/members.ts'
+import { type MemberSite, onlyCopyRefusal, openSite, siteRefusal } from '../install/members.ts'
 import { moveNotes, moveRefusal, tryMoves } from '../install/rehearse.ts'
 import { sampleOf } from '../install/served.ts'
+import { stopPhase } from '../install/stop.ts'
 import { continuedRecovery, deploymentOf, type RecoveryData } from './deployment.ts'
 import { CLIENT_STEP, fenceStep } from './next-steps.ts'
 import { type PlannedRecovery, planRecover, type RecoverRequest } from './recover.ts'
@@ -67,19 +68,9 @@ export async function planInstalledRecovery(
   if (continued !== undefined) return { change: continued, next: [CLIENT_STEP] }
   throwIfRefused(platformRefusal(target.servers))
 
-  const before = serverWork(target, install)
+  const survivorWork = serverWork(target, install)
   const ids = request.members?.ids ?? []
-  const survivors = await onEach(
-    target.servers.filter(({ id }) => ids.includes(id)),
-    (server) => openSite(server, before),
-  )
-  const requireFenced = async (): Promise<void> =>
-    throwIfRefused(fenceRefusal((await observeFound({ target, findings: [] }, install)).overview.members, ids))
-  await requireFenced()
-  throwIfRefused(
-    onlyCopyRefusal(survivors, null, target) ??
-      survivors.map((site) => siteRefusal(site, survivors, null)).find(Boolean),
-  )
+  const survivors = await openSurvivors(ids, survivorWork, install)
 
   const output = request.output ?? join((await temporaryDirectory('zkops-recover-')).directory, 'members')
   const { change, recovery } = await planRecover({ ...request, output, stopsSurvivors: true }, target)
@@ -90,37 +81,38 @@ export async function planInstalledRecovery(
   const snapshotBytes = serializedSize(tree.content.tree)
   const work = serverWork(updatedInventory(target, update).target, install, snapshotBytes)
   throwIfRefused(platformRefusal(work.target.servers))
-  const servers = await onEach(generated, ({ installer }) => examineHost(installer, release, true, work))
+  const servers = await onEach(generated, ({ installer }) => examineHost(installer, release, { keepsUnit: true }, work))
   const survivorOf = ({ executor }: NewServer): MemberSite | undefined =>
     survivors.find((site) => update.renamed.some(([from, to]) => from === site.executor.id && to === executor.id))
   const inPlace = servers.flatMap((server) => survivorOf(server) ?? [])
   const hosts: RecoveryHosts = { servers, survivors, inPlace, survivorOf }
 
   const inventory = inventoryChange(target, update)
-  const unready =
+  const hostRefusal =
     recoveryHostsRefusal(hosts, request.zookeeper ? release.name : undefined, snapshotBytes) ?? inventory.refused
-  const paths = unready === null ? await checkPaths(servers, work) : { refused: unready, notes: [] }
+  const paths = hostRefusal === null ? await checkPaths(servers, work) : { refused: hostRefusal, notes: [] }
 
   const stage = async (): Promise<void> => {
-    const failed = (await change.apply()).verified.find(({ ok }) => ok === false)
-    if (failed !== undefined) throw new ZkopsError('stopped.verify', `${failed.check}: ${failed.detail}`)
+    const failedCheck = (await change.apply()).verified.find(({ ok }) => ok === false)
+    if (failedCheck !== undefined) throw new ZkopsError('stopped.verify', `${failedCheck.check}: ${failedCheck.detail}`)
     await stageMembers(servers, recovery, output, work)
-    await requireFenced()
+    await requireFenced(target, ids, install)
   }
   const data: RecoveryData = {
     key,
     bundle: recovery.bundle,
     update,
     ...installationOf(hosts, recovery, request.from !== undefined),
+    // The plan has no step if zkops.yaml stays as it is, and then there is nothing to undo.
     inventoryUndo: inventory.plan.steps.map(() => inventory.plan.undo),
   }
-  const deployment = await deploymentOf(data, target, work, false)
+  const deployment = await deploymentOf(data, target, work, { mayRun: false })
   const job: Job = {
     ...change.plan,
     ...deployment,
     phases: [
       phase('stage', sitesName(servers), `${tree.detail}; acceptedEpoch ${accepted}`, stage),
-      ...stopSurvivorPhases(hosts, before),
+      ...stopSurvivorPhases(hosts, survivorWork),
       ...deployment.phases,
     ],
     notes: [
@@ -132,6 +124,26 @@ export async function planInstalledRecovery(
     findings: change.findings,
   }
   return { change: jobChange(job, paths.refused, work), next: paths.refused === null ? [CLIENT_STEP] : [] }
+}
+
+/** Throws `refused.*` unless the quorum is lost, and the survivors can be stopped without a loss of data. */
+async function openSurvivors(
+  ids: readonly number[],
+  work: ServerWork,
+  install: InstallOptions,
+): Promise<readonly MemberSite[]> {
+  const { target } = work
+  const servers = target.servers.filter(({ id }) => ids.includes(id))
+  const survivors = await onEach(servers, (server) => openSite(server, work))
+  await requireFenced(target, ids, install)
+  throwIfRefused(onlyCopyRefusal(survivors, null, target))
+  for (const site of survivors) throwIfRefused(siteRefusal(site, survivors, null))
+  return survivors
+}
+
+async function requireFenced(target: Target, survivorIds: readonly number[], install: InstallOptions): Promise<void> {
+  const { overview } = await observeFound({ target, findings: [] }, install)
+  throwIfRefused(fenceRefusal(overview.members, survivorIds))
 }
 
 /** Lists only the new members. One that takes over a survivor's installation also takes over its entry. */
@@ -151,9 +163,10 @@ function recoveryHostsRefusal(
   requestedRelease: string | undefined,
   snapshotBytes: number,
 ): Refusal | null {
-  const renumbered = servers.find(
-    (server) => (survivorOf(server) ?? server).service?.start.text !== server.service?.start.text,
-  )
+  const renumbered = servers.find((server) => {
+    const survivor = survivorOf(server)
+    return survivor !== undefined && survivor.service?.start.text !== server.service?.start.text
+  })
   if (renumbered !== undefined) {
     return refusal(
       'id',
@@ -161,8 +174,8 @@ function recoveryHostsRefusal(
     )
   }
 
-  const installed = servers.filter(survivorOf).flatMap((server) => factsOf(server)?.releases ?? [])
-  const releases = requestedRelease === undefined ? installed : [requestedRelease]
+  const installedReleases = servers.filter(survivorOf).flatMap((server) => factsOf(server)?.releases ?? [])
+  const releases = requestedRelease === undefined ? installedReleases : [requestedRelease]
   return (
     hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
     configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
@@ -189,7 +202,7 @@ async function stageMembers(
 /** Stops the survivors, checks that their files have not changed, and disables those that no new member takes over. */
 function stopSurvivorPhases({ survivors, inPlace }: RecoveryHosts, work: ServerWork): readonly Phase[] {
   if (survivors.length === 0) return []
-  const stop = stopPhase(survivors, work, true)
+  const stop = stopPhase(survivors, work, { mayRestart: true })
   const run = async (): Promise<void> => {
     await tryMoves(inPlace, work.signal)
     await stop.run()
@@ -228,9 +241,13 @@ function installationOf(
  * A member keeps the user and flags of the survivor on its host. On a new host, where that user may have another uid, it
  * gets those of the `first` survivor. With `hasOtherSettings`, its peers decide the flags. Pure.
  */
-export function expectedLaunch(own: Survey | undefined, first: Survey | undefined, hasOtherSettings: boolean): Launch {
-  const { user, flags } = launchOf(own ?? first) ?? {}
-  const keepsUid = own !== undefined || user === undefined
+export function expectedLaunch(
+  ownSurvey: Survey | undefined,
+  first: Survey | undefined,
+  hasOtherSettings: boolean,
+): Launch {
+  const { user, flags } = launchOf(ownSurvey ?? first) ?? {}
+  const keepsUid = ownSurvey !== undefined || user === undefined
   return { user: keepsUid ? user : 'unprivileged', flags: hasOtherSettings ? undefined : flags }
 }
 

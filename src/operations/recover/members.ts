@@ -102,6 +102,8 @@ export function wantedMembers(
   const joiners = members.map((member) =>
     joinerFor(member, isListed ? listedEntry(member.given, base) : member.given, base),
   )
+  // Only 3.10 accepts a TLS client address in a server.N entry.
+  const impliedRelease = joiners.some(({ line }) => line.secureClient) ? '3.10' : null
   return {
     base,
     source,
@@ -109,7 +111,7 @@ export function wantedMembers(
     listing,
     plain: source === plain,
     members,
-    zookeeper: wanted.zookeeper ?? (joiners.some(({ line }) => line.secureClient) ? '3.10' : null),
+    zookeeper: wanted.zookeeper ?? impliedRelease,
     findings: [...wanted.findings, ...joiners.flatMap(({ line }) => plainPortFindings(base, line))],
     joiners,
     groups: wanted.settings.map((text) => {
@@ -120,8 +122,8 @@ export function wantedMembers(
 }
 
 /** The client address defaults to that of a survivor. If the survivor has no plaintext port, none is added. */
-function joinerFor({ id, onHost }: NewMember, given: string, base: Member): Joiner {
-  const joiner = completeJoiner(id, given, base, onHost ?? undefined)
+function joinerFor({ id, onHost }: NewMember, entry: string, base: Member): Joiner {
+  const joiner = completeJoiner(id, entry, base, onHost ?? undefined)
   if (joiner !== undefined) return joiner
   throw new ZkopsError('usage', `server ${id} has no plaintext port: pass --from with a zoo.cfg that has TLS settings`)
 }
@@ -137,8 +139,11 @@ function installedDirectory(base: Member): string {
 /** Members that share a host are told apart by their quorum ports. */
 function survivorAt({ line, onHost }: NewMember, survivors: readonly SurvivingServer[]): SurvivingServer | undefined {
   const { host, quorumPort } = line.addresses[0]!
-  const local = survivors.filter(({ server }) => normalizeHost(server.host) === normalizeHost(host))
-  return local.find(({ server }) => server.ports.quorum === quorumPort) ?? (onHost === null ? local[0] : undefined)
+  const survivorsOnHost = survivors.filter(({ server }) => normalizeHost(server.host) === normalizeHost(host))
+  const survivor = survivorsOnHost.find(({ server }) => server.ports.quorum === quorumPort)
+  if (survivor !== undefined) return survivor
+  const isAloneOnHost = onHost === null
+  return isAloneOnHost ? survivorsOnHost[0] : undefined
 }
 
 type Directories = { readonly [Key in keyof MemberPaths]?: string | null | undefined }
@@ -188,9 +193,11 @@ function portsOf(
   const needsOwnPort = member.onHost !== null && !isInPlace
   // Setting the port enables the AdminServer in releases where it is off by default.
   const enablesAdmin = plain && isAdminOptIn(release)
-  const adminPort = member.adminPort ?? (needsOwnPort || enablesAdmin ? nextAdminPort : undefined)
+  const defaultAdminPort = needsOwnPort || enablesAdmin ? nextAdminPort : undefined
+  const adminPort = member.adminPort ?? defaultAdminPort
+  const hasAdminServer = release.minor !== 4
   return {
-    adminPort: release.minor === 4 ? undefined : adminPort,
+    adminPort: hasAdminServer ? adminPort : undefined,
     securePort: isInPlace ? undefined : (member.secure?.port ?? nextSecurePort),
   }
 }
@@ -199,16 +206,16 @@ function portsOf(
 export function generateMembers(
   wanted: WantedMembers,
   release: Release,
-  given: MembersOptions,
+  options: MembersOptions,
   required: readonly RequiredProperty[],
   bundle: string,
 ): { readonly generated: readonly GeneratedMember[]; readonly refused: Refusal | null } {
   const { plain, members, joiners, groups, survivors, listing } = wanted
   const setting = (key: string): string | undefined => settingOf(wanted.base, key)?.value
-  const zookeeperHome = given.zookeeperHome && checkedPath('--zookeeper-home', given.zookeeperHome)
+  const zookeeperHome = options.zookeeperHome && checkedPath('--zookeeper-home', options.zookeeperHome)
   // Keep the survivor's layout: a static list or a dynamic file.
   const layout = release.minor === 4 || (!plain && setting('dynamicConfigFile') === undefined) ? 'static' : 'dynamic'
-  const flags = { confDir: given.confDir, dataDir: given.dataDir, logDir: given.dataLogDir }
+  const flags = { confDir: options.confDir, dataDir: options.dataDir, logDir: options.dataLogDir }
   const inherited = survivors[0] ?? {
     confDir: plain ? PLAIN_CONF_DIR : installedDirectory(wanted.base),
     dataDir: setting('dataDir') ?? PLAIN_DATA_DIR,
@@ -221,14 +228,14 @@ export function generateMembers(
     const own = joiners[i]!
     const survivor = survivorAt(member, survivors)
     const listed = survivor?.server ?? listing?.serverAt(Number(own.id), line.addresses[0]!.host)
-    const source = given.from === undefined && survivor !== undefined ? survivor.source : wanted.source
+    const source = options.from === undefined && survivor !== undefined ? survivor.source : wanted.source
     const base = source.members[0]!
 
     const directory = (key: keyof MemberPaths) => directoryOf(key, member, { flags, survivor, listed, inherited })
     const peer = peerOf({ source, zookeeperHome })
     const paths = {
       confDir: directory('confDir')!,
-      configName: peer && basename(peer.config),
+      configName: peer === undefined ? undefined : basename(peer.config),
       dataDir: directory('dataDir'),
       logDir: directory('logDir'),
       ...portsOf(member, survivor !== undefined, wanted, release),
@@ -238,7 +245,8 @@ export function generateMembers(
     refused ??= parserRefusal(own.id, files, inputs) ?? null
 
     const newUnit = onHost === null ? unitLike(peer, own.id, paths.confDir) : undefined
-    const unit = (listed && unitOf(listed)) ?? survivor?.source.peer?.unit ?? newUnit ?? unitName(member)
+    const inventoryUnit = listed === undefined ? undefined : unitOf(listed)
+    const unit = inventoryUnit ?? survivor?.source.peer?.unit ?? newUnit ?? unitName(member)
     const hasOwnSettings = source === survivor?.source
     const installer = installerOf({ own, files, paths, unit }, { source, zookeeperHome, hasOwnSettings }, bundle)
     return { own, files, paths, installer, survivor: survivor?.server.id }

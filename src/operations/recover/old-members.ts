@@ -21,7 +21,8 @@ export interface OldMembers {
 
 export async function membershipIn({ tree, sources }: SnapshotContent, signal: AbortSignal): Promise<Ensemble | null> {
   const znode = tree.lookup('/zookeeper/config')
-  const value = Buffer.from((znode && (await readValue(sources, znode.value, signal))) ?? [])
+  const bytes = znode ? await readValue(sources, znode.value, signal) : null
+  const value = Buffer.from(bytes ?? [])
   return membershipOf(value.toString('latin1').split('\n'), 'config-znode')
 }
 
@@ -32,17 +33,20 @@ export async function oldMembers(
   { directories }: Survivors,
   signal: AbortSignal,
 ): Promise<OldMembers> {
-  const stored = await membershipIn(content, signal)
-  const ensemble: Ensemble = stored ?? configured
+  const storedMembership = await membershipIn(content, signal)
+  const ensemble: Ensemble = storedMembership ?? configured
   const survivorIds = new Set(directories.flatMap(({ myid }) => (myid === null ? [] : [BigInt(myid)])))
-  const known = ensemble.servers.size > 0
-  const majority = known && isQuorum(ensemble, survivorIds)
-  const lost = known ? [...ensemble.servers.keys()].filter((id) => !survivorIds.has(id)) : null
+  const isMembershipKnown = ensemble.servers.size > 0
+  const majority = isMembershipKnown && isQuorum(ensemble, survivorIds)
+  const lost = isMembershipKnown ? [...ensemble.servers.keys()].filter((id) => !survivorIds.has(id)) : null
   return {
     lost: lost?.map(Number) ?? null,
     majority,
     *findings(zxid, generated) {
-      const reused = generated.flatMap(({ own }) => (lost?.includes(own.id) ? [String(own.id)] : []))
+      const reusedIds = generated
+        .map(({ own }) => own.id)
+        .filter((id) => lost?.includes(id))
+        .map(String)
       const voters = votersOf(ensemble).map(({ id }) => String(id))
       if (majority) {
         const here = [...survivorIds].map(String)
@@ -52,13 +56,13 @@ export async function oldMembers(
         const message = `transactions after ${hex64(zxid)} that only lost members acknowledged are lost; their number is unknown`
         yield recoverFinding('recover.unknown-loss', 'warning', message, { evidence: { lastZxid: zxid } })
       }
-      if (!known) {
+      if (!isMembershipKnown) {
         const message = 'no survivor records the previous membership'
         yield recoverFinding('recover.members-unknown', 'info', message, { evidence: {} })
       }
-      if (reused.length > 0) {
-        const message = `ids of lost members are reused: ${reused.join(', ')}`
-        yield recoverFinding('recover.reused-id', 'warning', message, { evidence: { ids: reused } })
+      if (reusedIds.length > 0) {
+        const message = `ids of lost members are reused: ${reusedIds.join(', ')}`
+        yield recoverFinding('recover.reused-id', 'warning', message, { evidence: { ids: reusedIds } })
       }
     },
   }

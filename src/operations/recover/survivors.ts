@@ -43,26 +43,28 @@ export interface Survivors {
 export async function readSurvivors(locations: readonly DataLocation[], options: SurvivorOptions): Promise<Survivors> {
   const members: MemberEpochs[] = []
   for (const location of locations) members.push(await readEpochs(location, { ...options, depth: 'whole' }))
-  const compared = await compareMembers(members, { ...options, trees: false, survivors: true })
+  const comparison = await compareMembers(members, { ...options, trees: false, survivors: true })
   // Damage in a sole survivor is assessed when its tree is restored.
-  const found = compared.truth ?? (members.length === 1 ? members[0]!.location.directory : null)
-  const chosen = members.find(({ location }) => location.directory === found) ?? null
-  const authoritative = options.truth === undefined ? chosen : requireMember(members, options.truth)
-  const why = options.truth === undefined ? compared.why : `selected with --truth (automatic choice: ${compared.why})`
+  const soleDirectory = members.length === 1 ? members[0]!.location.directory : null
+  const bestDirectory = comparison.truth ?? soleDirectory
+  const automaticChoice = members.find(({ location }) => location.directory === bestDirectory) ?? null
+  const authoritative = options.truth === undefined ? automaticChoice : requireMember(members, options.truth)
+  const why =
+    options.truth === undefined ? comparison.why : `selected with --truth (automatic choice: ${comparison.why})`
   // Transactions before the first log of the authoritative directory are in its snapshot.
-  const droppedRanges = compared.only.filter(
+  const droppedRanges = comparison.only.filter(
     ({ lacking, kind }) => lacking === authoritative?.location.directory && ['behind', 'branch', 'hole'].includes(kind),
   )
   return {
-    directories: compared.directories,
+    directories: comparison.directories,
     truth: authoritative,
     why,
     droppedRanges,
     knownEpoch: members.map(highestEpochOf).reduce(maxOf),
-    refused: authoritative === null ? noTruthRefusal(compared) : missingLogsRefusal(authoritative, options),
+    refused: authoritative === null ? noTruthRefusal(comparison) : missingLogsRefusal(authoritative, options),
     findings: [
-      ...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
-      ...droppedRanges.map((run) => droppedRangeFinding(run, compared)),
+      ...comparison.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
+      ...droppedRanges.map((run) => droppedRangeFinding(run, comparison)),
     ],
   }
 }
@@ -90,11 +92,11 @@ export const remoteOf = (location: DataLocation): RemoteCopy | undefined => (loc
 
 /** A member is named by its id, or as HOST:PATH as in the output. */
 function namesMember(name: string, location: DataLocation): boolean {
-  const { server, root = '' } = remoteOf(location) ?? {}
-  return (
-    server !== undefined &&
-    [String(server.id), `${server.host}:${location.directory.slice(root.length)}`].includes(name)
-  )
+  const remote = remoteOf(location)
+  if (remote === undefined) return false
+  const { server, root } = remote
+  const pathOnHost = location.directory.slice(root.length)
+  return name === String(server.id) || name === `${server.host}:${pathOnHost}`
 }
 
 /** The settings and directories of a member. A container that writes its zoo.cfg at each start has none to read. */
@@ -114,10 +116,10 @@ export async function survivingServer(
 }
 
 function requireMember(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {
-  const found = members.find(
+  const member = members.find(
     ({ location }) => resolve(location.directory) === resolve(authoritative) || namesMember(authoritative, location),
   )
-  if (found !== undefined) return found
+  if (member !== undefined) return member
   throw new ZkopsError('usage', `--truth ${authoritative} is not one of the specified directories or members`)
 }
 
@@ -138,11 +140,11 @@ function droppedRangeFinding(run: CompareDataResult['only'][number], { directori
 }
 
 function noTruthRefusal({ why, directories }: CompareDataResult): Refusal {
-  const seen = directories.map(({ directory, lastZxid, sound }) => {
+  const descriptions = directories.map(({ directory, lastZxid, sound }) => {
     return `${directory} up to ${hex64(lastZxid)}${sound ? '' : ' (damaged)'}`
   })
   const reason = `cannot determine which survivor to recover from: ${why}. Repair a damaged one (zkops data repair), or choose one with --truth`
-  return refusal('no-truth', reason, { survivors: seen.join('; ') })
+  return refusal('no-truth', reason, { survivors: descriptions.join('; ') })
 }
 
 /** Refuses a survivor without logs: omitting a separate log directory would lose all writes since the snapshot. */

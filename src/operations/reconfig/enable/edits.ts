@@ -34,21 +34,26 @@ export interface EditOptions {
 const REQUIRED = { reconfigEnabled: 'true', standaloneEnabled: 'false' }
 
 /** Throws `usage` if a superuser is needed and no valid login is given. */
-export function planEdits(survey: Survey, { login, listed, assumeNoSuperuser }: EditOptions): EnablePlan {
+export function planEdits(
+  survey: Survey,
+  { login, listed: inventoryServers, assumeNoSuperuser }: EditOptions,
+): EnablePlan {
   const leader = survey.members.find(({ member }) => ['leading', 'standalone'].includes(member.state))
   // If the leader's file was edited without a restart, the other files cannot be assumed to be in effect either.
   const stale = survey.enabled === false && leader?.file?.get('reconfigEnabled')?.toLowerCase() === 'true'
   const restarts: Restart[] = []
-  for (const own of survey.members) {
-    const superuser = planSuperuser(own, login, assumeNoSuperuser)
-    const list = planServerList(own, survey, listed)
+  for (const memberSurvey of survey.members) {
+    const superuser = planSuperuser(memberSurvey, login, assumeNoSuperuser)
+    const list = planServerList(memberSurvey, survey, inventoryServers)
     const refused = superuser.refused ?? list.refused ?? null
     if (refused !== null) return { restarts: [], refused }
-    if (own.file === null && survey.enabled === true && superuser.digest === undefined) continue
-    const missing = Object.entries(REQUIRED).filter(([key, value]) => own.file?.get(key)?.toLowerCase() !== value)
-    const edits = new Map([...(list.edits ?? []), ...missing])
+    if (memberSurvey.file === null && survey.enabled === true && superuser.digest === undefined) continue
+    const missingSettings = Object.entries(REQUIRED).filter(
+      ([key, value]) => memberSurvey.file?.get(key)?.toLowerCase() !== value,
+    )
+    const edits = new Map([...(list.edits ?? []), ...missingSettings])
     if (superuser.digest !== undefined) edits.set(SUPER_DIGEST_KEY, superuser.digest)
-    if (edits.size > 0 || stale || superuser.stale === true) restarts.push({ ...own, edits })
+    if (edits.size > 0 || stale || superuser.stale === true) restarts.push({ ...memberSurvey, edits })
   }
   return { restarts, refused: null }
 }
@@ -64,11 +69,12 @@ export function undoOf(restarts: readonly Restart[], memberCount: number, flags:
     const settings = keys.map((key) => ` --set ${quoted(`${key}=${file?.get(key) ?? ''}`)}`).join('')
     if (settings !== '') idsBySettings.set(settings, [...(idsBySettings.get(settings) ?? []), member.id])
   }
-  const commands = [...idsBySettings].map(
-    ([settings, ids]) =>
-      `zkops roll config${settings}${ids.length === memberCount ? '' : ` --member ${ids.join(',')}`}${flags}`,
-  )
-  return commands.join(' && ') || undefined
+  if (idsBySettings.size === 0) return undefined
+  const commands = [...idsBySettings].map(([settings, ids]) => {
+    const memberFlag = ids.length === memberCount ? '' : ` --member ${ids.join(',')}`
+    return `zkops roll config${settings}${memberFlag}${flags}`
+  })
+  return commands.join(' && ')
 }
 
 function refuse({ id }: RollMember, code: CodeName<'refused'>, why: string): { readonly refused: Refusal } {
@@ -97,9 +103,10 @@ export function hasSuperuser(survey: MemberSurvey): boolean {
  */
 function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, assumeNone: boolean): SuperuserPlan {
   const { member, file, propertiesSeen, writable } = survey
-  const existing = settingOf(survey, SUPER_DIGEST_KEY)
+  const existingDigest = settingOf(survey, SUPER_DIGEST_KEY)
   // Access that depends on skipACL does not replace a superuser, but access through an ACL or a certificate does.
-  const onlySkipsAcl = file?.get('skipACL') === 'yes' && existing === undefined && propertiesSeen && login !== null
+  const onlySkipsAcl =
+    file?.get('skipACL') === 'yes' && existingDigest === undefined && propertiesSeen && login !== null
   if (writable === true && !onlySkipsAcl) return {}
   if (login === null) {
     if (hasSuperuser(survey)) return {}
@@ -112,8 +119,8 @@ function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, assumeNo
     return refuse(member, 'not-authorised', why)
   }
   const digest = digestOf(login, survey)
-  if (existing === digest) return { stale: writable === false }
-  if (existing !== undefined) {
+  if (existingDigest === digest) return { stale: writable === false }
+  if (existingDigest !== undefined) {
     const where = file?.has(SUPER_DIGEST_KEY) ? 'zoo.cfg' : 'its system properties'
     const why = `${member.name} already has a superuser in ${where}, and the given user or password does not match. An existing superuser is never replaced: pass its credentials, or no login to change only the other settings`
     return refuse(member, 'superuser-exists', why)
@@ -150,12 +157,16 @@ const LIMITS = { initLimit: '10', syncLimit: '5' }
  * The first leader with reconfigEnabled sends its own server list to all members, which store it in place of theirs.
  * The lists must therefore be equal, and no entry may have a host that is valid on only one machine.
  */
-function planServerList(own: MemberSurvey, survey: Survey, listed: readonly InventoryServer[]): ServerListPlan {
-  const { member, membership, file } = own
+function planServerList(
+  memberSurvey: MemberSurvey,
+  survey: Survey,
+  inventoryServers: readonly InventoryServer[],
+): ServerListPlan {
+  const { member, membership, file } = memberSurvey
   if (membership === null) {
     const needsEntry = member.state === 'standalone' && !file?.has(DYNAMIC_FILE)
     const limits = file === null ? [] : Object.entries(LIMITS).filter(([key]) => !file.has(key))
-    return { edits: needsEntry ? [[`server.${member.id}`, firstEntry(member, listed)], ...limits] : [] }
+    return { edits: needsEntry ? [[`server.${member.id}`, firstEntry(member, inventoryServers)], ...limits] : [] }
   }
   if (!membership.servers.has(BigInt(member.id))) {
     return refuse(
@@ -166,30 +177,36 @@ function planServerList(own: MemberSurvey, survey: Survey, listed: readonly Inve
   }
   if (survey.enabled === true) return { edits: [] }
 
-  const known = survey.members.filter((other) => other.membership !== null)
-  const lists = known.map((other) => other.membership!)
-  const resolved = withPeerHosts(membership, lists, listed)
+  const membersWithList = survey.members.filter((other) => other.membership !== null)
+  const lists = membersWithList.map((other) => other.membership!)
+  const resolvedList = withPeerHosts(membership, lists, inventoryServers)
   const wildcards = wildcardEntries(membership)
-  const fixable = wildcardEntries(resolved).length === 0 && !file?.has(DYNAMIC_FILE) && known.every(keepsListPrivate)
+  const fixable =
+    wildcardEntries(resolvedList).length === 0 && !file?.has(DYNAMIC_FILE) && membersWithList.every(keepsListPrivate)
   if (wildcards.length > 0 && !fixable) {
     const { key, value } = wildcards[0]!.setting
     const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and run zkops roll restart first`
     return refuse(member, 'wildcard-host', why)
   }
-  for (const other of known) {
-    const otherEntries = canonicalEntries(withPeerHosts(other.membership!, lists, listed))
-    const extra = canonicalEntries(resolved).find((entry) => !otherEntries.includes(entry))
+  for (const other of membersWithList) {
+    const otherEntries = canonicalEntries(withPeerHosts(other.membership!, lists, inventoryServers))
+    const extra = canonicalEntries(resolvedList).find((entry) => !otherEntries.includes(entry))
     if (extra === undefined) continue
     const why = `${member.name} has ${extra}, but ${other.member.name} does not. With reconfigEnabled the leader's list replaces the others, so make the lists equal first`
     return refuse(member, 'members-differ', why)
   }
-  const entries = wildcards.map(({ id, setting }) => [setting.key, resolved.servers.get(id)!.setting.value] as const)
+  const entries = wildcards.map(
+    ({ id, setting }) => [setting.key, resolvedList.servers.get(id)!.setting.value] as const,
+  )
   return { edits: entries.length === 0 ? [] : [...entries, ['quorumListenOnAllIPs', 'true']] }
 }
 
 /** The entry has no client address, so clientPort and secureClientPort stay in effect. */
-function firstEntry({ id, address }: RollMember, listed: readonly InventoryServer[]): string {
-  const { host, ports } = listed.find((server) => server.id === id) ?? { host: address.host, ports: DEFAULT_PORTS }
+function firstEntry({ id, address }: RollMember, inventoryServers: readonly InventoryServer[]): string {
+  const { host, ports } = inventoryServers.find((server) => server.id === id) ?? {
+    host: address.host,
+    ports: DEFAULT_PORTS,
+  }
   return peerAddress({ host, quorumPort: ports.quorum, electionPort: ports.election })
 }
 

@@ -1,25 +1,24 @@
 /* `reconfig enable` as a rolling configuration change, which supplies the lint, the journal and the rollback. */
 
 import { downtimeNotes, type RollMember, type RollView } from '../../../change/restart/view.ts'
-import { DYNAMIC_FILE, keysOf } from '../../../config/file-membership.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
 import { hostKind } from '../../../config/topology.ts'
-import { type Check, type Refusal, refusal } from '../../../support/change.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { NOTHING_TO_UNDO } from '../../../support/plan-phrases.ts'
-import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
-import { readConfig, runOnMember } from '../../roll/member-config.ts'
+import { runOnMember } from '../../roll/member-config.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from '../../roll/work.ts'
 import { linesOf } from '../current-state.ts'
 import { reconfigFinding } from '../findings.ts'
-import { inconclusive, probeWriteAccess, type Sessions, sessionsFor } from '../sessions.ts'
+import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type Restart, undoOf } from './edits.ts'
-import { leaderAccepts, type MemberSurvey, toObservedMember } from './survey.ts'
+import type { MemberSurvey } from './survey.ts'
+import { verifyEnabled } from './verify.ts'
 
 export const KIND = 'reconfig enable'
 
@@ -33,20 +32,21 @@ interface KindOptions {
 export async function enableKind(restarts: readonly Restart[], env: RollEnv, options: KindOptions): Promise<RollKind> {
   const view = env.observer.first
   const edits = new Map(restarts.map((restart) => [restart.member.id, restart.edits]))
-  const wanted = ({ id }: RollMember, before: Uint8Array): Uint8Array | undefined =>
+  const buildConfig = ({ id }: RollMember, before: Uint8Array): Uint8Array | undefined =>
     edits.has(id) ? rewriteProperties(parseProperties(before), edits.get(id)!) : undefined
-  const base = await configKind({ config: wanted }, options.show, { membership: true, force: () => true })(env)
+  const buildRoll = configKind({ config: buildConfig }, options.show, { membership: true, force: () => true })
+  const configRoll = await buildRoll(env)
   const standalone = restarts.find(({ member }) => member.state === 'standalone')
   const myid = standalone === undefined ? {} : await planMyid(standalone, env)
   const warnings = restartWarnings(restarts, view)
   const downtime = warnings.some(({ code }) => code === 'reconfig.downtime')
-  const data: EnableData = { ...base.data!, downtime, myid: myid.create ?? null }
+  const data: EnableData = { ...configRoll.data!, downtime, myid: myid.create ?? null }
   const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and run zkops roll restart`
   const command = undoOf(restarts, env.members.length, env.flags)
   return {
-    ...extend(base, data, env, options.sessions),
-    refused: myid.refused ?? base.refused ?? null,
-    findings: [...warnings, ...(base.findings ?? [])],
+    ...asEnableKind(configRoll, data, env, options.sessions),
+    refused: myid.refused ?? configRoll.refused ?? null,
+    findings: [...warnings, ...(configRoll.findings ?? [])],
     undo: downtime ? restore : (command ?? `${NOTHING_TO_UNDO}: no file changes`),
     isUndoManual: downtime || command === undefined,
   }
@@ -60,7 +60,7 @@ export function resumedEnable(data: EnableData): RollKindOf {
     const sessions = await sessionsFor(target, noPrompt, env.signal).catch(() =>
       sessionsFor({ ...target, auth: null }, noPrompt, env.signal),
     )
-    return extend(await resumedConfig(data)(env), data, env, sessions)
+    return asEnableKind(await resumedConfig(data)(env), data, env, sessions)
   }
 }
 
@@ -81,11 +81,11 @@ function loopbackWarnings({ member: { id, state }, edits }: Restart): readonly F
   return [{ ...reconfigFinding('reconfig.loopback', 'warning', message), remedy }]
 }
 
-function extend(base: RollKind, data: EnableData, env: RollEnv, sessions: Sessions): RollKind {
+function asEnableKind(configRoll: RollKind, data: EnableData, env: RollEnv, sessions: Sessions): RollKind {
   const { myid } = data
-  const phase = base.phases[0]!
+  const phase = configRoll.phases[0]!
   return {
-    ...base,
+    ...configRoll,
     kind: KIND,
     data,
     phases: [
@@ -115,19 +115,19 @@ interface MyidPlan {
 /** A standalone server needs a myid file before it can start as an ensemble of one. */
 async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<MyidPlan> {
   const refuse = (why: string): MyidPlan => ({ refused: refusal('myid', why, { server: member.id }) })
-  const listed = env.found.target.servers.find(({ id }) => id === member.id)
-  const dataDir = [file?.get('dataDir'), listed?.dataDir].find((path) => path?.startsWith('/'))
+  const inventoryServer = env.found.target.servers.find(({ id }) => id === member.id)
+  const dataDir = [file?.get('dataDir'), inventoryServer?.dataDir].find((path) => path?.startsWith('/'))
   if (dataDir == null) {
     return refuse(`cannot create myid: dataDir of ${member.name} is relative. Set its absolute dataDir in zkops.yaml`)
   }
   const path = `${dataDir}/myid`
   const script = `if [ -e ${quoted(path)} ]; then head -n 1 ${quoted(path)}; elif [ -w ${quoted(dataDir)} ]; then echo missing; else echo denied; fi`
-  const found = String(await runOnMember(member, script, env)).trim()
-  if (found === 'missing') return { create: path }
-  if (found === 'denied') return refuse(`cannot create ${path}: the directory is not writable through "exec"`)
-  if (found === String(member.id)) return {}
+  const output = String(await runOnMember(member, script, env)).trim()
+  if (output === 'missing') return { create: path }
+  if (output === 'denied') return refuse(`cannot create ${path}: the directory is not writable through "exec"`)
+  if (output === String(member.id)) return {}
   return refuse(
-    `${path} contains "${found}", but zkops.yaml lists the server with id ${member.id}. Correct one of them`,
+    `${path} contains "${output}", but zkops.yaml lists the server with id ${member.id}. Correct one of them`,
   )
 }
 
@@ -137,50 +137,4 @@ async function createMyid(member: RollMember, path: string, env: RollEnv): Promi
   const temporary = quoted(`${path}.zkops`)
   const write = `echo ${member.id} >${temporary} && chmod 644 ${temporary} && sync && mv -- ${temporary} ${file}`
   await runOnMember(member, `[ -e ${file} ] || (${write})`, env)
-}
-
-/** Verifies after the restarts that a membership change would be accepted and stored. */
-async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly Check[]> {
-  const { members } = await env.observer.poll()
-  const enabled = await leaderAccepts(members, sessions)
-  const writable = await Promise.all(
-    members.map((member) => sessions.at(toObservedMember(member), probeWriteAccess).catch(inconclusive)),
-  )
-  const files = await Promise.all(members.map(async (member) => keysOf(await readConfig(member, env))))
-  const access = 'write access to /zookeeper/config'
-  const lacksLogin = sessions.credentials === null && sessions.access.sasl === null
-  const accessCheck =
-    lacksLogin && writable.includes(false)
-      ? { check: access, ok: null, detail: 'no password was given' }
-      : checkAllMembers(access, members, writable, 'the login was rejected')
-  return [
-    enabledCheck(enabled),
-    accessCheck,
-    checkAllMembers(
-      'membership stored in a dynamic file',
-      members,
-      files.map((keys) => keys.has(DYNAMIC_FILE)),
-      'make the directory of zoo.cfg writable for the server, and run zkops roll restart',
-    ),
-    { check: 'standaloneEnabled', ok: null, detail: `false in zoo.cfg; ${SETUP_GAPS.unreported}` },
-  ]
-}
-
-function enabledCheck(ok: boolean | null): Check {
-  const check = 'reconfigEnabled'
-  if (ok === null) return { check, ok, detail: 'no session with the leader' }
-  return { check, ok, detail: `the leader ${ok ? 'accepts' : 'rejects'} reconfig requests` }
-}
-
-function checkAllMembers(
-  check: string,
-  members: readonly RollMember[],
-  results: readonly (boolean | null)[],
-  failure: string,
-): Check {
-  const names = (result: boolean | null): string =>
-    members.flatMap(({ name }, i) => (results[i] === result ? [name] : [])).join(', ')
-  if (results.includes(false)) return { check, ok: false, detail: `${names(false)}: ${failure}` }
-  if (results.includes(null)) return { check, ok: null, detail: `no session with ${names(null)}` }
-  return { check, ok: true, detail: names(true) }
 }

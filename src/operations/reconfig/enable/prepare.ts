@@ -59,48 +59,82 @@ export async function prepareEnable(
   if (unsupported !== null) return unchanged(found, unsupported)
 
   const sessions = await sessionsFor(target, withConfirmation(prompt), context.signal)
-  const unchecked: Finding[] = []
-  let created: NewSuperuser | undefined
-  const plan = async (env: RollEnv | null): Promise<EnablePlan> => {
-    const survey = await surveyMembers((env ?? view).members, sessions, env)
-    if (env === null) {
-      unchecked.push(notChecked('standaloneEnabled, and reconfigEnabled on followers: no access to zoo.cfg'))
-    }
-    if (survey.enabled === null) {
-      unchecked.push(notChecked('whether the settings are in effect: no session with the leader'))
-    }
-    if (env !== null && (options.exec !== undefined || canRestart(env))) created = superuserToCreate(survey, target)
-    return planEdits(survey, { ...options, login: created ?? loginOf(target, sessions), listed: target.servers })
+  const enabling: Enabling = { options, found, view, sessions }
+  if (await hasFiles(target, view, options.exec, context.signal)) return prepareRestarts(enabling, context)
+
+  // Manual restarts are safe only on a healthy ensemble whose members are all known.
+  const acceptsDowntime = true
+  const unhealthy = refusalOf(view, [], acceptsDowntime)
+  if (unhealthy !== null) return unchanged(found, unhealthy)
+  return manualResult(await surveyAndPlan(enabling, null), enabling)
+}
+
+interface Enabling {
+  readonly options: EnableOptions
+  readonly found: FoundTarget
+  readonly view: RollView
+  readonly sessions: Sessions
+}
+
+interface SurveyedPlan extends EnablePlan {
+  /** The superuser that the restarts set up, if any. */
+  readonly superuser: NewSuperuser | undefined
+  /** What the survey could not check. */
+  readonly findings: readonly Finding[]
+}
+
+/** `env` is null without access to the members' files. */
+async function surveyAndPlan(
+  { options, found: { target }, view, sessions }: Enabling,
+  env: RollEnv | null,
+): Promise<SurveyedPlan> {
+  const survey = await surveyMembers((env ?? view).members, sessions, env)
+  const findings: Finding[] = []
+  if (env === null) {
+    findings.push(notChecked('standaloneEnabled, and reconfigEnabled on followers: no access to zoo.cfg'))
   }
-  const manualResult = ({ restarts, refused }: EnablePlan): PreparedEnable => {
-    if (restarts.length === 0) return unchanged(found, refused, unchecked)
-    return { ...unchanged(found, NO_EXECUTOR, restartWarnings(restarts, view)), manual: manualSteps(restarts, target) }
+  if (survey.enabled === null) {
+    findings.push(notChecked('whether the settings are in effect: no session with the leader'))
   }
 
-  if (!(await hasFiles(target, view, options.exec, context.signal))) {
-    // Manual restarts are safe only on a healthy ensemble whose members are all known.
-    const unhealthy = refusalOf(view, [], true)
-    return unhealthy === null ? manualResult(await plan(null)) : unchanged(found, unhealthy)
-  }
+  const superuser = env !== null && canRestart(env, options) ? superuserToCreate(survey, target) : undefined
+  const login = superuser ?? loginOf(target, sessions)
+  return { ...planEdits(survey, { ...options, login, listed: target.servers }), superuser, findings }
+}
 
+function manualResult({ restarts, refused, findings }: SurveyedPlan, { found, view }: Enabling): PreparedEnable {
+  if (restarts.length === 0) return unchanged(found, refused, findings)
+  return {
+    ...unchanged(found, NO_EXECUTOR, restartWarnings(restarts, view)),
+    manual: manualSteps(restarts, found.target),
+  }
+}
+
+async function prepareRestarts(enabling: Enabling, context: TaskContext): Promise<PreparedEnable> {
+  const { options, view, sessions } = enabling
+  const { target } = enabling.found
+  const accept = new Set(options.accept)
+  if (options.allowDowntime || votersIn(view).length === 1) accept.add(DOWNTIME)
+
+  // The survey needs the roll's access to the hosts, so these are set by the callback.
+  let superuser: NewSuperuser | undefined
   let files: readonly ConfigDiff[] = []
-  let withoutRoll: PreparedEnable | undefined
-  const implied = options.allowDowntime || votersIn(view).length === 1 ? [DOWNTIME] : []
-  const accept = [...new Set([...(options.accept ?? []), ...implied])]
-  const change = await prepareRoll({ ...options, accept, kind: KIND }, context, async (env) => {
-    const planned = await plan(env)
-    if (planned.restarts.length === 0 || (options.exec === undefined && !canRestart(env))) {
-      withoutRoll = manualResult(planned)
+  let resultWithoutRoll: PreparedEnable | undefined
+  const change = await prepareRoll({ ...options, accept: [...accept], kind: KIND }, context, async (env) => {
+    const plan = await surveyAndPlan(enabling, env)
+    superuser = plan.superuser
+    if (plan.restarts.length === 0 || !canRestart(env, options)) {
+      resultWithoutRoll = manualResult(plan, enabling)
       return { kind: KIND, phases: [] }
     }
-    const verifying = created === undefined ? sessions : await sessionsAs(created, target, context.signal)
+    const verifyingSessions = superuser === undefined ? sessions : await sessionsAs(superuser, target, context.signal)
     const show = (diffs: readonly ConfigDiff[]): void => {
       files = diffs
     }
-    return enableKind(planned.restarts, env, { sessions: verifying, show })
+    return enableKind(plan.restarts, env, { sessions: verifyingSessions, show })
   })
-  if (withoutRoll !== undefined && change.refused === null) return withoutRoll
-  return { change: withRecordedLogin(change, target, created), files, manual: [] }
+  if (resultWithoutRoll !== undefined && change.refused === null) return resultWithoutRoll
+  return { change: withRecordedLogin(change, target, superuser), files, manual: [] }
 }
 
 /** If only some members have a superuser, it can be that of an interrupted run, whose file then exists. */
@@ -136,6 +170,7 @@ function releaseRefusal({ overview }: RollView): Refusal | null {
   return { code: 'refused.release', why, counterexample: null }
 }
 
+/** Whether zkops can locate the zoo.cfg of every member, through the inventory or a sandbox. */
 async function hasFiles(
   target: Target,
   { members }: RollView,
@@ -144,7 +179,7 @@ async function hasFiles(
 ): Promise<boolean> {
   const configs = members.map(async ({ id }) => {
     const server = target.servers.find((listed) => listed.id === id)
-    return server && configPathOf(server, signal)
+    return server === undefined ? undefined : configPathOf(server, signal)
   })
   if ((await Promise.all(configs)).every(Boolean)) return members.length > 0
   const { sandbox } = await memberActions({
@@ -156,7 +191,8 @@ async function hasFiles(
   return sandbox !== null && members.every(({ state }) => state !== 'standalone' || target.servers.length > 0)
 }
 
-function canRestart({ members, actions }: RollEnv): boolean {
+function canRestart({ members, actions }: RollEnv, { exec }: EnableOptions): boolean {
+  if (exec !== undefined) return true
   return members.every((member) => restartActions(actions.supervisor(actionMember(member))) !== undefined)
 }
 

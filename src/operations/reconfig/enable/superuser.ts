@@ -53,8 +53,8 @@ export function newSuperuser(target: Target): NewSuperuser | undefined {
 function inventoryDrafts(target: Target, user: string, file: string): readonly Draft[] {
   const inventory = inventoryFile(target)
   if (inventory === undefined || readInventory(inventory).ensemble(target.ensemble).auth !== null) return []
-  const nearby = relative(dirname(inventory), file)
-  const passwordFile = /^(\.\.|~)/.test(nearby) ? resolve(file) : nearby
+  const relativePath = relative(dirname(inventory), file)
+  const passwordFile = /^(\.\.|~)/.test(relativePath) ? resolve(file) : relativePath
   return updatedInventory(target, { fields: { auth: { user, passwordFile } } }).drafts
 }
 
@@ -76,19 +76,21 @@ const recordNote = ({ file, keep }: Draft): string =>
   `records the login as auth in ${file}; the old file is kept as ${keep}`
 
 /** Adds the password file and the inventory's `auth` to the roll that sets up the superuser. */
-export function withRecordedLogin(roll: Change, target: Target, created: NewSuperuser | undefined): Change {
+export function withRecordedLogin(roll: Change, target: Target, superuser: NewSuperuser | undefined): Change {
   if (roll.refused !== null) return roll
-  if (created === undefined) return withGivenLogin(roll, target)
-  const { user, password, file, exists } = created
-  const recorded = inventoryDrafts(target, user, file)
+  if (superuser === undefined) return withGivenLogin(roll, target)
+  const { user, password, file, exists } = superuser
+  const inventoryEdits = inventoryDrafts(target, user, file)
   const source = exists ? `the password in ${file}` : `a new password in the private file ${file}`
   const notes = [
     `sets up the superuser "${user}" with ${source}; keep it out of version control`,
-    ...recorded.map(recordNote),
+    ...inventoryEdits.map(recordNote),
   ]
-  if (recorded.length === 0) notes.push(`no zkops.yaml records the login, so later changes need${loginFlags(target)}`)
+  if (inventoryEdits.length === 0) {
+    notes.push(`no zkops.yaml records the login, so later changes need${loginFlags(target)}`)
+  }
   const passwordDrafts = exists ? [] : [draftOf(file, `${password}\n`, PRIVATE_MODE)!]
-  return withFiles(roll, [...passwordDrafts, ...recorded], notes)
+  return withFiles(roll, [...passwordDrafts, ...inventoryEdits], notes)
 }
 
 /** A login without a password file is not recorded, because every later command would ask for the password. */

@@ -41,34 +41,42 @@ export async function surveyMembers(
   sessions: Sessions,
   env: RollEnv | null,
 ): Promise<Survey> {
-  const survey = async (member: RollMember): Promise<MemberSurvey> => {
-    const file = env === null ? null : keysOf(await readConfig(member, env))
-    const host = env === null ? undefined : await surveyOf(member, env)
-    const running = host?.process === undefined ? undefined : host.flags
-    const reported = await reportedProperties(member, sessions.access).catch(inconclusive)
-    const reportedFlags = Object.entries(reported ?? {}).map(([key, value]) => `-D${key}=${value}`)
-    const flags = [...reportedFlags, ...(host?.launcherFlags ?? []), ...(running ?? [])].filter((line) =>
-      SUPERUSER_FLAG.test(line),
-    )
-    const properties = keysOf(Buffer.from(flags.map((flag) => flag.slice('-Dzookeeper.'.length)).join('\n')))
-    const live = await sessions
-      .at(toObservedMember(member), async (session) => ({
-        writable: await probeWriteAccess(session),
-        committed: await readCommittedConfig(session),
-      }))
-      .catch(inconclusive)
-    const configLines = [...(file ?? [])].map(([key, value]) => `${key}=${value}`)
-    return {
-      member,
-      file,
-      properties,
-      propertiesSeen: reported !== null || (running?.every((flag) => !flag.startsWith('@')) ?? false),
-      membership:
-        membershipOf(configLines, 'file') ?? membershipOf(live?.committed?.text.split('\n') ?? [], 'config-znode'),
-      writable: live?.writable ?? null,
-    }
+  const surveys = await Promise.all(members.map((member) => surveyMember(member, sessions, env)))
+  return { members: surveys, enabled: await leaderAccepts(members, sessions) }
+}
+
+async function surveyMember(member: RollMember, sessions: Sessions, env: RollEnv | null): Promise<MemberSurvey> {
+  const file = env === null ? null : keysOf(await readConfig(member, env))
+  const host = env === null ? undefined : await surveyOf(member, env)
+  const processFlags = host?.process === undefined ? undefined : host.flags
+  const adminProperties = await reportedProperties(member, sessions.access).catch(inconclusive)
+  const adminFlags = Object.entries(adminProperties ?? {}).map(([key, value]) => `-D${key}=${value}`)
+  const properties = superuserProperties([...adminFlags, ...(host?.launcherFlags ?? []), ...(processFlags ?? [])])
+  // An @argfile can contain flags that the command line does not show.
+  const seesAllFlags = processFlags?.every((flag) => !flag.startsWith('@')) ?? false
+
+  const probe = await sessions
+    .at(toObservedMember(member), async (session) => ({
+      writable: await probeWriteAccess(session),
+      committed: await readCommittedConfig(session),
+    }))
+    .catch(inconclusive)
+  const fileLines = [...(file ?? [])].map(([key, value]) => `${key}=${value}`)
+  const znodeLines = probe?.committed?.text.split('\n') ?? []
+  return {
+    member,
+    file,
+    properties,
+    propertiesSeen: adminProperties !== null || seesAllFlags,
+    membership: membershipOf(fileLines, 'file') ?? membershipOf(znodeLines, 'config-znode'),
+    writable: probe?.writable ?? null,
   }
-  return { members: await Promise.all(members.map(survey)), enabled: await leaderAccepts(members, sessions) }
+}
+
+/** Parses the flags that concern a superuser as lines of zoo.cfg. A later flag overrides an earlier one. */
+function superuserProperties(flags: readonly string[]): ReadonlyMap<string, string> {
+  const lines = flags.filter((flag) => SUPERUSER_FLAG.test(flag)).map((flag) => flag.slice('-Dzookeeper.'.length))
+  return keysOf(Buffer.from(lines.join('\n')))
 }
 
 /** Returns whether the leader accepts reconfig requests, or null if unknown. */
