@@ -25,6 +25,7 @@ const MASKS: readonly (readonly [pattern: RegExp, placeholder: string])[] = [
   [/(?<=\S {2,})\d[\d,.]*(?= {2}|$)/g, '<number>'],
   // A slow machine or a full disk turns a healthy verdict into a warning.
   [/\b(OK|WARNING)\b/g, '<verdict>'],
+  [/, \d+ of them too slowly/g, ''],
   [/\s+/g, ' '],
 ]
 

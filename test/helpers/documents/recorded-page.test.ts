@@ -17,6 +17,7 @@ describe('the comparison', () => {
     ['a table row', '1  zk1:2181  leading    3.9.7  0  12', '1  zk1:2181    following  3.10.0  25  1,200'],
     ['the order of a roll', '1. restart  server 1 (zk1)', '1. restart  server 2 (zk2)'],
     ['a warning of a slow machine', 'prod: OK: up\nid  host', 'prod: WARNING: up\nwarning: slow\nid  host'],
+    ['a slow canary', 'OK: 3 of 3 members passed', 'WARNING: 3 of 3 members passed, 1 of them too slowly'],
     ['omitted lines', 'a\n…\nd\n…', 'a\nb\nc\nd'],
     ['an omission in a line', 'undo with: rm …', 'undo with: rm -r members'],
   ])('ignores %s', (_, shown, printed) => {
