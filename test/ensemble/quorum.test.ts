@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { inRestartOrder } from '../../src/change/restart/gates.ts'
-import { syncCountMismatch } from '../../src/change/restart/view.ts'
+import { syncCountMismatch } from '../../src/change/restart/sync-count.ts'
 import { overviewOf } from '../../src/ensemble/overview.ts'
 import { membershipOf } from '../../src/net/observe/membership.ts'
 import type { MemberResponse, ObservedMember } from '../../src/net/observe/model.ts'

@@ -31,8 +31,8 @@ async function journalFiles(directory: string): Promise<readonly string[]> {
 
 /** The readable journals of this user, oldest first. */
 export async function listJournals(directory: string = journalsDirectory()): Promise<readonly Journal[]> {
-  const read = await Promise.allSettled((await journalFiles(directory)).map(readJournal))
-  return read.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+  const results = await Promise.allSettled((await journalFiles(directory)).map(readJournal))
+  return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
 }
 
 /** The journals of an ensemble, oldest first. */
@@ -52,8 +52,8 @@ export async function unfinishedJournals(ensemble: EnsembleName): Promise<readon
 /** Finds a journal by its file name, with or without the suffix. Throws `usage` if there is none. */
 export async function findJournal(id: string): Promise<Journal> {
   const name = basename(id, SUFFIX)
-  const found = (await listJournals()).find((journal) => journal.id === name)
-  if (found !== undefined) return found
+  const match = (await listJournals()).find((journal) => journal.id === name)
+  if (match !== undefined) return match
   throw new ZkopsError('usage', `journal ${id} was not found in ${journalsDirectory()}`)
 }
 
@@ -72,14 +72,16 @@ export async function unfinishedChange<J extends Journal>(
   ensemble: EnsembleName,
   id: string | undefined,
 ): Promise<J | undefined> {
-  const open = filterByKind<J>(kind, await unfinishedJournals(ensemble))
-  if (id === undefined) return open.at(-1)
+  const candidates = filterByKind<J>(kind, await unfinishedJournals(ensemble))
+  if (id === undefined) return candidates.at(-1)
   const requested = await findJournal(id)
-  const found = open.find((journal) => journal.id === requested.id)
-  if (found !== undefined) return found
+  const match = candidates.find((journal) => journal.id === requested.id)
+  if (match !== undefined) return match
   throw new ZkopsError('usage', `${requested.id} is not an unfinished ${kind} of ${ensemble.ensemble}`, {
     hint:
-      open.length === 0 ? `No ${kind} is unfinished.` : `Unfinished: ${open.map((journal) => journal.id).join(', ')}.`,
+      candidates.length === 0
+        ? `No ${kind} is unfinished.`
+        : `Unfinished: ${candidates.map((journal) => journal.id).join(', ')}.`,
   })
 }
 

@@ -18,7 +18,6 @@
 
 import { randomBytes } from 'node:crypto'
 import { open, readFile, truncate } from 'node:fs/promises'
-import { hostname } from 'node:os'
 import { join } from 'node:path'
 import type { EnsembleName } from '../../ensemble/identity.ts'
 import { putOwnFile } from '../../io/replace-file.ts'
@@ -27,26 +26,11 @@ import { bigintAsHex } from '../../support/bigint.ts'
 import type { Plan, PlanBase } from '../../support/change.ts'
 import { attempt, systemErrorCode, throwFileError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
-import {
-  isOwnScope,
-  isRunning,
-  type ProcessIdentity,
-  type ProcessScope,
-  processIdentity,
-  processScope,
-} from '../../support/process-identity.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
-import { userName } from '../../support/user.ts'
+import { isAuthorRunning, isFromOtherBoot, type JournalAuthor, journalAuthor } from './author.ts'
 
 export const FORMAT_VERSION = 1
 export const SUFFIX = '.jsonl'
-
-export interface JournalAuthor extends ProcessIdentity {
-  readonly user: string
-  readonly host: string
-  /** Earlier releases and systems without /proc record none, so that only the host name identifies the machine. */
-  readonly scope?: ProcessScope | undefined
-}
 
 export interface Journal<Kind extends string = string, Base extends PlanBase = PlanBase, Data = unknown>
   extends EnsembleName {
@@ -117,28 +101,12 @@ export interface OpenJournal {
 
 export const journalsDirectory = (): string => stateDirectory('journals')
 
-/** Identifies the current process. */
-export function journalAuthor(): JournalAuthor {
-  const { pid, startedAt } = processIdentity(process.pid)!
-  return { user: userName(), host: hostname(), pid, startedAt, scope: processScope() }
-}
-
-/** Undefined if the process ran where this one cannot see it: on another machine, in another boot or in a container. */
-export function isAuthorRunning(author: JournalAuthor): boolean | undefined {
-  const isVisible = author.host === hostname() && (!author.scope || isOwnScope(author.scope))
-  return isVisible ? isRunning(author) : undefined
-}
-
-/** Whether the process ran under this host name, but before this boot or on a namesake. */
-export function isFromOtherBoot({ host, scope }: JournalAuthor): boolean {
-  return host === hostname() && Boolean(scope) && scope!.boot !== processScope()?.boot
-}
-
 /** Throws `stopped.output` if the file cannot be written. */
 export async function createJournal(head: NewJournal<Journal>, directory = journalsDirectory()): Promise<OpenJournal> {
   await createAppDirectory(directory)
   const startedAt = new Date().toISOString()
-  const id = `${startedAt.replaceAll(/[-:]/g, '').replace(/\.\d+/, '')}-${head.kind}-${randomBytes(4).toString('hex')}`
+  const compactTime = startedAt.replaceAll(/[-:]/g, '').replace(/\.\d+/, '')
+  const id = `${compactTime}-${head.kind}-${randomBytes(4).toString('hex')}`
   const file = join(directory, `${id}${SUFFIX}`)
   const header: Omit<Journal, 'file' | 'entries'> = { id, ...head, startedAt, by: journalAuthor() }
   await putOwnFile(file, Buffer.from(lineOf({ zkopsJournal: FORMAT_VERSION, ...header })), 0o600)
@@ -152,6 +120,14 @@ export async function resumeJournal({ file }: Journal): Promise<OpenJournal> {
   if (intactBytes < bytes.length) await truncate(file, intactBytes)
   await append(file, { at: now(), event: 'resume', by: journalAuthor() })
   return appender(file)
+}
+
+/** Ends the journals of all runs of a change that is now complete. */
+export async function completeJournals(journals: readonly Journal[], detail: string): Promise<void> {
+  for (const journal of journals) {
+    const writer = await resumeJournal(journal)
+    await writer.end('done', detail)
+  }
 }
 
 function appender(file: string): OpenJournal {
@@ -193,6 +169,7 @@ function lineOf(value: unknown): string {
 /** Throws `input.missing`, or `input.journal` if the file is not a valid journal. */
 export async function readJournal(file: string): Promise<Journal> {
   const text = readBounded(file, LIMITS.journal).toString()
+  // The text after the last line feed is empty or torn.
   const lines = text.split('\n').slice(0, -1)
   const [first, ...entries] = lines.map(parseFields)
   const { zkopsJournal: formatVersion, ...head } = first ?? {}
@@ -203,8 +180,11 @@ export async function readJournal(file: string): Promise<Journal> {
         : 'is not a zkops journal'
     throw new ZkopsError('input.journal', `${file} ${problem}`, { file })
   }
-  const line = [isHeader(head), ...entries.map(isEntry)].indexOf(false) + 1
-  if (line > 0) throw new ZkopsError('input.journal', `${file} is damaged in line ${line}`, { file })
+  const validityByLine = [isHeader(head), ...entries.map(isEntry)]
+  const damagedIndex = validityByLine.indexOf(false)
+  if (damagedIndex !== -1) {
+    throw new ZkopsError('input.journal', `${file} is damaged in line ${damagedIndex + 1}`, { file })
+  }
   return { ...head, file, entries } as unknown as Journal
 }
 

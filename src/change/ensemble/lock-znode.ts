@@ -10,7 +10,7 @@ import type { Session } from '../../net/client/session.ts'
 import type { OpenSession } from '../../net/client/types.ts'
 import { clock } from '../../support/clock.ts'
 import { attempt, errorKind, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
-import { isAuthorRunning, type JournalAuthor, journalAuthor } from './journal.ts'
+import { isAuthorRunning, type JournalAuthor, journalAuthor } from './author.ts'
 
 export const LOCK_PARENT = '/zkops'
 export const LOCK_PATH = `${LOCK_PARENT}/lock`
@@ -67,7 +67,7 @@ const QUICK_RENEWAL: Retry = { tries: 3, pauseMs: 0 }
  */
 export async function takeLock(session: Session, kind: string): Promise<void> {
   const data = Buffer.from(JSON.stringify(ownHolder(kind)))
-  for (let i = 1; ; i++) {
+  for (let tries = 1; ; tries++) {
     try {
       await session.create(LOCK_PARENT, null, 'container').catch(ignoreCodes('server.node-exists'))
       await session.create(LOCK_PATH, data, 'ephemeral')
@@ -78,7 +78,7 @@ export async function takeLock(session: Session, kind: string): Promise<void> {
       if (!isCode(error, 'server.node-exists', 'server.no-node', 'server.connection-loss')) throw error
       if (await hasLock(session)) return
       await clearStaleLock(session)
-      if (i >= MAX_ATTEMPTS) throw error
+      if (tries >= MAX_ATTEMPTS) throw error
       await clock.sleep(RETRY_MS)
     }
   }
@@ -128,26 +128,27 @@ export async function withOptionalLock<T>(
   { connect, kind, signal }: { connect: () => Promise<OpenSession>; kind: string; signal: AbortSignal },
   work: (lock: HeldLock) => Promise<T>,
 ): Promise<T> {
-  let held: OpenSession | undefined
-  const tolerate = (error: unknown): void => {
+  let openSession: OpenSession | undefined
+  const continueUnlocked = (error: unknown): undefined => {
     signal.throwIfAborted()
     if (!(error instanceof ZkopsError) || errorKind(error.code) === 'refused') throw error
-    if (held === undefined && isLoginFailure(error)) throw error
-    Object.assign(lock, { session: null, problem: error.message })
+    if (openSession === undefined && isLoginFailure(error)) throw error
+    lock.session = null
+    lock.problem = error.message
   }
-  const lock = {
-    session: null as Session | null,
+  const lock: { session: Session | null; problem?: string; keep(): Promise<void> } = {
+    session: null,
     async keep(): Promise<void> {
-      if (lock.session !== null) await renew(lock.session, kind, QUICK_RENEWAL).catch(tolerate)
+      if (lock.session !== null) await renew(lock.session, kind, QUICK_RENEWAL).catch(continueUnlocked)
     },
   }
   try {
-    held = (await connect().catch(tolerate)) ?? undefined
-    lock.session = held?.session ?? null
-    if (lock.session !== null) await takeLock(lock.session, kind).catch(tolerate)
+    openSession = await connect().catch(continueUnlocked)
+    lock.session = openSession?.session ?? null
+    if (lock.session !== null) await takeLock(lock.session, kind).catch(continueUnlocked)
     return await work(lock)
   } finally {
-    await held?.close()
+    await openSession?.close()
   }
 }
 

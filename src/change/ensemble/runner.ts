@@ -77,16 +77,21 @@ export interface Run {
 
 /** Throws `refused.locked` if another process is changing the ensemble. */
 export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (run: Run) => Promise<T>): Promise<T> {
-  const locked = (): Promise<T> =>
-    change.withLock(async (lock) =>
-      work(createRun(change, lock, await openJournal(change))).catch((error) => {
-        const { kind, flags = '' } = change.head
-        const next = change.scope === undefined ? `"zkops ${kind} resume${flags}"` : 'the same command again'
-        if (change.signal.aborted) warn(`the change is unfinished. To continue it, run ${next}.`)
-        throw error
-      }),
-    )
-  return withEnsembleLock(change.scope?.lock ?? change.head.ensemble, locked, change.head.inventory)
+  const runJournaled = async (lock: HeldLock): Promise<T> => {
+    const journal = await openJournal(change)
+    return work(createRun(change, lock, journal)).catch((error) => {
+      if (change.signal.aborted) warnUnfinished(change)
+      throw error
+    })
+  }
+  const lockName = change.scope?.lock ?? change.head.ensemble
+  return withEnsembleLock(lockName, () => change.withLock(runJournaled), change.head.inventory)
+}
+
+function warnUnfinished({ head, scope }: OnlineChange<Journal>): void {
+  const { kind, flags = '' } = head
+  const command = scope === undefined ? `"zkops ${kind} resume${flags}"` : 'the same command again'
+  warn(`the change is unfinished. To continue it, run ${command}.`)
 }
 
 async function openJournal({ head, resumed, begin, scope }: OnlineChange<Journal>): Promise<OpenJournal> {
@@ -94,56 +99,57 @@ async function openJournal({ head, resumed, begin, scope }: OnlineChange<Journal
     await begin?.()
     return createJournal(head, scope?.directory)
   }
-  const recorded = progressOf(resumed.journal).done
+  const recordedSteps = progressOf(resumed.journal).done
   const journal = await resumeJournal(resumed.journal)
-  for (const n of resumed.done) if (!recorded.has(n)) await journal.step('done', n, 'found to be done on resume')
+  for (const n of resumed.done) if (!recordedSteps.has(n)) await journal.step('done', n, 'found to be done on resume')
   return journal
 }
 
 const HALTING_ERROR_KINDS = ['refused', 'stopped', 'server', 'environment', 'input']
 
 function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journal: OpenJournal): Run {
-  let changed = resumed?.changed ?? false
-  let open: StepAction | null = null
+  let mayHaveChanged = resumed?.changed ?? false
+  let currentAction: StepAction | null = null
 
   async function runStep(step: ChangeStep): Promise<void> {
-    const changedBefore = changed
+    const changedBefore = mayHaveChanged
     let action: StepAction | null
     try {
       if (step.unlocked !== true) await lock.keep()
       action = await step.gate()
       if (action === null) return
-      open = action
-      changed = true
+      currentAction = action
+      mayHaveChanged = true
       await journal.step('begin', action.n, action.detail, action.evidence)
-      await journal.step('done', action.n, action.detail, await action.run())
+      const evidence = await action.run()
+      await journal.step('done', action.n, action.detail, evidence)
     } catch (error) {
       await recordFailure(error, step, changedBefore)
       throw error
     }
-    open = null
+    currentAction = null
     await action.after?.()
   }
 
   /** Records nothing after an interrupt, a failure of the journal, or an atomic action whose outcome is unknown. */
   async function recordFailure(error: unknown, step: ChangeStep, changedBefore: boolean): Promise<void> {
-    if (open !== null) signal.throwIfAborted()
+    if (currentAction !== null) signal.throwIfAborted()
     if (!(error instanceof ZkopsError) || ['interrupted', 'stopped.journal'].includes(error.code)) return
-    if (open?.atomic === true) {
+    if (currentAction?.atomic === true) {
       if (!isKind(error, 'refused')) return
-      changed = changedBefore
+      mayHaveChanged = changedBefore
     }
-    const n = open?.n ?? step.n
+    const n = currentAction?.n ?? step.n
     if (n !== undefined) await journal.step('failed', n, error.message)
   }
 
-  async function steps(all: readonly ChangeStep[]): Promise<Halt | null> {
-    for (const [index, step] of all.entries()) {
+  async function steps(plannedSteps: readonly ChangeStep[]): Promise<Halt | null> {
+    for (const [index, step] of plannedSteps.entries()) {
       try {
         await runStep(step)
       } catch (error) {
         if (!(error instanceof ZkopsError) || !HALTING_ERROR_KINDS.includes(errorKind(error.code))) throw error
-        if (changed) return { error, index, step: open?.n }
+        if (mayHaveChanged) return { error, index, step: currentAction?.n }
         const { code, message, hint, file } = error
         await journal.end('aborted', message)
         throw new ZkopsError(code, `${message}; nothing was changed`, { hint, file, cause: error })

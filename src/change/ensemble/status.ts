@@ -54,10 +54,12 @@ export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: Change
   const { target, findings } = await findTarget(live)
   const name = ensembleName(target)
   const journals = await journalsOf(name)
-  const shown = journals.filter((journal) => journal.kind === kind && (all || progressOf(journal).outcome === null))
+  const selectedJournals = journals.filter(
+    (journal) => journal.kind === kind && (all || progressOf(journal).outcome === null),
+  )
   return {
     ensemble: name.ensemble,
-    changes: shown.map((journal) => changeStatus(journal, target.flags)),
+    changes: selectedJournals.map((journal) => changeStatus(journal, target.flags)),
     findings: [...findings, ...(await unreadableJournalFindings(name))],
   }
 }
@@ -69,18 +71,18 @@ export const isUnfinished = ({ changes, findings }: Pick<Changes, 'changes' | 'f
 /** `flags` are the connection flags to use if the journal does not record any. */
 export function changeStatus(journal: Journal, flags: string): ChangeStatus {
   const { id, file, plan, startedAt, by } = journal
-  const { done, open, outcome } = progressOf(journal)
+  const { done, open: openStep, outcome } = progressOf(journal)
   const failures = journal.entries.flatMap((entry) =>
     entry.event === 'failed' && !done.has(entry.step) ? [entry] : [],
   )
   const stateOf = (n: number): StepStatus['state'] => {
     if (done.has(n)) return 'done'
-    if (open === n) return 'unknown'
+    if (openStep === n) return 'unknown'
     return failures.some(({ step }) => step === n) ? 'failed' : 'open'
   }
   const steps = plan.steps.map(({ n, target, detail }): StepStatus => ({ n, target, detail, state: stateOf(n) }))
   const running = outcome === null ? (isInProgress(journal) ?? null) : false
-  const isOpen = outcome === null && running !== true
+  const canResume = outcome === null && running !== true
   return {
     id,
     file,
@@ -91,7 +93,7 @@ export function changeStatus(journal: Journal, flags: string): ChangeStatus {
     steps,
     running,
     failure: failures.at(-1)?.detail ?? null,
-    resume: isOpen ? `zkops ${journal.kind} resume${flagsOf(journal, flags)}` : null,
+    resume: canResume ? `zkops ${journal.kind} resume${flagsOf(journal, flags)}` : null,
     undo: plan.undo,
   }
 }
@@ -117,8 +119,8 @@ export async function abortChange<J extends Journal>(
   const { ensemble } = name
   const journal = await unfinishedChange<J>(kind, name, options.journal)
   if (journal === undefined) return { ensemble, change: null, undo: null }
-  const running = runningRefusal(journal)
-  if (running !== null) throw new ZkopsError('refused.locked', running.why, { hint: 'Interrupt that process first.' })
+  const refusal = runningRefusal(journal)
+  if (refusal !== null) throw new ZkopsError('refused.locked', refusal.why, { hint: 'Interrupt that process first.' })
 
   const { done, open: openStep } = progressOf(journal)
   const appender = await resumeJournal(journal)
@@ -127,13 +129,10 @@ export async function abortChange<J extends Journal>(
 
   const change = { ...changeStatus(journal, target.flags), outcome: 'aborted' as const, running: false, resume: null }
   const { undo } = journal.plan
+  // The clean-up covers every step except a reconfig, which only the undo command reverts.
   const isCleanedUp = (n: number): boolean => verified !== undefined && journal.plan.steps[n - 1]?.action !== 'reconfig'
-  const begun = openStep === null ? [...done] : [...done, openStep]
-  const hasStarted = !begun.every(isCleanedUp)
-  return {
-    ensemble,
-    change,
-    undo: hasStarted && recordsUndoCommand(journal) ? undo : null,
-    ...(verified && { verified }),
-  }
+  const begunSteps = openStep === null ? [...done] : [...done, openStep]
+  const needsUndo = !begunSteps.every(isCleanedUp)
+  const result = { ensemble, change, undo: needsUndo && recordsUndoCommand(journal) ? undo : null }
+  return verified === undefined ? result : { ...result, verified }
 }

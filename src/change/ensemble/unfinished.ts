@@ -39,8 +39,19 @@ export const VERIFY_STEP: Steps[number] = reversibleStep(
 )
 
 /** If no step is left, the plan has one step that runs the final checks. */
-export function resumePlan<Base extends PlanBase>(kind: string, base: Base, left: Steps, undo: string): Plan<Base> {
-  return makePlan({ kind, base, steps: left.length === 0 ? [VERIFY_STEP] : left, loses: LOSES_NOTHING, undo })
+export function resumePlan<Base extends PlanBase>(
+  kind: string,
+  base: Base,
+  remainingSteps: Steps,
+  undo: string,
+): Plan<Base> {
+  return makePlan({
+    kind,
+    base,
+    steps: remainingSteps.length === 0 ? [VERIFY_STEP] : remainingSteps,
+    loses: LOSES_NOTHING,
+    undo,
+  })
 }
 
 const FILE_FLAG = /^--(inventory|config|jaas|(admin-)?(password-file|client-config|tls-(ca|cert|key)))$/
@@ -48,6 +59,7 @@ const FILE_FLAG = /^--(inventory|config|jaas|(admin-)?(password-file|client-conf
 /** Makes file names absolute, so that the flags work in any directory. */
 export function portableFlags(flags: string): string {
   const { words } = shellWords(flags)
+  // The words alternate between a flag and its value.
   const isFileName = (i: number): boolean => i % 2 === 1 && FILE_FLAG.test(words[i - 1]!)
   return words.map((word, i) => ` ${quoted(isFileName(i) ? resolve(word) : word)}`).join('')
 }

@@ -18,14 +18,16 @@ export function checkCaller(change: OfflineChange): Change {
   const onlyDeletes = plan.steps.every(({ action }) => action === 'delete')
   const fileOf = ({ target: path }: PlanStep) => ({ path, bytes: allocatedBytesOf(statOf(path)) })
   const files = plan.steps.map(fileOf)
-  const written = plan.steps.filter(({ action }) => action === 'write').map(fileOf)
+  const writtenFiles = plan.steps.filter(({ action }) => action === 'write').map(fileOf)
   const bundle = { path: join(root, UNDO_DIRECTORY, BUNDLE_FILE), bytes: 0 }
   const owners = files.map(({ path }) => ({ path, uid: (statOf(path) ?? statOf(dirname(path)))?.uid }))
 
-  let refused = outputRefusal([...files, bundle], Number.POSITIVE_INFINITY, true)
+  const isInPlace = true
+  // With unlimited space, this first check tests only the permissions.
+  let refused = outputRefusal([...files, bundle], Number.POSITIVE_INFINITY, isInPlace)
   // Deleting files needs no space, and leaves no file with the wrong owner.
   if (refused === null && !onlyDeletes) {
-    refused = outputRefusal([...written, bundle], 0, true) ?? ownerRefusal(owners, process.geteuid?.() ?? 0)
+    refused = outputRefusal([...writtenFiles, bundle], 0, isInPlace) ?? ownerRefusal(owners, process.geteuid?.() ?? 0)
   }
   if (refused === null) return change
 
@@ -37,9 +39,12 @@ export function checkCaller(change: OfflineChange): Change {
 /** Only root can give a new file the owner of the old one. */
 export function ownerRefusal(
   files: readonly { path: string; uid: number | undefined }[],
-  caller: number,
+  callerUid: number,
 ): Refusal | null {
-  const foreign = files.find(({ uid }) => caller !== 0 && uid !== undefined && uid !== caller)
-  if (foreign === undefined) return null
-  return refusal('other-user', `${foreign.path} belongs to uid ${foreign.uid}. Run the command as that user or as root`)
+  const foreignFile = files.find(({ uid }) => callerUid !== 0 && uid !== undefined && uid !== callerUid)
+  if (foreignFile === undefined) return null
+  return refusal(
+    'other-user',
+    `${foreignFile.path} belongs to uid ${foreignFile.uid}. Run the command as that user or as root`,
+  )
 }

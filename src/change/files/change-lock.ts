@@ -42,26 +42,30 @@ export async function changeLockFor(
   }
 
   const directory = join(root, UNDO_DIRECTORY)
-  const bundles = () => listBundles(root).then((all) => all.map(({ id }) => id).join())
-  const before = await bundles().catch(() => '')
-  const seen = await filesIn(directories)
+  const readBundleIds = () => listBundles(root).then((all) => all.map(({ id }) => id).join())
+  const bundleIdsAtPlan = await readBundleIds().catch(() => '')
+  const filesAtPlan = await filesIn(directories)
   const assertUnchanged = async () => {
-    const now = await filesIn(directories)
-    const other = [...new Map([...seen, ...now])].find(([file]) => seen.get(file) !== now.get(file))
-    if (other !== undefined) throw changedSincePlanError(root, `${other[0]} was created, modified or removed`)
+    const currentFiles = await filesIn(directories)
+    const changedFile = [...filesAtPlan.keys(), ...currentFiles.keys()].find(
+      (file) => filesAtPlan.get(file) !== currentFiles.get(file),
+    )
+    if (changedFile !== undefined) throw changedSincePlanError(root, `${changedFile} was created, modified or removed`)
   }
 
   return async (work) => {
     let hasStarted = false
-    const begin = async () => {
+    const checkAndRun = async () => {
       hasStarted = true
-      if ((await bundles()) !== before) throw changedSincePlanError(root, `another change was made to ${root}`)
+      if ((await readBundleIds()) !== bundleIdsAtPlan) {
+        throw changedSincePlanError(root, `another change was made to ${root}`)
+      }
       await assertUnchanged()
       return { done: await work(assertUnchanged) }
     }
     try {
       await createUndoDirectory(root, directory)
-      const outcome = await withLock(join(directory, '.lock'), begin, WAIT_MS)
+      const outcome = await withLock(join(directory, '.lock'), checkAndRun, WAIT_MS)
       if (outcome !== 'busy') return outcome.done
       const message = `another zkops process is changing ${root}: no changes were made`
       throw new ZkopsError('refused.busy', message, {
@@ -69,10 +73,11 @@ export async function changeLockFor(
         hint: 'Wait for it to finish, then retry.',
       })
     } catch (error) {
-      const code = systemErrorCode(error)
-      if (hasStarted || code === undefined || error instanceof ZkopsError) throw withPurgeHint(error, root, directories)
+      const isLockFailure = !hasStarted && systemErrorCode(error) !== undefined && !(error instanceof ZkopsError)
+      if (!isLockFailure) throw withPurgeHint(error, root, directories)
+      // The disk has no space for the lock, and no other process holds it, so a purge runs without it.
       if (freesSpace && isDiskFull(error) && (await lstatOf(join(directory, '.lock'))) === undefined) {
-        return (await begin()).done
+        return (await checkAndRun()).done
       }
       throw withPurgeHint(writeError(error, directory, UNWRITABLE_HINT), root, directories)
     } finally {
@@ -107,9 +112,9 @@ async function filesIn(directories: readonly string[]): Promise<ReadonlyMap<stri
     // The plan also treats an unreadable directory as empty.
     for (const name of await readdir(directory).catch(() => [])) {
       if (name === UNDO_DIRECTORY || LEFTOVER.test(name)) continue
-      const stat = await lstatOf(join(directory, name)).catch(() => undefined)
-      const sizeAndTime = stat?.isDirectory() ? '' : `${stat?.size} ${stat?.mtimeMs}`
-      files.set(join(directory, name), `${stat?.ino} ${sizeAndTime}`)
+      const entry = await lstatOf(join(directory, name)).catch(() => undefined)
+      const sizeAndTime = entry?.isDirectory() ? '' : `${entry?.size} ${entry?.mtimeMs}`
+      files.set(join(directory, name), `${entry?.ino} ${sizeAndTime}`)
     }
   }
   return files

@@ -20,8 +20,10 @@ export async function runningServerRefusal(
 ): Promise<Refusal | undefined> {
   for (const dir of new Set(directories)) {
     const [server, warning] = await Promise.all([runningServer(dir), stopWarningFor(dir)])
-    const why = warning ?? (server && `a running server is using ${directory}: ${server.why}`)
-    if (why !== undefined) return refusal('running-server', why, { ...server })
+    if (warning !== undefined) return refusal('running-server', warning, { ...server })
+    if (server !== undefined) {
+      return refusal('running-server', `a running server is using ${directory}: ${server.why}`, { ...server })
+    }
   }
   return undefined
 }

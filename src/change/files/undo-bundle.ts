@@ -24,11 +24,12 @@ import { quoted } from '../../support/shell-words.ts'
 /** Throws for a relative path that escapes the directory. */
 export function resolveBundlePath(root: string, path: string): string {
   if (isAbsolute(path)) return path
-  if (!isWithin(path)) throw new RangeError(path)
+  if (!staysInside(path)) throw new RangeError(path)
   return join(root, path)
 }
 
-const SERVER_FILE_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$|^(current|accepted)Epoch(\.tmp)?$|^initialize$/i
+const LOG_OR_SNAPSHOT_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$/i
+const EPOCH_OR_MARKER_NAME = /^((current|accepted)Epoch(\.tmp)?|initialize)$/i
 
 /**
  * Whether a bundle of this data directory may change the file, after resolving links. A directory from another source
@@ -39,10 +40,11 @@ export async function mayBeChanged(root: string, file: string): Promise<boolean>
   const realRoot = await resolveRealPath(root)
   const directory = await resolveRealPath(dirname(file))
   if (directory === realRoot || directory.startsWith(realRoot + sep) || basename(directory) === 'version-2') return true
-  return SERVER_FILE_NAME.test(basename(file))
+  const name = basename(file)
+  return LOG_OR_SNAPSHOT_NAME.test(name) || EPOCH_OR_MARKER_NAME.test(name)
 }
 
-function isWithin(path: string): boolean {
+function staysInside(path: string): boolean {
   return !isAbsolute(path) && !path.split('/').includes('..')
 }
 
@@ -112,6 +114,10 @@ export const LEFTOVER = /^\.zkops-/
 /** A bundle whose creation or removal was interrupted. */
 export const PARTIAL_BUNDLE = /^\.\d{4}-\d\d-\d\dT.*\.(partial-|removed)/
 
+const BUNDLED_FILE_NAME = /^(old|new)-\d+-[^/]+$/
+
+/** Limits how much of an unknown format version a message quotes. */
+const MAX_VERSION_CHARS = 20
 const FORMAT_VERSION = 3
 export const UNWRITABLE_HINT =
   'No changes were made. Make sure that the directory is writable and has free space, then retry.'
@@ -136,14 +142,18 @@ export function bundleId(kind: string, time: string = new Date().toISOString()):
 /** Such a change has replaced the data of all members, and can only be undone on all of them. */
 export const isEnsembleBundle = (id: string): boolean => /Z-(backup-restore|data-undo)$/.test(id)
 
+const isReadable = (bundle: Bundle | UnreadableBundle): bundle is Bundle => 'entries' in bundle
+
 /** Lists the usable bundles of a data directory, oldest first. Throws `input.*`. */
 export async function listBundles(root: string): Promise<readonly Bundle[]> {
-  return (await scanBundles(root)).flatMap((bundle) => ('entries' in bundle ? [bundle] : []))
+  const bundles = await scanBundles(root)
+  return bundles.filter(isReadable)
 }
 
 /** Lists the damaged bundles and those of another format version, oldest first. Throws `input.*`. */
 export async function unreadableBundles(root: string): Promise<readonly UnreadableBundle[]> {
-  return (await scanBundles(root)).flatMap((bundle) => ('entries' in bundle ? [] : [bundle]))
+  const bundles = await scanBundles(root)
+  return bundles.filter((bundle): bundle is UnreadableBundle => !isReadable(bundle))
 }
 
 async function scanBundles(root: string): Promise<readonly (Bundle | UnreadableBundle)[]> {
@@ -160,15 +170,15 @@ async function scanBundles(root: string): Promise<readonly (Bundle | UnreadableB
 
 /** Returns undefined for an entry that is not a bundle at all. */
 async function readBundle(directory: string, id: string): Promise<Bundle | UnreadableBundle | undefined> {
-  const discard = `If the change is complete and will not be undone, move the bundle out of ${UNDO_DIRECTORY}.`
+  const discardHint = `If the change is complete and will not be undone, move the bundle out of ${UNDO_DIRECTORY}.`
   const unreadable = (cause: string, hint: string): UnreadableBundle => {
-    return { id, directory, why: `cannot read undo bundle ${directory}: ${cause}`, hint: `${hint} ${discard}` }
+    return { id, directory, why: `cannot read undo bundle ${directory}: ${cause}`, hint: `${hint} ${discardHint}` }
   }
   let cause = `${BUNDLE_FILE} is damaged or refers to files outside the server's directories`
   try {
     const { zkopsUndo, ...fields } = JSON.parse(readTextFile(join(directory, BUNDLE_FILE), LIMITS.undoManifest))
     if (zkopsUndo !== undefined && zkopsUndo !== FORMAT_VERSION) {
-      const version = JSON.stringify(zkopsUndo).slice(0, 20)
+      const version = JSON.stringify(zkopsUndo).slice(0, MAX_VERSION_CHARS)
       return unreadable(
         `unsupported format version ${version} (this zkops reads version ${FORMAT_VERSION})`,
         'Use the zkops release that wrote the bundle.',
@@ -193,7 +203,7 @@ async function isValidBundle({ kind, time, entries, folders }: Bundle, root: str
     parents.has(folder) && typeof mtimeMs === 'number' && others.every(hasName)
   if (!folders.every(isValidDirectory)) return false
   for (const { target, old, fresh } of entries) {
-    if ([old, fresh].some((file) => file !== null && !/^(old|new)-\d+-[^/]+$/.test(file.name))) return false
+    if ([old, fresh].some((file) => file !== null && !BUNDLED_FILE_NAME.test(file.name))) return false
     if (!(await mayBeChanged(root, target))) return false
   }
   return true
@@ -204,7 +214,7 @@ const hasName = (entry: { readonly name: unknown } | null): boolean => typeof en
 /** The content of bundle.json. */
 export function bundleText(bundle: Omit<Bundle, 'directory' | 'id'>, root: string): string {
   const toBundlePath = (path: string): string =>
-    [resolve(root), bundle.root].map((base) => relative(base, path)).find(isWithin) ?? path
+    [resolve(root), bundle.root].map((base) => relative(base, path)).find(staysInside) ?? path
   return `${JSON.stringify({ zkopsUndo: FORMAT_VERSION, ...mapPaths(bundle, toBundlePath) }, null, 2)}\n`
 }
 
@@ -215,8 +225,8 @@ export function bundleText(bundle: Omit<Bundle, 'directory' | 'id'>, root: strin
 export async function staleOutsideTarget(bundle: Bundle): Promise<string | undefined> {
   const { root, entries } = bundle
   if (root === (await resolveRealPath(rootOfBundle(bundle)))) return undefined
-  const now = resolve(rootOfBundle(bundle))
-  return entries.find(({ target }) => !isWithin(relative(now, target)))?.target
+  const currentRoot = resolve(rootOfBundle(bundle))
+  return entries.find(({ target }) => !staysInside(relative(currentRoot, target)))?.target
 }
 
 /** Explains a result of `staleOutsideTarget`. */

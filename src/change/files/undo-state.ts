@@ -22,23 +22,23 @@ const TIME_EPSILON_MS = 0.001
 export type BundleState = 'old' | 'half' | 'new' | 'other'
 
 export async function bundleState({ entries, directory }: Bundle): Promise<{ state: BundleState; other?: string }> {
-  let old = 0
+  let oldFiles = 0
   for (const entry of entries) {
     const state = await entryState(entry, directory)
     if (state === 'other') return { state, other: entry.target }
-    if (state === 'old') old++
+    if (state === 'old') oldFiles++
   }
-  if (old === entries.length) return { state: 'old' }
-  return { state: old === 0 ? 'new' : 'half' }
+  if (oldFiles === entries.length) return { state: 'old' }
+  return { state: oldFiles === 0 ? 'new' : 'half' }
 }
 
 /** Lists the bundles in one of these states, oldest first. Omits a bundle if its directories have other changes. */
 export async function currentBundles(root: string, states: readonly BundleState[]): Promise<readonly Bundle[]> {
   const current: Bundle[] = []
   for (const bundle of await listBundles(root).catch(() => [])) {
-    if ((await findChangedSibling(bundle)) === undefined && states.includes((await bundleState(bundle)).state)) {
-      current.push(bundle)
-    }
+    if ((await findChangedSibling(bundle)) !== undefined) continue
+    const { state } = await bundleState(bundle)
+    if (states.includes(state)) current.push(bundle)
   }
   return current
 }
@@ -48,28 +48,28 @@ export async function entryState(
   { target, old, fresh }: BundleEntry,
   directory: string,
 ): Promise<'old' | 'new' | 'other'> {
-  const found = await lstatOf(target)
-  if (found === undefined) {
+  const targetStats = await lstatOf(target)
+  if (targetStats === undefined) {
     if (fresh === null) return 'new'
     return old === null ? 'old' : 'other'
   }
   if (old !== null && old.kind !== 'directory') {
-    const saved = await lstatOf(join(directory, old.name))
+    const savedStats = await lstatOf(join(directory, old.name))
     // The saved file is a hard link to the target.
-    if (saved?.ino === found.ino && saved.dev === found.dev) return 'old'
+    if (savedStats?.ino === targetStats.ino && savedStats.dev === targetStats.dev) return 'old'
   }
   // Hash the file only if its size matches.
   const sizeMatches = [old, fresh].some(
-    (version) => version !== null && kindOf(found) === version.kind && sizeOf(found) === version.bytes,
+    (version) => version !== null && kindOf(targetStats) === version.kind && sizeOf(targetStats) === version.bytes,
   )
   if (!sizeMatches) return 'other'
-  const now = await contentOf(target)
-  if (sameContent(now, old)) return 'old'
-  return sameContent(now, fresh) ? 'new' : 'other'
+  const content = await contentOf(target)
+  if (sameContent(content, old)) return 'old'
+  return sameContent(content, fresh) ? 'new' : 'other'
 }
 
-export function sameContent(now: Content, recorded: Content | null): boolean {
-  return now.kind === recorded?.kind && now.bytes === recorded.bytes && now.sha256 === recorded.sha256
+export function sameContent(content: Content, recorded: Content | null): boolean {
+  return content.kind === recorded?.kind && content.bytes === recorded.bytes && content.sha256 === recorded.sha256
 }
 
 /** Returns a file outside the change that was added, removed or written since, or undefined. */
@@ -84,15 +84,20 @@ export async function findChangedSibling({ entries, folders }: Bundle): Promise<
 }
 
 /** The first name that differs between two listings of a directory. */
-export function changedName(recorded: BundleDirectory['others'], now: BundleDirectory['others']): string | undefined {
-  const known = new Map(recorded.map((file) => [file.name, file]))
-  for (const { name, bytes, mtimeMs } of now) {
-    const before = known.get(name)
+export function changedName(
+  recorded: BundleDirectory['others'],
+  currentFiles: BundleDirectory['others'],
+): string | undefined {
+  const unmatchedFiles = new Map(recorded.map((file) => [file.name, file]))
+  for (const { name, bytes, mtimeMs } of currentFiles) {
+    const before = unmatchedFiles.get(name)
     if (before?.bytes !== bytes) return name
+    // Either time may be the one that has lost precision.
     if (!isSameTime(mtimeMs, before.mtimeMs) && !isSameTime(before.mtimeMs, mtimeMs)) return name
-    known.delete(name)
+    unmatchedFiles.delete(name)
   }
-  return [...known.keys()][0]
+  const [removedName] = unmatchedFiles.keys()
+  return removedName
 }
 
 /** Equal times, allowing for a copy or a tool that has reduced the precision of `time`, at most to seconds. */

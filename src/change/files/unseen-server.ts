@@ -33,24 +33,27 @@ export async function guardLocalChange(change: OfflineChange, config: string | u
 async function checkHiddenServer(change: OfflineChange, config: string | undefined): Promise<OfflineChange> {
   const directories = [...new Set(change.directories)]
   if (directories.length === 0 || change.plan.steps.length === 0) return change
-  const hidden = (await Promise.all(directories.map(visibilityLimit))).find((reason) => reason !== undefined)
-  const limit = hidden ?? (await embeddedLimit())
+  const limits = await Promise.all(directories.map(visibilityLimit))
+  const processLimit = limits.find((reason) => reason !== undefined)
+  const limit = processLimit ?? (await embeddedLimit())
   if (limit === undefined) return change
   const roots = directories.map(rootOf)
-  const refusal = ({ why }: Activity): string => `a server appears to be running on ${roots[0]}: ${why}; stop it first`
+  const refusalText = ({ why }: Activity): string =>
+    `a server appears to be running on ${roots[0]}: ${why}; stop it first`
+  let activity = await busyPort(roots, config)
   // If the writing process were visible, the check of open files would already have found it.
-  const active = (await busyPort(roots, config)) ?? (hidden === undefined ? undefined : await growingFile(directories))
-  if (active !== undefined) {
-    const counterexample = { ...active, pid: null }
-    return refusedChange(change.plan, { code: 'refused.running-server', why: refusal(active), counterexample })
+  if (activity === undefined && processLimit !== undefined) activity = await growingFile(directories)
+  if (activity !== undefined) {
+    const counterexample = { ...activity, pid: null }
+    return refusedChange(change.plan, { code: 'refused.running-server', why: refusalText(activity), counterexample })
   }
   const note = `not checked whether a server is running: zkops ${limit}. Make sure that the server is stopped.`
   return {
     ...change,
     plan: withNotes(change.plan, [note]),
     apply: async () => {
-      const started = await busyPort(roots, config)
-      if (started !== undefined) throw new ZkopsError('refused.running-server', refusal(started))
+      const activityAtApply = await busyPort(roots, config)
+      if (activityAtApply !== undefined) throw new ZkopsError('refused.running-server', refusalText(activityAtApply))
       return change.apply()
     },
   }
@@ -58,14 +61,15 @@ async function checkHiddenServer(change: OfflineChange, config: string | undefin
 
 async function embeddedLimit(): Promise<string | undefined> {
   const jvm = (await embeddedCandidates()).find(({ hasZooKeeperJar }) => hasZooKeeperJar)
-  return jvm && `cannot see whether Java process ${jvm.pid}, which has loaded ZooKeeper, embeds an idle server`
+  if (jvm === undefined) return undefined
+  return `cannot see whether Java process ${jvm.pid}, which has loaded ZooKeeper, embeds an idle server`
 }
 
 async function busyPort(roots: readonly string[], config: string | undefined): Promise<Activity | undefined> {
   for (const root of roots) {
     const realRoot = await realpath(root).catch(() => resolve(root))
-    const nearby = CONFIGS_NEARBY.map((name) => resolve(root, name))
-    for (const file of config === undefined ? nearby : [config, ...nearby]) {
+    const nearbyConfigs = CONFIGS_NEARBY.map((name) => resolve(root, name))
+    for (const file of config === undefined ? nearbyConfigs : [config, ...nearbyConfigs]) {
       const activity = await busyPortIn(file, file === config, root, realRoot)
       if (activity !== undefined) return activity
     }
@@ -84,8 +88,8 @@ async function busyPortIn(
   if (serverConfig === undefined) return undefined
   const dataDir = await realpath(serverConfig.dataDir).catch(() => undefined)
   // A dataDir that does not exist here is the path of the same volume in the server's container.
-  const remounted = dataDir === undefined && (isNamed || !file.startsWith('/etc/'))
-  if (dataDir !== realRoot && !remounted) return undefined
+  const isRemounted = dataDir === undefined && (isNamed || !file.startsWith('/etc/'))
+  if (dataDir !== realRoot && !isRemounted) return undefined
 
   for (const port of await clientPorts(serverConfig.file, root)) {
     if (await isInUse(port, root)) {
@@ -107,12 +111,14 @@ async function isInUse(port: number, root: string): Promise<boolean> {
 /** Logs are preallocated, so a write changes the modification time but rarely the size. */
 async function growingFile(directories: readonly string[]): Promise<Activity | undefined> {
   const before = await modificationTimes(directories)
-  const newest = [...before.values()].reduce((a, b) => Math.max(a, b), 0)
-  const remaining = Math.min(QUIET_MS, newest + QUIET_MS - Date.now())
-  if (remaining <= 0) return undefined
-  await sleep(remaining)
-  const modifiedFile = [...(await modificationTimes(directories))].find(([file, time]) => before.get(file) !== time)
-  return modifiedFile && { evidence: 'growing-files', why: `${modifiedFile[0]} is being written` }
+  const lastWriteMs = [...before.values()].reduce((a, b) => Math.max(a, b), 0)
+  const remainingMs = Math.min(QUIET_MS, lastWriteMs + QUIET_MS - Date.now())
+  if (remainingMs <= 0) return undefined
+  await sleep(remainingMs)
+  for (const [file, time] of await modificationTimes(directories)) {
+    if (before.get(file) !== time) return { evidence: 'growing-files', why: `${file} is being written` }
+  }
+  return undefined
 }
 
 async function modificationTimes(directories: readonly string[]): Promise<ReadonlyMap<string, number>> {
@@ -120,8 +126,8 @@ async function modificationTimes(directories: readonly string[]): Promise<Readon
   for (const directory of directories) {
     for (const name of await readdir(directory).catch(() => [])) {
       if (!/^(log|snapshot)\.|Epoch$/.test(name)) continue
-      const found = await stat(join(directory, name)).catch(() => undefined)
-      if (found !== undefined) times.set(join(directory, name), found.mtimeMs)
+      const stats = await stat(join(directory, name)).catch(() => undefined)
+      if (stats !== undefined) times.set(join(directory, name), stats.mtimeMs)
     }
   }
   return times

@@ -14,6 +14,9 @@ import { newFileDetail } from '../../support/plan-phrases.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
 
+const HASH_CHARS = 8
+const OWNER_AND_GROUP_BITS = 0o770
+
 export interface FileDiff {
   readonly file: string
   /** All lines, without secrets. */
@@ -30,8 +33,9 @@ export interface PlannedFiles {
 /** The name for the old file, whose content is `before`. An earlier copy that was edited keeps its name. */
 export function backupFileName(file: string, before: Uint8Array): string {
   const directory = dirname(existsSync(file) ? realpathSync(file) : file)
+  const firstName = `${basename(file)}.before-${sha256(before).slice(0, HASH_CHARS)}`
   for (let copy = 1; ; copy++) {
-    const name = `${basename(file)}.before-${sha256(before).slice(0, 8)}${copy === 1 ? '' : `-${copy}`}`
+    const name = copy === 1 ? firstName : `${firstName}-${copy}`
     if (!existsSync(join(directory, name)) || hasContent(join(directory, name), before)) return name
   }
 }
@@ -41,10 +45,14 @@ export function restoreCommand(file: string, backupName: string): string {
   return `mv ${quoted(join(dirname(file), backupName))} ${quoted(file)}`
 }
 
+/** `readBytes` returns the reason as a string if it cannot read the file. */
+const wasRead = (result: Uint8Array | string): result is Uint8Array => typeof result !== 'string'
+
 /** Whether the file currently has this content. A null content means that the file must not exist. */
 function hasContent(file: string, content: Uint8Array | null): boolean {
-  const now = readBytes(file)
-  return content === null ? now === 'missing' : typeof now !== 'string' && Buffer.from(now).equals(content)
+  const result = readBytes(file)
+  if (content === null) return result === 'missing'
+  return wasRead(result) && Buffer.from(result).equals(content)
 }
 
 export interface Draft {
@@ -65,7 +73,7 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
   const bytes = Buffer.from(content)
   const before = readBytes(file)
   if (before === 'missing') return { file, bytes, before: null, keep: null, mode }
-  if (typeof before === 'string') {
+  if (!wasRead(before)) {
     throw new ZkopsError('input.unreadable', `cannot replace ${file}: the existing file is unreadable`, { file })
   }
   if (bytes.equals(before)) return undefined
@@ -73,23 +81,30 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
 }
 
 /** Throws `stopped.*`, or `refused.changed` if the file was modified concurrently and nothing has been written yet. */
-export async function writeDraft({ file, bytes, before, keep, mode, secret }: Draft, done: number): Promise<void> {
+export async function writeDraft(
+  { file, bytes, before, keep, mode, secret }: Draft,
+  filesWritten: number,
+): Promise<void> {
   if (!hasContent(file, before)) {
-    throw new ZkopsError(done === 0 ? 'refused.changed' : 'stopped.changed', `${file} was modified after it was read`, {
-      file,
-      hint: 'Run the command again.',
-    })
+    throw new ZkopsError(
+      filesWritten === 0 ? 'refused.changed' : 'stopped.changed',
+      `${file} was modified after it was read`,
+      {
+        file,
+        hint: 'Run the command again.',
+      },
+    )
   }
   try {
     if (keep !== null) {
-      if (secret) await chmod(file, (await stat(file)).mode & 0o770)
+      if (secret) await chmod(file, (await stat(file)).mode & OWNER_AND_GROUP_BITS)
       return await replaceFile(file, bytes, keep)
     }
     await mkdir(dirname(file), { recursive: true })
     await createFile(file, bytes, mode ?? defaultMode(file, secret))
   } catch (error) {
     // A refusal would claim that nothing was written.
-    if (done > 0 && isCode(error, 'refused.target-exists')) {
+    if (filesWritten > 0 && isCode(error, 'refused.target-exists')) {
       throw new ZkopsError('stopped.changed', error.message, { file, hint: 'Run the command again.' })
     }
     const code = systemErrorCode(error)

@@ -52,14 +52,13 @@ export async function listInstalled(
 }
 
 export function parseInstalled(sections: readonly Pick<Section, 'kind' | 'detail' | 'body'>[]): InstalledFiles {
-  const numberOf = (wanted: string): number | undefined => {
-    const digits = sections.find(({ kind }) => kind === wanted)?.detail.trim() ?? ''
+  const numberOf = (sectionKind: string): number | undefined => {
+    const digits = sections.find(({ kind }) => kind === sectionKind)?.detail.trim() ?? ''
     return /^\d+$/.test(digits) ? Number(digits) : undefined
   }
-  const found = sections.flatMap(({ kind: age, detail, body }): readonly FoundFile[] => {
+  const dataFiles = sections.flatMap(({ kind: age, detail, body }): readonly FoundFile[] => {
     if (age !== 'old' && age !== 'new' && age !== 'linked') return []
-    const time = body.replace(/\s/g, '')
-    const firstMs = /^[0-9a-f]{16}$/.test(time) ? Number.parseInt(time, 16) || undefined : undefined
+    const firstMs = parseFirstTime(body)
     return namedFile(detail).map((file) => ({ ...file, age, firstMs }))
   })
   const originals = sections.flatMap(({ kind, detail }) => (kind === 'original' ? namedFile(detail) : []))
@@ -67,9 +66,17 @@ export function parseInstalled(sections: readonly Pick<Section, 'kind' | 'detail
   return {
     placedMs: seconds === undefined ? undefined : 1000 * seconds,
     currentEpoch: numberOf('epoch'),
-    found: found.toSorted(byZxid),
+    found: dataFiles.toSorted(byZxid),
     originals: originals.toSorted(byZxid),
   }
+}
+
+/** Parses a 64-bit time in hexadecimal. A log without a transaction has zeros in its place, or is too short. */
+function parseFirstTime(dump: string): number | undefined {
+  const hex = dump.replace(/\s/g, '')
+  if (!/^[0-9a-f]{16}$/.test(hex)) return undefined
+  const timeMs = Number.parseInt(hex, 16)
+  return timeMs === 0 ? undefined : timeMs
 }
 
 const byZxid = (a: NamedFile, b: NamedFile): number => Number(a.zxid - b.zxid)

@@ -53,10 +53,11 @@ export function updatedInventory(
   requireInventory(target)
   const file = inventoryFile(target)
   const name = target.ensemble!
-  const { text: old, yaml } = inventoryOf(target)
-  const known = { name, zookeeper: null, connect: null, exact: true, servers: [], ...update }
+  const { text: oldText, yaml } = inventoryOf(target)
+  const ensembleUpdate = { name, zookeeper: null, connect: null, exact: true, servers: [], ...update }
+  // The merge edits the document in place, so the two calls of toJS show whether it has changed anything.
   const before = yaml.document.toJS()
-  const text = mergedInventory(old, yaml, known)
+  const text = mergedInventory(oldText, yaml, ensembleUpdate)
   const after = yaml.document.toJS()
   const { servers } = inventoryEnsemble(name, after.ensembles[name])
   const drafts = file === undefined || isDeepStrictEqual(before, after) ? [] : [draftOf(file, text)!]

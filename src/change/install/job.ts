@@ -23,8 +23,8 @@ import {
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import { listJournals } from '../ensemble/find.ts'
-import { filterByKind, type Journal, journalsDirectory, progressOf, resumeJournal } from '../ensemble/journal.ts'
-import { type ChangeStep, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
+import { completeJournals, filterByKind, type Journal, journalsDirectory, progressOf } from '../ensemble/journal.ts'
+import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import type { ServerWork } from './servers.ts'
 
 /** One step of the plan. It can be repeated. */
@@ -79,9 +79,11 @@ export function changeStepOf({ action, target, run }: Phase, n: number, progress
   }
 }
 
-async function openJournals(target: Target): Promise<readonly Journal[]> {
-  const all = await listJournals(directory())
-  return all.filter((journal) => isSameEnsemble(journal, ensembleName(target)) && progressOf(journal).outcome === null)
+async function unfinishedJournals(target: Target): Promise<readonly Journal[]> {
+  const journals = await listJournals(directory())
+  return journals.filter(
+    (journal) => isSameEnsemble(journal, ensembleName(target)) && progressOf(journal).outcome === null,
+  )
 }
 
 export interface UnfinishedJob<Data extends JobData = JobData> {
@@ -93,11 +95,14 @@ export interface UnfinishedJob<Data extends JobData = JobData> {
 
 /** The newest job of the ensemble, unless it is complete. */
 export async function unfinishedJob<Data extends JobData>(target: Target): Promise<UnfinishedJob<Data> | undefined> {
-  const journals = filterByKind<Journal<'install', PlanBase, Data>>('install', await openJournals(target))
-  const last = journals.at(-1)
-  const entries = journals.filter(({ data }) => data.bundle === last?.data.bundle).flatMap((journal) => journal.entries)
+  const journals = filterByKind<Journal<'install', PlanBase, Data>>('install', await unfinishedJournals(target))
+  const newestJournal = journals.at(-1)
+  if (newestJournal === undefined) return undefined
+  const entries = journals
+    .filter(({ data }) => data.bundle === newestJournal.data.bundle)
+    .flatMap((journal) => journal.entries)
   const begun = entries.flatMap((entry) => (entry.event === 'begin' ? entry.detail : []))
-  return last && { kind: last.plan.kind, data: last.data, begun }
+  return { kind: newestJournal.plan.kind, data: newestJournal.data, begun }
 }
 
 export const CONTINUED = 'this continues an earlier run of the command, and keeps the data that it has installed'
@@ -119,20 +124,19 @@ export function jobChange(job: Job, refused: Refusal | null, { target, signal, p
   }
   const runPhases = async ({ steps, journal: { file: journal } }: Run): Promise<Applied> => {
     const halt = await steps(phases.map((jobPhase, i) => changeStepOf(jobPhase, i + 1, progress)))
-    if (halt !== null) {
-      const { error, index } = halt
-      const hint = `${error.hint ?? ''} Fix the cause, and run the same command again.`.trim()
-      const begun = phases.slice(0, index + 1)
-      const hasEffect = job.hasEffect?.() ?? begun.some(({ action }) => action !== 'stage' && action !== 'stop')
-      const stopped = { code: error.code, why: error.message, hint, step: index + 1 }
-      return { stepsDone: index, verified: [], journal, undo: hasEffect ? undo : null, stopped }
-    }
+    if (halt !== null) return haltedResult(job, halt, journal)
 
     const verified = await job.verify()
-    for (const open of job.staysOpen ? [] : await openJournals(target)) {
-      await (await resumeJournal(open)).end('done', plan.kind)
-    }
+    if (!job.staysOpen) await completeJournals(await unfinishedJournals(target), plan.kind)
     return { stepsDone: plan.steps.length, verified, journal, undo }
   }
   return { plan, refused, findings, apply: () => runChange(change, (run) => around(() => runPhases(run))) }
+}
+
+function haltedResult(job: Job, { error, index }: Halt, journal: string): Applied {
+  const hint = `${error.hint ?? ''} Fix the cause, and run the same command again.`.trim()
+  const begunPhases = job.phases.slice(0, index + 1)
+  const hasEffect = job.hasEffect?.() ?? begunPhases.some(({ action }) => action !== 'stage' && action !== 'stop')
+  const stopped = { code: error.code, why: error.message, hint, step: index + 1 }
+  return { stepsDone: index, verified: [], journal, undo: hasEffect ? job.undoCommand : null, stopped }
 }

@@ -42,9 +42,8 @@ const QUIET_MS = 3000
 /** A server without commands in the inventory is controlled through the unit that is installed for it. */
 export function withUnitCommands<T extends InventoryServer>(server: T, unit: string): T {
   const command = (verb: string): ServerCommand => ({ command: call('systemctl', verb, unit), where: 'member' })
-  return (server.restart ?? server.start) === null
-    ? { ...server, start: command('start'), stop: server.stop ?? command('stop') }
-    : server
+  if (server.restart != null || server.start !== null) return server
+  return { ...server, start: command('start'), stop: server.stop ?? command('stop') }
 }
 
 /** Asks the host for the supervisor of a server, which is `up` if it has answered. Throws `usage` if a command contains a secret. */
@@ -95,7 +94,7 @@ export async function queryServer(
   return observeMember(address, { ...(await accessOf(target)), signal })
 }
 
-/** Also true if that is unknown. Throws the failures of `exec`. */
+/** True unless the server is known to have stopped. Throws the failures of `exec`. */
 export async function stillRuns(site: ServiceSite, work: ServerWork): Promise<boolean> {
   const { host, clientPort } = inventoryMember(site.executor)
   const answer = await hasStopped({
@@ -125,10 +124,10 @@ export async function startServers(sites: readonly ServiceSite[], work: ServerWo
   await work.movePods?.('start', sites)
 
   // The first failure ends the waits for the other servers.
-  const failed = new AbortController()
-  const signal = AbortSignal.any([work.signal, failed.signal])
+  const waits = new AbortController()
+  const signal = AbortSignal.any([work.signal, waits.signal])
   await Promise.all(sites.map((site) => waitUntilServing(site, sinceMs, { ...work, signal }))).finally(() =>
-    failed.abort(),
+    waits.abort(),
   )
 }
 
@@ -140,21 +139,21 @@ async function waitUntilServing(site: ServiceSite, sinceMs: number, work: Server
     survey: async () => (await surveyHost(executor, { signal, dataDir, dataLogDir })).survey,
     cause: async () => (await work.loggedCause(executor, sinceMs, signal).catch(nullOnFailure)) ?? undefined,
   })
-  const started = clock.now()
-  let reported = ''
+  const startedMs = clock.now()
+  let reportedState = ''
   for (;;) {
     const member = await queryServer(site, work)
     const state = progressText(member)
-    if (state !== reported) progress.step(`${siteName(site)} ${state}`)
+    if (state !== reportedState) progress.step(`${siteName(site)} ${state}`)
     if (serves(member)) return supervisor.settle(signal, waitMs)
-    reported = state
+    reportedState = state
 
-    const waitedMs = clock.now() - started
+    const waitedMs = clock.now() - startedMs
     const exit = member.answer === null && waitedMs > QUIET_MS ? await watch.failure() : undefined
     if (exit !== undefined || waitedMs > waitMs) {
-      const what = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
+      const problem = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
       const hint = failureHint(member, await watch.cause(), exit)
-      throw new ZkopsError('stopped.not-back', `${siteName(site)} ${what}`, { hint })
+      throw new ZkopsError('stopped.not-back', `${siteName(site)} ${problem}`, { hint })
     }
     await clock.sleep(POLL_MS, signal)
   }
@@ -171,8 +170,10 @@ function progressText(member: ObservedMember): string {
 }
 
 function failureHint(member: ObservedMember, cause: LoggedCause | undefined, exit: StartFailure | undefined): string {
-  const known = [cause && causeText(cause), exit?.reason].filter(Boolean)
-  return known.length > 0 ? known.join('\n') : silenceHint(member)
+  const lines: string[] = []
+  if (cause !== undefined) lines.push(causeText(cause))
+  if (exit?.reason) lines.push(exit.reason)
+  return lines.length > 0 ? lines.join('\n') : silenceHint(member)
 }
 
 function silenceHint({ failures }: ObservedMember): string {

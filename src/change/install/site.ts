@@ -56,8 +56,8 @@ export function runSwap(
   lines: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly Section[]> {
-  const begin = [`bundle=${call(bundle)}`, packagedScript('swap'), ...(site.lease === undefined ? [] : ['renew'])]
-  return runOnHost(site, { lines: [...begin, ...lines] }, signal)
+  const preamble = [`bundle=${call(bundle)}`, packagedScript('swap'), ...(site.lease === undefined ? [] : ['renew'])]
+  return runOnHost(site, { lines: [...preamble, ...lines] }, signal)
 }
 
 /** Whether a shell condition holds on every host. It may use `$kept`, the directory of the bundle. */
@@ -84,34 +84,39 @@ export async function stageFiles(
   signal: AbortSignal,
 ): Promise<void> {
   const salt = randomBytes(16)
-  const rest = Buffer.concat([...files.map(({ bytes }) => bytes), salt])
+  const trailer = Buffer.concat([...files.map(({ bytes }) => bytes), salt])
   async function* pieces(): AsyncGenerator<Buffer> {
     if (snapshot !== undefined) yield* createReadStream(snapshot, { highWaterMark: 1 << 20 })
-    yield rest
+    yield trailer
   }
   const hash = createHash('sha256')
   for await (const piece of pieces()) hash.update(piece)
 
-  const size = snapshot === undefined ? 0 : statSync(snapshot).size
-  let remaining = rest.length
-  const extract = files.map(({ name, bytes: { length } }) => {
-    remaining -= length
-    return `tail -c ${remaining + length} .stream | head -c ${length} >${call(name)}`
-  })
-  const truncate = [
-    `dd if=/dev/null of=.stream bs=1 seek=${size} 2>/dev/null`,
-    call('mv', '.stream', `version-2/${basename(snapshot ?? '')}`),
-  ]
-  const lines = [
-    ...(site.lease === undefined ? [] : ['renew']),
+  const snapshotBytes = snapshot === undefined ? 0 : statSync(snapshot).size
+  const lines = site.lease === undefined ? [] : ['renew']
+  lines.push(
     `(umask 022; mkdir -p "$data"); rm -rf ${STAGE}; mkdir -p ${STAGE}/version-2; ${ENTER_STAGE}`,
     `trap '[ $? = 0 ] || rm -rf ./.stream ./*' EXIT`,
-    `head -c ${size + rest.length} >.stream`,
+    `head -c ${snapshotBytes + trailer.length} >.stream`,
     call('verify', '.stream', hash.digest('hex')),
-    ...extract,
-    ...(snapshot === undefined ? [] : [...truncate, 'flush ./* version-2/*']),
-  ]
+    ...extractLines(files, trailer.length),
+  )
+  if (snapshot !== undefined) {
+    const truncateToSnapshot = `dd if=/dev/null of=.stream bs=1 seek=${snapshotBytes} 2>/dev/null`
+    lines.push(truncateToSnapshot, call('mv', '.stream', `version-2/${basename(snapshot)}`), 'flush ./* version-2/*')
+  }
   await runOnHost(site, { lines, input: () => Readable.from(pieces()), timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
+}
+
+/** The commands that cut the files out of the last `trailerBytes` of the stream. */
+function extractLines(files: readonly SiteFile[], trailerBytes: number): string[] {
+  const lines: string[] = []
+  let bytesFromEnd = trailerBytes
+  for (const { name, bytes } of files) {
+    lines.push(`tail -c ${bytesFromEnd} .stream | head -c ${bytes.length} >${call(name)}`)
+    bytesFromEnd -= bytes.length
+  }
+  return lines
 }
 
 function enableLines(unit: string): readonly string[] {

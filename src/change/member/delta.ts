@@ -16,29 +16,33 @@ const CHUNK_BYTES = 256 << 10
 /** The length of a file without the zeros at its end, which a server preallocates in a log. */
 export function dataLength(file: string): number {
   const { size } = statSync(file)
-  return size - commonLength([file, size], ['/dev/zero', size], size, -1)
+  return size - commonLength([file, size], ['/dev/zero', size], size, 'backward')
 }
 
-export function deltaOf(file: string, old: string = '/dev/null'): Delta {
+export function deltaOf(file: string, oldFile: string = '/dev/null'): Delta {
   const length = dataLength(file)
-  const oldLength = dataLength(old)
-  const head = commonLength([file, 0], [old, 0], Math.min(length, oldLength), 1)
-  const tail = commonLength([file, length], [old, oldLength], Math.min(length - head, oldLength), -1)
+  const oldLength = dataLength(oldFile)
+  const head = commonLength([file, 0], [oldFile, 0], Math.min(length, oldLength), 'forward')
+  const tail = commonLength([file, length], [oldFile, oldLength], Math.min(length - head, oldLength), 'backward')
   return { head, sent: length - head - tail, tail, tailFrom: oldLength - tail }
 }
 
 /** Counts the equal bytes after two positions, or before them, up to `limit`. */
-function commonLength(a: Position, b: Position, limit: number, direction: 1 | -1): number {
+function commonLength(a: Position, b: Position, limit: number, direction: 'forward' | 'backward'): number {
   const sides = [a, b].map(([file, offset]) => ({ fd: openSync(file, 'r'), offset, buffer: Buffer.alloc(CHUNK_BYTES) }))
   try {
-    for (let done = 0; done < limit; done += CHUNK_BYTES) {
-      const count = Math.min(CHUNK_BYTES, limit - done)
-      const [left, right] = sides.map(({ fd, offset, buffer }) =>
-        buffer.subarray(0, readSync(fd, buffer, 0, count, direction > 0 ? offset + done : offset - done - count)),
-      )
+    for (let comparedBytes = 0; comparedBytes < limit; comparedBytes += CHUNK_BYTES) {
+      const count = Math.min(CHUNK_BYTES, limit - comparedBytes)
+      const distance = direction === 'forward' ? comparedBytes : -(comparedBytes + count)
+      const [left, right] = sides.map(({ fd, offset, buffer }) => {
+        const bytesRead = readSync(fd, buffer, 0, count, offset + distance)
+        return buffer.subarray(0, bytesRead)
+      })
       if (left!.equals(right!)) continue
       const differs = (byte: number, i: number): boolean => byte !== right![i]
-      return done + (direction > 0 ? left!.findIndex(differs) : count - 1 - left!.findLastIndex(differs))
+      if (direction === 'forward') return comparedBytes + left!.findIndex(differs)
+      const equalBytesAtEnd = count - 1 - left!.findLastIndex(differs)
+      return comparedBytes + equalBytesAtEnd
     }
     return limit
   } finally {

@@ -6,7 +6,8 @@ import { type StopVerdict, stopWarning } from '../../ensemble/stop/verdict.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ACCEPT_DOWNTIME, DOWNTIME } from '../restart/rollout.ts'
-import { hasQuorumWithout, type RollMember, type RollView, syncCountMismatch, votersIn } from '../restart/view.ts'
+import { syncCountMismatch } from '../restart/sync-count.ts'
+import { hasQuorumWithout, type RollMember, type RollView, votersIn } from '../restart/view.ts'
 
 export interface StopRequest {
   readonly member: RollMember
@@ -35,10 +36,16 @@ function mayServe({ member, survey, isPortOpen, isInCrashLoop }: StopRequest, vi
   if (answer !== null) return state !== 'looking' && state !== 'read-only'
   if (survey.state === 'absent') return false
   if (view.members.some(({ ready }) => ready)) return true
-  // A standalone server opens its port before it loads its data.
+  // A standalone server opens its port before it loads its data, so in a crash loop the port proves nothing.
   if (isInCrashLoop) return false
-  const uptimeMs = survey.process ? Date.now() + (survey.clock?.minMs ?? 0) - (survey.process.startedAtMs ?? 0) : 0
-  return unreached || isPortOpen || uptimeMs > CRASH_LOOP_MS
+  return unreached || isPortOpen || hasOutlivedCrashLoop(survey)
+}
+
+/** A process whose start time is unknown counts as an old one. */
+function hasOutlivedCrashLoop({ process, clock }: StopRequest['survey']): boolean {
+  if (!process) return false
+  const hostNowMs = Date.now() + (clock?.minMs ?? 0)
+  return hostNowMs - (process.startedAtMs ?? 0) > CRASH_LOOP_MS
 }
 
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
@@ -59,9 +66,9 @@ function outageRefusal(view: RollView, { member, files, accept }: StopRequest): 
   if (view.leaders.length > 1) return refusal('two-leaders', `multiple leaders: servers ${view.leaders.join(' and ')}`)
   const mismatch = syncCountMismatch(view)
   if (mismatch !== undefined) return refusal('not-synced', mismatch)
-  const missing = votersIn(view).filter((voter) => !voter.ready && voter.id !== id)
-  if (missing.length > 0) {
-    const names = missing.map((voter) => voter.name).join(' and ')
+  const missingVoters = votersIn(view).filter((voter) => !voter.ready && voter.id !== id)
+  if (missingVoters.length > 0) {
+    const names = missingVoters.map((voter) => voter.name).join(' and ')
     return refusal(
       'degraded',
       `the quorum needs ${name}, because ${names} cannot be seen to serve. Repair ${names} first`,
@@ -100,7 +107,9 @@ export function otherEnsembleRefusal(
   const scores = [...configured.servers].map((entry) =>
     similarity({ ...configured, servers: new Map([entry]) }, membership),
   )
-  if (scores.includes(1) || !scores.includes(-1)) return null
+  const listsMember = scores.includes(1)
+  const listsOtherServer = scores.includes(-1)
+  if (listsMember || !listsOtherServer) return null
   const why = `the exec command of server ${id} reaches a server whose configuration lists none of the members`
   return refusal('wrong-member', `${why}. Correct exec or config in zkops.yaml`)
 }
@@ -111,10 +120,10 @@ export function setAsideRefusal(view: RollView, { id, name, answer }: RollMember
     return refusal('no-leader', `the other members have no quorum, so ${name} may have the only copy of the data`)
   }
   if (hasEmptyTree(answer) || !hasEmptyTree(view.overview.leader?.answer)) return null
-  const keep = `zkops data repair${flags} --remedy ${RESYNC_OTHERS}`
+  const keepCommand = `zkops data repair${flags} --remedy ${RESYNC_OTHERS}`
   return refusal(
     'other-command',
-    `the other members have no znodes. To continue with the data of ${name}, run: ${keep}`,
+    `the other members have no znodes. To continue with the data of ${name}, run: ${keepCommand}`,
   )
 }
 
@@ -153,7 +162,8 @@ export function joinRefusal(view: RollView, { member, flags, keeper, list, confl
     return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
   }
   const hasPeers = view.members.some((peer) => peer.id !== id && peer.answer !== null)
-  if (hasPeers && list !== undefined && (list?.servers.size ?? 0) <= 1) {
+  const wouldStartStandalone = list === null || (list !== undefined && list.servers.size <= 1)
+  if (hasPeers && wouldStartStandalone) {
     return refusal('membership', `${name} would serve on its own. Restore the server.N entries in its zoo.cfg`)
   }
   if (conflicts.length === 0) return null

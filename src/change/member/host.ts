@@ -67,7 +67,9 @@ export interface HostScript extends Pick<ScriptOptions, 'input' | 'timeoutMs'> {
 }
 
 const TIMEOUT_MS = 300_000
+/** The errors that the exit codes of the scripts stand for. */
 const EXIT_CODES = { 3: 'refused.moved', 4: 'refused.busy', 5: 'stopped.purge' } as const
+/** A line of an `entries` section, such as `81a4 1000 1000 512 2049 2024-05-01 10:00:00.123 +0000|log.1`. */
 const ENTRY = /^([0-9a-f]+) (\d+) (\d+) (\d+) (\d+) (\S+) ([\d:]+)(\.\d+)?[^|]*\|(.*)$/gm
 
 /** The arguments of the shell functions for an owner and a mode. */
@@ -93,23 +95,23 @@ export async function inspectHost(host: DataHost, signal: AbortSignal): Promise<
 }
 
 export function parseHostFiles(sections: readonly Section[]): HostFiles {
-  const all = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
-  const texts = (kind: string): Map<string, string> =>
-    new Map(all(kind).map(({ detail, body }) => [detail, utf8(body).replace(/\n$/, '')]))
-  const [uid, seconds, fingerprint = '', ...path] = all('host')[0]?.detail.split(' ') ?? []
+  const sectionsOf = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
+  const bodiesByDetail = (kind: string): Map<string, string> =>
+    new Map(sectionsOf(kind).map(({ detail, body }) => [detail, utf8(body).replace(/\n$/, '')]))
+  const [uid, seconds, fingerprint = '', ...path] = sectionsOf('host')[0]?.detail.split(' ') ?? []
   return {
     uid: Number(uid),
     nowMs: 1000 * Number(seconds),
     fingerprint,
     realDataDir: path.join(' '),
-    entries: new Map(all('entries').flatMap(entriesOf)),
-    links: texts('link'),
-    manifests: texts('manifest'),
-    lease: texts('lease').get(''),
-    lockedBy: all('locked')[0]?.detail,
-    denied: all('denied').map(({ detail }) => detail),
-    separate: all('separate').flatMap(separateStoreOf),
-    problem: all('problem')[0]?.detail,
+    entries: new Map(sectionsOf('entries').flatMap(entriesOf)),
+    links: bodiesByDetail('link'),
+    manifests: bodiesByDetail('manifest'),
+    lease: bodiesByDetail('lease').get(''),
+    lockedBy: sectionsOf('locked')[0]?.detail,
+    denied: sectionsOf('denied').map(({ detail }) => detail),
+    separate: sectionsOf('separate').flatMap(separateStoreOf),
+    problem: sectionsOf('problem')[0]?.detail,
   }
 }
 
@@ -125,11 +127,11 @@ function kindOf(mode: number): HostEntry['kind'] {
 }
 
 function entriesOf({ detail: directory, body }: Section): readonly (readonly [string, HostEntry])[] {
-  return [...utf8(body).matchAll(ENTRY)].map(([, hex, uid, gid, size, device, day, time, fraction = '0', name]) => {
-    const bits = Number.parseInt(hex!, 16)
-    const kind = kindOf(bits)
+  return [...utf8(body).matchAll(ENTRY)].map(([, hexMode, uid, gid, size, device, day, time, fraction = '0', name]) => {
+    const modeBits = Number.parseInt(hexMode!, 16)
+    const kind = kindOf(modeBits)
     const mtimeMs = Date.parse(`${day}T${time}Z`) + 1000 * Number(fraction)
-    const attributes = { uid: Number(uid), gid: Number(gid), mode: bits & 0o7777, device: device!, mtimeMs }
+    const attributes = { uid: Number(uid), gid: Number(gid), mode: modeBits & 0o7777, device: device!, mtimeMs }
     return [resolve(directory, name!), { kind, bytes: kind === 'directory' ? 0 : Number(size), ...attributes }]
   })
 }

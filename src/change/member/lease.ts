@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
-import { isFromOtherBoot } from '../ensemble/journal.ts'
+import { isFromOtherBoot } from '../ensemble/author.ts'
 import { holderOf, holderText, isStaleHolder, ownHolder } from '../ensemble/lock-znode.ts'
 import { UNDO_DIRECTORY } from '../files/undo-bundle.ts'
 import type { FileEdits, MemberCopy } from './edits.ts'
@@ -30,10 +30,10 @@ export function leaseRefusal({ lease, lockedBy, entries, nowMs }: HostFiles, dat
 
 /** For a plan that takes no lease. Throws `refused.*` if another change is running, or has run since `files` were read. */
 export async function requireNoChange({ host, files }: MemberCopy, signal: AbortSignal): Promise<void> {
-  const now = await inspectHost(host, signal)
-  const isSame = [...now.manifests.keys()].join() === [...files.manifests.keys()].join()
-  const moved = refusal('moved', `another change was made to ${host.dataDir} after this one was planned`)
-  throwIfRefused(leaseRefusal(now, host.dataDir) ?? (isSame ? null : moved))
+  const currentFiles = await inspectHost(host, signal)
+  const hasSameBundles = [...currentFiles.manifests.keys()].join() === [...files.manifests.keys()].join()
+  const movedRefusal = refusal('moved', `another change was made to ${host.dataDir} after this one was planned`)
+  throwIfRefused(leaseRefusal(currentFiles, host.dataDir) ?? (hasSameBundles ? null : movedRefusal))
 }
 
 /** Also creates the missing directories. At the end, the lease and all staged files are removed. Throws as `runOnHost`. */
@@ -43,7 +43,7 @@ export async function withLease<T>(
   signal: AbortSignal,
   work: (host: DataHost) => Promise<T>,
 ): Promise<T> {
-  const leased = { ...host, lease: JSON.stringify(ownHolder(kind)) }
+  const leasedHost = { ...host, lease: JSON.stringify(ownHolder(kind)) }
   const lines = [
     ...directories.map((entry) =>
       call(files.entries.has(entry.path) ? 'own' : 'directory', entry.path, ...ownerAndMode(entry)),
@@ -52,10 +52,10 @@ export async function withLease<T>(
     call('acquire', files.lease ?? ''),
   ]
   try {
-    await runOnHost(leased, { lines }, signal)
-    return await work(leased)
+    await runOnHost(leasedHost, { lines }, signal)
+    return await work(leasedHost)
   } finally {
     const release = { lines: ['release'], timeoutMs: RELEASE_TIMEOUT_MS }
-    await runOnHost(leased, release, new AbortController().signal).catch(nullOnFailure)
+    await runOnHost(leasedHost, release, new AbortController().signal).catch(nullOnFailure)
   }
 }

@@ -6,21 +6,21 @@ import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { type Observer, type RollView, viewOf } from '../restart/view.ts'
 
 export function withoutOutsiders(observer: Observer): Observer {
-  const all = observer.first.overview.members
-  const ids = new Set(all.filter((member) => isOutsider(member, all)).map(idOf))
-  if (ids.size === 0) return observer
+  const initialMembers = observer.first.overview.members
+  const outsiderIds = new Set(initialMembers.filter((member) => isOutsider(member, initialMembers)).map(idOf))
+  if (outsiderIds.size === 0) return observer
   const asLooking = (member: ObservedMember): ObservedMember =>
-    member.answer && ids.has(idOf(member))
+    member.answer && outsiderIds.has(idOf(member))
       ? { ...member, answer: { ...member.answer, state: 'looking', membership: null } }
       : member
   const adjust = ({ overview }: RollView, first?: RollView): RollView => {
     const members = overview.members.map(asLooking)
     const view = viewOf(overviewOf({ ...overview, tookMs: 0, members, membership: newestMembership(members) }), first)
-    const marked = view.members.map((member) => {
+    const markedMembers = view.members.map((member) => {
       const { answer } = overview.members.find((observed) => idOf(observed) === member.id)!
-      return answer && ids.has(member.id) ? { ...member, answer, isOutsider: true } : member
+      return answer && outsiderIds.has(member.id) ? { ...member, answer, isOutsider: true } : member
     })
-    return { ...view, members: marked }
+    return { ...view, members: markedMembers }
   }
   const first = adjust(observer.first)
   return { first, poll: async (lists) => adjust(await observer.poll(lists), first) }

@@ -24,30 +24,41 @@ import { type Attributes, type HostScript, nearestEntry, otherFiles, ownerAndMod
 const INLINE_BYTES = 256
 export const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
 /** The scripts of a killed run may still be writing, so each run has its own names. */
-const RUN = randomBytes(4).toString('hex')
+const RUN_ID = randomBytes(4).toString('hex')
 
-const temporaryOf = (path: string): string => join(dirname(path), `.zkops-${RUN}-${basename(path)}`)
-const partialOf = ({ directory, id }: Bundle): string => join(dirname(directory), `.${id}.partial-${RUN}`)
+const temporaryOf = (path: string): string => join(dirname(path), `.zkops-${RUN_ID}-${basename(path)}`)
+const partialOf = ({ directory, id }: Bundle): string => join(dirname(directory), `.${id}.partial-${RUN_ID}`)
 
 /** Changes no visible file. The host of `edits` must hold the lease. Throws as `runOnHost`. */
 export async function stageEdits(edits: FileEdits, signal: AbortSignal): Promise<void> {
   const { host, swap, markers, owner } = edits
   const parts = swap?.kind === 'create' ? await bundleScripts(swap, edits) : []
+  // A part that reads standard input needs an exec of its own. The others are joined into one script.
+  const partsWithInput = parts.filter(({ input }) => input !== undefined)
+  const partsWithoutInput = parts.filter(({ input }) => input === undefined)
   const lines = [
-    ...parts.flatMap((part) => (part.input === undefined ? part.lines : [])),
-    ...pendingFiles(edits).flatMap((file) => {
-      const source = swap!.kind === 'create' ? join(partialOf(swap!.bundle), file.name) : file.source
-      if (file.kind === 'directory') return []
-      return duplicate(source, temporaryOf(file.target), file, lengthOf(edits, file.target))
-    }),
-    ...markers.flatMap(({ path, content }) => writeText(temporaryOf(path), content, { ...owner, mode: 0o644 })),
+    ...partsWithoutInput.flatMap((part) => part.lines),
+    ...stagingLines(edits),
+    ...markers.flatMap(({ path, content }) => writeTextLines(temporaryOf(path), content, { ...owner, mode: 0o644 })),
   ]
 
-  const begin = ['staging']
-  if (parts.length > 0) begin.push(call('mkdir', '-p', partialOf(swap!.bundle)))
-  for (const script of [...parts.filter(({ input }) => input !== undefined), { lines }]) {
-    await runOnHost(host, { ...script, lines: [...begin, ...script.lines], timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
+  const preamble = ['staging']
+  if (parts.length > 0) preamble.push(call('mkdir', '-p', partialOf(swap!.bundle)))
+  for (const script of [...partsWithInput, { lines }]) {
+    await runOnHost(host, { ...script, lines: [...preamble, ...script.lines], timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
   }
+}
+
+/** The commands that put each incoming file beside its target, under a temporary name. */
+function stagingLines(edits: FileEdits): string[] {
+  const { swap } = edits
+  if (swap === undefined) return []
+  return pendingFiles(edits)
+    .filter((file) => file.kind !== 'directory')
+    .map((file) => {
+      const source = swap.kind === 'create' ? join(partialOf(swap.bundle), file.name) : file.source
+      return duplicateLine(source, temporaryOf(file.target), file, lengthOf(edits, file.target))
+    })
 }
 
 /** Refuses edits whose new files could not reach the member. Small ones are part of a script, and need no input. */
@@ -55,7 +66,9 @@ export async function inputRefusal(edits: FileEdits, signal: AbortSignal): Promi
   const { host, swap } = edits
   if (swap?.kind !== 'create') return null
   const fault = await probeInput(host.executor, signal)
-  if (fault === undefined || (await bundleScripts(swap, edits)).every(({ input }) => input === undefined)) return null
+  if (fault === undefined) return null
+  const scripts = await bundleScripts(swap, edits)
+  if (scripts.every(({ input }) => input === undefined)) return null
   return refusal('executor', `cannot send the new files to server ${host.executor.id}: ${fault.why}`)
 }
 
@@ -79,13 +92,13 @@ function pendingFiles({ swap, files }: FileEdits): ReturnType<typeof incomingFil
 
 function swapLines({ kind, bundle }: Swap, edits: FileEdits): readonly string[] {
   const { id, directory, entries, folders } = bundle
-  const pending = pendingFiles(edits)
+  const incoming = pendingFiles(edits)
   const outgoing = entries.filter(
     ({ target, old, fresh }) => (kind === 'undo' ? old : fresh) === null && edits.files.entries.has(target),
   )
   const renames = [
-    ...pending.map(({ kind, source, target }) =>
-      call('place', kind === 'directory' ? source : temporaryOf(target), target),
+    ...incoming.map((file) =>
+      call('place', file.kind === 'directory' ? file.source : temporaryOf(file.target), file.target),
     ),
     ...outgoing.map(({ target, old }) =>
       old?.kind === 'directory' ? call('mv', target, join(directory, old.name)) : call('rm', target),
@@ -99,24 +112,25 @@ function swapLines({ kind, bundle }: Swap, edits: FileEdits): readonly string[] 
     return [...renames, ...times, call('mv', directory, join(dirname(directory), `.${id}.removed`)), flush]
   }
   const publish = kind === 'create' ? [call('mv', partialOf(bundle), directory), flush] : []
-  return [...publish, ...renames, ...pending.map(({ source }) => call('rm', source))]
+  return [...publish, ...renames, ...incoming.map(({ source }) => call('rm', source))]
 }
 
 async function bundleScripts(swap: Swap, edits: FileEdits): Promise<readonly HostScript[]> {
   const { bundle } = swap
-  const partial = partialOf(bundle)
-  const saved = bundle.entries.flatMap(({ target, old }) =>
+  const partialBundle = partialOf(bundle)
+  const saveLines = bundle.entries.flatMap(({ target, old }) =>
     old === null || old.kind === 'directory'
       ? []
-      : duplicate(target, join(partial, old.name), old, lengthOf(edits, join(bundle.directory, old.name))),
+      : duplicateLine(target, join(partialBundle, old.name), old, lengthOf(edits, join(bundle.directory, old.name))),
   )
   const lines = [
-    ...saved,
-    ...writeText(join(partial, BUNDLE_FILE), manifestOf(bundle, edits), { ...edits.owner, mode: 0o600 }),
-    call('own', partial, ...ownerAndMode({ ...edits.owner, mode: 0o700 })),
-    call('flush', partial),
+    ...saveLines,
+    ...writeTextLines(join(partialBundle, BUNDLE_FILE), manifestOf(bundle, edits), { ...edits.owner, mode: 0o600 }),
+    call('own', partialBundle, ...ownerAndMode({ ...edits.owner, mode: 0o700 })),
+    call('flush', partialBundle),
   ]
-  return [...(await Promise.all(incomingFiles(swap).map((file) => newFileScript(file, bundle, edits)))), { lines }]
+  const newFileScripts = await Promise.all(incomingFiles(swap).map((file) => newFileScript(file, bundle, edits)))
+  return [...newFileScripts, { lines }]
 }
 
 /** Builds a new file from the old file that it has most in common with. */
@@ -127,14 +141,16 @@ async function newFileScript(
 ): Promise<HostScript> {
   const { root, files } = edits
   const { target } = file
-  const staged = join(partialOf(bundle), file.name)
-  const renamed = bundle.entries.find(({ old }) => old?.sha256 === file.sha256 && !target.endsWith('Epoch'))
-  if (renamed !== undefined) return { lines: [duplicate(renamed.target, staged, file, lengthOf(edits, target))] }
+  const stagedPath = join(partialOf(bundle), file.name)
+  const identicalEntry = bundle.entries.find(({ old }) => old?.sha256 === file.sha256 && !target.endsWith('Epoch'))
+  if (identicalEntry !== undefined) {
+    return { lines: [duplicateLine(identicalEntry.target, stagedPath, file, lengthOf(edits, target))] }
+  }
 
   const { from, head, sent, tail, tailFrom } = smallestDelta(target, bundle, root)
-  const read = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
+  const readSentBytes = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
   const isInline = sent <= INLINE_BYTES
-  const inline = isInline && sent > 0 ? printfFormat(await buffer(read())) : ''
+  const inline = isInline && sent > 0 ? printfFormat(await buffer(readSentBytes())) : ''
   const pieces: string[] = []
   if (head !== 0) pieces.push(call('head', '-c', head, from))
   pieces.push(isInline ? `printf '${inline}'` : call('head', '-c', sent))
@@ -142,19 +158,19 @@ async function newFileScript(
 
   const attributes = files.entries.get(target) ?? { ...nearestEntry(files, target)!, mode: 0o644 }
   const lines = [
-    `{ ${pieces.join('; ')}; } >${call(staged)}`,
-    call('complete_file', staged, file.bytes, file.sha256),
-    call('own', staged, ...ownerAndMode(attributes)),
-    call('flush', staged),
+    `{ ${pieces.join('; ')}; } >${call(stagedPath)}`,
+    call('complete_file', stagedPath, file.bytes, file.sha256),
+    call('own', stagedPath, ...ownerAndMode(attributes)),
+    call('flush', stagedPath),
   ]
-  return { lines, input: isInline ? undefined : read }
+  return { lines, input: isInline ? undefined : readSentBytes }
 }
 
 /** `from` is the old file that leaves the fewest bytes to send. One with the same path is preferred. */
 function smallestDelta(target: string, bundle: Bundle, root: string): Delta & { readonly from: string } {
   const originals = bundle.entries.filter(({ old }) => old?.kind === 'file')
-  const namesake = originals.filter((original) => original.target === target)
-  const candidates = namesake.length > 0 ? namesake : originals
+  const samePathEntries = originals.filter((original) => original.target === target)
+  const candidates = samePathEntries.length > 0 ? samePathEntries : originals
   return candidates
     .map(({ target: from, old }) => ({ from, ...deltaOf(root + target, root + join(bundle.directory, old!.name)) }))
     .reduce((best, delta) => (delta.sent < best.sent ? delta : best), { from: '', ...deltaOf(root + target) })
@@ -163,7 +179,7 @@ function smallestDelta(target: string, bundle: Bundle, root: string): Delta & { 
 /** The copy's manifest, with the owners, modes and times of the member. */
 function manifestOf({ kind, time, entries, folders }: Bundle, { host, files }: FileEdits): string {
   const targets = new Set(entries.map(({ target }) => target))
-  const own = entries.map((entry) => {
+  const memberEntries = entries.map((entry) => {
     if (entry.old === null) return entry
     const { mode, uid, gid, mtimeMs } = files.entries.get(entry.target)!
     return { ...entry, old: { ...entry.old, mode, uid, gid, mtimeMs } }
@@ -173,14 +189,14 @@ function manifestOf({ kind, time, entries, folders }: Bundle, { host, files }: F
     mtimeMs: files.entries.get(folder)!.mtimeMs,
     others: otherFiles(files, folder, targets),
   }))
-  return bundleText({ root: files.realDataDir, kind, time, entries: own, folders: directories }, host.dataDir)
+  return bundleText({ root: files.realDataDir, kind, time, entries: memberEntries, folders: directories }, host.dataDir)
 }
 
-function duplicate(source: string, path: string, content: Content, length: number): string {
+function duplicateLine(source: string, path: string, content: Content, length: number): string {
   return call('duplicate', source, path, length, content.bytes, content.sha256)
 }
 
-function writeText(path: string, text: string, attributes: Attributes): readonly string[] {
+function writeTextLines(path: string, text: string, attributes: Attributes): readonly string[] {
   return [
     `${call('printf', '%s', text)} >${call(path)}`,
     call('verify', path, sha256(text)),

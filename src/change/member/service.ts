@@ -22,14 +22,18 @@ export async function stopMember(member: RollMember, before: RollView, work: Ser
   await runAction(service!.stop, member.answer === null, signal)
   await waitWhile(member.name, work, async () => {
     const view = await observer.poll()
-    const other = lostSince(before, view, member.id).find(({ state }) => state === 'down')
+    const stoppedPeer = lostSince(before, view, member.id).find(({ state }) => state === 'down')
     const isSilent =
       member.answer !== null && view.members.some(({ id, answer }) => id === member.id && answer === null)
-    if (other !== undefined && !isSilent) {
+    if (stoppedPeer !== undefined && !isSilent) {
       await service!.start.run(signal)
-      throw new ZkopsError('stopped.command', `${other.name} went down after the stop command of ${member.name}`, {
-        hint: `The start command was run to reverse that. Check ${other.name}, and correct stop in zkops.yaml.`,
-      })
+      throw new ZkopsError(
+        'stopped.command',
+        `${stoppedPeer.name} went down after the stop command of ${member.name}`,
+        {
+          hint: `The start command was run to reverse that. Check ${stoppedPeer.name}, and correct stop in zkops.yaml.`,
+        },
+      )
     }
     if (!(await mayRun(member, work, view))) return false
     if (await watch.isNew()) throw restartedError(member)
@@ -44,6 +48,7 @@ export function startMember(
   commands: readonly MemberAction[],
   work: RestartWork,
 ): Promise<RollView> {
+  // Assume that every running member joins, to see whether a quorum is possible at all.
   const members = view.members.map((peer) => ({ ...peer, ready: peer.answer !== null || peer.id === member.id }))
   const outage = !hasQuorumWithout({ ...view, members }, null)
   const lacksQuorum = outage && !members.some(({ unreached }) => unreached)
@@ -54,7 +59,7 @@ export function startMember(
 export async function mayRun(member: RollMember, work: RestartWork, view?: RollView): Promise<boolean> {
   const answer = await hasStopped({
     responds: async () =>
-      knownServers(view ?? (await work.observer.poll())).some((known) => known.id === member.id && known.answer),
+      knownServers(view ?? (await work.observer.poll())).some((server) => server.id === member.id && server.answer),
     sighting: () => work.actions.supervisor(actionMember(member)).sighting(work.signal),
     isPortOpen: () => isPortOpen(member, work),
   })

@@ -48,13 +48,14 @@ async function restartRefusal(
 ): Promise<Refusal | null> {
   const executor = set.servers.get(pod.name)!
   const mayHaveTree = pod.object !== undefined && !pod.keepsCrashing
-  const located = mayHaveTree ? await locateMember(executor, work).catch(nullOnFailure) : undefined
-  const wouldLoseFiles = pod.object !== undefined && !keepsData(pod.object, set.container, located ?? executor)
-  if (located === null || wouldLoseFiles) return blockedRefusal(set, pod)
-  if (located === undefined) return null
+  const location = mayHaveTree ? await locateMember(executor, work).catch(nullOnFailure) : undefined
+  const wouldLoseFiles = pod.object !== undefined && !keepsData(pod.object, set.container, location ?? executor)
+  const hasSurveyFailed = location === null
+  if (hasSurveyFailed || wouldLoseFiles) return blockedRefusal(set, pod)
+  if (location === undefined) return null
 
   const { id } = executor
-  const verdict = judgeStop(evidenceOf(id, answer, located.survey))
+  const verdict = judgeStop(evidenceOf(id, answer, location.survey))
   return unsavedRefusal(`server ${id}`, verdict, `${work.target.flags} --member ${id}`)
 }
 
@@ -74,14 +75,13 @@ export function foreignHoldRefusal(set: PodSet, names: readonly string[]): Refus
 async function permissionRefusal(set: PodSet, goal: HoldGoal, signal: AbortSignal): Promise<Refusal | null> {
   const { hold = [] } = goal
   const steps = [...holdSteps(set, goal), ...holdSteps(set, { release: hold })]
-  const trials = [
-    ...steps.flatMap((step) => (step.kind === 'wait' ? [] : [[...step.args, '--dry-run=server']])),
-    ...hold.map((name) => ['auth', 'can-i', 'create', `pods/${name}`, '--subresource=exec']),
-  ]
-  for (const args of trials) {
+  const dryRuns = steps.filter((step) => step.kind !== 'wait').map((step) => [...step.args, '--dry-run=server'])
+  const execChecks = hold.map((name) => ['auth', 'can-i', 'create', `pods/${name}`, '--subresource=exec'])
+  for (const args of [...dryRuns, ...execChecks]) {
     try {
       await objectsFrom({ ...set.kubectl(...args), text: `kubectl ${args.slice(0, 2).join(' ')}` }, signal)
     } catch (error) {
+      // This rethrows anything but an expected failure.
       nullOnFailure(error)
       return refusal('hold', `the cluster does not allow the hold: ${(error as Error).message}. ${PERMISSIONS}`)
     }
@@ -89,14 +89,23 @@ async function permissionRefusal(set: PodSet, goal: HoldGoal, signal: AbortSigna
   return null
 }
 
-export async function holdOutlook(set: MemberSet, wanted: HoldGoal, work: PodWork): Promise<HoldOutlook> {
-  const goal = await withRestarts(set, wanted, work)
-  const { hold = [], release = [], restart = [] } = goal
-  const refused =
-    foreignHoldRefusal(set, [...hold, ...release]) ??
-    goal.refused ??
-    (hold.length === 0 ? null : await controllerRefusal(set, work.signal)) ??
-    (await permissionRefusal(set, goal, work.signal))
+export async function holdOutlook(set: MemberSet, requestedGoal: HoldGoal, work: PodWork): Promise<HoldOutlook> {
+  const goal = await withRestarts(set, requestedGoal, work)
+  return { refused: await goalRefusal(set, goal, work.signal), notes: goalNotes(set, goal) }
+}
+
+async function goalRefusal(
+  set: MemberSet,
+  goal: HoldGoal & Pick<HoldOutlook, 'refused'>,
+  signal: AbortSignal,
+): Promise<Refusal | null> {
+  const { hold = [], release = [] } = goal
+  let refused = foreignHoldRefusal(set, [...hold, ...release]) ?? goal.refused
+  if (hold.length > 0) refused ??= await controllerRefusal(set, signal)
+  return refused ?? permissionRefusal(set, goal, signal)
+}
+
+function goalNotes(set: MemberSet, { hold = [], restart = [] }: HoldGoal): string[] {
   const isOutdated = ({ name, sleeps, object }: SetPod): boolean => {
     if (sleeps || set.templateSleeps || object === undefined) return false
     const revision = object.metadata?.labels?.['controller-revision-hash']
@@ -110,7 +119,7 @@ export async function holdOutlook(set: MemberSet, wanted: HoldGoal, work: PodWor
     )
   }
   if (outdated.length > 0) notes.push(`${podsText(outdated)} will get the pending update of StatefulSet ${set.name}`)
-  return { refused, notes }
+  return notes
 }
 
 export const joinOutlooks = (outlooks: readonly HoldOutlook[]): HoldOutlook => ({
@@ -121,7 +130,7 @@ export const joinOutlooks = (outlooks: readonly HoldOutlook[]): HoldOutlook => (
 /** `hold` is the value of --hold, and undefined for a command without that flag. Pure. */
 export function holdRefusal(subject: string, hold: boolean | undefined, obstacle: Refusal | null): Refusal | null {
   if (hold) return obstacle
-  const flag = hold === undefined ? '' : '. To let zkops do that, pass --hold'
-  const first = obstacle === null ? '' : `. However, ${obstacle.why}`
-  return refusal('running-server', `${subject} must be held without a server${flag}${first}`)
+  const flagAdvice = hold === undefined ? '' : '. To let zkops do that, pass --hold'
+  const caveat = obstacle === null ? '' : `. However, ${obstacle.why}`
+  return refusal('running-server', `${subject} must be held without a server${flagAdvice}${caveat}`)
 }

@@ -18,13 +18,17 @@ export interface MemberSet extends PodSet {
 export async function memberSets(ids: readonly number[], { target, signal }: PodWork): Promise<readonly MemberSet[]> {
   const pods = target.servers.flatMap((server) => {
     const container = containerOf(server)
-    const name = container && setNameOf(container)
-    return container && name ? [{ server, container, key: container.command(name).args.join(' ') }] : []
+    if (!container) return []
+    const setName = setNameOf(container)
+    if (!setName) return []
+    // The arguments of kubectl distinguish sets of the same name in different namespaces or clusters.
+    return [{ server, container, key: container.command(setName).args.join(' ') }]
   })
   const sets: MemberSet[] = []
   for (const group of groupBy(pods, ({ key }) => key).values()) {
-    const selected = group.find(({ server }) => ids.includes(server.id))
-    const set = selected && (await findPodSet(selected.container, signal))
+    const selectedPod = group.find(({ server }) => ids.includes(server.id))
+    if (selectedPod === undefined) continue
+    const set = await findPodSet(selectedPod.container, signal)
     if (set) sets.push({ ...set, servers: new Map(group.map(({ container, server }) => [container.name, server])) })
   }
   return sets

@@ -18,12 +18,17 @@ const MAX_ROUNDS = 3
 
 export const podWaitMs = ({ waitMs = 0 }: PodWork): number => Math.max(waitMs, POD_WAIT_MS)
 
-async function waitFor(set: PodSet, problem: string, isDone: (now: PodSet) => boolean, work: PodWork): Promise<PodSet> {
+async function waitFor(
+  set: PodSet,
+  problem: string,
+  isDone: (currentSet: PodSet) => boolean,
+  work: PodWork,
+): Promise<PodSet> {
   const { signal } = work
   const deadline = clock.now() + podWaitMs(work)
   while (clock.now() < deadline) {
-    const now = await readAgain(set, signal).catch(nullOnFailure)
-    if (now !== null && isDone(now)) return now
+    const currentSet = await readAgain(set, signal).catch(nullOnFailure)
+    if (currentSet !== null && isDone(currentSet)) return currentSet
     await clock.sleep(POLL_MS, signal)
   }
   throw new ZkopsError('stopped.not-back', `${problem} after ${Math.round(podWaitMs(work) / 1000)} s`, {
@@ -31,24 +36,29 @@ async function waitFor(set: PodSet, problem: string, isDone: (now: PodSet) => bo
   })
 }
 
+function isWaitOver(step: Extract<HoldStep, { kind: 'wait' }>, { pods }: PodSet): boolean {
+  const pod = pods.find(({ name }) => name === step.pod)
+  if (pod?.object === undefined) return false
+  if (step.until === 'created') return true
+  return step.until === 'started' ? pod.hasStarted : pod.isReady
+}
+
 async function runSteps(set: PodSet, steps: readonly HoldStep[], work: PodWork): Promise<void> {
   // The controller creates a pod from the last template that it has seen.
   const isSeen = ({ object }: PodSet): boolean => object.status?.observedGeneration === object.metadata?.generation
-  let current: PodSet | undefined = set
+  // Undefined once a command has changed the set, until it is read again.
+  let currentSet: PodSet | undefined = set
   for (const step of steps) {
     if (step.kind === 'wait') {
-      const isReached = ({ pods }: PodSet): boolean => {
-        const pod = pods.find(({ name }) => name === step.pod)
-        return pod?.object !== undefined && { created: true, started: pod.hasStarted, ready: pod.isReady }[step.until]
-      }
-      if (current !== undefined && isReached(current)) continue
-      current = await waitFor(set, `pod ${step.pod} is not ${step.until}`, isReached, work)
+      const isReached = (state: PodSet): boolean => isWaitOver(step, state)
+      if (currentSet !== undefined && isReached(currentSet)) continue
+      currentSet = await waitFor(set, `pod ${step.pod} is not ${step.until}`, isReached, work)
       continue
     }
     const deletes = step.kind === 'delete'
     if (deletes) await waitFor(set, `the controller has not read StatefulSet ${set.name}`, isSeen, work)
     await objectsFrom(set.kubectl(...step.args, ...(deletes ? ['--wait=false'] : [])), work.signal)
-    current = undefined
+    currentSet = undefined
   }
 }
 
@@ -65,10 +75,10 @@ async function waitForRestarted(before: MemberSet, { restart = [] }: HoldGoal, w
 }
 
 /** Returns once the set has been read in the state of the goal. Throws `refused.*` and `stopped.*`. */
-export async function reachGoal(known: MemberSet, wanted: HoldGoal, work: PodWork): Promise<void> {
+export async function reachGoal(initialSet: MemberSet, requestedGoal: HoldGoal, work: PodWork): Promise<void> {
   for (let round = 0; ; round++) {
-    const set = { ...known, ...(await readAgain(known, work.signal)) }
-    const goal = await withRestarts(set, wanted, work)
+    const set = { ...initialSet, ...(await readAgain(initialSet, work.signal)) }
+    const goal = await withRestarts(set, requestedGoal, work)
     throwIfRefused(goal.refused)
     const steps = holdSteps(set, goal)
     if (steps.length === 0) return
@@ -84,9 +94,10 @@ export async function reachGoal(known: MemberSet, wanted: HoldGoal, work: PodWor
   }
 }
 
-const goalOf = (verb: keyof Service, set: MemberSet, ids: readonly number[]): HoldGoal => ({
-  [verb === 'stop' ? 'hold' : 'release']: podNamesOf(podsOf(set, ids)),
-})
+function goalOf(verb: keyof Service, set: MemberSet, ids: readonly number[]): HoldGoal {
+  const podNames = podNamesOf(podsOf(set, ids))
+  return verb === 'stop' ? { hold: podNames } : { release: podNames }
+}
 
 /** Ignores the members that are not pods. Throws like `reachGoal`. */
 export async function movePods(verb: keyof Service, ids: readonly number[], work: PodWork): Promise<void> {

@@ -41,17 +41,20 @@ export interface RestartWork extends RestartEnv {
 const PORT_POLL_MS = 100
 const PORT_TIMEOUT_MS = 1000
 
-/** Returns the error of a restart that only the member can judge. A stop may fail for a server that is already down. */
+/**
+ * Returns the error of a restart command that hung or was cut short, because the member may restart nevertheless.
+ * Other errors are thrown, except that a stop may fail for a server that is already down.
+ */
 export async function runAction(
   action: MemberAction,
-  down: boolean,
+  mayBeDown: boolean,
   signal: AbortSignal,
 ): Promise<ZkopsError | undefined> {
   try {
     await action.run(signal)
   } catch (error) {
     if (action.verb === 'restart' && (error instanceof CutShortError || isCode(error, 'server.timeout'))) return error
-    const mayFail = down && action.verb === 'stop' && !action.mustSucceed
+    const mayFail = mayBeDown && action.verb === 'stop' && !action.mustSucceed
     if (!mayFail || !isCode(error, 'stopped.command')) throw error
   }
   return undefined
@@ -69,30 +72,45 @@ export async function restartAgain(
   const trace = await traceOf(member)
   const watch = watchStart(member, undefined, work)
   const steps = commands ?? actions.restart(target)
-  const port = watchPort(member, trace, work)
+  const portWatch = watchPort(member, trace, work)
+  const mayBeDown = true
+  const isLastRestart = false
+
+  /** If the usual restart command fails, the supervisor's start command is tried. */
+  const startInstead = async (action: MemberAction, error: unknown): Promise<undefined> => {
+    const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
+    const start = mayNeedStart ? actions.supervisor(target).start : undefined
+    if (start === undefined) throw error
+    await start.run(signal)
+  }
+  const missingEvidence = async (currentMember: RollMember): Promise<string | undefined> => {
+    if (!member.ready) return undefined
+    const currentTrace = await traceOf(currentMember)
+    const isNew = hasRestarted(trace, currentTrace, currentMember, portWatch.seenAway) ?? (await watch.isNew())
+    return isNew ? undefined : 'there is no evidence of a restart'
+  }
+
   let cutShort: ZkopsError | undefined
   try {
     for (const action of steps) {
-      cutShort = await runAction(action, true, signal).catch(async (error) => {
-        const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
-        const start = mayNeedStart ? actions.supervisor(target).start : undefined
-        if (start === undefined) throw error
-        await start.run(signal)
-        return undefined
-      })
+      cutShort = await runAction(action, mayBeDown, signal).catch((error) => startInstead(action, error))
       if (action.verb === 'stop') await waitForExit(member, work)
     }
-    return await waitForRejoin(member, before, work, watch, { cutShort, actions: steps }, false, async (now) => {
-      const isNew =
-        !member.ready || (hasRestarted(trace, await traceOf(now), now, port.seenAway) ?? (await watch.isNew()))
-      return isNew ? undefined : 'there is no evidence of a restart'
-    })
+    return await waitForRejoin(
+      member,
+      before,
+      work,
+      watch,
+      { cutShort, actions: steps },
+      isLastRestart,
+      missingEvidence,
+    )
   } finally {
-    port.over = true
+    portWatch.over = true
   }
 }
 
-/** Polls the client port, for a member whose restart cannot be detected from its process. */
+/** Polls the client port, for a member whose restart cannot be detected from its process. Set `over` to end the polling. */
 export function watchPort({ address, answer }: RollMember, trace: Trace, { found }: RestartWork) {
   const routes = routesOf(found.target)
   const port = address.clientPort ?? address.securePort

@@ -63,9 +63,11 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
 export function startWatch(oldPid: number | undefined, { state, survey, cause }: StartEvidence): StartWatch {
   let isVisible = oldPid !== undefined
   let hasStarted = false
-  let nextMs = 0
-  let failedMs = Number.POSITIVE_INFINITY
+  let nextSurveyMs = 0
+  let failedAtMs: number | undefined
   const sinceMs = Date.now()
+
+  const isRetryOverdue = (): boolean => failedAtMs !== undefined && clock.now() - failedAtMs >= RETRY_MS
 
   /** Whether the absence of a process means that a start was tried and has failed. */
   const hasFailedStart = async (reboots: boolean): Promise<boolean> => {
@@ -76,15 +78,16 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
   return {
     cause,
     async isNew() {
-      if (clock.now() < nextMs) return undefined
+      if (clock.now() < nextSurveyMs) return undefined
       const { process, clock: offset } = (await survey()) ?? {}
-      nextMs = clock.now() + SURVEY_MS
+      nextSurveyMs = clock.now() + SURVEY_MS
       // The server in a new container has the same pid as the old one, so compare start times instead.
       if (process?.startedAtMs === undefined || offset === undefined) return undefined
-      return process.startedAtMs - offset.minMs > sinceMs - START_TIME_ERROR_MS || undefined
+      const startedAtLocalMs = process.startedAtMs - offset.minMs
+      return startedAtLocalMs > sinceMs - START_TIME_ERROR_MS ? true : undefined
     },
     async failure(reboots = false) {
-      if (clock.now() < nextMs) return undefined
+      if (clock.now() < nextSurveyMs) return undefined
       const service = await state()
       if ('reason' in service) return service
       const host = await survey()
@@ -92,11 +95,11 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
       // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
       isVisible ||= hasStarted || host?.files.myid?.status === 'read'
       const isAbsent = isVisible && host?.state === 'absent'
-      if (isAbsent && failedMs > clock.now() && (await hasFailedStart(reboots))) {
-        failedMs = clock.now()
+      if (isAbsent && failedAtMs === undefined && (await hasFailedStart(reboots))) {
+        failedAtMs = clock.now()
       }
-      nextMs = clock.now() + SURVEY_MS
-      const hasEnded = isAbsent && service.kind !== 'starting' && clock.now() - failedMs >= RETRY_MS
+      nextSurveyMs = clock.now() + SURVEY_MS
+      const hasEnded = isAbsent && service.kind !== 'starting' && isRetryOverdue()
       return hasEnded ? {} : undefined
     },
   }
@@ -118,14 +121,11 @@ export async function surveyOf(
   const { exec, values } = actions.executor(reported, 'restart')
   if (exec === null && !isLocalHost(member.address.host)) return undefined
   const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const sandbox = spec && serverFiles(actions.sandbox!, spec)
+  const sandbox = spec === undefined ? undefined : serverFiles(actions.sandbox!, spec)
   const config = values.config ?? sandbox?.config ?? null
   const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
   const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
-  return surveyOrFailure(
-    await surveyHost(
-      { ...values, exec, config },
-      { ...options, signal, port: member.address.clientPort ?? member.address.securePort, dataDir, dataLogDir },
-    ),
-  )
+  const port = member.address.clientPort ?? member.address.securePort
+  const result = await surveyHost({ ...values, exec, config }, { ...options, signal, port, dataDir, dataLogDir })
+  return surveyOrFailure(result)
 }

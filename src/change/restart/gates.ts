@@ -6,6 +6,7 @@
 import { CUT_OFF, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
+import { syncCountMismatch } from './sync-count.ts'
 import {
   configText,
   hasQuorumWithout,
@@ -13,13 +14,15 @@ import {
   type RollMember,
   type RollView,
   sameConfig,
-  syncCountMismatch,
   votersIn,
 } from './view.ts'
 
 /** The order is: members that are not ready, observers, followers, the leader. Undefined if none is left. */
-export function nextToRestart({ members, rollout }: RollView, left: ReadonlySet<number>): RollMember | undefined {
-  return inRestartOrder(members, rollout).find(({ id }) => left.has(id))
+export function nextToRestart(
+  { members, rollout }: RollView,
+  remainingIds: ReadonlySet<number>,
+): RollMember | undefined {
+  return inRestartOrder(members, rollout).find(({ id }) => remainingIds.has(id))
 }
 
 /** In a rollout, the serving members are restarted in the order that the quorum model computed. */
@@ -28,7 +31,8 @@ export function inRestartOrder(members: readonly RollMember[], rollout?: RollVie
     if (rollout === undefined || !member.ready) return rankOf(member)
     // The successor of a departing leader also goes last, or the election could make the old leader win again.
     const isLast = member.state === 'leading' && votesIn(rollout.to, member.id)
-    return 1 + (isLast ? rollout.order.length : rollout.order.indexOf(member.id))
+    const position = isLast ? rollout.order.length : rollout.order.indexOf(member.id)
+    return RANK.notReady + 1 + position
   }
   return [...members].sort((a, b) => rank(a) - rank(b) || a.id - b.id)
 }
@@ -57,8 +61,8 @@ export const UNREACHED = 'not reachable from here'
 export function noLeaderText({ members, overview }: RollView): string {
   if (isCutOff(overview)) return CUT_OFF
   const unreached = members.filter((member) => member.unreached && member.role === 'participant')
-  const explained = members.filter(({ platform }) => platform !== undefined)
-  const cause = explained.length === 0 ? '' : `, and no response from ${namesWithStates(explained)}`
+  const membersWithCause = members.filter(({ platform }) => platform !== undefined)
+  const cause = membersWithCause.length === 0 ? '' : `, and no response from ${namesWithStates(membersWithCause)}`
   return unreached.length === 0
     ? `there is no leader${cause}`
     : `no leader was found, but it may be ${namesWithStates(unreached)}`
@@ -92,14 +96,14 @@ export const allVotersAnswer = (view: RollView): boolean => votersIn(view).every
 
 /** The gate of a roll with an accepted outage: members may be out of the quorum, but no other voter may be down. */
 export function blockedInOutage(view: RollView, id: number): string | undefined {
-  const down = votersIn(view).filter((member) => member.answer === null && member.id !== id)
-  return down.length === 0 ? undefined : `${namesWithStates(down)} does not answer`
+  const downVoters = votersIn(view).filter((member) => member.answer === null && member.id !== id)
+  return downVoters.length === 0 ? undefined : `${namesWithStates(downVoters)} does not answer`
 }
 
 /** Whether there is no leader, and `id` is the only voter that does not answer. Starting it needs no leader. */
 export function isOnlyMissingVoter(view: RollView, id: number | undefined): boolean {
-  const silent = votersIn(view).filter(({ answer }) => answer === null)
-  return view.leaders.length === 0 && silent.length === 1 && silent[0]!.id === id
+  const silentVoters = votersIn(view).filter(({ answer }) => answer === null)
+  return view.leaders.length === 0 && silentVoters.length === 1 && silentVoters[0]!.id === id
 }
 
 export function stateText({ state, answer, unreached }: RollMember): string {
@@ -113,15 +117,18 @@ const versionText = (version: bigint | null): string => (version === null ? 'unk
 /** The gate just before `id` is restarted. `config` is the membership that the plan is based on. */
 export function blockedBy(view: RollView, id: number, config: string | null, downtime = false): string | undefined {
   const { members, rollout } = view
-  const own = members.find((member) => member.id === id)
-  if (isCutOff(view.overview) && !(downtime && members.length === 1)) return CUT_OFF
-  if (own === undefined) return `server ${id} is no longer a member`
+  const candidate = members.find((member) => member.id === id)
+  const mayBeAllDown = downtime && members.length === 1
+  if (isCutOff(view.overview) && !mayBeAllDown) return CUT_OFF
+  if (candidate === undefined) return `server ${id} is no longer a member`
   if (downtime && isOnlyMissingVoter(view, id)) return undefined
 
   const problem = leaderProblem(view) ?? membershipProblem(view, config) ?? otherVotersProblem(view, id)
   if (problem !== undefined) return problem
   if (rollout !== undefined) return stepProblem(view, rollout, id)
-  return downtime || hasQuorumWithout(view, id) ? undefined : `without ${own.name}, the serving voters are not a quorum`
+  return downtime || hasQuorumWithout(view, id)
+    ? undefined
+    : `without ${candidate.name}, the serving voters are not a quorum`
 }
 
 function leaderProblem(view: RollView): string | undefined {
@@ -130,12 +137,12 @@ function leaderProblem(view: RollView): string | undefined {
   return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
 }
 
-function membershipProblem(view: RollView, planned: string | null): string | undefined {
+function membershipProblem(view: RollView, plannedConfig: string | null): string | undefined {
   const { membership, rollout } = view
   // A dynamic membership changes only by a reconfiguration, which must always stop the roll.
   const isDynamic = rollout === undefined && Boolean(membership?.version)
   const mustMatchPlan = requiresSameList(view) || isDynamic
-  if (mustMatchPlan && !sameConfig(configText(membership), planned)) {
+  if (mustMatchPlan && !sameConfig(configText(membership), plannedConfig)) {
     return `the membership has changed: the configuration version is now ${versionText(membership!.version)}`
   }
   return requiresSameList(view) ? listsDiffer(view) : undefined
@@ -148,43 +155,48 @@ function otherVotersProblem(view: RollView, id: number): string | undefined {
 }
 
 /** Also compares versions, if all members had the same one. A 3.4 member in a partial upgrade reports neither. */
-function differs(own: RollMember, leader: RollMember, before: RollView): boolean {
-  if (own.config === null || leader.config === null) return false
-  if (!sameConfig(own.config, leader.config)) return true
+function configDiffers(restartedMember: RollMember, leader: RollMember, before: RollView): boolean {
+  if (restartedMember.config === null || leader.config === null) return false
+  if (!sameConfig(restartedMember.config, leader.config)) return true
   const hadSameVersion = new Set(before.members.map(({ configVersion }) => configVersion)).size === 1
-  return hadSameVersion && own.configVersion !== leader.configVersion
+  return hadSameVersion && restartedMember.configVersion !== leader.configVersion
 }
 
 /** The highest number of outstanding requests that is considered normal (health.outstanding). */
-const OUTSTANDING = 50
+const NORMAL_OUTSTANDING = 50
+/** A member that was busy before its restart may have this many times as many. */
+const TOLERATED_GROWTH = 2
 
 /** Returns why member `id` is not yet considered to have rejoined. `before` is the view from before its restart. */
 export function rejoinBlocker(view: RollView, id: number, before: RollView): string | undefined {
-  const own = view.members.find((member) => member.id === id)
-  if (own?.platform !== undefined) return `server ${id} does not answer: ${own.platform.reason}`
-  if (own?.unreached) return `server ${id} is ${UNREACHED}`
-  if (own?.tlsFailure !== undefined) return `server ${id} is running, but the TLS handshake fails: ${own.tlsFailure}`
-  if (own === undefined || own.answer === null) return `server ${id} does not answer`
-  if (!own.ready) return `${own.name} is ${stateText(own)}`
-  return leaderProblem(view) ?? aftereffectOf(own, view, before)
+  const restartedMember = view.members.find((member) => member.id === id)
+  if (restartedMember?.platform !== undefined) return `server ${id} does not answer: ${restartedMember.platform.reason}`
+  if (restartedMember?.unreached) return `server ${id} is ${UNREACHED}`
+  if (restartedMember?.tlsFailure !== undefined) {
+    return `server ${id} is running, but the TLS handshake fails: ${restartedMember.tlsFailure}`
+  }
+  if (restartedMember === undefined || restartedMember.answer === null) return `server ${id} does not answer`
+  if (!restartedMember.ready) return `${restartedMember.name} is ${stateText(restartedMember)}`
+  return leaderProblem(view) ?? aftereffectOf(restartedMember, view, before)
 }
 
 /** Returns what is still wrong although the restarted member serves, and there is one leader. */
-function aftereffectOf(own: RollMember, view: RollView, before: RollView): string | undefined {
-  const { id } = own
+function aftereffectOf(restartedMember: RollMember, view: RollView, before: RollView): string | undefined {
+  const { id } = restartedMember
   const leader = view.members.find((member) => member.id === view.leaders[0])!
-  const unplanned = view.rollout && listMismatch(own, view.rollout)
-  if (unplanned !== undefined) return unplanned
-  if (requiresSameList(view) && differs(own, leader, before)) {
-    return `the configuration of ${own.name} differs from the leader's`
+  const listProblem = view.rollout === undefined ? undefined : listMismatch(restartedMember, view.rollout)
+  if (listProblem !== undefined) return listProblem
+  if (requiresSameList(view) && configDiffers(restartedMember, leader, before)) {
+    return `the configuration of ${restartedMember.name} differs from the leader's`
   }
-  const lost = lostSince(before, view, id)
-  if (lost.length > 0) return `${namesWithStates(lost)} stopped serving`
+  const lostMembers = lostSince(before, view, id)
+  if (lostMembers.length > 0) return `${namesWithStates(lostMembers)} stopped serving`
   const syncProblem = syncCountProblem(view)
   if (syncProblem !== undefined) return syncProblem
   const baseline = before.members.find((member) => member.id === id)?.outstanding ?? 0
-  const waiting = own.outstanding ?? 0
-  return waiting > Math.max(OUTSTANDING, 2 * baseline) ? `${own.name} has ${waiting} outstanding requests` : undefined
+  const outstanding = restartedMember.outstanding ?? 0
+  const limit = Math.max(NORMAL_OUTSTANDING, TOLERATED_GROWTH * baseline)
+  return outstanding > limit ? `${restartedMember.name} has ${outstanding} outstanding requests` : undefined
 }
 
 /** The members other than `id` that served in `before` and no longer do. */

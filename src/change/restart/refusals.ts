@@ -22,9 +22,9 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   const { members, overview } = view
   if (downtime && isOnlyMissingVoter(view, ids[0]) && ids.length === 1) return null
 
-  const answering = overview.members.filter(({ answer }) => answer !== null)
-  const standalone = answering.find((member) => stateOf(member) === 'standalone')
-  if (standalone !== undefined && answering.length > 1) {
+  const respondingMembers = overview.members.filter(({ answer }) => answer !== null)
+  const standalone = respondingMembers.find((member) => stateOf(member) === 'standalone')
+  if (standalone !== undefined && respondingMembers.length > 1) {
     const why = `${memberName(standalone)} is standalone, and not in one ensemble with the others. Find the cause with "zkops health check"`
     return refuse('standalone', why, members)
   }
@@ -37,9 +37,9 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   )
 }
 
-/** The states of the `shown` members are the counterexample. */
-function refuse(code: CodeName<'refused'>, why: string, shown: readonly RollMember[]): Refusal {
-  return refusal(code, why, Object.fromEntries(shown.map((member) => [member.name, stateText(member)])))
+/** The states of the `shownMembers` are the counterexample. */
+function refuse(code: CodeName<'refused'>, why: string, shownMembers: readonly RollMember[]): Refusal {
+  return refusal(code, why, Object.fromEntries(shownMembers.map((member) => [member.name, stateText(member)])))
 }
 
 function leaderRefusal(view: RollView): Refusal | null {
@@ -53,9 +53,15 @@ function leaderRefusal(view: RollView): Refusal | null {
 /** All members must be known by id and role, and must have the same server list. */
 function membershipRefusal(view: RollView): Refusal | null {
   const { members, overview } = view
-  const silent = members.filter(({ answer, state }) => answer !== null && ['serving', 'unknown'].includes(state))
-  if (silent.length > 0) {
-    return refuse('not-seen', `the role of ${namesWithStates(silent)} is unknown: whitelist srvr and mntr`, silent)
+  const membersWithoutRole = members.filter(
+    ({ answer, state }) => answer !== null && ['serving', 'unknown'].includes(state),
+  )
+  if (membersWithoutRole.length > 0) {
+    return refuse(
+      'not-seen',
+      `the role of ${namesWithStates(membersWithoutRole)} is unknown: whitelist srvr and mntr`,
+      membersWithoutRole,
+    )
   }
   const unidentified = overview.members.filter((member) => idOf(member) === null)
   if (unidentified.length > 0) {
@@ -71,13 +77,13 @@ function membershipRefusal(view: RollView): Refusal | null {
     const why = `the address of ${alias.name} leads to server ${alias.answer!.id}: correct zkops.yaml or the name resolution of this host`
     return refuse('wrong-member', why, [alias])
   }
-  const unknown = learnersUnknown(view)
-  if (unknown !== undefined) return refuse('members-unknown', unknown, members)
+  const learnerProblem = unknownLearnersProblem(view)
+  if (learnerProblem !== undefined) return refuse('members-unknown', learnerProblem, members)
 
-  const differing = requiresSameList(view) ? listsDiffer(view) : undefined
-  if (differing === undefined) return null
+  const listDifference = requiresSameList(view) ? listsDiffer(view) : undefined
+  if (listDifference === undefined) return null
   const remedy = 'Deploy one list on all members. To proceed anyway, pass --accept membership'
-  return refuse('members-differ', `${differing}. ${remedy}`, members)
+  return refuse('members-differ', `${listDifference}. ${remedy}`, members)
 }
 
 const missingVoters = (view: RollView): readonly RollMember[] => votersIn(view).filter(({ ready }) => !ready)
@@ -85,12 +91,16 @@ const missingVoters = (view: RollView): readonly RollMember[] => votersIn(view).
 /** All voters must be in sync, except for one that the roll restarts. */
 function votersRefusal(view: RollView, ids: readonly number[]): Refusal | null {
   const missing = missingVoters(view)
-  const outside = missing.filter(({ id }) => !ids.includes(id))
-  if (outside.length > 0) {
-    return degraded(view, `${namesWithStates(outside)} is not serving and must be started first`, outside)
+  const unselectedVoters = missing.filter(({ id }) => !ids.includes(id))
+  if (unselectedVoters.length > 0) {
+    return degradedRefusal(
+      view,
+      `${namesWithStates(unselectedVoters)} is not serving and must be started first`,
+      unselectedVoters,
+    )
   }
   if (missing.length > 1) {
-    return degraded(view, `more than one voter is not serving: ${namesWithStates(missing)}`, missing)
+    return degradedRefusal(view, `more than one voter is not serving: ${namesWithStates(missing)}`, missing)
   }
   const syncProblem = syncCountProblem(view)
   return syncProblem === undefined ? null : refuse('not-synced', syncProblem, view.members)
@@ -102,15 +112,15 @@ function noSpareRefusal(view: RollView, ids: readonly number[], downtime: boolea
   if (view.rollout !== undefined) return null
   const { members, membership } = view
   const missing = missingVoters(view)
-  const essential = members.find((member) => ids.includes(member.id) && !hasQuorumWithout(view, member.id))
-  if (essential === undefined || (downtime && missing.length === 0)) return null
+  const essentialMember = members.find((member) => ids.includes(member.id) && !hasQuorumWithout(view, member.id))
+  if (essentialMember === undefined || (downtime && missing.length === 0)) return null
 
   const system = membership !== null && membership.groups.size > 0 ? 'quorum of the groups' : 'majority'
-  const others = votersIn(view).filter(({ ready, id }) => ready && id !== essential.id)
-  const why = `without ${essential.name}, ${plural(others.length, 'serving voter')} would remain, which is not a ${system}`
+  const others = votersIn(view).filter(({ ready, id }) => ready && id !== essentialMember.id)
+  const why = `without ${essentialMember.name}, ${plural(others.length, 'serving voter')} would remain, which is not a ${system}`
   if (missing.length === 0) return refuse('no-spare', `${why}. ${ACCEPT_DOWNTIME}`, members)
   const [{ name, platform }] = missing as [RollMember]
-  return degraded(
+  return degradedRefusal(
     view,
     `${platform ? namesWithStates(missing) : name} is not serving, and ${why}: start ${name} first`,
     members,
@@ -118,24 +128,24 @@ function noSpareRefusal(view: RollView, ids: readonly number[], downtime: boolea
 }
 
 /** An unreachable member may be serving, so the message then does not advise starting it. */
-function degraded(view: RollView, why: string, shown: readonly RollMember[]): Refusal {
+function degradedRefusal(view: RollView, why: string, shownMembers: readonly RollMember[]): Refusal {
   const unreachable = missingVoters(view).filter(({ unreached }) => unreached)
-  if (unreachable.length === 0) return refuse('degraded', why, shown)
+  if (unreachable.length === 0) return refuse('degraded', why, shownMembers)
   const advice = unreachable[0]?.platform ? `. ${unreachable[0].platform.remedy}` : ': check it from another host'
-  return refuse('degraded', `the state of ${namesWithStates(unreachable)} is unknown${advice}`, shown)
+  return refuse('degraded', `the state of ${namesWithStates(unreachable)} is unknown${advice}`, shownMembers)
 }
 
 /** If no server reports the membership (3.4, or the queries are not allowed), the user has to list the members. */
-function learnersUnknown({ members, membership, overview }: RollView): string | undefined {
+function unknownLearnersProblem({ members, membership, overview }: RollView): string | undefined {
   // Non-members may follow the leader, before they join or after they were removed.
   if (membership !== null && membership.from !== 'voting-view') return undefined
   const leader = members.find(({ state }) => state === 'leading')
   const learners = leader?.answer?.metrics.get('learners')
-  const seen = overview.members.filter((member) => ['following', 'observing'].includes(stateOf(member))).length
-  if (learners !== undefined && learners > seen) {
-    return `the leader has ${learners} learners, but only ${seen} are known: list all members with --config or in zkops.yaml`
+  const knownLearners = overview.members.filter((member) => ['following', 'observing'].includes(stateOf(member))).length
+  if (learners !== undefined && learners > knownLearners) {
+    return `the leader has ${learners} learners, but only ${knownLearners} are known: list all members with --config or in zkops.yaml`
   }
-  const named = overview.members.every(({ address }) => address.role !== null)
-  if (membership !== null || named) return undefined
+  const areRolesListed = overview.members.every(({ address }) => address.role !== null)
+  if (membership !== null || areRolesListed) return undefined
   return 'no member reports the membership, so the quorum size is unknown: list all members with --config or in zkops.yaml'
 }

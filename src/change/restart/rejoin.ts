@@ -22,40 +22,40 @@ const SURVIVAL_MS = 2000
 const SHUTDOWN_MS = 30_000
 
 /** How the commands of a restart have ended. */
-interface Commanded {
+interface CommandOutcome {
   /** The error of a restart command that hung or was cut short. */
   readonly cutShort: ZkopsError | undefined
   readonly actions: readonly MemberAction[]
 }
 
-/** `unverified` returns why a member that serves does not count as restarted. Throws `stopped.*`, `server.timeout`. */
+/** `missingEvidence` returns why a member that serves does not count as restarted. Throws `stopped.*`, `server.timeout`. */
 export async function waitForRejoin(
   member: RollMember,
   before: RollView,
   work: RestartWork,
   start: StartWatch,
-  commanded: Commanded,
-  last: boolean,
-  unverified: (now: RollMember) => Promise<string | undefined>,
+  commandOutcome: CommandOutcome,
+  isLast: boolean,
+  missingEvidence: (polledMember: RollMember) => Promise<string | undefined>,
 ): Promise<RollView> {
   const { id, name } = member
-  const { cutShort } = commanded
+  const { cutShort } = commandOutcome
   const { observer, waitMs, actions, signal, progress } = work
-  const started = clock.now()
-  const judge = new RejoinJudge({ member, before, start, unverified, ...commanded }, work)
+  const startedMs = clock.now()
+  const judge = new RejoinJudge({ member, before, start, missingEvidence, ...commandOutcome }, work)
   if (cutShort !== undefined) progress.step(`${cutShort.message}; checking whether ${name} restarts, as in a reboot`)
   progress.start(`waiting for ${name}`)
 
   for (;;) {
     const view = await observer.poll()
-    const now = view.members.find((candidate) => candidate.id === id)
-    const poll: Poll = { view, now, waitedMs: clock.now() - started }
-    if (now?.state === 'standalone' && !now.ready) throw standaloneError(now, work)
+    const polledMember = view.members.find((candidate) => candidate.id === id)
+    const poll: Poll = { view, polledMember, waitedMs: clock.now() - startedMs }
+    if (polledMember?.state === 'standalone' && !polledMember.ready) throw standaloneError(polledMember, work)
 
-    const rejoinProblem = sufficesInOutage(poll, last, work) ? undefined : rejoinBlocker(view, id, before)
-    const why = rejoinProblem ?? (await unverified(now!))
+    const rejoinProblem = sufficesInOutage(poll, isLast, work) ? undefined : rejoinBlocker(view, id, before)
+    const why = rejoinProblem ?? (await missingEvidence(polledMember!))
     if (why === undefined) {
-      if (now?.ready) await actions.supervisor(actionMember(now)).settle(signal, waitMs)
+      if (polledMember?.ready) await actions.supervisor(actionMember(polledMember)).settle(signal, waitMs)
       progress.finish()
       return view
     }
@@ -67,23 +67,24 @@ export async function waitForRejoin(
 interface Poll {
   readonly view: RollView
   /** The restarted member in `view`. */
-  readonly now: RollMember | undefined
+  readonly polledMember: RollMember | undefined
   readonly waitedMs: number
 }
 
 /** In an accepted outage, only the last member has to serve. The others have to respond, and get some time to rejoin. */
-function sufficesInOutage({ now, waitedMs }: Poll, isLast: boolean, work: RestartWork): boolean {
-  if (!work.outage || now?.answer == null) return false
-  if (now.ready) return true
+function sufficesInOutage({ polledMember, waitedMs }: Poll, isLast: boolean, work: RestartWork): boolean {
+  if (!work.outage || polledMember?.answer == null) return false
+  if (polledMember.ready) return true
+  // Half of the timeout at most, so that this wait ends before the restart counts as failed.
   const rejoinMs = Math.min(work.lacksQuorum ? SURVIVAL_MS : REJOIN_MS, work.waitMs / 2)
   return !isLast && waitedMs > rejoinMs
 }
 
-interface Restart extends Commanded {
+interface Restart extends CommandOutcome {
   readonly member: RollMember
   readonly before: RollView
   readonly start: StartWatch
-  readonly unverified: (now: RollMember) => Promise<string | undefined>
+  readonly missingEvidence: (polledMember: RollMember) => Promise<string | undefined>
 }
 
 /** Decides after each unsuccessful poll whether the restart has failed. */
@@ -106,70 +107,82 @@ class RejoinJudge {
 
   /** `why` says what is missing. If the member `hasRejoined`, that is only the evidence of a new process. */
   async throwIfFailed(poll: Poll, why: string, hasRejoined: boolean): Promise<void> {
-    const { view, now, waitedMs } = poll
-    const { member, before, start, unverified } = this.restart
+    const { view, polledMember, waitedMs } = poll
+    const { member, before, start, missingEvidence } = this.restart
     // A host that vanishes while the others answer is taken to be booting.
-    this.reboots ||= now?.unreached === true && now.relayFailed !== true && view.leaders.length > 0
-    const isSilent = waitedMs > PROCESS_VISIBLE_MS && now !== undefined && isDown(now)
+    this.reboots ||= polledMember?.unreached === true && polledMember.relayFailed !== true && view.leaders.length > 0
+    const isSilent = waitedMs > PROCESS_VISIBLE_MS && polledMember !== undefined && isDown(polledMember)
     const exit = isSilent ? await start.failure(this.reboots) : undefined
 
     if (hasRejoined) this.throwIfNotRestarted(waitedMs, why)
     else this.undecidedUntilMs = waitedMs + PROCESS_VISIBLE_MS
 
     const isOverdue = waitedMs > this.limitMs
-    const lost = lostSince(before, view, member.id)
-    if (isOverdue && now?.ready === true && lost.length > 0) {
-      throw otherMembersLostError(member.name, lost, (await unverified(now)) === undefined, this.work)
+    const lostMembers = lostSince(before, view, member.id)
+    if (isOverdue && polledMember?.ready === true && lostMembers.length > 0) {
+      throw otherMembersLostError(
+        member.name,
+        lostMembers,
+        (await missingEvidence(polledMember)) === undefined,
+        this.work,
+      )
     }
-    if (exit !== undefined || isOverdue) throw await this.notBackError(now, why, exit, lost.filter(isDown))
+    if (exit !== undefined || isOverdue) {
+      throw await this.notBackError(polledMember, why, exit, lostMembers.filter(isDown))
+    }
   }
 
   private throwIfNotRestarted(waitedMs: number, why: string): void {
     const { member, cutShort } = this.restart
     const { waitMs } = this.work
     const patienceMs = cutShort === undefined ? waitMs : Math.min(waitMs, SHUTDOWN_MS)
-    if (waitedMs <= Math.max(patienceMs, Math.min(this.undecidedUntilMs, this.limitMs))) return
+    const graceMs = Math.min(this.undecidedUntilMs, this.limitMs)
+    if (waitedMs <= patienceMs || waitedMs <= graceMs) return
     if (cutShort !== undefined) throw cutShort
     throw new ZkopsError('stopped.not-restarted', `${member.name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
   }
 
   /** `down` are the other members that have gone down since the restart began. */
   private async notBackError(
-    now: RollMember | undefined,
+    polledMember: RollMember | undefined,
     why: string,
     exit: StartFailure | undefined,
     down: readonly RollMember[],
   ): Promise<ZkopsError> {
-    const what = exit ? 'exited during startup' : `is not back after ${Math.round(this.limitMs / 1000)} s: ${why}`
-    const message = `${this.restart.member.name} ${what}`
+    const problem = exit ? 'exited during startup' : `is not back after ${Math.round(this.limitMs / 1000)} s: ${why}`
+    const message = `${this.restart.member.name} ${problem}`
     if (down.length > 0) {
       const hint = `Start ${namesOf(down)}. ${CHECK_COMMAND}`
       return new ZkopsError('stopped.not-back', `${message}; ${namesOf(down)} went down in the meantime`, { hint })
     }
 
     const lines: string[] = []
-    const advice = await this.knownCauseAdvice(now)
+    const advice = await this.knownCauseAdvice(polledMember)
     if (advice !== '') lines.push(advice)
-    else if (!exit?.reason) lines.push(this.generalAdvice(now))
+    else if (!exit?.reason) lines.push(this.generalAdvice(polledMember))
     if (exit?.reason !== undefined) lines.push(exit.reason)
     return new ZkopsError('stopped.not-back', message, { hint: lines.join('\n') })
   }
 
   /** Empty if neither the handshake, the log nor the platform shows a cause. */
-  private async knownCauseAdvice(now: RollMember | undefined): Promise<string> {
+  private async knownCauseAdvice(polledMember: RollMember | undefined): Promise<string> {
     // The log of a container can be read after it has exited.
-    const hasLog = !now?.unreached || now.relayFailed === true
-    const cause = !now?.ready && hasLog ? await this.restart.start.cause() : undefined
-    const tlsHint = now?.tlsFailure && certificateCheck(this.work)
-    return [tlsHint, cause && causeText(cause), now?.platform?.remedy].filter(Boolean).join(' ')
+    const hasLog = !polledMember?.unreached || polledMember.relayFailed === true
+    const cause = !polledMember?.ready && hasLog ? await this.restart.start.cause() : undefined
+    const sentences: string[] = []
+    if (polledMember?.tlsFailure) sentences.push(certificateCheck(this.work))
+    if (cause) sentences.push(causeText(cause))
+    if (polledMember?.platform?.remedy) sentences.push(polledMember.platform.remedy)
+    return sentences.join(' ')
   }
 
-  private generalAdvice(now: RollMember | undefined): string {
+  private generalAdvice(polledMember: RollMember | undefined): string {
     const { id, name } = this.restart.member
     const { actions } = this.work
-    const boot = this.reboots && now?.answer === null ? BOOT_HINT : ''
+    const boot = this.reboots && polledMember?.answer === null ? BOOT_HINT : ''
     const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
-    const network = now?.state === 'looking' || now?.unreached ? `, and ${networkCheck(this.work)}` : ''
+    const network =
+      polledMember?.state === 'looking' || polledMember?.unreached ? `, and ${networkCheck(this.work)}` : ''
     return `${boot}Check the log of ${name}${logs}${network}.`
   }
 }
@@ -190,13 +203,13 @@ const networkCheck = ({ found }: RestartWork): string => `the network (zkops hea
 /** The hint suggests starting a member only if it is known to be down. */
 function otherMembersLostError(
   name: string,
-  lost: readonly RollMember[],
+  lostMembers: readonly RollMember[],
   restarted: boolean,
   work: RestartWork,
 ): ZkopsError {
-  const down = lost.filter(isDown)
-  const others = lost.filter((member) => !isDown(member))
-  const message = `${name} ${restarted ? 'is back' : 'was not restarted'}, but ${namesOf(lost)} ${lossText(lost)}`
+  const down = lostMembers.filter(isDown)
+  const others = lostMembers.filter((member) => !isDown(member))
+  const message = `${name} ${restarted ? 'is back' : 'was not restarted'}, but ${namesOf(lostMembers)} ${lossText(lostMembers)}`
 
   const advice: string[] = []
   if (down.length > 0) advice.push(`Start ${namesOf(down)}.`)
@@ -205,9 +218,9 @@ function otherMembersLostError(
   return new ZkopsError('stopped.not-back', message, { hint: advice.join(' ') })
 }
 
-function lossText(lost: readonly RollMember[]): string {
-  if (lost.every(({ unreached }) => unreached)) return `${lost.length === 1 ? 'is' : 'are'} ${UNREACHED}`
-  return lost.every(isDown) ? 'went down in the meantime' : 'stopped serving in the meantime'
+function lossText(lostMembers: readonly RollMember[]): string {
+  if (lostMembers.every(({ unreached }) => unreached)) return `${lostMembers.length === 1 ? 'is' : 'are'} ${UNREACHED}`
+  return lostMembers.every(isDown) ? 'went down in the meantime' : 'stopped serving in the meantime'
 }
 
 /** Reported immediately, because waiting would give clients more time to write to the standalone server. */

@@ -24,7 +24,7 @@ export const knownServers = ({ overview }: RollView): readonly RollMember[] =>
 /** Observes the members of the new list, and the departing members while they are still serving. */
 export function rolloutObserver(observer: Observer, rollout: Rollout): Observer {
   const { from, to } = rollout
-  const widened = (view: RollView): RollView => {
+  const withBothLists = (view: RollView): RollView => {
     const members = knownServers(view)
       .filter(({ id, ready }) => to.servers.has(BigInt(id)) || (ready && from.servers.has(BigInt(id))))
       .map((member): RollMember => {
@@ -34,7 +34,7 @@ export function rolloutObserver(observer: Observer, rollout: Rollout): Observer 
     const leaders = members.flatMap(({ id, state }) => (state === 'leading' ? [id] : []))
     return { ...view, members, leaders, rollout }
   }
-  return { first: widened(observer.first), poll: async (lists) => widened(await observer.poll(lists)) }
+  return { first: withBothLists(observer.first), poll: async (lists) => withBothLists(await observer.poll(lists)) }
 }
 
 /** The list that a member will start with. A departing leader restarts with its old list, to force an election. */
@@ -60,34 +60,35 @@ export function stepProblem(view: RollView, rollout: Rollout, id: number): strin
 }
 
 function problemOf(voters: readonly Voter[], leader: number | undefined, rollout: Rollout, id: number) {
-  const next = nextList(rollout, id)
-  if (leader !== undefined && leader !== id && !votesIn(next, leader)) {
+  const listAfterRestart = nextList(rollout, id)
+  if (leader !== undefined && leader !== id && !votesIn(listAfterRestart, leader)) {
     return `server ${id} could not follow the leader, server ${leader}, which has no vote in the deployed list. Restart server ${leader} first with zkops roll restart and its old zoo.cfg`
   }
   const others = voters.filter((voter) => voter.id !== id)
   const ids = new Set(others.map((voter) => BigInt(voter.id)))
   // A list that matches neither the old nor the new one is about to be replaced, so its quorum is ignored.
   const lists = [rollout.from, rollout.to].filter(
-    (list) => list === next || others.some((voter) => textOf(voter.list) === textOf(list)),
+    (list) => list === listAfterRestart || others.some((voter) => textOf(voter.list) === textOf(list)),
   )
-  const withoutQuorum = lists.find((list) => !isQuorum(list, ids))
-  if (withoutQuorum === undefined) return undefined
-  const otherVoters = [...withoutQuorum.servers.keys()]
+  const listWithoutQuorum = lists.find((list) => !isQuorum(list, ids))
+  if (listWithoutQuorum === undefined) return undefined
+  const otherVoters = [...listWithoutQuorum.servers.keys()]
     .map(Number)
-    .filter((serverId) => votesIn(withoutQuorum, serverId) && serverId !== id)
-  const down = otherVoters.filter((voter) => !ids.has(BigInt(voter)))
-  const advice = down.length === 0 ? '' : `. Start server ${down.join(' and ')}, and keep it running during the roll`
-  return `without server ${id}, the serving voters are not a quorum of the list ${textOf(withoutQuorum)}${advice}`
+    .filter((serverId) => votesIn(listWithoutQuorum, serverId) && serverId !== id)
+  const downIds = otherVoters.filter((voter) => !ids.has(BigInt(voter)))
+  const advice =
+    downIds.length === 0 ? '' : `. Start server ${downIds.join(' and ')}, and keep it running during the roll`
+  return `without server ${id}, the serving voters are not a quorum of the list ${textOf(listWithoutQuorum)}${advice}`
 }
 
 /** Simulates the restarts of `ids`, in this order. */
 export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly number[]): Refusal | null {
-  const unknown = [...rollout.to.servers.keys()]
+  const unknownId = [...rollout.to.servers.keys()]
     .map(Number)
     .find((id) => votesIn(rollout.to, id) && !view.members.some((member) => member.id === id))
-  if (unknown !== undefined) {
-    const why = `the deployed server list adds server ${unknown}, whose state is unknown: add it to zkops.yaml`
-    return refusal('members-unknown', why, { server: unknown })
+  if (unknownId !== undefined) {
+    const why = `the deployed server list adds server ${unknownId}, whose state is unknown: add it to zkops.yaml`
+    return refusal('members-unknown', why, { server: unknownId })
   }
 
   let voters = servingVoters(view, rollout)
@@ -98,7 +99,8 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
       return refusal('no-spare', `${problem}. ${ACCEPT_DOWNTIME}`, { server: id })
     }
     const list = nextList(rollout, id)
-    voters = [...voters.filter((voter) => voter.id !== id), ...(votesIn(list, id) ? [{ id, list }] : [])]
+    voters = voters.filter((voter) => voter.id !== id)
+    if (votesIn(list, id)) voters = [...voters, { id, list }]
     if (id === leader) leader = undefined
   }
   return null
@@ -113,18 +115,17 @@ export function listMismatch({ id, name, answer }: RollMember, rollout: Rollout)
 export function rolloutNotes(view: RollView, { from, to }: Rollout): readonly string[] {
   const source = from.from === 'file' ? ' (the members in zkops.yaml, because the servers report no list)' : ''
   const change = listChange(to, from) ?? `the servers ${textOf(to)}, which not all members use yet`
-  const leaving = view.members.filter(({ id }) => isLeaving(view, id)).map(({ name }) => name)
-  return [
-    `the deployed server list has ${change}${source}`,
-    ...(leaving.length === 0 ? [] : [`after the roll, stop and disable ${leaving.join(' and ')}`]),
-  ]
+  const leavingNames = view.members.filter(({ id }) => isLeaving(view, id)).map(({ name }) => name)
+  const notes = [`the deployed server list has ${change}${source}`]
+  if (leavingNames.length > 0) notes.push(`after the roll, stop and disable ${leavingNames.join(' and ')}`)
+  return notes
 }
 
 export function rolloutCheck(view: RollView, rollout: Rollout, ids: readonly number[]): Check {
   const check = 'the deployed server list is in use'
   const restarted = view.members.filter(({ id }) => ids.includes(id))
-  const [wrong] = restarted.flatMap((member) => listMismatch(member, rollout) ?? [])
-  if (wrong !== undefined) return { check, ok: false, detail: wrong }
+  const [mismatch] = restarted.flatMap((member) => listMismatch(member, rollout) ?? [])
+  if (mismatch !== undefined) return { check, ok: false, detail: mismatch }
   if (restarted.every(({ answer }) => answer?.membership != null)) {
     return { check, ok: true, detail: textOf(rollout.to) }
   }

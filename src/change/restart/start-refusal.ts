@@ -5,7 +5,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'
 
-/** The start scripts of ZooKeeper and Kafka run the server as their caller. */
+/** Matches a start script of ZooKeeper or Kafka, after any VAR=value words. Both run the server as their caller. */
 const BARE_LAUNCHER = /^\s*(?:\w+=\S*\s+)*\S*(?:zkServer\.sh|zookeeper-server-start(?:\.sh)?)\s/
 
 export function startRefusal(
@@ -15,8 +15,10 @@ export function startRefusal(
   purpose: 'restart' | 'stop',
 ): Refusal | null {
   const { obstacle, stopObstacle, restart } = env.actions.supervisor(actionMember(member))
-  const isStopped = purpose === 'stop' || restart === undefined
-  return obstacle ?? (isStopped ? stopObstacle : undefined) ?? rootStartRefusal(member, survey, env)
+  if (obstacle) return obstacle
+  const needsStop = purpose === 'stop' || restart === undefined
+  if (needsStop && stopObstacle) return stopObstacle
+  return rootStartRefusal(member, survey, env)
 }
 
 /** After such a start, the server's own user cannot use the new files. */
@@ -27,12 +29,15 @@ export function rootStartRefusal(
 ): Refusal | null {
   if (survey?.callerUid !== 0 || accept.includes('user')) return null
   const uid = survey.process === undefined ? lastWriterOf(survey) : survey.process.uid
-  const bare = actions
+  const launcher = actions
     .executor(actionMember(member), 'restart')
     .commands.find(({ verb, where, command }) => verb !== 'stop' && where === 'member' && BARE_LAUNCHER.test(command))
-  if (!uid || bare === undefined) return null
+  if (!uid || launcher === undefined) return null
   const { owner } = survey.dataDir ?? {}
   const name = owner?.uid === uid && owner.user !== undefined ? owner.user : `'#${uid}'`
-  const problem = `exec runs as root, so the ${bare.verb} command would start ${member.name} as root instead of uid ${uid}`
-  return refusal('root-start', `${problem}. In zkops.yaml, set ${bare.verb} to: sudo -n -u ${name} ${bare.command}`)
+  const problem = `exec runs as root, so the ${launcher.verb} command would start ${member.name} as root instead of uid ${uid}`
+  return refusal(
+    'root-start',
+    `${problem}. In zkops.yaml, set ${launcher.verb} to: sudo -n -u ${name} ${launcher.command}`,
+  )
 }

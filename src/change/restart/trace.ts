@@ -26,11 +26,11 @@ const COUNTERS = ['looking_count', 'connection_request_count', 'cnt_fsynctime', 
 export async function traceOf({ address, answer }: RollMember): Promise<Trace> {
   const port = address.clientPort ?? address.securePort
   const isLocal = port !== null && ownNames().has(address.host)
-  const found = isLocal ? await serverListening(port) : undefined
+  const server = isLocal ? await serverListening(port) : undefined
   return {
     at: new Date().toISOString(),
     up: answer !== null,
-    process: found === undefined ? null : `${found.pid} ${found.startedAt}`,
+    process: server === undefined ? null : `${server.pid} ${server.startedAt}`,
     counters: selectMetrics(answer, COUNTERS),
   }
 }
@@ -39,9 +39,11 @@ export async function traceOf({ address, answer }: RollMember): Promise<Trace> {
 export function hasRestarted(before: Trace, now: Trace, member: RollMember, wasDown: boolean): boolean | undefined {
   if (before.process !== null && now.process !== null) return before.process !== now.process
   if (wasDown || !before.up) return true
-  if (COUNTERS.some((name) => (now.counters[name] ?? Number.POSITIVE_INFINITY) < (before.counters[name] ?? 0))) {
-    return true
+  const hasDecreased = (name: string): boolean => {
+    const count = now.counters[name]
+    return count !== undefined && count < (before.counters[name] ?? 0)
   }
+  if (COUNTERS.some(hasDecreased)) return true
   const inRoleMs = member.answer?.metrics.get('uptime')
   const elapsedMs = Date.parse(now.at) - Date.parse(before.at)
   return inRoleMs !== undefined && inRoleMs > elapsedMs + CLOCK_DRIFT_MS ? false : undefined

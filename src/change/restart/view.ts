@@ -1,15 +1,10 @@
 /* A roll's view of the ensemble, which it polls repeatedly at the same addresses. */
 
 import { isQuorum } from '../../config/ensemble.ts'
-import { accessOf } from '../../ensemble/access.ts'
-import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { ActionMember } from '../../ensemble/member-actions.ts'
-import { observeFound } from '../../ensemble/observe-target.ts'
 import { isUnreached } from '../../ensemble/outage.ts'
-import { differingLists, type Overview, overviewOf, syncedObservers } from '../../ensemble/overview.ts'
+import { differingLists, type Overview, overviewOf } from '../../ensemble/overview.ts'
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
-import { writeHazard } from '../../ensemble/stop/write-guard.ts'
-import { observeEnsemble, withOwnLists } from '../../net/observe/ensemble.ts'
 import { type Membership, peersText } from '../../net/observe/membership.ts'
 import {
   idOf,
@@ -24,7 +19,6 @@ import {
   tlsFailureOf,
 } from '../../net/observe/model.ts'
 import type { PlatformState } from '../../net/platform/model.ts'
-import { ZkopsError } from '../../support/errors.ts'
 
 export interface RollMember {
   readonly id: number
@@ -74,72 +68,41 @@ export interface Observer {
   poll(lists?: boolean): Promise<RollView>
 }
 
-/** `soleId` is the id of the only server in a journal. Throws as `observeFound` does, and `refused.forgetful`. */
-export async function observerOf(
-  found: FoundTarget,
-  signal: AbortSignal,
-  accept: readonly string[] = [],
-  soleId?: number,
-): Promise<Observer> {
-  const { target } = found
-  const access = await accessOf(target)
-  const initial = await observeFound(found, {
-    access,
-    observers: true,
-    ownLists: true,
-    signal,
-    writeHazard: (members) => writeHazard(members, target, { includeLocal: true, opensSessions: true, signal }),
-  })
-  if (initial.writeHazard !== undefined) throw new ZkopsError('refused.forgetful', initial.writeHazard)
-  const overview = withSoleServer(initial.overview, soleId)
-  const memberAddresses = overview.members.map(({ address }) => address)
-  const allowDifferentLists = accept.includes('membership')
-  const first = { ...viewOf(overview), allowDifferentLists }
-  // A discovered member stays known, even while the member that reported it is down.
-  const poll = async (lists = false) => {
-    const options = { ...access, discover: false, signal }
-    const observed = await observeEnsemble(memberAddresses, options)
-    const isStatic = first.membership !== null && !first.membership.version
-    const members = lists && isStatic ? await withOwnLists(observed.members, options) : observed.members
-    return { ...viewOf(overviewOf({ ...observed, members }), first), allowDifferentLists }
-  }
-  return { first, poll }
-}
-
-/** A standalone server that no inventory lists becomes server 1. While it is down, only `soleId` identifies it. */
-function withSoleServer(overview: Overview, soleId: number | undefined): Overview {
-  const isDown = soleId !== undefined && overview.members.every(({ answer }) => answer === null)
-  const [only, ...others] = overview.members.filter((member) => !isDown || (idOf(member) ?? soleId) === soleId)
-  if (only === undefined || others.length > 0) return overview
-  if (!isDown && stateOf(only) !== 'standalone') return overview
-  const id = only.address.id ?? soleId ?? (only.answer?.id || 1)
-  return { ...overview, members: [{ ...only, address: { ...only.address, id } }] }
-}
-
 /** Later polls open no session, so data that requires a session is copied from the `first` view. */
 export function viewOf(overview: Overview, first?: RollView): RollView {
-  const known = first?.membership ?? null
-  const reported = overview.membership
-  const membership = !isComplete(reported) && isComplete(known) ? known : (reported ?? known)
-  const all = overview.members.flatMap((member) => memberOf(member, membership) ?? [])
-  // An only server that was down has not shown whether it is standalone.
-  const wasDown = first?.members.length === 1 && first.members[0]!.answer === null
-  const standalone = standaloneOf(first === undefined || wasDown ? all : first.members)
-  const members =
-    standalone === undefined
-      ? all.filter(isMemberOf(membership))
-      : all
-          .filter(({ id }) => id === standalone.id)
-          .map((member) => ({ ...member, ready: member.ready || member.state === 'standalone' }))
+  const reportedMembership = overview.membership
+  const membership = preferComplete(reportedMembership, first?.membership ?? null)
+  const servers = overview.members.flatMap((member) => memberOf(member, membership) ?? [])
+  const members = membersAmong(servers, membership, first)
   const leaders = members.filter(({ state, ready }) => state === 'leading' || (ready && state === 'standalone'))
   // The voting view has no groups or weights, so the quorum is judged by the complete membership.
-  const votes = membership === reported ? {} : overviewOf({ ...overview, tookMs: 0, membership })
+  const votes = membership === reportedMembership ? {} : overviewOf({ ...overview, tookMs: 0, membership })
   return {
     members,
     leaders: leaders.map(({ id }) => id),
     membership,
-    overview: { ...overview, ...votes, membership: reported },
+    overview: { ...overview, ...votes, membership: reportedMembership },
   }
+}
+
+function preferComplete(current: Membership | null, initial: Membership | null): Membership | null {
+  if (!isComplete(current) && isComplete(initial)) return initial
+  return current ?? initial
+}
+
+/** If the roll began with a standalone server, that is the only member, and it counts as ready in that state. */
+function membersAmong(
+  servers: readonly RollMember[],
+  membership: Membership | null,
+  first: RollView | undefined,
+): RollMember[] {
+  // An only server that was down has not shown whether it is standalone.
+  const wasDown = first?.members.length === 1 && first.members[0]!.answer === null
+  const standalone = standaloneOf(first === undefined || wasDown ? servers : first.members)
+  if (standalone === undefined) return servers.filter(isMemberOf(membership))
+  return servers
+    .filter(({ id }) => id === standalone.id)
+    .map((member) => ({ ...member, ready: member.ready || member.state === 'standalone' }))
 }
 
 const isComplete = (membership: Membership | null): boolean => membership !== null && membership.from !== 'voting-view'
@@ -204,12 +167,16 @@ export function listsDiffer({ members }: RollView): string | undefined {
   return differingLists(members.map(({ address, answer }) => ({ address, answer, failures: [] })))
 }
 
+/** The host of each address in `server.1=host:2888:3888|[::1]:2888:3888`. */
+const HOST_AND_COLON = /(?<=[=|])(\[.*?\]|[^:]*):/g
+
 const withoutHosts = (config: string): string =>
-  config.replace(/^server\..*/gm, (line) => line.replace(/(?<=[=|])(\[.*?\]|[^:]*):/g, ':'))
+  config.replace(/^server\..*/gm, (line) => line.replace(HOST_AND_COLON, ':'))
 
 /** Compares results of `configText`. Hosts are ignored, because they may have aliases; the path probes check them. */
 export function sameConfig(...configs: readonly (string | null)[]): boolean {
-  return new Set(configs.flatMap((config) => (config === null ? [] : [withoutHosts(config)]))).size <= 1
+  const reportedConfigs = configs.filter((config) => config !== null)
+  return new Set(reportedConfigs.map(withoutHosts)).size <= 1
 }
 
 export function actionMember({ id, address, answer }: RollMember): ActionMember {
@@ -224,41 +191,17 @@ export const votersIn = ({ members }: RollView): readonly RollMember[] =>
 
 /** Whether the ready voters form a quorum without `id`. */
 export function hasQuorumWithout(view: RollView, id: number | null): boolean {
-  const left = votersIn(view).filter((member) => member.ready && member.id !== id)
+  const remainingVoters = votersIn(view).filter((member) => member.ready && member.id !== id)
   const { membership } = view
-  if (membership !== null) return isQuorum(membership, new Set(left.map((member) => BigInt(member.id))))
-  return left.length * 2 > votersIn(view).length
+  if (membership !== null) return isQuorum(membership, new Set(remainingVoters.map((member) => BigInt(member.id))))
+  return remainingVoters.length * 2 > votersIn(view).length
 }
 
 /** Announces the restarts of `ids` that make the service unavailable even if all other members serve. */
 export function downtimeNotes(view: RollView, ids: readonly number[]): readonly string[] {
-  const healthy = { ...view, members: view.members.map((member) => ({ ...member, ready: true })) }
-  const needed = ids.flatMap((id) => (hasQuorumWithout(healthy, id) ? [] : [`server ${id}`])).join(' or ')
-  return needed === '' ? [] : [`downtime: ZooKeeper is unavailable to all clients while ${needed} restarts`]
-}
-
-/** Compares the leader's count of synced followers with the observed one. Undefined if it agrees or is unknown. */
-export function syncCountMismatch(view: RollView): string | undefined {
-  const leader = view.members.find(({ state }) => state === 'leading')
-  const metric = (name: string) => leader?.answer?.metrics.get(name)
-  const following = votersIn(view).filter(({ state, ready }) => ready && state === 'following').length
-  const synced = metric('synced_followers')
-  const counted = synced === undefined ? undefined : synced - (metric('synced_non_voting_followers') ?? 0)
-  if (counted !== undefined && counted < following) {
-    return `the leader reports ${counted} synced followers, but ${following} voters are following`
-  }
-  const observing = view.members.filter(
-    (member) => member.ready && member.state === 'observing' && isCountable(member, view),
-  ).length
-  const observers = syncedObservers(view.overview.members)
-  if (observers === null || observers >= observing) return undefined
-  const subject =
-    observers === metric('synced_observers') ? 'the leader reports' : 'the leader and the observer masters report'
-  return `${subject} ${observers} synced observers, but ${observing} are observing`
-}
-
-/** An observer is counted by the server that it follows, which may be an observer master that reports no metrics. */
-function isCountable({ answer }: RollMember, { members }: RollView): boolean {
-  const master = members.find(({ id }) => id === answer?.metrics.get('observer_master_id'))
-  return master?.answer?.metrics.has('synced_observers') ?? true
+  const healthyView = { ...view, members: view.members.map((member) => ({ ...member, ready: true })) }
+  const essentialIds = ids.filter((id) => !hasQuorumWithout(healthyView, id))
+  if (essentialIds.length === 0) return []
+  const names = essentialIds.map((id) => `server ${id}`).join(' or ')
+  return [`downtime: ZooKeeper is unavailable to all clients while ${names} restarts`]
 }

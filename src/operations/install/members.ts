@@ -11,7 +11,7 @@ import {
   withService,
 } from '../../change/install/servers.ts'
 import { holdsOnAll, onEach, type Site, siteName } from '../../change/install/site.ts'
-import { accessRefusal } from '../../change/member/edits.ts'
+import { accessRefusal } from '../../change/member/edit-refusal.ts'
 import { otherEnsembleRefusal, unsavedRefusal } from '../../change/member/gates.ts'
 import { type HostFiles, inspectHost, nearestEntry } from '../../change/member/host.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'

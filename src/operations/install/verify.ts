@@ -2,9 +2,10 @@
 
 import type { ServerWork } from '../../change/install/servers.ts'
 import { onEach, type Site } from '../../change/install/site.ts'
-import { compareWith, LAUNCH_ASPECTS } from '../../change/restart/baseline.ts'
+import { LAUNCH_ASPECTS } from '../../change/restart/aspects.ts'
+import { compareWith } from '../../change/restart/baseline.ts'
 import type { RestartEnv } from '../../change/restart/commands.ts'
-import { observerOf } from '../../change/restart/view.ts'
+import { observerOf } from '../../change/restart/observer.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import type { Launch } from '../../ensemble/restart/launch.ts'
 import { epochOf } from '../../formats/zxid.ts'

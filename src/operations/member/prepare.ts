@@ -1,7 +1,7 @@
 /* Turns an offline command with --member into a change that stops, changes, starts and verifies that member. */
 
 import { interruptedJobNotes } from '../../change/install/interrupted.ts'
-import { editRefusal } from '../../change/member/edits.ts'
+import { editRefusal } from '../../change/member/edit-refusal.ts'
 import { othersServe } from '../../change/member/gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
 import { inputRefusal } from '../../change/member/put.ts'

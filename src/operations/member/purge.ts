@@ -1,6 +1,6 @@
 /* Purges a member's files through its `exec`. The server keeps running, and nothing is written, so the disk may be full. */
 import { dirname } from 'node:path'
-import { accessRefusal } from '../../change/member/edits.ts'
+import { accessRefusal } from '../../change/member/edit-refusal.ts'
 import { runOnHost } from '../../change/member/host.ts'
 import { leaseRefusal, requireNoChange } from '../../change/member/lease.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'

@@ -1,6 +1,7 @@
 /* The checks of a member that was started on changed files. */
 
-import { compareWith, LAUNCH_ASPECTS } from '../../change/restart/baseline.ts'
+import { LAUNCH_ASPECTS } from '../../change/restart/aspects.ts'
+import { compareWith } from '../../change/restart/baseline.ts'
 import type { RestartEnv } from '../../change/restart/commands.ts'
 import type { RollView } from '../../change/restart/view.ts'
 import { nearestRelease } from '../../config/release.ts'

@@ -1,7 +1,8 @@
 /* Handles a roll that has stopped: rolls the failed member back where that helps, and advises the user. */
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
-import { compareWith, REGRESSION_CODES, regressionOf } from '../../change/restart/baseline.ts'
+import { REGRESSION_CODES, regressionOf } from '../../change/restart/aspects.ts'
+import { compareWith } from '../../change/restart/baseline.ts'
 import { restartAgain } from '../../change/restart/commands.ts'
 import { blockedBy, lostSince, UNREACHED } from '../../change/restart/gates.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'

@@ -1,7 +1,8 @@
 /* Determines from the journal and the members how far an interrupted roll has got. */
 
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
-import { compareWith, regressionOf } from '../../change/restart/baseline.ts'
+import { regressionOf } from '../../change/restart/aspects.ts'
+import { compareWith } from '../../change/restart/baseline.ts'
 import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
 import type { RollMember } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'

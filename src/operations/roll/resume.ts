@@ -11,16 +11,10 @@ import { type JournalOptions, unfinishedChange } from '../../change/ensemble/fin
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
 import { inRestartOrder, noLeaderHint, noLeaderText } from '../../change/restart/gates.ts'
+import { observerOf } from '../../change/restart/observer.ts'
 import { refusalOf } from '../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
-import {
-  actionMember,
-  configText,
-  type Observer,
-  observerOf,
-  type RollView,
-  sameConfig,
-} from '../../change/restart/view.ts'
+import { actionMember, configText, type Observer, type RollView, sameConfig } from '../../change/restart/view.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'

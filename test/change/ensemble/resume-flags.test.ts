@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Journal, journalAuthor } from '../../../src/change/ensemble/journal.ts'
+import { journalAuthor } from '../../../src/change/ensemble/author.ts'
+import type { Journal } from '../../../src/change/ensemble/journal.ts'
 import { changeStatus } from '../../../src/change/ensemble/status.ts'
 import { portableFlags } from '../../../src/change/ensemble/unfinished.ts'
 import { emptyPlan } from '../../../src/support/change.ts'

@@ -12,7 +12,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { applySwap, type FileChange, prepareSwap } from '../../../src/change/files/swap-files.ts'
+import { type FileChange, prepareSwap } from '../../../src/change/files/prepare-swap.ts'
+import { applySwap } from '../../../src/change/files/swap-files.ts'
 import { unfinishedBundles } from '../../../src/operations/data/doctor/unfinished.ts'
 import { listUndo, planUndo } from '../../../src/operations/data/repair/undo.ts'
 

@@ -2,7 +2,7 @@
 
 import { existsSync, lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { FileChange } from '../../../change/files/swap-files.ts'
+import type { FileChange } from '../../../change/files/prepare-swap.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { isDirectorySync, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'

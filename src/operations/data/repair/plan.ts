@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path'
-import type { FileChange } from '../../../change/files/swap-files.ts'
+import type { FileChange } from '../../../change/files/prepare-swap.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
 import {

@@ -2,9 +2,10 @@
 
 import { findTargetToChange } from '../../../change/ensemble/maintenance.ts'
 import { inRestartOrder } from '../../../change/restart/gates.ts'
+import { observerOf } from '../../../change/restart/observer.ts'
 import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
-import { actionMember, observerOf, type RollView, votersIn } from '../../../change/restart/view.ts'
+import { actionMember, type RollView, votersIn } from '../../../change/restart/view.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
 import { hasBehavior } from '../../../config/patch-releases.ts'
 import { releaseOf } from '../../../config/release.ts'

@@ -1,0 +1,163 @@
+/* Writes the undo bundle of a change to files, with the old and the new files. swap-files.ts applies it. */
+
+import { createReadStream, type Stats } from 'node:fs'
+import { lchown, link, readlink, stat, symlink } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
+import { type NewDirectory, newDirectory } from '../../datadir/new-directory.ts'
+import { resolveRealPath } from '../../datadir/target-checks.ts'
+import { confirmWritten } from '../../io/confirm.ts'
+import { copyAttributes, writeError } from '../../io/replace-file.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { cannotLink, removeLeftovers } from './swap-files.ts'
+import {
+  BUNDLE_FILE,
+  type Bundle,
+  type BundleDirectory,
+  type BundleEntry,
+  bundleId,
+  bundleText,
+  mayBeChanged,
+  PARTIAL_BUNDLE,
+  UNDO_DIRECTORY,
+  UNWRITABLE_HINT,
+} from './undo-bundle.ts'
+import { contentOf, listOtherFiles, lstatOf, READ_BYTES, sameContent } from './undo-state.ts'
+
+export type FileChange =
+  | { readonly kind: 'remove'; readonly target: string }
+  /** Installs `source` without removing it. If zkops created it (`own`), it gets the target's owner and mode. */
+  | { readonly kind: 'put'; readonly target: string; readonly source: string; readonly own: boolean }
+  | { readonly kind: 'write'; readonly target: string; readonly bytes: Uint8Array }
+
+/**
+ * Writes the bundle without changing any target. `root` is the data directory. Throws `refused.*`, `stopped.*`,
+ * `input.*`.
+ */
+export async function prepareSwap(
+  root: string,
+  kind: string,
+  requestedChanges: readonly FileChange[],
+  signal: AbortSignal,
+): Promise<Bundle> {
+  const changes = requestedChanges.map((change) => ({ ...change, target: resolve(change.target) }))
+  await removeLeftovers(join(root, UNDO_DIRECTORY), PARTIAL_BUNDLE)
+  const time = new Date().toISOString()
+  const id = bundleId(kind, time)
+  const directory = await newDirectory(join(root, UNDO_DIRECTORY, id))
+  try {
+    const entries: BundleEntry[] = []
+    for (const [i, change] of changes.entries()) {
+      const entry = await prepareEntry(change, i + 1, directory, root)
+      const { old, fresh } = entry
+      const isUnchanged = old !== null && fresh !== null && sameContent(fresh, old)
+      if (!isUnchanged) entries.push(entry)
+    }
+
+    const directories = await describeDirectories(changes)
+    const bundle = { root: await resolveRealPath(root), kind, time, entries, folders: directories }
+    await directory.write(BUNDLE_FILE, (write) => write(Buffer.from(bundleText(bundle, root))))
+    // The owner of the data directory must be able to undo a change made by root.
+    const { uid, gid } = await stat(root)
+    for (const path of [join(directory.temporary, BUNDLE_FILE), directory.temporary]) {
+      await lchown(path, uid, gid).catch(() => {})
+    }
+    await directory.commit(signal)
+    return { ...bundle, id, directory: await resolveRealPath(join(root, UNDO_DIRECTORY, id)) }
+  } catch (error) {
+    throw writeError(error, join(root, UNDO_DIRECTORY), UNWRITABLE_HINT)
+  } finally {
+    await directory.dispose()
+  }
+}
+
+async function describeDirectories(changes: readonly FileChange[]): Promise<BundleDirectory[]> {
+  const targets = new Set(changes.map(({ target }) => target))
+  const directories: BundleDirectory[] = []
+  for (const folder of new Set(changes.map(({ target }) => dirname(target)))) {
+    const { mtimeMs } = await stat(folder)
+    directories.push({ folder, mtimeMs, others: await listOtherFiles(folder, targets) })
+  }
+  return directories
+}
+
+/** Saves the old file in the bundle, and stages the new one there. */
+async function prepareEntry(
+  change: FileChange,
+  entryNumber: number,
+  directory: NewDirectory,
+  root: string,
+): Promise<BundleEntry> {
+  const { target } = change
+  if (!(await mayBeChanged(root, target))) {
+    throw new ZkopsError(
+      'refused.other-place',
+      `cannot change ${target}: not a ZooKeeper data file, and outside ${root}`,
+      {
+        file: target,
+        hint: 'No changes were made. Move the file elsewhere manually, then retry.',
+      },
+    )
+  }
+
+  const oldStats = await lstatOf(target)
+  const owner = await ownerAndModeOf(target, oldStats)
+  const name = `old-${entryNumber}-${basename(target)}`
+  const old = oldStats ? { ...(await contentOf(target)), name, ...attributesOf(oldStats) } : null
+  if (old?.kind === 'directory') await requireSameDevice(target, oldStats!, directory)
+  else if (old !== null) await linkOrCopy(target, oldStats!, name, directory)
+  if (change.kind === 'remove') {
+    if (old === null) throw missingFileError(target)
+    return { target, old, fresh: null }
+  }
+
+  const stagedName = `new-${entryNumber}-${basename(target)}`
+  const staged = join(directory.temporary, stagedName)
+  if (change.kind === 'put') {
+    const source = await lstatOf(change.source)
+    if (source === undefined) throw missingFileError(change.source)
+    await linkOrCopy(change.source, source, stagedName, directory)
+  } else {
+    await directory.write(stagedName, (write) => write(change.bytes))
+  }
+  if (change.kind === 'write' || change.own) await copyAttributes(staged, owner)
+  return { target, old, fresh: { ...(await contentOf(staged)), name: stagedName } }
+}
+
+/** A new file gets the owner and mode that the server would give it. Only root can assign those of another user. */
+async function ownerAndModeOf(target: string, old: Stats | undefined): Promise<Pick<Stats, 'uid' | 'gid' | 'mode'>> {
+  const currentUid = process.geteuid?.() ?? 0
+  const { uid, gid, mode } = old ?? { ...(await stat(dirname(target))), mode: 0o644 }
+  if (currentUid === 0 || currentUid === uid) return { uid, gid, mode }
+  throw new ZkopsError('refused.other-user', `${target} is owned by user ${uid}: no changes were made`, {
+    file: target,
+    hint: 'Run the command as the service user or as root.',
+  })
+}
+
+const attributesOf = ({ mode, uid, gid, mtimeMs }: Stats) => ({ mode: mode & 0o7777, uid, gid, mtimeMs })
+
+function missingFileError(file: string): ZkopsError {
+  return new ZkopsError('refused.moved', `${file} no longer exists: no changes were made`, { file })
+}
+
+/** A directory cannot be hard-linked, so it is moved, which requires the same file system. */
+async function requireSameDevice(target: string, { dev }: Stats, { temporary }: NewDirectory): Promise<void> {
+  if ((await stat(temporary)).dev === dev) return
+  const why = `cannot quarantine directory ${target}: ${temporary} is on a different file system; move the directory manually`
+  throw new ZkopsError('refused.other-device', why, { file: target })
+}
+
+async function linkOrCopy(file: string, sourceStats: Stats, name: string, directory: NewDirectory): Promise<void> {
+  const destination = join(directory.temporary, name)
+  try {
+    await link(file, destination)
+  } catch (error) {
+    if (!cannotLink(error)) throw error
+    if (sourceStats.isSymbolicLink()) return symlink(await readlink(file), destination)
+    await directory.write(name, async (write) => {
+      for await (const piece of createReadStream(file, { highWaterMark: READ_BYTES })) await write(piece as Buffer)
+    })
+    await copyAttributes(destination, sourceStats)
+  }
+  await confirmWritten(destination)
+}
