@@ -85,17 +85,19 @@ function usageAt(sizes: SubtreeSizes, number: number, depth: number, top: number
   const { firsts } = sizes
   const { nodes, dataBytes } = sizes.totals()
   const children: number[] = []
-  for (let i = firsts[number]!; depth > 0 && i < firsts[number + 1]!; i++) children.push(i)
+  if (depth > 0) {
+    for (let child = firsts[number]!; child < firsts[number + 1]!; child++) children.push(child)
+  }
   const largestChildren = children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
   const omittedChildren = largestChildren.splice(top)
-  function* listed(): Generator<LazyUsage> {
+  function* childUsages(): Generator<LazyUsage> {
     for (const child of largestChildren) yield usageAt(sizes, child, depth - 1, top)
   }
   return {
     path: sizes.path(number),
     nodes: nodes[number]!,
     dataBytes: dataBytes[number]!,
-    children: largestChildren.length === 0 ? [] : { [Symbol.iterator]: listed },
+    children: largestChildren.length === 0 ? [] : { [Symbol.iterator]: childUsages },
     omitted: {
       children: omittedChildren.length,
       nodes: omittedChildren.reduce((sum, child) => sum + nodes[child]!, 0),
@@ -120,29 +122,29 @@ export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
 
 /** The `top` znodes of the subtree by a positive `measure`, highest first. Ties keep the earlier znode. */
 function topZnodes(sizes: SubtreeSizes, top: number, measure: (number: number) => number) {
-  const found = topEntries<{ readonly number: number; readonly value: number }>(top)
+  const ranking = topEntries<{ readonly number: number; readonly value: number }>(top)
   for (const { from, to } of levelsOf(sizes)) {
     for (let i = from; i < to; i++) {
       const value = measure(i)
-      if (value > found.minimum()) found.put(value, { number: i, value })
+      if (value > ranking.minimum()) ranking.put(value, { number: i, value })
     }
   }
-  return found.all()
+  return ranking.all()
 }
 
 /** Collects the `limit` entries with the highest positive values. Ties keep the earlier entry. */
 export function topEntries<T>(limit: number) {
-  const found: { readonly value: number; readonly entry: T }[] = []
+  const ranking: { readonly value: number; readonly entry: T }[] = []
   let minValue = 0
   return {
     /** The value that a new entry must exceed. */
     minimum: () => minValue,
     put(value: number, entry: T) {
-      const at = found.findIndex((ranked) => ranked.value < value)
-      found.splice(at === -1 ? found.length : at, 0, { value, entry })
-      if (found.length > limit) found.pop()
-      if (found.length === limit) minValue = found.at(-1)?.value ?? Number.POSITIVE_INFINITY
+      const at = ranking.findIndex((ranked) => ranked.value < value)
+      ranking.splice(at === -1 ? ranking.length : at, 0, { value, entry })
+      if (ranking.length > limit) ranking.pop()
+      if (ranking.length === limit) minValue = ranking.at(-1)?.value ?? Number.POSITIVE_INFINITY
     },
-    all: () => found.map(({ entry }) => entry),
+    all: () => ranking.map(({ entry }) => entry),
   }
 }

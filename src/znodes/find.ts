@@ -4,17 +4,16 @@
  */
 
 import { isUtf8 } from 'node:buffer'
-import { createContext, Script } from 'node:vm'
 import { aclPattern, byReference } from '../formats/snapshot/filter.ts'
 import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/node.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
-import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { checkAmbiguousId } from '../support/id64.ts'
 import { pathGlob } from '../support/path-glob.ts'
 import { pipelined } from '../support/pipelined.ts'
 import { plural } from '../support/plural.ts'
 import { warn } from '../support/warn.ts'
 import { isAbsent, requireFound, type Scan, type TreeSource, type Znode } from './source.ts'
+import { compileMatcher, type Matcher } from './value-matcher.ts'
 
 export type { NodeKind }
 export const KINDS = NODE_KINDS
@@ -38,10 +37,8 @@ export interface FindCriteria {
   readonly limit?: number | undefined
 }
 
-/** The time limit for matching the regular expression. */
-const MATCH_MS = 1000
 const BATCH_VALUES = 1000
-const BATCH_UNITS = 1 << 20
+const BATCH_CHARS = 1 << 20
 /** The first bytes of gzip, zlib, zstd and Snappy streams. */
 const COMPRESSED = /^(1f8b08|78(01|5e|9c|da)|28b52ffd|82534e41)/
 
@@ -55,18 +52,21 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
   const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data)
   const scan = source.scan(criteria.below, { acl: criteria.acl !== undefined })
   let remaining = criteria.limit ?? Number.POSITIVE_INFINITY
-  let compressed = 0
+  let compressedValues = 0
   for await (const { nodes, sorted } of candidates(source, scan, criteria)) {
-    const found = matches === undefined ? nodes : await filterByValue(scan, nodes, matches, () => compressed++)
-    const ordered = sorted && matches === undefined ? found : sortByPath(scan, found)
-    const count = Math.min(remaining, ordered.length)
+    const matchingNodes =
+      matches === undefined ? nodes : await filterByValue(scan, nodes, matches, () => compressedValues++)
+    const sortedNodes = sorted && matches === undefined ? matchingNodes : sortByPath(scan, matchingNodes)
+    const count = Math.min(remaining, sortedNodes.length)
     for (let from = 0; from < count; from += BATCH_VALUES) {
-      yield ordered.slice(from, Math.min(count, from + BATCH_VALUES)).map((node) => scan.znode(node))
+      yield sortedNodes.slice(from, Math.min(count, from + BATCH_VALUES)).map((node) => scan.znode(node))
     }
     remaining -= count
     if (remaining === 0) break
   }
-  if (compressed > 0) warn(`--data did not search the content of ${plural(compressed, 'compressed value')}.`)
+  if (compressedValues > 0) {
+    warn(`--data did not search the content of ${plural(compressedValues, 'compressed value')}.`)
+  }
 }
 
 /** Yields the znodes that pass the cheap tests, in batches that follow each other in path order. */
@@ -137,60 +137,26 @@ function isOutside(value: number, min = Number.NEGATIVE_INFINITY, max = Number.P
 }
 
 async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Matcher, onCompressed: () => void) {
-  const found: unknown[] = []
+  const matchingNodes: unknown[] = []
   let batch: { readonly node: unknown; readonly text: string }[] = []
-  let units = 0
-  const finish = () => {
+  let chars = 0
+  const matchBatch = () => {
     const texts = batch.map(({ text }) => text)
     const results = matches(texts, (i) => scan.path(batch[i]!.node))
-    for (const [i, { node }] of batch.entries()) if (results[i]) found.push(node)
+    for (const [i, { node }] of batch.entries()) if (results[i]) matchingNodes.push(node)
     batch = []
-    units = 0
+    chars = 0
   }
   for await (const { index, bytes } of scan.values(nodes)) {
     if (bytes === null) continue
     if (!isUtf8(bytes) && COMPRESSED.test(Buffer.from(bytes.subarray(0, 4)).toString('hex'))) onCompressed()
     const text = textOf(bytes)
     batch.push({ node: nodes[index], text })
-    units += text.length
-    if (batch.length >= BATCH_VALUES || units >= BATCH_UNITS) finish()
+    chars += text.length
+    if (batch.length >= BATCH_VALUES || chars >= BATCH_CHARS) matchBatch()
   }
-  finish()
-  return found
-}
-
-/** Tests each string. `path` returns the path of the znode for an index. */
-type Matcher = (texts: readonly string[], path: (index: number) => string) => readonly boolean[]
-
-/** Compiles a regular expression with a time limit against backtracking. Timeouts are costly, so one covers a batch. */
-export function compileMatcher(source: string): Matcher {
-  let pattern: RegExp
-  try {
-    pattern = new RegExp(source, 'su')
-  } catch (error) {
-    throw new ZkopsError('usage', `invalid regular expression "${source}": ${(error as Error).message}`)
-  }
-  const context = createContext({ pattern, texts: [] })
-  const script = new Script('texts.map((text) => pattern.test(text))')
-  const run = (texts: readonly string[]): readonly boolean[] | undefined => {
-    context.texts = texts
-    try {
-      return script.runInContext(context, { timeout: MATCH_MS }) as readonly boolean[]
-    } catch (error) {
-      if (systemErrorCode(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
-      return undefined
-    }
-  }
-  return (texts, path) =>
-    run(texts) ??
-    texts.map((text, i) => {
-      const [result] = run([text]) ?? []
-      if (result !== undefined) return result
-      const message = `regular expression "${source}" timed out after ${MATCH_MS} ms on the value of ${path(i)}`
-      throw new ZkopsError('usage.slow-expression', message, {
-        hint: 'Rewrite the expression without nested quantifiers such as (a+)+.',
-      })
-    })
+  matchBatch()
+  return matchingNodes
 }
 
 /**

@@ -16,6 +16,9 @@ export interface Navigation extends Pick<LineSyntax, 'split'> {
   complete(line: string): Promise<Completions>
 }
 
+/** The last word of a line as it was typed, in which a backslash escapes any character. */
+const LAST_WORD = /(?:\\.|[^\s\\])*$/s
+
 const MAX_CANDIDATES = 200
 /** Marking a parent with a slash takes one request for each name. */
 const MAX_MARKED = 20
@@ -33,26 +36,28 @@ export function navigation(source: () => TreeSource, commands: readonly string[]
       cwd = target
     },
     async complete(line) {
-      const { words, open } = syntax.split(line)
-      const typed = /(?:\\.|[^\s\\])*$/s.exec(line)![0]
-      const isCommand = words.length === 0 || (words.length === 1 && open)
-      if (isCommand) return [commands.filter((name) => name.startsWith(typed)).map((name) => `${name} `), typed]
-      return [await pathCandidates(source(), cwd, open ? words.at(-1)! : '', syntax), typed]
+      const { words, open: endsInWord } = syntax.split(line)
+      const typedWord = LAST_WORD.exec(line)![0]
+      const isCommand = words.length === 0 || (words.length === 1 && endsInWord)
+      if (isCommand) return [commands.filter((name) => name.startsWith(typedWord)).map((name) => `${name} `), typedWord]
+      return [await pathCandidates(source(), cwd, endsInWord ? words.at(-1)! : '', syntax), typedWord]
     },
   }
 }
 
 /** Splits `word` at its last slash, and lists the children of the first part that start with the second. */
 async function pathCandidates(source: TreeSource, cwd: string, word: string, syntax: LineSyntax): Promise<string[]> {
-  const above = word.slice(0, word.lastIndexOf('/') + 1)
-  const parent = posix.resolve(cwd, above)
+  const parentPrefix = word.slice(0, word.lastIndexOf('/') + 1)
+  const parent = posix.resolve(cwd, parentPrefix)
   const children = await source.children(parent)
   if (isAbsent(children)) return []
   // Completions reach the terminal unescaped, so names with control characters are excluded.
-  const names = children.filter((name) => name.startsWith(word.slice(above.length)) && !/[\p{Cc}\p{Cf}]/u.test(name))
+  const names = children.filter(
+    (name) => name.startsWith(word.slice(parentPrefix.length)) && !/[\p{Cc}\p{Cf}]/u.test(name),
+  )
   // The last name stays, so that the terminal inserts only what all names have in common.
-  names.splice(MAX_CANDIDATES - 1, names.length - MAX_CANDIDATES)
-  const escaped = (name: string): string => syntax.escape(above + name)
+  if (names.length > MAX_CANDIDATES) names.splice(MAX_CANDIDATES - 1, names.length - MAX_CANDIDATES)
+  const escaped = (name: string): string => syntax.escape(parentPrefix + name)
   if (names.length > MAX_MARKED) return names.map(escaped)
   const znodes = await Promise.all(names.map((name) => source.stat(childPath(parent, name))))
   return znodes.map((znode, i) => escaped(names[i]!) + (!isAbsent(znode) && znode.children > 0 ? '/' : ' '))

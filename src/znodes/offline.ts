@@ -17,14 +17,15 @@ export interface OfflineTree extends TreeSource, OpenTree {
   sizes(path: string): SubtreeSizes | 'missing'
 }
 
+const WITHOUT_SIGN_BIT = 0x7fffffff
 const NO_VALUE = { length: -1, source: 0, offset: 0 } as const
 
 /** Throws the errors of `openTree`. */
 export async function openOfflineTree(options: OpenTreeOptions): Promise<OfflineTree> {
-  const opened = await openAnySize(options)
-  const { tree, sources } = opened
+  const openTree = await openAnySize(options)
+  const { tree, sources } = openTree
   const { kernel } = tree
-  const childCounts = opened.snapshot?.childCounts
+  const childCounts = openTree.snapshot?.childCounts
   const { rows, parents, firsts, numberOf } = treeIndexOf(tree)
   const acls = aclTable([...tree.acls()].map(([id, bytes]) => [id, readAcls(juteReader(bytes))] as const))
   const valueLocation = (number: number) => kernel.value(rows[number]!)
@@ -48,22 +49,25 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
   }
 
   const znodeAt = (number: number): Znode => {
-    const stored = kernel.stat(rows[number]!)
+    const storedStat = kernel.stat(rows[number]!)
     const children = childCounts ? (childCounts.get(rows[number]!) ?? 0) : firsts[number + 1]! - firsts[number]!
     const { length } = valueLocation(number)
     // Files count only the creates in cversion. Clients also see the deletes, as in DataNode.copyStat.
-    const stat = { ...stored, cversion: (stored.cversion * 2 - children) | 0 }
+    // The sum overflows as a Java int does.
+    const creates = storedStat.cversion
+    const deletes = creates - children
+    const stat = { ...storedStat, cversion: (creates + deletes) | 0 }
     return znodeOf(treeSizes.path(number), stat, length < 0 ? null : length, children, kernel.aclId(rows[number]!))
   }
 
   const scan = (path: string): Scan<number> => ({
     select: async (test) =>
       withZnode(path, (root) => {
-        const found: number[] = []
+        const matches: number[] = []
         for (const { from, to } of levelsOf({ ...treeSizes, root })) {
-          for (let i = from; i < to; i++) if (test(i)) found.push(i)
+          for (let i = from; i < to; i++) if (test(i)) matches.push(i)
         }
-        return found
+        return matches
       }),
     hasOwner: (id) => rows.some((row) => kernel.ownerOf(row) === id),
     path: treeSizes.path,
@@ -76,7 +80,7 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
   })
 
   return {
-    ...opened,
+    ...openTree,
     acls,
     scan,
     stat: async (path) => withZnode(path, znodeAt),
@@ -97,18 +101,18 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
         name: (number) => kernel.nameView(rows[number]!),
         owner: (number) => kernel.ownerOf(rows[number]!),
         znode: znodeAt,
-        creates: (number) => kernel.stat(rows[number]!).cversion & 0x7fffffff,
+        creates: (number) => kernel.stat(rows[number]!).cversion & WITHOUT_SIGN_BIT,
       })),
     async *list(path) {
       const children = withZnode(path, (number) => childrenOf(treeSizes, number))
-      if (children === 'missing') throw noZnode(opened, path)
+      if (children === 'missing') throw noZnode(openTree, path)
       for (const child of children) yield znodeAt(child)
     },
     sizes: (path) => withZnode(path, (root) => ({ ...treeSizes, root })),
     serverPath: (path) => path,
     error: (path, why) =>
       why === 'missing'
-        ? noZnode(opened, path)
+        ? noZnode(openTree, path)
         : new ZkopsError('input.not-readable', `cannot read the ACL of ${path}: the snapshot does not define it`),
   }
 }

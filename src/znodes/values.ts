@@ -25,8 +25,8 @@ export async function* readValues(
   const order = Uint32Array.from(locations.keys()).sort(
     (a, b) => locations[a]!.source - locations[b]!.source || locations[a]!.offset - locations[b]!.offset,
   )
-  let open: { readonly source: number; readonly ranges: RangeReader } | undefined
-  let last: { readonly source: number; readonly offset: number; readonly bytes: Uint8Array } | undefined
+  let openFile: { readonly source: number; readonly ranges: RangeReader } | undefined
+  let lastValue: { readonly source: number; readonly offset: number; readonly bytes: Uint8Array } | undefined
   try {
     for (const index of order) {
       const { source, offset, length } = locations[index]!
@@ -35,26 +35,27 @@ export async function* readValues(
         continue
       }
       // A value that is requested twice cannot be read again, because the file is read only forward.
-      if (last?.source === source && last.offset === offset) {
-        yield { index, bytes: last.bytes }
+      if (lastValue?.source === source && lastValue.offset === offset) {
+        yield { index, bytes: lastValue.bytes }
         continue
       }
-      if (open?.source !== source) {
-        await open?.ranges.close()
-        open = undefined
-        open = { source, ranges: await openRangesAt(sources[source]!, offset, signal) }
+      if (openFile?.source !== source) {
+        await openFile?.ranges.close()
+        // If the next file cannot be opened, the finally block must not close this one again.
+        openFile = undefined
+        openFile = { source, ranges: await openRangesAt(sources[source]!, offset, signal) }
       }
       const bytes = new Uint8Array(length)
-      let at = 0
-      await open.ranges.copy(offset, offset + length, async (piece) => {
-        bytes.set(piece, at)
-        at += piece.length
+      let copiedBytes = 0
+      await openFile.ranges.copy(offset, offset + length, async (piece) => {
+        bytes.set(piece, copiedBytes)
+        copiedBytes += piece.length
       })
-      last = { source, offset, bytes }
+      lastValue = { source, offset, bytes }
       yield { index, bytes }
     }
   } finally {
-    await open?.ranges.close()
+    await openFile?.ranges.close()
   }
 }
 

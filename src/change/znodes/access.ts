@@ -4,16 +4,16 @@
  * providers.
  */
 
-import { BlockList, isIP } from 'node:net'
-import { superDigest } from '../../config/super-digest.ts'
 import { isTransient } from '../../net/client/errors.ts'
-import type { Identity, MultiOp, Session } from '../../net/client/types.ts'
+import type { MultiOp, Session } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { ignoreCodes, isKind } from '../../support/errors.ts'
 import { childPath } from '../../support/znode-path.ts'
-import { aclSummary, identityText, PERM } from './acl.ts'
+import { aclSummary, PERM } from './acl.ts'
 import { aclDifference } from './acl-edit.ts'
-import { type Connection, srvrReportsKeeper } from './connection.ts'
+import type { Connection } from './connection.ts'
+import { srvrReportsKeeper } from './detect-keeper.ts'
+import { knownAccess } from './known-access.ts'
 import type { Acl, Content, FoundZnode } from './model.ts'
 
 type Action = 'read' | 'write' | 'create' | 'delete' | 'admin'
@@ -42,77 +42,48 @@ export interface Access {
 /** A znode reaches this version only after four billion writes. */
 const WRONG_VERSION = -2
 
-/** What follows from the caller's identities, without a request. */
-function knownAccess(
-  login: Connection['login'],
-  reported: readonly Identity[] | undefined,
-  digestAlgorithm: string | undefined,
-): Pick<Access, 'identified' | 'names' | 'ownEntry' | 'grants' | 'expand'> {
-  const identities = [
-    ...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'),
-    ...digestIdentity(login.auth, digestAlgorithm),
-  ]
-  const superuser = identities.some(({ scheme }) => scheme === 'super')
-  const logins = identities.filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super')
-  const authenticated = logins.length > 0 || login.auth != null || login.sasl != null
-  const matches = ({ scheme, id }: Acl): boolean => {
-    if (scheme === 'world') return true
-    if (scheme === 'auth') return authenticated
-    const isNamed = ({ user }: Identity): boolean => user === id || (scheme === 'ip' && inSubnet(user, id))
-    return identities.some((identity) => identity.scheme === scheme && isNamed(identity))
-  }
-  const grants: Access['grants'] = (acl, perms) =>
-    superuser || (acl.reduce((all, entry) => (matches(entry) ? all | entry.perms : all), 0) & perms) === perms
-
-  return {
-    identified: reported !== undefined,
-    names: identities.map(({ scheme, user }) => identityText({ scheme, id: user })),
-    ownEntry: { perms: PERM.all, ...(authenticated ? { scheme: 'auth', id: '' } : { scheme: 'world', id: 'anyone' }) },
-    grants,
-    expand: (acl) =>
-      acl.flatMap((entry) =>
-        entry.scheme === 'auth' && logins.length > 0
-          ? logins.map(({ scheme, user }) => ({ perms: entry.perms, scheme, id: user }))
-          : entry,
-      ),
-  }
-}
-
-/** Returns whether a request fails with none of the codes in `denial`. The answer is cached under `key`. */
+/** Returns whether a request fails with none of the codes in `denialCodes`. The answer is cached under `key`. */
 type Probe = (
   key: string,
-  denial: readonly string[],
+  denialCodes: readonly string[],
   request: (session: Session) => Promise<unknown>,
 ) => Promise<boolean>
 
 function cachedProbe(connection: Connection): Probe {
   const answers = new Map<string, boolean>()
-  return async (key, denial, request) => {
-    const known = answers.get(key)
-    if (known !== undefined) return known
-    const code = await connection.read((session) => request(session).then(() => '', codeOf))
+  return async (key, denialCodes, request) => {
+    const cachedAnswer = answers.get(key)
+    if (cachedAnswer !== undefined) return cachedAnswer
+    const code = await connection.read((session) => request(session).then(() => undefined, codeOf))
     // The result for a znode that was deleted in the meantime does not apply to others with the same ACL.
-    if (code !== 'server.no-node' || !denial.includes('server.no-auth')) answers.set(key, !denial.includes(code))
-    return !denial.includes(code)
+    const isInconclusive = code === 'server.no-node' && denialCodes.includes('server.no-auth')
+    const isAllowed = code === undefined || !denialCodes.includes(code)
+    if (!isInconclusive) answers.set(key, isAllowed)
+    return isAllowed
   }
 }
 
 export async function accessOf(connection: Connection, digestAlgorithm?: string): Promise<Access> {
   const { login, real } = connection
   const knownKeeper = connection.systemPath === KEEPER_ROOT
-  const reported = knownKeeper
+  const reportedIdentities = knownKeeper
     ? undefined
     : await connection.read((session) => session.whoAmI()).catch(ignoreCodes('server.unimplemented'))
-  let keeper: boolean | undefined = knownKeeper || (reported === undefined ? undefined : false)
-  const known = knownAccess(login, reported, digestAlgorithm)
-  const { grants } = known
+  // Keeper has no whoAmI. Neither has ZooKeeper before 3.7, so without a reply the product is still unknown.
+  let isKeeper: boolean | undefined
+  if (knownKeeper) isKeeper = true
+  else if (reportedIdentities !== undefined) isKeeper = false
+
+  const identityAccess = knownAccess(login, reportedIdentities, digestAlgorithm)
+  const { grants } = identityAccess
 
   const probe = cachedProbe(connection)
+  // The second create always fails, so the multi leaves nothing behind.
   const createTwice = (session: Session, path: string, options: object = {}) => {
     const op: MultiOp = { type: 'create', path: real(path), data: null, ...options }
     return session.multi([op, op])
   }
-  const probes: Record<Action, (session: Session, path: string, acl: readonly Acl[]) => Promise<unknown>> = {
+  const probes: Record<Action, (session: Session, path: string) => Promise<unknown>> = {
     read: (session, path) => session.get(real(path)),
     write: (session, path) => session.set(real(path), null, WRONG_VERSION),
     create: (session, path) => createTwice(session, path),
@@ -122,10 +93,10 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
   }
 
   return {
-    ...known,
+    ...identityAccess,
     allows: async (action, path, acl) =>
       grants(acl, PERM[action]) ||
-      probe(`${action} ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => probes[action](session, path, acl)),
+      probe(`${action} ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => probes[action](session, path)),
     allowsChildren: async (path, acl) =>
       grants(acl, PERM.create | PERM.delete) ||
       probe(`children ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => {
@@ -138,12 +109,13 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
     async supports(path, { type, ttlMs }) {
       if (type === 'persistent') return true
       // Old releases of ClickHouse Keeper have no /keeper.
-      keeper ??= (await srvrReportsKeeper(login)) ?? false
-      if (keeper) return false
+      isKeeper ??= (await srvrReportsKeeper(login)) ?? false
+      if (isKeeper) return false
       // Release 3.4 has no configuration znode, and drops the connection on a type that it does not know.
-      if (!(await probe('3.5', ['server.no-node'], (session) => session.get('/zookeeper/config')))) return false
-      const denial = ['server.unimplemented', 'server.bad-arguments']
-      return type === 'container' || probe('ttl', denial, (session) => createTwice(session, path, { ttlMs }))
+      const hasConfigZnode = await probe('3.5', ['server.no-node'], (session) => session.get('/zookeeper/config'))
+      if (!hasConfigZnode) return false
+      const denialCodes = ['server.unimplemented', 'server.bad-arguments']
+      return type === 'container' || probe('ttl', denialCodes, (session) => createTwice(session, path, { ttlMs }))
     },
     acceptsAcl: async ({ path }, acl) =>
       acl.every(({ scheme }) => scheme === 'world' || scheme === 'digest') ||
@@ -164,21 +136,4 @@ export const denialText = (action: Action, path: string, acl: readonly Acl[]): s
 function codeOf(error: unknown): string {
   if (isTransient(error) || !isKind(error as unknown, 'server')) throw error
   return (error as { code: string }).code
-}
-
-/** Servers report a digest login without its hash. */
-function digestIdentity(auth: Connection['login']['auth'], algorithm: string | undefined): readonly Identity[] {
-  if (auth?.scheme !== 'digest') return []
-  const [user, ...password] = auth.credentials.split(':')
-  return [{ scheme: 'digest', user: superDigest(user!, password.join(':'), algorithm) }]
-}
-
-function inSubnet(address: string, subnet: string): boolean {
-  const [network = '', bits = ''] = subnet.split('/')
-  const isIpv4 = isIP(network) === 4 && isIP(address) === 4
-  const isPrefixLength = /^\d+$/.test(bits) && Number(bits) <= 32
-  if (!isIpv4 || !isPrefixLength) return false
-  const list = new BlockList()
-  list.addSubnet(network, Number(bits))
-  return list.check(address)
 }

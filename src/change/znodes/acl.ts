@@ -24,6 +24,16 @@ export function permsOf(letters: string): number | undefined {
 /** An identity, with or without permissions. The id of a digest may be a user alone, which stands for any hash. */
 export type AclPattern = Omit<Acl, 'perms'> & { readonly perms?: number | undefined }
 
+/** An id may contain commas, so a comma ends an entry only between `:perms` and `scheme:`, or before a built-in scheme. */
+const SEPARATOR_AFTER_PERMS = /(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)/
+const SEPARATOR_BEFORE_SCHEME = /,(?=(?:world|auth|digest|sasl|ip|x509):)/
+const ENTRY_SEPARATOR = new RegExp(`${SEPARATOR_AFTER_PERMS.source}|${SEPARATOR_BEFORE_SCHEME.source}`, 'i')
+const ENTRY = /^(?<scheme>[\w-]+):(?<id>.*?)(?::(?<letters>[cdrwa]*))?$/is
+/** `auth:cdrwa`, which is short for `auth::cdrwa`. */
+const SHORT_AUTH_ENTRY = /^(?<scheme>auth):(?<letters>[cdrwa]+)$/i
+/** A user, optionally with a Base64 hash of at least 128 bits. */
+const DIGEST_ID = /^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/
+
 const ENTRY_FORM = 'expected scheme:id:perms, such as world:anyone:r, with perms from c, d, r, w and a'
 const DIGEST_FORM = 'expected digest:USER:HASH:PERMS, where HASH is the Base64 digest of USER:PASSWORD'
 const DIGEST_HINT =
@@ -38,20 +48,20 @@ export const isHashless = ({ scheme, id }: AclPattern): boolean => scheme === 'd
 
 /** Parses `scheme:id[:perms],…`. An id may contain colons and commas. Throws `usage`. */
 export function parsePatterns(text: string): readonly AclPattern[] {
-  const entries = text.trim().split(/(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)|,(?=(?:world|auth|digest|sasl|ip|x509):)/i)
-  return entries.map(parsePattern)
+  return text.trim().split(ENTRY_SEPARATOR).map(parsePattern)
 }
 
 function parsePattern(entry: string, index: number): AclPattern {
-  const [, scheme, id = '', letters] =
-    /^(auth):()([cdrwa]+)$/i.exec(entry) ?? /^([\w-]+):(.*?)(?::([cdrwa]*))?$/is.exec(entry) ?? []
+  const match = SHORT_AUTH_ENTRY.exec(entry) ?? ENTRY.exec(entry)
+  const { scheme, id = '', letters } = match?.groups ?? {}
+  // These schemes have no colon in an id, so the text after a second colon was meant as permissions.
   const hasInvalidPerms = letters === undefined && /^(world|sasl):.*:/.test(entry)
   const lacksId = id === '' && scheme !== 'auth'
   if (scheme === undefined || lacksId || hasInvalidPerms) {
     throw invalidEntry(index, ENTRY_FORM)
   }
   if (scheme === 'world' && id !== 'anyone') throw invalidEntry(index, 'the only id of the scheme world is "anyone"')
-  if (scheme === 'digest' && !/^[^:]+(:[A-Za-z0-9+/]{22,}={0,2})?$/.test(id)) {
+  if (scheme === 'digest' && !DIGEST_ID.test(id)) {
     throw invalidEntry(index, DIGEST_FORM, DIGEST_HINT)
   }
   return { perms: letters === undefined ? undefined : permsOf(letters), scheme, id: scheme === 'auth' ? '' : id }
@@ -132,6 +142,9 @@ export const sameAcl = (a: readonly Acl[], b: readonly Acl[]): boolean => sameSe
 
 /** Whether `stored` can result from writing `sent`. A server replaces an `auth` entry with the caller's identities. */
 export function isStoredAs(sent: readonly Acl[], stored: readonly Acl[]): boolean {
-  const expands = (x: Acl, y: Acl) => x.scheme === 'auth' && x.perms === y.perms && !['world', 'ip'].includes(y.scheme)
-  return sameSets(sent, stored, (x, y) => sameEntry(x, y) || expands(x, y))
+  const expandsTo = (sentEntry: Acl, storedEntry: Acl): boolean =>
+    sentEntry.scheme === 'auth' &&
+    sentEntry.perms === storedEntry.perms &&
+    !['world', 'ip'].includes(storedEntry.scheme)
+  return sameSets(sent, stored, (a, b) => sameEntry(a, b) || expandsTo(a, b))
 }

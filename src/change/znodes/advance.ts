@@ -14,15 +14,18 @@ import type { RateLimiter } from '../../support/rate-limit.ts'
 import { childPath } from '../../support/znode-path.ts'
 import { OPEN } from './acl.ts'
 import type { Connection } from './connection.ts'
-import type { Advance, CounterPlan } from './edits.ts'
-import { type Conflict, type LiveZnode, pathsOf, record, type Tally, tally, tallyCheck, tallyText } from './model.ts'
+import type { Advance, CounterPlan } from './counter-plan.ts'
+import { type Conflict, type LiveZnode, pathsOf } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
 import { MAX_CONNECTION_FAILURES } from './send-batch.ts'
 import { counterOf } from './sequence.ts'
+import { record, type Tally, tally, tallyCheck, tallyText } from './tally.ts'
 import { PACKET_SHARE } from './writer.ts'
 
 /** The size of a pair in a request or a transaction, without the two copies of the parent's path. */
 export const PAIR_BYTES = 96
+/** A pair is one create and one delete. */
+export const OPS_PER_PAIR = 2
 const BATCH_PAIRS = 500
 
 export interface CounterAdvancerOptions {
@@ -37,9 +40,9 @@ export class CounterAdvancer {
   /** The number of pairs that were or may have been applied. */
   written = 0
   private readonly options: CounterAdvancerOptions
-  private readonly name = `zkops-${randomBytes(3).toString('hex')}`
+  private readonly childName = `zkops-${randomBytes(3).toString('hex')}`
   /** The parents that are reported as conflicts. */
-  private readonly skipped = new Set<string>()
+  private readonly skippedPaths = new Set<string>()
   private readonly overQuota = tally<string>()
   private batchBytes: number
   private failures = 0
@@ -51,7 +54,7 @@ export class CounterAdvancer {
 
   /** Throws `server.*`. */
   async advance(plan: CounterPlan, onProgress: (pairs: number) => void): Promise<void> {
-    for await (const group of batchesOf(plan.read(), () => 0)) await this.advanceGroup(group, onProgress)
+    for await (const group of batchesOf(plan.read())) await this.advanceGroup(group, onProgress)
     if (this.overQuota.count === 0) return
     const message = `cannot advance the sequence counter of ${tallyText(this.overQuota)}: a hard quota allows no further znode`
     const hint = 'Raise the quota, or pass --accept sequence-counter to leave the counters too low.'
@@ -61,16 +64,16 @@ export class CounterAdvancer {
   private async advanceGroup(group: readonly Advance[], onProgress: (pairs: number) => void): Promise<void> {
     const { connection, rate } = this.options
     for (;;) {
-      let unconfirmed = 0
+      let pairsInFlight = 0
       try {
         for (const ops of this.multis(await this.remaining(group))) {
           await rate.take(ops.length)
           connection.signal.throwIfAborted()
-          unconfirmed = ops.length / 2
-          this.written += unconfirmed
+          pairsInFlight = ops.length / OPS_PER_PAIR
+          this.written += pairsInFlight
           await connection.session().multi(ops)
           this.failures = 0
-          unconfirmed = 0
+          pairsInFlight = 0
           onProgress(this.written)
         }
         return
@@ -80,7 +83,7 @@ export class CounterAdvancer {
           await this.recover(error, group[0]!)
           continue
         }
-        this.written -= unconfirmed
+        this.written -= pairsInFlight
         if (!isKind(error, 'server')) throw error
         return this.isolateRejected(group, error, onProgress)
       }
@@ -100,32 +103,34 @@ export class CounterAdvancer {
   /** The number of pairs that each parent still needs. */
   private async remaining(group: readonly Advance[]): Promise<{ path: string; pairs: number }[]> {
     const znodes = await readStats(this.options.connection, pathsOf(group))
-    return group.flatMap((advance, index) => {
+    const parents: { path: string; pairs: number }[] = []
+    for (const [index, advance] of group.entries()) {
       const { state, stat } = znodes[index]!
-      if (stat !== undefined) return { path: advance.path, pairs: advance.wanted - counterOf(stat) }
-      if (state === 'denied') this.skip(advance, 'permission denied')
+      if (stat !== undefined) parents.push({ path: advance.path, pairs: advance.wanted - counterOf(stat) })
+      else if (state === 'denied') this.skip(advance, 'permission denied')
       else if (!advance.expires) this.skip(advance, 'deleted by another client')
-      return []
-    })
+    }
+    return parents
   }
 
   private *multis(parents: readonly { path: string; pairs: number }[]): Generator<MultiOp[]> {
     const { connection, rate } = this.options
-    const maxOps = Math.min(2 * BATCH_PAIRS, rate.batchSize)
+    const maxOps = Math.min(OPS_PER_PAIR * BATCH_PAIRS, rate.batchSize)
     let ops: MultiOp[] = []
     let bytes = 0
     for (const { path: parent, pairs } of parents) {
-      const real = connection.real(parent)
-      const path = childPath(real, this.name)
-      const size = PAIR_BYTES + 2 * Buffer.byteLength(real)
+      const realParent = connection.real(parent)
+      const path = childPath(realParent, this.childName)
+      const pairBytes = PAIR_BYTES + OPS_PER_PAIR * Buffer.byteLength(realParent)
       for (let left = pairs; left > 0; left--) {
-        if (ops.length > 0 && (ops.length + 2 > maxOps || bytes + size > this.batchBytes)) {
+        const isFull = ops.length + OPS_PER_PAIR > maxOps || bytes + pairBytes > this.batchBytes
+        if (isFull && ops.length > 0) {
           yield ops
           ops = []
           bytes = 0
         }
         ops.push({ type: 'create', path, data: null, acl: OPEN }, { type: 'delete', path, version: -1 })
-        bytes += size
+        bytes += pairBytes
       }
     }
     if (ops.length > 0) yield ops
@@ -159,8 +164,8 @@ export class CounterAdvancer {
   }
 
   private skip({ path }: Advance, reason: string): void {
-    if (!this.skipped.has(path)) record(this.options.conflicts, { path, reason })
-    this.skipped.add(path)
+    if (!this.skippedPaths.has(path)) record(this.options.conflicts, { path, reason })
+    this.skippedPaths.add(path)
   }
 
   /** Reads the counters back. This must precede the final ACLs, which may deny the caller access. */
@@ -175,10 +180,10 @@ export class CounterAdvancer {
     }
 
     await connection.recover()
-    for await (const group of batchesOf(plan.read(), () => 0)) {
+    for await (const group of batchesOf(plan.read())) {
       const znodes = await readStats(connection, pathsOf(group))
       for (const [index, advance] of group.entries()) {
-        if (!this.skipped.has(advance.path)) record(tallyFor(advance, znodes[index]!), advance.path)
+        if (!this.skippedPaths.has(advance.path)) record(tallyFor(advance, znodes[index]!), advance.path)
       }
     }
     const check = tallyCheck('sequence counters')

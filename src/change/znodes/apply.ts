@@ -8,10 +8,11 @@ import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
 import { progressOf, readJournal, SUFFIX } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
-import { CounterAdvancer } from './advance.ts'
+import { CounterAdvancer, OPS_PER_PAIR } from './advance.ts'
 import { type EditList, PHASES, type Phase, stepsOf } from './edits.ts'
-import { type Conflict, pathsOf, tally, tallyCheck, tallyText } from './model.ts'
+import { type Conflict, pathsOf } from './model.ts'
 import { changesDirectory, removeRecord, undoFileOf, type ZnodeChangeData, type ZnodeJournal } from './records.ts'
+import { tally, tallyCheck, tallyText } from './tally.ts'
 import { openUndoFile } from './undo-file.ts'
 import { verifyEdits } from './verify-edits.ts'
 import { type VersionPlan, verifyVersions } from './versions.ts'
@@ -59,8 +60,8 @@ export function applyEdits(work: ZnodeWork): Promise<Applied> {
 
 /** Another process may have continued or undone the change while the plan was waiting for confirmation. */
 async function checkUnchanged(journal: ZnodeJournal): Promise<void> {
-  const now = await readJournal(journal.file)
-  if (now.entries.length === journal.entries.length && progressOf(now).outcome === null) return
+  const currentJournal = await readJournal(journal.file)
+  if (currentJournal.entries.length === journal.entries.length && progressOf(currentJournal).outcome === null) return
   const hint = 'No changes were made. Run the command again.'
   throw new ZkopsError('refused.locked', `another process has worked on change ${journal.id}`, { hint })
 }
@@ -76,19 +77,24 @@ interface WriteOutcome {
   readonly checks: readonly Check[]
 }
 
+function announceLargeChange({ edits, rate, progress }: ZnodeWork, journalFile: string): void {
+  const writesPerStep = [...PHASES.map((phase) => edits.phases[phase].count), OPS_PER_PAIR * edits.counters.pairs]
+  if (Math.max(...writesPerStep) > Math.min(LARGE_CHANGE_WRITES, rate.batchSize)) {
+    progress.step(
+      `Applying change ${changeId(journalFile)}. If it is interrupted, run the same command again or undo it.`,
+    )
+  }
+}
+
 async function writeAll(work: ZnodeWork, { journal, steps }: Run): Promise<WriteOutcome> {
   const { plan, edits, conflicts, progress, secondPass } = work
   const undo = await openUndoFile(undoFileOf(journal.file))
+  // A second pass plans the conflicting znodes again, so only its own conflicts are reported.
   const writer = new Writer({ ...work, undo, conflicts: secondPass === undefined ? conflicts : tally() })
   const lateWriter = new Writer({ ...work, undo })
   const advancer = new CounterAdvancer(work)
   const { counters } = edits
-  const sizes = [...PHASES.map((phase) => edits.phases[phase].count), 2 * counters.pairs]
-  if (Math.max(...sizes) > Math.min(LARGE_CHANGE_WRITES, work.rate.batchSize)) {
-    progress.step(
-      `Applying change ${changeId(journal.file)}. If it is interrupted, run the same command again or undo it.`,
-    )
-  }
+  announceLargeChange(work, journal.file)
 
   let lateChecks: readonly Check[] = []
   let counterChecks: readonly Check[] = []
@@ -97,21 +103,22 @@ async function writeAll(work: ZnodeWork, { journal, steps }: Run): Promise<Write
     await advancer.advance(counters, (done) => progress.update(done))
     counterChecks = await advancer.verify(counters)
   }
-  const list = stepsOf(edits).map((step, index): ChangeStep => {
+  const changeSteps = stepsOf(edits).map((step, index): ChangeStep => {
     const { n, action, detail } = plan.steps[index]!
     const run = async () => {
       progress.start(action, step === 'advance' ? counters.pairs : edits.phases[step].count, 'items')
       await write(step).finally(() => progress.finish())
       if (secondPass !== undefined && index === plan.steps.length - 1) {
-        const late = await secondPass(journal.file)
-        lateChecks = await writeSecondPass({ ...work, edits: late }, lateWriter).finally(late.close)
+        const lateEdits = await secondPass(journal.file)
+        lateChecks = await writeSecondPass({ ...work, edits: lateEdits }, lateWriter).finally(lateEdits.close)
       }
+      // An empty batch syncs the undo file before the journal records its size.
       await undo.begin(Buffer.alloc(0))
       return { undoBytes: undo.bytes }
     }
     return { n, unlocked: true, gate: async () => ({ n, detail, run }) }
   })
-  const halt = await steps(list).finally(undo.close)
+  const halt = await steps(changeSteps).finally(undo.close)
   return {
     halt,
     writes: writer.written + lateWriter.written,
@@ -166,10 +173,10 @@ async function runSteps(work: ZnodeWork, run: Run): Promise<Applied> {
 
 async function writeSecondPass(work: ZnodeWork, writer: Writer): Promise<Check[]> {
   const { grant, restrict } = work.edits.phases
-  const late = { count: grant.count + restrict.count, first: pathsOf([...grant.first, ...restrict.first]) }
+  const latePaths = { count: grant.count + restrict.count, first: pathsOf([...grant.first, ...restrict.first]) }
   for (const phase of PHASES) await writer.write(work.edits.read(phase), () => {})
-  const detail = `clients created or changed ${tallyText(late)} in the meantime, which the second pass covered. ACLs are not inherited: run the same command again when all clients use the new ACL`
-  return [...(await verifyEdits(work, writer.skipped)), ...tallyCheck('warning')(late, true, detail)]
+  const detail = `clients created or changed ${tallyText(latePaths)} in the meantime, which the second pass covered. ACLs are not inherited: run the same command again when all clients use the new ACL`
+  return [...(await verifyEdits(work, writer.skipped)), ...tallyCheck('warning')(latePaths, true, detail)]
 }
 
 function stoppedBy({ error, step }: Pick<Halt, 'error' | 'step'>): Stopped {

@@ -3,6 +3,7 @@ import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
 import { isMasked, PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
+import { MAX_INFERRED_SEQUENCE } from './counter-plan.ts'
 import {
   dataToBase64,
   type Edit,
@@ -10,12 +11,12 @@ import {
   type ExpectedState,
   expectedStateOf,
   expectedStateOfNew,
-  MAX_INFERRED_SEQUENCE,
-  requestBytes,
 } from './edits.ts'
-import { type Acl, type Content, type FoundZnode, isEphemeral, isFound, type LiveZnode, record } from './model.ts'
+import { type Acl, type Content, type FoundZnode, isEphemeral, isFound, type LiveZnode } from './model.ts'
 import type { Observations } from './observations.ts'
-import { counterOf, type SavedCounter, sequenceOf } from './sequence.ts'
+import { requestBytes } from './request-size.ts'
+import { counterOf, NO_SEQUENCE, type SavedCounter, sequenceOf } from './sequence.ts'
+import { record } from './tally.ts'
 
 export interface BranchOptions {
   readonly maxDeletes?: number | undefined
@@ -42,6 +43,7 @@ export interface Frame {
   isRewritten?: boolean
   /** The number of children that remain. */
   children: number
+  /** The number of children that the change creates. */
   created: number
   highestSequence: number
   /** The highest child sequence number that can be used to infer an unknown counter. */
@@ -56,21 +58,21 @@ const ADVANCE_PERMS = PERM.create | PERM.delete | PERM.read
 export interface Branch {
   top(): Frame | undefined
   push(live: LiveZnode, wanted?: DesiredState): Frame
-  /** Closes the frames that are not ancestors of `path`. Returns a promise only if it has to query the server. */
+  /** Closes the frames that are not ancestors of `path`, or all for null. Returns a promise only if it has to query the server. */
   leave(path: string | null): Promise<void> | undefined
   /** If the parent's counter is unknown, it is inferred from the names of all its former children. */
   noteName(path: string): void
-  emitCreate(frame: Frame, hasChildren: boolean): void
+  emitCreate(frame: Frame, shape: 'parent' | 'leaf'): void
   emitSet(path: string, data: Uint8Array | null, seen: ExpectedState): void
 }
 
 /** Records the sequence number in a child's name. Only a restored child is used to infer the counter. */
-export function noteSequence(parent: Frame, path: string, isRestored: boolean): void {
+export function noteSequence(parent: Frame, path: string, origin: 'restored' | 'new'): void {
   const sequence = sequenceOf(path)
   // Every sequence number that the server has assigned is below the counter.
   if (sequence >= (parent.saved?.value ?? Number.POSITIVE_INFINITY)) return
   parent.highestSequence = Math.max(parent.highestSequence, sequence)
-  if (isRestored && sequence < MAX_INFERRED_SEQUENCE) {
+  if (origin === 'restored' && sequence < MAX_INFERRED_SEQUENCE) {
     parent.trustedSequence = Math.max(parent.trustedSequence, sequence)
   }
 }
@@ -89,7 +91,7 @@ export function createBranch(
     const exists = isFound(live) ? !isEphemeral(live) : live.state === 'denied'
     const children = live.stat?.numChildren ?? 0
     const expires = type === 'container' || type === 'ttl'
-    const sequences = { highestSequence: -1, trustedSequence: -1 }
+    const sequences = { highestSequence: NO_SEQUENCE, trustedSequence: NO_SEQUENCE }
     const frame = { path, live, acl, exists, children, created: 0, ...sequences, saved, expires }
     noteName(path)
     stack.push(frame)
@@ -98,34 +100,35 @@ export function createBranch(
 
   function noteName(path: string): void {
     const parent = stack.at(-1)
-    if (parent?.saved?.value !== null || parent.path !== parentPath(path)) return
-    noteSequence(parent, path, true)
+    if (parent === undefined) return
+    const isCounterUnknown = parent.saved?.value === null
+    if (isCounterUnknown && parent.path === parentPath(path)) noteSequence(parent, path, 'restored')
   }
 
   function leave(path: string | null): Promise<void> | undefined {
     while (stack.length > 0 && (path === null || !isWithin(path, stack.at(-1)!.path))) {
-      const promise = close(stack.pop()!)
-      if (promise !== undefined) return promise.then(() => leave(path))
+      const permissionCheck = close(stack.pop()!)
+      if (permissionCheck !== undefined) return permissionCheck.then(() => leave(path))
     }
     return undefined
   }
 
   function close(frame: Frame): Promise<void> | undefined {
     const { path, live } = frame
-    emitCreate(frame, false)
-    const promise = planCounter(frame)
+    emitCreate(frame, 'leaf')
+    const permissionCheck = planCounter(frame)
     if (frame.restrict !== undefined) edits.add('restrict', frame.restrict)
-    if (!frame.remove || !isFound(live) || edits.phases.delete.count >= maxDeletes) return promise
+    if (!frame.remove || !isFound(live) || edits.phases.delete.count >= maxDeletes) return permissionCheck
     if (frame.children > 0) record(observed.notEmpty, path)
     else emitDelete(live)
-    return promise
+    return permissionCheck
   }
 
   function planCounter(frame: Frame): Promise<void> | undefined {
     const { path, live, acl, saved, expires, highestSequence: highest, trustedSequence: trusted } = frame
     if (!frame.exists || acl === undefined) return undefined
     const hasSavedCounter = saved !== undefined && saved.value !== 0
-    if (highest < 0 && !hasSavedCounter) return undefined
+    if (highest === NO_SEQUENCE && !hasSavedCounter) return undefined
 
     const counter = (live.stat === undefined ? 0 : counterOf(live.stat)) + frame.created
     const advance = edits.counters.examine({ path, counter, saved, highest, trusted, expires, isNew: !isFound(live) })
@@ -154,36 +157,40 @@ export function createBranch(
 
   /** Returns the ACL that a new znode has until the last step sets `acl`. */
   function provisionalAcl(frame: Frame, acl: readonly Acl[]): readonly Acl[] {
-    const first = [...acl, access.ownEntry]
+    const initialAcl = [...acl, access.ownEntry]
     record(observed.provisional, frame.path)
-    frame.restrict = { op: 'setacl', path: frame.path, acl, seen: expectedStateOfNew(first) }
-    return first
+    frame.restrict = { op: 'setacl', path: frame.path, acl, seen: expectedStateOfNew(initialAcl) }
+    return initialAcl
   }
 
-  function emitCreate(frame: Frame, hasChildren: boolean): void {
+  function emitCreate(frame: Frame, shape: 'parent' | 'leaf'): void {
     if (frame.pending === undefined) return
     const { path, pending } = frame
     const { data, acl, type, ttlMs } = pending
     frame.pending = undefined
-    const fits = (list: readonly Acl[]) =>
-      requestBytes(connection.real(path), data?.length ?? 0, list, type === 'ttl') <= packetBytes
+    const createBytes = requestBytes(
+      connection.real(path),
+      data?.length ?? 0,
+      [...acl, access.ownEntry],
+      type === 'ttl',
+    )
     // A create request is longer than a set request, so the largest values can only be set afterwards.
-    const split = !fits([...acl, access.ownEntry])
-    const forChildren = hasChildren ? PERM.create | PERM.read : 0
-    const forValue = split || frame.isRewritten ? PERM.write | PERM.read : 0
-    const first = access.grants(acl, forChildren | forValue) ? acl : provisionalAcl(frame, acl)
-    const provisional = split || first !== acl
-    frame.acl = first
+    const setsValueLater = createBytes > packetBytes
+    const permsForChildren = shape === 'parent' ? PERM.create | PERM.read : 0
+    const permsForValue = setsValueLater || frame.isRewritten ? PERM.write | PERM.read : 0
+    const initialAcl = access.grants(acl, permsForChildren | permsForValue) ? acl : provisionalAcl(frame, acl)
+    const provisional = setsValueLater || initialAcl !== acl
+    frame.acl = initialAcl
     edits.add('create', {
       op: 'create',
       path,
-      data: split ? null : dataToBase64(data),
-      acl: first,
+      data: setsValueLater ? null : dataToBase64(data),
+      acl: initialAcl,
       type,
       ttlMs,
       provisional,
     })
-    if (split) emitSet(path, data, expectedStateOfNew(first))
+    if (setsValueLater) emitSet(path, data, expectedStateOfNew(initialAcl))
   }
 
   function emitSet(path: string, data: Uint8Array | null, seen: ExpectedState): void {

@@ -17,7 +17,8 @@ export const RECREATED = 'deleted and created again by another client'
 
 /** All edits must have the same operation. */
 export function readStates(connection: Connection, edits: readonly Edit[]): Promise<LiveZnode[]> {
-  return (edits[0]?.op === 'setacl' ? readStats : readValues)(connection, pathsOf(edits))
+  const paths = pathsOf(edits)
+  return edits[0]?.op === 'setacl' ? readStats(connection, paths) : readValues(connection, paths)
 }
 
 /**
@@ -68,10 +69,9 @@ export function undoEntryOf(edit: Edit, live: LiveZnode): UndoEntry {
   }
   const data = encodeData(live.data ?? null)
   if (edit.op === 'set') {
-    const after = {
-      sha256: dataHash(dataFromBase64(edit.data)),
-      ...(writeCountOf(edit) > 1 ? { times: writeCountOf(edit) } : {}),
-    }
+    const sha256 = dataHash(dataFromBase64(edit.data))
+    const times = writeCountOf(edit)
+    const after = times > 1 ? { sha256, times } : { sha256 }
     return { op: 'set', path, before: { czxid, version, data }, after }
   }
   const before = { czxid, version, data, acl: encodeAcl(edit.seen.acl), counter: counterOf(live.stat!) }

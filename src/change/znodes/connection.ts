@@ -1,6 +1,5 @@
 /* The session of all znode commands. It survives elections and session expiry, and repeats reads that they interrupt. */
 
-import { holdSession } from '../../ensemble/held-session.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import {
   type LiveContext,
@@ -9,17 +8,14 @@ import {
   prefixChroot,
   withLiveSession,
 } from '../../ensemble/session.ts'
-import { fourLetterCommand } from '../../net/admin/four-letter.ts'
-import { isTransient } from '../../net/client/errors.ts'
-import { parseEndpoints } from '../../net/client/resolve.ts'
-import type { ConnectionEvent, OpenSession, Session, SessionOptions } from '../../net/client/types.ts'
-import { isKeeperReply, KEEPER_ROOT } from '../../net/observe/keeper.ts'
-import { clock } from '../../support/clock.ts'
+import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
+import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { untilAborted } from '../../support/on-abort.ts'
-import { announce } from '../../support/warn.ts'
 import { identityText } from './acl.ts'
+import { detectKeeper } from './detect-keeper.ts'
 import { SYSTEM_PATH } from './model.ts'
+import { RecoveringSession } from './recovering-session.ts'
 
 export interface Connection extends Omit<LiveSession, 'session'> {
   readonly login: SessionOptions
@@ -44,11 +40,6 @@ export interface ConnectionContext extends LiveContext {
   readonly sync?: boolean
 }
 
-/** Recovery may take this many request timeouts: 30 seconds by default, which covers an election. */
-export const RECOVERY_TIMEOUTS = 6
-const RETRY_MS = 200
-const READ_ATTEMPTS = 5
-
 export function withChroot(connection: Connection, chroot: string | null): Connection {
   return { ...connection, chroot, real: (path) => prefixChroot(chroot, path) }
 }
@@ -58,27 +49,31 @@ export interface SharedConnection {
   close(): Promise<void>
 }
 
-/** The connection of a shell, with the options that opened it as JSON. */
-let shared: { readonly options: string; readonly connection: Connection } | undefined
+/** The connection that the commands of a shell share, with the options that opened it. */
+let shell: { readonly optionsJson: string; readonly connection: Connection } | undefined
 
 /** Until it is closed, `withConnection` uses this connection for the same options. Throws as `withLiveSession` does. */
 export function shareConnection(options: LiveOptions, context: LiveContext): Promise<SharedConnection> {
+  // A connection lasts only as long as the work that uses it. The outer promise hands the connection to the caller.
+  // The inner promise is that work: it stays pending until `close` is called.
   return new Promise((resolve, reject) => {
-    const closed = withNewConnection(
-      options,
-      { ...context, readOnly: true },
-      (connection) =>
-        new Promise<void>((release) => {
-          shared = { options: JSON.stringify(options), connection }
-          const close = (): Promise<void> => {
-            if (shared?.connection === connection) shared = undefined
-            release()
-            return closed
-          }
-          resolve({ connection, close })
-        }),
-    ).catch(reject)
+    const holdOpen = (connection: Connection): Promise<void> =>
+      new Promise((release) => {
+        shell = { optionsJson: JSON.stringify(options), connection }
+        const close = (): Promise<void> => {
+          if (shell?.connection === connection) shell = undefined
+          release()
+          return whenClosed
+        }
+        resolve({ connection, close })
+      })
+    const whenClosed = withNewConnection(options, { ...context, readOnly: true }, holdOpen).catch(reject)
   })
+}
+
+function sharedConnectionFor(options: LiveOptions | FoundTarget): Connection | undefined {
+  if (shell === undefined || 'target' in options) return undefined
+  return shell.optionsJson === JSON.stringify(options) ? shell.connection : undefined
 }
 
 /** Throws the errors of `withLiveSession`. */
@@ -88,11 +83,12 @@ export async function withConnection<T>(
   work: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const { signal, readOnly = false, sync = true } = context
-  const isShared = shared !== undefined && !('target' in options) && shared.options === JSON.stringify(options)
-  if (!isShared) return withNewConnection(options, context, work)
-  const { connection } = shared!
+  const connection = sharedConnectionFor(options)
+  if (connection === undefined) return withNewConnection(options, context, work)
+
   if (sync) await untilAborted(connection.recover(), signal)
-  if (connection.session().readOnly && !readOnly) return withNewConnection(options, context, work)
+  const needsWritableServer = connection.session().readOnly && !readOnly
+  if (needsWritableServer) return withNewConnection(options, context, work)
   const read: Connection['read'] = (request) => untilAborted(connection.read(request), signal)
   return work({ ...connection, signal, read, isStale: () => connection.session().readOnly })
 }
@@ -117,7 +113,8 @@ function withNewConnection<T>(
       if (sync) await recover()
       const { chroot } = live.target
       // Keeper is detected in advance, because a request that it does not support would end the session.
-      const systemPath = sync && (await detectKeeper(read, login)) ? KEEPER_ROOT : SYSTEM_PATH
+      const isKeeper = sync && (await detectKeeper(read, login))
+      const systemPath = isKeeper ? KEEPER_ROOT : SYSTEM_PATH
       return await work({ ...live, login, systemPath, signal, chroot, session, isStale, recover, read })
     } catch (error) {
       throw isCode(error, 'input.not-readable') ? await withIdentities(error, session()) : error
@@ -127,99 +124,6 @@ function withNewConnection<T>(
   })
 }
 
-/** A session that is replaced with a new one once it is lost. */
-class RecoveringSession {
-  /** Whether any of the sessions was opened on a server in read-only mode. */
-  openedReadOnly = false
-  private readonly live: LiveSession
-  private readonly login: SessionOptions
-  private readonly context: LiveContext
-  private readonly lost = new WeakSet<Session>()
-  private replacement: OpenSession | undefined
-  private recovery: Promise<void> | undefined
-  /** Whether a server has answered. Until then, a timeout is final, as it is for connecting. */
-  private answered = false
-
-  constructor(live: LiveSession, login: SessionOptions, context: LiveContext) {
-    this.live = live
-    this.login = login
-    this.context = context
-    this.watch(live.session)
-  }
-
-  get current(): Session {
-    return this.replacement?.session ?? this.live.session
-  }
-
-  /** Concurrent callers share one recovery. */
-  recover(): Promise<void> {
-    this.recovery ??= this.reconnect().finally(() => {
-      this.recovery = undefined
-    })
-    return this.recovery
-  }
-
-  async read<R>(request: (session: Session) => Promise<R>): Promise<R> {
-    let failedAt: number | undefined
-    for (let attempt = 1; ; attempt++) {
-      try {
-        const result = await request(this.current)
-        this.answered = true
-        return result
-      } catch (error) {
-        if (!isTransient(error) || (!this.answered && error.code === 'server.timeout')) throw error
-        failedAt ??= clock.now()
-        await this.prepareRetry(error, attempt, failedAt)
-      }
-    }
-  }
-
-  /** The first session is closed by its owner. */
-  async closeReplacement(): Promise<void> {
-    await this.replacement?.close()
-  }
-
-  /** Throws `error` if the read has been failing for too long. */
-  private async prepareRetry(error: ZkopsError, attempt: number, failedAt: number): Promise<void> {
-    if (attempt >= READ_ATTEMPTS) {
-      if (clock.now() - failedAt > this.live.target.timeoutMs) throw error
-      await clock.sleep(RETRY_MS, this.context.signal)
-    }
-    // Prefer the first error, because its message includes the znode's path.
-    await this.recover().catch((failure) => Promise.reject(isCode(failure, error.code) ? error : failure))
-  }
-
-  private async reconnect(): Promise<void> {
-    const { signal, readOnly = false } = this.context
-    const deadline = clock.now() + RECOVERY_TIMEOUTS * this.live.target.timeoutMs
-    for (;;) {
-      try {
-        if (this.lost.has(this.current)) await this.replace()
-        await this.current
-          .sync('/')
-          .catch((error) => (readOnly && isCode(error, 'server.not-read-only') ? undefined : Promise.reject(error)))
-        this.answered = true
-        return
-      } catch (error) {
-        if (!isTransient(error) || clock.now() >= deadline) throw error
-        await clock.sleep(RETRY_MS, signal)
-      }
-    }
-  }
-
-  private async replace(): Promise<void> {
-    await this.closeReplacement()
-    this.replacement = await holdSession(this.login)
-    this.watch(this.replacement.session)
-    announce(`opened a new session with ${this.login.connect}`)
-  }
-
-  private watch(session: Session): void {
-    this.openedReadOnly ||= session.readOnly
-    void session.lost.then(() => this.lost.add(session))
-  }
-}
-
 /** Adds the session's identities to the hint. Servers report them from 3.7 on. */
 async function withIdentities(error: ZkopsError, session: Session): Promise<ZkopsError> {
   const identities = await session.whoAmI().catch(nullOnFailure)
@@ -227,33 +131,4 @@ async function withIdentities(error: ZkopsError, session: Session): Promise<Zkop
   const names = identities.map(({ scheme, user }) => identityText({ scheme, id: user }))
   const hint = `This session is ${names.join(' and ')}. ${error.hint ?? ''}`.trim()
   return new ZkopsError(error.code, error.message, { hint })
-}
-
-/** Whether the first server that answers srvr is a Keeper. Undefined if none answers. */
-export async function srvrReportsKeeper({
-  connect,
-  tls,
-  timeoutMs,
-  routes,
-}: SessionOptions): Promise<boolean | undefined> {
-  const controller = new AbortController()
-  const replies = parseEndpoints(connect).map(async ({ host, port }) => {
-    const reply = await fourLetterCommand(host, port, 'srvr', { tls, timeoutMs, routes, signal: controller.signal })
-    if (reply === '') throw new Error('no reply')
-    return isKeeperReply(reply)
-  })
-  return Promise.any(replies)
-    .catch(() => undefined)
-    .finally(() => controller.abort())
-}
-
-/** A ZooKeeper server may hold a copy of /keeper, so if that znode exists, the server is queried to confirm. */
-async function detectKeeper(read: Connection['read'], options: SessionOptions): Promise<boolean> {
-  const exists = (path: string): Promise<boolean> =>
-    read((session) => session.exists(path)).then(
-      (stat) => stat !== null,
-      (error) => (isCode(error, 'server.no-auth') ? true : Promise.reject(error)),
-    )
-  if (!(await exists(KEEPER_ROOT))) return false
-  return (await srvrReportsKeeper(options)) ?? !(await exists(SYSTEM_PATH))
 }

@@ -1,5 +1,5 @@
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
-import type { Tally } from './model.ts'
+import type { Tally } from './tally.ts'
 
 export const ZNODE_CHANGE_FINDINGS = {
   'znode.in-use': {

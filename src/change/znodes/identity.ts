@@ -22,36 +22,58 @@ export interface EnsembleIdentity {
   readonly witnesses: Readonly<Record<string, string>>
 }
 
-const WITNESSES = 5
-const LISTED_CHILDREN = 1000
+const MAX_WITNESSES = 5
+const TOO_MANY_TO_LIST = 1000
 
 /** `realPath` is the subtree that is changed. */
 export async function identityOf(connection: Connection, realPath: string): Promise<EnsembleIdentity> {
-  const { target } = connection
-  const resolved = await Promise.all(
-    target.connect.map(async ({ host, port }) =>
-      (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => hostPort({ host: address, port })),
-    ),
-  )
-
+  const addresses = await serverAddresses(connection)
   const [root] = await readStats(withChroot(connection, null), ['/'])
-  const listable = (root!.stat?.numChildren ?? LISTED_CHILDREN) < LISTED_CHILDREN
-  const listed = listable
-    ? await connection.read((session) => session.children('/').catch(ignoreCodes('server.no-node', 'server.no-auth')))
-    : undefined
-  const paths = [...new Set([`/${realPath.split('/')[1]}`, ...(listed?.names ?? []).map((name) => `/${name}`)])]
-  const candidates = paths.filter((path) => path !== connection.systemPath && path !== '/' && !isWithin(path, realPath))
+  const rootStat = root!.stat
+  const witnessPaths = await chooseWitnesses(connection, realPath, rootStat?.numChildren)
+  return {
+    addresses,
+    membership: await membershipHash(connection),
+    rootZxid: rootStat === undefined ? null : hex64(rootStat.pzxid),
+    witnesses: await readCreationStamps(connection, witnessPaths),
+  }
+}
 
+async function serverAddresses({ target }: Connection): Promise<string[]> {
+  const resolvedAddresses = await Promise.all(
+    target.connect.map(async ({ host, port }) => {
+      const records = await lookup(host, { all: true }).catch(() => [])
+      return records.map(({ address }) => hostPort({ host: address, port }))
+    }),
+  )
+  return [...new Set([...target.connect.map(hostPort), ...resolvedAddresses.flat()])]
+}
+
+/** Chooses top-level znodes that the change leaves in place. `rootChildren` is undefined if the root is unreadable. */
+async function chooseWitnesses(
+  connection: Connection,
+  realPath: string,
+  rootChildren: number | undefined,
+): Promise<string[]> {
+  const topLevelAncestor = `/${realPath.split('/')[1]}`
+  const paths = new Set([topLevelAncestor])
+  if (rootChildren !== undefined && rootChildren < TOO_MANY_TO_LIST) {
+    const listing = await connection.read((session) =>
+      session.children('/').catch(ignoreCodes('server.no-node', 'server.no-auth')),
+    )
+    for (const name of listing?.names ?? []) paths.add(`/${name}`)
+  }
+  return [...paths]
+    .filter((path) => path !== connection.systemPath && path !== '/' && !isWithin(path, realPath))
+    .slice(0, MAX_WITNESSES)
+}
+
+async function membershipHash(connection: Connection): Promise<string> {
   const config = await connection.read((session) =>
     session.get(`${connection.systemPath}/config`).catch(ignoreCodes('server.no-node', 'server.no-auth')),
   )
   const servers = (config?.toString() ?? '').split('\n').filter((line) => line.startsWith('server.'))
-  return {
-    addresses: [...new Set([...target.connect.map(hostPort), ...resolved.flat()])],
-    membership: sha256(servers.toSorted().join('\n')),
-    rootZxid: root!.stat === undefined ? null : hex64(root!.stat.pzxid),
-    witnesses: await readCreationStamps(connection, candidates.slice(0, WITNESSES)),
-  }
+  return sha256(servers.toSorted().join('\n'))
 }
 
 async function readCreationStamps(connection: Connection, paths: readonly string[]): Promise<Record<string, string>> {
@@ -71,13 +93,13 @@ export async function compareEnsemble(
   // A copy of the data, such as a sandbox, has the same witnesses but other members.
   if (!sharesAddress && recorded.membership !== current.membership) return 'other'
   const paths = Object.keys(recorded.witnesses)
-  const found = await readCreationStamps(connection, paths)
-  if (paths.some((path) => found[path] === recorded.witnesses[path])) return 'same'
+  const currentStamps = await readCreationStamps(connection, paths)
+  if (paths.some((path) => currentStamps[path] === recorded.witnesses[path])) return 'same'
   if (!sharesAddress) return 'other'
 
   const { rootZxid: recordedZxid } = recorded
-  const { rootZxid: now } = current
-  const hasGoneBack = recordedZxid !== null && now !== null && BigInt(now) < BigInt(recordedZxid)
+  const { rootZxid: currentZxid } = current
+  const hasGoneBack = recordedZxid !== null && currentZxid !== null && BigInt(currentZxid) < BigInt(recordedZxid)
   if (hasGoneBack) return 'other'
   return paths.length === 0 ? 'same' : 'doubtful'
 }

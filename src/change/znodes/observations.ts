@@ -1,5 +1,6 @@
-import { AccessChanges, NewAccess } from './acl-edit.ts'
-import { type Conflict, type Tally, tally } from './model.ts'
+import { AccessChanges, NewAccess } from './access-notes.ts'
+import type { Conflict } from './model.ts'
+import { type Tally, tally } from './tally.ts'
 
 /** The results of planning other than the edits. Plain strings are paths. */
 export class Observations {

@@ -7,10 +7,11 @@ import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSe
 import { NO_PARENT } from './conditions.ts'
 import { type Connection, withChroot } from './connection.ts'
 import { type EditList, expectedStateOf, expectedStateOfNew } from './edits.ts'
-import { type Acl, type Content, type FoundZnode, isFound, type LiveZnode, record, sameData } from './model.ts'
+import { type Acl, type Content, type FoundZnode, isFound, type LiveZnode, sameData } from './model.ts'
 import { Observations } from './observations.ts'
 import { readStats } from './read.ts'
-import { sequenceOf } from './sequence.ts'
+import { NO_SEQUENCE, sequenceOf } from './sequence.ts'
+import { record } from './tally.ts'
 import { VersionPlan, type VersionRequirement, versionRequirement } from './versions.ts'
 
 export interface PlannerOptions extends BranchOptions {
@@ -42,7 +43,7 @@ export function createPlanner(
   edits: EditList,
   options: PlannerOptions,
 ): Planner {
-  const { parents } = options
+  const { parents: parentContentOf } = options
   const observed = new Observations()
   const branch = createBranch(connection, access, edits, observed, options)
   const versions = new VersionPlan()
@@ -51,33 +52,39 @@ export function createPlanner(
   let existingAncestor: LiveZnode | undefined
 
   /** Returns the parent's frame, reading the parent if the caller has not passed it. Undefined for the chroot. */
-  async function parentOf(path: string, create: boolean): Promise<Frame | undefined> {
-    const pending = leave(path)
-    if (pending !== undefined) await pending
-    if (path === '/') return create ? checkAboveChroot() : undefined
+  async function parentOf(path: string, purpose: 'create' | 'visit'): Promise<Frame | undefined> {
+    const permissionCheck = leave(path)
+    if (permissionCheck !== undefined) await permissionCheck
+    if (path === '/') return purpose === 'create' ? checkAboveChroot() : undefined
     const parent = parentPath(path)
     if (branch.top()?.path === parent) return branch.top()
     const [live] = await readStats(connection, [parent])
-    if (live!.state !== 'missing' || !create || parents === undefined) return push(live!)
-    await planner.create(parent, await parents(parent))
+    const createsParent = live!.state === 'missing' && purpose === 'create' && parentContentOf !== undefined
+    if (!createsParent) return push(live!)
+    await planner.create(parent, await parentContentOf(parent))
     record(observed.parents, parent)
     return branch.top()
   }
 
   /** Moves to an existing znode. An interrupted run may have restored it without advancing the counter of its parent. */
   async function moveToExisting(path: string, wanted: DesiredState | undefined): Promise<void> {
-    if (wanted?.counter === undefined || sequenceOf(path) < 0) return leave(path)
-    const parent = await parentOf(path, false)
-    if (parent !== undefined) noteSequence(parent, path, true)
+    if (wanted?.counter === undefined || sequenceOf(path) === NO_SEQUENCE) return leave(path)
+    const parent = await parentOf(path, 'visit')
+    if (parent !== undefined) noteSequence(parent, path, 'restored')
   }
 
   async function checkAboveChroot(): Promise<undefined> {
-    const above = parentPath(connection.real('/'))
-    const [live] = await readStats(withChroot(connection, null), [above])
-    if (live!.state === 'missing') observed.missingAboveChroot = above
+    const chrootParent = parentPath(connection.real('/'))
+    const [live] = await readStats(withChroot(connection, null), [chrootParent])
+    if (live!.state === 'missing') observed.missingAboveChroot = chrootParent
   }
 
-  async function allowed(action: Parameters<Access['allows']>[0], path: string, aclFrame: Frame): Promise<boolean> {
+  /** Returns whether the ACL of `aclFrame` allows the action, and records a denial. */
+  async function checkPermission(
+    action: Parameters<Access['allows']>[0],
+    path: string,
+    aclFrame: Frame,
+  ): Promise<boolean> {
     // An unreadable ACL may still grant the permission, so the write is attempted.
     if (aclFrame.acl === undefined || (await access.allows(action, path, aclFrame.acl))) return true
     record(observed.denied, { path, reason: denialText(action, aclFrame.path, aclFrame.acl) })
@@ -99,19 +106,19 @@ export function createPlanner(
     frame: Frame,
     live: FoundZnode,
     wanted: DesiredState,
-    use: VersionRequirement,
+    requirement: VersionRequirement,
   ): Promise<void> {
     const { data = null, version: saved } = wanted
     const needsWrite = !sameData(data, live.data) || (saved ?? 0) > live.stat.version
-    if (needsWrite && !(await allowed('write', live.path, frame))) return
-    versions.add(live.path, { use, seen: expectedStateOf(live), current: live.data ?? null, data, saved })
+    if (needsWrite && !(await checkPermission('write', live.path, frame))) return
+    versions.add(live.path, { use: requirement, seen: expectedStateOf(live), current: live.data ?? null, data, saved })
   }
 
   function noteNewChild(parent: Frame, path: string, content: Content): void {
     if (parent.live.state !== 'missing') existingAncestor = parent.live
-    emitCreate(parent, true)
+    emitCreate(parent, 'parent')
     parent.created++
-    noteSequence(parent, path, content.counter !== undefined)
+    noteSequence(parent, path, content.counter === undefined ? 'new' : 'restored')
   }
 
   /** Keeps the create in its frame until it is known whether children follow. An unsupported type becomes persistent. */
@@ -119,16 +126,16 @@ export function createPlanner(
     const { path } = frame
     if (!supported) record(observed.unsupported, path)
     if (isMasked(content.acl)) record(observed.masked, path)
-    const typed = supported ? content : { ...content, type: 'persistent' as const, ttlMs: undefined }
-    frame.pending = { ...typed, acl: withoutMasked(content.acl) }
+    const supportedContent = supported ? content : { ...content, type: 'persistent' as const, ttlMs: undefined }
+    frame.pending = { ...supportedContent, acl: withoutMasked(content.acl) }
     frame.exists = true
     observed.newAccess.add(path, access.expand(frame.pending.acl), existingAncestor)
 
-    const use = versionRequirementOf(path, content)
-    if (use === undefined) return
+    const requirement = versionRequirementOf(path, content)
+    if (requirement === undefined) return
     const { data, acl, version: saved } = content
     frame.isRewritten = saved !== 0
-    versions.add(path, { use, seen: expectedStateOfNew(acl), current: data, data, saved })
+    versions.add(path, { use: requirement, seen: expectedStateOfNew(acl), current: data, data, saved })
   }
 
   /** An ACL that leaves the caller all permissions is set before the other writes, and any other ACL after them. */
@@ -150,14 +157,14 @@ export function createPlanner(
     observed,
     versions,
     async create(path, content) {
-      const parent = await parentOf(path, true)
+      const parent = await parentOf(path, 'create')
       const frame = push({ path, state: 'missing' }, content)
       if (parent?.exists === false) {
         const reason = isFound(parent.live) ? 'the parent is ephemeral' : NO_PARENT
         return record(observed.conflicts, { path, reason })
       }
       if (parent !== undefined) {
-        if (isFound(parent.live) && !(await allowed('create', path, parent))) return
+        if (isFound(parent.live) && !(await checkPermission('create', path, parent))) return
         noteNewChild(parent, path, content)
       }
       const supported = content.type === 'persistent' || (await access.supports(path, content))
@@ -168,20 +175,24 @@ export function createPlanner(
       const { data, acl } = wanted
       await moveToExisting(path, wanted)
       const frame = push(live, wanted)
-      if (acl !== undefined && !sameAcl(access.expand(acl), live.acl) && (await allowed('admin', path, frame))) {
+      if (
+        acl !== undefined &&
+        !sameAcl(access.expand(acl), live.acl) &&
+        (await checkPermission('admin', path, frame))
+      ) {
         planAcl(frame, live, acl)
       }
-      const use = versionRequirementOf(path, wanted)
-      if (use !== undefined) {
-        await restoreVersion(frame, live, wanted, use)
-      } else if (data !== undefined && !sameData(data, live.data) && (await allowed('write', path, frame))) {
+      const requirement = versionRequirementOf(path, wanted)
+      if (requirement !== undefined) {
+        await restoreVersion(frame, live, wanted, requirement)
+      } else if (data !== undefined && !sameData(data, live.data) && (await checkPermission('write', path, frame))) {
         emitSet(path, data, expectedStateOf(live))
       }
     },
     async remove(live) {
-      const parent = await parentOf(live.path, false)
+      const parent = await parentOf(live.path, 'visit')
       const frame = push(live)
-      frame.remove = parent === undefined || (await allowed('delete', live.path, parent))
+      frame.remove = parent === undefined || (await checkPermission('delete', live.path, parent))
     },
     async keep(live, wanted) {
       await moveToExisting(live.path, wanted)
@@ -190,8 +201,8 @@ export function createPlanner(
       const frame = push(live, wanted)
       // An interrupted run, or an earlier release, may have restored the value without its version.
       if (wanted === undefined || !isFound(live) || !sameData(wanted.data, live.data)) return
-      const use = versionRequirementOf(live.path, wanted)
-      if (use !== undefined) await restoreVersion(frame, live, wanted, use)
+      const requirement = versionRequirementOf(live.path, wanted)
+      if (requirement !== undefined) await restoreVersion(frame, live, wanted, requirement)
     },
     async skipEphemeral(path) {
       await leave(path)

@@ -1,16 +1,13 @@
 /* Pipelined reads of many znodes. Memory use depends on the child lists, not on the values. */
+
 import type { ReadResult, Session } from '../../net/client/types.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
-import { limitHeapGrowth } from '../../support/heap-growth.ts'
-import type { RateLimiter } from '../../support/rate-limit.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { Connection } from './connection.ts'
 import { isFound, type LiveZnode, pathsOf } from './model.ts'
 
 /** The number of requests in flight. */
 export const WINDOW = 500
-/** Limits the child names that one window reads ahead. A single child list may be longer. */
-const WINDOW_NAMES = 20_000
 /** Limits the reply to one request for values. */
 export const REPLY_BYTES = 2 << 20
 /** Limits one request for values, well below the default jute.maxbuffer. */
@@ -29,7 +26,7 @@ export const FAULTS = [
   'server.data-inconsistency',
 ]
 
-function znodeFromError({ keepsFaults }: Connection, path: string, error: unknown): LiveZnode {
+export function znodeFromError({ keepsFaults }: Connection, path: string, error: unknown): LiveZnode {
   if (isCode(error, 'server.no-node')) return { path, state: 'missing' }
   if (isCode(error, 'server.no-auth')) return { path, state: 'denied', unreadable: true }
   if (keepsFaults && isCode(error, ...FAULTS)) return { path, state: 'denied', fault: error.code }
@@ -52,9 +49,9 @@ export function readStats(connection: Connection, paths: readonly string[]): Pro
 /** The value and stat of each path. The caller limits the total size of the values. */
 export function readValues(connection: Connection, paths: readonly string[]): Promise<LiveZnode[]> {
   const requests: { type: 'getData'; path: string }[][] = []
-  let bytes = REQUEST_BYTES
+  let bytes = 0
   for (const path of paths.map(connection.real)) {
-    if (bytes >= REQUEST_BYTES) {
+    if (requests.length === 0 || bytes >= REQUEST_BYTES) {
       requests.push([])
       bytes = 0
     }
@@ -94,13 +91,13 @@ async function addValues(connection: Connection, znodes: readonly LiveZnode[]): 
 export async function* withValues(
   connection: Connection,
   znodes: AsyncIterable<LiveZnode> | Iterable<LiveZnode>,
-  keepOrphans = false,
+  { keepOrphans = false } = {},
 ): AsyncGenerator<LiveZnode> {
-  let deleted: string | undefined
+  let deletedSubtree: string | undefined
   for await (const batch of batchesOf(znodes, ({ stat }) => stat?.dataLength ?? 0)) {
     for (const znode of await addValues(connection, batch)) {
-      if (!keepOrphans && deleted !== undefined && isWithin(znode.path, deleted)) continue
-      if (znode.state === 'missing') deleted = znode.path
+      if (!keepOrphans && deletedSubtree !== undefined && isWithin(znode.path, deletedSubtree)) continue
+      if (znode.state === 'missing') deletedSubtree = znode.path
       yield znode
     }
   }
@@ -108,7 +105,7 @@ export async function* withValues(
 
 export async function* batchesOf<T>(
   items: AsyncIterable<T> | Iterable<T>,
-  size: (item: T) => number,
+  size: (item: T) => number = () => 0,
 ): AsyncGenerator<T[]> {
   let batch: T[] = []
   let bytes = 0
@@ -129,16 +126,17 @@ export async function* lookUp<T extends { readonly path: string }>(
   items: AsyncIterable<T> | Iterable<T>,
   size: (item: T) => number,
 ): AsyncGenerator<readonly [T, LiveZnode]> {
-  let missing: string | undefined
-  const isMissing = (path: string) => missing !== undefined && isWithin(path, missing)
+  let missingSubtree: string | undefined
+  const isMissing = (path: string) => missingSubtree !== undefined && isWithin(path, missingSubtree)
   for await (const batch of batchesOf(items, size)) {
     // Tree order puts the paths below a missing znode first, and they need no request.
     let index = 0
     for (; index < batch.length && isMissing(batch[index]!.path); index++) {
       yield [batch[index]!, { path: batch[index]!.path, state: 'missing' }]
     }
-    for await (const znode of withValues(connection, await readStats(connection, pathsOf(batch.slice(index))), true)) {
-      if (znode.state === 'missing' && !isMissing(znode.path)) missing = znode.path
+    const stats = await readStats(connection, pathsOf(batch.slice(index)))
+    for await (const znode of withValues(connection, stats, { keepOrphans: true })) {
+      if (znode.state === 'missing' && !isMissing(znode.path)) missingSubtree = znode.path
       yield [batch[index++]!, znode]
     }
   }
@@ -146,117 +144,4 @@ export async function* lookUp<T extends { readonly path: string }>(
 
 export async function readZnode(connection: Connection, path: string): Promise<LiveZnode> {
   return (await addValues(connection, await readStats(connection, [path])))[0]!
-}
-
-interface ListedZnode {
-  readonly znode: LiveZnode
-  readonly names: readonly string[]
-}
-
-/** The walk's state at one depth: the known child names, and the znodes that are being read or have been read. */
-interface Level {
-  readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
-  /** The paths deferred because the last window reached its limit of children. They precede the paths in `lists`. */
-  readonly deferred: string[]
-  reading: Promise<readonly ListedZnode[]> | undefined
-  ready: readonly ListedZnode[]
-  next: number
-}
-
-export interface WalkOptions {
-  /** Omits this child of the root directory, if the walk reaches it. */
-  readonly skip?: string | undefined
-  readonly rate?: RateLimiter | undefined
-}
-
-const NO_NAMES: readonly string[] = []
-
-const newLevel = (): Level => ({ lists: [], deferred: [], reading: undefined, ready: [], next: 0 })
-
-/** Returns a function that begins to read the next window of a level, or returns undefined if no path is waiting. */
-function windowReader(connection: Connection, { skip, rate }: WalkOptions): (level: Level) => Level['reading'] {
-  const window = Math.min(WINDOW, rate?.batchSize ?? WINDOW)
-
-  const list = async (session: Session, znode: LiveZnode): Promise<ListedZnode> => {
-    try {
-      const { names, stat } = await session.children(connection.real(znode.path))
-      if (names.length >= MANY_PATHS) limitHeapGrowth()
-      const kept = znode.path === '/' ? names.filter((name) => `/${name}` !== skip) : names
-      const listed = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
-      return { znode: { ...znode, stat: listed }, names: kept.toSorted() }
-    } catch (error) {
-      const failed = znodeFromError(connection, znode.path, error)
-      return { znode: failed.unreadable ? { ...znode, unreadable: true } : failed, names: NO_NAMES }
-    }
-  }
-
-  const read = async (paths: readonly string[], { deferred }: Level): Promise<readonly ListedZnode[]> => {
-    await rate?.take(paths.length)
-    const znodes: LiveZnode[] = []
-    let names = 0
-    for (const znode of await readStats(connection, paths)) {
-      if (names < WINDOW_NAMES) znodes.push(znode)
-      else deferred.push(znode.path)
-      names += znode.stat?.numChildren ?? 0
-    }
-    return connection.read((session) =>
-      Promise.all(znodes.map((znode) => (znode.stat?.numChildren ? list(session, znode) : { znode, names: NO_NAMES }))),
-    )
-  }
-
-  return (level) => {
-    const { lists } = level
-    const paths = level.deferred.splice(0)
-    while (paths.length < window && lists.length > 0) {
-      const first = lists[0]!
-      paths.push(first.prefix + first.names[first.next++])
-      if (first.next === first.names.length) lists.shift()
-    }
-    if (paths.length === 0) return undefined
-    const reading = read(paths, level)
-    // A failure is thrown when the consumer reaches it, or dropped if the consumer has stopped.
-    reading.catch(() => {})
-    return reading
-  }
-}
-
-function queueChildren(parents: readonly ListedZnode[], below: Level): void {
-  for (const { znode, names } of parents) {
-    if (names.length > 0) below.lists.push({ prefix: znode.path === '/' ? '/' : `${znode.path}/`, names, next: 0 })
-  }
-}
-
-/**
- * Visits a subtree in tree order, without values. Each depth is read ahead separately, so that narrow and deep trees
- * also keep a full window of requests in flight. The walk is not atomic.
- */
-export async function* walk(
-  connection: Connection,
-  root: string,
-  options: WalkOptions = {},
-): AsyncGenerator<LiveZnode> {
-  const readAhead = windowReader(connection, options)
-  const levels: Level[] = [{ ...newLevel(), deferred: [root] }]
-  // The number of unvisited siblings at each depth of the current branch.
-  const remaining = [1]
-  while (remaining.length > 0) {
-    const depth = remaining.length - 1
-    if (remaining[depth] === 0) {
-      remaining.pop()
-      continue
-    }
-    remaining[depth]!--
-
-    const level = levels[depth]!
-    if (level.next === level.ready.length) {
-      level.ready = await (level.reading ?? readAhead(level)!)
-      level.next = 0
-      level.reading = readAhead(level)
-      levels[depth + 1] ??= newLevel()
-      queueChildren(level.ready, levels[depth + 1]!)
-    }
-    const { znode, names } = level.ready[level.next++]!
-    yield znode
-    if (names.length > 0) remaining.push(names.length)
-  }
 }

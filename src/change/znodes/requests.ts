@@ -35,7 +35,8 @@ export async function sendOne(connection: Connection, edit: Edit): Promise<strin
   } else if (edit.op === 'delete') {
     await session().delete(path, edit.seen.version)
   } else if (edit.op === 'set') {
-    return hex64((await session().set(path, dataFromBase64(edit.data), edit.seen.version)).mzxid)
+    const stat = await session().set(path, dataFromBase64(edit.data), edit.seen.version)
+    return hex64(stat.mzxid)
   } else {
     const { acl, ttlMs, type } = edit
     await session().create(path, dataFromBase64(edit.data), type === 'container' ? type : 'persistent', { acl, ttlMs })
@@ -50,6 +51,8 @@ export async function sendMulti({ session, real }: Connection, edits: readonly E
   const readZxid = (): Promise<string | null> | null =>
     ops[0]?.type === 'create' ? creationZxid(session(), ops[0].path) : null
   // Replies are ordered, so the read is pipelined. The native client writes in another session and may need a reread.
-  const [[first], created] = await Promise.all([session().multi(ops), readZxid()])
-  return first?.type === 'setData' ? hex64(first.stat.mzxid) : (created ?? readZxid())
+  const [results, createdZxid] = await Promise.all([session().multi(ops), readZxid()])
+  const [firstResult] = results
+  if (firstResult?.type === 'setData') return hex64(firstResult.stat.mzxid)
+  return createdZxid ?? readZxid()
 }

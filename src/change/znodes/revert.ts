@@ -9,8 +9,9 @@ import { isMasked, isStoredAs, sameAcl, withoutMasked } from './acl.ts'
 import { revertEdit } from './acl-edit.ts'
 import type { EarlierRuns } from './earlier.ts'
 import { decodeAcl, decodeData } from './json.ts'
-import { type Acl, type FoundZnode, isEphemeral, isFound, type LiveZnode, record, sameData } from './model.ts'
+import { type Acl, type FoundZnode, isEphemeral, isFound, type LiveZnode, sameData } from './model.ts'
 import type { Planner } from './planner.ts'
+import { record } from './tally.ts'
 import { dataHash } from './undo-file.ts'
 import type { LoggedWrite, PathHistory } from './undo-index.ts'
 
@@ -32,15 +33,15 @@ export async function revert(
   const deletedExisting = writes.at(-1)!.op === 'delete' && writes[0]!.op !== 'create'
   if (deletedExisting) return revertDelete(planner, history, live, earlier)
 
-  const created = writes.some(({ op }) => op === 'create')
+  const wasCreated = writes.some(({ op }) => op === 'create')
   if (live.state === 'missing') {
-    if (!created) record(planner.observed.conflicts, { path, reason: 'deleted by another client' })
+    if (!wasCreated) record(planner.observed.conflicts, { path, reason: 'deleted by another client' })
     return
   }
   if (!isFound(live) || (live.unreadable && writes.some(({ op }) => op !== 'setacl'))) {
     return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : keepAsConflict(planner, live, 'permission denied')
   }
-  return created ? revertCreate(planner, history, live) : revertUpdate(planner, history, live)
+  return wasCreated ? revertCreate(planner, history, live) : revertUpdate(planner, history, live)
 }
 
 function keepAsConflict(planner: Planner, live: LiveZnode, reason: string): Promise<void> {
@@ -69,8 +70,8 @@ function revertDelete(
   }
   if (earlier.isProvisional(live)) return planner.update(live, content)
 
-  const same = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
-  if (!same || isEphemeral(live)) {
+  const hasOldContent = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
+  if (!hasOldContent || isEphemeral(live)) {
     record(planner.observed.conflicts, { path, reason: 'created again by another client' })
   }
   return planner.keep(live, content)
@@ -87,8 +88,8 @@ function revertUpdate(planner: Planner, history: PathHistory, live: FoundZnode):
   const { path, writes } = history
   const wanted: { data?: Uint8Array | null; acl?: readonly Acl[]; version?: number } = {}
   const reasons: string[] = []
-  const set = writesOfType(writes, 'set').at(-1)
-  const data = set && decodeData(set.before.data)
+  const lastSet = writesOfType(writes, 'set').at(-1)
+  const data = lastSet === undefined ? undefined : decodeData(lastSet.before.data)
   if (data !== undefined && !sameData(data, live.data)) {
     if (hasOurValue(history, live)) {
       wanted.data = data
@@ -98,8 +99,8 @@ function revertUpdate(planner: Planner, history: PathHistory, live: FoundZnode):
     }
   }
 
-  const setacl = writesOfType(writes, 'setacl').at(-1)
-  const acl = setacl && decodeAcl(setacl.before.acl)
+  const lastSetAcl = writesOfType(writes, 'setacl').at(-1)
+  const acl = lastSetAcl === undefined ? undefined : decodeAcl(lastSetAcl.before.acl)
   if (acl !== undefined && !sameAcl(acl, live.acl)) {
     if (hasOurAcl(history, live)) wanted.acl = acl
     else reasons.push(ACL_CHANGED)
@@ -111,10 +112,10 @@ function revertUpdate(planner: Planner, history: PathHistory, live: FoundZnode):
 
 /** Reverts only the identities that an edit of ACL entries has changed. A znode that is gone needs no undo. */
 export async function revertEntries(planner: Planner, history: PathHistory, live: LiveZnode, access: Access) {
-  const conflict = (reason: string): void => record(planner.observed.conflicts, { path: live.path, reason })
+  const recordConflict = (reason: string): void => record(planner.observed.conflicts, { path: live.path, reason })
   if (live.state === 'missing') return
   if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl)))) {
-    return conflict('permission denied')
+    return recordConflict('permission denied')
   }
   const isUntouched = hasOurAcl(history, live)
   const writes = writesOfType(history.writes, 'setacl')
@@ -122,9 +123,8 @@ export async function revertEntries(planner: Planner, history: PathHistory, live
   if (write === undefined) return
   const before = decodeAcl(write.before.acl)!
   const acl = isUntouched ? before : revertEdit(live.acl, before, decodeAcl(write.after.acl)!)
-  if (!acl?.length || (!isUntouched && locksOut(access, live.acl, acl))) {
-    return conflict(ACL_CHANGED)
-  }
+  if (acl === undefined || acl.length === 0) return recordConflict(ACL_CHANGED)
+  if (!isUntouched && locksOut(access, live.acl, acl)) return recordConflict(ACL_CHANGED)
   return planner.update(live, { acl })
 }
 
@@ -135,6 +135,7 @@ function hasOurValue({ writes, later }: PathHistory, { stat, data }: FoundZnode)
     (write.op === 'create' || write.op === 'set') && write.after.sha256 === hash
   const isLast = (write: LoggedWrite): boolean => {
     if (write.zxid !== null) return write.zxid === hex64(stat.mzxid)
+    // The zxid was not recorded, so the versions have to show that no other write followed.
     if (write.op !== 'set') return stat.version === 0
     return write.before.czxid === hex64(stat.czxid) && stat.version === write.before.version + (write.after.times ?? 1)
   }
@@ -145,7 +146,7 @@ function hasOurAcl({ writes, later }: PathHistory, { stat, acl }: FoundZnode): b
   const sameContent = (write: LoggedWrite) =>
     (write.op === 'create' || write.op === 'setacl') && isStoredAs(decodeAcl(write.after.acl)!, acl)
   const isLast = (write: LoggedWrite): boolean => {
-    if (write.op !== 'setacl') return stat.aversion === 0 && (write.zxid ?? hex64(stat.czxid)) === hex64(stat.czxid)
+    if (write.op !== 'setacl') return stat.aversion === 0 && (write.zxid === null || write.zxid === hex64(stat.czxid))
     return write.before.czxid === hex64(stat.czxid) && stat.aversion === write.before.aversion + 1
   }
   return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLast)

@@ -50,7 +50,7 @@ export function sendBatch(edits: readonly Edit[], options: SendOptions): Promise
 }
 
 class BatchSender {
-  private readonly all: readonly Pending[]
+  private readonly batch: readonly Pending[]
   private readonly options: SendOptions
   private readonly unapplied: number[] = []
   private useMulti: boolean
@@ -59,14 +59,14 @@ class BatchSender {
   private fatal: unknown
 
   constructor(edits: readonly Edit[], options: SendOptions) {
-    this.all = edits.map((edit, index) => ({ edit, index }))
+    this.batch = edits.map((edit, index) => ({ edit, index }))
     this.options = options
     this.useMulti = edits.length > 1 && edits[0]!.op !== 'setacl'
   }
 
   async send(): Promise<BatchOutcome> {
     // No request can be made conditional on the creation zxid, so it is compared again after the slow disk write.
-    let pending = await this.recheck(this.all)
+    let pending = await this.recheck(this.batch)
     while (pending.length > 0) pending = await this.attempt(pending)
     return { zxid: this.zxid, unapplied: this.unapplied, fatal: this.fatal }
   }
@@ -76,27 +76,27 @@ class BatchSender {
     const results = await this.request(editsOf(pending))
     const errors: unknown[] = results.map((result) => (result.status === 'rejected' ? result.reason : undefined))
     if (errors.every((error) => error === undefined)) {
-      const [only] = results
-      const isOneTransaction = results.length === 1 && pending.length === this.all.length
-      if (isOneTransaction && only?.status === 'fulfilled') this.zxid = only.value
+      const [onlyResult] = results
+      const isOneTransaction = results.length === 1 && pending.length === this.batch.length
+      if (isOneTransaction && onlyResult?.status === 'fulfilled') this.zxid = onlyResult.value
       return []
     }
 
-    const failed = this.useMulti ? pending : pending.filter((_, index) => errors[index] !== undefined)
-    const lost = errors.find(isTransient)
-    if (lost !== undefined) {
-      this.noteLostReply(lost, failed[0]!.edit)
-      return this.recheck(failed)
+    const failedWrites = this.useMulti ? pending : pending.filter((_, index) => errors[index] !== undefined)
+    const connectionError = errors.find(isTransient)
+    if (connectionError !== undefined) {
+      this.noteLostReply(connectionError, failedWrites[0]!.edit)
+      return this.recheck(failedWrites)
     }
     if (this.useMulti) {
       // Single requests show which edits the server rejects.
       this.useMulti = false
-      return this.recheck(failed)
+      return this.recheck(failedWrites)
     }
 
-    const rejected = new Set(this.lostReplies === 0 ? failed : await this.recheck(failed))
+    const rejectedWrites = new Set(this.lostReplies === 0 ? failedWrites : await this.recheck(failedWrites))
     for (const [index, write] of pending.entries()) {
-      if (rejected.has(write)) this.handleRejection(write, errors[index])
+      if (rejectedWrites.has(write)) this.handleRejection(write, errors[index])
     }
     return []
   }
@@ -128,6 +128,7 @@ class BatchSender {
   private async recheck(pending: readonly Pending[]): Promise<readonly Pending[]> {
     const { connection } = this.options
     const mayBeApplied = this.lostReplies > 0
+    // The server itself rejects the create of a znode that exists.
     if (!mayBeApplied && pending[0]!.edit.op === 'create') return pending
     if (mayBeApplied) await connection.recover()
 

@@ -21,17 +21,20 @@ export function counterOf({ cversion, numChildren }: Pick<ZnodeStat, 'cversion' 
 const SEQUENTIAL_NAME = /(?<!\d)0\d{9}$/
 const SEQUENCE_DIGITS = 10
 
-/** The sequence number at the end of a path, or -1. */
+/** Lower than every sequence number, so that it can be the initial value of a maximum. */
+export const NO_SEQUENCE = -1
+
+/** The sequence number at the end of a path, or `NO_SEQUENCE`. */
 export function sequenceOf(path: string): number {
-  if (path.at(-SEQUENCE_DIGITS) !== '0') return -1
-  return Number(SEQUENTIAL_NAME.exec(path)?.[0] ?? -1)
+  if (path.at(-SEQUENCE_DIGITS) !== '0') return NO_SEQUENCE
+  return Number(SEQUENTIAL_NAME.exec(path)?.[0] ?? NO_SEQUENCE)
 }
 
 /** The counter of a znode in an export that has its cversion but not its numChildren. */
 export class DerivedCounter implements SavedCounter {
   private readonly cversion: number
   private children = 0
-  private highest = -1
+  private highest = NO_SEQUENCE
 
   constructor(cversion: number) {
     this.cversion = cversion

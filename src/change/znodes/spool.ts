@@ -20,9 +20,9 @@ export function createSpool(): Spool {
   const blockSizes: number[] = []
   let descriptor: number | undefined
   const directory = temporaryParent()
-  let spilled = 0
+  let spilledBytes = 0
   let tail = Buffer.alloc(0)
-  let used = 0
+  let tailBytes = 0
 
   function spill(): void {
     try {
@@ -31,19 +31,19 @@ export function createSpool(): Spool {
         descriptor = openSync(file, 'wx+', 0o600)
         unlinkSync(file)
       }
-      writeFileSync(descriptor, tail.subarray(0, used))
+      writeFileSync(descriptor, tail.subarray(0, tailBytes))
     } catch (error) {
       const message = `cannot write a temporary file in ${directory} (${systemErrorCode(error)})`
       const hint = 'No changes were made. Free disk space, or set TMPDIR to a writable directory.'
       throw new ZkopsError('stopped.output', message, { hint, cause: error })
     }
-    blockSizes.push(used)
-    spilled += used
-    used = 0
+    blockSizes.push(tailBytes)
+    spilledBytes += tailBytes
+    tailBytes = 0
   }
 
   function read(offset: number, length: number): Buffer {
-    if (offset >= spilled) return Buffer.from(tail.subarray(offset - spilled, offset - spilled + length))
+    if (offset >= spilledBytes) return Buffer.from(tail.subarray(offset - spilledBytes, offset - spilledBytes + length))
     const bytes = Buffer.allocUnsafe(length)
     readSync(descriptor!, bytes, 0, length, offset)
     return bytes
@@ -53,12 +53,12 @@ export function createSpool(): Spool {
     read,
     append(item) {
       const length = Buffer.byteLength(item)
-      if (used + length > tail.length && used > 0) spill()
+      if (tailBytes + length > tail.length && tailBytes > 0) spill()
       if (length > tail.length) tail = Buffer.allocUnsafe(Math.max(length, BLOCK_BYTES))
-      if (typeof item === 'string') tail.write(item, used)
-      else tail.set(item, used)
-      used += length
-      return spilled + used - length
+      if (typeof item === 'string') tail.write(item, tailBytes)
+      else tail.set(item, tailBytes)
+      tailBytes += length
+      return spilledBytes + tailBytes - length
     },
     *blocks() {
       let offset = 0
@@ -66,7 +66,7 @@ export function createSpool(): Spool {
         yield read(offset, size)
         offset += size
       }
-      if (used > 0) yield tail.subarray(0, used)
+      if (tailBytes > 0) yield tail.subarray(0, tailBytes)
     },
     close() {
       if (descriptor !== undefined) closeSync(descriptor)

@@ -68,27 +68,13 @@ export interface UndoWriter {
 
 /** Creates the file, or continues it after its last complete line. Throws `stopped.*`, `input.*`. */
 export async function openUndoFile(file: string): Promise<UndoWriter> {
-  const exists = await stat(file).then(Boolean, () => false)
+  const exists = await stat(file).then(
+    () => true,
+    () => false,
+  )
   if (!exists) await putOwnFile(file, Buffer.from(`{"zkopsZnodeUndo":${VERSION}}\n`), 0o600)
-  let bytes = 0
-  for await (const lines of readLineBatches(file)) {
-    for (const line of lines) if (isCompleteLine(line)) bytes += line.length
-  }
+  let bytes = await completeLineBytes(file)
   let handle: FileHandle
-  const guarded = async (work: () => Promise<unknown>): Promise<void> => {
-    try {
-      await work()
-    } catch (error) {
-      const code = systemErrorCode(error)
-      if (code === undefined || error instanceof ZkopsError) throw error
-      const hint = 'No znode is changed without it. Free disk space or set XDG_STATE_HOME, and run the command again.'
-      throw new ZkopsError('stopped.journal', `cannot write the undo file ${file} (${code})`, {
-        file,
-        hint,
-        cause: error,
-      })
-    }
-  }
   const append = async (content: string | Buffer): Promise<void> => {
     const buffer = typeof content === 'string' ? Buffer.from(content) : content
     for (let done = 0; done < buffer.length; ) {
@@ -96,9 +82,10 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
     }
     bytes += buffer.length
   }
-  await guarded(async () => {
+  await guardWrite(file, async () => {
     handle = await open(file, 'r+')
     await handle.truncate(bytes)
+    // This ends the batch that an interrupted run may have left without an outcome.
     if (exists) await append('{"outcome":"unknown"}\n')
   })
   return {
@@ -106,12 +93,37 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
       return bytes
     },
     begin: (lines) =>
-      guarded(async () => {
+      guardWrite(file, async () => {
         await append(lines)
         await handle.sync()
       }),
-    end: (zxid, skipped) => guarded(() => append(`${JSON.stringify({ outcome: 'applied', zxid, skipped })}\n`)),
+    end: (zxid, skipped) =>
+      guardWrite(file, () => append(`${JSON.stringify({ outcome: 'applied', zxid, skipped })}\n`)),
     close: () => handle.close().catch(() => {}),
+  }
+}
+
+async function completeLineBytes(file: string): Promise<number> {
+  let bytes = 0
+  for await (const lines of readLineBatches(file)) {
+    for (const line of lines) if (isCompleteLine(line)) bytes += line.length
+  }
+  return bytes
+}
+
+/** Reports a system error of `write` as `stopped.journal`. */
+async function guardWrite(file: string, write: () => Promise<unknown>): Promise<void> {
+  try {
+    await write()
+  } catch (error) {
+    const code = systemErrorCode(error)
+    if (code === undefined || error instanceof ZkopsError) throw error
+    const hint = 'No znode is changed without it. Free disk space or set XDG_STATE_HOME, and run the command again.'
+    throw new ZkopsError('stopped.journal', `cannot write the undo file ${file} (${code})`, {
+      file,
+      hint,
+      cause: error,
+    })
   }
 }
 
@@ -201,6 +213,7 @@ function isEntry(fields: unknown): fields is UndoEntry {
   if (op === 'set') return hasData && isRecord(after)
   if (op === 'setacl') return hasAcl(before) && hasAcl(after)
   if (op !== 'delete' || !hasData || !hasAcl(before)) return false
-  const counter = before.counter ?? 0
-  return Number.isInteger(before.version ?? 0) && typeof counter === 'number' && counter === counter >>> 0
+  return Number.isInteger(before.version ?? 0) && isUint32(before.counter ?? 0)
 }
+
+const isUint32 = (value: unknown): boolean => typeof value === 'number' && value === value >>> 0

@@ -6,13 +6,15 @@ import type { ZnodeWork } from './apply.ts'
 import { conflictReason } from './conditions.ts'
 import type { Connection } from './connection.ts'
 import { dataBytes, dataFromBase64, type Edit, PHASES } from './edits.ts'
-import { type LiveZnode, pathsOf, record, sameData, type Tally, tally, tallyCheck, tallyText } from './model.ts'
+import { type LiveZnode, pathsOf, sameData } from './model.ts'
 import { REPLY_BYTES, readStats, readValues, WINDOW } from './read.ts'
+import { record, type Tally, tally, tallyCheck, tallyText } from './tally.ts'
 
 /** The server answers one batch while the previous one is compared. */
 const IN_FLIGHT = 2
+const BATCH_EDITS = 2 * WINDOW
 
-const GROUPS = [
+const CHECKS = [
   { check: 'created', phases: ['create'], state: 'read back with the planned value and ACL' },
   { check: 'values', phases: ['set'], state: 'read back with the planned value' },
   { check: 'ACLs', phases: ['grant', 'restrict'], state: 'read back with the planned ACL' },
@@ -28,7 +30,7 @@ export async function verifyEdits(work: ZnodeWork, skipped: ReadonlySet<string>)
   const checks: Check[] = []
   let done = 0
   const read = (batch: readonly Edit[]): Promise<ReadBack> => readBack(connection, batch)
-  for (const { check, phases, state } of GROUPS) {
+  for (const { check, phases, state } of CHECKS) {
     const verdicts: Verdicts = { ok: tally(), differs: tally(), denied: tally(), expired: tally() }
     for (const phase of phases) {
       for await (const [batch, znodes] of pipelined(batches(edits.read(phase), skipped), read, IN_FLIGHT)) {
@@ -88,25 +90,40 @@ async function readAcls(
   batch: readonly Edit[],
   values: readonly LiveZnode[],
 ): Promise<LiveZnode[]> {
-  let last: { readonly czxid: bigint; readonly acl: unknown; readonly group: string } | undefined
-  const groups = batch.map((edit, i) => {
-    const stat = values[i]?.stat
+  const groups = aclGroupsOf(batch, values)
+  // The last znode of each group is its sample.
+  const sampleIndexByGroup = new Map(groups.map((group, index) => [group, index]))
+  const sampleIndexes = [...sampleIndexByGroup.values()]
+  const samples = await readStats(
+    connection,
+    sampleIndexes.map((index) => batch[index]!.path),
+  )
+
+  const sampleByGroup = new Map<string, LiveZnode>()
+  for (const [position, sample] of samples.entries()) {
+    const index = sampleIndexes[position]!
+    const group = groups[index]!
+    const standsForOthers = group !== sample.path
+    const hasChangedBetweenReads = sample.stat?.aversion !== 0 || sample.stat.czxid !== values[index]?.stat?.czxid
+    if (standsForOthers && hasChangedBetweenReads) return readStats(connection, pathsOf(batch))
+    sampleByGroup.set(group, sample)
+  }
+  return groups.map((group) => sampleByGroup.get(group)!)
+}
+
+/** Returns a key for each edit. Znodes that must have the same ACL share one, and any other znode has its path. */
+function aclGroupsOf(batch: readonly Edit[], values: readonly LiveZnode[]): string[] {
+  // Reusing the previous key saves serializing the same ACL for each znode.
+  let previous: { readonly czxid: bigint; readonly acl: unknown; readonly group: string } | undefined
+  return batch.map((edit, index) => {
+    const stat = values[index]?.stat
     if (edit.op !== 'create' || stat?.aversion !== 0) return edit.path
     const { czxid } = stat
-    if (last?.czxid !== czxid || last.acl !== edit.acl) {
-      last = { czxid, acl: edit.acl, group: `${czxid} ${JSON.stringify(edit.acl)}` }
+    if (previous?.czxid !== czxid || previous.acl !== edit.acl) {
+      previous = { czxid, acl: edit.acl, group: `${czxid} ${JSON.stringify(edit.acl)}` }
     }
-    return last.group
+    return previous.group
   })
-  const samples = new Map(groups.map((group, i) => [group, i]))
-  const sampled = [...samples.values()]
-  const read = await readStats(connection, pathsOf(sampled.map((i) => batch[i]!)))
-  const isChanged = (znode: LiveZnode, i: number): boolean =>
-    groups[i] !== batch[i]!.path && (znode.stat?.aversion !== 0 || znode.stat.czxid !== values[i]!.stat!.czxid)
-  // A sample that changed between the two reads is not representative of its group.
-  if (sampled.some((i, n) => isChanged(read[n]!, i))) return readStats(connection, pathsOf(batch))
-  const byGroup = new Map([...samples.keys()].map((group, n) => [group, read[n]!]))
-  return groups.map((group) => byGroup.get(group)!)
 }
 
 type Verdict = 'ok' | 'differs' | 'denied' | 'expired'
@@ -138,7 +155,7 @@ function* batches(edits: Iterable<Edit>, skipped: ReadonlySet<string>): Generato
     if (skipped.has(edit.path) || (edit.op === 'set' && edit.isInterim)) continue
     bytes += dataBytes(edit)
     batch.push(edit)
-    if (batch.length < 2 * WINDOW && bytes < REPLY_BYTES) continue
+    if (batch.length < BATCH_EDITS && bytes < REPLY_BYTES) continue
     yield batch
     batch = []
     bytes = 0

@@ -6,8 +6,9 @@ import type { Check } from '../../support/change.ts'
 import { plural } from '../../support/plural.ts'
 import type { Connection } from './connection.ts'
 import { dataToBase64, type Edit, type ExpectedState } from './edits.ts'
-import { type Content, pathsOf, record, sameData, type Tally, tally, tallyCheck, tallyText } from './model.ts'
+import { type Content, pathsOf, sameData } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
+import { record, type Tally, tally, tallyCheck, tallyText } from './tally.ts'
 
 /** The maximum number of repeated writes that one change sends. */
 export const MAX_VERSION_WRITES = 1_000_000
@@ -29,12 +30,14 @@ const CLICKHOUSE: VersionRequirement = { isExact: true, effect: 'ClickHouse then
 const KAFKA: VersionRequirement = { isExact: false, effect: 'Kafka then generates broker ids that are in use' }
 
 const TABLE_METADATA = Buffer.from('metadata format version: ')
+const VERSION_NUMBER = /^\d{1,9}$/
+const REPLICA_METADATA = /\/replicas\/[^/]+\/metadata$/
 const REPLICA_VERSION = /\/replicas\/[^/]+\/metadata_version$/
 
 /** Undefined unless a known application depends on the data version of this znode. */
 export function versionRequirement(path: string, data: Uint8Array | null | undefined): VersionRequirement | undefined {
   if (path.endsWith('/brokers/seqid')) return KAFKA
-  if (!path.endsWith('/metadata') || /\/replicas\/[^/]+\/metadata$/.test(path)) return undefined
+  if (!path.endsWith('/metadata') || REPLICA_METADATA.test(path)) return undefined
   return sameData(data?.subarray(0, TABLE_METADATA.length), TABLE_METADATA) ? CLICKHOUSE : undefined
 }
 
@@ -77,7 +80,7 @@ export class VersionPlan {
     if (this.pending.size === 0 || !data || !REPLICA_VERSION.test(path)) return
     const table = this.pending.get(path.replace(REPLICA_VERSION, '/metadata'))
     const text = Buffer.from(data).toString()
-    if (table !== undefined && /^\d{1,9}$/.test(text)) table.replicas = Math.max(table.replicas ?? 0, Number(text))
+    if (table !== undefined && VERSION_NUMBER.test(text)) table.replicas = Math.max(table.replicas ?? 0, Number(text))
   }
 
   /** The writes for the znodes that were added since the last call. */
@@ -109,14 +112,14 @@ export class VersionPlan {
   }
 }
 
-/** The edits that raise a znode's version to `last`. Each fits into one multi. */
-function* writesUpTo(last: number, path: string, { seen, current, data }: VersionedZnode): Generator<Edit> {
+/** The edits that raise a znode's version to `finalVersion`. Each fits into one multi. */
+function* writesUpTo(finalVersion: number, path: string, { seen, current, data }: VersionedZnode): Generator<Edit> {
   const bytes = Buffer.byteLength(path) + Math.max(current?.length ?? 0, data?.length ?? 0)
   const maxWrites = Math.max(1, Math.min(MULTI_WRITES, Math.floor(MULTI_BYTES / bytes)))
-  for (let from = seen.version; from < last; from += maxWrites) {
-    const times = Math.min(maxWrites, last - from)
+  for (let from = seen.version; from < finalVersion; from += maxWrites) {
+    const times = Math.min(maxWrites, finalVersion - from)
     // Only the last edit changes the value, because an undo takes the old value from the last entry.
-    const isInterim = from + times < last
+    const isInterim = from + times < finalVersion
     const value = dataToBase64(isInterim ? current : data)
     yield { op: 'set', path, data: value, seen: { ...seen, version: from }, times, isInterim }
   }
@@ -132,8 +135,9 @@ export async function verifyVersions(
   const denied = tally<string>()
   const wrong = tally<string>()
   const toVerify = restored.filter(({ path }) => !skipped.has(path))
-  for await (const group of batchesOf(toVerify, () => 0)) {
-    for (const [index, { path, state, stat }] of (await readStats(connection, pathsOf(group))).entries()) {
+  for await (const group of batchesOf(toVerify)) {
+    const znodes = await readStats(connection, pathsOf(group))
+    for (const [index, { path, state, stat }] of znodes.entries()) {
       const { wanted, use } = group[index]!
       const isCorrect = stat !== undefined && (use.isExact ? stat.version === wanted : stat.version >= wanted)
       if (isCorrect) record(correct, path)

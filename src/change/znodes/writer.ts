@@ -6,11 +6,13 @@
 
 import type { CounterAdvancerOptions } from './advance.ts'
 import { conflictReason, readStates, undoEntryOf } from './conditions.ts'
-import { dataBytes, type Edit, requestBytes, writeCountOf } from './edits.ts'
-import { type Conflict, type LiveZnode, record } from './model.ts'
+import { dataBytes, type Edit, writeCountOf } from './edits.ts'
+import type { Conflict, LiveZnode } from './model.ts'
 import { REPLY_BYTES } from './read.ts'
+import { requestBytes } from './request-size.ts'
 import { sendBatch } from './send-batch.ts'
 import { counterOf } from './sequence.ts'
+import { record } from './tally.ts'
 import { type UndoEntry, type UndoWriter, undoLines } from './undo-file.ts'
 
 /** A client cannot read jute.maxbuffer, and the transaction is larger than the request, so a batch uses an eighth. */
@@ -38,25 +40,25 @@ export interface BatchOptions {
 /** All edits must have the same operation. An edit that exceeds the size limit gets a batch of its own. */
 function* writeBatches(edits: Iterable<Edit>, { real, maxEdits, maxBytes }: BatchOptions): Generator<Batch, undefined> {
   let batch: Edit[] = []
-  let request = 0
-  let reply = 0
+  let requestSize = 0
+  let replySize = 0
   for (const edit of edits) {
     const acl = 'acl' in edit ? edit.acl : []
     const bytesPerWrite = requestBytes(real(edit.path), 'data' in edit ? dataBytes(edit) : 0, acl) + OPERATION_BYTES
     const size = bytesPerWrite * writeCountOf(edit)
     // A second edit of the same znode depends on the version that results from the first.
     const isRepeated = edit.path === batch.at(-1)?.path
-    const full = batch.length >= Math.min(BATCH_EDITS, maxEdits) || reply > REPLY_BYTES
-    const mustStartNew = full || isRepeated || request + size > maxBytes()
+    const isFull = batch.length >= Math.min(BATCH_EDITS, maxEdits) || replySize > REPLY_BYTES
+    const mustStartNew = isFull || isRepeated || requestSize + size > maxBytes()
     if (batch.length > 0 && mustStartNew) {
       yield batchOf(batch, maxBytes())
       batch = []
-      request = 0
-      reply = 0
+      requestSize = 0
+      replySize = 0
     }
     batch.push(edit)
-    request += size
-    reply += 'seen' in edit ? edit.seen.bytes : 0
+    requestSize += size
+    replySize += 'seen' in edit ? edit.seen.bytes : 0
   }
   if (batch.length > 0) yield batchOf(batch, maxBytes())
 }
@@ -88,17 +90,18 @@ export class Writer {
   /** All edits must have the same operation. Throws `server.*` and `stopped.journal`. */
   async write(edits: Iterable<Edit>, onProgress: (done: number) => void): Promise<void> {
     const { connection, rate } = this.options
-    const remaining = this.batches(edits)
-    let ahead: IteratorResult<Batch, undefined> | undefined
+    const remainingBatches = this.batches(edits)
+    let lookahead: IteratorResult<Batch, undefined> | undefined
     // The next batch is formed while the server applies the current one.
     const peek = (): Batch | undefined => {
-      ahead ??= remaining.next()
-      return ahead.value
+      lookahead ??= remainingBatches.next()
+      return lookahead.value
     }
 
     let done = 0
     for (let next = peek(); next !== undefined; next = peek()) {
-      ahead = undefined
+      lookahead = undefined
+      // A batch that was formed before the size limit shrank is split again.
       const batches = next.maxBytes === this.batchBytes ? [next] : this.batches(next.edits)
       for (const batch of batches) {
         await rate.take(batch.edits.length)
@@ -118,7 +121,7 @@ export class Writer {
   private async writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
     const { connection, undo } = this.options
     const { edits, entries } = batch.entries
-      ? { ...batch, entries: batch.entries }
+      ? { edits: batch.edits, entries: batch.entries }
       : await this.filterUnchanged(batch.edits)
     if (edits.length === 0) return
     await undo.begin(entries)

@@ -27,6 +27,15 @@ const OID = /^[0-2](\.(0|[1-9]\d*))+$/
 const HEX = /^#([0-9a-f]{2}){2,}$/
 /** The DER tags of the string types that Java prints as text. */
 const STRING_TAG = /^#(0c|13|14|16|1b|1e)/
+/** A space before the type, or next to its equals sign. */
+const STRAY_SPACE = /^\s|^[^=]*(\s=|=\s)/
+/** A comma or plus sign that is not escaped: an even number of backslashes precedes it. */
+const SEPARATOR = /(?<=(?<!\\)(?:\\\\)*)[,+]/
+/** Captures a run of escaped bytes in hexadecimal, or one escaped character. */
+const ESCAPE_OR_TRAILING_SPACE = /((?:\\[0-9a-f]{2})+)|\\(.)| +$/gis
+const EMAIL_KEYWORD = /^e(mail(address)?)?$/i
+const SPECIAL_CHARACTER = /[,=+<>#;"\\]/g
+const OUTER_BLANKS = /^[ \r]+|[ \r]+$/g
 
 export const SUBJECT_COMMAND = 'openssl x509 -noout -subject -nameopt RFC2253,-esc_msb -in CERTIFICATE'
 
@@ -35,7 +44,7 @@ export function subjectFault(name: string): string | undefined {
   if (!name.includes('=')) return undefined
   if (/^subject\s*=/.test(name)) return 'leave out "subject="'
   const attributes = attributesOf(name)
-  const hasSpaces = attributes.some((attribute) => /^\s|^[^=]*(\s=|=\s)/.test(attribute))
+  const hasSpaces = attributes.some((attribute) => STRAY_SPACE.test(attribute))
   // Removing the spaces may not be enough, so no corrected name is offered.
   if (hasSpaces || name.startsWith('/')) return 'expected RFC 2253 form, such as CN=app,OU=billing,O=Example'
   return attributes.map(attributeFault).find((fault) => fault !== undefined)
@@ -47,26 +56,25 @@ export function looksReversed(name: string): boolean {
   return attributes.at(-1)!.startsWith('CN=') && !attributes[0]!.startsWith('CN=')
 }
 
-/** Splits at the separators that an even number of backslashes precedes. */
-const attributesOf = (name: string): readonly string[] => name.split(/(?<=(?<!\\)(?:\\\\)*)[,+]/)
+const attributesOf = (name: string): readonly string[] => name.split(SEPARATOR)
 
 function attributeFault(attribute: string): string | undefined {
   const [, type, value = ''] = /^([^=]+)=(.*)$/s.exec(attribute) ?? []
   if (type === undefined || value.startsWith('"')) {
     return 'expected TYPE=VALUE without quotes, and "\\" before a comma or plus sign in a value'
   }
-  const keyword = KEYWORDS.get(type) ?? [...KEYWORDS.values()].find((known) => known === type.toUpperCase())
+  const keyword = KEYWORDS.get(type) ?? [...KEYWORDS.values()].find((candidate) => candidate === type.toUpperCase())
   if (keyword === undefined) return otherTypeFault(type, value)
   if (value.startsWith('#') && STRING_TAG.test(value)) return `write the value of ${keyword} as text`
-  const written = `${keyword}=${HEX.test(value) ? value : escaped(unescaped(value))}`
-  return written === attribute ? undefined : `write ${attribute} as ${written}`
+  const canonicalForm = `${keyword}=${HEX.test(value) ? value : escaped(unescaped(value))}`
+  return canonicalForm === attribute ? undefined : `write ${attribute} as ${canonicalForm}`
 }
 
 function otherTypeFault(type: string, value: string): string | undefined {
   if (OID.test(type) && HEX.test(value)) return undefined
   if (OID.test(type) && HEX.test(value.toLowerCase())) return `write the value of ${type} in lower case`
   const text = Buffer.from(unescaped(value))
-  const isEmail = type === EMAIL_OID || /^e(mail(address)?)?$/i.test(type)
+  const isEmail = type === EMAIL_OID || EMAIL_KEYWORD.test(type)
   if (!isEmail || text.length > MAX_SHORT_LENGTH) {
     return `write ${type} as OID=#hex in lower case, which openssl prints with -nameopt RFC2253,oid,dump_all`
   }
@@ -76,14 +84,14 @@ function otherTypeFault(type: string, value: string): string | undefined {
 
 /** A space at the end that is not escaped does not belong to the value. */
 function unescaped(value: string): string {
-  return value.replace(/((?:\\[0-9a-f]{2})+)|\\(.)| +$/gis, (_, bytes?: string, character = '') =>
+  return value.replace(ESCAPE_OR_TRAILING_SPACE, (_, bytes?: string, character = '') =>
     bytes === undefined ? character : Buffer.from(bytes.replaceAll('\\', ''), 'hex').toString(),
   )
 }
 
 function escaped(text: string): string {
   return text
-    .replace(/[,=+<>#;"\\]/g, '\\$&')
+    .replace(SPECIAL_CHARACTER, '\\$&')
     .replaceAll('\0', '\\00')
-    .replace(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replace(/[ \r]/g, '\\$&'))
+    .replace(OUTER_BLANKS, (blanks) => blanks.replace(/[ \r]/g, '\\$&'))
 }

@@ -4,9 +4,9 @@
  */
 import { OPEN } from '../../change/znodes/acl.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
-import { requestBytes } from '../../change/znodes/edits.ts'
 import { type LiveZnode, sameData } from '../../change/znodes/model.ts'
 import { readStats, readZnode } from '../../change/znodes/read.ts'
+import { requestBytes } from '../../change/znodes/request-size.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import type { CreateMode } from '../../net/client/types.ts'
 import {
@@ -51,26 +51,30 @@ export async function planDirectCreate(connection: Connection, options: DirectOp
   const refused = systemRefusal(connection, name) ?? directRefusal(parent!, existing!, excessBytes)
   if (refused !== undefined) return { change: refusedChange(plan, refused, findings), details: () => NO_ZNODE_CHANGES }
 
-  let created = name
+  let createdPath = name
   async function apply(): Promise<Applied> {
-    const request = (chroot ?? '') + path
-    const result = await connection
-      .session()
-      .create(request, data, modeOf(options), { acl, ...(ttlMs !== undefined && { ttlMs }) })
-    created = result.slice(chroot?.length)
-    options.onCreated(created)
-    const live = await readZnode(connection, created)
+    const requestedPath = (chroot ?? '') + path
+    const createOptions = ttlMs === undefined ? { acl } : { acl, ttlMs }
+    const result = await connection.session().create(requestedPath, data, modeOf(options), createOptions)
+    createdPath = result.slice(chroot?.length ?? 0)
+    options.onCreated(createdPath)
+    const live = await readZnode(connection, createdPath)
     const check = live.unreadable
-      ? { check: 'content', ok: null, detail: `${created} may not be read` }
-      : { check: 'content', ok: sameData(live.data, data), detail: `${created} was read back` }
-    return { stepsDone: 1, verified: [check], journal: null, undo: `zkops znode rm ${quoted(created)}${target.flags}` }
+      ? { check: 'content', ok: null, detail: `${createdPath} may not be read` }
+      : { check: 'content', ok: sameData(live.data, data), detail: `${createdPath} was read back` }
+    return {
+      stepsDone: 1,
+      verified: [check],
+      journal: null,
+      undo: `zkops znode rm ${quoted(createdPath)}${target.flags}`,
+    }
   }
   return {
     change: { plan, refused: null, findings, apply },
     details: () => ({
       ...NO_ZNODE_CHANGES,
       counts: { ...NO_ZNODE_CHANGES.counts, create: 1 },
-      changes: [{ op: 'create', path: created, bytes }],
+      changes: [{ op: 'create', path: createdPath, bytes }],
     }),
   }
 }

@@ -1,7 +1,7 @@
 import { isMasked } from '../../change/znodes/acl.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
-import { record, tally, tallyText } from '../../change/znodes/model.ts'
+import { record, tally, tallyText } from '../../change/znodes/tally.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { prefixChroot } from '../../ensemble/session.ts'

@@ -1,32 +1,11 @@
-import { OPEN, PERM, sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
-import { CREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
-import { tallyWarning, znodeFinding } from '../../change/znodes/findings.ts'
-import {
-  type Content,
-  type FoundZnode,
-  isEphemeral,
-  isFound,
-  type LiveZnode,
-  rebase,
-  record,
-  SYSTEM_PATH,
-  sameData,
-  tally,
-  tallyText,
-} from '../../change/znodes/model.ts'
-import { emptyParent } from '../../change/znodes/planner.ts'
-import { lookUp } from '../../change/znodes/read.ts'
+import { znodeFinding } from '../../change/znodes/findings.ts'
 import { UNKNOWN_COUNTER } from '../../change/znodes/sequence.ts'
-import { type Refusal, refusal } from '../../support/change.ts'
-import { isWithin } from '../../support/znode-path.ts'
 import type { ExportFile } from '../../znodes/stream/export-read.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'
-import { conflictText } from './change/caveats.ts'
-import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } from './change/plan-context.ts'
-import { type Extras, type PreparedZnodes, prepare } from './change/prepare.ts'
-
-export type ConflictPolicy = 'refuse' | 'skip' | 'overwrite'
+import type { ChangeOptions } from './change/plan-context.ts'
+import type { PreparedZnodes } from './change/prepare.ts'
+import { type ConflictPolicy, planSubtree, type SubtreeSource } from './subtree.ts'
 
 export const EXACT_COPY = 'For an exact copy, delete the subtree with "zkops znode rm --recursive" first.'
 const LOW_COUNTERS =
@@ -38,26 +17,10 @@ export interface ImportOptions extends ChangeOptions {
   readonly onConflict: ConflictPolicy
 }
 
-/** A subtree to write, from an export, another znode or a directory. */
-export interface SubtreeSource {
-  /** The command name, and what identifies the request if it is repeated. */
-  readonly kind: string
-  readonly key: unknown
-  /** The path of the first record. */
-  readonly root: string
-  /** In tree order. A record without an ACL keeps that of an existing znode, and with null data also its value. */
-  readonly records: AsyncIterable<ZnodeRecord> | Iterable<ZnodeRecord>
-  /** The time of the records that have none of their own. */
-  readonly readAt?: string
-  /** Called after the last record. */
-  extras(): Pick<Extras, 'refused' | 'base' | 'findings' | 'notes'>
-}
-
 export function planImport(connection: Connection, options: ImportOptions): Promise<PreparedZnodes> {
   const { file, onConflict } = options
   const { header } = file
   const path = options.to ?? header.path
-  const chrootDiffers = options.to === undefined && header.chroot !== connection.chroot
   async function* records(): AsyncGenerator<ZnodeRecord> {
     for await (const znode of file.records) {
       yield znode.counter === undefined ? { ...znode, counter: UNKNOWN_COUNTER } : znode
@@ -66,13 +29,7 @@ export function planImport(connection: Connection, options: ImportOptions): Prom
   const extras: SubtreeSource['extras'] = () => ({
     base: { export: header, onConflict },
     findings: file.hasLowCounters() ? [znodeFinding('znode.sequence-unknown', 'warning', LOW_COUNTERS, { path })] : [],
-    notes: [
-      `The file holds ${header.path} of ${header.source}, exported at ${header.exportedAt}.`,
-      chrootDiffers &&
-        `It was exported with the chroot ${header.chroot ?? '/'}, and is imported to ${connection.real(path)}.`,
-      header.zxid === null && 'It was read from running servers, which report containers and TTL znodes as persistent.',
-      onConflict === 'overwrite' && `Znodes that the file lacks are kept. ${EXACT_COPY}`,
-    ],
+    notes: importNotes(connection, path, options),
   })
   const source = {
     kind: 'znode import',
@@ -85,158 +42,18 @@ export function planImport(connection: Connection, options: ImportOptions): Prom
   return planSubtree(connection, source, { ...options, path })
 }
 
-export interface SubtreeOptions extends ChangeOptions {
-  /** The path that the root of the source gets. */
-  readonly path: string
-  readonly onConflict: ConflictPolicy
-}
-
-/** The whole source is read into the plan, so nothing is written if any part of it is invalid. */
-export async function planSubtree(
+function importNotes(
   connection: Connection,
-  source: SubtreeSource,
-  options: SubtreeOptions,
-): Promise<PreparedZnodes> {
-  const { path, onConflict } = options
-  const planning = await openPlanContext(
-    connection,
-    { kind: source.kind, path, key: source.key, parents: emptyParent },
-    options,
-  )
-  let refused = systemRefusal(connection, path)
-  if (refused !== undefined) return prepare(planning, { refused })
-
-  async function* rebasedRecords(): AsyncGenerator<ZnodeRecord> {
-    for await (const znode of source.records) {
-      const target = rebase(znode.path, source.root, path)
-      if (isWithin(connection.real(target), SYSTEM_PATH)) refused ??= systemRefusal(connection, target)
-      else yield target === znode.path ? znode : { ...znode, path: target }
-    }
+  path: string,
+  { file: { header }, to, onConflict }: ImportOptions,
+): string[] {
+  const notes = [`The file holds ${header.path} of ${header.source}, exported at ${header.exportedAt}.`]
+  if (to === undefined && header.chroot !== connection.chroot) {
+    notes.push(`It was exported with the chroot ${header.chroot ?? '/'}, and is imported to ${connection.real(path)}.`)
   }
-
-  const merge = new SubtreeMerge(planning, onConflict, source.readAt)
-  for await (const [wanted, live] of lookUp(connection, rebasedRecords(), ({ data }) => data?.length ?? 0)) {
-    planning.tick()
-    const pending = merge.plan(wanted, live)
-    if (pending !== undefined) await pending
+  if (header.zxid === null) {
+    notes.push('It was read from running servers, which report containers and TTL znodes as persistent.')
   }
-
-  refused ??= merge.refusal()
-  const { redacted, skipped, newer, guarded } = merge
-  const omission = `${tallyText(redacted)} will not be imported: a redacted value is never written, nor are znodes below a missing one`
-  const extras = source.extras()
-  return prepare(planning, {
-    ...extras,
-    refused: extras.refused ?? refused,
-    isHarmless: (conflict) => !isWithin(conflict.path, path) && conflict.reason === CREATED,
-    findings: [
-      ...tallyWarning('znode.newer-value', newer, `this overwrites the newer value of ${tallyText(newer)}`),
-      ...tallyWarning('znode.redacted', redacted, omission),
-      ...(extras.findings ?? []),
-    ],
-    notes: [
-      ...(extras.notes ?? []),
-      guarded.count > 0 &&
-        `An undo may need another login: the caller is not known to have READ and DELETE permission on ${tallyText(guarded)}.`,
-      skipped.count > 0 && `--on-conflict skip keeps ${tallyText(skipped)} with other content.`,
-    ],
-  })
-}
-
-/** Decides for each znode of a source, in tree order, whether it is created, overwritten or left as it is. */
-class SubtreeMerge {
-  readonly redacted = tally<string>()
-  /** Kept because of --on-conflict skip. */
-  readonly skipped = tally<string>()
-  /** Overwritten, although the live value is newer than that of the source. */
-  readonly newer = tally<string>()
-  /** Created with an ACL that may keep the caller from undoing the change. */
-  readonly guarded = tally<string>()
-
-  private readonly planning: PlanContext
-  private readonly onConflict: ConflictPolicy
-  private readonly readAt: string | undefined
-  /** A znode with a redacted value is not created, so its descendants have no parent. */
-  private omittedPath: string | undefined
-
-  constructor(planning: PlanContext, onConflict: ConflictPolicy, readAt: string | undefined) {
-    this.planning = planning
-    this.onConflict = onConflict
-    this.readAt = readAt
-  }
-
-  plan(wanted: ZnodeRecord, live: LiveZnode): Promise<void> | undefined {
-    const { planner, observed, access } = this.planning
-    if (wanted.type === 'ephemeral') {
-      if (live.state === 'missing') record(observed.skippedEphemerals, live.path)
-      return undefined
-    }
-    if (wanted.data === undefined || this.isOmitted(live.path)) return this.planRedacted(wanted, live)
-    if (live.state !== 'missing') return this.planExisting(wanted, live)
-
-    const content = contentOf(wanted, live)
-    if (!access.grants(content.acl, PERM.read | PERM.delete)) record(this.guarded, live.path)
-    return planner.create(live.path, content)
-  }
-
-  refusal(): Refusal | undefined {
-    const { redacted, onConflict } = this
-    const { accept, observed } = this.planning
-    if (redacted.count > 0 && !accept.includes('redacted')) {
-      const why = `the export lacks the secret value of ${tallyText(redacted)}. Export again with --show-secrets, or pass --accept redacted to import everything else`
-      return refusal('redacted', why)
-    }
-    if (onConflict === 'refuse' && observed.conflicts.count > 0) {
-      const why = `${conflictText(observed.conflicts)}. Pass --on-conflict skip to keep existing znodes, or --on-conflict overwrite`
-      return refusal('conflict', why)
-    }
-    return undefined
-  }
-
-  private isOmitted(path: string): boolean {
-    return this.omittedPath !== undefined && isWithin(path, this.omittedPath)
-  }
-
-  private planRedacted(wanted: ZnodeRecord, live: LiveZnode): Promise<void> | undefined {
-    record(this.redacted, live.path)
-    if (live.state !== 'missing') return this.planning.planner.keep(live, { counter: wanted.counter })
-    if (!this.isOmitted(live.path)) this.omittedPath = live.path
-    return undefined
-  }
-
-  private planExisting(wanted: ZnodeRecord, live: LiveZnode): Promise<void> {
-    const { planner, observed, earlier } = this.planning
-    const content = contentOf(wanted, live)
-    const isWritable = isFound(live) && !live.unreadable && !isEphemeral(live)
-    if (isWritable && earlier.isProvisional(live)) return planner.update(live, content)
-
-    const isFromEarlierRun = live.unreadable && earlier.hasRestrictiveAcl(live.path)
-    const reason = isFromEarlierRun ? undefined : differenceOf(content, live)
-    if (reason === undefined) return planner.keep(live, content)
-
-    if (isWritable && this.onConflict === 'overwrite') {
-      if (this.isNewer(live, wanted) && !sameData(content.data, live.data)) record(this.newer, live.path)
-      return planner.update(live, content)
-    }
-    if (this.onConflict === 'skip') record(this.skipped, live.path)
-    else record(observed.conflicts, { path: live.path, reason })
-    return planner.keep(live, content)
-  }
-
-  private isNewer(live: FoundZnode, wanted: ZnodeRecord): boolean {
-    return live.stat.mtime > Date.parse(wanted.mtime ?? this.readAt ?? '')
-  }
-}
-
-function contentOf(wanted: ZnodeRecord, live: LiveZnode): Content {
-  if (wanted.acl !== undefined) return wanted as Content
-  return { type: 'persistent', data: wanted.data ?? live.data ?? null, acl: live.acl ?? OPEN }
-}
-
-/** A znode that already has the content is not a conflict, so that an import can be repeated. */
-function differenceOf({ data, acl }: Content, live: LiveZnode): string | undefined {
-  if (!isFound(live) || live.unreadable) return 'exists and may not be read'
-  if (isEphemeral(live)) return 'exists as an ephemeral znode'
-  if (!sameData(data, live.data)) return 'exists with another value'
-  return sameAcl(acl, live.acl) || sameAcl(withoutMasked(acl), live.acl) ? undefined : 'exists with another ACL'
+  if (onConflict === 'overwrite') notes.push(`Znodes that the file lacks are kept. ${EXACT_COPY}`)
+  return notes
 }

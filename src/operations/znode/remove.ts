@@ -1,14 +1,16 @@
 import type { Connection } from '../../change/znodes/connection.ts'
 import { znodeFinding } from '../../change/znodes/findings.ts'
-import { type FoundZnode, isFound, type LiveZnode, record } from '../../change/znodes/model.ts'
+import { type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
+import { record } from '../../change/znodes/tally.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { refusal } from '../../support/change.ts'
 import { checkAmbiguousId } from '../../support/id64.ts'
 import { plural } from '../../support/plural.ts'
-import { cheapTest, compileMatcher, type FindCriteria } from '../../znodes/find.ts'
+import { cheapTest, type FindCriteria } from '../../znodes/find.ts'
 import { liveAcls, noZnode } from '../../znodes/live/znode.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
+import { compileMatcher } from '../../znodes/value-matcher.ts'
 import { ownerFindings } from './change/owners.ts'
 import {
   type ChangeOptions,
@@ -40,8 +42,8 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
 
   const [root] = await readStats(connection, [path])
   if (root!.state === 'missing' && planning.resumed === undefined) throw noZnode(path)
-  const outdated = otherVersionRefusal(root!, options.ifVersion)
-  if (outdated !== undefined) return prepare(planning, { refused: outdated })
+  const versionRefusal = otherVersionRefusal(root!, options.ifVersion)
+  if (versionRefusal !== undefined) return prepare(planning, { refused: versionRefusal })
   const children = root!.stat?.numChildren ?? 0
   if (!recursive && children > 0) {
     const why = `${path} has ${children} ${children === 1 ? 'child' : 'children'}. Pass --recursive to delete the subtree`
@@ -81,11 +83,11 @@ async function planDeletes(
 
   const stream = matches === undefined ? znodes : withValues(connection, znodes)
   for await (const batch of batchesOf(stream, ({ data }) => data?.length ?? 0)) {
-    const matched = matches?.(batch.map(valueText), (index) => batch[index]!.path)
+    const valueMatches = matches?.(batch.map(valueText), (index) => batch[index]!.path)
     for (const [index, live] of batch.entries()) {
       observe(live)
-      const hasValue = matched === undefined || (matched[index] && live.data !== null)
-      if (!hasValue || !isSelected(live)) await planner.keep(live)
+      const matchesValue = valueMatches === undefined || (valueMatches[index] && live.data !== null)
+      if (!matchesValue || !isSelected(live)) await planner.keep(live)
       else if (await access.allows('read', live.path, live.acl)) await planner.remove(live)
       else record(planner.observed.unreadable, live.path)
     }

@@ -6,13 +6,11 @@ import {
   isEphemeral,
   isFound,
   type LiveZnode,
-  record,
   sameData,
-  tally,
-  tallyText,
 } from '../../change/znodes/model.ts'
 import { readZnode, withValues } from '../../change/znodes/read.ts'
-import { counterOf, sequenceOf } from '../../change/znodes/sequence.ts'
+import { counterOf, NO_SEQUENCE, sequenceOf } from '../../change/znodes/sequence.ts'
+import { record, tally, tallyText } from '../../change/znodes/tally.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -28,7 +26,7 @@ import { mergeByPath, type ZnodeRecord } from '../../znodes/stream/record.ts'
 import { ownerFindings } from './change/owners.ts'
 import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
-import { valueDiff } from './change/value-diff.ts'
+import { type ValueDiff, valueDiff } from './change/value-diff.ts'
 import { EXACT_COPY } from './import.ts'
 
 export interface RestoreOptions extends ChangeOptions {
@@ -47,71 +45,87 @@ export async function rethrowSourceError(error: unknown, from: string | undefine
 
 export async function planRestore(connection: Connection, options: RestoreOptions): Promise<PreparedZnodes> {
   const { path, tree, prune, showSecrets = false } = options
-  const real = connection.real(path)
-  requireFound(tree, real, await tree.stat(real))
+  const realPath = connection.real(path)
+  requireFound(tree, realPath, await tree.stat(realPath))
   const zxid = tree.zxid === null ? null : hex64(tree.zxid)
-  const parents = (parent: string) => storedParent(tree, connection.real(parent))
-  const planning = await openPlanContext(connection, { kind: 'znode restore', path, key: zxid, parents }, options)
+  const parentContentOf = (parent: string) => storedParent(tree, connection.real(parent))
+  const planning = await openPlanContext(
+    connection,
+    { kind: 'znode restore', path, key: zxid, parents: parentContentOf },
+    options,
+  )
 
   // The first run was checked, and its own writes have changed the live stats since.
-  const outdated = planning.resumed === undefined ? await outdatedReason(connection, options) : undefined
-  const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options, outdated)
+  const whyOutdated = planning.resumed === undefined ? await outdatedReason(connection, options) : undefined
+  const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options, whyOutdated)
   if (refused !== undefined) return prepare(planning, { refused, findings: tree.findings })
 
-  await planAncestors(planning, parents)
+  await planAncestors(planning, parentContentOf)
   const restore = new SubtreeRestore(planning, options)
   await restore.plan()
   await planning.planner.finish()
 
-  const { newer, sessions, changedValue } = restore
-  const writes = Object.values(planning.edits.phases).reduce((sum, { count }) => sum + count, 0)
-  const onlyWrite = writes === 1 && planning.edits.phases.set.count === 1 ? changedValue : undefined
-  const kept = `--prune keeps ${tallyText(sessions, 'ephemeral znode')} of running sessions`
+  const { newerZnodes, keptEphemerals, changedValue } = restore
+  const keptMessage = `--prune keeps ${tallyText(keptEphemerals, 'ephemeral znode')} of running sessions`
   const time = tree.timeMs === null ? '' : ` (${isoTime(tree.timeMs)})`
   return prepare(planning, {
     base: { zxid, prune },
-    diff:
-      onlyWrite &&
-      valueDiff(connection.real(onlyWrite.live.path), onlyWrite.live.data ?? null, onlyWrite.data, showSecrets),
+    diff: singleValueDiff(planning, changedValue, showSecrets),
     findings: [
       ...tree.findings,
-      ...tallyWarning('znode.kept', sessions, kept),
+      ...tallyWarning('znode.kept', keptEphemerals, keptMessage),
       ...(planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)),
     ],
     notes: [
-      `${real} is restored to its state ${zxid === null ? 'in the snapshot' : `after ${zxid}`}${time}.`,
-      newer.count > 0 && `This keeps ${tallyText(newer)}, created since. Pass --prune to delete such znodes.`,
-      real === '/' && `${connection.systemPath} is left out.`,
+      `${realPath} is restored to its state ${zxid === null ? 'in the snapshot' : `after ${zxid}`}${time}.`,
+      newerZnodes.count > 0 &&
+        `This keeps ${tallyText(newerZnodes)}, created since. Pass --prune to delete such znodes.`,
+      realPath === '/' && `${connection.systemPath} is left out.`,
     ],
   })
 }
 
-async function planAncestors(planning: PlanContext, parents: (path: string) => Promise<Content>): Promise<void> {
+/** The plan shows the old and the new value only if that value is all that the restore writes. */
+function singleValueDiff(
+  { connection, edits }: PlanContext,
+  changedValue: SubtreeRestore['changedValue'],
+  showSecrets: boolean,
+): ValueDiff | undefined {
+  const writes = Object.values(edits.phases).reduce((sum, { count }) => sum + count, 0)
+  if (changedValue === undefined || writes !== 1 || edits.phases.set.count !== 1) return undefined
+  const { live, data } = changedValue
+  return valueDiff(connection.real(live.path), live.data ?? null, data, showSecrets)
+}
+
+async function planAncestors(
+  planning: PlanContext,
+  parentContentOf: (path: string) => Promise<Content>,
+): Promise<void> {
   const { connection, planner, earlier } = planning
   const { path } = planning.data
 
   // An interrupted run may have left the ancestors that it created without their counters and final ACLs.
   for (const ancestor of earlier.ancestors) {
     const live = await readZnode(connection, ancestor)
-    const content = await parents(ancestor)
+    const content = await parentContentOf(ancestor)
     if (live.state === 'missing') break
     if (isFound(live) && earlier.isProvisional(live)) await planner.update(live, content)
     else await planner.keep(live, content)
   }
 
   // The sequence counter of a sequential znode is on its parent, outside the restored subtree.
-  if (sequenceOf(path) >= 0 && !earlier.ancestors.includes(parentPath(path))) {
+  if (sequenceOf(path) !== NO_SEQUENCE && !earlier.ancestors.includes(parentPath(path))) {
     const live = await readZnode(connection, parentPath(path))
-    if (isFound(live)) await planner.keep(live, await parents(live.path))
+    if (isFound(live)) await planner.keep(live, await parentContentOf(live.path))
   }
 }
 
 /** Pairs the stored znodes with the live ones, and plans the write that each needs. */
 class SubtreeRestore {
   /** The znodes that were created since, and are kept without --prune. */
-  readonly newer = tally<string>()
+  readonly newerZnodes = tally<string>()
   /** The ephemeral znodes that --prune keeps. */
-  readonly sessions = tally<string>()
+  readonly keptEphemerals = tally<string>()
   /** The first value that is overwritten. */
   changedValue: { readonly live: FoundZnode; readonly data: Uint8Array | null } | undefined
 
@@ -127,13 +141,16 @@ class SubtreeRestore {
   async plan(): Promise<void> {
     const { connection, planner, observed } = this.planning
     const { tree, path } = this.options
-    const current = withValues(connection, walkSubtree(connection, path))
-    for await (const [wanted, live] of mergeByPath(offlineRecords(tree, connection.real(path), path), current)) {
+    const liveZnodes = withValues(connection, walkSubtree(connection, path))
+    for await (const [storedZnode, live] of mergeByPath(
+      offlineRecords(tree, connection.real(path), path),
+      liveZnodes,
+    )) {
       this.planning.tick()
-      if (this.isAlreadyRestored((wanted ?? live).path)) continue
-      if (wanted === undefined) await this.planExtra(live)
-      else if (wanted.type !== 'ephemeral') await this.planStored(wanted, live)
-      else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, wanted.path)
+      if (this.isAlreadyRestored((storedZnode ?? live).path)) continue
+      if (storedZnode === undefined) await this.planExtra(live)
+      else if (storedZnode.type !== 'ephemeral') await this.planStored(storedZnode, live)
+      else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, storedZnode.path)
       else if (isFound(live) && isEphemeral(live)) await planner.keep(live)
       else await this.planExtra(live)
     }
@@ -149,17 +166,17 @@ class SubtreeRestore {
     const { planner, observed } = this.planning
     if (live.state === 'missing') return planner.keep(live)
     const ephemeral = isFound(live) && isEphemeral(live)
-    if (!this.options.prune) record(this.newer, live.path)
-    else if (ephemeral) record(this.sessions, live.path)
+    if (!this.options.prune) record(this.newerZnodes, live.path)
+    else if (ephemeral) record(this.keptEphemerals, live.path)
     else if (!isFound(live) || live.unreadable) record(observed.unreadable, live.path)
     else return planner.remove(live)
     return planner.keep(live)
   }
 
-  private async planStored(wanted: ZnodeRecord, live: LiveZnode | undefined): Promise<void> {
+  private async planStored(storedZnode: ZnodeRecord, live: LiveZnode | undefined): Promise<void> {
     const { planner, observed, earlier } = this.planning
-    const content = contentOf(this.options.tree, wanted)
-    if (live === undefined || live.state === 'missing') return planner.create(wanted.path, content)
+    const content = contentOf(this.options.tree, storedZnode)
+    if (live === undefined || live.state === 'missing') return planner.create(storedZnode.path, content)
     if (!isFound(live) || live.unreadable) {
       if (earlier.hasRestrictiveAcl(live.path)) this.restrictedPath = live.path
       else record(observed.unreadable, live.path)
@@ -174,8 +191,8 @@ class SubtreeRestore {
 }
 
 /** Restoring from an inconsistent or incomplete tree would write wrong data, and --prune would delete valid znodes. */
-function unverifiedRefusal({ tree, accept }: RestoreOptions, outdated: string | undefined): Refusal | undefined {
-  const cause = tree.findings.find(({ severity }) => severity === 'error')?.message ?? outdated
+function unverifiedRefusal({ tree, accept }: RestoreOptions, whyOutdated: string | undefined): Refusal | undefined {
+  const cause = tree.findings.find(({ severity }) => severity === 'error')?.message ?? whyOutdated
   if (cause === undefined || accept.includes('not-proved')) return undefined
   return refusal('not-proved', `${cause}. Pass --accept not-proved to restore from this tree anyway`)
 }

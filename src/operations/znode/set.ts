@@ -1,6 +1,7 @@
 import type { Connection } from '../../change/znodes/connection.ts'
-import { type FoundZnode, isFound, type LiveZnode, record } from '../../change/znodes/model.ts'
+import { type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { readZnode } from '../../change/znodes/read.ts'
+import { record } from '../../change/znodes/tally.ts'
 import { dataHash } from '../../change/znodes/undo-file.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { warn } from '../../support/warn.ts'
@@ -26,25 +27,25 @@ export interface SetOptions extends ChangeOptions {
 
 export async function planSet(connection: Connection, options: SetOptions): Promise<PreparedZnodes> {
   const { path, ifVersion, showSecrets } = options
-  const real = connection.real(path)
+  const realPath = connection.real(path)
   // The write is conditional on the version read here, however long the editor stays open.
   const live = await readZnode(connection, path)
   if (live.state === 'missing') return planMissing(connection, options)
 
-  const outdated = otherVersionRefusal(live, ifVersion)
-  const system = systemRefusal(connection, path)
-  const isRefused = system !== undefined || outdated !== undefined
-  const data = isRefused ? options.data : await newValue(live, real, options)
+  const versionRefusal = otherVersionRefusal(live, ifVersion)
+  const pathRefusal = systemRefusal(connection, path)
+  const isRefused = pathRefusal !== undefined || versionRefusal !== undefined
+  const data = isRefused ? options.data : await newValue(live, realPath, options)
 
   const planning = await openPlanContext(connection, { kind: 'znode set', path, key: dataHash(data ?? null) }, options)
-  if (system !== undefined) return prepare(planning, { refused: system })
+  if (pathRefusal !== undefined) return prepare(planning, { refused: pathRefusal })
   if (!isFound(live) || live.data === undefined) {
     record(planning.planner.observed.unreadable, path)
     return prepare(planning)
   }
   const isAlreadyWritten = planning.resumed !== undefined && dataHash(live.data) === dataHash(data ?? null)
-  if (outdated && !isAlreadyWritten) {
-    return prepare(planning, { refused: outdated })
+  if (versionRefusal && !isAlreadyWritten) {
+    return prepare(planning, { refused: versionRefusal })
   }
 
   await planning.planner.update(live, { data })
@@ -52,7 +53,7 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
   if (options.isFromFile) warnIfErased(live, data)
   return prepare(planning, {
     detail: `, replacing version ${live.stat.version}`,
-    diff: valueDiff(real, live.data, data!, showSecrets),
+    diff: valueDiff(realPath, live.data, data!, showSecrets),
   })
 }
 

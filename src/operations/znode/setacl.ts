@@ -6,18 +6,11 @@ import { DELETED, RECREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { earlierRuns } from '../../change/znodes/earlier.ts'
 import { createEditList, type EditList } from '../../change/znodes/edits.ts'
-import {
-  type Acl,
-  type Conflict,
-  type FoundZnode,
-  isFound,
-  type LiveZnode,
-  record,
-  recordAll,
-} from '../../change/znodes/model.ts'
+import { type Acl, type Conflict, type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { createPlanner } from '../../change/znodes/planner.ts'
 import { readStats } from '../../change/znodes/read.ts'
 import type { ZnodeJournal } from '../../change/znodes/records.ts'
+import { record, recordAll } from '../../change/znodes/tally.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
@@ -36,12 +29,14 @@ export interface SetAclOptions extends ChangeOptions {
 
 const EMPTY = 'the ACL would be empty'
 
+const isAclEdit = (request: AclRequest): request is AclEdit => 'add' in request
+
 export async function planSetAcl(connection: Connection, options: SetAclOptions): Promise<PreparedZnodes> {
   const { path, request, recursive } = options
   const key = { ...request, recursive }
   const planning = await openPlanContext(connection, { kind: 'znode setacl', path, key }, options)
   const { access } = planning
-  const isEdit = 'add' in request
+  const isEdit = isAclEdit(request)
   const entries = isEdit ? request.add.map(({ scheme, id, perms = PERM.all }) => ({ perms, scheme, id })) : request.acl
   const summary = aclSummary(entries)
 
@@ -54,9 +49,9 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
     return prepare(planning, { refused: lockoutRefusal(access, `the ACL ${summary}`) })
   }
 
-  const unseen = new Set(isEdit ? request.remove.map(identityText) : [])
-  const mayLockOut = (await planAcls(planning, request, recursive, unseen)) || deniesCaller
-  for (const identity of unseen) warn(`no ACL that was read has the identity ${identity}.`)
+  const unseenIdentities = new Set(isEdit ? request.remove.map(identityText) : [])
+  const mayLockOut = (await planAcls(planning, { request, recursive }, unseenIdentities)) || deniesCaller
+  for (const identity of unseenIdentities) warn(`no ACL that was read has the identity ${identity}.`)
 
   const assumesSha1 = options.digestAlgorithm === undefined && entries.some(({ scheme }) => scheme === 'digest')
   return prepare(planning, {
@@ -83,12 +78,12 @@ async function checkServerAccepts(access: Access, root: FoundZnode, entries: rea
 /** Clients may delete descendants during the change. The second pass of an edit covers those that they recreate. */
 function isHarmless(conflict: Conflict, { path, request }: SetAclOptions): boolean {
   if (conflict.path === path) return false
-  return conflict.reason === DELETED || ('add' in request && conflict.reason === RECREATED)
+  return conflict.reason === DELETED || (isAclEdit(request) && conflict.reason === RECREATED)
 }
 
 function scopeNotes(connection: Connection, root: LiveZnode, { path, request, recursive }: SetAclOptions): Notes {
   if (!recursive) return [root.acl !== undefined && `The current ACL is ${aclSummary(root.acl)}.`]
-  const isEdit = 'add' in request
+  const isEdit = isAclEdit(request)
   return [
     !isEdit && 'Whole ACLs are replaced. To change one identity, pass --add, --remove or --replace.',
     isEdit && 'A second pass edits the znodes that clients create or change in the meantime.',
@@ -110,13 +105,15 @@ function lockoutRefusal(access: Access, subject: string): Refusal {
   return refusal('lockout', why)
 }
 
-/** Returns whether the caller may be locked out. An empty ACL, or a lockout that is not accepted, is a conflict. */
+/**
+ * Returns whether the caller may be locked out. An empty ACL, or a lockout that is not accepted, is a conflict.
+ * Each identity that occurs in an ACL is removed from `unseenIdentities`.
+ */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: An asynchronous helper would add an await for every znode.
 async function planAcls(
   planning: PlanContext,
-  request: AclRequest,
-  recursive: boolean,
-  unseen?: Set<string>,
+  { request, recursive }: Pick<SetAclOptions, 'request' | 'recursive'>,
+  unseenIdentities?: Set<string>,
 ): Promise<boolean> {
   const { connection, planner, access, earlier, data, accept } = planning
   const { conflicts, denied, unreadable } = planner.observed
@@ -133,13 +130,13 @@ async function planAcls(
       await planner.keep(live)
       continue
     }
-    for (const entry of live.acl) unseen?.delete(identityText(entry))
+    for (const entry of live.acl) unseenIdentities?.delete(identityText(entry))
 
     const acl = newAcl(live.acl, request)
     // A masked hash may or may not be the named one, so an ACL that seems unchanged proves nothing.
-    const isUnknown = isMasked(live.acl.filter((entry) => names.has(identityText(entry))))
-    const isLockout = 'add' in request && locksOut(access, live.acl, acl)
-    if ((isUnknown || isLockout) && !(await access.allows('admin', path, live.acl))) {
+    const isNamedHashMasked = isMasked(live.acl.filter((entry) => names.has(identityText(entry))))
+    const isLockout = isAclEdit(request) && locksOut(access, live.acl, acl)
+    if ((isNamedHashMasked || isLockout) && !(await access.allows('admin', path, live.acl))) {
       record(denied, { path, reason: denialText('admin', path, live.acl) })
     } else if (acl.length === 0) {
       record(conflicts, { path, reason: EMPTY })
@@ -170,15 +167,15 @@ function newAcl(current: readonly Acl[], request: AclRequest): readonly Acl[] {
 }
 
 /** Plans the edit again after its writes. What would have refused the plan is now a conflict. */
-async function planSecondPass(first: PlanContext, edit: AclEdit, journalFile: string): Promise<EditList> {
-  const { connection, access, observed } = first
+async function planSecondPass(firstPass: PlanContext, edit: AclEdit, journalFile: string): Promise<EditList> {
+  const { connection, access, observed } = firstPass
   const edits = createEditList()
-  const planner = createPlanner(connection, access, edits, first)
+  const planner = createPlanner(connection, access, edits, firstPass)
   const earlier = await earlierRuns((await readJournal(journalFile)) as ZnodeJournal, access, connection.signal)
-  await planAcls({ ...first, planner, earlier }, edit, true)
+  await planAcls({ ...firstPass, planner, earlier }, { request: edit, recursive: true })
   await planner.finish()
   const { conflicts, denied, unreadable } = planner.observed
-  for (const found of [conflicts, denied]) recordAll(observed.conflicts, found, (conflict) => conflict)
+  for (const problems of [conflicts, denied]) recordAll(observed.conflicts, problems, (conflict) => conflict)
   recordAll(observed.conflicts, unreadable, (path) => ({ path, reason: 'permission denied' }))
   return edits
 }

@@ -2,7 +2,7 @@
 import { lazyStat } from '../../formats/wire/multi-stat.ts'
 import type { LazyStat, ReadOp, ReadResult } from '../../net/client/session.ts'
 import { type ErrorCode, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
-import type { Absent } from '../source.ts'
+import { type Absent, isAbsent } from '../source.ts'
 import type { TreeReads } from './reads.ts'
 
 /** The maximum number of operations in one multiRead. Larger batches are no faster. */
@@ -11,6 +11,7 @@ export const BATCH_OPS = 500
 export const BATCH_BYTES = 512 << 10
 /** The sampling interval for the value sizes that are checked before a batch is requested. */
 const SAMPLE_EVERY = 100
+const MIN_SAMPLED_PATHS = 3
 /** How far each sample moves within its interval. It is coprime to the interval, so every position gets its turn. */
 const SAMPLE_SHIFT = 7
 /** At or above this size, a separate request costs less than transferring the value. */
@@ -37,10 +38,13 @@ export function absentFor(error: unknown): Absent {
   throw error
 }
 
+/** The extra byte avoids a division by zero for empty values. */
+const valuesPerReply = (valueBytes: number): number => Math.floor(BATCH_BYTES / (valueBytes + 1))
+
 export function batchReader(session: TreeReads): BatchReader {
   /** The mean size of recently read values. It accounts for scattered large values, which sampling misses. */
   let recentBytes = 0
-  let offset = 0
+  let sampleOffset = 0
 
   const multiRead = async <T>(
     type: ReadOp['type'],
@@ -52,12 +56,12 @@ export function batchReader(session: TreeReads): BatchReader {
     (await session.exists(path).catch(ignoreCodes('server.no-node', 'server.no-auth')))?.[field] ?? 0
 
   /** The largest of the sampled value sizes. The sample positions vary, so that periodic patterns are detected. */
-  const sample = async (paths: readonly string[]): Promise<number> => {
+  const sampleValueBytes = async (paths: readonly string[]): Promise<number> => {
     const step = Math.min(SAMPLE_EVERY, paths.length)
     const sizes: Promise<number>[] = []
     for (let from = 0; from < paths.length; from += step) {
-      offset += SAMPLE_SHIFT
-      const path = paths[from + (offset % Math.min(step, paths.length - from))]!
+      sampleOffset += SAMPLE_SHIFT
+      const path = paths[from + (sampleOffset % Math.min(step, paths.length - from))]!
       sizes.push(statField(path, 'dataLength'))
     }
     return Math.max(...(await Promise.all(sizes)))
@@ -69,10 +73,10 @@ export function batchReader(session: TreeReads): BatchReader {
     return childCounts.some((count) => count >= MANY_CHILDREN) ? 0 : LARGE_VALUE_BYTES
   }
 
-  const values = (paths: readonly string[], size: number) =>
-    read(
+  const values = (paths: readonly string[], batchSize: number) =>
+    readInBatches(
       paths,
-      size,
+      batchSize,
       (part) => multiRead('getData', part, (result) => ('data' in result ? result.data : codeOf(result))),
       session.get,
     )
@@ -80,19 +84,20 @@ export function batchReader(session: TreeReads): BatchReader {
   return {
     // In a multiRead only getData returns a stat, so the values are transferred too and determine the batch size.
     async stats(paths) {
-      const sampled = paths.length > 2 ? await sample(paths) : await assumedBytes(paths)
-      const size = sampled >= LARGE_VALUE_BYTES ? 1 : Math.floor(BATCH_BYTES / (Math.max(sampled, recentBytes) + 1))
+      const sampledBytes = paths.length >= MIN_SAMPLED_PATHS ? await sampleValueBytes(paths) : await assumedBytes(paths)
+      const batchSize = sampledBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(Math.max(sampledBytes, recentBytes))
       // Unlike exists, getChildren checks the ACL on every release, as getData does.
-      const single = async (path: string) => lazyStat((await session.children(path)).stat)
-      const stats = await read(paths, size, session.multiStat, single)
+      const readOne = async (path: string) => lazyStat((await session.children(path)).stat)
+      const stats = await readInBatches(paths, batchSize, session.multiStat, readOne)
       let bytes = 0
-      for (const stat of stats) if (typeof stat !== 'string') bytes += stat.dataLength
+      for (const stat of stats) if (!isAbsent(stat)) bytes += stat.dataLength
+      // A small batch moves the mean only in proportion to its size.
       const weight = Math.min(1, paths.length / SAMPLE_EVERY)
       if (paths.length > 0) recentBytes += (bytes / paths.length - recentBytes) * weight
       return stats
     },
     children: (paths) =>
-      read(
+      readInBatches(
         paths,
         paths.length,
         (part) => multiRead('getChildren', part, (result) => ('names' in result ? result.names : codeOf(result))),
@@ -100,40 +105,44 @@ export function batchReader(session: TreeReads): BatchReader {
       ),
     values: (paths) => values(paths, paths.length),
     async valuesOfAnySize(paths) {
-      const expected = paths.length > 2 ? await sample(paths) : LARGE_VALUE_BYTES
-      return values(paths, expected >= LARGE_VALUE_BYTES ? 1 : Math.floor(BATCH_BYTES / (expected + 1)))
+      const expectedBytes = paths.length >= MIN_SAMPLED_PATHS ? await sampleValueBytes(paths) : LARGE_VALUE_BYTES
+      return values(paths, expectedBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(expectedBytes))
     },
   }
 }
 
-/** Reads in batches of at most `size` paths. */
-async function read<T extends object | null>(
+/** Reads in batches of at most `batchSize` paths. */
+async function readInBatches<T extends object | null>(
   paths: readonly string[],
-  size: number,
-  batch: (paths: readonly string[]) => Promise<readonly (T | ErrorCode)[]>,
-  single: (path: string) => Promise<T>,
+  batchSize: number,
+  readMany: (paths: readonly string[]) => Promise<readonly (T | ErrorCode)[]>,
+  readOne: (path: string) => Promise<T>,
 ): Promise<(T | Absent)[]> {
-  if (size < 2) return Promise.all(paths.map((path) => single(path).catch(absentFor)))
+  if (batchSize < 2) return Promise.all(paths.map((path) => readOne(path).catch(absentFor)))
   const readTogether = async (part: readonly string[]): Promise<(T | Absent)[]> =>
-    (await batch(part)).map((result, i) => (typeof result === 'string' ? absent(result, part[i]!) : result))
-  const parts = split(paths, size)
+    (await readMany(part)).map((result, i) => (isErrorCode(result) ? absentForCode(result, part[i]!) : result))
+  const parts = split(paths, batchSize)
   return parts.length === 1 ? readTogether(paths) : (await Promise.all(parts.map(readTogether))).flat()
 }
 
+const isErrorCode = (result: object | null | ErrorCode): result is ErrorCode => typeof result === 'string'
+
 const codeOf = (result: ReadResult): ErrorCode => (result.type === 'error' ? result.code : 'server.answer')
 
-const absent = (code: ErrorCode, path: string): Absent =>
+const absentForCode = (code: ErrorCode, path: string): Absent =>
   absentFor(new ZkopsError(code, `cannot read ${path}: the server answered with ${code}`))
 
-function split(paths: readonly string[], size: number): readonly (readonly string[])[] {
+function split(paths: readonly string[], batchSize: number): readonly (readonly string[])[] {
   const parts: (readonly string[])[] = []
   let from = 0
   let chars = 0
   for (let i = 0; i < paths.length; i++) {
     chars += paths[i]!.length
-    if (i + 1 - from < size && chars < REQUEST_CHARS && i + 1 < paths.length) continue
-    parts.push(paths.slice(from, i + 1))
-    from = i + 1
+    const end = i + 1
+    const hasRoom = end - from < batchSize && chars < REQUEST_CHARS
+    if (hasRoom && end < paths.length) continue
+    parts.push(paths.slice(from, end))
+    from = end
     chars = 0
   }
   return parts

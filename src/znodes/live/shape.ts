@@ -6,6 +6,7 @@ import { baseName, childPath } from '../../support/znode-path.ts'
 import {
   type Absent,
   childCreateCount,
+  isAbsent,
   type PathValue,
   type Skip,
   type TreeShape,
@@ -46,19 +47,29 @@ export async function liveShape(parts: ShapeParts, start: string, skip: Skip): P
   const { limiter, unknownAcl, onZnode } = parts
   const paths: string[] = []
   const znodes: ShapeZnode[] = []
+  // The number of the first child of each znode. The root is 0, so its children begin at 1.
   const firsts = [1]
   let nextLevel: Pending[] = [{ path: start, parent: 0, isNameOnly: false }]
 
-  function add({ path, parent }: Pending, lazy: BatchStat, names: readonly string[]): void {
-    if (lazy === 'missing') return
+  function add({ path, parent }: Pending, lazyStat: BatchStat, names: readonly string[]): void {
+    if (lazyStat === 'missing') return
+    // Children arrive in the order of their parents, so the child ranges of all parents up to this one have begun.
     while (firsts.length <= parent) firsts.push(paths.length)
-    const readable = lazy === 'unreadable' ? null : lazy
-    const stat = readable === null ? null : readable?.full()
     const number = paths.length
     paths.push(path)
-    znodes.push(stat && znodeOf(path, stat, stat.dataLength, stat.numChildren, unknownAcl))
-    if (readable === undefined) return
-    onZnode({ path, stat: readable }, paths.length)
+    if (lazyStat === undefined) {
+      znodes.push(undefined)
+      return
+    }
+
+    if (lazyStat === 'unreadable') {
+      znodes.push(null)
+      onZnode({ path, stat: null }, paths.length)
+    } else {
+      const stat = lazyStat.full()
+      znodes.push(znodeOf(path, stat, stat.dataLength, stat.numChildren, unknownAcl))
+      onZnode({ path, stat: lazyStat }, paths.length)
+    }
     queueChildren(number, names)
   }
 
@@ -99,30 +110,30 @@ function shapeOf(paths: readonly string[], znodes: readonly ShapeZnode[], firsts
 
 async function readBatch(parts: WalkParts, batch: readonly Pending[]) {
   const { reader, real, limiter } = parts
-  const wanted = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => real(path))
-  await limiter.take(wanted.length)
-  const found = wanted.length === 0 ? [] : await reader.stats(wanted)
+  const pathsToRead = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => real(path))
+  await limiter.take(pathsToRead.length)
+  const replies = pathsToRead.length === 0 ? [] : await reader.stats(pathsToRead)
   let at = 0
-  const stats = batch.map(({ isNameOnly }): BatchStat => (isNameOnly ? undefined : found[at++]!))
-  const counts = stats.map((stat) => (typeof stat === 'object' ? stat.numChildren : 0))
-  return { stats, lists: await listChildren(parts, batch, counts) }
+  const stats = batch.map(({ isNameOnly }): BatchStat => (isNameOnly ? undefined : replies[at++]!))
+  const childCounts = stats.map((stat) => (stat === undefined || isAbsent(stat) ? 0 : stat.numChildren))
+  return { stats, lists: await listChildren(parts, batch, childCounts) }
 }
 
 /** The sorted names of the children, by index in the batch. */
 async function listChildren(
   { reader, real }: WalkParts,
   batch: readonly Pending[],
-  counts: readonly number[],
+  childCounts: readonly number[],
 ): Promise<ReadonlyMap<number, readonly string[]>> {
-  const parents = [...counts.keys()].filter((i) => counts[i]! > 0)
-  const wide = parents.filter((i) => counts[i]! > MAX_BATCHED_CHILDREN)
-  const groups = [parents.filter((i) => counts[i]! <= MAX_BATCHED_CHILDREN), ...wide.map((i) => [i])]
+  const parents = [...childCounts.keys()].filter((i) => childCounts[i]! > 0)
+  const wideParents = parents.filter((i) => childCounts[i]! > MAX_BATCHED_CHILDREN)
+  const groups = [parents.filter((i) => childCounts[i]! <= MAX_BATCHED_CHILDREN), ...wideParents.map((i) => [i])]
   const lists = new Map<number, readonly string[]>()
   await Promise.all(
     groups.map(async (group) => {
       const results = await reader.children(group.map((i) => real(batch[i]!.path)))
       for (const [at, names] of results.entries()) {
-        if (typeof names !== 'string') lists.set(group[at]!, names.toSorted())
+        if (!isAbsent(names)) lists.set(group[at]!, names.toSorted())
       }
     }),
   )

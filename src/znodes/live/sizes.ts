@@ -6,10 +6,10 @@ import type { SubtreeSizes } from '../source.ts'
 import type { VisitedZnode } from './sorted-walk.ts'
 
 const PAGE_BITS = 12
-const PAGE = 1 << PAGE_BITS
-const SLOT = PAGE - 1
+const PAGE_ZNODES = 1 << PAGE_BITS
+const SLOT_MASK = PAGE_ZNODES - 1
 
-/** The columns of PAGE znodes in the order of the walk. Pages are never copied as the tree grows. */
+/** The columns of PAGE_ZNODES znodes in the order of the walk. Pages are never copied as the tree grows. */
 interface Page {
   readonly parents: Uint32Array
   readonly bytes: Uint32Array
@@ -24,11 +24,17 @@ export async function liveSizes(
 ): Promise<SubtreeSizes | 'missing'> {
   const { pages, count } = await collect(walk)
   if (count === 0) return 'missing'
-  const { order, firsts, parents } = byLevel(count, (index) => pages[index >> PAGE_BITS]!.parents[index & SLOT]!)
-  const dataBytes = (number: number): number => pages[order[number]! >> PAGE_BITS]!.bytes[order[number]! & SLOT]!
+  // An index is a position in the walk. A number is a position in the level order that SubtreeSizes uses.
+  const pageOf = (index: number): Page => pages[index >> PAGE_BITS]!
+  const { order, firsts, parents } = byLevel(count, (index) => pageOf(index).parents[index & SLOT_MASK]!)
+  const dataBytes = (number: number): number => {
+    const index = order[number]!
+    return pageOf(index).bytes[index & SLOT_MASK]!
+  }
   const name = (number: number): string => {
-    const { names, ends } = pages[order[number]! >> PAGE_BITS]!
-    const slot = order[number]! & SLOT
+    const index = order[number]!
+    const { names, ends } = pageOf(index)
+    const slot = index & SLOT_MASK
     return names.slice(slot === 0 ? 0 : ends[slot - 1], ends[slot])
   }
   const path = (number: number): string => {
@@ -46,29 +52,29 @@ async function collect(
   const pages: Page[] = []
   let names: string[] = []
   let count = 0
-  let end = 0
+  let nameEnd = 0
   const finishPage = (): void => {
     if (pages.length > 0) pages[pages.length - 1]!.names = names.join('')
     names = []
-    end = 0
+    nameEnd = 0
   }
   const add = ({ name, parent, stat }: VisitedZnode): void => {
-    const slot = count++ & SLOT
+    const slot = count++ & SLOT_MASK
     if (slot === 0) {
       finishPage()
       pages.push({
-        parents: new Uint32Array(PAGE),
-        bytes: new Uint32Array(PAGE),
-        ends: new Uint32Array(PAGE),
+        parents: new Uint32Array(PAGE_ZNODES),
+        bytes: new Uint32Array(PAGE_ZNODES),
+        ends: new Uint32Array(PAGE_ZNODES),
         names: '',
       })
     }
     const page = pages[pages.length - 1]!
     names.push(name)
-    end += name.length
+    nameEnd += name.length
     page.parents[slot] = parent?.index ?? 0
     page.bytes[slot] = stat?.dataLength ?? 0
-    page.ends[slot] = end
+    page.ends[slot] = nameEnd
   }
   for await (const batch of walk) batch.forEach(add)
   finishPage()
@@ -77,12 +83,15 @@ async function collect(
 
 /** Numbers the znodes level by level. `order` maps a number to the index in the walk. */
 function byLevel(count: number, parentOf: (index: number) => number) {
+  // Links the children of each znode into a list. The root is nobody's child, so its index 0 ends a list.
   const firstChild = new Uint32Array(count)
   const nextSibling = new Uint32Array(count)
   for (let index = count - 1; index > 0; index--) {
     nextSibling[index] = firstChild[parentOf(index)]!
     firstChild[parentOf(index)] = index
   }
+
+  // A breadth-first traversal, with `order` as its queue.
   const order = new Uint32Array(count)
   const parents = new Uint32Array(count)
   const firsts = new Uint32Array(count + 1).fill(count)

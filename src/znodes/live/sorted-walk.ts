@@ -6,12 +6,15 @@
  * smaller path. Memory therefore depends on the longest child list and not on the size of the tree, and a consumer that
  * stops early has caused few requests.
  */
+
 import type { LazyStat } from '../../net/client/session.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { baseName } from '../../support/znode-path.ts'
+import { isAbsent } from '../source.ts'
 import { BATCH_OPS, type BatchReader } from './batches.ts'
 
 const IN_FLIGHT = 4
+const PACED_IN_FLIGHT = 2
 const FIRST_BATCH = 16
 /** The maximum number of children that one batch may list, unless a single parent has more. */
 const LISTED_PER_BATCH = 2000
@@ -57,11 +60,12 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
   const buffered: VisitedZnode[] = []
   const inFlight: { readonly path: string; readonly outcome: Promise<Outcome> }[] = []
   // Waiting for the limiter delays delivery, so a paced walk starts fewer batches ahead.
-  const window = limiter.batchSize === Number.POSITIVE_INFINITY ? IN_FLIGHT : 2
-  let count = 0
+  const maxInFlight = limiter.batchSize === Number.POSITIVE_INFINITY ? IN_FLIGHT : PACED_IN_FLIGHT
+  let deliveredCount = 0
   await limiter.take()
   const root = { path: start, name: baseName(start), parent: null }
-  for (let outcome = await readZnodes(parts, [root]); ; outcome = await inFlight.shift()!.outcome) {
+  let outcome = await readZnodes(parts, [root])
+  for (;;) {
     merge(tasks, outcome.tasks)
     merge(buffered, outcome.visited)
 
@@ -69,24 +73,26 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
     const ready: VisitedZnode[] = []
     while (buffered.length > 0 && (bound === undefined || buffered[buffered.length - 1]!.path < bound)) {
       const visited = buffered.pop()!
-      visited.index = count++
+      visited.index = deliveredCount++
       ready.push(visited)
     }
     if (ready.length > 0) yield ready
     if (bound === undefined) return
 
+    // No task beyond this path is started. It is undefined until LOOKAHEAD znodes are waiting for delivery.
     const horizon = buffered.at(-LOOKAHEAD)?.path
-    // Batches grow with the work done, so a search that ends early has not read much more than it needed.
-    const size = Math.min(FIRST_BATCH + (count >> 1), BATCH_OPS, limiter.batchSize)
-    while (inFlight.length < window && isDue(tasks, horizon)) {
+    // Batches grow by half of the work done, so a search that ends early has not read much more than it needed.
+    const size = Math.min(FIRST_BATCH + Math.floor(deliveredCount / 2), BATCH_OPS, limiter.batchSize)
+    while (inFlight.length < maxInFlight && isDue(tasks, horizon)) {
       const { path } = tasks.at(-1)!
       const batch = takeBatch(tasks, size, horizon)
       await limiter.take(batch.reads.length)
-      const outcome = run(parts, batch)
+      const pendingOutcome = runBatch(parts, batch)
       // An error is thrown when its batch is awaited, or ignored if the consumer has stopped.
-      outcome.catch(() => {})
-      inFlight.push({ path, outcome })
+      pendingOutcome.catch(() => {})
+      inFlight.push({ path, outcome: pendingOutcome })
     }
+    outcome = await inFlight.shift()!.outcome
   }
 }
 
@@ -115,17 +121,17 @@ function isDue(tasks: readonly Task[], horizon: string | undefined): boolean {
 function takeBatch(tasks: Task[], size: number, horizon: string | undefined): Batch {
   const reads: PendingRead[] = []
   const listings: Task[] = []
-  let listed = 0
+  let listedChildren = 0
   while (reads.length + listings.length < size && isDue(tasks, horizon)) {
-    const { parent, names: stored, from } = tasks.at(-1)!
-    if (stored === null) {
-      listed += parent.stat!.numChildren
-      if (listed > LISTED_PER_BATCH && listings.length > 0) break
+    const { parent, names: storedNames, from } = tasks.at(-1)!
+    if (storedNames === null) {
+      listedChildren += parent.stat!.numChildren
+      if (listedChildren > LISTED_PER_BATCH && listings.length > 0) break
       listings.push(tasks.pop()!)
       continue
     }
     tasks.pop()
-    const names = typeof stored === 'string' ? stored.split('/') : stored
+    const names = typeof storedNames === 'string' ? storedNames.split('/') : storedNames
     const prefix = prefixOf(parent)
     const to = Math.min(names.length, from + size - reads.length - listings.length)
     for (let i = from; i < to; i++) reads.push({ path: prefix + names[i]!, name: names[i]!, parent })
@@ -134,14 +140,14 @@ function takeBatch(tasks: Task[], size: number, horizon: string | undefined): Ba
   return { reads, listings }
 }
 
-async function run(parts: WalkParts, { reads, listings }: Batch): Promise<Outcome> {
+async function runBatch(parts: WalkParts, { reads, listings }: Batch): Promise<Outcome> {
   const [outcome, lists] = await Promise.all([
     readZnodes(parts, reads),
     parts.reader.children(listings.map(({ parent }) => parts.real(parent.path))),
   ])
   for (const [i, list] of lists.entries()) {
     // The parent was deleted or became unreadable after it was read.
-    if (typeof list === 'string' || list.length === 0) continue
+    if (isAbsent(list) || list.length === 0) continue
     const { parent } = listings[i]!
     // The list is not shared, so it is sorted in place to avoid a large copy.
     const names = (list as string[]).sort()

@@ -65,8 +65,8 @@ export function liveTree(
   const { session, real } = live
   const acls = liveAcls()
   const unknownAcl = acls.ref(null)
-  const wide = new Map<string, Finding>()
-  const unreadable = new Set<string>()
+  const wideFindings = new Map<string, Finding>()
+  const unreadablePaths = new Set<string>()
   const request = async <T>(path: string, send: (real: string) => Promise<T>): Promise<T | Absent> => {
     checkStoredPath(path)
     return send(real(path)).catch(absentFor)
@@ -75,24 +75,27 @@ export function liveTree(
   const znodeAt = (path: string, stat: ZnodeStat, aclRef = unknownAcl): Znode =>
     znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
   const stat: TreeSource['stat'] = async (path, { acl } = {}) => {
-    // Some releases that deny getACL still allow exists.
-    const read = acl ? await request(path, session.acl) : 'unreadable'
-    if (read !== 'unreadable') return read === 'missing' ? read : znodeAt(path, read.stat, acls.ref(read.acl))
-    const found = (await request(path, session.exists)) ?? 'missing'
-    return isAbsent(found) ? found : znodeAt(path, found)
+    if (acl) {
+      const reply = await request(path, session.acl)
+      if (reply === 'missing') return reply
+      if (reply !== 'unreadable') return znodeAt(path, reply.stat, acls.ref(reply.acl))
+      // Some releases that deny getACL still allow exists.
+    }
+    const result = (await request(path, session.exists)) ?? 'missing'
+    return isAbsent(result) ? result : znodeAt(path, result)
   }
 
   const aclRef = async (path: string): Promise<bigint> => {
-    const read = await request(path, session.acl)
-    return isAbsent(read) ? unknownAcl : acls.ref(read.acl)
+    const reply = await request(path, session.acl)
+    return isAbsent(reply) ? unknownAcl : acls.ref(reply.acl)
   }
 
   /** The paths of the children, in parts whose names are joined because one string takes far less memory than many. */
   const childPaths = async (path: string): Promise<Iterable<string>> => {
     await limiter.take()
-    const listed = requireFound(source, path, await request(path, session.children))
-    recordFindings({ path, stat: listed.stat })
-    const names = sortedByBytes(listed.names)
+    const listing = requireFound(source, path, await request(path, session.children))
+    recordFindings({ path, stat: listing.stat })
+    const names = sortedByBytes(listing.names)
     const parts: string[] = []
     for (let from = 0; from < names.length; from += JOINED_NAMES) {
       parts.push(names.slice(from, from + JOINED_NAMES).join('/'))
@@ -102,9 +105,9 @@ export function liveTree(
 
   const reader = batchReader(session)
   const recordFindings = ({ path, stat }: { path: string; stat: Pick<ZnodeStat, 'numChildren'> | null }): void => {
-    if (stat === null) unreadable.add(path)
+    if (stat === null) unreadablePaths.add(path)
     const finding = stat === null ? undefined : wideFinding(path, stat.numChildren)
-    if (finding !== undefined) wide.set(path, finding)
+    if (finding !== undefined) wideFindings.set(path, finding)
   }
 
   async function* walkSorted(start: string): AsyncGenerator<readonly VisitedZnode[]> {
@@ -132,13 +135,13 @@ export function liveTree(
       return [
         ...live.findings,
         ...(session.readOnly ? [readOnlyFinding()] : []),
-        ...wide.values(),
-        ...notReadable([...unreadable]),
+        ...wideFindings.values(),
+        ...notReadable([...unreadablePaths]),
       ]
     },
     acls,
     stat,
-    children: (path) => request(path, async (at) => sortedByBytes((await session.children(at)).names)),
+    children: (path) => request(path, async (realPath) => sortedByBytes((await session.children(realPath)).names)),
     data: (path) => request(path, session.get),
     values: (paths) => liveValues({ reader, real, limiter }, paths),
     async shape(start, skip) {
@@ -151,12 +154,12 @@ export function liveTree(
       return liveShape({ reader, real, limiter, unknownAcl, onZnode }, start, skip).finally(() => progress.finish())
     },
     async *list(parent, options) {
-      const read = async (path: string): Promise<Znode | Absent> => {
+      const readChild = async (path: string): Promise<Znode | Absent> => {
         await limiter.take()
         return stat(path, options)
       }
-      for await (const [path, znode] of pipelined(await childPaths(parent), read)) {
-        if (znode === 'unreadable') unreadable.add(path)
+      for await (const [path, znode] of pipelined(await childPaths(parent), readChild)) {
+        if (znode === 'unreadable') unreadablePaths.add(path)
         else if (znode !== 'missing') yield znode
       }
     },

@@ -41,39 +41,64 @@ const SMALL_BYTES = 32 << 20
 /** Throws `usage` and `input.*` for unusable credentials. A member that cannot be read is part of the result. */
 export async function compareMembers(
   members: readonly ObservedMember[],
-  { target, depth, joiners = [], auth, signal }: CompareOptions,
+  request: CompareOptions,
 ): Promise<MemberComparison> {
+  const { target, depth, auth, signal } = request
+  const evidence = await sampleMembers(members, request)
+  const sampled = judgeData(evidence)
+  const scope = scopeToRead(members, evidence, depth)
+  if (scope === null) return { members, evidence, sampled, trees: null, verdict: sampled }
+
+  const { compareTrees } = await import('./trees.ts')
+  const login = auth ?? (await storedLogin(target))
+  const trees = await compareTrees(members, scope, { target, auth: login ?? null, signal })
+  let verdict = withTrees(evidence, sampled, trees)
+
+  // Equal digests cannot replace a requested znode comparison: they omit ACLs and the latest transactions.
+  const reliesOnDigests = verdict.verdict === 'same' && !verdict.examined.acls
+  if (isScope(depth) && reliesOnDigests) {
+    const evidenceWithoutDigests = evidence.map((sample) => ({ ...sample, digests: undefined }))
+    verdict = withTrees(evidenceWithoutDigests, sampled, trees)
+  }
+  return { members, evidence, sampled, trees, verdict }
+}
+
+const isScope = (depth: CompareOptions['depth']): depth is TreeScope => typeof depth === 'object'
+
+const canCompare = (members: readonly ObservedMember[]): boolean =>
+  members.filter((member) => member.answer !== null && !isKeeper(member)).length > 1
+
+/** Reads the counts and the mismatch counters, and the digests if they are needed. */
+async function sampleMembers(
+  members: readonly ObservedMember[],
+  { target, depth, joiners = [], signal }: CompareOptions,
+): Promise<readonly MemberEvidence[]> {
   const options = { ...(await accessOf(target)), signal }
-  const canCompare = members.filter((member) => member.answer !== null && !isKeeper(member)).length > 1
   const counts = await confirmCounts(members, options)
-  const mismatches = canCompare ? await currentMismatches(members, options) : []
-  let evidence = counts.map(
+  const mismatches = canCompare(members) ? await currentMismatches(members, options) : []
+  const evidence = counts.map(
     (sample, i): MemberEvidence => ({
       ...sample,
       ...mismatches[i],
       observer: sample.observer || joiners.includes(members[i]!),
     }),
   )
-  if (depth !== 'counts' || (canCompare && isSuspect(evidence))) {
-    const lists = await Promise.all(members.map((member) => member.answer && readDigests(member, options)))
-    evidence = evidence.map((sample, i) => ({ ...sample, digests: lists[i] ?? undefined }))
-  }
-  const sampled = judgeData(evidence)
-  const wantsTrees = canCompare && (depth === 'small-trees' || isSuspect(evidence))
-  let scope = typeof depth === 'object' ? depth : null
-  if (scope === null && wantsTrees) scope = { path: '/', shallow: !members.every(isSmall) }
-  if (scope === null) return { members, evidence, sampled, trees: null, verdict: sampled }
-  const { compareTrees } = await import('./trees.ts')
-  const trees = await compareTrees(members, scope, {
-    target,
-    auth: auth ?? (await storedLogin(target)) ?? null,
-    signal,
-  })
-  const verdict = withTrees(evidence, sampled, trees)
-  // Equal digests cannot replace a requested znode comparison: they omit ACLs and the latest transactions.
-  const isPartial = scope === depth && verdict.verdict === 'same' && !verdict.examined.acls
-  const withoutDigests = evidence.map((sample) => ({ ...sample, digests: undefined }))
-  return { members, evidence, sampled, trees, verdict: isPartial ? withTrees(withoutDigests, sampled, trees) : verdict }
+  const needsDigests = depth !== 'counts' || (canCompare(members) && isSuspect(evidence))
+  if (!needsDigests) return evidence
+
+  const digestLists = await Promise.all(members.map((member) => (member.answer ? readDigests(member, options) : null)))
+  return evidence.map((sample, i) => ({ ...sample, digests: digestLists[i] ?? undefined }))
+}
+
+/** Null if no znodes are to be read. */
+function scopeToRead(
+  members: readonly ObservedMember[],
+  evidence: readonly MemberEvidence[],
+  depth: CompareOptions['depth'],
+): TreeScope | null {
+  if (isScope(depth)) return depth
+  const wantsTrees = canCompare(members) && (depth === 'small-trees' || isSuspect(evidence))
+  return wantsTrees ? { path: '/', shallow: !members.every(isSmall) } : null
 }
 
 function isSuspect(evidence: readonly MemberEvidence[]): boolean {

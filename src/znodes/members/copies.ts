@@ -65,16 +65,18 @@ export const isHidden = (znode: LiveZnode | undefined): boolean =>
 const isPublic = ({ acl }: FoundZnode): boolean =>
   acl.some(({ perms, scheme, id }) => scheme === 'world' && id === 'anyone' && (perms & PERM.read) !== 0)
 
+const UNREADABLE_ZXID = -1n
+
 /** A placeholder for an unreadable copy. It differs from every readable copy, and may contain any write. */
 const unreadableCopy = (content: string): ZnodeVersion => ({
-  czxid: -1n,
-  mzxid: -1n,
-  pzxid: -1n,
+  czxid: UNREADABLE_ZXID,
+  mzxid: UNREADABLE_ZXID,
+  pzxid: UNREADABLE_ZXID,
   aversion: -1,
   content,
 })
 
-export const isUnreadableCopy = (copy: ZnodeCopy): boolean => copy?.czxid === -1n
+export const isUnreadableCopy = (copy: ZnodeCopy): boolean => copy?.czxid === UNREADABLE_ZXID
 
 /** The members that failed to serve the znode in all three rounds. */
 export const faultyMembers = (rounds: readonly Round[]): readonly number[] =>
@@ -87,11 +89,11 @@ export function confirmDifference(
   comparePzxid: boolean,
 ): ConfirmedDifference | null {
   const second = rounds[1]
-  const found = rounds.flat().filter((znode) => znode !== undefined && isFound(znode))
-  const stateOf = partStates(path, found, comparePzxid)
-  const faulty = faultyMembers(rounds)
+  const foundCopies = rounds.flat().filter((znode) => znode !== undefined && isFound(znode))
+  const stateOf = partStates(path, foundCopies, comparePzxid)
+  const faultyIndexes = faultyMembers(rounds)
   const isServedElsewhere =
-    faulty.length > 0 && second.some((znode) => znode !== undefined && znode.fault === undefined)
+    faultyIndexes.length > 0 && second.some((znode) => znode !== undefined && znode.fault === undefined)
   const parts = (['existence', 'data', 'acl', 'children'] as const).filter(
     (part) => partDiffers(part, rounds, stateOf) || (part === 'acl' && isServedElsewhere),
   )
@@ -100,7 +102,7 @@ export function confirmDifference(
   // Unless the znode is public, a member may deny access because it sees this client under another identity or address.
   const isDenialProof = parts.includes('acl') && second.every((znode) => !znode || !isFound(znode) || isPublic(znode))
   const copies = second.map((znode, i): ZnodeCopy => {
-    if (faulty.includes(i)) return unreadableCopy('fault')
+    if (faultyIndexes.includes(i)) return unreadableCopy('fault')
     if (znode === undefined || znode.fault !== undefined) return undefined
     if (isFound(znode)) return reducedCopy(znode, parts, stateOf, comparePzxid)
     if (znode.state === 'missing') return null
@@ -155,19 +157,27 @@ function reducedCopy(
   }
 }
 
+/** The text of a field that is not compared. */
+const EXCLUDED = 'false'
+
 /** A part that is hidden in any of the reads is excluded from all of them. */
 function partStates(path: string, reads: readonly FoundZnode[], comparePzxid: boolean): PartStates {
   const hasValues = reads.every(({ data }) => data !== undefined)
   const hasHashes = !reads.some(({ acl }) => isMasked(acl))
+  // If a server masks a hash as x, the hashes of all copies are written that way.
   const entries = ({ acl }: FoundZnode): readonly string[] =>
     acl.map((entry) => (hasHashes ? JSON.stringify(entry) : aclSummary([entry]).replace(':(hash):', ':x:')))
+  const valueHash = (data: FoundZnode['data']): string => {
+    if (!hasValues) return EXCLUDED
+    return data ? sha256(data) : 'null'
+  }
+  const pzxidText = (pzxid: bigint): string => (comparePzxid ? String(pzxid) : EXCLUDED)
   return {
     existence: ({ stat }) => `${stat.czxid} ${stat.ctime} ${stat.ephemeralOwner}`,
-    data: ({ stat, data }) =>
-      `${stat.mzxid} ${stat.mtime} ${stat.version} ${stat.dataLength} ${hasValues && data && sha256(data)}`,
+    data: ({ stat, data }) => `${stat.mzxid} ${stat.mtime} ${stat.version} ${stat.dataLength} ${valueHash(data)}`,
     acl: (znode) => `${znode.stat.aversion} ${[...new Set(entries(znode))].sort()}`,
     // The children of the system znode depend on the release.
     children: ({ stat }) =>
-      path === SYSTEM_PATH ? '' : `${stat.cversion} ${stat.numChildren} ${comparePzxid && stat.pzxid}`,
+      path === SYSTEM_PATH ? '' : `${stat.cversion} ${stat.numChildren} ${pzxidText(stat.pzxid)}`,
   }
 }

@@ -1,7 +1,8 @@
 /* Collects the confirmed differences: the evidence for the verdict, and a bounded sample for the report. */
 
 import { aclSummary } from '../../change/znodes/acl.ts'
-import { isFound, type LiveZnode, record, type Tally, tally, type ZnodeStat } from '../../change/znodes/model.ts'
+import { isFound, type LiveZnode, type ZnodeStat } from '../../change/znodes/model.ts'
+import { record, type Tally, tally } from '../../change/znodes/tally.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { dataValue } from '../../support/data-value.ts'
 import { getOrInsert } from '../../support/group.ts'
@@ -64,16 +65,22 @@ export class Differences {
     this.tally = treeTally(members)
   }
 
-  add(path: string, round: Round, found: ConfirmedDifference, ancestorPzxids: readonly (bigint | undefined)[]): void {
-    const { parts, copies } = found
+  add(
+    path: string,
+    round: Round,
+    difference: ConfirmedDifference,
+    ancestorPzxids: readonly (bigint | undefined)[],
+  ): void {
+    const { parts, copies } = difference
     this.tally.add(copies, ancestorPzxids)
     const secret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
     record(this.znodes, { path, parts, copies: this.#members.map((member, i) => copyOf(member, round[i], secret)) })
-    for (const [i, own] of copies.entries()) {
-      if (own == null || isUnreadableCopy(own)) continue
-      if (!copies.some((other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(own, other))) {
-        continue
-      }
+    for (const [i, copy] of copies.entries()) {
+      if (copy == null || isUnreadableCopy(copy)) continue
+      const isExclusive = copies.some(
+        (other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(copy, other),
+      )
+      if (!isExclusive) continue
       const entry = getOrInsert(this.exclusive, this.#members[i]!, () => ({ znodes: tally<string>(), root: path }))
       record(entry.znodes, path)
       while (!isWithin(path, entry.root)) entry.root = parentPath(entry.root)
@@ -83,11 +90,8 @@ export class Differences {
 
 function copyOf(member: string, znode: LiveZnode | undefined, secret: boolean): MemberCopy {
   if (znode === undefined || !isFound(znode)) {
-    return {
-      member,
-      state: znode?.state === 'missing' ? 'missing' : 'unreadable',
-      ...(znode?.fault && { error: znode.fault }),
-    }
+    const state = znode?.state === 'missing' ? 'missing' : 'unreadable'
+    return znode?.fault ? { member, state, error: znode.fault } : { member, state }
   }
   const { ctime, mtime, ephemeralOwner } = znode.stat
   const stat = {

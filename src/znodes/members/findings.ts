@@ -5,21 +5,15 @@ import { memberCommand } from '../../ensemble/member-command.ts'
 import { memberFlags } from '../../ensemble/member-flags.ts'
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
-import { ascending, hex64 } from '../../support/bigint.ts'
 import { type Finding, findingFactory } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { MemberEvidence, UnverifiedMember } from '../../tree/verdict/verdict.ts'
 import { DIVERGENCE_FINDINGS } from './catalogue.ts'
 import type { MemberComparison } from './compare.ts'
-
-export interface DigestDifference {
-  readonly zxid: bigint
-  readonly digests: readonly { readonly member: string; readonly digest: bigint }[]
-}
+import { countsEvidence, differenceEvidence, znodesText } from './difference-evidence.ts'
 
 const finding = findingFactory(DIVERGENCE_FINDINGS)
 
-const MAX_LISTED_ZNODES = 5
 const UNDECIDED = 'it is unknown which member is right'
 
 export const treesCommand = ({ flags }: Target): string => `zkops ensemble divergence --trees${flags}`
@@ -58,15 +52,13 @@ function unreadFindings({ trees, verdict }: MemberComparison, target: Target): r
 
   const lacksOnlyAcls = isSame && !verdict.examined.acls
   if (!lacksOnlyAcls || trees === null || trees.unservable.size > 0) return []
-  const failed = [...trees.failures].map(([member, why]) => `cannot read ${memberName(member)}: ${why}`)
-  const message = `the digests are equal, but omit ACLs; ${failed[0] ?? 'the tree is too large to be read by default'}`
-  const details = { evidence: { failures: failed }, remedy: `Compare the znodes themselves: ${treesCommand(target)}` }
+  const failureTexts = [...trees.failures].map(([member, why]) => `cannot read ${memberName(member)}: ${why}`)
+  const message = `the digests are equal, but omit ACLs; ${failureTexts[0] ?? 'the tree is too large to be read by default'}`
+  const details = {
+    evidence: { failures: failureTexts },
+    remedy: `Compare the znodes themselves: ${treesCommand(target)}`,
+  }
   return [finding('divergence.acls-not-compared', 'info', message, details)]
-}
-
-function znodesText(count: number, first: readonly string[]): string {
-  const more = count > MAX_LISTED_ZNODES ? ` and ${count - MAX_LISTED_ZNODES} more` : ''
-  return `${first.slice(0, MAX_LISTED_ZNODES).join(', ')}${more}`
 }
 
 const isFullComparison = ({ trees }: MemberComparison): boolean => trees?.path === '/' && trees.evidence.complete
@@ -82,7 +74,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
   const isAttributed = (name: string): boolean =>
     verdict.divergent.includes(name) || differsOnlyByFaults(comparison, name)
   const hasUnattributed = verdict.pairs.some(
-    ({ a, b, verdict }) => verdict === 'different' && !isAttributed(a) && !isAttributed(b),
+    (pair) => pair.verdict === 'different' && !isAttributed(pair.a) && !isAttributed(pair.b),
   )
   if (hasUnattributed) {
     const { code, text, ...details } = differenceEvidence(comparison)
@@ -139,76 +131,21 @@ function keepDataAdvice(comparison: MemberComparison, target: Target): string {
     : `Keep the data of every member until all znodes are compared: ${treesCommand(target)}`
 }
 
-interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
-  readonly code: keyof typeof DIVERGENCE_FINDINGS
-  readonly text: string
-}
-
-/** The evidence of a difference that involves `name`, or of any difference. */
-function differenceEvidence(comparison: MemberComparison, name?: string): DifferenceEvidence {
-  const { evidence, sampled, verdict, trees } = comparison
-  const byDigests = sampled.pairs.some(({ by, verdict }) => by === 'digests' && verdict === 'different')
-  const isSampled = name === undefined ? byDigests : sampled.divergent.includes(name)
-  const digest = isSampled ? firstDigestDifference(evidence, name) : null
-  if (digest !== null) {
-    const { zxid, digests } = digest
-    return { code: 'divergence.digest', text: `the digests differ at ${hex64(zxid)}`, zxid, evidence: { digests } }
-  }
-  if (trees !== null && trees.differing.count > 0) {
-    const { count, first } = trees.differing
-    const paths = first.map(({ path }) => path)
-    const text = `the members differ in ${znodesText(count, paths)}`
-    return { code: 'divergence.znodes', text, zxid: trees.evidence.zxid, evidence: { count } }
-  }
-  const { a, b, zxid } = verdict.pairs.find(({ verdict }) => verdict === 'different')!
-  const text = `servers ${a} and ${b} compute different digests for new transactions`
-  return countsEvidence(comparison) ?? { code: 'divergence.mismatches', text, zxid }
-}
-
-/** The first zxid at which members of one release line have different digests. If given, `name` must be one of them. */
-export function firstDigestDifference(evidence: readonly MemberEvidence[], name?: string): DigestDifference | null {
-  const zxids = [...new Set(evidence.flatMap(({ digests }) => [...(digests?.keys() ?? [])]))].sort(ascending)
-  for (const zxid of zxids) {
-    const recorded = evidence.filter(({ digests }) => digests?.has(zxid))
-    for (const own of recorded.filter((sample) => name === undefined || sample.name === name)) {
-      const digests = recorded
-        .filter(({ line }) => line === own.line)
-        .map((sample) => ({ member: sample.name, digest: sample.digests!.get(zxid)! }))
-      if (digests.some(({ digest }) => digest !== digests[0]!.digest)) return { zxid, digests }
-    }
-  }
-  return null
-}
-
-function countsEvidence({ evidence, verdict }: MemberComparison): DifferenceEvidence | null {
-  // The evidence includes counts only if they differ. A complete comparison with equal trees takes precedence.
-  const [first] = evidence.filter(({ counts }) => counts !== undefined)
-  if (first === undefined || verdict.verdict !== 'different') return null
-  const isAt = (sample: MemberEvidence, zxid: bigint | null): boolean =>
-    sample.counts !== undefined && sample.zxid === zxid
-  const { zxid } = evidence.find((sample) => evidence.filter((other) => isAt(other, sample.zxid)).length > 1) ?? first
-  const counts = evidence
-    .filter((sample) => isAt(sample, zxid))
-    .map(({ name, counts }) => ({ member: name, ...counts! }))
-  const countsText = counts.map(({ member, znodes }) => `${znodes} znodes on server ${member}`).join(', ')
-  const text = `znode or ephemeral counts differ at the same zxid ${hex64(zxid!)}: ${countsText}`
-  return { code: 'divergence.counts', text, zxid: zxid!, evidence: { zxid, counts } }
-}
-
 /** One finding for each group of equal members that has writes which other members lack. */
 function exclusiveFindings({ members, trees }: MemberComparison, target: Target): readonly Finding[] {
   if (trees === null) return []
   const { members: names, differing } = trees.evidence
   return names.flatMap((name, i) => {
-    const own = trees.exclusive.get(name)
+    const exclusiveWrites = trees.exclusive.get(name)
     const group = names.filter((other, k) => differing[i]![k] === 0 && trees.exclusive.has(other))
-    if (own === undefined || group[0] !== name) return []
+    // Only the first member of a group reports it.
+    if (exclusiveWrites === undefined || group[0] !== name) return []
     const member = members.find((candidate) => memberKey(candidate) === name)!
-    const { count, first } = own.znodes
+    const { count, first } = exclusiveWrites.znodes
     const subject = group.length === 1 ? `${memberName(member)} has` : `servers ${group.join(', ')} have`
     const message = `${subject} znodes that another member lacks or has in another version: ${znodesText(count, first)}`
     const file = `server-${name.replace(/[^\w.-]+/g, '-')}.jsonl`
-    const command = `zkops znode export ${quoted(own.root)} --show-secrets --output ${file}${memberFlags(target, member.address)}`
+    const command = `zkops znode export ${quoted(exclusiveWrites.root)} --show-secrets --output ${file}${memberFlags(target, member.address)}`
     const details = { member: name, evidence: { count, paths: first }, remedy: `Save them: ${command}` }
     return [finding('divergence.exclusive', 'warning', message, details)]
   })
@@ -222,7 +159,7 @@ function inconclusiveFindings(
   const { members, evidence, trees } = comparison
   const index = evidence.findIndex((sample) => sample.name === name)
   const member = members[index]!
-  const own = evidence[index]!
+  const memberEvidence = evidence[index]!
   const isRead = trees?.evidence.members.includes(name) === true && !trees.failures.has(member)
   // The finding about the unreadable znodes already explains it.
   if (isRead && reason === 'not-compared' && trees.unreadable.count + trees.unservable.size > 0) return []
@@ -235,12 +172,13 @@ function inconclusiveFindings(
     member.answer === null || trees?.failures.has(member)
       ? `Check that the member is serving and reachable: zkops ensemble status${target.flags}`
       : `Compare the znodes themselves: ${treesCommand(target)}`
-  if ((own.mismatches ?? 0) > 0) {
-    const message = `${memberName(member)} has counted ${own.mismatches} digest mismatches, so its data may differ`
-    const details = { member: name, evidence: { mismatches: own.mismatches }, remedy }
+  if ((memberEvidence.mismatches ?? 0) > 0) {
+    const message = `${memberName(member)} has counted ${memberEvidence.mismatches} digest mismatches, so its data may differ`
+    const details = { member: name, evidence: { mismatches: memberEvidence.mismatches }, remedy }
     return [finding('divergence.mismatches', 'warning', message, details)]
   }
-  const why = reason === 'unchecked-tail' ? whyUnchecked(own) : whyNotCompared(member, own, comparison)
+  const why =
+    reason === 'unchecked-tail' ? whyUnchecked(memberEvidence) : whyNotCompared(member, memberEvidence, comparison)
   return [
     finding('divergence.not-compared', 'warning', `cannot compare ${memberName(member)}: ${why}`, {
       member: name,

@@ -50,15 +50,18 @@ export function checkResultFor(
     const detail = `equal up to ${hex64(zxid!)}${caveat}`
     return { answer: 'yes', detail, ...noOutliers }
   }
-  const [first] = dataFindings(comparison, target)
+  const [firstFinding] = dataFindings(comparison, target)
   if (verdict === 'unknown') {
-    return { answer: 'unknown', detail: first?.message ?? 'there is only one member', ...noOutliers }
+    return { answer: 'unknown', detail: firstFinding?.message ?? 'there is only one member', ...noOutliers }
   }
-  const differing = members.flatMap((member) => (outliers.includes(memberKey(member)) ? (idOf(member) ?? []) : []))
+  const differing = members
+    .filter((member) => outliers.includes(memberKey(member)))
+    .map(idOf)
+    .filter((id) => id !== null)
   const resolvesDivergence =
     leaving.length > 0 &&
     leaving.every((id) => differing.includes(id)) &&
     !joiningOrPromoted.some((id) => differing.includes(id))
-  const detail = `${first!.message}. To compare the znodes, run "${treesCommand(target)}"`
+  const detail = `${firstFinding!.message}. To compare the znodes, run "${treesCommand(target)}"`
   return { answer: 'no', detail, differing, resolvesDivergence }
 }

@@ -33,12 +33,14 @@ export async function withReaders<T>(
   failures: ReadFailures,
   work: (readers: readonly MemberReader[]) => Promise<T>,
 ): Promise<T> {
+  // A connection lasts only as long as its callback. Each callback therefore hands out its reader, and then waits for
+  // `released`, which resolves when `work` has ended.
   let release = (): void => {}
   const released = new Promise<void>((resolve) => {
     release = resolve
   })
   const sessions: Promise<unknown>[] = []
-  const open = (member: ObservedMember): Promise<MemberReader> =>
+  const openReader = (member: ObservedMember): Promise<MemberReader> =>
     new Promise((resolve, reject) => {
       const hold = (connection: Connection): Promise<void> => {
         resolve({ member, connection: { ...connection, keepsFaults: true } })
@@ -47,14 +49,10 @@ export async function withReaders<T>(
       sessions.push(withMember(member, options, hold).catch(reject))
     })
   try {
-    const opened = await Promise.all(members.map((member) => attempt(member, failures, () => open(member))))
+    const results = await Promise.all(members.map((member) => attempt(member, failures, () => openReader(member))))
     options.signal.throwIfAborted()
-    return await work(
-      verifyServerIds(
-        opened.flatMap((reader) => reader ?? []),
-        failures,
-      ),
-    )
+    const readers = results.filter((reader) => reader !== undefined)
+    return await work(verifyServerIds(readers, failures))
   } finally {
     release()
     await Promise.all(sessions)
@@ -71,18 +69,26 @@ async function withMember(
   if (member.answer?.refusesClients) throw new ZkopsError('server.answer', 'the leader serves no clients')
   const port = target.tls === null ? member.address.clientPort : member.address.securePort
   if (port === null) throw new ZkopsError('server.no-port', 'its client port is unknown')
-  const pinned: Target = { ...target, connect: [{ host: member.address.host, port }], chroot: null }
-  return withConnection({ target: pinned, findings: [] }, { prompt: async () => '', auth, signal, sync: false }, work)
+  const pinnedTarget: Target = { ...target, connect: [{ host: member.address.host, port }], chroot: null }
+  return withConnection(
+    { target: pinnedTarget, findings: [] },
+    { prompt: async () => '', auth, signal, sync: false },
+    work,
+  )
 }
+
+const SERVER_ID_SHIFT = 56n
+const SERVER_ID_RANGE = 256
 
 /** The highest byte of a session id is the server's id, which exposes a load balancer in front of the members. */
 function verifyServerIds(readers: readonly MemberReader[], failures: ReadFailures): readonly MemberReader[] {
-  const servers = readers.map(({ connection }) => Number(connection.session().id >> 56n))
+  const serverIds = readers.map(({ connection }) => Number(connection.session().id >> SERVER_ID_SHIFT))
   return readers.filter(({ member }, i) => {
     const id = idOf(member)
-    const isOwn = id === null ? servers.indexOf(servers[i]!) === i : id % 256 === servers[i]
-    if (!isOwn) failures.set(member, `its address leads to server ${servers[i]}`)
-    return isOwn
+    // A member with an unknown id is accepted unless an earlier reader has reached the same server.
+    const reachesMember = id === null ? serverIds.indexOf(serverIds[i]!) === i : id % SERVER_ID_RANGE === serverIds[i]
+    if (!reachesMember) failures.set(member, `its address leads to server ${serverIds[i]}`)
+    return reachesMember
   })
 }
 
@@ -110,8 +116,8 @@ const zxidSeenBy = ({ connection }: MemberReader): bigint => connection.session(
  */
 export async function catchUp(readers: readonly MemberReader[], failures: ReadFailures): Promise<bigint> {
   // The first zxid of an epoch is not a transaction, and followers never report it after a DIFF.
-  const seen = readers.filter(({ member }) => !failures.has(member)).map(zxidSeenBy)
-  const zxid = seen.filter((lastZxid) => counterOf(lastZxid) !== 0n).reduce(maxOf, 0n)
+  const lastZxids = readers.filter(({ member }) => !failures.has(member)).map(zxidSeenBy)
+  const zxid = lastZxids.filter((lastZxid) => counterOf(lastZxid) !== 0n).reduce(maxOf, 0n)
   await Promise.all(readers.map((reader) => attempt(reader.member, failures, () => waitForZxid(reader, zxid))))
   return zxid
 }

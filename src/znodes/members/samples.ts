@@ -45,10 +45,10 @@ export async function confirmCounts(
       ...withCounts(member),
       name: previous[i]!.name,
     }))
-    const stable = current.map((sample, i) =>
+    const stableSamples = current.map((sample, i) =>
       keyOf(sample) === keyOf(previous[i]!) ? sample : identityOf(members[i]!),
     )
-    if (isDifferent(stable)) return stable
+    if (isDifferent(stableSamples)) return stableSamples
     previous = current
   }
   return members.map(identityOf)
@@ -66,17 +66,24 @@ export async function currentMismatches(
 ): Promise<readonly Mismatches[]> {
   const hasMismatches = members.map((member) => (mismatchesOf(member) ?? 0) > 0)
   if (!hasMismatches.includes(true)) return members.map((member) => ({ mismatches: mismatchesOf(member) ?? undefined }))
-  const granted = await Promise.all(
-    members.map(async ({ address }, i) => hasMismatches[i] && typeof (await trySession(address, options)) === 'number'),
+  const wasSessionGranted = await Promise.all(
+    members.map((member, i) => (hasMismatches[i] ? grantsSession(member, options) : false)),
   )
-  const later = await resample(members, options)
-  const leader = members.find((member, i) => stateOf(member) === 'leading' && stateOf(later[i]!) === 'leading')
+  const laterMembers = await resample(members, options)
+  const leader = members.find((member, i) => stateOf(member) === 'leading' && stateOf(laterMembers[i]!) === 'leading')
+  const leaderKey = leader === undefined ? undefined : memberKey(leader)
   return members.map((member, i) => {
     const before = mismatchesOf(member)
-    const after = mismatchesOf(later[i]!)
+    const after = mismatchesOf(laterMembers[i]!)
     if (before === null || after === null) return { mismatches: before ?? undefined }
-    if (after > before) return { mismatches: after, mismatchesLeader: leader && memberKey(leader) }
-    const hasAdvanced = (later[i]!.answer?.zxid ?? 0n) > (member.answer?.zxid ?? 0n)
-    return { mismatches: granted[i] && hasAdvanced ? 0 : after }
+    if (after > before) return { mismatches: after, mismatchesLeader: leaderKey }
+    const hasAdvanced = (laterMembers[i]!.answer?.zxid ?? 0n) > (member.answer?.zxid ?? 0n)
+    const hasStoppedCounting = wasSessionGranted[i] && hasAdvanced
+    return { mismatches: hasStoppedCounting ? 0 : after }
   })
+}
+
+async function grantsSession({ address }: ObservedMember, options: ObserveOptions): Promise<boolean> {
+  const outcome = await trySession(address, options)
+  return outcome !== 'timeout' && outcome !== 'rejected'
 }

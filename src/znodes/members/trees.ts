@@ -1,19 +1,20 @@
 /* Compares the trees of running members: one ordered walk per member, merged by path, with each difference confirmed. */
 
-import { comparePaths, type LiveZnode, record, SYSTEM_PATH, type Tally, tally } from '../../change/znodes/model.ts'
-import { batchesOf, FAULTS, readStats, walk, withValues } from '../../change/znodes/read.ts'
+import { type LiveZnode, SYSTEM_PATH } from '../../change/znodes/model.ts'
+import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
+import { record, type Tally, tally } from '../../change/znodes/tally.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
-import { isCode } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
-import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
-import { childPath, isWithin } from '../../support/znode-path.ts'
+import { rateLimiter } from '../../support/rate-limit.ts'
+import { isWithin } from '../../support/znode-path.ts'
 import type { TreeEvidence } from '../../tree/verdict/znodes.ts'
 import { confirmDifference, faultyMembers, isHidden, looksEqual, type Round } from './copies.ts'
 import { Differences } from './differences.ts'
-import { attempt, catchUp, type MemberReader, type ReaderOptions, type ReadFailures, withReaders } from './readers.ts'
+import { mergeWalks, type Row, type Source, valueBytes } from './merge-walks.ts'
+import { attempt, catchUp, type ReaderOptions, type ReadFailures, withReaders } from './readers.ts'
 
 export interface TreeScope {
   /** The path on the servers. */
@@ -38,21 +39,11 @@ export interface TreeComparison extends Pick<Differences, 'exclusive'> {
   readonly failures: ReadFailures
 }
 
-interface Source extends MemberReader {
-  readonly rate: RateLimiter
-}
-
-interface Row {
-  readonly path: string
-  readonly round: Round
-}
-
 interface Suspect extends Row {
   /** For each member, the pzxid of the nearest ancestor that it has. No deletion of this znode is newer. */
   readonly ancestorPzxids: readonly (bigint | undefined)[]
 }
 
-const SHALLOW_CHILDREN = 100
 const MANY_ZNODES = 100_000
 const PROGRESS_EVERY = 256
 
@@ -70,18 +61,20 @@ export function compareTrees(
     const sources = readers
       .filter(({ member }) => !failures.has(member))
       .map((reader): Source => ({ ...reader, rate: rateLimiter(scope.rate, options.signal) }))
-    const found = new Differences(sources.map(({ member }) => memberKey(member)))
-    const comparer = new TreeComparer(sources.length < 2 ? [] : sources, scope, found, failures)
-    const { isPartial, ...read } = await comparer.run()
+    const differences = new Differences(sources.map(({ member }) => memberKey(member)))
+    // A single member has nothing to be compared with, so it is not read.
+    const sourcesToRead = sources.length < 2 ? [] : sources
+    const comparer = new TreeComparer(sourcesToRead, scope, differences, failures)
+    const { isPartial, ...coverage } = await comparer.run()
     options.signal.throwIfAborted()
     const complete = !scope.shallow && !isPartial && !sources.some(({ member }) => failures.has(member))
-    const evidence = found.tally.evidence(zxid, complete)
+    const evidence = differences.tally.evidence(zxid, complete)
     return {
       path: scope.path,
       evidence,
-      ...read,
-      differing: found.znodes,
-      exclusive: found.exclusive,
+      ...coverage,
+      differing: differences.znodes,
+      exclusive: differences.exclusive,
       failures,
     }
   })
@@ -105,7 +98,7 @@ class TreeComparer {
     this.#differences = differences
     this.#failures = failures
     // Before 3.6, replay over a fuzzy snapshot can leave a healthy member with a different pzxid (ZOOKEEPER-3125).
-    this.#comparePzxid = sources.every(({ member }) => !/^3\.[0-5]\./.test(member.answer?.version ?? '3.4.'))
+    this.#comparePzxid = sources.every(({ member }) => isAtLeast36(member))
   }
 
   async run(): Promise<Pick<TreeComparison, 'znodes' | 'unreadable' | 'unservable'> & { readonly isPartial: boolean }> {
@@ -160,25 +153,29 @@ class TreeComparer {
 
   #confirm({ path, round: first, ancestorPzxids }: Suspect, second: Round, third: Round): void {
     const rounds = [first, second, third] as const
-    const confirmed = confirmDifference(path, rounds, this.#comparePzxid)
-    const faulty = faultyMembers(rounds).map((member) => memberKey(this.#sources[member]!.member))
-    for (const key of faulty) record(getOrInsert(this.#unservable, key, tally<string>), path)
+    const difference = confirmDifference(path, rounds, this.#comparePzxid)
+    const faultyKeys = faultyMembers(rounds).map((member) => memberKey(this.#sources[member]!.member))
+    for (const key of faultyKeys) record(getOrInsert(this.#unservable, key, tally<string>), path)
 
     // A single member with a persistent fault differs from all others, so its hidden data is irrelevant.
-    const toleratedCount = confirmed === null ? 0 : Math.min(faulty.length, 1)
+    const toleratedCount = difference === null ? 0 : Math.min(faultyKeys.length, 1)
     const failingCount = first.filter((_, member) => rounds.some((round) => round[member]?.fault !== undefined)).length
     if (failingCount > toleratedCount) this.#isPartial = true
 
-    if (confirmed !== null) this.#differences.add(path, second, confirmed, ancestorPzxids)
+    if (difference !== null) this.#differences.add(path, second, difference, ancestorPzxids)
     const becameHidden = !first.some(isHidden) && [...second, ...third].some(isHidden)
     if (becameHidden) record(this.#unreadable, path)
   }
 }
 
+/** False if the release is unknown. */
+function isAtLeast36({ answer }: ObservedMember): boolean {
+  const version = answer?.version
+  return version != null && !/^3\.[0-5]\./.test(version)
+}
+
 const nearestPzxid = (ancestors: readonly Row[], member: number): bigint | undefined =>
   ancestors.findLast(({ round }) => round[member]?.stat !== undefined)?.round[member]?.stat?.pzxid
-
-const valueBytes = (znode: LiveZnode | undefined): number => znode?.data?.length ?? 0
 
 /** Each server writes the membership and the quota usage itself, outside of transactions. Quota limits are compared. */
 function isServerOwned(path: string): boolean {
@@ -189,71 +186,7 @@ function isServerOwned(path: string): boolean {
 async function readAll({ connection, rate }: Source, paths: readonly string[]): Promise<readonly LiveZnode[]> {
   await rate.take(paths.length)
   const znodes: LiveZnode[] = []
-  for await (const znode of withValues(connection, await readStats(connection, paths), true)) znodes.push(znode)
+  const stats = await readStats(connection, paths)
+  for await (const znode of withValues(connection, stats, { keepOrphans: true })) znodes.push(znode)
   return znodes
-}
-
-/** Yields every path that any member has, in tree order. */
-async function* mergeWalks(sources: readonly Source[], scope: TreeScope, failures: ReadFailures): AsyncGenerator<Row> {
-  const paths = scope.shallow ? await topPaths(sources, scope.path, failures) : undefined
-  const streams = sources.map(({ connection, rate }) => {
-    const znodes = paths === undefined ? walk(connection, scope.path, { rate }) : statsOf(connection, paths)
-    return {
-      batches: batchesOf(withValues(connection, znodes), valueBytes),
-      batch: [] as LiveZnode[],
-      next: 0,
-      done: false,
-    }
-  })
-  const refill = async (stream: (typeof streams)[number], i: number): Promise<void> => {
-    if (stream.done || stream.next < stream.batch.length) return
-    const result = await attempt(sources[i]!.member, failures, () => stream.batches.next())
-    Object.assign(stream, { batch: result?.value ?? [], next: 0, done: result?.done ?? true })
-  }
-  /** For each member, the last znode that it failed to serve. Its walk has skipped the descendants. */
-  const skipped: (string | undefined)[] = []
-  for (;;) {
-    if (streams.some(({ done, next, batch }) => !done && next === batch.length)) await Promise.all(streams.map(refill))
-    const path = nextPath(streams)
-    if (path === undefined) return
-    const absent: LiveZnode = { path, state: 'missing' }
-    const round = streams.map((stream, i) => {
-      const znode = stream.batch[stream.next]?.path === path ? stream.batch[stream.next++]! : absent
-      const isSkipped = znode === absent && skipped[i] !== undefined && isWithin(absent.path, skipped[i])
-      if (znode.fault !== undefined) skipped[i] = znode.path
-      return isSkipped || failures.has(sources[i]!.member) ? undefined : znode
-    })
-    if (round.some((znode) => znode !== undefined && znode.state !== 'missing')) yield { path, round }
-  }
-}
-
-/** The first path in tree order among the next znodes of the walks. */
-function nextPath(
-  streams: readonly { readonly batch: readonly LiveZnode[]; readonly next: number }[],
-): string | undefined {
-  let first: string | undefined
-  for (const { batch, next } of streams) {
-    const path = batch[next]?.path
-    if (path === undefined || path === first) continue
-    if (first === undefined || comparePaths(path, first) < 0) first = path
-  }
-  return first
-}
-
-async function* statsOf(connection: Source['connection'], paths: readonly string[]): AsyncGenerator<LiveZnode> {
-  yield* await readStats(connection, paths)
-}
-
-/** A long child list is not requested, because the stat of the parent already shows whether it differs. */
-async function topPaths(sources: readonly Source[], root: string, failures: ReadFailures): Promise<readonly string[]> {
-  const list = ({ connection }: Source): Promise<readonly string[]> =>
-    connection
-      .read(async (session) => {
-        const children = (await session.exists(root))?.numChildren ?? 0
-        return children === 0 || children > SHALLOW_CHILDREN ? [] : (await session.children(root)).names
-      })
-      .catch((error) => (isCode(error, 'server.no-auth', 'server.no-node', ...FAULTS) ? [] : Promise.reject(error)))
-  const lists = await Promise.all(sources.map((source) => attempt(source.member, failures, () => list(source))))
-  const names = new Set(lists.flatMap((names) => names ?? []))
-  return [root, ...[...names].sort().map((name) => childPath(root, name))]
 }

@@ -15,6 +15,9 @@ const CARRIAGE_RETURN = 0x0d
 
 type Fields = Readonly<Record<string, unknown>>
 
+/** `headerOf` and `recordOf` return a description of the problem for an invalid line. */
+const isProblem = (result: object | string): result is string => typeof result === 'string'
+
 /** Drops a byte order mark and the line ending, which editors and transfers change. */
 function contentOf(line: Buffer): Buffer {
   let end = line.length
@@ -47,7 +50,7 @@ class ExportParser {
   readonly #file: string
   readonly #hash = createHash('sha256')
   /** The header has been read once this is set. */
-  #orderProblem: ((record: ZnodeRecord) => string | undefined) | undefined
+  #checkOrder: ((record: ZnodeRecord) => string | undefined) | undefined
   #trailer: Fields | undefined
   #records: ZnodeRecord[] = []
   #lineNumber = 0
@@ -65,7 +68,7 @@ class ExportParser {
     const fields = parseLine(content)
     if (this.#trailer !== undefined) throw this.#invalid(`continues after its trailer, in line ${this.#lineNumber}`)
 
-    if (this.#orderProblem === undefined) {
+    if (this.#checkOrder === undefined) {
       this.#addToChecksum(line, content)
       return this.#readHeader(fields)
     }
@@ -99,10 +102,10 @@ class ExportParser {
 
   #readHeader(fields: Fields | undefined): ExportHeader {
     const header = headerOf(fields)
-    if (typeof header === 'string') {
+    if (isProblem(header)) {
       throw this.#invalid(header, 'Pass a file that "zkops znode export" has written, in UTF-8.')
     }
-    this.#orderProblem = orderCheck(header.path)
+    this.#checkOrder = orderCheck(header.path)
     return header
   }
 
@@ -111,10 +114,11 @@ class ExportParser {
       throw this.#invalid(`is truncated in line ${this.#lineNumber}`)
     }
     const record = fields === undefined ? 'expected a JSON object' : recordOf(fields)
-    const problem = typeof record === 'string' ? record : this.#orderProblem!(record)
-    if (problem !== undefined) throw this.#invalid(`is invalid in line ${this.#lineNumber}: ${problem}`)
+    if (isProblem(record)) throw this.#invalidLine(record)
+    const problem = this.#checkOrder!(record)
+    if (problem !== undefined) throw this.#invalidLine(problem)
     this.#znodes++
-    this.#records.push(record as ZnodeRecord)
+    this.#records.push(record)
   }
 
   #addToChecksum(line: Buffer, content: Buffer): void {
@@ -124,11 +128,15 @@ class ExportParser {
   }
 
   #requireTrailer(): Fields {
-    if (this.#orderProblem === undefined) throw this.#invalid('is empty')
+    if (this.#checkOrder === undefined) throw this.#invalid('is empty')
     if (this.#trailer === undefined) {
       throw this.#invalid(`is truncated: it has no trailer after line ${this.#lineNumber}`)
     }
     return this.#trailer
+  }
+
+  #invalidLine(problem: string): ZkopsError {
+    return this.#invalid(`is invalid in line ${this.#lineNumber}: ${problem}`)
   }
 
   #invalid(reason: string, hint = 'Copy or export the file again.'): ZkopsError {

@@ -28,12 +28,17 @@ export interface ReadExportOptions {
   readonly signal: AbortSignal
 }
 
+const SNIFF_BYTES = 8
+
 /** Whether a file begins like JSON. A pipe cannot be examined, and counts as an export. */
 export async function looksLikeExport(file: string): Promise<boolean> {
-  const found = statOf(file)
-  if (!found?.isFile()) return file === '-' || found?.isDirectory() === false
+  const stats = statOf(file)
+  if (!stats?.isFile()) {
+    const isPipeOrDevice = stats?.isDirectory() === false
+    return file === '-' || isPipeOrDevice
+  }
   const source = await openSource(file)
-  const start = Buffer.alloc(8)
+  const start = Buffer.alloc(SNIFF_BYTES)
   const count = await source
     .read(start)
     .catch(() => 0)
@@ -44,37 +49,42 @@ export async function looksLikeExport(file: string): Promise<boolean> {
 /** Whether the last line is a trailer with the checksum of all other bytes, as in an unmodified file. */
 async function isUnaltered(file: string, signal: AbortSignal): Promise<boolean> {
   const hash = createHash('sha256')
-  let last: Buffer = Buffer.alloc(0)
+  let lastLine: Buffer = Buffer.alloc(0)
   for await (const lines of readLineBatches(file, signal)) {
     if (lines.length === 0) continue
-    hash.update(Buffer.concat([last, ...lines.slice(0, -1)]))
-    last = lines.at(-1)!
+    hash.update(Buffer.concat([lastLine, ...lines.slice(0, -1)]))
+    lastLine = lines.at(-1)!
   }
-  return parseLine(last)?.sha256 === hash.digest('hex')
+  return parseLine(lastLine)?.sha256 === hash.digest('hex')
 }
 
 /** Damage to a regular file is reported before this returns. Throws `input.*`. */
 export async function openExport(path: string, options: ReadExportOptions): Promise<ExportFile> {
   const file = await onlyFileIn(path)
-  // Parsing the file in advance is slow, and the records are validated again when they are read.
+  // Parsing is slow, so a file is validated in advance only if its checksum does not match.
   if (file !== '-' && statOf(file)?.isFile() && !(await isUnaltered(file, options.signal))) {
-    for await (const _ of readExport(file, options));
+    for await (const _ of readExport(file, options)) {
+      // Reading to the end throws if the file is invalid.
+    }
   }
+
+  // The header is always the first item, and occurs only once.
   const batches = readExport(file, options)
   const header = (await batches.next()).value as ExportHeader
   let lacksZnodes = false
-  let isDerived = false
+  let hasDerivedCounters = false
   async function* records(): AsyncGenerator<ZnodeRecord> {
     for await (const batch of batches) {
       if (batch === 'lacks-znodes') {
         lacksZnodes = true
       } else {
-        isDerived ||= (batch as readonly ZnodeRecord[])[0]!.counter instanceof DerivedCounter
-        for (const record of batch as readonly ZnodeRecord[]) yield record
+        const znodes = batch as readonly ZnodeRecord[]
+        hasDerivedCounters ||= znodes[0]!.counter instanceof DerivedCounter
+        for (const znode of znodes) yield znode
       }
     }
   }
-  return { header, records: records(), hasLowCounters: () => lacksZnodes && isDerived }
+  return { header, records: records(), hasLowCounters: () => lacksZnodes && hasDerivedCounters }
 }
 
 /** An archive has already been extracted to a directory. Throws `input.export` unless it contains exactly one file. */

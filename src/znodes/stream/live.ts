@@ -1,6 +1,7 @@
 import type { Connection } from '../../change/znodes/connection.ts'
 import { isEphemeral, isFound, type LiveZnode } from '../../change/znodes/model.ts'
-import { walk, withValues } from '../../change/znodes/read.ts'
+import { withValues } from '../../change/znodes/read.ts'
+import { walk } from '../../change/znodes/walk.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { mergeByPath, type ZnodeRecord } from './record.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { walk } from '../../../src/change/znodes/read.ts'
+import { walk } from '../../../src/change/znodes/walk.ts'
 
 const nameOf = (index) => `n${`${index}`.padStart(4, '0')}`
 

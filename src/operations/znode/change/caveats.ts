@@ -1,7 +1,8 @@
 /* The refusals, findings and notes that follow from what a planner has observed. */
 
 import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
-import { type Conflict, type Tally, tallyText } from '../../../change/znodes/model.ts'
+import type { Conflict } from '../../../change/znodes/model.ts'
+import { type Tally, tallyText } from '../../../change/znodes/tally.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { flagsWithoutChroot } from '../../../ensemble/session.ts'
 import { LOSES_NOTHING, type Loss, type Refusal, refusal } from '../../../support/change.ts'
@@ -17,11 +18,11 @@ export function conflictText({ count, first: [first] }: Tally<Conflict>): string
 }
 
 function chrootRefusal(target: Target, parent: string): Refusal {
-  const unrooted = flagsWithoutChroot(target)
+  const unrootedFlags = flagsWithoutChroot(target)
   const advice =
-    unrooted === target.flags
+    unrootedFlags === target.flags
       ? 'Create it over a connection without the chroot'
-      : `To create it, run: zkops znode create ${quoted(parent)} --parents${unrooted}`
+      : `To create it, run: zkops znode create ${quoted(parent)} --parents${unrootedFlags}`
   return refusal('conflict', `the parent ${parent} of the chroot ${target.chroot} does not exist. ${advice}`)
 }
 
@@ -32,15 +33,18 @@ export function observedRefusal({
   connection,
   access,
 }: PlanContext): Refusal | undefined {
-  const { unreadable, denied, tooLarge, masked, unsupported, missingAboveChroot: above } = observed
+  const { unreadable, denied, tooLarge, masked, unsupported, missingAboveChroot: chrootParent } = observed
   const caller = access.names.length === 0 ? '' : `This session is ${access.names.join(' and ')}. `
-  const login = `${caller}Log in with that permission: pass --auth-user for a digest entry, --jaas for sasl, or --tls-cert for x509`
+  const loginAdvice = `${caller}Log in with that permission: pass --auth-user for a digest entry, --jaas for sasl, or --tls-cert for x509`
 
-  if (above !== undefined) return chrootRefusal(connection.target, above)
+  if (chrootParent !== undefined) return chrootRefusal(connection.target, chrootParent)
   if (unreadable.count > 0) {
-    return refusal('permission', `cannot save ${tallyText(unreadable)} for the undo: no READ permission. ${login}`)
+    return refusal(
+      'permission',
+      `cannot save ${tallyText(unreadable)} for the undo: no READ permission. ${loginAdvice}`,
+    )
   }
-  if (denied.count > 0) return refusal('permission', `cannot write ${conflictText(denied)}. ${login}`)
+  if (denied.count > 0) return refusal('permission', `cannot write ${conflictText(denied)}. ${loginAdvice}`)
   if (tooLarge.count > 0 && !accept.includes('value-too-large')) {
     const why = `the request for ${tallyText(tooLarge)} would exceed ${packetBytes} bytes. If the servers have a higher jute.maxbuffer, pass --jute-maxbuffer`
     return refusal('value-too-large', why)
@@ -59,49 +63,76 @@ export function observedRefusal({
 /** What an undo cannot bring back. It has every overwritten value, because unreadable znodes are refused. */
 export function observedLoss({ observed }: PlanContext): Loss {
   const { ephemerals, masked } = observed
-  const uncounted = `the masked digest entries in the ACL of ${tallyText(masked)}`
-  return { ...LOSES_NOTHING, znodes: ephemerals.first, ...(masked.count > 0 && { uncounted }) }
+  const loss = { ...LOSES_NOTHING, znodes: ephemerals.first }
+  if (masked.count === 0) return loss
+  return { ...loss, uncounted: `the masked digest entries in the ACL of ${tallyText(masked)}` }
 }
 
 export function observedFindings({ observed, hasTrailingSlash, data: { path } }: PlanContext): Finding[] {
   const { ephemerals, skippedEphemerals, masked, notEmpty } = observed
-  const deleted = `this deletes ${tallyText(ephemerals, 'ephemeral znode')}, which an undo will not recreate. With znode rm, --kind persistent keeps them`
-  const skipped = `${tallyText(skippedEphemerals, 'ephemeral znode')} will not be recreated`
-  const lost = `the masked digest entries in the ACL of ${tallyText(masked)} cannot be restored`
-  const kept = `${tallyText(notEmpty)} will not be deleted, because children remain. Children that match are still deleted`
-  const slash = `the path "${path}/" ends with a slash, so the change applies to all of ${path}`
+  const deletedMessage = `this deletes ${tallyText(ephemerals, 'ephemeral znode')}, which an undo will not recreate. With znode rm, --kind persistent keeps them`
+  const skippedMessage = `${tallyText(skippedEphemerals, 'ephemeral znode')} will not be recreated`
+  const maskedMessage = `the masked digest entries in the ACL of ${tallyText(masked)} cannot be restored`
+  const keptMessage = `${tallyText(notEmpty)} will not be deleted, because children remain. Children that match are still deleted`
+  const slashMessage = `the path "${path}/" ends with a slash, so the change applies to all of ${path}`
   return [
-    ...(hasTrailingSlash ? [znodeFinding('znode.empty-argument', 'warning', slash, { path })] : []),
-    ...tallyWarning('znode.ephemeral', ephemerals, deleted),
-    ...tallyWarning('znode.ephemeral', skippedEphemerals, skipped),
-    ...tallyWarning('znode.masked-acl', masked, lost),
-    ...tallyWarning('znode.kept', notEmpty, kept),
+    ...(hasTrailingSlash ? [znodeFinding('znode.empty-argument', 'warning', slashMessage, { path })] : []),
+    ...tallyWarning('znode.ephemeral', ephemerals, deletedMessage),
+    ...tallyWarning('znode.ephemeral', skippedEphemerals, skippedMessage),
+    ...tallyWarning('znode.masked-acl', masked, maskedMessage),
+    ...tallyWarning('znode.kept', notEmpty, keptMessage),
   ]
 }
 
-export function observedNotes({ observed, edits: { phases }, access, resumed, kind, rate }: PlanContext): Notes {
+export function observedNotes(planning: PlanContext): Notes {
+  const { observed, resumed, kind, rate } = planning
+  const notes = observed.accessChanges.notes()
+  // The plan of a single create shows the whole ACL.
+  if (kind !== 'znode create') notes.push(...observed.newAccess.notes())
+  if (resumed !== undefined) {
+    notes.push(`This continues the unfinished change ${resumed.id}. One undo covers all its runs.`)
+  }
+  notes.push(...creationNotes(planning), ...lostMetadataNotes(planning))
+  if (rate !== undefined) notes.push(`Writes are limited to ${rate} per second.`)
+  return notes
+}
+
+function creationNotes({ observed, access, kind }: PlanContext): string[] {
   const { provisional, parents, unsupported } = observed
-  const entry = access.ownEntry.scheme === 'world' ? 'world:anyone:cdrwa' : 'the caller'
-  const parentContent = kind === 'znode restore' ? '' : ', with empty data and an open ACL'
-  const recreates = phases.create.count > 0 && kind !== 'znode create' && kind !== 'znode cp'
-  const overwrites = phases.set.count + phases.grant.count + phases.restrict.count > provisional.count
-  const lost = 'zxids, times or versions'
-  const types = 'Servers do not report which znodes are containers or have a TTL'
-  return [
-    ...observed.accessChanges.notes(),
-    // The plan of a single create shows the whole ACL.
-    ...(kind === 'znode create' ? [] : observed.newAccess.notes()),
-    resumed !== undefined && `This continues the unfinished change ${resumed.id}. One undo covers all its runs.`,
-    parents.count > 0 && `This also creates ${tallyText(parents, 'missing parent')}${parentContent}.`,
-    provisional.count > 0 &&
+  const notes: string[] = []
+  if (parents.count > 0) {
+    const parentContent = kind === 'znode restore' ? '' : ', with empty data and an open ACL'
+    notes.push(`This also creates ${tallyText(parents, 'missing parent')}${parentContent}.`)
+  }
+  if (provisional.count > 0) {
+    const entry = access.ownEntry.scheme === 'world' ? 'world:anyone:cdrwa' : 'the caller'
+    notes.push(
       `Until the last step, the ACL of ${tallyText(provisional)} has an additional entry for ${entry}, so that its content can be written.`,
-    unsupported.count > 0 &&
-      `The type of ${tallyText(unsupported)} is lost: the server can only create persistent znodes.`,
-    recreates && `The client API cannot restore ${lost}: created znodes get new ones.`,
-    phases.create.count > 0 && kind === 'znode undo' && `${types}, so all are recreated as persistent.`,
-    phases.delete.count > 0 && `An undo restores values, ACLs and sequence counters, but not ${lost}.`,
-    phases.delete.count > 0 && `${types}, so an undo recreates them as persistent.`,
-    overwrites && 'An undo writes the old content again. It cannot restore versions, zxids or times.',
-    rate !== undefined && `Writes are limited to ${rate} per second.`,
-  ]
+    )
+  }
+  if (unsupported.count > 0) {
+    notes.push(`The type of ${tallyText(unsupported)} is lost: the server can only create persistent znodes.`)
+  }
+  return notes
+}
+
+const LOST_FIELDS = 'zxids, times or versions'
+const TYPES_UNREPORTED = 'Servers do not report which znodes are containers or have a TTL'
+
+function lostMetadataNotes({ observed, edits: { phases }, kind }: PlanContext): string[] {
+  const notes: string[] = []
+  const recreates = phases.create.count > 0 && kind !== 'znode create' && kind !== 'znode cp'
+  if (recreates) notes.push(`The client API cannot restore ${LOST_FIELDS}: created znodes get new ones.`)
+  if (recreates && kind === 'znode undo') notes.push(`${TYPES_UNREPORTED}, so all are recreated as persistent.`)
+  if (phases.delete.count > 0) {
+    notes.push(
+      `An undo restores values, ACLs and sequence counters, but not ${LOST_FIELDS}.`,
+      `${TYPES_UNREPORTED}, so an undo recreates them as persistent.`,
+    )
+  }
+
+  // The write that replaces a provisional ACL overwrites nothing that existed before.
+  const overwrites = phases.set.count + phases.grant.count + phases.restrict.count > observed.provisional.count
+  if (overwrites) notes.push('An undo writes the old content again. It cannot restore versions, zxids or times.')
+  return notes
 }

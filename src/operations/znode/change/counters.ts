@@ -1,8 +1,8 @@
 /* Plan output for sequence counters: the cost of advancing them, and the counters that are not restored. */
-import { PAIR_BYTES } from '../../../change/znodes/advance.ts'
-import { type CounterGap, MAX_PAIRS } from '../../../change/znodes/edits.ts'
+import { OPS_PER_PAIR, PAIR_BYTES } from '../../../change/znodes/advance.ts'
+import { type CounterGap, MAX_PAIRS } from '../../../change/znodes/counter-plan.ts'
 import { znodeFinding } from '../../../change/znodes/findings.ts'
-import { type Tally, tallyCheck, tallyText } from '../../../change/znodes/model.ts'
+import { type Tally, tallyCheck, tallyText } from '../../../change/znodes/tally.ts'
 import { type Check, type PlanStep, type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
@@ -10,7 +10,7 @@ import { plural } from '../../../support/plural.ts'
 import type { Notes } from './caveats.ts'
 import type { PlanContext } from './plan-context.ts'
 
-const SHOWN = 10
+const MAX_FINDINGS = 10
 const WHOLE_TREE =
   'restore the whole tree with "zkops backup restore" or "zkops snapshot build", which keep all counters'
 const RISK = 'applications such as ClickHouse can then discard new data'
@@ -31,7 +31,9 @@ export function counterDetails({ edits: { counters } }: PlanContext): CounterDet
 
 export function advanceStep({ edits: { counters }, data }: PlanContext): Omit<PlanStep, 'n'> {
   const { advances, pairs, pathBytes, isPermanent } = counters
-  const logBytes = pairs * (PAIR_BYTES + 2 * Buffer.byteLength(data.chroot ?? '')) + 2 * pathBytes
+  // Both operations of a pair contain the parent's path, which begins with the chroot.
+  const realPathBytes = pathBytes + pairs * Buffer.byteLength(data.chroot ?? '')
+  const logBytes = pairs * PAIR_BYTES + OPS_PER_PAIR * realPathBytes
   return {
     action: 'advance',
     target: advances.count === 1 ? advances.first[0]!.path : data.path,
@@ -56,8 +58,8 @@ export function counterRefusal({ edits: { counters } }: PlanContext): Refusal | 
 }
 
 function firstFindings<T>({ count, first }: Tally<T>, finding: (item: T, more: string) => Finding): Finding[] {
-  const more = count > SHOWN ? `; the same applies to ${plural(count - SHOWN, 'more parent')}` : ''
-  return first.slice(0, SHOWN).map((item, index) => finding(item, index === SHOWN - 1 ? more : ''))
+  const more = count > MAX_FINDINGS ? `; the same applies to ${plural(count - MAX_FINDINGS, 'more parent')}` : ''
+  return first.slice(0, MAX_FINDINGS).map((item, index) => finding(item, index === MAX_FINDINGS - 1 ? more : ''))
 }
 
 export function counterFindings({ edits: { counters }, observed, kind, data }: PlanContext): Finding[] {

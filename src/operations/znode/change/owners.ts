@@ -20,6 +20,9 @@ const SHOWN_OWNERS = 10
 /** These kinds have no state that an application could lose, unless a session owns one of their znodes. */
 const STATELESS: ReadonlySet<string> = new Set(['locks', 'elections', 'services'])
 
+/** Matches the path of task_queue, in that path itself and in any path of its `ddl` subtree. */
+const TASK_QUEUE_ROOT = /^.*\/task_queue(?=\/ddl(\/|$)|$)/
+
 const CLICKHOUSE_TABLE =
   'To remove a replica, run SYSTEM DROP REPLICA in ClickHouse. To rebuild the metadata of a read-only table, run SYSTEM RESTORE REPLICA.'
 const CLICKHOUSE_DDL =
@@ -27,37 +30,42 @@ const CLICKHOUSE_DDL =
 
 export async function ownerFindings(planning: PlanContext): Promise<Finding[]> {
   const { path } = planning.data
-  const queues = await ddlQueueFindings(planning)
+  const queueFindings = await ddlQueueFindings(planning)
   const owners = (await sampledOwners(planning)).filter(
-    (owner) => (owner.running || !STATELESS.has(owner.kind)) && !queues.some((queue) => queue.path === owner.path),
+    (owner) =>
+      (owner.running || !STATELESS.has(owner.kind)) && !queueFindings.some((queue) => queue.path === owner.path),
   )
-  const idle = owners.filter(({ running }) => !running)
-  const shown = [...owners.filter(({ running }) => running), ...idle.slice(0, SHOWN_OWNERS)]
-  const omitted = idle.length - SHOWN_OWNERS
+  const idleOwners = owners.filter(({ running }) => !running)
+  const shownOwners = [...owners.filter(({ running }) => running), ...idleOwners.slice(0, SHOWN_OWNERS)]
+  const omittedCount = idleOwners.length - SHOWN_OWNERS
 
-  const findings = shown.map((owner) => {
+  const findings = shownOwners.map((owner) => {
     const { kind, type, path: root, running } = owner
     const remedy = kind === 'clickhouse' ? CLICKHOUSE_TABLE : undefined
     const details = { path: root, evidence: { application: kind }, remedy }
     const claim = `at ${root} owns znodes in ${path}`
     if (running) return znodeFinding('znode.in-use', 'warning', `the running application ${kind} ${claim}`, details)
-    const more = owner === shown.at(-1) && omitted > 0 ? `; at least ${omitted} more are affected` : ''
+    const more = owner === shownOwners.at(-1) && omittedCount > 0 ? `; at least ${omittedCount} more are affected` : ''
     const message = `${type} ${claim}: no session of it was found, but it may still need them${more}`
     return znodeFinding('znode.owned', 'warning', message, details)
   })
-  return [...findings, ...queues]
+  return [...findings, ...queueFindings]
 }
 
 /** ClickHouse uses its queue of ON CLUSTER statements without an ephemeral znode. */
 async function ddlQueueFindings({ connection, data: { path } }: PlanContext): Promise<Finding[]> {
-  const enclosing = /^.*\/task_queue(?=\/ddl(\/|$)|$)/.exec(path)?.[0]
+  const enclosingRoot = TASK_QUEUE_ROOT.exec(path)?.[0]
   const roots =
-    enclosing === undefined ? ['task_queue', 'clickhouse/task_queue'].map((name) => childPath(path, name)) : [enclosing]
-  const queues = roots.map((root) => `${root}/ddl`)
-  return (await readStats(connection, queues)).flatMap(({ path: queue, state }) => {
+    enclosingRoot === undefined
+      ? ['task_queue', 'clickhouse/task_queue'].map((name) => childPath(path, name))
+      : [enclosingRoot]
+  const queuePaths = roots.map((root) => `${root}/ddl`)
+  const znodes = await readStats(connection, queuePaths)
+  const existingQueues = znodes.filter(({ state }) => state !== 'missing')
+  return existingQueues.map(({ path: queue }) => {
     const message = `the ClickHouse DDL queue at ${queue} owns znodes in ${path}: servers may be using it`
     const details = { path: queue, evidence: { application: 'clickhouse' }, remedy: CLICKHOUSE_DDL }
-    return state === 'missing' ? [] : znodeFinding('znode.owned', 'warning', message, details)
+    return znodeFinding('znode.owned', 'warning', message, details)
   })
 }
 
@@ -65,16 +73,16 @@ async function sampledOwners({ connection, data: { path }, planner, edits }: Pla
   const { applicationsOwning } = await import('../../../apps/owners.ts')
   const { real } = connection
   // The sample always includes ephemerals, because they show that an application is running.
-  const deleted = edits.phases.delete.first.slice(0, SAMPLED_DELETES).map((edit) => edit.path)
-  const known = [path, ...planner.observed.ephemerals.first, ...deleted].map(real)
+  const deletedPaths = edits.phases.delete.first.slice(0, SAMPLED_DELETES).map((edit) => edit.path)
+  const requiredPaths = [path, ...planner.observed.ephemerals.first, ...deletedPaths].map(real)
   return connection.read((session) => {
-    const children = sampledChildren(session, real(path), known)
+    const children = sampledChildren(session, real(path), requiredPaths)
     return applicationsOwning(liveTree({ session: { ...session, children }, real, findings: [] }, noProgress), path)
   })
 }
 
-/** Lists children as the session does, but reduces a long list to the names that lead to the `known` paths. */
-function sampledChildren(session: Session, subtree: string, known: readonly string[]): Session['children'] {
+/** Lists children as the session does, but reduces a long list to the names that lead to `requiredPaths`. */
+function sampledChildren(session: Session, subtree: string, requiredPaths: readonly string[]): Session['children'] {
   let budget = SAMPLED_ZNODES
   const limitFor = (isInside: boolean): number => (isInside ? Math.max(budget, 0) : WIDE_CHILDREN)
   return async (parent) => {
@@ -83,7 +91,7 @@ function sampledChildren(session: Session, subtree: string, known: readonly stri
 
     const isInside = isWithin(parent, subtree)
     if (stat.numChildren > limitFor(isInside)) {
-      const names = knownChildren(parent, known)
+      const names = requiredChildren(parent, requiredPaths)
       if (names.length === 0 || stat.numChildren > ROOT_CHILDREN) return { names, stat }
     }
     if (isInside) budget -= stat.numChildren
@@ -91,8 +99,8 @@ function sampledChildren(session: Session, subtree: string, known: readonly stri
   }
 }
 
-function knownChildren(parent: string, known: readonly string[]): string[] {
+function requiredChildren(parent: string, requiredPaths: readonly string[]): string[] {
   const nameStart = parent === '/' ? 1 : parent.length + 1
-  const descendants = known.filter((path) => path !== parent && isWithin(path, parent))
+  const descendants = requiredPaths.filter((path) => path !== parent && isWithin(path, parent))
   return [...new Set(descendants.map((path) => path.slice(nameStart).split('/', 1)[0]!))]
 }

@@ -85,13 +85,13 @@ const OPERATIONS: Readonly<Record<Phase, Operation>> = {
   restrict: 'setacl',
 }
 
-function planSteps(planning: PlanContext, extra = ''): Omit<PlanStep, 'n'>[] {
+function planSteps(planning: PlanContext, detailSuffix = ''): Omit<PlanStep, 'n'>[] {
   const { edits, data, resumed } = planning
   const steps = stepsOf(edits).map((phase) => {
     if (phase === 'advance') return advanceStep(planning)
     const { count, bytes, first } = edits.phases[phase]
     const action = OPERATIONS[phase]
-    const detail = `${plural(count, 'znode')}${action === 'setacl' ? '' : `, ${bytes} B of data`}${extra}`
+    const detail = `${plural(count, 'znode')}${action === 'setacl' ? '' : `, ${bytes} B of data`}${detailSuffix}`
     return { action, target: count === 1 ? first[0]!.path : data.path, detail, reversible: true }
   })
   if (steps.length > 0 || resumed === undefined) return steps
@@ -136,9 +136,14 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
   ]
 
   const plannedConflicts = conflicts.count
-  const blocked = steps.length === 0 && plannedConflicts > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
+  const conflictRefusal =
+    steps.length === 0 && plannedConflicts > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
   const refused =
-    extras.refused ?? observedRefusal(planning) ?? counterRefusal(planning) ?? versionRefusal(planning) ?? blocked
+    extras.refused ??
+    observedRefusal(planning) ??
+    counterRefusal(planning) ??
+    versionRefusal(planning) ??
+    conflictRefusal
   let id: string | null = null
 
   async function apply(): ReturnType<Change['apply']> {
@@ -152,12 +157,7 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     return { ...applied, verified }
   }
 
-  const phases = refused === undefined ? PHASES : []
-  const counts = { create: 0, set: 0, setacl: 0, delete: 0 }
-  for (const phase of phases) counts[OPERATIONS[phase]] += edits.phases[phase].count
-  const changes = phases.flatMap((phase) =>
-    edits.phases[phase].first.map((edit) => ({ op: OPERATIONS[phase], ...edit })),
-  )
+  const { counts, changes } = plannedWrites(planning, refused === undefined ? PHASES : [])
   return {
     change: refused === undefined ? { plan, refused: null, findings, apply } : refusedChange(plan, refused, findings),
     details: () => ({
@@ -170,4 +170,16 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
       ...(extras.diff === undefined ? {} : { diff: extras.diff }),
     }),
   }
+}
+
+function plannedWrites(
+  { edits }: PlanContext,
+  phases: readonly Phase[],
+): Pick<ZnodeChangeDetails, 'counts' | 'changes'> {
+  const counts = { create: 0, set: 0, setacl: 0, delete: 0 }
+  for (const phase of phases) counts[OPERATIONS[phase]] += edits.phases[phase].count
+  const changes = phases.flatMap((phase) =>
+    edits.phases[phase].first.map((edit) => ({ op: OPERATIONS[phase], ...edit })),
+  )
+  return { counts, changes }
 }

@@ -10,6 +10,7 @@ import { isWithin } from '../../../support/znode-path.ts'
 import type { PlanContext } from './plan-context.ts'
 
 const QUOTA_ROOT = '/zookeeper/quota'
+const NO_LIMIT = -1
 const LIMITS = [
   { key: 'countHardLimit', unit: 'count', isHard: true },
   { key: 'byteHardLimit', unit: 'bytes', isHard: true },
@@ -37,30 +38,31 @@ export async function quotaFindings({ connection, data, edits }: PlanContext): P
 }
 
 /** Reports one exceeded limit, and prefers a hard one. */
-function exceededFindings({ path, limits, usage }: Quota, added: Growth): Finding[] {
-  const after = (unit: keyof Usage): number => Number(usage[unit] ?? 0) + added[unit]
-  const exceeded = LIMITS.find(({ key, unit }) => {
-    const limit = Number(limits[key] ?? -1)
+function exceededFindings({ path, limits, usage }: Quota, growth: Growth): Finding[] {
+  const usageAfter = (unit: keyof Usage): number => Number(usage[unit] ?? 0) + growth[unit]
+  const exceededLimit = LIMITS.find(({ key, unit }) => {
+    const limit = Number(limits[key] ?? NO_LIMIT)
     // Advancing a sequence counter needs space for one temporary child.
-    const needsChild = key === 'countHardLimit' && added.advances
-    const isExceeded = needsChild ? after(unit) >= limit : added[unit] > 0 && after(unit) > limit
+    const needsChild = key === 'countHardLimit' && growth.advances
+    const isExceeded = needsChild ? usageAfter(unit) >= limit : growth[unit] > 0 && usageAfter(unit) > limit
     return limit >= 0 && isExceeded
   })
-  if (exceeded === undefined) return []
+  if (exceededLimit === undefined) return []
 
-  const { key, unit, isHard } = exceeded
+  const { key, unit, isHard } = exceededLimit
   const effect = isHard
     ? 'with enforceQuota, the change may stop partway, and applications cannot add to the subtree'
     : 'the servers will log warnings'
-  const message = `${path} will have ${after(unit)} ${unit === 'count' ? 'znodes' : 'bytes'}, and its ${isHard ? 'hard' : 'soft'} quota is ${limits[key]}: ${effect}`
-  const evidence = { quota: key, limit: Number(limits[key]), usage: after(unit) }
+  const message = `${path} will have ${usageAfter(unit)} ${unit === 'count' ? 'znodes' : 'bytes'}, and its ${isHard ? 'hard' : 'soft'} quota is ${limits[key]}: ${effect}`
+  const evidence = { quota: key, limit: Number(limits[key]), usage: usageAfter(unit) }
   return [znodeFinding('znode.quota', 'warning', message, { path, evidence })]
 }
 
-/** The quotas at or below `path` that overlap the subtree `changed`. Quotas cannot be nested. */
-async function overlappingQuotas(session: Session, changed: string, path: string): Promise<Quota[]> {
+/** The quotas at or below `path` that overlap `changedPath`. Quotas cannot be nested. */
+async function overlappingQuotas(session: Session, changedPath: string, path: string): Promise<Quota[]> {
   const directory = `${QUOTA_ROOT}${path}`
-  const names = (await session.children(directory).catch(ignoreCodes('server.no-node', 'server.no-auth')))?.names ?? []
+  const listing = await session.children(directory).catch(ignoreCodes('server.no-node', 'server.no-auth'))
+  const names = listing?.names ?? []
   if (path !== '' && names.includes('zookeeper_limits')) {
     const read = async (name: string): Promise<Values> => {
       const bytes = await session.get(`${directory}/${name}`).catch(ignoreCodes('server.no-node', 'server.no-auth'))
@@ -72,8 +74,8 @@ async function overlappingQuotas(session: Session, changed: string, path: string
   }
   const overlapping = names
     .map((name) => `${path}/${name}`)
-    .filter((child) => isWithin(changed, child) || isWithin(child, changed))
-  return (await Promise.all(overlapping.map((child) => overlappingQuotas(session, changed, child)))).flat()
+    .filter((child) => isWithin(changedPath, child) || isWithin(child, changedPath))
+  return (await Promise.all(overlapping.map((child) => overlappingQuotas(session, changedPath, child)))).flat()
 }
 
 type Growth = Usage & { advances: boolean }
@@ -83,8 +85,8 @@ const ADDED_ZNODES = { create: 1, set: 0, delete: -1 } as const
 function growthOf({ real }: Connection, edits: EditList, quotas: readonly Quota[]): Map<string, Growth> {
   const growth = new Map(quotas.map(({ path }): [string, Growth] => [path, { count: 0, bytes: 0, advances: false }]))
   const enclosingGrowth = (path: string): Growth | undefined => {
-    for (let at = real(path); at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
-      if (growth.has(at)) return growth.get(at)
+    for (let ancestor = real(path); ancestor !== ''; ancestor = ancestor.slice(0, ancestor.lastIndexOf('/'))) {
+      if (growth.has(ancestor)) return growth.get(ancestor)
     }
     return undefined
   }

@@ -60,21 +60,22 @@ export async function selectChange(recorded: RecordedChanges, requestedId: strin
   const hint = `To list the recorded changes, run: zkops znode undo --list${connection.target.flags}`
   if (requestedId !== undefined) {
     const id = basename(requestedId).replace(/\.(jsonl|undo)$/, '')
-    const found = journals.find((journal) => journal.id === id)
-    if (found !== undefined) return found
-    const damaged = unreadable.find((journal) => journal.id === id)
-    throw (
-      damaged?.error ??
-      new ZkopsError('input.no-change', `change ${id} was not found in ${changesDirectory()}`, { hint })
-    )
+    const requestedChange = journals.find((journal) => journal.id === id)
+    if (requestedChange !== undefined) return requestedChange
+    const damagedRecord = unreadable.find((journal) => journal.id === id)
+    if (damagedRecord !== undefined) throw damagedRecord.error
+    throw new ZkopsError('input.no-change', `change ${id} was not found in ${changesDirectory()}`, { hint })
   }
 
   const latest = await latestChange(recorded)
   // If the newest journal is unreadable, an older change must not be undone instead.
-  const newer = unreadable.find(({ id }) => latest === undefined || timestampOf(id) >= timestampOf(latest.id))
-  if (newer !== undefined) {
+  const newerRecord = unreadable.find(({ id }) => latest === undefined || timestampOf(id) >= timestampOf(latest.id))
+  if (newerRecord !== undefined) {
     const advice = 'This may be the latest change. Pass the id of the change to undo.'
-    throw new ZkopsError(newer.error.code, newer.error.message, { file: newer.error.file, hint: advice })
+    throw new ZkopsError(newerRecord.error.code, newerRecord.error.message, {
+      file: newerRecord.error.file,
+      hint: advice,
+    })
   }
   if (latest !== undefined) return latest
   throw new ZkopsError(
@@ -105,13 +106,13 @@ export interface ChangeList {
 }
 
 export async function listChanges(connection: Connection): Promise<ChangeList> {
-  const all = await recordedChanges(connection)
+  const records = await recordedChanges(connection)
   const recorded: ListedChange[] = []
-  for (const journal of all.journals) {
+  for (const journal of records.journals) {
     const { id, plan, ensemble, startedAt, file } = journal
     const state =
-      undoneBy(journal, all.journals) === undefined ? (progressOf(journal).outcome ?? 'unfinished') : 'undone'
-    const selected = await isOnThisEnsemble(all, journal)
+      undoneBy(journal, records.journals) === undefined ? (progressOf(journal).outcome ?? 'unfinished') : 'undone'
+    const selected = await isOnThisEnsemble(records, journal)
     recorded.push({
       id,
       kind: plan.kind,

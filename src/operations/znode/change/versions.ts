@@ -1,5 +1,5 @@
 import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
-import { type Tally, tallyText } from '../../../change/znodes/model.ts'
+import { type Tally, tallyText } from '../../../change/znodes/tally.ts'
 import { MAX_VERSION_WRITES, type VersionGap } from '../../../change/znodes/versions.ts'
 import { type Check, type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'

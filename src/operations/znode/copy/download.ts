@@ -5,9 +5,11 @@ import { dirname, join, resolve } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { OPEN, sameAcl } from '../../../change/znodes/acl.ts'
 import type { Connection } from '../../../change/znodes/connection.ts'
+import { dataToBase64 } from '../../../change/znodes/edits.ts'
 import { tallyWarning } from '../../../change/znodes/findings.ts'
-import { rebase, record, type Tally, tally, tallyText } from '../../../change/znodes/model.ts'
+import { rebase } from '../../../change/znodes/model.ts'
 import { createSpool, jsonItems, type Spool } from '../../../change/znodes/spool.ts'
+import { record, type Tally, tally, tallyText } from '../../../change/znodes/tally.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { secretIn } from '../../../formats/payload/secrets.ts'
 import { writeError } from '../../../io/replace-file.ts'
@@ -66,10 +68,10 @@ export async function planDownload(connection: Connection, options: DownloadOpti
   const undo = call('rm', ...(isFile ? [] : ['-r']), file)
   const base = { ensemble: targetName(connection.target), path: source.path, chroot: connection.chroot, sha256 }
   const steps = [reversibleStep('write', file, `${plural(znodes, 'znode')}, ${bytes} B of data`)]
-  const lostAcls = `Files do not keep the ACL of ${tallyText(restricted)}, so only this user may read the copy. "zkops znode export" keeps ACLs.`
+  const lostAclsNote = `Files do not keep the ACL of ${tallyText(restricted)}, so only this user may read the copy. "zkops znode export" keeps ACLs.`
   const plan = withNotes(
     makePlan({ kind: KIND, base, steps, loses: LOSES_NOTHING, undo }),
-    restricted.count > 0 ? [lostAcls] : [],
+    restricted.count > 0 ? [lostAclsNote] : [],
   )
 
   const findings = [
@@ -103,10 +105,10 @@ export function contentRefusal(
 
 /** No local data is replaced, so that deleting the copy undoes it. */
 export function targetRefusal(file: string, isFile: boolean): Refusal | undefined {
-  const found = attempt(() => lstatSync(file))
-  if (found === undefined) return undefined
+  const stats = attempt(() => lstatSync(file))
+  if (stats === undefined) return undefined
   // Replacing the working directory would leave the user's shell in a deleted one.
-  const isReplaceable = !isFile && found.isDirectory() && file !== process.cwd() && readdirSync(file).length === 0
+  const isReplaceable = !isFile && stats.isDirectory() && file !== process.cwd() && readdirSync(file).length === 0
   return isReplaceable
     ? undefined
     : refusal('target-exists', `${file} already exists. Remove it, or name another target`)
@@ -117,7 +119,7 @@ function addToHash(hash: Hash, path: string, value: Uint8Array | null): void {
 }
 
 async function readSubtree(connection: Connection, { source, rate, progress }: DownloadOptions): Promise<Subtree> {
-  const seen = {
+  const tallies = {
     ephemerals: tally<string>(),
     restricted: tally<string>(),
     secrets: tally<string>(),
@@ -131,17 +133,18 @@ async function readSubtree(connection: Connection, { source, rate, progress }: D
   try {
     for await (const { path, type, data = null, acl } of completeRecords(connection, source.path, rate)) {
       if (type === 'ephemeral') {
-        record(seen.ephemerals, path)
+        record(tallies.ephemerals, path)
         continue
       }
       const relative = rebase(path, source.path, '/')
-      if (relativeFileOf(relative) === undefined) record(seen.unsafe, path)
-      if (!sameAcl(acl!, OPEN)) record(seen.restricted, path)
-      if (secretIn(Buffer.from(connection.real(path)), data) !== undefined) record(seen.secrets, path)
+      if (relativeFileOf(relative) === undefined) record(tallies.unsafe, path)
+      if (!sameAcl(acl!, OPEN)) record(tallies.restricted, path)
+      if (secretIn(Buffer.from(connection.real(path)), data) !== undefined) record(tallies.secrets, path)
 
-      const spooled: SpooledZnode = [relative, data && Buffer.from(data).toString('base64')]
+      const spooled: SpooledZnode = [relative, dataToBase64(data)]
       spool.append(`${JSON.stringify(spooled)},`)
       addToHash(hash, relative, data)
+      // Only a single znode with a value becomes a file, so a second znode resets this.
       totals.isFile = totals.znodes === 0 && data !== null
       totals.bytes += data?.length ?? 0
       if (++totals.znodes % ZNODES_PER_TURN === 0) progress.update(totals.znodes)
@@ -149,7 +152,7 @@ async function readSubtree(connection: Connection, { source, rate, progress }: D
   } finally {
     progress.finish()
   }
-  return { ...seen, ...totals, spool, sha256: hash.digest('hex') }
+  return { ...tallies, ...totals, spool, sha256: hash.digest('hex') }
 }
 
 async function install(subtree: Subtree, file: string, signal: AbortSignal): Promise<void> {
@@ -176,18 +179,21 @@ async function install(subtree: Subtree, file: string, signal: AbortSignal): Pro
 }
 
 async function writeFiles({ spool, restricted, secrets }: Subtree, root: string, signal: AbortSignal): Promise<void> {
-  const mode = restricted.count + secrets.count > 0 ? 0o700 : 0o777
+  const isPrivate = restricted.count + secrets.count > 0
+  const directoryMode = isPrivate ? 0o700 : 0o777
+  const fileMode = isPrivate ? 0o600 : 0o666
   const write = ([path, value]: SpooledZnode, hasChildren: boolean): void => {
     const file = join(root, relativeFileOf(path)!)
-    if (hasChildren || value === null) mkdirSync(file, mode)
+    if (hasChildren || value === null) mkdirSync(file, directoryMode)
     if (value === null) return
     writeFileSync(hasChildren ? join(file, VALUE_FILE) : file, value, {
       encoding: 'base64',
       flag: 'wx',
-      mode: mode & 0o666,
+      mode: fileMode,
     })
   }
 
+  // In tree order, the next znode shows whether a znode has children, so each is written one step late.
   let previous: SpooledZnode | undefined
   let count = 0
   for (const znode of jsonItems<SpooledZnode>(spool)) {

@@ -14,12 +14,19 @@ export interface Location {
 /** The prefixes of Solr's "zk cp". With the first, the other side is local unless it has a prefix too. */
 const ZNODE_PREFIX = /^zk:(?!\/\/)/
 const FILE_PREFIX = /^file:(\/\/(?=\/))?/
+/** Each form captures an ensemble and a path. The first one that matches applies. */
 const OTHER_ENSEMBLE = [
+  // ssh://host:/path
   /^(\w+:\/\/.+?):(\/.*)$/s,
+  // zk://host:2181/path
   /^zk:\/\/([^/]+)(\/.*)$/s,
+  // host1:2181,host2:2181/path, with an optional colon before the path
   /^([\w.,[\]:-]+:\d+):?(\/.*)$/s,
+  // name:/path or live:name:/path
   /^(?:live:)?(\w[\w.-]*):(\/(?!\/).*)$/s,
 ]
+const ADDRESS_WITHOUT_PATH = /^[^/]+:(\d+$|\/\/)/
+const ENDS_WITH_SLASH_OR_DOTS = /\/$|(^|^file:|\/)\.\.?$/
 
 /** A target that ends with a slash or a dot gets the name of the source appended. Throws `usage`. */
 export function parseLocations(sourceText: string, targetText: string): Record<'source' | 'target', Location> {
@@ -31,7 +38,7 @@ export function parseLocations(sourceText: string, targetText: string): Record<'
       hint: 'A znode path starts with "/", HOST:PORT/ or ENSEMBLE:/.',
     })
   }
-  const isParent = /\/$|(^|^file:|\/)\.\.?$/.test(targetText)
+  const isParent = ENDS_WITH_SLASH_OR_DOTS.test(targetText)
   return { source, target: isParent ? inside(target, source) : target }
 }
 
@@ -56,7 +63,7 @@ function parseLocation(text: string, isLocalByDefault: boolean): Location {
     const lacksPort = text.startsWith('zk://') && !/:\d+$/.test(ensemble)
     return znodeLocation(lacksPort ? `${ensemble}:2181` : ensemble, path!)
   }
-  if (isHostAddress(text) || /^[^/]+:(\d+$|\/\/)/.test(text)) {
+  if (isHostAddress(text) || ADDRESS_WITHOUT_PATH.test(text)) {
     throw new ZkopsError('usage', `invalid path "${text}": expected HOST:PORT/PATH or ADDRESS:/PATH`)
   }
   return { ensemble: null, path: text }

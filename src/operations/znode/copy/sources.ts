@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Connection } from '../../../change/znodes/connection.ts'
-import { record, tally, tallyText } from '../../../change/znodes/model.ts'
 import { counterOf } from '../../../change/znodes/sequence.ts'
+import { record, tally, tallyText } from '../../../change/znodes/tally.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -12,7 +12,7 @@ import { quoted } from '../../../support/shell-words.ts'
 import { noAccess, noZnode, readOnlyFinding } from '../../../znodes/live/znode.ts'
 import { liveRecords } from '../../../znodes/stream/live.ts'
 import type { ZnodeRecord } from '../../../znodes/stream/record.ts'
-import type { SubtreeSource } from '../import.ts'
+import type { SubtreeSource } from '../subtree.ts'
 import { storedSize, storedValue, storedZnodes } from './layout.ts'
 
 export const KIND = 'znode cp'
@@ -41,19 +41,19 @@ export async function* completeRecords(
   }
   if (isFound) return
 
-  const missing = noZnode(root)
-  if (!existsSync(root)) throw missing
-  throw new ZkopsError(missing.code, missing.message, {
+  const missingError = noZnode(root)
+  if (!existsSync(root)) throw missingError
+  throw new ZkopsError(missingError.code, missingError.message, {
     hint: `To copy the local path, write it as ${quoted(`file:${root}`)}`,
   })
 }
 
-/** `other` is the connection that is written to, unless it is the same. */
+/** `destination` is the connection that is written to, unless it is the same. */
 export function znodeSource(
   connection: Connection,
   root: string,
   rate: number | undefined,
-  other?: Connection,
+  destination?: Connection,
 ): SubtreeSource {
   const source = { ensemble: targetName(connection.target), path: connection.real(root) }
   return {
@@ -64,7 +64,10 @@ export function znodeSource(
     extras: () => ({
       base: { source },
       findings: connection.isStale() ? [readOnlyFinding()] : [],
-      notes: [other && `This copies ${source.path} from ${source.ensemble} to ${targetName(other.target)}.`],
+      notes:
+        destination === undefined
+          ? []
+          : [`This copies ${source.path} from ${source.ensemble} to ${targetName(destination.target)}.`],
     }),
   }
 }

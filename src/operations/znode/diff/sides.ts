@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { withConnection } from '../../../change/znodes/connection.ts'
+import { type Connection, withConnection } from '../../../change/znodes/connection.ts'
 import { rebase } from '../../../change/znodes/model.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { type LiveContext, type LiveOptions, prefixChroot } from '../../../ensemble/session.ts'
@@ -31,8 +31,8 @@ export interface Side {
   /** Whether containers and TTL znodes can be distinguished from persistent ones. */
   readonly hasTypes: boolean
   readonly findings: readonly Finding[]
-  /** Reads the subtree at `path` under `chroot`, and rebases its paths onto `as`. */
-  records(path: string, chroot: string | null, as: string): AsyncIterable<ZnodeRecord>
+  /** Reads the subtree at `path` under `chroot`, and rebases its paths onto `newRoot`. */
+  records(path: string, chroot: string | null, newRoot: string): AsyncIterable<ZnodeRecord>
 }
 
 export interface SideOptions extends LiveContext, Pick<TreeOptions, 'repository'> {
@@ -49,6 +49,7 @@ export async function kindOf(location: string): Promise<SideKind> {
   if (isRepositoryPath(location)) return 'directory'
 
   const hint = 'Each side is "live", an export file or a data directory. Select the subtree with --path.'
+  // Standard input has no file to check, so a path that always exists stands in for it.
   await stat(location === '-' ? '/' : location).catch((cause) => {
     const error = fileError(cause, location)
     throw isCode(error, 'input.missing') ? new ZkopsError(error.code, error.message, { file: location, hint }) : error
@@ -69,14 +70,14 @@ async function* rebaseRecords(
 export function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
   if (location === 'live') return live
   const name = location.replace(/^live:/, '')
-  const selected = ADDRESS.test(name) || isHostAddress(name) ? { connect: name } : { ensemble: name }
+  const selection = ADDRESS.test(name) || isHostAddress(name) ? { connect: name } : { ensemble: name }
   return {
     ...live,
     ensemble: undefined,
     connect: undefined,
     config: undefined,
     sudo: live.sudo && isHostAddress(name),
-    ...selected,
+    ...selection,
   }
 }
 
@@ -87,49 +88,57 @@ export async function withSide<T>(
   work: (side: Side) => Promise<T>,
 ): Promise<T> {
   const { location: name } = tree
-  if (kind === 'live') {
-    return withConnection(liveOptionsFor(name, options.live), { ...options, readOnly: true }, (connection) => {
-      const { target, chroot, signal } = connection
-      const rate = rateLimiter(options.rate, signal)
-      const records: Side['records'] = (path, _, as) => rebaseRecords(liveRecords(connection, path, rate), path, as)
-      return work({
-        kind,
-        name: targetName(target),
-        zxid: null,
-        chroot,
-        hasTypes: false,
-        records,
-        get findings() {
-          return findingsOf(connection)
-        },
-      })
-    })
-  }
+  if (kind === 'directory') return work(await openDirectorySide(tree, options))
+  if (kind === 'export') return work(await openExportSide(name, options))
+  return withConnection(liveOptionsFor(name, options.live), { ...options, readOnly: true }, (connection) =>
+    work(liveSide(connection, options)),
+  )
+}
 
-  if (kind === 'directory') {
-    const input = await openInput(isRepositoryPath(name) ? { ...tree, repository: options.repository } : tree, 'tree')
-    const { openOfflineTree } = await import('../../../znodes/offline.ts')
-    const opened = await openOfflineTree(input)
-    const records: Side['records'] = (path, chroot, as) => offlineRecords(opened, prefixChroot(chroot, path), as)
-    return work({
-      kind,
-      name,
-      zxid: opened.zxid,
-      chroot: undefined,
-      hasTypes: true,
-      findings: opened.findings,
-      records,
-    })
+function liveSide(connection: Connection, options: SideOptions): Side {
+  const { target, chroot, signal } = connection
+  const rate = rateLimiter(options.rate, signal)
+  return {
+    kind: 'live',
+    name: targetName(target),
+    zxid: null,
+    chroot,
+    hasTypes: false,
+    records: (path, _, newRoot) => rebaseRecords(liveRecords(connection, path, rate), path, newRoot),
+    get findings() {
+      return findingsOf(connection)
+    },
   }
+}
 
+async function openDirectorySide(
+  tree: TreeOptions & { readonly location: string },
+  { repository }: SideOptions,
+): Promise<Side> {
+  const { location: name } = tree
+  const input = await openInput(isRepositoryPath(name) ? { ...tree, repository } : tree, 'tree')
+  const { openOfflineTree } = await import('../../../znodes/offline.ts')
+  const offlineTree = await openOfflineTree(input)
+  return {
+    kind: 'directory',
+    name,
+    zxid: offlineTree.zxid,
+    chroot: undefined,
+    hasTypes: true,
+    findings: offlineTree.findings,
+    records: (path, chroot, newRoot) => offlineRecords(offlineTree, prefixChroot(chroot, path), newRoot),
+  }
+}
+
+async function openExportSide(name: string, options: SideOptions): Promise<Side> {
   const file = await openExport(name, options)
   const { path: root, chroot, zxid } = file.header
-  const records: Side['records'] = (path, _, as) => {
-    if (isWithin(path, root)) return rebaseRecords(file.records, path, as)
+  const records: Side['records'] = (path, _, newRoot) => {
+    if (isWithin(path, root)) return rebaseRecords(file.records, path, newRoot)
     throw new ZkopsError('usage', `cannot compare ${path}: ${name} holds only ${root}`, {
       hint: 'Pass a path in that subtree. To compare two different paths, also pass --path-b.',
     })
   }
   const parsedZxid = zxid !== null && /^0x[\da-f]{1,16}$/.test(zxid) ? BigInt(zxid) : null
-  return work({ kind, name, zxid: parsedZxid, chroot, root, hasTypes: zxid !== null, findings: [], records })
+  return { kind: 'export', name, zxid: parsedZxid, chroot, root, hasTypes: zxid !== null, findings: [], records }
 }

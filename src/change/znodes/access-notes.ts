@@ -1,0 +1,103 @@
+/* Summarizes for a plan which identities gain or lose access. */
+
+import { permsText } from '../../formats/txnlog/perms.ts'
+import { plural } from '../../support/plural.ts'
+import { identityText } from './acl.ts'
+import { aclDifference, permsIn } from './acl-edit.ts'
+import type { Acl } from './model.ts'
+import { type Tally, tallyText } from './tally.ts'
+
+const MAX_LISTED = 10
+
+/** Counts the znodes on which each identity gains or loses permissions. */
+export class AccessChanges {
+  private readonly changes = { gains: new Map<string, Tally<string>>(), loses: new Map<string, Tally<string>>() }
+
+  add(path: string, before: readonly Acl[], after: readonly Acl[]): void {
+    this.count('gains', path, after, before)
+    this.count('loses', path, before, after)
+  }
+
+  private count(verb: 'gains' | 'loses', path: string, acl: readonly Acl[], other: readonly Acl[]): void {
+    const passwordNote = verb === 'gains' ? ' (added password)' : ' (removed password)'
+    const texts = aclDifference(acl, other).map((entry) => {
+      const name = identityText(entry)
+      const isRotated =
+        permsIn(other, entry) === 0 &&
+        other.some((otherEntry) => otherEntry.id !== entry.id && identityText(otherEntry) === name)
+      const password = isRotated ? passwordNote : ''
+      return `${name}${password} ${verb} ${permsText(entry.perms)}`
+    })
+    for (const text of new Set(texts)) {
+      const { count, first } = this.changes[verb].get(text) ?? { count: 0, first: [path] }
+      this.changes[verb].set(text, { count: count + 1, first })
+    }
+  }
+
+  notes(): string[] {
+    return Object.entries(this.changes).flatMap(([verb, changes]) => {
+      const lines = [...changes].slice(0, MAX_LISTED).map(([text, paths]) => `${text} on ${tallyText(paths)}.`)
+      const rest = changes.size - lines.length
+      return rest === 0 ? lines : [...lines, `An identity ${verb} permissions in ${plural(rest, 'more case')}.`]
+    })
+  }
+}
+
+/** The nearest ancestor of a new znode that already exists. Its ACL is undefined if it is unreadable. */
+export interface ExistingAncestor {
+  readonly path: string
+  readonly acl?: readonly Acl[] | undefined
+}
+
+interface Grant extends Tally<string> {
+  readonly subject: string
+  /** The first existing ancestor on which the identity has fewer permissions. */
+  readonly stricterAncestor: string | undefined
+}
+
+/** Counts the new znodes on which each identity has permissions. */
+export class NewAccess {
+  private readonly grants = new Map<string, Grant>()
+
+  add(path: string, acl: readonly Acl[], ancestor: ExistingAncestor | undefined): void {
+    const counted = new Set<string>()
+    for (const entry of acl) {
+      const subject = `${identityText(entry)} gets ${permsText(entry.perms)}`
+      const stricterAncestor = exceeds(entry, ancestor?.acl) ? ancestor?.path : undefined
+      // Grants that exceed those on an ancestor are counted separately.
+      const key = `${stricterAncestor === undefined} ${subject}`
+      if (entry.perms === 0 || counted.has(key)) continue
+      counted.add(key)
+      const grant = this.grants.get(key) ?? { subject, stricterAncestor, count: 0, first: [path] }
+      this.grants.set(key, { ...grant, count: grant.count + 1 })
+    }
+  }
+
+  /** Grants that exceed the identity's permissions on the existing ancestor are listed first. */
+  notes(): string[] {
+    const all = [...this.grants.values()]
+    const sorted = [
+      ...all.filter(({ stricterAncestor }) => stricterAncestor),
+      ...all.filter(({ stricterAncestor }) => !stricterAncestor),
+    ]
+    const lines = sorted.slice(0, MAX_LISTED).map((grant) => {
+      const comparison =
+        grant.stricterAncestor === undefined ? '' : `, which is more than it has on ${grant.stricterAncestor}`
+      return `${grant.subject} on ${tallyText(grant, 'new znode')}${comparison}.`
+    })
+    const rest = all.length - lines.length
+    return rest === 0
+      ? lines
+      : [...lines, `An identity gets permissions on new znodes in ${plural(rest, 'more case')}.`]
+  }
+}
+
+/** Digests are compared by user, because their hashes may be masked. */
+function exceeds(entry: Acl, acl: readonly Acl[] | undefined): boolean {
+  if (acl === undefined) return false
+  const applicableEntries = acl.filter(
+    (other) => other.scheme === 'world' || identityText(other) === identityText(entry),
+  )
+  const extraPerms = applicableEntries.reduce((rest, { perms }) => rest & ~perms, entry.perms)
+  return extraPerms !== 0
+}

@@ -1,0 +1,196 @@
+/* Sets the watches of one session, and turns their events into reports. */
+
+import type { LiveSession } from '../../ensemble/session.ts'
+import type { Outage } from '../../net/client/outage.ts'
+import type { OnEvent, Session, ZnodeStat } from '../../net/client/session.ts'
+import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
+import { onAbort } from '../../support/on-abort.ts'
+import { announce, warn } from '../../support/warn.ts'
+import { childPath } from '../../support/znode-path.ts'
+import { readOnlyFinding } from '../../znodes/live/znode.ts'
+import type { WatchOptions, WatchReport } from './watch.ts'
+
+/** The state that a watch has reported so far. It is kept across sessions. */
+export interface WatchState {
+  /** By path. A deleted descendant has no entry. */
+  readonly znodes: Map<string, Pick<WatchReport, 'stat'> & { readonly names: readonly string[] }>
+  /** The number of events that remain until --count is reached. */
+  eventsLeft: number
+}
+
+/** `check` compares the znode with the last report, because no event fires if a server reverts to older data. */
+type Trigger = WatchReport['event'] | 'check'
+
+/** Each znode of a recursive watch costs the server two watches. */
+const MAX_WATCHED = 10_000
+
+/** Reports changes during one session. */
+export class SessionWatch {
+  private readonly live: LiveSession
+  private readonly options: WatchOptions
+  private readonly watchState: WatchState
+  private readonly queue: { readonly path: string; readonly trigger: Trigger }[] = []
+  /** The paths with a watch that is set and has not fired. */
+  private readonly armed = { znodes: new Set<string>(), children: new Set<string>() }
+  private wake = (): void => {}
+
+  constructor(live: LiveSession, options: WatchOptions, watchState: WatchState) {
+    this.live = live
+    this.options = options
+    this.watchState = watchState
+  }
+
+  /** `onResponse` is called whenever the server has responded. */
+  async follow(outage: Outage, signal: AbortSignal, onResponse: () => void): Promise<void> {
+    if (this.watchState.znodes.size === 0) this.enqueue(this.options.path, 'is')
+    this.checkAll()
+    outage.onRestored = (readOnly) => {
+      if (readOnly) announce(readOnlyFinding().message)
+      this.checkAll()
+    }
+
+    let sessionEnd: { readonly error: unknown } | undefined
+    void this.live.session.lost.then((error) => {
+      sessionEnd = { error }
+      this.wake()
+    })
+    const stop = (): void => this.wake()
+    onAbort(signal, stop)
+
+    while (!signal.aborted && this.watchState.eventsLeft > 0) {
+      if (sessionEnd !== undefined) throw sessionEnd.error
+      const next = this.queue.shift()
+      if (next === undefined) {
+        await new Promise<void>((resolve) => {
+          this.wake = resolve
+        })
+        continue
+      }
+      const { path, trigger } = next
+      if (trigger === 'child') this.armed.children.delete(path)
+      else if (trigger !== 'check') this.armed.znodes.delete(path)
+      const state = await this.readAgain(path)
+      onResponse()
+      this.report(path, trigger, state)
+    }
+    signal.removeEventListener('abort', stop)
+  }
+
+  private enqueue(path: string, trigger: Trigger): void {
+    this.queue.push({ path, trigger })
+    this.wake()
+  }
+
+  private checkAll(): void {
+    for (const path of this.watchState.znodes.keys()) this.enqueue(path, 'check')
+  }
+
+  /** Reads a znode, and sets those of its watches that have fired. */
+  private async readAgain(path: string): Promise<ListedState> {
+    const { armed } = this
+    const { session, real } = this.live
+    const { path: root, children, recursive } = this.options
+    const onZnodeEvent: OnEvent = ({ type }) => this.enqueue(path, type)
+    // A deletion fires both watches, and only the znode's own is reported.
+    const onChildEvent: OnEvent = ({ type }) =>
+      type === 'deleted' ? armed.children.delete(path) : this.enqueue(path, type)
+
+    const read = path === root ? readAndWatch : readDescendant
+    const state = await read(session, real(path), armed.znodes.has(path) ? undefined : onZnodeEvent)
+    if (path === root || state.stat !== null) armed.znodes.add(path)
+    if (state.stat === null || !(children || recursive)) return { ...state, names: [] }
+
+    const isArmed = armed.children.has(path)
+    armed.children.add(path)
+    const names = await listChildren(session, real(path), isArmed ? undefined : onChildEvent)
+    if (names === undefined) armed.children.delete(path)
+    return { ...state, names: names ?? [] }
+  }
+
+  private watchNewChildren(parent: string, names: readonly string[], trigger: Trigger): void {
+    const { watchState } = this
+    const { path: root } = this.options
+    const paths = names.map((name) => childPath(parent, name)).filter((path) => !watchState.znodes.has(path))
+    if (watchState.znodes.size + paths.length > MAX_WATCHED) {
+      throw new ZkopsError('input.too-large', `cannot watch ${root}: it has more than ${MAX_WATCHED} znodes`, {
+        hint: 'Watch a smaller subtree, or run "zkops log tail --follow" on a member.',
+      })
+    }
+    for (const path of paths) {
+      watchState.znodes.set(path, { stat: null, names: [] })
+      this.enqueue(path, trigger === 'is' ? 'is' : 'check')
+    }
+  }
+
+  private report(path: string, trigger: Trigger, { stat, data, names: currentNames }: ListedState): void {
+    const { watchState } = this
+    const { path: root, children, recursive, onChange } = this.options
+    const { stat: before = null, names = [] } = watchState.znodes.get(path) ?? {}
+    const previousSet = new Set(names)
+    const currentSet = new Set(currentNames)
+    const added = currentNames.filter((name) => !previousSet.has(name))
+    const removed = names.filter((name) => !currentSet.has(name))
+    const event = trigger === 'check' ? missedEvent(before, stat, added.length + removed.length > 0) : trigger
+
+    if (stat === null && path !== root) watchState.znodes.delete(path)
+    else watchState.znodes.set(path, { stat, names: currentNames })
+    if (recursive) this.watchNewChildren(path, currentNames, trigger)
+    if (event === undefined || (event === 'child' && !children)) return
+
+    watchState.eventsLeft--
+    onChange({
+      at: new Date(),
+      event,
+      path,
+      serverPath: this.live.real(path),
+      stat,
+      data,
+      ...(children ? { added, removed } : { added: [], removed: [] }),
+    })
+  }
+}
+
+function missedEvent(
+  before: ZnodeStat | null,
+  after: ZnodeStat | null,
+  haveChildrenChanged: boolean,
+): WatchReport['event'] | undefined {
+  if (after === null) return before === null ? undefined : 'deleted'
+  if (before === null || before.czxid !== after.czxid || before.ctime !== after.ctime) return 'created'
+  if (before.mzxid !== after.mzxid || before.mtime !== after.mtime) return 'changed'
+  return haveChildrenChanged ? 'child' : undefined
+}
+
+type ZnodeState = Pick<WatchReport, 'stat' | 'data'>
+type ListedState = ZnodeState & { readonly names: readonly string[] }
+
+/** Sets no watch on a missing znode, because the server would keep one for every deleted lock or queue entry. */
+async function readDescendant(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
+  const state = await session
+    .read(path, onEvent)
+    .catch(ignoreCodes('server.no-node'))
+    .catch((error) => {
+      if (!isCode(error, 'server.no-auth')) throw error
+      warn(`${path} is not watched: permission denied by its ACL`)
+    })
+  return state ?? { stat: null, data: undefined }
+}
+
+async function readAndWatch(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
+  // An exists watch fires on creation, change and deletion.
+  const stat = await session.exists(path, onEvent)
+  if (stat === null) return { stat, data: undefined }
+  try {
+    const { data, stat: statAtRead } = await session.read(path)
+    return { stat: statAtRead, data }
+  } catch (error) {
+    if (isCode(error, 'server.no-node')) return { stat: null, data: undefined }
+    if (isCode(error, 'server.no-auth')) return { stat, data: undefined }
+    throw error
+  }
+}
+
+async function listChildren(session: Session, path: string, onEvent?: OnEvent): Promise<readonly string[] | undefined> {
+  const listing = await session.children(path, onEvent).catch(ignoreCodes('server.no-node', 'server.no-auth'))
+  return listing?.names.toSorted()
+}

@@ -1,0 +1,74 @@
+/* Selects the evidence that a finding cites for a difference between members: digests, znodes or counts. */
+
+import { ascending, hex64 } from '../../support/bigint.ts'
+import type { Finding } from '../../support/finding.ts'
+import type { MemberEvidence } from '../../tree/verdict/verdict.ts'
+import type { DIVERGENCE_FINDINGS } from './catalogue.ts'
+import type { MemberComparison } from './compare.ts'
+
+export interface DigestDifference {
+  readonly zxid: bigint
+  readonly digests: readonly { readonly member: string; readonly digest: bigint }[]
+}
+
+const MAX_LISTED_ZNODES = 5
+
+export function znodesText(count: number, first: readonly string[]): string {
+  const more = count > MAX_LISTED_ZNODES ? ` and ${count - MAX_LISTED_ZNODES} more` : ''
+  return `${first.slice(0, MAX_LISTED_ZNODES).join(', ')}${more}`
+}
+
+interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
+  readonly code: keyof typeof DIVERGENCE_FINDINGS
+  readonly text: string
+}
+
+/** The evidence of a difference that involves `name`, or of any difference. */
+export function differenceEvidence(comparison: MemberComparison, name?: string): DifferenceEvidence {
+  const { evidence, sampled, verdict, trees } = comparison
+  const byDigests = sampled.pairs.some((pair) => pair.by === 'digests' && pair.verdict === 'different')
+  const isSampled = name === undefined ? byDigests : sampled.divergent.includes(name)
+  const digest = isSampled ? firstDigestDifference(evidence, name) : null
+  if (digest !== null) {
+    const { zxid, digests } = digest
+    return { code: 'divergence.digest', text: `the digests differ at ${hex64(zxid)}`, zxid, evidence: { digests } }
+  }
+  if (trees !== null && trees.differing.count > 0) {
+    const { count, first } = trees.differing
+    const paths = first.map(({ path }) => path)
+    const text = `the members differ in ${znodesText(count, paths)}`
+    return { code: 'divergence.znodes', text, zxid: trees.evidence.zxid, evidence: { count } }
+  }
+  const { a, b, zxid } = verdict.pairs.find((pair) => pair.verdict === 'different')!
+  const text = `servers ${a} and ${b} compute different digests for new transactions`
+  return countsEvidence(comparison) ?? { code: 'divergence.mismatches', text, zxid }
+}
+
+/** The first zxid at which members of one release line have different digests. If given, `name` must be one of them. */
+export function firstDigestDifference(evidence: readonly MemberEvidence[], name?: string): DigestDifference | null {
+  const zxids = [...new Set(evidence.flatMap(({ digests }) => [...(digests?.keys() ?? [])]))].sort(ascending)
+  for (const zxid of zxids) {
+    const samplesWithDigest = evidence.filter(({ digests }) => digests?.has(zxid))
+    for (const reference of samplesWithDigest.filter((sample) => name === undefined || sample.name === name)) {
+      const digests = samplesWithDigest
+        .filter(({ line }) => line === reference.line)
+        .map((sample) => ({ member: sample.name, digest: sample.digests!.get(zxid)! }))
+      if (digests.some(({ digest }) => digest !== digests[0]!.digest)) return { zxid, digests }
+    }
+  }
+  return null
+}
+
+export function countsEvidence({ evidence, verdict }: MemberComparison): DifferenceEvidence | null {
+  // The evidence includes counts only if they differ. A complete comparison with equal trees takes precedence.
+  const samples = evidence.filter((sample) => sample.counts !== undefined)
+  if (samples.length === 0 || verdict.verdict !== 'different') return null
+
+  // Counts are comparable only at a zxid that several members share.
+  const samplesAt = (zxid: bigint | null): MemberEvidence[] => samples.filter((sample) => sample.zxid === zxid)
+  const { zxid } = evidence.find((sample) => samplesAt(sample.zxid).length > 1) ?? samples[0]!
+  const counts = samplesAt(zxid).map((sample) => ({ member: sample.name, ...sample.counts! }))
+  const countsText = counts.map(({ member, znodes }) => `${znodes} znodes on server ${member}`).join(', ')
+  const text = `znode or ephemeral counts differ at the same zxid ${hex64(zxid!)}: ${countsText}`
+  return { code: 'divergence.counts', text, zxid: zxid!, evidence: { zxid, counts } }
+}
