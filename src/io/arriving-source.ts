@@ -7,7 +7,10 @@ import { withQuietFile } from './quiet-open.ts'
 
 const POLL_MS = 5
 
-/** `complete` is the finished copy. Until then, `partialUpTo` returns a file that has the final bytes before an offset. */
+/**
+ * `complete` resolves to the finished copy. Until then, `partialUpTo(offset)` returns the path of a partial copy that
+ * contains every byte before `offset`, or undefined if those bytes have not arrived yet.
+ */
 export function arrivingSource(
   sizeBytes: number,
   complete: Promise<FileHandle>,
@@ -16,7 +19,7 @@ export function arrivingSource(
 ): ByteSource {
   let position = 0
   let isSettled = false
-  const settled = complete
+  const handleIfComplete = complete
     .catch(() => undefined)
     .finally(() => {
       isSettled = true
@@ -26,6 +29,7 @@ export function arrivingSource(
     sizeBytes,
     async read(into) {
       const readFrom = (descriptor: number): number => readSync(descriptor, into, 0, into.length, position)
+      // Yield to the event loop so that signals are handled, then wait until the requested bytes have arrived.
       await setImmediate()
       while (!isSettled && partialUpTo(position + into.length) === undefined) await sleep(POLL_MS)
       signal.throwIfAborted()
@@ -37,8 +41,8 @@ export function arrivingSource(
     },
     async close() {
       // A reader that stops early does not wait for the rest. An open copy keeps its space even if it is evicted.
-      const closed = settled.then((handle) => handle?.close())
-      if (isSettled) await closed
+      const closing = handleIfComplete.then((handle) => handle?.close())
+      if (isSettled) await closing
     },
   }
 }

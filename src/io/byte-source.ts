@@ -1,18 +1,11 @@
-import { constants, fstatSync, readSync } from 'node:fs'
-import { type FileHandle, open } from 'node:fs/promises'
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { fstatSync, readSync } from 'node:fs'
+import type { FileHandle } from 'node:fs/promises'
 import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
-import {
-  fileError,
-  interrupted,
-  systemErrorCode,
-  throwFileError,
-  withFileErrors,
-  ZkopsError,
-} from '../support/errors.ts'
+import { fileError, interrupted, throwFileError, withFileErrors, ZkopsError } from '../support/errors.ts'
 import { type Compression, compressionOf, createDecompressor, type Reopen } from './decompress.ts'
-import { fromChunks, type Read, readFully, readFullyAt } from './pieces.ts'
+import { fromChunks, type Read, readFully } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
+import { bytesAt, fileReader, type ReadNow, reopenNonBlocking, streamReader } from './raw-readers.ts'
 
 /** Sequential input from a file, a pipe or standard input. Gzip and snappy are decompressed transparently. */
 export interface ByteSource {
@@ -32,18 +25,17 @@ export interface ByteSource {
 }
 
 const STDIN = 0
-const POLL_MS = 5
+
+let stdinSubstitute: string | undefined
 
 /** Substitutes a file for standard input from now on. */
 export function readStdinFrom(file: string): void {
-  standardInput = file
+  stdinSubstitute = file
 }
-
-let standardInput: string | undefined
 
 /** Resolves `-` to the substitute file, if there is one. */
 export function resolveStdinPath(file: string): string {
-  return file === '-' && standardInput !== undefined ? standardInput : file
+  return file === '-' && stdinSubstitute !== undefined ? stdinSubstitute : file
 }
 
 /**
@@ -57,10 +49,12 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     handle = path === '-' ? undefined : await openQuietly(path)
     const stat = handle === undefined ? fstatSync(STDIN) : await handle.stat()
     if (stat.isDirectory()) throw new ZkopsError('input.unreadable', `${file} is a directory`, { file })
-    const seekable = stat.isFile()
-    if (handle !== undefined && !seekable) handle = await reopenNonBlocking(handle, file)
+    const isSeekable = stat.isFile()
+    if (handle !== undefined && !isSeekable) handle = await reopenNonBlocking(handle, file)
+
     const fd = handle?.fd ?? STDIN
     let isClosed = false
+    // Until the first seek, null makes reads continue at the descriptor's own position.
     let position: number | null = null
     // Gzip reads ahead even during close, when the descriptor may already belong to another file.
     const readNow: ReadNow = (into) => {
@@ -68,11 +62,12 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
       if (position !== null) position += count
       return count
     }
-    const plain = seekable ? fileReader(readNow, signal) : streamReader(handle, readNow, signal)
+    const readRaw = isSeekable ? fileReader(readNow, signal) : streamReader(handle, readNow, signal)
 
-    const reopen = seekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
-    const reader = await decompressing(file, plain, reopen, keepCompressed)
+    const reopen = isSeekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
+    const reader = await openDecompressed(file, readRaw, reopen, keepCompressed)
     const { compression } = reader
+    const hasRandomAccess = isSeekable && compression === 'none'
     const randomAccess: Pick<ByteSource, 'readAt' | 'seek'> = {
       readAt: async (offset, count) => withFileErrors(file, () => bytesAt(fd, offset, count, signal)),
       seek(offset) {
@@ -81,9 +76,9 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     }
     return {
       compression,
-      sizeBytes: seekable ? stat.size : undefined,
+      sizeBytes: isSeekable ? stat.size : undefined,
       read: (into) => reader.read(into).catch(throwFileError(file)),
-      ...(seekable && compression === 'none' ? randomAccess : {}),
+      ...(hasRandomAccess ? randomAccess : {}),
       close: async () => {
         await reader.end?.()
         isClosed = true
@@ -97,16 +92,16 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
 }
 
 /** Detects the compression from the first bytes, which the returned reader still delivers. */
-async function decompressing(
+async function openDecompressed(
   file: string,
-  plain: Read,
+  readRaw: Read,
   reopen: Reopen | undefined,
   keepCompressed: boolean,
 ): Promise<{ readonly compression: Compression; readonly read: Read; end?(): Promise<unknown> }> {
   const buffer = new Uint8Array(SNAPPY_MAGIC.length)
-  const first = buffer.subarray(0, await readFully(plain, buffer))
-  const read = replay(first, plain)
-  const compression = keepCompressed ? 'none' : compressionOf(first)
+  const firstBytes = buffer.subarray(0, await readFully(readRaw, buffer))
+  const read = prependBytes(firstBytes, readRaw)
+  const compression = keepCompressed ? 'none' : compressionOf(firstBytes)
   if (compression === 'none') return { compression, read }
   return { compression, ...createDecompressor(file, compression, read, reopen) }
 }
@@ -140,67 +135,14 @@ export function chunkSource(chunks: AsyncGenerator<Uint8Array>): ByteSource {
   }
 }
 
-type ReadNow = (into: Uint8Array) => number
-
-/** Synchronous reads from the page cache are several times faster than anything else. */
-function fileReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
+/** Delivers bytes that have already been read, and then continues with the rest of the input. */
+function prependBytes(firstBytes: Uint8Array, readRest: Read): Read {
+  let pendingBytes = firstBytes
   return async (into) => {
-    await setImmediate()
-    if (signal?.aborted) throw interrupted()
-    return readNow(into)
-  }
-}
-
-function bytesAt(fd: number, offset: number, count: number, signal: AbortSignal | undefined): Uint8Array {
-  if (signal?.aborted) throw interrupted()
-  const bytes = new Uint8Array(count)
-  return bytes.subarray(0, readFullyAt(fd, bytes, offset))
-}
-
-/** Reopens a pipe in non-blocking mode. A read blocked in another thread would prevent exit on an interrupt. */
-async function reopenNonBlocking(handle: FileHandle, file: string): Promise<FileHandle> {
-  const reopened = await open(file, constants.O_RDONLY | constants.O_NONBLOCK)
-  await handle.close()
-  return reopened
-}
-
-/** Reads input that cannot seek. Standard input has no handle. */
-function streamReader(handle: FileHandle | undefined, readNow: ReadNow, signal: AbortSignal | undefined): Read {
-  return handle === undefined ? stdinReader(signal) : pipeReader(readNow, signal)
-}
-
-function pipeReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
-  return async (into) => {
-    for (;;) {
-      await setImmediate()
-      if (signal?.aborted) throw interrupted()
-      try {
-        return readNow(into)
-      } catch (error) {
-        if (systemErrorCode(error) !== 'EAGAIN') throw error
-        await sleep(POLL_MS)
-      }
-    }
-  }
-}
-
-/** Reads standard input from a pipe, socket or terminal through Node's own stream, which does not block a thread. */
-function stdinReader(signal: AbortSignal | undefined): Read {
-  if (signal?.aborted) throw interrupted()
-  const stream = process.stdin
-  // The stream stays paused, so unread data is not consumed.
-  const onAbort = () => stream.destroy(interrupted())
-  signal?.addEventListener('abort', onAbort, { once: true })
-  return fromChunks(stream[Symbol.asyncIterator]() as AsyncIterableIterator<Uint8Array>)
-}
-
-function replay(first: Uint8Array, rest: Read): Read {
-  let left = first
-  return async (into) => {
-    if (left.length === 0) return rest(into)
-    const count = Math.min(left.length, into.length)
-    into.set(left.subarray(0, count))
-    left = left.subarray(count)
+    if (pendingBytes.length === 0) return readRest(into)
+    const count = Math.min(pendingBytes.length, into.length)
+    into.set(pendingBytes.subarray(0, count))
+    pendingBytes = pendingBytes.subarray(count)
     return count
   }
 }

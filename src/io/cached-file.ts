@@ -18,9 +18,10 @@ export interface CachedFile {
 
 const BLOCK_BYTES = 1 << 15
 /** A direct-mapped cache of 16 MiB. */
-const BLOCKS = 1 << 9
+const SLOT_COUNT = 1 << 9
+const NO_BLOCK = -1
 /** The offset of the spill area, which holds reads that span blocks. */
-const SPILL_AT = BLOCK_BYTES * BLOCKS
+const SPILL_AT = BLOCK_BYTES * SLOT_COUNT
 const SPILL_BYTES = 1 << 16
 export const CACHE_BYTES = SPILL_AT + SPILL_BYTES
 
@@ -28,17 +29,18 @@ export const CACHE_BYTES = SPILL_AT + SPILL_BYTES
 export async function openCached(file: string, memory: Buffer = Buffer.alloc(CACHE_BYTES)): Promise<CachedFile> {
   const handle = await openQuietly(file).catch(throwFileError(file))
   let end = 0
-  const blockInSlot = new Float64Array(BLOCKS).fill(-1)
-  const filled = new Uint32Array(BLOCKS)
-  let joined: Buffer = Buffer.alloc(BLOCK_BYTES)
+  const blockInSlot = new Float64Array(SLOT_COUNT).fill(NO_BLOCK)
+  const bytesInSlot = new Uint32Array(SLOT_COUNT)
+  let multiBlockBuffer: Buffer = Buffer.alloc(BLOCK_BYTES)
 
   /** Loads a block if necessary and returns its index in `memory`. */
   const loadBlock = (blockNumber: number): number => {
-    const slot = blockNumber % BLOCKS
+    const slot = blockNumber % SLOT_COUNT
     const at = slot * BLOCK_BYTES
     if (blockInSlot[slot] === blockNumber) return at
-    blockInSlot[slot] = -1
-    filled[slot] = read(memory, at, BLOCK_BYTES, blockNumber * BLOCK_BYTES)
+    // If the read throws, the slot must not appear to hold its previous block.
+    blockInSlot[slot] = NO_BLOCK
+    bytesInSlot[slot] = read(memory, at, BLOCK_BYTES, blockNumber * BLOCK_BYTES)
     blockInSlot[slot] = blockNumber
     return at
   }
@@ -47,24 +49,29 @@ export async function openCached(file: string, memory: Buffer = Buffer.alloc(CAC
   return {
     bytes(offset, length) {
       const blockNumber = Math.floor(offset / BLOCK_BYTES)
-      const from = offset - blockNumber * BLOCK_BYTES
-      if (from + length <= BLOCK_BYTES) {
+      const offsetInBlock = offset - blockNumber * BLOCK_BYTES
+      if (offsetInBlock + length <= BLOCK_BYTES) {
         const at = loadBlock(blockNumber)
-        return memory.subarray(at + from, at + Math.min(from + length, filled[blockNumber % BLOCKS]!))
+        return memory.subarray(
+          at + offsetInBlock,
+          at + Math.min(offsetInBlock + length, bytesInSlot[blockNumber % SLOT_COUNT]!),
+        )
       }
-      if (joined.length < length) joined = Buffer.alloc(Math.max(length, 2 * joined.length))
-      return joined.subarray(0, read(joined, 0, length, offset))
+      if (multiBlockBuffer.length < length) {
+        multiBlockBuffer = Buffer.alloc(Math.max(length, 2 * multiBlockBuffer.length))
+      }
+      return multiBlockBuffer.subarray(0, read(multiBlockBuffer, 0, length, offset))
     },
     locate(offset, length) {
       const blockNumber = Math.floor(offset / BLOCK_BYTES)
-      const from = offset - blockNumber * BLOCK_BYTES
-      if (from + length > BLOCK_BYTES) {
+      const offsetInBlock = offset - blockNumber * BLOCK_BYTES
+      if (offsetInBlock + length > BLOCK_BYTES) {
         end = SPILL_AT + read(memory, SPILL_AT, Math.min(length, SPILL_BYTES), offset)
         return SPILL_AT
       }
       const at = loadBlock(blockNumber)
-      end = at + filled[blockNumber % BLOCKS]!
-      return at + from
+      end = at + bytesInSlot[blockNumber % SLOT_COUNT]!
+      return at + offsetInBlock
     },
     end: () => end,
     close: () => handle.close(),

@@ -3,13 +3,15 @@ import { SNAPPY_MAGIC, snappyDecoder } from '../formats/compression/snappy.ts'
 import { FormatError, type FormatProblem } from '../formats/errors.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { CHUNK_BYTES, feed, fromChunks, type Read, readChunks } from './pieces.ts'
+import { createBufferReleaser, releaseAfterUse } from './release-buffers.ts'
 
 export type Compression = 'none' | 'gzip' | 'snappy'
 
-export function compressionOf(first: Uint8Array): Compression {
-  if (hasGzipMagic(first)) return 'gzip'
-  const snappy = first.length === SNAPPY_MAGIC.length && SNAPPY_MAGIC.every((byte, i) => first[i] === byte)
-  return snappy ? 'snappy' : 'none'
+export function compressionOf(firstBytes: Uint8Array): Compression {
+  if (hasGzipMagic(firstBytes)) return 'gzip'
+  const hasSnappyMagic =
+    firstBytes.length === SNAPPY_MAGIC.length && SNAPPY_MAGIC.every((byte, i) => firstBytes[i] === byte)
+  return hasSnappyMagic ? 'snappy' : 'none'
 }
 
 /** Reopens the compressed input at its start. */
@@ -22,8 +24,8 @@ export function createDecompressor(
   read: Read,
   reopen: Reopen | undefined,
 ): { readonly read: Read; end(): Promise<unknown> } {
-  const pieces = compression === 'gzip' ? gunzipWithRecovery(read, reopen) : undefined
-  const readDecompressed = pieces === undefined ? snappyReader(read) : fromChunks(pieces)
+  const gzipChunks = compression === 'gzip' ? gunzipWithRecovery(read, reopen) : undefined
+  const readDecompressed = gzipChunks === undefined ? snappyReader(read) : fromChunks(gzipChunks)
   let offset = 0
   const readChecked: Read = async (into) => {
     try {
@@ -41,7 +43,7 @@ export function createDecompressor(
       })
     }
   }
-  return { read: readChecked, end: async () => pieces?.return(undefined) }
+  return { read: readChecked, end: async () => gzipChunks?.return(undefined) }
 }
 
 /** Classifies an `input.compression` error as truncation, an invalid length or other damage. */
@@ -69,9 +71,11 @@ async function* gunzipWithRecovery(read: Read, reopen: Reopen | undefined): Asyn
     if (!isZlibError(error) || reopen === undefined) throw error
     const reopened = await reopen()
     try {
+      // The second decoder starts from the beginning, so skip what zlib has already delivered.
+      let bytesToSkip = yieldedBytes
       for await (const piece of gunzipUntilError(readChunks(reopened.read))) {
-        if (piece.length > yieldedBytes) yield piece.subarray(yieldedBytes)
-        yieldedBytes = Math.max(0, yieldedBytes - piece.length)
+        if (piece.length > bytesToSkip) yield piece.subarray(bytesToSkip)
+        bytesToSkip = Math.max(0, bytesToSkip - piece.length)
       }
     } finally {
       await reopened.close()
@@ -86,10 +90,16 @@ export async function* gunzipUntilError(
 ): AsyncGenerator<Uint8Array> {
   const { gunzip } = await import('../formats/compression/gunzip.ts')
   const decompressor = gunzip()
-  for (let step = decompressor.next(null), isFirst = true; !step.done; isFirst = false) {
-    if (step.value !== null) yield step.value
-    const piece: Uint8Array | undefined = step.value === null ? (await pieces.next()).value : undefined
-    if (isFirst && header !== undefined) piece?.set(header.subarray(0, piece.length))
+  let step = decompressor.next(null)
+  for (let isFirstStep = true; !step.done; isFirstStep = false) {
+    // The decompressor yields either output, or null to request input.
+    if (step.value !== null) {
+      yield step.value
+      step = decompressor.next(null)
+      continue
+    }
+    const { value: piece }: IteratorResult<Uint8Array, undefined> = await pieces.next()
+    if (isFirstStep && header !== undefined) piece?.set(header.subarray(0, piece.length))
     step = decompressor.next(piece ?? null)
   }
 }
@@ -103,36 +113,6 @@ async function* gunzipWithZlib(read: Read): AsyncGenerator<Uint8Array> {
   yield* releaseAfterUse(gunzip)
 }
 
-/**
- * Returns a function that frees a chunk's buffer if the chunk is the last one in it. Compression allocates little
- * besides its output, so the garbage collector would let 32 MiB of buffers accumulate. Transferring a buffer to a
- * closed port frees it immediately.
- */
-export function createBufferReleaser(): (piece: Uint8Array) => void {
-  const { port1: closedPort } = new MessageChannel()
-  closedPort.close()
-  return ({ buffer, byteOffset, length }) => {
-    // zlib keeps writing into a buffer until it is full.
-    const isLast = length > 0 && byteOffset + length === buffer.byteLength
-    if (!isLast || !(buffer instanceof ArrayBuffer)) return
-    try {
-      closedPort.postMessage(null, [buffer])
-    } catch (error) {
-      // Small chunks share Node's buffer pool. Node 20 ignores an attempt to transfer it, and later releases throw.
-      if ((error as Error).name !== 'DataCloneError') throw error
-    }
-  }
-}
-
-/** Frees each chunk when the next one is requested. */
-export async function* releaseAfterUse(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const release = createBufferReleaser()
-  for await (const piece of pieces) {
-    yield piece
-    release(piece)
-  }
-}
-
 /** Blocks are small, so each read returns as many as fit. Data before damage is returned before the error is thrown. */
 function snappyReader(read: Read): Read {
   const decoder = snappyDecoder()
@@ -140,13 +120,13 @@ function snappyReader(read: Read): Read {
   const piece = new Uint8Array(CHUNK_BYTES)
   let blocks: Iterator<Uint8Array> = decoder.push(piece.subarray(0, 0))
   let block: Uint8Array = new Uint8Array()
-  let used = 0
+  let blockOffset = 0
   let failure: unknown
   const nextBlock = (): boolean => {
     release(block)
     const next = blocks.next()
     block = next.done ? new Uint8Array() : next.value
-    used = 0
+    blockOffset = 0
     return !next.done
   }
   /** Passes more input to the decoder. Returns false at the end. */
@@ -160,11 +140,11 @@ function snappyReader(read: Read): Read {
   const copyBlocks = (into: Uint8Array): number => {
     let filled = 0
     try {
-      while (filled < into.length && (used < block.length || nextBlock())) {
-        const part = block.subarray(used, used + into.length - filled)
+      while (filled < into.length && (blockOffset < block.length || nextBlock())) {
+        const part = block.subarray(blockOffset, blockOffset + into.length - filled)
         into.set(part, filled)
         filled += part.length
-        used += part.length
+        blockOffset += part.length
       }
     } catch (error) {
       if (filled === 0) throw error

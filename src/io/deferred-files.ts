@@ -1,7 +1,7 @@
 /* Local placeholders for files of another machine. Their content is fetched when a reader opens them. */
 import type { ByteSource } from './byte-source.ts'
 
-/** `ends` is the first bytes of a log, and its last record. */
+/** The part of a file that a reader needs: all of it, or only the first bytes and the last record of a log. */
 export type Extent = 'all' | 'ends'
 
 export interface DeferredFile {
@@ -22,6 +22,6 @@ export const deferredFiles = new Map<string, DeferredFile>()
 /** Throws the system error with which opening the original fails. */
 export function readableDeferredFile(path: string): DeferredFile | undefined {
   const file = deferredFiles.get(path)
-  if (file?.isReadable !== false) return file
+  if (file === undefined || file.isReadable) return file
   throw Object.assign(new Error(`EACCES: permission denied, open '${path}'`), { code: 'EACCES', path })
 }

@@ -19,10 +19,10 @@ export const allocatedBytesOf = (stat: Stats | undefined): number => (stat?.bloc
 /** `-` is standard input. Returns undefined for a pipe or a missing file. */
 export async function diskSize(file: string): Promise<DiskSize | undefined> {
   try {
-    const found = file === '-' ? fstatSync(STDIN) : await stat(file)
-    if (!found.isFile()) return undefined
-    const allocatedBytes = deferredFiles.get(file)?.allocatedBytes ?? allocatedBytesOf(found)
-    return { apparentBytes: found.size, allocatedBytes }
+    const stats = file === '-' ? fstatSync(STDIN) : await stat(file)
+    if (!stats.isFile()) return undefined
+    const allocatedBytes = deferredFiles.get(file)?.allocatedBytes ?? allocatedBytesOf(stats)
+    return { apparentBytes: stats.size, allocatedBytes }
   } catch {
     return undefined
   }

@@ -28,17 +28,25 @@ export interface Mount {
 /** Finds the mount that contains a path for a process. Undefined on systems without /proc. */
 export function mountOf(path: string, pid: number | 'self' = 'self'): Mount | undefined {
   try {
-    const real = `${realpathSync(path)}/`
-    return readFileSync(`/proc/${pid}/mountinfo`, 'utf8')
-      .trim()
-      .split('\n')
-      .map((line) => line.split(' '))
-      .map((fields) => ({ point: unescapeOctal(fields[4]!), options: fields[5]!, fileSystemOptions: fields.at(-1)! }))
-      .filter(({ point }) => point === '/' || real.startsWith(`${point}/`))
-      .sort((a, b) => a.point.length - b.point.length)
-      .at(-1)
+    const realPath = `${realpathSync(path)}/`
+    const mounts = readFileSync(`/proc/${pid}/mountinfo`, 'utf8').trim().split('\n').map(parseMount)
+    const enclosingMounts = mounts.filter(({ point }) => point === '/' || realPath.startsWith(`${point}/`))
+    // The deepest mount applies. Among mounts at the same point, the last one hides the others.
+    return enclosingMounts.sort((a, b) => a.point.length - b.point.length).at(-1)
   } catch {
     return undefined
+  }
+}
+
+/** The fields of a line of mountinfo (see proc(5)). The last one follows a variable number of optional fields. */
+const MOUNT_FIELD = { point: 4, options: 5, fileSystemOptions: -1 } as const
+
+function parseMount(line: string): Mount {
+  const fields = line.split(' ')
+  return {
+    point: unescapeOctal(fields.at(MOUNT_FIELD.point)!),
+    options: fields.at(MOUNT_FIELD.options)!,
+    fileSystemOptions: fields.at(MOUNT_FIELD.fileSystemOptions)!,
   }
 }
 

@@ -54,7 +54,7 @@ export function processIds(): readonly number[] {
 export function isOpenElsewhere(file: string): boolean | undefined {
   const realPath = attempt(() => realpathSync(file))
   if (realPath === undefined) return undefined
-  const { found, complete } = findOpenFile(({ file }) => file === realPath)
+  const { found, complete } = findOpenFile((openFile) => openFile.file === realPath)
   if (found !== undefined) return true
   return complete ? false : undefined
 }
@@ -63,6 +63,6 @@ const RECENT_MS = 5000
 
 /** Whether the file changed in the last few seconds. */
 export async function isRecentlyModified(file: string): Promise<boolean> {
-  const found = await stat(file).catch(() => undefined)
-  return found?.isFile() === true && Math.abs(Date.now() - found.mtimeMs) < RECENT_MS
+  const stats = await stat(file).catch(() => undefined)
+  return stats?.isFile() === true && Math.abs(Date.now() - stats.mtimeMs) < RECENT_MS
 }

@@ -20,6 +20,7 @@ export async function openQuietly(file: string, extent: Extent = 'all'): Promise
 
 /** Like `openQuietly`, but with a plain descriptor that is closed after `use`. A deferred file is not fetched. */
 export function withQuietFile<T>(file: string, use: (descriptor: number) => T): T {
+  // Called only to throw if the file is a placeholder for an unreadable one.
   readableDeferredFile(file)
   let descriptor: number
   try {

@@ -17,26 +17,27 @@ export async function openRanges(file: string, signal: AbortSignal): Promise<Ran
 /** Reads ranges from an open source that is positioned at byte `start`. */
 export function rangesOf(file: string, source: Pick<ByteSource, 'read' | 'close'>, start = 0): RangeReader {
   const buffer = new Uint8Array(CHUNK_BYTES)
-  let at = start
-  let left = buffer.subarray(0, 0)
+  let position = start
+  let bufferedBytes = buffer.subarray(0, 0)
   /** Returns at most `count` bytes, refilling the buffer if it is empty. */
-  const next = async (count: number): Promise<Uint8Array> => {
-    if (left.length === 0) left = buffer.subarray(0, await source.read(buffer))
-    const piece = left.subarray(0, count)
-    left = left.subarray(piece.length)
-    at += piece.length
+  const takeUpTo = async (count: number): Promise<Uint8Array> => {
+    if (bufferedBytes.length === 0) bufferedBytes = buffer.subarray(0, await source.read(buffer))
+    const piece = bufferedBytes.subarray(0, count)
+    bufferedBytes = bufferedBytes.subarray(piece.length)
+    position += piece.length
     return piece
   }
   return {
     async copy(from, to, write) {
-      if (from < at) throw new Error(`cannot read ${file} at byte ${from}: already at byte ${at}`)
-      while (at < to) {
-        const piece = await next(at < from ? from - at : to - at)
+      if (from < position) throw new Error(`cannot read ${file} at byte ${from}: already at byte ${position}`)
+      while (position < to) {
+        const isBeforeRange = position < from
+        const piece = await takeUpTo(isBeforeRange ? from - position : to - position)
         if (piece.length === 0) {
-          const details = { file, offset: at, hint: 'Run the command again, or run it on a copy of the file.' }
-          throw new ZkopsError('input.changed', `${file} ends at byte ${at}, before byte ${to}`, details)
+          const details = { file, offset: position, hint: 'Run the command again, or run it on a copy of the file.' }
+          throw new ZkopsError('input.changed', `${file} ends at byte ${position}, before byte ${to}`, details)
         }
-        if (at > from) await write(piece)
+        if (!isBeforeRange) await write(piece)
       }
     },
     close: () => source.close(),

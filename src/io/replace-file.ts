@@ -8,6 +8,9 @@ import { basename, dirname, join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { confirmedRename, confirmWritten } from './confirm.ts'
 
+/** The bits of a mode without the file type. */
+const PERMISSION_BITS = 0o7777
+
 /**
  * `backupName` is the old file's new name in the same directory. A file of that name is replaced if it has the same content.
  * Throws `stopped.*`, `refused.target-exists`.
@@ -17,8 +20,8 @@ export async function replaceFile(file: string, bytes: Uint8Array, backupName: s
   const target = await realpath(file)
   const backupPath = join(dirname(target), backupName)
   await putFile(target, bytes, await stat(target), async () => {
-    const earlier = await readFile(backupPath).catch(() => null)
-    if (earlier?.equals(await readFile(target))) await rm(backupPath)
+    const earlierBackup = await readFile(backupPath).catch(() => null)
+    if (earlierBackup?.equals(await readFile(target))) await rm(backupPath)
     try {
       await link(target, backupPath)
     } catch (error) {
@@ -30,36 +33,36 @@ export async function replaceFile(file: string, bytes: Uint8Array, backupName: s
 }
 
 /**
- * Creates or replaces `target` atomically, with the given owner and mode. `before` runs just before the rename. Throws
- * `stopped.*`.
+ * Creates or replaces `target` atomically, with the given owner and mode. `beforeRename` runs just before the rename.
+ * Throws `stopped.*`.
  */
 export async function putFile(
   target: string,
   bytes: Uint8Array,
   { mode, uid, gid }: Pick<Stats, 'mode' | 'uid' | 'gid'>,
-  before: () => Promise<void> = async () => {},
+  beforeRename: () => Promise<void> = async () => {},
 ): Promise<void> {
   const directory = dirname(target)
-  const temporary = join(directory, `.${basename(target)}.zkops-new`)
+  const temporaryPath = join(directory, `.${basename(target)}.zkops-new`)
   try {
     // An existing temporary file could be a link planted by another user.
-    await rm(temporary, { force: true })
-    const handle = await open(temporary, 'wx', mode)
+    await rm(temporaryPath, { force: true })
+    const handle = await open(temporaryPath, 'wx', mode)
     try {
       await handle.writeFile(bytes)
-      await handle.chmod(mode & 0o7777)
+      await handle.chmod(mode & PERMISSION_BITS)
       // Only root may change the owner, and the owner needs to change only when running as root.
       await handle.chown(uid, gid).catch(() => {})
       await handle.sync()
     } finally {
       await handle.close()
     }
-    await confirmWritten(temporary, bytes.length)
-    await before()
-    await confirmedRename(temporary, target)
+    await confirmWritten(temporaryPath, bytes.length)
+    await beforeRename()
+    await confirmedRename(temporaryPath, target)
     await syncDirectory(directory)
   } catch (error) {
-    await rm(temporary, { force: true })
+    await rm(temporaryPath, { force: true })
     throw writeError(error, target, 'The file is unchanged. Fix the cause and run the command again.')
   }
 }
@@ -85,7 +88,7 @@ export async function copyAttributes(
 ): Promise<void> {
   const handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW)
   try {
-    await handle.chmod(mode & 0o7777)
+    await handle.chmod(mode & PERMISSION_BITS)
     await handle.chown(uid, gid).catch(() => {})
     if (atimeMs !== undefined && mtimeMs !== undefined) await handle.utimes(atimeMs / 1000, mtimeMs / 1000)
   } finally {
@@ -102,20 +105,20 @@ export async function syncDirectory(directory: string): Promise<void> {
 /** Syncs while a file is being written. The kernel reports a failed write only once, so `finish` throws any error. */
 export function backgroundSyncs(handle: FileHandle, everyBytes = 0) {
   let unsyncedBytes = 0
-  let running: Promise<void> | undefined
+  let runningSync: Promise<void> | undefined
   return {
     wrote(bytes = 0): void {
       unsyncedBytes += bytes
-      if (unsyncedBytes < everyBytes || running !== undefined) return
+      if (unsyncedBytes < everyBytes || runningSync !== undefined) return
       unsyncedBytes = 0
-      running = handle.datasync().then(() => {
-        running = undefined
+      runningSync = handle.datasync().then(() => {
+        runningSync = undefined
       })
-      // A rejected promise stays in `running`, where `finish` awaits it.
-      running.catch(() => {})
+      // A rejected promise stays in `runningSync`, where `finish` awaits it.
+      runningSync.catch(() => {})
     },
     async finish(): Promise<void> {
-      await running
+      await runningSync
       await handle.sync()
     },
   }

@@ -12,7 +12,8 @@ export async function spoolStdin(paths: readonly string[], signal: AbortSignal):
   if (!paths.includes('-') || resolveStdinPath('-') !== '-') return
   const { directory } = await temporaryDirectory('zkops-stdin-')
   const file = join(directory, 'stdin')
-  const source = await openSource('-', signal, true)
+  const keepCompressed = true
+  const source = await openSource('-', signal, keepCompressed)
   try {
     await writeFile(file, readChunks(source.read), { flag: 'wx', mode: 0o600 })
   } catch (error) {

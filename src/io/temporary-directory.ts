@@ -50,6 +50,7 @@ export async function temporaryDirectory(prefix: string, parent = temporaryParen
     throw temporaryError(error, parent)
   })
   directories.add(directory)
+  // Removing the listener first keeps it from being registered twice.
   process.off('exit', removeAll).once('exit', removeAll)
   return {
     directory,

@@ -1,5 +1,6 @@
-import { type Compression, releaseAfterUse } from '../../io/decompress.ts'
+import type { Compression } from '../../io/decompress.ts'
 import { CHUNK_BYTES, feed } from '../../io/pieces.ts'
+import { releaseAfterUse } from '../../io/release-buffers.ts'
 
 /** Compresses the pieces of a snapshot as a server does. A piece is valid until the next one is requested. */
 export async function* compressPieces(
