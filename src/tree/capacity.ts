@@ -6,15 +6,19 @@ export const MAX_TREE_BYTES = 2 ** 32
 
 const ROW_BYTES = 108
 const SLOT_BYTES = 8
+const ROW_ALIGNMENT = 8
+/** The hash table doubles when this share of its slots is in use. */
+const MAX_LOAD_FACTOR = 0.75
 
 /** The memory used by a znode whose name (the last path component) is `nameBytes` long. */
 export function rowBytes(nameBytes: number): number {
-  return Math.ceil((ROW_BYTES + nameBytes) / 8) * 8
+  return Math.ceil((ROW_BYTES + nameBytes) / ROW_ALIGNMENT) * ROW_ALIGNMENT
 }
 
-/** The size of the hash table for `znodes` entries. The table doubles when it is three quarters full. */
+/** The size of the hash table for `znodes` entries. Its number of slots is a power of two. */
 export function tableBytes(znodes: number): number {
-  return SLOT_BYTES * 2 ** Math.ceil(Math.log2(Math.max(1, znodes / 0.75)))
+  const minSlots = Math.max(1, znodes / MAX_LOAD_FACTOR)
+  return SLOT_BYTES * 2 ** Math.ceil(Math.log2(minSlots))
 }
 
 export function treeTooLarge({ cause, file }: { readonly cause?: unknown; readonly file?: string } = {}): ZkopsError {

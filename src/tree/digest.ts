@@ -15,7 +15,7 @@
  */
 
 import { nodeKind } from '../formats/snapshot/node.ts'
-import { CHARSET, type Charset, type TreeKernel } from './kernel/tree-kernel.ts'
+import { CHARSET, type Charset, NO_ROW, type TreeKernel } from './kernel/tree-kernel.ts'
 
 export type MismatchCause =
   | 'charset'
@@ -27,22 +27,23 @@ export type MismatchCause =
 
 /**
  * Tests causes 1 to 3 for a tree that should have the signed digest `expected`, and adjusts the tree if one matches.
- * `before` is the zxid before the transaction that carries the digest.
+ * `previousZxid` is the zxid before the transaction that carries the digest.
  */
-export function explainMismatch(kernel: TreeKernel, expected: bigint, before: bigint): MismatchCause | undefined {
+export function explainMismatch(kernel: TreeKernel, expected: bigint, previousZxid: bigint): MismatchCause | undefined {
   if (adoptCharset(kernel, expected)) return 'charset'
-  const wanted = BigInt.asUintN(64, expected)
-  const dead = [...kernel.deadEphemerals().values()].flat()
+  const unsignedDigest = BigInt.asUintN(64, expected)
+  const deadEphemeralRows = [...kernel.deadEphemerals().values()].flat()
   const isTtl = (row: number): boolean => nodeKind(kernel.ownerOf(row)) === 'ttl'
-  const ttls = kernel.counts().ttls === 0 ? [] : [...kernel.rows()].filter(isTtl)
+  const ttlRows = kernel.counts().ttls === 0 ? [] : [...kernel.rows()].filter(isTtl)
   const cleanups: readonly (readonly [MismatchCause, readonly number[]])[] = [
-    ['dead-sessions', dead],
-    ['lost-ttl', [...dead, ...ttls]],
+    ['dead-sessions', deadEphemeralRows],
+    ['lost-ttl', [...deadEphemeralRows, ...ttlRows]],
   ]
   for (const [cause, rows] of cleanups) {
     if (rows.length === 0) continue
-    if (BigInt.asUintN(64, kernel.digest() + digestDelta(kernel, rows, before)) !== wanted) continue
-    for (const row of rows) kernel.deleteRow(row, before)
+    const digestAfterCleanup = BigInt.asUintN(64, kernel.digest() + digestDelta(kernel, rows, previousZxid))
+    if (digestAfterCleanup !== unsignedDigest) continue
+    for (const row of rows) kernel.deleteRow(row, previousZxid)
     return cause
   }
   return undefined
@@ -51,8 +52,8 @@ export function explainMismatch(kernel: TreeKernel, expected: bigint, before: bi
 /** Switches the tree to the charset whose digest is `expected`, if there is one. */
 export function adoptCharset(kernel: TreeKernel, expected: bigint): boolean {
   if (kernel.counts().notAscii === 0) return false
-  const others = (Object.keys(CHARSET) as Charset[]).filter((charset) => charset !== kernel.charset())
-  const matchingCharset = others.find((charset) => kernel.digestIn(charset, false) === expected)
+  const otherCharsets = (Object.keys(CHARSET) as Charset[]).filter((charset) => charset !== kernel.charset())
+  const matchingCharset = otherCharsets.find((charset) => kernel.digestIn(charset, false) === expected)
   if (matchingCharset === undefined) return false
   kernel.digestIn(matchingCharset, true)
   return true
@@ -67,7 +68,7 @@ function digestDelta(kernel: TreeKernel, rows: readonly number[], zxid: bigint):
     parents.add(kernel.parentOf(row))
   }
   for (const parent of parents) {
-    if (parent === 0 || kernel.stat(parent).pzxid >= zxid) continue
+    if (parent === NO_ROW || kernel.stat(parent).pzxid >= zxid) continue
     sum += BigInt(kernel.digestWithPzxid(parent, zxid)) - BigInt(kernel.digestOf(parent))
   }
   return sum

@@ -14,23 +14,17 @@
 
 import { FormatError } from '../formats/errors.ts'
 import { INT_BYTES, LONG_BYTES } from '../formats/jute/reader.ts'
-import { juteWriter } from '../formats/jute/writer.ts'
-import { CHUNK_BYTES, FIRST_FREE, type ReadBytes, Window } from '../formats/kernel/kernel.ts'
-import { OPEN_ACL_REF } from '../formats/snapshot/acls.ts'
+import { CHUNK_BYTES, type ReadBytes, Window } from '../formats/kernel/kernel.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
-import { SLASH, STAT, STAT_BYTES } from '../formats/snapshot/node.ts'
+import { SLASH } from '../formats/snapshot/node.ts'
 import {
   DIGEST_BLOCK_BYTES,
   type DigestBlock,
   LAST_ZXID_BYTES,
   SNAPSHOT_CHECKSUM_BYTES,
 } from '../formats/snapshot/trailer.ts'
-import { PERM } from '../formats/txnlog/perms.ts'
-import { encodeAcls } from '../formats/txnlog/txn/acl.ts'
-import type { AclList } from '../formats/txnlog/types.ts'
 import { largerLimitFlag } from '../support/advice.ts'
 import { LOAD, type TreeKernel } from './kernel/tree-kernel.ts'
-import { RULE } from './rules.ts'
 import type { Tree } from './tree.ts'
 
 export interface LoadedSnapshot {
@@ -170,7 +164,8 @@ class SnapshotLoader {
     const expected = BigInt(this.adler)
     const { offset } = this
     if ((await this.long()) !== expected) throw new FormatError('value', 'a snapshot checksum does not match', offset)
-    if ((await this.int()) !== 1 || (await this.value(1, (view, at) => view.getUint8(at))) !== SLASH) {
+    const isFollowedBySlash = (await this.int()) === '/'.length && (await this.byte()) === SLASH
+    if (!isFollowedBySlash) {
       throw new FormatError('value', 'a snapshot checksum is not followed by "/"', offset)
     }
   }
@@ -195,6 +190,10 @@ class SnapshotLoader {
       await this.ensureBuffered(size)
     }
     return size
+  }
+
+  private byte(): Promise<number> {
+    return this.value(1, (view, at) => view.getUint8(at))
   }
 
   private int(): Promise<number> {
@@ -247,36 +246,3 @@ function badLengthMessage(bytes: number): string {
   if (bytes < 0) return `a znode has an unreasonable length (${bytes})`
   return `a znode has ${bytes} bytes, more than this jute.maxbuffer allows; if the servers use a larger limit, pass ${largerLimitFlag(bytes)}`
 }
-
-/** Loads the tree of a server without a snapshot (DataTree's constructor), with /zookeeper/config since 3.5. */
-export function loadFresh(tree: Tree, hasConfig = (tree.rules & RULE.containers) !== 0): void {
-  const { kernel } = tree
-  const put = (bytes: Uint8Array): number => {
-    kernel.log.bytes().set(bytes, FIRST_FREE)
-    return bytes.length
-  }
-  if (hasConfig) kernel.addAcl(CONFIG_ACL, FIRST_FREE, put(encodeAcls(READABLE)))
-  const paths = ['', '/zookeeper', '/zookeeper/quota']
-  if (hasConfig) paths.push('/zookeeper/config')
-  for (const path of paths) {
-    const isConfig = path === '/zookeeper/config'
-    const output = juteWriter()
-    output.buffer(Buffer.from(path))
-    output.buffer(new Uint8Array())
-    output.long(isConfig ? CONFIG_ACL : OPEN_ACL_REF)
-    const stat = Buffer.alloc(STAT_BYTES)
-    if (isConfig) stat.writeInt32BE(-1, STAT.aversion - STAT.czxid)
-    output.bytes(stat)
-    kernel.loadNodes(FIRST_FREE, FIRST_FREE + put(output.result()), tree.limit, 0, 0)
-  }
-}
-
-/** Converts a tree that began with loadFresh to that of a server before 3.5, which has no /zookeeper/config. */
-export function removeConfigZnode({ kernel }: Tree): void {
-  const config = kernel.find(Buffer.from('/zookeeper/config'))
-  const { containers, ttls } = kernel.counts()
-  if (config !== 0 && kernel.stat(config).mzxid === 0n && containers + ttls === 0) kernel.deleteRow(config, 0n)
-}
-
-const CONFIG_ACL = 1n
-const READABLE: AclList = [{ perms: PERM.read, scheme: Buffer.from('world'), id: Buffer.from('anyone') }]

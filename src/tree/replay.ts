@@ -14,7 +14,7 @@ import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
 import { DIGEST_VERSION } from '../formats/txnlog/ops.ts'
 import { batchOf, type RecordBatch, recordOffset, zxidAt } from '../formats/txnlog/scan.ts'
 import { adoptCharset, explainMismatch, judgeSnapshotMismatch, type MismatchCause } from './digest.ts'
-import { type Ignored, REPLAY, type ReplayState } from './kernel/tree-kernel.ts'
+import { type Ignored, REPLAY, type ReplayStart, type ReplayState, type TreeKernel } from './kernel/tree-kernel.ts'
 import type { Tree } from './tree.ts'
 
 /** Testing the causes scans the whole tree, so it stops after this many failed attempts. */
@@ -72,27 +72,47 @@ function pathAt(batch: RecordBatch, i: number): string | null {
   return path ? textOf(path) : null
 }
 
-/** `zxid` comes from the snapshot's name. `digest` is its digest section, or null if it has none. */
-export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null): Replay {
+interface SnapshotDigestCheck {
+  /** The digest of a fuzzy snapshot, which is compared when the replay reaches its zxid. */
+  readonly awaitedDigest: ReplayStart['awaited']
+  /** Null unless the digest belongs to the snapshot's own zxid. */
+  readonly resultAtStart: 'right' | 'wrong' | null
+  readonly hasAdoptedCharset: boolean
+}
+
+const NOT_COMPARED: SnapshotDigestCheck = { awaitedDigest: null, resultAtStart: null, hasAdoptedCharset: false }
+
+/** Compares a snapshot's digest with the loaded tree. The tree switches to another charset if that makes them match. */
+function checkSnapshotDigest(
+  kernel: TreeKernel,
+  snapshotZxid: bigint,
+  digest: DigestBlock | null,
+): SnapshotDigestCheck {
+  if (digest === null || digest.version !== DIGEST_VERSION) return NOT_COMPARED
+  const { zxid, value } = digest
+  if (zxid <= 0n || zxid < snapshotZxid) return NOT_COMPARED
+  if (zxid > snapshotZxid) return { ...NOT_COMPARED, awaitedDigest: { zxid, value } }
+
+  const hasAdoptedCharset = value !== kernel.digest() && adoptCharset(kernel, value)
+  return { awaitedDigest: null, resultAtStart: value === kernel.digest() ? 'right' : 'wrong', hasAdoptedCharset }
+}
+
+/** `snapshotZxid` comes from the snapshot's name. `digest` is its digest section, or null if it has none. */
+export function startReplay(tree: Tree, snapshotZxid: bigint, digest: DigestBlock | null): Replay {
   const { kernel } = tree
-  const usable = digest !== null && digest.zxid > 0n && digest.zxid >= zxid && digest.version === DIGEST_VERSION
-  const awaited = usable && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
-  const isComparedAtStart = usable && digest.zxid === zxid
-  const explained: ExplainedMismatch[] = []
-  const matchesNow = () => digest !== null && digest.value === kernel.digest()
-  if (isComparedAtStart && !matchesNow() && adoptCharset(kernel, digest.value)) {
-    explained.push({ cause: 'charset', zxid })
-  }
-  const mismatchesAtStart = isComparedAtStart && !matchesNow()
-  kernel.openReplay({ from: zxid + 1n, awaited })
+  const { awaitedDigest, resultAtStart, hasAdoptedCharset } = checkSnapshotDigest(kernel, snapshotZxid, digest)
+  const isComparedAtStart = resultAtStart !== null
+  const explained: ExplainedMismatch[] = hasAdoptedCharset ? [{ cause: 'charset', zxid: snapshotZxid }] : []
+  kernel.openReplay({ from: snapshotZxid + 1n, awaited: awaitedDigest })
+
   let firstMismatch: Mismatch | null = null
   /** A mismatch whose suspected cause is confirmed only if the digests match again later. */
-  let pending: Mismatch | null = null
-  let failures = 0
-  let everMatched = isComparedAtStart && !mismatchesAtStart
+  let pendingMismatch: Mismatch | null = null
+  let failedExplanations = 0
+  let everMatched = resultAtStart === 'right'
 
-  const suspectedCause = (at: bigint, highestBefore: bigint, undigested: number): MismatchCause | null => {
-    if (at <= highestBefore) return 'repeated-record'
+  const suspectedCause = (recordZxid: bigint, highestBefore: bigint, undigested: number): MismatchCause | null => {
+    if (recordZxid <= highestBefore) return 'repeated-record'
     if (everMatched) return null
     if (undigested > 0) return 'undigested-history'
     // A server writes the digest of a transaction while later ones are already in the tree.
@@ -100,34 +120,35 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
   }
 
   /** The digests match again at this zxid. */
-  function onRecovery(at: bigint): void {
+  function onRecovery(recordZxid: bigint): void {
     everMatched = true
-    if (pending?.suspected) explained.push({ cause: pending.suspected, zxid: pending.zxid })
-    else if (pending !== null) firstMismatch ??= { ...pending, matchesAgainAt: at }
-    pending = null
+    if (pendingMismatch?.suspected) explained.push({ cause: pendingMismatch.suspected, zxid: pendingMismatch.zxid })
+    else if (pendingMismatch !== null) firstMismatch ??= { ...pendingMismatch, matchesAgainAt: recordZxid }
+    pendingMismatch = null
   }
 
   /** The digests stopped matching at this record. */
   function onMismatch(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
-    const at = zxidAt(batch, row)
+    const recordZxid = zxidAt(batch, row)
     const actual = kernel.digest()
-    const cause = failures < MAX_FAILURES ? explainMismatch(kernel, state.expected, state.highestBefore) : undefined
+    const cause =
+      failedExplanations < MAX_FAILURES ? explainMismatch(kernel, state.expected, state.highestBefore) : undefined
     if (cause !== undefined) {
       kernel.setMatching()
       everMatched = true
-      explained.push({ cause, zxid: at })
+      explained.push({ cause, zxid: recordZxid })
       return
     }
-    failures++
-    pending = {
-      zxid: at,
+    failedExplanations++
+    pendingMismatch = {
+      zxid: recordZxid,
       path: pathAt(batch, row),
       source,
       offset: recordOffset(batch, row),
       expected: state.expected,
       actual,
       matchesAgainAt: null,
-      suspected: suspectedCause(at, state.highestBefore, state.undigested),
+      suspected: suspectedCause(recordZxid, state.highestBefore, state.undigested),
     }
   }
 
@@ -141,15 +162,16 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
 
   return {
     apply(batch, source, row = 0, end = batch.count) {
-      let next = row
-      while (next < end) {
-        const compared = kernel.state().compared
-        next = kernel.replay(next, end, batch.base, source)
+      let nextRow = row
+      while (nextRow < end) {
+        const comparedBefore = kernel.state().compared
+        nextRow = kernel.replay(nextRow, end, batch.base, source)
         const state = kernel.state()
         // The digests before the one that stopped the call matched, unless a run of mismatches is still open.
-        const matchedCount = state.compared - compared - (state.stop === REPLAY.done ? 0 : 1)
-        if (matchedCount > 0 && pending === null) everMatched = true
-        if (state.stop !== REPLAY.done) onStop(batch, next - 1, source, state)
+        const stoppingDigests = state.stop === REPLAY.done ? 0 : 1
+        const matchedCount = state.compared - comparedBefore - stoppingDigests
+        if (matchedCount > 0 && pendingMismatch === null) everMatched = true
+        if (state.stop !== REPLAY.done) onStop(batch, nextRow - 1, source, state)
       }
     },
     proof() {
@@ -161,21 +183,25 @@ export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null
         txns: state.applied,
         checked: state.compared,
         mismatches: state.mismatches,
-        firstMismatch: firstMismatch ?? pending,
+        firstMismatch: firstMismatch ?? pendingMismatch,
         explained,
-        snapshotDigest: snapshotDigest(state.compared - state.mismatches, state.snapshotDigest),
+        snapshotDigest: judgeSnapshotDigest(state.compared - state.mismatches, state.snapshotDigest),
         ignored: state.ignored,
         listMissingAt: state.listMissingAt,
       }
     },
   }
 
-  function snapshotDigest(matched: number, later: 'waiting' | 'right' | 'wrong'): ReplayProof['snapshotDigest'] {
+  function judgeSnapshotDigest(
+    matchedCount: number,
+    resultDuringReplay: 'waiting' | 'right' | 'wrong',
+  ): ReplayProof['snapshotDigest'] {
     if (digest === null) return 'none'
     if (digest.zxid <= 0n) return 'empty'
-    if (digest.zxid < zxid) return 'older'
-    const atStart = mismatchesAtStart ? 'wrong' : 'right'
-    const found = isComparedAtStart ? atStart : later
-    return found === 'wrong' ? judgeSnapshotMismatch(matched, (firstMismatch ?? pending) !== null) : found
+    if (digest.zxid < snapshotZxid) return 'older'
+    const result = resultAtStart ?? resultDuringReplay
+    if (result !== 'wrong') return result
+    const hasUnexplainedMismatch = firstMismatch !== null || pendingMismatch !== null
+    return judgeSnapshotMismatch(matchedCount, hasUnexplainedMismatch)
   }
 }

@@ -59,25 +59,53 @@ const ALL_RULES = Object.values(RULE).reduce((sum, bit) => sum | bit, 0) & ~RULE
  */
 export const FAITHFUL_RULES = ALL_RULES & ~RULE.existsByPath
 
+/** A release 3.minor.patch. */
+type Release = readonly [minor: number, patch: number]
+
+/** For each rule, the first release that has it in each release line, oldest first. All later lines have it too. */
+const INTRODUCTIONS: readonly { readonly rule: number; readonly since: readonly Release[] }[] = [
+  { rule: RULE.cversionUp, since: [[6, 0]] },
+  { rule: RULE.parentFirst, since: [[5, 5]] },
+  {
+    rule: RULE.existsByPath,
+    since: [
+      [8, 5],
+      [9, 4],
+    ],
+  },
+  { rule: RULE.aclFirst, since: [[6, 0]] },
+  {
+    rule: RULE.aclRepair,
+    since: [
+      [8, 5],
+      [9, 4],
+    ],
+  },
+  {
+    rule: RULE.create2InMulti,
+    since: [
+      [7, 2],
+      [8, 2],
+      [9, 0],
+    ],
+  },
+  { rule: RULE.closeList, since: [[6, 0]] },
+  { rule: RULE.containers, since: [[5, 1]] },
+]
+
 /** The rules of a release `x.y.z`. */
 export function rulesOf(version: string): number {
   const [, minor = 0, patch = 0] = version.split('.').map(Number)
-  const since = (...releases: readonly (readonly [minor: number, patch: number])[]): boolean => {
-    // `releases` has the first release with the rule in each release line. Later release lines always have it.
-    const firstInLine = releases.find(([line]) => line === minor)
-    return firstInLine === undefined ? minor > releases.at(-1)![0] : patch >= firstInLine[1]
+  let rules: number = RULE.closeByFlag
+  for (const { rule, since } of INTRODUCTIONS) {
+    if (hasReached([minor, patch], since)) rules |= rule
   }
-  const bit = (rule: number, ...releases: readonly (readonly [minor: number, patch: number])[]): number =>
-    since(...releases) ? rule : 0
-  return (
-    bit(RULE.cversionUp, [6, 0]) |
-    bit(RULE.parentFirst, [5, 5]) |
-    bit(RULE.existsByPath, [8, 5], [9, 4]) |
-    bit(RULE.aclFirst, [6, 0]) |
-    bit(RULE.aclRepair, [8, 5], [9, 4]) |
-    bit(RULE.create2InMulti, [7, 2], [8, 2], [9, 0]) |
-    bit(RULE.closeList, [6, 0]) |
-    bit(RULE.containers, [5, 1]) |
-    RULE.closeByFlag
-  )
+  return rules
+}
+
+function hasReached([minor, patch]: Release, firstReleases: readonly Release[]): boolean {
+  for (const [line, firstPatch] of firstReleases) {
+    if (line === minor) return patch >= firstPatch
+  }
+  return firstReleases.every(([line]) => minor > line)
 }

@@ -2,7 +2,8 @@
  * A parent-child index with subtree totals, for a tree that no longer changes. Znodes are numbered breadth-first, with
  * parents before children and siblings adjacent, so that no traversal needs a stack.
  */
-import { childIndex, type Tree } from './tree.ts'
+import { NO_ROW } from './kernel/tree-kernel.ts'
+import { childIndex, rowOf, type Tree } from './tree.ts'
 
 export interface TreeIndex {
   /** The rows of all znodes that are reachable from the root, by number. The root is number 0. */
@@ -21,30 +22,31 @@ export interface SubtreeTotals {
 }
 
 export function treeIndexOf({ kernel }: Tree): TreeIndex {
-  const index = childIndex(kernel)
-  const order = [kernel.find(new Uint8Array())]
-  if (order[0] === 0) order.pop()
+  const children = childIndex(kernel)
+  const root = rowOf(kernel, '/')
+  const order = root === NO_ROW ? [] : [root]
   const maxRows = kernel.rows().length
   const firsts = new Uint32Array(maxRows + 1)
   const parents = new Uint32Array(maxRows)
+  // `order` is also the queue of the traversal: each znode appends its children to it.
   for (let i = 0; i < order.length; i++) {
     firsts[i] = order.length
-    index.push(order[i]!, order)
+    children.push(order[i]!, order)
     parents.fill(i, firsts[i], order.length)
   }
   firsts[order.length] = order.length
   const rows = Uint32Array.from(order)
   // Siblings are sorted by row, so each step down from the root is a binary search.
   const numberOf = (row: number): number => {
-    const chain: number[] = []
+    const rowsToRoot: number[] = []
     for (; row !== rows[0]; row = kernel.parentOf(row)) {
-      if (row === 0) return -1
-      chain.push(row)
+      if (row === NO_ROW) return -1
+      rowsToRoot.push(row)
     }
     let number = 0
-    for (const step of chain.reverse()) {
-      number = searchRows(rows, firsts[number]!, firsts[number + 1]! - 1, step)
-      if (rows[number] !== step) return -1
+    for (const childRow of rowsToRoot.reverse()) {
+      number = searchRows(rows, firsts[number]!, firsts[number + 1]! - 1, childRow)
+      if (rows[number] !== childRow) return -1
     }
     return number
   }
@@ -70,6 +72,7 @@ export function subtreeTotals(
 ): SubtreeTotals {
   const nodes = new Uint32Array(count).fill(1)
   const dataBytes = new Float64Array(count)
+  // Children have higher numbers than their parents, so each total is complete before it is added to the parent's.
   for (let i = count - 1; i >= 0; i--) {
     dataBytes[i]! += bytesOf(i)
     if (i === 0) break

@@ -2,8 +2,9 @@
  * The in-memory data tree of a server: a snapshot (load.ts) with the logged transactions applied (replay.ts). It holds
  * names, stats and ACLs. Values stay in their files.
  */
+
 import { createPlainTree } from './kernel/plain-tree.ts'
-import type { Stat, TreeCounts, TreeKernel, ValueLocation } from './kernel/tree-kernel.ts'
+import { NO_ROW, type Stat, type TreeCounts, type TreeKernel, type ValueLocation } from './kernel/tree-kernel.ts'
 import { createWasmTree } from './kernel/wasm-tree.ts'
 import { FAITHFUL_RULES } from './rules.ts'
 
@@ -46,6 +47,8 @@ export interface Tree {
   walkRows(): Uint32Array
 }
 
+/** The allowance for the fields of a record other than its path and value. */
+const RECORD_MARGIN_BYTES = 1024
 const MIN_BUFFER_BYTES = 4 << 20
 /** Leaves three quarters of the memory for the tree. */
 const MAX_BUFFER_BYTES = 1 << 30
@@ -55,7 +58,10 @@ export function createTree(options: TreeOptions): Tree {
   const { limit, rules = FAITHFUL_RULES, extendedTypes = true } = options
   const kernel = options.kernel ?? createWasmTree() ?? createPlainTree()
   // A record has at most two strings. One that does not fit causes input.too-large.
-  kernel.open(rules, extendedTypes, Math.min(Math.max(MIN_BUFFER_BYTES, 2 * limit + 1024), MAX_BUFFER_BYTES))
+  const maxRecordBytes = 2 * limit + RECORD_MARGIN_BYTES
+  const bufferBytes = Math.min(Math.max(MIN_BUFFER_BYTES, maxRecordBytes), MAX_BUFFER_BYTES)
+  kernel.open(rules, extendedTypes, bufferBytes)
+
   const nodeOf = (row: number): TreeNode => ({
     path: kernel.pathOf(row),
     stat: kernel.stat(row),
@@ -67,7 +73,7 @@ export function createTree(options: TreeOptions): Tree {
     if (kernel.walkRows !== undefined) return kernel.walkRows(root)
     const children = childIndex(kernel)
     const rows = new Uint32Array(kernel.counts().nodes)
-    const stack = root === 0 ? [] : [root]
+    const stack = root === NO_ROW ? [] : [root]
     let count = 0
     for (let row = stack.pop(); row !== undefined; row = stack.pop()) {
       rows[count++] = row
@@ -84,13 +90,14 @@ export function createTree(options: TreeOptions): Tree {
     approximateDataSize() {
       const { valueBytes, pathUnits } = kernel.counts()
       const root = kernel.find(new Uint8Array())
-      return valueBytes + pathUnits + (root === 0 ? 0 : 1 + Math.max(0, kernel.value(root).length))
+      const rootAliasSize = root === NO_ROW ? 0 : '/'.length + Math.max(0, kernel.value(root).length)
+      return valueBytes + pathUnits + rootAliasSize
     },
     sessions: () => kernel.sessions(),
     acls: () => kernel.acls(),
     lookup(path) {
       const row = rowOf(kernel, path)
-      return row === 0 ? undefined : nodeOf(row)
+      return row === NO_ROW ? undefined : nodeOf(row)
     },
     walkRows,
     *walk() {
@@ -99,7 +106,7 @@ export function createTree(options: TreeOptions): Tree {
   }
 }
 
-/** The row of a znode, or 0 if it does not exist. */
+/** The row of a znode, or NO_ROW if it does not exist. */
 export function rowOf(kernel: TreeKernel, path: string): number {
   return kernel.find(new Uint8Array(Buffer.from(path === '/' ? '' : path)))
 }

@@ -9,7 +9,7 @@ import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { crc32 } from '../../formats/checksum/crc32.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
-import { nodeKind } from '../../formats/snapshot/node.ts'
+import { DIGEST_STAT, nodeKind } from '../../formats/snapshot/node.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf, writesOf } from '../../formats/txnlog/filter.ts'
 import { isFailedMulti } from '../../formats/txnlog/ops.ts'
@@ -22,7 +22,7 @@ import { hasError } from '../../support/finding.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import { statBytesOf } from '../../tree/kernel/plain-nodes.ts'
 import { rowOf } from '../../tree/tree.ts'
-import type { ZnodeState } from '../../tree/verdict/history.ts'
+import type { ZnodeState } from '../../tree/verdict/znode-state.ts'
 import { readRun } from '../log/repair/runs.ts'
 import { salvageWithRaisedLimit } from '../log/repair/salvaged.ts'
 
@@ -166,7 +166,7 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
       const { czxid, ctime, mzxid, mtime, pzxid, version, aversion, ephemeralOwner } = stat
       const ephemeral = nodeKind(ephemeralOwner) === 'ephemeral'
       const checksum = `${kernel.digestWithPzxid(row, 0n)} ${aclOf(row)}`
-      const value = withoutStat(kernel.digestOf(row), statBytesOf(stat, true))
+      const value = withoutStat(kernel.digestOf(row), statBytesOf(stat, DIGEST_STAT))
       const acl = aclFingerprints.get(kernel.aclId(row))
       const created = { zxid: czxid, timeMs: ctime }
       return { created, mzxid, mtime, pzxid, version, aversion, ephemeral, checksum, value, acl }

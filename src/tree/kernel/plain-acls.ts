@@ -16,19 +16,19 @@ export interface PlainAcls {
 
 export function plainAcls(): PlainAcls {
   const lists = new Map<bigint, string>()
-  const ids = new Map<string, bigint>()
-  const uses = new Map<bigint, number>()
-  let last = 0n
+  const idsByList = new Map<string, bigint>()
+  const referenceCounts = new Map<bigint, number>()
+  let highestId = 0n
   const evict = (id: bigint) => {
-    ids.delete(lists.get(id)!)
+    idsByList.delete(lists.get(id)!)
     lists.delete(id)
-    uses.delete(id)
+    referenceCounts.delete(id)
   }
   const use = (id: bigint) => {
-    if (lists.has(id)) uses.set(id, (uses.get(id) ?? 0) + 1)
+    if (lists.has(id)) referenceCounts.set(id, (referenceCounts.get(id) ?? 0) + 1)
   }
   const keepId = (id: bigint) => {
-    if (id > last) last = id
+    if (id > highestId) highestId = id
   }
   return {
     lists,
@@ -37,28 +37,28 @@ export function plainAcls(): PlainAcls {
     add(id, list) {
       keepId(id)
       lists.set(id, list)
-      ids.set(list, id)
-      uses.set(id, 0)
+      idsByList.set(list, id)
+      referenceCounts.set(id, 0)
     },
     convert(list) {
       if (list === null) return OPEN_ACL_REF
-      let id = ids.get(list)
+      let id = idsByList.get(list)
       if (id === undefined) {
-        id = ++last
+        id = ++highestId
         lists.set(id, list)
-        ids.set(list, id)
+        idsByList.set(list, id)
       }
       use(id)
       return id
     },
     release(id) {
       if (!lists.has(id)) return
-      const count = uses.get(id)! - 1
-      uses.set(id, count)
+      const count = referenceCounts.get(id)! - 1
+      referenceCounts.set(id, count)
       if (count <= 0) evict(id)
     },
     purge() {
-      for (const [id, count] of uses) if (count <= 0) evict(id)
+      for (const [id, count] of referenceCounts) if (count <= 0) evict(id)
     },
   }
 }

@@ -14,30 +14,40 @@ type Outcome = 'ok' | 'noNode' | 'nodeExists' | 'unreadable'
 type Locate = (data: Uint8Array) => ValueLocation
 
 const NULL_VALUE: ValueLocation = { length: -1, source: 0, offset: 0 }
-const TTL = 0xffn << 56n
+/** The top byte of ephemeralOwner marks a TTL node, and the low bytes hold its time to live. */
+const TTL_OWNER_MARK = 0xffn << 56n
+/** In place of a parent's cversion, this means its current cversion plus one. */
+const NEXT_CVERSION = -1
+
+/** The fields that all kinds of create transactions have. */
+interface CreateFields {
+  readonly path: Text
+  readonly data: Uint8Array | null
+  readonly acl: AclList
+  readonly parentCversion?: number | null
+}
 
 export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<bigint, number>, rules: number) {
-  const has = (rule: number) => (rules & rule) !== 0
+  const hasRule = (rule: number) => (rules & rule) !== 0
   const ignored = { noNode: 0, nodeExists: 0, unreadable: 0, skippedOps: 0 }
   let aclMissingAt: bigint | null = null
   let header: TxnHeader = { session: 0n, cxid: 0, zxid: 0n, timeMs: 0n, type: 0 }
   let locate: Locate = () => NULL_VALUE
 
-  const count = (outcome: Outcome) => {
+  const countIfIgnored = (outcome: Outcome) => {
     if (outcome !== 'ok') ignored[outcome]++
   }
   const checkAclDefined = ({ acl }: PlainNode) => {
     if (acl !== OPEN_ACL_REF && !acls.lists.has(acl)) aclMissingAt ??= header.zxid
   }
   const locationOf = (data: Uint8Array | null) => (data === null ? NULL_VALUE : locate(data))
-  /** Sets a parent's cversion and pzxid. -1 means the current cversion plus one. */
-  const setCversion = (node: PlainNode, parentCversion: number, onlyIfHigher: boolean) => {
-    const { stat } = node
-    const cversion = parentCversion === -1 ? stat.cversion + 1 : parentCversion
-    if (onlyIfHigher && cversion <= stat.cversion) return
-    stat.cversion = cversion
-    stat.pzxid = header.zxid
-    nodes.changed(node)
+  /** Sets a parent's cversion and pzxid. */
+  const setCversion = (node: PlainNode, parentCversion: number) => {
+    node.stat.cversion = parentCversion === NEXT_CVERSION ? node.stat.cversion + 1 : parentCversion
+    setPzxid(node)
+  }
+  const raiseCversion = (node: PlainNode, parentCversion: number) => {
+    if (parentCversion === NEXT_CVERSION || parentCversion > node.stat.cversion) setCversion(node, parentCversion)
   }
   const setPzxid = (node: PlainNode) => {
     node.stat.pzxid = header.zxid
@@ -45,35 +55,34 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
   }
 
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: Mirrors DataTree.createNode branch by branch, with one rule for each difference between releases.
-  function create(
-    path: string,
-    data: Uint8Array | null,
-    acl: AclList,
-    owner: bigint,
-    parentCversion: number,
-    isPlainCreate: boolean,
-  ): Outcome {
+  function create(type: number, body: CreateFields, owner: bigint): Outcome {
+    const { data, acl } = body
+    const path = pathOf(body.path)
+    const parentCversion = body.parentCversion ?? NEXT_CVERSION
     const slash = path.lastIndexOf('/')
     if (slash < 0) return 'unreadable'
     const parent = nodes.get(path.slice(0, slash))
     if (parent === undefined) return 'noNode'
     checkAclDefined(parent)
     const name = path.slice(slash + 1)
-    let list = has(RULE.aclFirst) ? acls.convert(serializeAcl(acl)) : OPEN_ACL_REF
-    const existing = nodes.get(path)
-    if (has(RULE.existsByPath) ? existing !== undefined : parent.children.has(name)) {
-      if (has(RULE.aclRepair)) existing!.acl = list
-      if (isPlainCreate || has(RULE.adjustAll)) setCversion(parent, parentCversion, true)
+    let aclId = hasRule(RULE.aclFirst) ? acls.convert(serializeAcl(acl)) : OPEN_ACL_REF
+    const existingNode = nodes.get(path)
+    const exists = hasRule(RULE.existsByPath) ? existingNode !== undefined : parent.children.has(name)
+    if (exists) {
+      if (hasRule(RULE.aclRepair)) existingNode!.acl = aclId
+      if (type === OP.create || hasRule(RULE.adjustAll)) raiseCversion(parent, parentCversion)
       return 'nodeExists'
     }
-    setCversion(parent, parentCversion, has(RULE.cversionUp))
-    if (!has(RULE.aclFirst)) list = acls.convert(serializeAcl(acl))
-    if (existing !== undefined) nodes.remove(existing)
+
+    if (hasRule(RULE.cversionUp)) raiseCversion(parent, parentCversion)
+    else setCversion(parent, parentCversion)
+    if (!hasRule(RULE.aclFirst)) aclId = acls.convert(serializeAcl(acl))
+    if (existingNode !== undefined) nodes.remove(existingNode)
     parent.children.add(name)
     const { zxid, timeMs } = header
     const times = { czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: timeMs, mtime: timeMs }
     const stat = { ...times, version: 0, cversion: 0, aversion: 0, ephemeralOwner: owner }
-    nodes.put(path, list, stat, data, locationOf(data))
+    nodes.put(path, aclId, stat, data, locationOf(data))
     return 'ok'
   }
 
@@ -83,7 +92,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     const parent = nodes.get(path.slice(0, slash))
     const name = path.slice(slash + 1)
     const node = nodes.get(path)
-    return has(RULE.parentFirst) ? removeParentFirst(node, parent, name) : removeNodeFirst(node, parent, name)
+    return hasRule(RULE.parentFirst) ? removeParentFirst(node, parent, name) : removeNodeFirst(node, parent, name)
   }
 
   function removeParentFirst(node: PlainNode | undefined, parent: PlainNode | undefined, name: string): Outcome {
@@ -134,45 +143,38 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
   function killSession(session: bigint): void {
     const paths = nodes.ephemerals.get(session)
     nodes.ephemerals.delete(session)
-    for (const path of paths ?? []) count(remove(path))
+    for (const path of paths ?? []) countIfIgnored(remove(path))
   }
 
   function multi({ ops }: MultiTxn): void {
     if (ops === null || ops.some(({ type }) => type === OP.error)) return
-    let attempted = 0
+    let attemptedOps = 0
     for (const { type, body } of ops) {
       if (!isSupportedInMulti(type)) break
       const outcome = applyOperation(type, body)
-      count(outcome)
-      attempted++
+      countIfIgnored(outcome)
+      attemptedOps++
       if (outcome === 'unreadable') break
     }
-    ignored.skippedOps += ops.length - attempted
+    ignored.skippedOps += ops.length - attemptedOps
   }
 
   function isSupportedInMulti(type: number): boolean {
-    if (type === OP.create2) return has(RULE.create2InMulti)
-    if (type === OP.createContainer || type === OP.deleteContainer || type === OP.createTTL) return has(RULE.containers)
+    if (type === OP.create2) return hasRule(RULE.create2InMulti)
+    if (type === OP.createContainer || type === OP.deleteContainer || type === OP.createTTL) {
+      return hasRule(RULE.containers)
+    }
     return type === OP.create || type === OP.delete || type === OP.setData || type === OP.check
   }
 
   function applyOperation(type: number, body: TxnBody): Outcome {
     switch (body.kind) {
-      case 'create': {
-        const owner = body.ephemeral ? header.session : 0n
-        return create(pathOf(body.path), body.data, body.acl, owner, body.parentCversion ?? -1, type === OP.create)
-      }
+      case 'create':
+        return create(type, body, body.ephemeral ? header.session : 0n)
       case 'createContainer':
-        return create(pathOf(body.path), body.data, body.acl, CONTAINER_OWNER, body.parentCversion, false)
+        return create(type, body, CONTAINER_OWNER)
       case 'createTTL':
-        return create(
-          pathOf(body.path),
-          body.data,
-          body.acl,
-          BigInt.asIntN(64, body.ttlMs | TTL),
-          body.parentCversion,
-          false,
-        )
+        return create(type, body, BigInt.asIntN(64, body.ttlMs | TTL_OWNER_MARK))
       case 'delete':
         return remove(pathOf(body.path))
       case 'setData':
@@ -203,10 +205,10 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
         sessions.set(header.session, body.timeoutMs)
       } else if (body.kind === 'closeSession') {
         sessions.delete(header.session)
-        if (has(RULE.closeList)) for (const path of body.paths ?? []) count(remove(pathOf(path)))
+        if (hasRule(RULE.closeList)) for (const path of body.paths ?? []) countIfIgnored(remove(pathOf(path)))
         killSession(header.session)
       } else {
-        count(applyOperation(header.type, body))
+        countIfIgnored(applyOperation(header.type, body))
       }
     },
   }
@@ -219,5 +221,5 @@ function pathOf(path: Text): string {
 }
 
 function serializeAcl(acl: AclList): string | null {
-  return acl && Buffer.from(encodeAcls(acl)).toString('latin1')
+  return acl === null ? null : Buffer.from(encodeAcls(acl)).toString('latin1')
 }

@@ -36,19 +36,22 @@ export interface PlainNodes {
   counts(): Omit<TreeCounts, 'sessions'>
 }
 
+const NON_ASCII = /[^\0-\x7f]/
+
 export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNodes {
   const byPath = new Map<string, PlainNode>()
   const byRow = new Map<number, PlainNode>()
   const ephemerals = new Map<bigint, Set<string>>()
-  let rows = 0
+  let lastRow = 0
   let charset: Charset = 'utf8'
-  let sum = 0n
+  let treeDigest = 0n
 
+  /** Servers leave the znodes below /zookeeper out of the digest. */
   const digestOf = ({ path, crcs, stat }: PlainNode): number =>
-    path.startsWith('/zookeeper/') ? 0 : crc32(statBytesOf(stat, true), crcs[CHARSET[charset]]!)
+    path.startsWith('/zookeeper/') ? 0 : crc32(statBytesOf(stat, DIGEST_STAT), crcs[CHARSET[charset]]!)
   const changed = (node: PlainNode) => {
     const digest = digestOf(node)
-    sum += BigInt(digest - node.digest)
+    treeDigest += BigInt(digest - node.digest)
     node.digest = digest
   }
   const kindOf = (owner: bigint) => {
@@ -59,7 +62,9 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
     return kind
   }
   const crcsOf = (path: string, data: Uint8Array | null) =>
-    Object.keys(CHARSET).map((set) => crc32(data ?? new Uint8Array(), crc32(encodePath(path, set as Charset))))
+    Object.keys(CHARSET).map((candidate) =>
+      crc32(data ?? new Uint8Array(), crc32(encodePath(path, candidate as Charset))),
+    )
 
   return {
     ephemerals,
@@ -69,7 +74,7 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
     digestOf,
     changed,
     put(path, acl, stat, data, value) {
-      const row = ++rows
+      const row = ++lastRow
       const children = new Set<string>()
       const node = { row, path, children, stat: { ...stat }, acl, value, crcs: crcsOf(path, data), digest: 0 }
       changed(node)
@@ -84,7 +89,7 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
     remove(node) {
       byPath.delete(node.path)
       byRow.delete(node.row)
-      sum -= BigInt(node.digest)
+      treeDigest -= BigInt(node.digest)
       const paths = ephemerals.get(node.stat.ephemeralOwner)
       paths?.delete(node.path)
       if (paths?.size === 0) ephemerals.delete(node.stat.ephemeralOwner)
@@ -94,24 +99,24 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
       node.crcs = crcsOf(node.path, data)
       changed(node)
     },
-    digest: () => BigInt.asIntN(64, sum),
+    digest: () => BigInt.asIntN(64, treeDigest),
     charset: () => charset,
-    setCharset(set) {
-      charset = set
+    setCharset(newCharset) {
+      charset = newCharset
       for (const node of byPath.values()) changed(node)
     },
     counts() {
-      const all = [...byPath.values()]
-      const kinds = all.map(({ stat }) => kindOf(stat.ephemeralOwner))
+      const nodes = [...byPath.values()]
+      const kinds = nodes.map(({ stat }) => kindOf(stat.ephemeralOwner))
       const count = (wanted: NodeKind) => kinds.filter((kind) => kind === wanted).length
       return {
-        nodes: all.length,
+        nodes: nodes.length,
         ephemerals: count('ephemeral'),
         containers: count('container'),
         ttls: count('ttl'),
-        notAscii: all.filter(({ path }) => /[^\0-\x7f]/.test(path)).length,
-        valueBytes: all.reduce((sum, { value }) => sum + Math.max(0, value.length), 0),
-        pathUnits: all.reduce((sum, { path }) => sum + Buffer.from(path, 'latin1').toString('utf8').length, 0),
+        notAscii: nodes.filter(({ path }) => NON_ASCII.test(path)).length,
+        valueBytes: nodes.reduce((total, { value }) => total + Math.max(0, value.length), 0),
+        pathUnits: nodes.reduce((total, { path }) => total + Buffer.from(path, 'latin1').toString('utf8').length, 0),
       }
     },
   }
@@ -121,16 +126,15 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
 function encodePath(path: string, charset: Charset): Uint8Array {
   const bytes = Buffer.from(path, 'latin1')
   if (charset === 'utf8') return bytes
-  const last = charset === 'ascii' ? '\x7f' : '\xff'
+  const highestCharacter = charset === 'ascii' ? '\x7f' : '\xff'
   return Buffer.from(
-    Array.from(bytes.toString('utf8'), (character) => (character <= last ? character : '?')).join(''),
+    Array.from(bytes.toString('utf8'), (character) => (character <= highestCharacter ? character : '?')).join(''),
     'latin1',
   )
 }
 
 /** The 60 bytes of a stat, in the digest's order or the file's. */
-export function statBytesOf(stat: Stat, forDigest: boolean): Uint8Array {
-  const field = forDigest ? DIGEST_STAT : STAT
+export function statBytesOf(stat: Stat, field: typeof STAT | typeof DIGEST_STAT = STAT): Uint8Array {
   // The offsets in STAT count from the ACL reference.
   const origin = field.czxid
   const bytes = new Uint8Array(STAT_BYTES)

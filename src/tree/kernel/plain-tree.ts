@@ -20,6 +20,7 @@ import { type PlainNode, plainNodes, statBytesOf } from './plain-nodes.ts'
 import {
   type Charset,
   LOAD,
+  NO_ROW,
   REPLAY,
   type ReplayStart,
   readStatAt,
@@ -49,12 +50,22 @@ export function createPlainTree(): TreeKernel {
   let replay = replayState({ from: 0n, awaited: null })
 
   let rules = 0
-  let clear = () => {}
-  /** See RULE.closeByFlag. */
-  const trailingDigest = ({ header, body, digest }: Txn, payload: number, end: number): TxnDigest | null => {
+  let hasExtendedTypes = true
+
+  function clear(): void {
+    acls = plainAcls()
+    sessions = new Map()
+    nodes = plainNodes(hasExtendedTypes, (rules & RULE.containers) !== 0)
+    apply = plainApply(nodes, acls, sessions, rules)
+    highestZxid = 0n
+    highestTimeMs = 0n
+  }
+
+  /** The digest that a server reads from a record. For closeSession, it depends on the release (RULE.closeByFlag). */
+  const trailingDigest = ({ header, body, digest }: Txn, payloadAt: number, end: number): TxnDigest | null => {
     if (header.type !== OP.closeSession || (rules & RULE.closeByFlag) === 0) return digest
     if ((rules & RULE.closeList) !== 0) return body.kind === 'closeSession' && body.hasBody ? digest : null
-    const at = payload + TXN_HEADER_BYTES
+    const at = payloadAt + TXN_HEADER_BYTES
     return end - at < DIGEST_BYTES ? null : { version: view().getInt32(at), value: view().getBigInt64(at + INT_BYTES) }
   }
 
@@ -69,8 +80,8 @@ export function createPlainTree(): TreeKernel {
   function addNode(input: DataView, { path, valueAt, aclAt }: FramedNode, value: ValueLocation): void {
     const acl = input.getBigInt64(aclAt)
     const stat = readStatAt(input, aclAt, STAT)
-    const old = nodes.get(path)
-    if (old !== undefined) nodes.remove(old)
+    const duplicateNode = nodes.get(path)
+    if (duplicateNode !== undefined) nodes.remove(duplicateNode)
     acls.use(acl)
     if ((rules & RULE.ownListIds) !== 0) acls.keepId(acl)
     nodes.put(path, acl, stat, value.length < 0 ? null : log.bytes().subarray(valueAt, aclAt), value)
@@ -106,8 +117,8 @@ export function createPlainTree(): TreeKernel {
     else replay.mismatches++
   }
 
-  const row = (handle: number): PlainNode => nodes.byRow(handle)
-  const nameOf = (handle: number): Uint8Array => bytesOf(row(handle).path.slice(row(handle).path.lastIndexOf('/') + 1))
+  const nodeOf = (row: number): PlainNode => nodes.byRow(row)
+  const nameOf = (row: number): Uint8Array => bytesOf(lastName(nodeOf(row).path))
   return {
     log,
     open(ruleFlags, extendedTypes, bufferBytes) {
@@ -115,14 +126,7 @@ export function createPlainTree(): TreeKernel {
       if (!log.reserve(FIRST_FREE + bufferBytes)) {
         throw new ZkopsError('input.too-large', 'not enough memory to load the tree')
       }
-      clear = () => {
-        acls = plainAcls()
-        sessions = new Map()
-        nodes = plainNodes(extendedTypes, (rules & RULE.containers) !== 0)
-        apply = plainApply(nodes, acls, sessions, rules)
-        highestZxid = 0n
-        highestTimeMs = 0n
-      }
+      hasExtendedTypes = extendedTypes
       clear()
     },
     reset: () => clear(),
@@ -147,16 +151,17 @@ export function createPlainTree(): TreeKernel {
     replay(from, count, base, source) {
       const table = log.table()
       for (let i = from; i < Math.min(count, TABLE_ROWS); i++) {
-        const payload = table[2 * i]! + RECORD_HEAD_BYTES
-        const end = payload + table[2 * i + 1]!
-        const txn = decodeTxn(log.bytes(), payload, end)
+        // The table has two words per record: its position and the length of its payload.
+        const payloadAt = table[2 * i]! + RECORD_HEAD_BYTES
+        const end = payloadAt + table[2 * i + 1]!
+        const txn = decodeTxn(log.bytes(), payloadAt, end)
         if (replay.firstZxid === null && txn.header.zxid < replay.from) continue
         apply.txn(txn, (data) => ({ length: data.length, source, offset: base + data.byteOffset }))
         countApplied(txn.header)
         if (replay.awaited !== null) continue
 
         const wasMatching = replay.matching
-        compareDigest(txn.header.type, trailingDigest(txn, payload, end))
+        compareDigest(txn.header.type, trailingDigest(txn, payloadAt, end))
         if (replay.matching === wasMatching) continue
         replay.stop = replay.matching ? REPLAY.recovered : REPLAY.mismatch
         return i + 1
@@ -170,51 +175,51 @@ export function createPlainTree(): TreeKernel {
       replay.undigested = 0
       replay.mismatches--
     },
-    deleteRow: (handle, zxid) => apply.delete(row(handle).path, zxid),
+    deleteRow: (row, zxid) => apply.delete(nodeOf(row).path, zxid),
     counts: () => ({ ...nodes.counts(), sessions: sessions.size }),
     digest: () => nodes.digest(),
     charset: () => nodes.charset(),
     digestIn(charset: Charset, keep) {
-      const before = nodes.charset()
+      const previousCharset = nodes.charset()
       nodes.setCharset(charset)
       const digest = nodes.digest()
-      if (!keep) nodes.setCharset(before)
+      if (!keep) nodes.setCharset(previousCharset)
       return digest
     },
-    digestOf: (handle) => nodes.digestOf(row(handle)),
-    digestWithPzxid: (handle, pzxid) => nodes.digestOf({ ...row(handle), stat: { ...row(handle).stat, pzxid } }),
-    find: (path) => nodes.get(latin1(path))?.row ?? 0,
+    digestOf: (row) => nodes.digestOf(nodeOf(row)),
+    digestWithPzxid: (row, pzxid) => nodes.digestOf({ ...nodeOf(row), stat: { ...nodeOf(row).stat, pzxid } }),
+    find: (path) => nodes.get(latin1(path))?.row ?? NO_ROW,
     rows: () => Uint32Array.from(nodes.all(), (node) => node.row),
     largestValue: () => [...nodes.all()].reduce((largest, { value }) => Math.max(largest, value.length), 0),
     hasUndefinedAcl: () => [...nodes.all()].some(({ acl }) => acl !== OPEN_ACL_REF && !acls.lists.has(acl)),
-    parentOf(handle) {
-      const { path } = row(handle)
+    parentOf(row) {
+      const { path } = nodeOf(row)
       const parent = nodes.get(path.slice(0, Math.max(0, path.lastIndexOf('/'))))
+      if (path === '' || parent === undefined) return NO_ROW
       // An orphan is not in any child set.
-      const listed = path !== '' && parent?.children.has(path.slice(path.lastIndexOf('/') + 1))
-      return listed ? parent!.row : 0
+      return parent.children.has(lastName(path)) ? parent.row : NO_ROW
     },
-    isLeaf: (handle) => row(handle).children.size === 0,
-    pathOf: (handle) => bytesOf(row(handle).path),
-    pathView: (handle) => bytesOf(row(handle).path),
-    copyPath(handle, into, at) {
-      const path = bytesOf(row(handle).path)
+    isLeaf: (row) => nodeOf(row).children.size === 0,
+    pathOf: (row) => bytesOf(nodeOf(row).path),
+    pathView: (row) => bytesOf(nodeOf(row).path),
+    copyPath(row, into, at) {
+      const path = bytesOf(nodeOf(row).path)
       if (at + path.length <= into.byteLength) copyTo(into, at, path)
       return path.length
     },
     nameOf,
     nameView: nameOf,
-    stat: (handle) => ({ ...row(handle).stat }),
-    statBytes: (handle) => statBytesOf(row(handle).stat, false),
-    copyStat: (handle, into, at) => copyTo(into, at, statBytesOf(row(handle).stat, false)),
-    value: (handle) => row(handle).value,
-    aclId: (handle) => row(handle).acl,
-    ownerOf: (handle) => row(handle).stat.ephemeralOwner,
+    stat: (row) => ({ ...nodeOf(row).stat }),
+    statBytes: (row) => statBytesOf(nodeOf(row).stat),
+    copyStat: (row, into, at) => copyTo(into, at, statBytesOf(nodeOf(row).stat)),
+    value: (row) => nodeOf(row).value,
+    aclId: (row) => nodeOf(row).acl,
+    ownerOf: (row) => nodeOf(row).stat.ephemeralOwner,
     acls: () => new Map([...acls.lists].map(([id, list]) => [id, bytesOf(list)])),
     sessions: () => new Map(sessions),
     deadEphemerals() {
-      const dead = [...nodes.ephemerals].filter(([session]) => !sessions.has(session))
-      return new Map(dead.map(([session, paths]) => [session, [...paths].map((path) => nodes.get(path)!.row)]))
+      const deadSessions = [...nodes.ephemerals].filter(([session]) => !sessions.has(session))
+      return new Map(deadSessions.map(([session, paths]) => [session, [...paths].map((path) => nodes.get(path)!.row)]))
     },
     memoryBytes: () => 0,
   }
@@ -261,6 +266,7 @@ function replayState({ from, awaited }: ReplayStart) {
   }
 }
 
+const lastName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 const latin1 = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'))

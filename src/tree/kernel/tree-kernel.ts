@@ -57,7 +57,12 @@ export interface Ignored {
   readonly skippedOps: number
 }
 
+/** The row of a znode that does not exist, and the parent of the root. */
+export const NO_ROW = 0
+
+/** Why `replay` returned: it applied all records, the digests stopped matching, or they match again. */
 export const REPLAY = { done: 0, mismatch: 1, recovered: 2 } as const
+/** Why `loadNodes` returned. */
 export const LOAD = { needMore: 0, end: 1, badLength: 2, noParent: 3, badPath: 4 } as const
 /** The JVM charset in which paths are encoded for the digest. */
 export const CHARSET = { utf8: 0, ascii: 1, latin1: 2 } as const
@@ -108,7 +113,10 @@ export interface TreeKernel {
   addSession(id: bigint, timeoutMs: number): void
   /** The ACL's count and entries are in memory at [at, at + length). */
   addAcl(id: bigint, at: number, length: number): void
-  /** Loads the nodes in [from, to). `stop` is one of LOAD, and `at` is the first byte not consumed. */
+  /**
+   * Loads the nodes in [from, to). `limit` is the longest valid string, `base` the file offset of memory index 0, and
+   * `source` the file number. In the result, `stop` is one of LOAD, and `at` is the first byte not consumed.
+   */
   loadNodes(from: number, to: number, limit: number, base: number, source: number): { stop: number; at: number }
   /** Drops the ACLs that no node uses. */
   purgeAcls(): void
@@ -133,7 +141,7 @@ export interface TreeKernel {
   digestOf(row: number): number
   digestWithPzxid(row: number, pzxid: bigint): number
 
-  /** Returns the row of a path, or 0 if it does not exist. The root's path is empty. */
+  /** Returns the row of a path, or NO_ROW if it does not exist. The root's path is empty. */
   find(path: Uint8Array): number
   /** All rows, in no particular order. */
   rows(): Uint32Array
@@ -143,7 +151,7 @@ export interface TreeKernel {
   largestValue(): number
   /** Whether any row refers to an ACL that is missing from `acls`, other than the open ACL. */
   hasUndefinedAcl(): boolean
-  /** 0 for the root. */
+  /** NO_ROW for the root. */
   parentOf(row: number): number
   /** True if the znode has no children. False is inconclusive. */
   isLeaf(row: number): boolean

@@ -1,4 +1,5 @@
 /* The tree kernel on top of assembly/. Rows are read directly from its memory, because writers do that for every znode. */
+
 import {
   FIRST_FREE,
   type Kernel,
@@ -15,9 +16,18 @@ import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { DIGEST_STAT, SLASH } from '../../formats/snapshot/node.ts'
 import { MAX_TREE_BYTES, treeTooLarge } from '../capacity.ts'
 import { RULE } from '../rules.ts'
-import { CHARSET, type Charset, type ReplayState, readStatAt, type TreeCounts, type TreeKernel } from './tree-kernel.ts'
+import { CHARSET, type Charset, NO_ROW, readStatAt, type TreeKernel } from './tree-kernel.ts'
 import { WASM_BASE64 } from './wasm.ts'
 import type { Exports } from './wasm-exports.ts'
+import {
+  ACL,
+  hasUndefinedAcl,
+  readAclTable,
+  readDeadEphemerals,
+  readSessions,
+  replayState,
+  treeCounts,
+} from './wasm-state.ts'
 import { walkRows } from './wasm-walk.ts'
 
 /** Offsets in a row; assembly/layout.ts has the same list. */
@@ -35,9 +45,11 @@ const ROW = {
 } as const
 /** For each word of a stat in file order, its offset in a row's stat. pzxid is last in a file and third in a row. */
 const STAT_WORDS = [0, 4, 8, 12, 24, 28, 32, 36, 40, 44, 48, 52, 56, 16, 20]
+/** The bits of a row's `name` word that hold the length of the name. */
 const NAME_MASK = 0x1fffffff
-const SESSION = { bytes: 24, timeout: 8, head: 12, inTable: 16, used: 20 } as const
-const ACL = { id: 0, list: 8, length: 12, users: 20, nextById: 28 } as const
+
+/** Names below this length are returned in reusable arrays. */
+const SHORT_NAME_BYTES = 128
 
 /** Undefined where WebAssembly or its SIMD instructions are missing. */
 export function createWasmTree(): TreeKernel | undefined {
@@ -45,6 +57,7 @@ export function createWasmTree(): TreeKernel | undefined {
   return kernel === undefined ? undefined : wrap(kernel)
 }
 
+/** WebAssembly returns 32-bit values as signed, so `>>> 0` converts addresses and checksums to unsigned. */
 function wrap(kernel: Exports): TreeKernel {
   let { buffer } = kernel.memory
   let bytes = new Uint8Array(buffer)
@@ -52,7 +65,8 @@ function wrap(kernel: Exports): TreeKernel {
   let table = new Uint32Array(0)
   let bufferEnd = 0
   /** Recreates the views, which are detached when the memory grows. */
-  const refresh = (): void => {
+  const refreshViews = (): void => {
+    // A detached view has a length of 0.
     if (table.length > 0) return
     buffer = kernel.memory.buffer
     bytes = new Uint8Array(buffer)
@@ -60,13 +74,14 @@ function wrap(kernel: Exports): TreeKernel {
     table = new Uint32Array(buffer, TABLE_AT, TABLE_ROWS * 2)
   }
   /** Wraps calls that may allocate memory. */
-  const guarded = <T>(work: () => T): T => {
+  const allocating = <T>(work: () => T): T => {
     try {
       return work()
     } catch (error) {
-      throw kernel.full.value === 0 ? error : treeTooLarge({ cause: error })
+      const isOutOfMemory = kernel.full.value !== 0
+      throw isOutOfMemory ? treeTooLarge({ cause: error }) : error
     } finally {
-      refresh()
+      refreshViews()
     }
   }
   const u32 = (at: number): number => view.getUint32(at, true)
@@ -87,11 +102,11 @@ function wrap(kernel: Exports): TreeKernel {
   }
   const copy = (at: number, length: number): Uint8Array => bytes.slice(at, at + length)
   const pathView = (row: number): Uint8Array => {
-    const length = guarded(() => kernel.writePath(row))
+    const length = allocating(() => kernel.writePath(row))
     return new Uint8Array(buffer, kernel.pathAt() >>> 0, length)
   }
   /** One reusable array for each length of a short name. */
-  const names = new Array<Uint8Array | undefined>(128)
+  const nameBuffers = new Array<Uint8Array | undefined>(SHORT_NAME_BYTES)
   const statBytes = new Uint8Array(4 * STAT_WORDS.length)
   const statView = new DataView(statBytes.buffer)
   const copyStat = (row: number, into: DataView, at: number): void => {
@@ -100,15 +115,16 @@ function wrap(kernel: Exports): TreeKernel {
       into.setInt32(at + 4 * i, from.getInt32(row + ROW.stat + STAT_WORDS[i]!, true), true)
     }
   }
-  const rows = (): Uint32Array => {
+  const listRows = (): Uint32Array => {
+    // Each slot of the hash table has two words. The second is the row, or 0 if the slot is empty.
     const slots = new Uint32Array(kernel.memory.buffer, kernel.slotTable() >>> 0, kernel.slotCount() * 2)
-    const found = new Uint32Array(kernel.nodes.value)
+    const usedRows = new Uint32Array(kernel.nodes.value)
     // An empty slot is overwritten by the next row, which avoids an unpredictable branch.
-    for (let i = 1, count = 0; count < found.length; i += 2) {
-      found[count] = slots[i]!
+    for (let i = 1, count = 0; count < usedRows.length; i += 2) {
+      usedRows[count] = slots[i]!
       count += Math.min(slots[i]!, 1)
     }
-    return found
+    return usedRows
   }
   return {
     log,
@@ -117,13 +133,13 @@ function wrap(kernel: Exports): TreeKernel {
       if (bufferEnd + VECTOR_GAP > MAX_TREE_BYTES || kernel.open(bufferEnd + VECTOR_GAP) === 0) throw treeTooLarge()
       kernel.setRules(rules)
       kernel.setTypes(extendedTypes ? 1 : 0, (rules & RULE.containers) === 0 ? 0 : 1)
-      refresh()
+      refreshViews()
     },
     reset: () => void kernel.open(bufferEnd + VECTOR_GAP),
-    addSession: (id, timeoutMs) => guarded(() => kernel.putSession(id, timeoutMs)),
-    addAcl: (id, at, length) => guarded(() => kernel.addAcl(id, at, length)),
+    addSession: (id, timeoutMs) => allocating(() => kernel.putSession(id, timeoutMs)),
+    addAcl: (id, at, length) => allocating(() => kernel.addAcl(id, at, length)),
     loadNodes: (from, to, limit, base, source) =>
-      guarded(() => {
+      allocating(() => {
         const at = kernel.loadNodes(from, to, limit, BigInt(base), source) >>> 0
         return { stop: kernel.loadStop.value, at }
       }),
@@ -131,40 +147,39 @@ function wrap(kernel: Exports): TreeKernel {
     highest: () => ({ highestZxid: kernel.highestZxid.value, highestTimeMs: kernel.highestTime.value }),
     openReplay: ({ from, awaited }) => kernel.openReplay(from, awaited?.zxid ?? 0n, awaited?.value ?? 0n),
     replay: (row, count, base, source) =>
-      guarded(() => {
+      allocating(() => {
         kernel.setSource(source, BigInt(base))
         return kernel.replay(TABLE_AT, row, count)
       }),
     state: () => replayState(kernel),
     setMatching: () => void kernel.setMatching(),
-    deleteRow: (row, zxid) => guarded(() => kernel.deleteRow(row, zxid)),
+    deleteRow: (row, zxid) => allocating(() => kernel.deleteRow(row, zxid)),
     counts: () => treeCounts(kernel),
     digest: () => BigInt.asIntN(64, kernel.treeDigest.value),
     charset: () => (Object.keys(CHARSET) as Charset[])[kernel.charset.value]!,
-    digestIn: (charset, keep) =>
-      BigInt.asIntN(
-        64,
-        guarded(() => kernel.digestIn(CHARSET[charset], keep ? 1 : 0)),
-      ),
+    digestIn(charset, keep) {
+      const digest = allocating(() => kernel.digestIn(CHARSET[charset], keep ? 1 : 0))
+      return BigInt.asIntN(64, digest)
+    },
     digestOf: (row) => u32(row + ROW.digest),
     digestWithPzxid: (row, pzxid) => kernel.digestWithPzxid(row, pzxid) >>> 0,
     find(path) {
-      if (path.length > bufferEnd - FIRST_FREE) return 0
+      if (path.length > bufferEnd - FIRST_FREE) return NO_ROW
       // Use the line writer's output area if the path fits, so that the current batch is not overwritten.
       const at = path.length <= OUTPUT_BYTES ? OUTPUT_AT : FIRST_FREE
       bytes.set(path, at)
       return kernel.findPath(at, path.length) >>> 0
     },
-    rows,
-    walkRows: (root) => walkRows(new Uint32Array(buffer), kernel.heapEnd() >>> 0, rows(), root),
+    rows: listRows,
+    walkRows: (root) => walkRows(new Uint32Array(buffer), kernel.heapEnd() >>> 0, listRows(), root),
     largestValue() {
-      const all = rows()
+      const allRows = listRows()
       const words = new Int32Array(buffer)
       let largest = 0
-      for (let i = 0; i < all.length; i++) largest = Math.max(largest, words[(all[i]! + ROW.length) >>> 2]!)
+      for (let i = 0; i < allRows.length; i++) largest = Math.max(largest, words[(allRows[i]! + ROW.length) >>> 2]!)
       return largest
     },
-    hasUndefinedAcl: () => aclEntries().some((entry) => u32(entry + ACL.list) === 0 && u32(entry + ACL.users) !== 0),
+    hasUndefinedAcl: () => hasUndefinedAcl(kernel, view),
     parentOf: (row) => u32(row + ROW.parent),
     isLeaf: (row) => u32(row + ROW.refs) === 0,
     pathOf: (row) => pathView(row).slice(),
@@ -173,9 +188,9 @@ function wrap(kernel: Exports): TreeKernel {
     nameOf: (row) => copy(row + ROW.nameBytes, u32(row + ROW.name) & NAME_MASK),
     nameView(row) {
       const length = u32(row + ROW.name) & NAME_MASK
-      if (length >= names.length) return copy(row + ROW.nameBytes, length)
-      names[length] ??= new Uint8Array(length)
-      const name = names[length]
+      if (length >= nameBuffers.length) return copy(row + ROW.nameBytes, length)
+      nameBuffers[length] ??= new Uint8Array(length)
+      const name = nameBuffers[length]
       for (let i = 0; i < length; i++) name[i] = bytes[row + ROW.nameBytes + i]!
       return name
     },
@@ -196,84 +211,10 @@ function wrap(kernel: Exports): TreeKernel {
       return entry === 0 ? OPEN_ACL_REF : view.getBigInt64(entry + ACL.id, true)
     },
     ownerOf: (row) => view.getBigInt64(row + ROW.stat + DIGEST_STAT.ephemeralOwner),
-    acls() {
-      const lists = new Map<bigint, Uint8Array>()
-      for (const entry of aclEntries()) {
-        const list = u32(entry + ACL.list)
-        if (list !== 0) lists.set(view.getBigInt64(entry + ACL.id, true), copy(list, u32(entry + ACL.length)))
-      }
-      return lists
-    },
-    sessions() {
-      const sessions = new Map<bigint, number>()
-      for (const entry of sessionEntries()) {
-        if (u32(entry + SESSION.inTable) === 0) continue
-        sessions.set(view.getBigInt64(entry, true), view.getInt32(entry + SESSION.timeout, true))
-      }
-      return sessions
-    },
-    deadEphemerals() {
-      const dead = new Map<bigint, number[]>()
-      for (const entry of sessionEntries()) {
-        if (u32(entry + SESSION.inTable) !== 0) continue
-        const rows: number[] = []
-        for (let row = u32(entry + SESSION.head); row !== 0; row = kernel.nextOf(row) >>> 0) rows.push(row)
-        dead.set(view.getBigInt64(entry, true), rows)
-      }
-      return dead
-    },
+    acls: () => readAclTable(kernel, view),
+    sessions: () => readSessions(kernel, view),
+    deadEphemerals: () => readDeadEphemerals(kernel, view),
     memoryBytes: () => (kernel.heapEnd() >>> 0) - bufferEnd,
-  }
-
-  function aclEntries(): number[] {
-    const entries: number[] = []
-    const buckets = kernel.aclBuckets() >>> 0
-    for (let i = 0; i < kernel.aclBucketCount(); i++) {
-      for (let entry = u32(buckets + 4 * i); entry !== 0; entry = u32(entry + ACL.nextById)) entries.push(entry)
-    }
-    return entries
-  }
-
-  function sessionEntries(): number[] {
-    const first = kernel.sessionTable() >>> 0
-    const all = Array.from({ length: kernel.sessionCapacity() }, (_, i) => first + i * SESSION.bytes)
-    return all.filter((entry) => u32(entry + SESSION.used) !== 0)
-  }
-}
-
-function replayState(kernel: Exports): ReplayState {
-  return {
-    stop: kernel.replayStop.value,
-    firstZxid: kernel.applied.value === 0n ? null : kernel.firstZxid.value,
-    lastZxid: kernel.lastZxid.value,
-    highestBefore: kernel.highestBefore.value,
-    lastTimeMs: kernel.lastTime.value,
-    applied: Number(kernel.applied.value),
-    compared: Number(kernel.compared.value),
-    mismatches: Number(kernel.mismatches.value),
-    undigested: Number(kernel.undigested.value),
-    expected: BigInt.asIntN(64, kernel.expectedDigest.value),
-    snapshotDigest: (['waiting', 'right', 'wrong'] as const)[kernel.snapshotDigest.value]!,
-    ignored: {
-      noNode: kernel.ignoredNoNode.value >>> 0,
-      nodeExists: kernel.ignoredNodeExists.value >>> 0,
-      unreadable: kernel.ignoredBad.value >>> 0,
-      skippedOps: kernel.ignoredRest.value >>> 0,
-    },
-    listMissingAt: kernel.listMissingAt.value === 0n ? null : kernel.listMissingAt.value,
-  }
-}
-
-function treeCounts(kernel: Exports): TreeCounts {
-  return {
-    nodes: kernel.nodes.value,
-    ephemerals: kernel.ephemeralNodes.value,
-    containers: kernel.containerNodes.value,
-    ttls: kernel.ttlNodes.value,
-    notAscii: kernel.notAsciiNodes.value,
-    sessions: kernel.sessionCount.value,
-    valueBytes: Number(kernel.valueBytes.value),
-    pathUnits: Number(kernel.pathUnits.value),
   }
 }
 
@@ -285,11 +226,13 @@ function copyPath(from: DataView, row: number, into: DataView, at: number): numb
   }
   if (at + length > into.byteLength) return length
   for (let node = row, end = at + length; end > at; node = from.getUint32(node + ROW.parent, true)) {
-    let left = from.getInt32(node + ROW.name, true) & NAME_MASK
+    let bytesLeft = from.getInt32(node + ROW.name, true) & NAME_MASK
     const name = node + ROW.nameBytes
-    end -= left
-    for (; left >= 4; left -= 4) into.setInt32(end + left - 4, from.getInt32(name + left - 4, true), true)
-    while (left-- > 0) into.setUint8(end + left, from.getUint8(name + left))
+    end -= bytesLeft
+    for (; bytesLeft >= 4; bytesLeft -= 4) {
+      into.setInt32(end + bytesLeft - 4, from.getInt32(name + bytesLeft - 4, true), true)
+    }
+    while (bytesLeft-- > 0) into.setUint8(end + bytesLeft, from.getUint8(name + bytesLeft))
     into.setUint8(--end, SLASH)
   }
   return length

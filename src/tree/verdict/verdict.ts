@@ -86,44 +86,54 @@ export interface DataVerdict {
 export function judgeData(members: readonly MemberEvidence[], ...trees: (TreeEvidence | undefined)[]): DataVerdict {
   const treesOf = (a: string, b: string): TreeEvidence | undefined =>
     trees.find((evidence) => evidence?.members.includes(a) && evidence.members.includes(b))
-  const compared = members.flatMap((a, i) =>
+  const comparisons = members.flatMap((a, i) =>
     members.slice(i + 1).map((b) => comparePair(a, b, treesOf(a.name, b.name))),
   )
-  const pairs = compared.flatMap(({ newest }) => newest ?? [])
-  const byContent = compared.flatMap(({ content }) => content ?? [])
+  const pairs = comparisons.map(({ newest }) => newest).filter((pair) => pair !== undefined)
+  const contentPairs = comparisons.map(({ content }) => content).filter((pair) => pair !== undefined)
+
   const groups = agreeingGroups(members, pairs)
   const majority = groups.find((group) => isMajority(group, members)) ?? []
   const divergent = members
     .map(({ name }) => name)
-    .filter((name) => !majority.includes(name) && differsFromGroup(name, majority, byContent))
+    .filter((name) => !majority.includes(name) && differsFromGroup(name, majority, contentPairs))
   const replaceable = divergent.filter((name) =>
     majority.some((other) => isContained(name, other, treesOf(name, other))),
   )
-  const [agreeing = []] = groups
-  const byTrees = agreeingGroups(
-    members,
-    pairs.filter(({ by }) => by === 'trees'),
-  )
-  const acls = byTrees.some((group) => agreeing.every((name) => group.includes(name))) && agreeing.length > 0
-  const examined = { members: agreeing, acls }
+
+  const [largestGroup = []] = groups
+  const examined = verifiedScope(largestGroup, members, pairs)
   const unverified = members.flatMap((member) => unverifiedReasons(member, examined, pairs))
-  const differing = pairs.filter(({ verdict }) => verdict === 'different')
+  const differingPairs = pairs.filter(({ verdict }) => verdict === 'different')
   const details = {
     examined,
     pairs,
     majority,
     divergent,
-    outliers: outliersOf(members, divergent, differing),
+    outliers: outliersOf(members, divergent, differingPairs),
     replaceable,
     unverified,
   }
-  if (differing.length > 0) return { verdict: 'different', zxid: differing.map(zxidOf).reduce(minOf), ...details }
+  if (differingPairs.length > 0) {
+    return { verdict: 'different', zxid: differingPairs.map(zxidOf).reduce(minOf), ...details }
+  }
   if (pairs.length === 0 || unverified.length > 0) return { verdict: 'unknown', zxid: null, ...details }
   return { verdict: 'same', zxid: pairs.map(zxidOf).reduce(minOf), ...details }
 }
 
 const zxidOf = ({ zxid }: PairVerdict): bigint => zxid
 const involves = ({ a, b }: PairVerdict, name: string): boolean => a === name || b === name
+
+function verifiedScope(
+  group: readonly string[],
+  members: readonly MemberEvidence[],
+  pairs: readonly PairVerdict[],
+): VerifiedScope {
+  const treePairs = pairs.filter(({ by }) => by === 'trees')
+  const treeGroups = agreeingGroups(members, treePairs)
+  const isLinkedByTrees = treeGroups.some((treeGroup) => group.every((name) => treeGroup.includes(name)))
+  return { members: group, acls: isLinkedByTrees && group.length > 0 }
+}
 
 interface ComparedPair {
   /** The verdict of the trees or digests. */
@@ -133,40 +143,62 @@ interface ComparedPair {
 }
 
 function comparePair(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence | undefined): ComparedPair {
-  const pair = (by: PairVerdict['by'], zxid: bigint, same: boolean): PairVerdict => {
-    return { a: a.name, b: b.name, verdict: same ? 'same' : 'different', by, zxid }
-  }
   // Trees take precedence over digests, which omit ACLs and depend on the JVM's charset.
-  const differing = trees?.differing[trees.members.indexOf(a.name)]?.[trees.members.indexOf(b.name)]
-  const areTreesConclusive = differing !== undefined && (differing > 0 || trees?.complete)
-  if (trees !== undefined && areTreesConclusive) {
-    const content = pair('trees', trees.zxid, differing === 0)
-    return { content, newest: content }
-  }
+  const treeVerdict = compareTrees(a, b, trees)
+  if (treeVerdict !== undefined) return { content: treeVerdict, newest: treeVerdict }
   if (a.line !== b.line) return {}
-  const commonZxids = [...(a.digests?.keys() ?? [])].filter((zxid) => b.digests?.has(zxid)).sort(ascending)
-  const last = commonZxids.at(-1)
-  const content = last === undefined ? undefined : pair('digests', last, a.digests!.get(last) === b.digests!.get(last))
+
+  const content = compareDigests(a, b)
   if (content?.verdict === 'different') return { content, newest: content }
-  if (countsDiffer(a, b)) return { content, newest: pair('counts', a.zxid!, false) }
-  const follower = [a, b].find((member) => member.mismatchesLeader === (member === a ? b : a).name)
-  if (follower?.zxid != null) return { content, newest: pair('mismatches', follower.zxid, false) }
-  return { content, newest: content }
+  return { content, newest: compareCounters(a, b) ?? content }
+}
+
+function compareTrees(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence | undefined): PairVerdict | undefined {
+  if (trees === undefined) return undefined
+  const differingZnodes = trees.differing[trees.members.indexOf(a.name)]?.[trees.members.indexOf(b.name)]
+  const isConclusive = differingZnodes !== undefined && (differingZnodes > 0 || trees.complete)
+  if (!isConclusive) return undefined
+  return { a: a.name, b: b.name, verdict: differingZnodes === 0 ? 'same' : 'different', by: 'trees', zxid: trees.zxid }
+}
+
+/** Compares the digests at the highest zxid for which both members have one. */
+function compareDigests(a: MemberEvidence, b: MemberEvidence): PairVerdict | undefined {
+  const commonZxids = [...(a.digests?.keys() ?? [])].filter((zxid) => b.digests?.has(zxid))
+  const lastZxid = commonZxids.sort(ascending).at(-1)
+  if (lastZxid === undefined) return undefined
+  const verdict = a.digests!.get(lastZxid) === b.digests!.get(lastZxid) ? 'same' : 'different'
+  return { a: a.name, b: b.name, verdict, by: 'digests', zxid: lastZxid }
+}
+
+/** Returns undefined unless the znode counts or a follower's mismatch counter reveal a difference. */
+function compareCounters(a: MemberEvidence, b: MemberEvidence): PairVerdict | undefined {
+  const difference = { a: a.name, b: b.name, verdict: 'different' } as const
+  if (countsDiffer(a, b)) return { ...difference, by: 'counts', zxid: a.zxid! }
+  const follower = mismatchingFollower(a, b)
+  if (follower?.zxid == null) return undefined
+  return { ...difference, by: 'mismatches', zxid: follower.zxid }
+}
+
+/** The member whose mismatch counter grew while it followed the other one. */
+function mismatchingFollower(a: MemberEvidence, b: MemberEvidence): MemberEvidence | undefined {
+  if (a.mismatchesLeader === b.name) return a
+  return b.mismatchesLeader === a.name ? b : undefined
 }
 
 function countsDiffer(a: MemberEvidence, b: MemberEvidence): boolean {
   if (a.counts === undefined || b.counts === undefined) return false
   if (a.zxid === null || a.zxid !== b.zxid) return false
-  const ephemerals = [a.counts.ephemerals, b.counts.ephemerals]
-  return a.counts.znodes !== b.counts.znodes || (!ephemerals.includes(null) && ephemerals[0] !== ephemerals[1])
+  if (a.counts.znodes !== b.counts.znodes) return true
+  const areEphemeralsKnown = a.counts.ephemerals !== null && b.counts.ephemerals !== null
+  return areEphemeralsKnown && a.counts.ephemerals !== b.counts.ephemerals
 }
 
 /** Groups the members that agree, largest group first. A group that contains a differing pair is omitted. */
 function agreeingGroups(members: readonly MemberEvidence[], pairs: readonly PairVerdict[]): readonly string[][] {
   let groups = members.map(({ name }) => [name])
   for (const pair of pairs.filter(({ verdict }) => verdict === 'same')) {
-    const linked = groups.filter((group) => group.some((name) => involves(pair, name)))
-    groups = [...groups.filter((group) => !linked.includes(group)), linked.flat()]
+    const linkedGroups = groups.filter((group) => group.some((name) => involves(pair, name)))
+    groups = [...groups.filter((group) => !linkedGroups.includes(group)), linkedGroups.flat()]
   }
   const hasConflict = (group: readonly string[]): boolean =>
     pairs.some(({ a, b, verdict }) => verdict === 'different' && group.includes(a) && group.includes(b))
@@ -182,13 +214,18 @@ function isMajority(group: readonly string[], members: readonly MemberEvidence[]
 }
 
 /** Requires the group to agree at or after the differing zxid. Otherwise it is only one member against another. */
-function differsFromGroup(name: string, group: readonly string[], byContent: readonly PairVerdict[]): boolean {
-  const own = byContent.filter((pair) => involves(pair, name) && group.some((other) => involves(pair, other)))
-  if (own.length === 0 || own.some(({ verdict }) => verdict === 'same')) return false
-  const since = own.map(zxidOf).reduce(minOf)
-  const groupPairs = byContent.filter(({ a, b, zxid }) => group.includes(a) && group.includes(b) && zxid >= since)
+function differsFromGroup(name: string, group: readonly string[], contentPairs: readonly PairVerdict[]): boolean {
+  const memberPairs = contentPairs.filter(
+    (pair) => involves(pair, name) && group.some((other) => involves(pair, other)),
+  )
+  if (memberPairs.length === 0 || memberPairs.some(({ verdict }) => verdict === 'same')) return false
+  const firstDifferingZxid = memberPairs.map(zxidOf).reduce(minOf)
+  const groupPairs = contentPairs.filter(
+    ({ a, b, zxid }) => group.includes(a) && group.includes(b) && zxid >= firstDifferingZxid,
+  )
   // Digests omit ACLs, so equal digests are inconclusive if the difference may be in an ACL.
-  const isKnownToDiffer = (other: string): boolean => own.some((pair) => pair.by === 'digests' || involves(pair, other))
+  const isKnownToDiffer = (other: string): boolean =>
+    memberPairs.some((pair) => pair.by === 'digests' || involves(pair, other))
   return group.every((other) =>
     groupPairs.some((pair) => involves(pair, other) && (pair.by === 'trees' || isKnownToDiffer(other))),
   )
@@ -197,16 +234,17 @@ function differsFromGroup(name: string, group: readonly string[], byContent: rea
 function outliersOf(
   members: readonly MemberEvidence[],
   divergent: readonly string[],
-  differing: readonly PairVerdict[],
+  differingPairs: readonly PairVerdict[],
 ): readonly string[] {
   const names = members.map(({ name }) => name)
   const differingFrom = (name: string): readonly string[] =>
-    differing.filter((pair) => involves(pair, name)).map(({ a, b }) => (a === name ? b : a))
+    differingPairs.filter((pair) => involves(pair, name)).map(({ a, b }) => (a === name ? b : a))
   const outliers = names.filter((name) => divergent.includes(name) || isMajority(differingFrom(name), members))
   const rest = names.filter((name) => !outliers.includes(name))
   return isMajority(rest, members) ? outliers : []
 }
 
+/** Whether complete trees show that the member `name` has no write that `other` lacks. */
 function isContained(name: string, other: string, trees: TreeEvidence | undefined): boolean {
   return trees?.complete === true && trees.exclusive[trees.members.indexOf(name)]![trees.members.indexOf(other)] === 0
 }

@@ -44,11 +44,11 @@ export function treeTally(members: readonly string[]): TreeTally {
   const exclusive = members.map(() => members.map(() => 0))
   return {
     add(copies, ancestorPzxids = []) {
-      for (const [a, own] of copies.entries()) {
-        for (const [b, other] of copies.entries()) {
-          if (own === undefined || other === undefined || isSameCopy(own, other)) continue
+      for (const [a, ownCopy] of copies.entries()) {
+        for (const [b, otherCopy] of copies.entries()) {
+          if (ownCopy === undefined || otherCopy === undefined || isSameCopy(ownCopy, otherCopy)) continue
           differing[a]![b]!++
-          if (isExclusive(own, other, ancestorPzxids[a])) exclusive[a]![b]!++
+          if (isExclusive(ownCopy, otherCopy, ancestorPzxids[a])) exclusive[a]![b]!++
         }
       }
     },
@@ -57,8 +57,12 @@ export function treeTally(members: readonly string[]): TreeTally {
 }
 
 /** The copies must differ, so at most one of them is null. */
-function isExclusive(own: ZnodeVersion | null, other: ZnodeVersion | null, ancestorPzxid: bigint | undefined): boolean {
-  return own === null ? mayHaveDeleted(other!, ancestorPzxid) : hasExclusiveWrite(own, other)
+function isExclusive(
+  ownCopy: ZnodeVersion | null,
+  otherCopy: ZnodeVersion | null,
+  ancestorPzxid: bigint | undefined,
+): boolean {
+  return ownCopy === null ? mayHaveDeleted(otherCopy!, ancestorPzxid) : hasExclusiveWrite(ownCopy, otherCopy)
 }
 
 function isSameCopy(a: ZnodeVersion | null, b: ZnodeVersion | null): boolean {
@@ -73,21 +77,24 @@ function isSameCopy(a: ZnodeVersion | null, b: ZnodeVersion | null): boolean {
 }
 
 /**
- * Whether replacing `own` with `other` may lose a write. A znode that the other member lacks always counts, because a
+ * Whether replacing the first copy may lose a write. A znode that the other member lacks always counts, because a
  * tree does not show whether this member missed the deletion or the other one missed the creation. A different value or
  * ACL with the same stat counts too: either copy may be corrupt, and a snapshot sync can spread it to a majority.
  */
-export function hasExclusiveWrite(own: ZnodeVersion, other: ZnodeVersion | null): boolean {
-  if (other === null || own.czxid !== other.czxid || own.ctime !== other.ctime) return true
-  if (own.mzxid === other.mzxid && own.value !== other.value) return true
-  if (own.aversion === other.aversion && own.acl !== other.acl) return true
-  return own.mzxid > other.mzxid || own.pzxid > other.pzxid || own.aversion > other.aversion
+export function hasExclusiveWrite(ownCopy: ZnodeVersion, otherCopy: ZnodeVersion | null): boolean {
+  if (otherCopy === null || ownCopy.czxid !== otherCopy.czxid || ownCopy.ctime !== otherCopy.ctime) return true
+  if (ownCopy.mzxid === otherCopy.mzxid && ownCopy.value !== otherCopy.value) return true
+  if (ownCopy.aversion === otherCopy.aversion && ownCopy.acl !== otherCopy.acl) return true
+  return ownCopy.mzxid > otherCopy.mzxid || ownCopy.pzxid > otherCopy.pzxid || ownCopy.aversion > otherCopy.aversion
 }
 
 /**
- * Whether a member that lacks the znode may have deleted it, which also counts as a write. `latest` is the last zxid at
+ * Whether a member that lacks the znode may have deleted it, which also counts as a write. `lastZxid` is the last one at
  * which that could have happened. An ephemeral znode is deleted on every member when its session ends.
  */
-export function mayHaveDeleted(znode: Pick<ZnodeVersion, 'czxid' | 'ephemeral'>, latest: bigint | undefined): boolean {
-  return znode.ephemeral !== true && (latest === undefined || latest > znode.czxid)
+export function mayHaveDeleted(
+  znode: Pick<ZnodeVersion, 'czxid' | 'ephemeral'>,
+  lastZxid: bigint | undefined,
+): boolean {
+  return znode.ephemeral !== true && (lastZxid === undefined || lastZxid > znode.czxid)
 }

@@ -15,12 +15,8 @@ import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { pipelined } from '../../../support/pipelined.ts'
 import { childPath, parentPath } from '../../../support/znode-path.ts'
-import {
-  type HistoryComparison,
-  historyTally,
-  type MissingWrite,
-  type ZnodeState,
-} from '../../../tree/verdict/history.ts'
+import { type HistoryComparison, historyTally, type MissingWrite } from '../../../tree/verdict/history.ts'
+import type { ZnodeState } from '../../../tree/verdict/znode-state.ts'
 import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
