@@ -42,8 +42,13 @@ export function parseAuditLine(line: string): AuditRecord | null {
   }
 }
 
+/** Such as `2024-05-01 12:00:00,123`, after at most two characters of punctuation. */
+const TIMESTAMP = /^\W{0,2}(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:[.,](\d{3}))?/
+
 function timeOf(line: string): number | null {
-  const match = /^\W{0,2}(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:[.,](\d{3}))?/.exec(line)
-  const timeMs = match === null ? Number.NaN : Date.parse(`${match[1]}T${match[2]}.${match[3] ?? '000'}Z`)
+  const match = TIMESTAMP.exec(line)
+  if (match === null) return null
+  const [, date, time, milliseconds = '000'] = match
+  const timeMs = Date.parse(`${date}T${time}.${milliseconds}Z`)
   return Number.isNaN(timeMs) ? null : timeMs
 }
