@@ -30,6 +30,8 @@ export function decodeLz4Block(input: Uint8Array, size: number): Uint8Array | nu
     output.set(input.subarray(at, at + literals), written)
     at += literals
     written += literals
+
+    // The last sequence has no match. The others copy earlier output, from a 2-byte offset back.
     if (at + 2 > input.length) break
     const offset = input[at++]! | (input[at++]! << 8)
     const end = written + readLength(token & MAX_NIBBLE) + MIN_MATCH

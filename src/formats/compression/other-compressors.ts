@@ -1,5 +1,5 @@
 /** Unsupported compression programs, identified by the first four bytes of a file. */
-const COMPRESSORS: readonly (readonly [program: string, first: number, mask: number])[] = [
+const COMPRESSORS: readonly (readonly [program: string, signature: number, mask: number])[] = [
   ['xz', 0xfd377a58, 0xffffffff],
   ['zstd', 0x28b52ffd, 0xffffffff],
   ['bzip2', 0x425a6800, 0xffffff00],
@@ -9,6 +9,9 @@ const COMPRESSORS: readonly (readonly [program: string, first: number, mask: num
 
 /** Returns a remedy if `magic` belongs to one of these programs. */
 export function decompressHint(magic: number): string | undefined {
-  const compressor = COMPRESSORS.find(([, first, mask]) => (magic & mask) === (first | 0))
-  return compressor && `The file is compressed with ${compressor[0]}: decompress it first.`
+  for (const [program, signature, mask] of COMPRESSORS) {
+    const unsignedMagic = (magic & mask) >>> 0
+    if (unsignedMagic === signature) return `The file is compressed with ${program}: decompress it first.`
+  }
+  return undefined
 }

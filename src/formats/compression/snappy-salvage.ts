@@ -25,9 +25,9 @@ export type SalvagedPiece =
   | ({ readonly kind: 'lost' } & CompressedLoss)
 
 /** A larger block length is treated as damage. */
-const MAX_BLOCK = 1 << 20
+const MAX_BLOCK_BYTES = 1 << 20
 /** The lookahead, enough for two blocks. */
-const LOOKAHEAD_BYTES = 2 * (MAX_BLOCK + BLOCK_LENGTH_BYTES)
+const LOOKAHEAD_BYTES = 2 * (MAX_BLOCK_BYTES + BLOCK_LENGTH_BYTES)
 
 export interface SnappySalvage {
   push(piece: Uint8Array): Generator<SalvagedPiece>
@@ -40,14 +40,18 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   /** The input offset of the first pending byte. */
   let offset = 0
   let lostFrom: number | undefined
-  let ended = false
-  let started = false
+  let hasInputEnded = false
+  let hasYieldedBlock = false
 
   const lengthAt = (at: number): number | undefined => {
     if (at + BLOCK_LENGTH_BYTES > pending.length) return undefined
     const length = new DataView(pending.buffer, pending.byteOffset + at).getUint32(0)
-    return length > 0 && length <= MAX_BLOCK && at + BLOCK_LENGTH_BYTES + length <= pending.length ? length : undefined
+    if (length === 0 || length > MAX_BLOCK_BYTES) return undefined
+    const isBuffered = at + BLOCK_LENGTH_BYTES + length <= pending.length
+    return isBuffered ? length : undefined
   }
+
+  /** Decompresses the block whose length field is at `at`. Returns undefined if it is invalid. */
   const blockAt = (at: number): Uint8Array | undefined => {
     const length = lengthAt(at)
     if (length === undefined) return undefined
@@ -55,32 +59,37 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
       decodeSnappyBlock(pending.subarray(at + BLOCK_LENGTH_BYTES, at + BLOCK_LENGTH_BYTES + length)),
     )
   }
+
   const isHeader = (at: number) => SNAPPY_MAGIC.every((byte, i) => pending[at + i] === byte)
-  const isEnd = (at: number) => ended && at === pending.length
+  const isEnd = (at: number) => hasInputEnded && at === pending.length
   const isValidBoundary = (at: number) => isEnd(at) || isHeader(at) || blockAt(at) !== undefined
   const isCompleteHeader = () =>
     isHeader(0) && pending.length >= SNAPPY_HEADER_BYTES && isValidBoundary(SNAPPY_HEADER_BYTES)
+
   const canResumeAt = (at: number): boolean => {
     const block = blockAt(at)
     if (block === undefined) return false
     return block.length === SNAPPY_BLOCK_BYTES || isValidBoundary(at + BLOCK_LENGTH_BYTES + lengthAt(at)!)
   }
+
   /** Finds the next block after the damaged one at the start of `pending`. */
-  const nextBlock = (): number => {
+  const findNextBlock = (): number => {
     const length = lengthAt(0)
     if (length !== undefined && isValidBoundary(BLOCK_LENGTH_BYTES + length)) return BLOCK_LENGTH_BYTES + length
     for (let at = 1; at + BLOCK_LENGTH_BYTES < pending.length; at++) {
+      // A plausible length starts with a zero byte, which rules out most positions cheaply.
       if (pending[at] === 0 && canResumeAt(at)) return at
     }
-    if (ended) return pending.length
+    if (hasInputEnded) return pending.length
     // The last bytes may be the start of a length field.
     return Math.max(0, pending.length - (BLOCK_LENGTH_BYTES - 1))
   }
+
   const drop = (count: number): void => {
     pending = pending.subarray(count)
     offset += count
   }
-  const isStreamStart = (block: Uint8Array) => !started && expectedPrefix.every((byte, i) => block[i] === byte)
+  const isStreamStart = (block: Uint8Array) => !hasYieldedBlock && expectedPrefix.every((byte, i) => block[i] === byte)
 
   /** Reports the damaged range that ends at the current offset, if there is one. */
   function* endLoss(): Generator<SalvagedPiece> {
@@ -89,7 +98,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   }
 
   function* decodePending(): Generator<SalvagedPiece> {
-    while (pending.length > 0 && (ended || pending.length >= LOOKAHEAD_BYTES)) {
+    while (pending.length > 0 && (hasInputEnded || pending.length >= LOOKAHEAD_BYTES)) {
       if (isCompleteHeader()) {
         yield* endLoss()
         drop(SNAPPY_HEADER_BYTES)
@@ -99,7 +108,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
       const block = blockAt(0)
       if (block === undefined) {
         lostFrom ??= offset
-        drop(Math.max(1, nextBlock()))
+        drop(Math.max(1, findNextBlock()))
         continue
       }
 
@@ -107,7 +116,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
       if (isStreamStart(block)) lostFrom = undefined
       yield* endLoss()
       drop(BLOCK_LENGTH_BYTES + lengthAt(0)!)
-      started = true
+      hasYieldedBlock = true
       yield { kind: 'bytes', bytes: block }
     }
   }
@@ -117,7 +126,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
       yield* decodePending()
     },
     *end() {
-      ended = true
+      hasInputEnded = true
       yield* decodePending()
       yield* endLoss()
     },

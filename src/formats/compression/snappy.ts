@@ -35,16 +35,16 @@ export function snappyDecoder(): SnappyDecoder {
     offset += count
   }
   const add = (piece: Uint8Array) => {
-    const kept = pending.length
-    if (kept + piece.length > buffer.length) {
-      const larger = new Uint8Array(2 * (kept + piece.length))
+    const pendingBytes = pending.length
+    if (pendingBytes + piece.length > buffer.length) {
+      const larger = new Uint8Array(2 * (pendingBytes + piece.length))
       larger.set(pending)
       buffer = larger
     } else {
-      buffer.copyWithin(0, pending.byteOffset, pending.byteOffset + kept)
+      buffer.copyWithin(0, pending.byteOffset, pending.byteOffset + pendingBytes)
     }
-    buffer.set(piece, kept)
-    pending = buffer.subarray(0, kept + piece.length)
+    buffer.set(piece, pendingBytes)
+    pending = buffer.subarray(0, pendingBytes + piece.length)
   }
   return {
     *push(piece) {
@@ -97,12 +97,13 @@ function decodeCompleteBlock(input: Uint8Array, offset: number): Uint8Array {
 /** Decodes one raw block, up to `limit` bytes of output. `offset` is its file offset, for error messages. */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every few bytes of a compressed file, so its positions stay in local variables.
 export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLOCK_BYTES): Uint8Array {
-  const short = (at: number) => new FormatError('short', 'the snappy block is truncated', offset + at)
+  const truncationError = (at: number) => new FormatError('short', 'the snappy block is truncated', offset + at)
   const { length: inputBytes } = input
   let at = 0
   let size = 0
+  // The decompressed size is a varint: 7 bits per byte, lowest first, with the top bit set in all but the last byte.
   for (let shift = 0; ; shift += 7) {
-    if (at === inputBytes) throw short(at)
+    if (at === inputBytes) throw truncationError(at)
     const part = input[at++]!
     size += (part & 0x7f) * 2 ** shift
     if (part < 0x80) break
@@ -112,10 +113,11 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
   if (size > MAX_BLOCK_BYTES || size > inputBytes * 64) {
     throw new FormatError('length', `invalid decompressed size of a snappy block: ${size} bytes`, offset)
   }
+
   const output = new Uint8Array(Math.min(size, limit))
-  let out = 0
+  let outputAt = 0
   while (at < inputBytes) {
-    if (out === limit && limit < size) return output
+    if (outputAt === limit && limit < size) return output
     const tag = input[at++]!
     const kind = tag & 3
     const isLiteral = kind === 0
@@ -123,17 +125,18 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     let extraBytes = kind
     if (isLiteral) extraBytes = Math.max(0, (tag >>> 2) - 59)
     else if (kind === 3) extraBytes = 4
-    if (at + extraBytes > inputBytes) throw short(inputBytes)
+    if (at + extraBytes > inputBytes) throw truncationError(inputBytes)
     let operand = 0
     for (let i = extraBytes - 1; i >= 0; i--) operand = operand * 256 + input[at + i]!
     at += extraBytes
+
     if (isLiteral) {
       const length = (extraBytes === 0 ? tag >>> 2 : operand) + 1
-      if (at + length > inputBytes || out + length > size) {
+      if (at + length > inputBytes || outputAt + length > size) {
         throw new FormatError('short', 'a snappy literal extends past its block', offset + at)
       }
-      const end = Math.min(out + length, limit)
-      for (let from = at; out < end; out++, from++) output[out] = input[from]!
+      const end = Math.min(outputAt + length, limit)
+      for (let from = at; outputAt < end; outputAt++, from++) output[outputAt] = input[from]!
       at += length
       continue
     }
@@ -142,13 +145,15 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     const isShortCopy = kind === 1
     const length = isShortCopy ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
     const distance = isShortCopy ? ((tag >>> 5) << 8) | operand : operand
-    if (distance === 0 || distance > out || out + length > size) {
+    if (distance === 0 || distance > outputAt || outputAt + length > size) {
       throw new FormatError('value', 'a snappy copy points outside its block', offset + at)
     }
     // The ranges may overlap: a copy with a short distance repeats its own output.
-    for (let end = Math.min(out + length, limit); out < end; out++) output[out] = output[out - distance]!
+    for (let end = Math.min(outputAt + length, limit); outputAt < end; outputAt++) {
+      output[outputAt] = output[outputAt - distance]!
+    }
   }
-  if (out !== output.length) {
+  if (outputAt !== output.length) {
     throw new FormatError('short', 'the snappy block is shorter than its declared size', offset + at)
   }
   return output
