@@ -22,59 +22,62 @@ export function bodyStopAt(
   limit: number,
 ): StopKind | undefined {
   let at = start
-  const fixed = (bytes: number): StopKind | undefined => {
+
+  // Each of these functions skips one Jute field, and returns a stop kind if the field is invalid.
+  const fixedField = (bytes: number): StopKind | undefined => {
     if (end - at < bytes) return STOP.shortBody
     at += bytes
     return undefined
   }
-  const sized = (): StopKind | undefined => {
+  const buffer = (): StopKind | undefined => {
     if (end - at < INT_BYTES) return STOP.shortBody
     const size = view.getUint32(at)
     at += INT_BYTES
     if (size === NULL_LENGTH) return undefined
-    return size > limit ? STOP.badInnerLength : fixed(size)
+    return size > limit ? STOP.badInnerLength : fixedField(size)
   }
-  const vector = (...element: (() => StopKind | undefined)[]): StopKind | undefined => {
+  const vector = (...elementFields: (() => StopKind | undefined)[]): StopKind | undefined => {
     if (end - at < INT_BYTES) return STOP.shortBody
     let count = view.getInt32(at)
     at += INT_BYTES
     while (count-- > 0) {
-      const stop = firstStop(...element)
+      const stop = firstStop(...elementFields)
       if (stop !== undefined) return stop
     }
     return undefined
   }
-  const int = () => fixed(INT_BYTES)
-  const long = () => fixed(LONG_BYTES)
-  const boolean = () => fixed(BOOLEAN_BYTES)
-  const acl = () => vector(int, sized, sized)
+  const int = () => fixedField(INT_BYTES)
+  const long = () => fixedField(LONG_BYTES)
+  const boolean = () => fixedField(BOOLEAN_BYTES)
+  const acl = () => vector(int, buffer, buffer)
 
   switch (type) {
     case OP.create:
-      return firstStop(sized, sized, acl, boolean)
+      return firstStop(buffer, buffer, acl, boolean)
     case OP.create2:
-      return firstStop(sized, sized, acl, boolean, int)
+      return firstStop(buffer, buffer, acl, boolean, int)
     case OP.createContainer:
-      return firstStop(sized, sized, acl, int)
+      return firstStop(buffer, buffer, acl, int)
     case OP.createTTL:
-      return firstStop(sized, sized, acl, int, long)
+      return firstStop(buffer, buffer, acl, int, long)
     case OP.delete:
     case OP.deleteContainer:
-      return sized()
+      return buffer()
     case OP.check:
-      return firstStop(sized, int)
+      return firstStop(buffer, int)
     case OP.setData:
     case OP.reconfig:
-      return firstStop(sized, sized, int)
+      return firstStop(buffer, buffer, int)
     case OP.setACL:
-      return firstStop(sized, acl, int)
+      return firstStop(buffer, acl, int)
     case OP.multi:
-      return vector(int, sized)
+      return vector(int, buffer)
     case OP.error:
     case OP.createSession:
       return int()
     case OP.closeSession: {
-      const stop = vector(sized)
+      // A server treats a truncated list of paths as absent.
+      const stop = vector(buffer)
       return stop === STOP.shortBody ? undefined : stop
     }
     default:

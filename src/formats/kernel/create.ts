@@ -54,6 +54,7 @@ export function createKernel(): Kernel {
 export function createWasmKernel(): Kernel | undefined {
   const kernel = instantiate<LogExports>(WASM_BASE64)
   if (kernel === undefined) return undefined
+  // The table has two words per row. WebAssembly returns signed integers, which `>>> 0` converts to unsigned.
   const memory = growingMemory(kernel, { first: FIRST_FREE, tableAt: TABLE_AT, words: TABLE_ROWS * 2 })
   return {
     ...memory,
@@ -77,7 +78,8 @@ export function createWasmKernel(): Kernel | undefined {
 function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
   let at = OUTPUT_AT
   let hasErrorNames = false
-  const put = (text: string, to: number): number => {
+  /** Copies text into the kernel's memory and returns its size in bytes. */
+  const putText = (text: string, to: number): number => {
     const utf8 = Buffer.from(text)
     bytes().set(utf8, to)
     return utf8.length
@@ -86,7 +88,8 @@ function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
     hasErrorNames = true
     for (let code = 0; code < ERROR_CODES; code++) {
       const slot = kernel.errorNamesAt() + code * ERROR_NAME_BYTES
-      bytes()[slot] = put(JSON.stringify(errorName(-code)), slot + 1)
+      // A slot has one byte of length, followed by the name. Error codes are negative.
+      bytes()[slot] = putText(JSON.stringify(errorName(-code)), slot + 1)
     }
   }
   return {
@@ -103,9 +106,9 @@ function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
       at = OUTPUT_AT
       return text
     },
-    setSecond: (second, text) => kernel.setSecond(second, put(text, kernel.secondTextAt())),
+    setSecond: (second, text) => kernel.setSecond(second, putText(text, kernel.secondTextAt())),
     setPrefix(text) {
-      return text.length < MAX_PREFIX_LENGTH && kernel.setPrefix(put(text, kernel.prefixAt())) !== 0
+      return text.length < MAX_PREFIX_LENGTH && kernel.setPrefix(putText(text, kernel.prefixAt())) !== 0
     },
   }
 }

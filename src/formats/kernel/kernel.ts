@@ -41,9 +41,10 @@ export interface Kernel extends Memory {
 
 /** Rows that fit the table. */
 export const TABLE_ROWS = 1 << 15
+const TABLE_ROW_BYTES = 8
 /** The memory layout: the module's static data, the table, the line writer's output, and the caller's bytes. */
 export const TABLE_AT = 1 << 16
-export const OUTPUT_AT = TABLE_AT + TABLE_ROWS * 8
+export const OUTPUT_AT = TABLE_AT + TABLE_ROWS * TABLE_ROW_BYTES
 export const OUTPUT_BYTES = 1 << 20
 /** The distance between two areas of the memory, because a kernel reads and writes whole vectors. */
 export const VECTOR_GAP = 64

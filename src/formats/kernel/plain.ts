@@ -10,6 +10,7 @@ import { STOP, type StopKind } from './stop.ts'
 
 export function plainKernel(): Kernel {
   const memory = new PlainMemory(FIRST_FREE)
+  /** Two words per record: its position and the length of its payload. */
   const table = new Uint32Array(TABLE_ROWS * 2)
   let stopKind: StopKind = STOP.needMore
   let stopAt = 0
@@ -87,6 +88,7 @@ function search({ bytes, view }: PlainMemory, from: number, to: number, limit: n
 
 /** See Kernel.firstIrregularStep. */
 function firstIrregularStep(view: DataView, table: Uint32Array, row: number, count: number): number {
+  // The halves of each zxid are compared separately, which allocates no bigint.
   const counter = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + FIELD.zxid + INT_BYTES)
   const epoch = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + FIELD.zxid)
   let current = row

@@ -13,14 +13,16 @@ export interface WasmMemory {
 }
 
 /** Modules are compiled once per process, because reading many small files creates an instance for each. */
-const compiled = new Map<string, object>()
+const compiledModules = new Map<string, object>()
 
 const api = (): WebAssemblyApi | undefined => (globalThis as { WebAssembly?: WebAssemblyApi }).WebAssembly
 
 /** Returns undefined if WebAssembly or its SIMD instructions are missing (`node --jitless`). */
 export function compile(base64: string): object | undefined {
   const wasm = api()
-  return wasm && attempt(() => getOrInsert(compiled, base64, () => new wasm.Module(Buffer.from(base64, 'base64'))))
+  if (wasm === undefined) return undefined
+  const compileModule = () => new wasm.Module(Buffer.from(base64, 'base64'))
+  return attempt(() => getOrInsert(compiledModules, base64, compileModule))
 }
 
 /** The exports of a new instance; undefined where the module does not compile, or its memory cannot be reserved. */
@@ -29,7 +31,9 @@ export function instantiate<Exports>(
   imports: Readonly<Record<string, object>> = {},
 ): Exports | undefined {
   const module = compile(base64)
-  return attemptUnless(RangeError, () => module && (new (api()!.Instance)(module, imports).exports as Exports))
+  if (module === undefined) return undefined
+  const { Instance } = api()!
+  return attemptUnless(RangeError, () => new Instance(module, imports).exports as Exports)
 }
 
 /** A module's growable memory, and a table in that memory. */
@@ -51,12 +55,12 @@ export function growingMemory(
     bytes: () => bytes,
     table: () => table,
     reserve(size) {
-      const ok = module.reserve(size) !== 0
+      const isReserved = module.reserve(size) !== 0
       if (bytes.length !== memory.buffer.byteLength) {
         bytes = new Uint8Array(memory.buffer)
         table = new Uint32Array(memory.buffer, tableAt, words)
       }
-      return ok
+      return isReserved
     },
   }
 }
