@@ -1,7 +1,8 @@
 /* Decrypts the private keys and other encrypted parts of key stores. */
 
-import { createDecipheriv, createHash, createPrivateKey, hash as hashOf, type KeyObject, pbkdf2Sync } from 'node:crypto'
+import { createDecipheriv, createHash, createPrivateKey, type KeyObject, pbkdf2Sync } from 'node:crypto'
 import { contentOf, type Der, integerOf, OCTETS, oidOf, partsOf, readAll, SEQUENCE } from './der.ts'
+import { KEY_USE, pkcs12Key } from './pkcs12-key.ts'
 import { rc2Decrypt } from './rc2.ts'
 
 /** Iteration counts are untrusted. This is the limit of Java's PKCS12KeyStore, and takes several seconds. */
@@ -9,8 +10,7 @@ const MAX_ITERATIONS = 5_000_000
 
 export const PBES2 = '1.2.840.113549.1.5.13'
 const PBKDF2 = '1.2.840.113549.1.5.12'
-/** What PKCS12's key derivation produces (RFC 7292, appendix B.3). */
-export const KEY_USE = { cipher: 1, iv: 2, mac: 3 } as const
+
 const LEGACY_IV_BYTES = 8
 
 /** The store uses an unsupported algorithm. */
@@ -48,7 +48,7 @@ const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]
   '1.2.840.113549.3.7': ['des-ede3-cbc', 24],
 }
 
-const PSEUDO_RANDOM: Readonly<Record<string, string>> = {
+const PBKDF2_HASHES: Readonly<Record<string, string>> = {
   '1.2.840.113549.2.7': 'sha1',
   '1.2.840.113549.2.9': 'sha256',
   '1.2.840.113549.2.10': 'sha384',
@@ -61,7 +61,7 @@ function decryptPbes2(parameters: Der | undefined, bytes: Uint8Array, password: 
   if (oidOf(kdf) !== PBKDF2) throw new UnknownCipher(`key derivation ${oidOf(kdf)}`)
   const [salt, count, ...rest] = partsOf(settings)
   const prf = rest.find(({ tag }) => tag === SEQUENCE)
-  const hash = prf === undefined ? 'sha1' : PSEUDO_RANDOM[oidOf(partsOf(prf)[0])]
+  const hash = prf === undefined ? 'sha1' : PBKDF2_HASHES[oidOf(partsOf(prf)[0])]
   const [id, iv] = partsOf(encryption)
   const cipher = CIPHERS[oidOf(id)]
   if (hash === undefined || cipher === undefined) throw new UnknownCipher(`cipher ${oidOf(id)}`)
@@ -79,50 +79,6 @@ export function iterations(count: Der | undefined): number {
   const number = integerOf(count)
   if (number < 1 || number > MAX_ITERATIONS) throw new RangeError(`invalid iteration count ${number}`)
   return number
-}
-
-const BLOCK_BYTES: Readonly<Record<string, number>> = { sha1: 64, sha256: 64, sha384: 128, sha512: 128 }
-
-/** RFC 7292, appendix B.2. `use` is one of KEY_USE. */
-export function pkcs12Key(
-  hash: string,
-  password: string,
-  salt: Uint8Array,
-  count: number,
-  use: number,
-  length: number,
-): Buffer {
-  const block = BLOCK_BYTES[hash]!
-  const secret = Buffer.from(`${password}\0`, 'utf16le').swap16()
-  const input = Buffer.concat([repeatToBlockSize(salt, block), repeatToBlockSize(secret, block)])
-  const purpose = Buffer.alloc(block, use)
-  const out: Buffer[] = []
-  for (let produced = 0; produced < length; ) {
-    let digest: Buffer = hashOf(hash, Buffer.concat([purpose, input]), 'buffer')
-    for (let i = 1; i < count; i++) digest = hashOf(hash, digest, 'buffer')
-    out.push(digest)
-    produced += digest.length
-    const addend = repeatToBlockSize(digest, block).subarray(0, block)
-    for (let at = 0; at < input.length; at += block) addTo(input.subarray(at, at + block), addend)
-  }
-  return Buffer.concat(out).subarray(0, length)
-}
-
-/** Repeats the bytes up to a multiple of the block size. */
-function repeatToBlockSize(bytes: Uint8Array, block: number): Buffer {
-  return bytes.length === 0
-    ? Buffer.alloc(0)
-    : Buffer.alloc(Math.ceil(bytes.length / block) * block, Buffer.from(bytes))
-}
-
-/** Adds `addend` + 1 to `number`. Both are big-endian. */
-function addTo(number: Buffer, addend: Buffer): void {
-  let carry = 1
-  for (let i = number.length - 1; i >= 0; i--) {
-    carry += number[i]! + addend[i]!
-    number[i] = carry & 0xff
-    carry >>= 8
-  }
 }
 
 export interface StoredKey {
@@ -157,11 +113,11 @@ function decryptPkcs8(encoded: Uint8Array, password: string): Uint8Array {
   const [algorithm, octets] = partsOf(readAll(encoded)[0])
   const bytes = contentOf(octets, OCTETS)
   return oidOf(partsOf(algorithm)[0]) === JKS_PROTECTOR
-    ? unprotect(bytes, password)
+    ? decryptJksKey(bytes, password)
     : decrypt(algorithm, bytes, password)
 }
 
-function unprotect(bytes: Uint8Array, password: string): Uint8Array {
+function decryptJksKey(bytes: Uint8Array, password: string): Uint8Array {
   const secret = Buffer.from(password, 'utf16le').swap16()
   const digest = (data: Uint8Array): Buffer => createHash('sha1').update(secret).update(data).digest()
   const key = Buffer.from(bytes.subarray(SHA1_BYTES, -SHA1_BYTES))

@@ -22,6 +22,12 @@ const INDEFINITE = 0x80
 const LONG_LENGTH = 0x80
 /** Real stores nest about ten levels deep. */
 const MAX_DEPTH = 32
+const TAG_AND_LENGTH_BYTES = 2
+
+interface ParsedElement {
+  readonly element: Der
+  readonly end: number
+}
 
 /** Parses the consecutive elements in these bytes. */
 export function readAll(bytes: Uint8Array): readonly Der[] {
@@ -34,26 +40,32 @@ export function readAll(bytes: Uint8Array): readonly Der[] {
   return elements
 }
 
-function readAt(bytes: Uint8Array, start: number, depth = 0): { readonly element: Der; readonly end: number } {
+function readAt(bytes: Uint8Array, start: number, depth = 0): ParsedElement {
   const tag = bytes[start]
   const lengthByte = bytes[start + 1]
   if (tag === undefined || lengthByte === undefined || (tag & MULTIBYTE_TAG) === MULTIBYTE_TAG) {
     throw new RangeError('missing or unsupported DER element')
   }
-  let at = start + 2
-  if (lengthByte === INDEFINITE) {
-    if ((tag & CONSTRUCTED) === 0 || depth === MAX_DEPTH) throw new RangeError('invalid indefinite length')
-    while (bytes[at] !== 0 || bytes[at + 1] !== 0) at = readAt(bytes, at, depth + 1).end
-    return { element: { tag, content: bytes.subarray(start + 2, at) }, end: at + 2 }
-  }
+  const afterLengthByte = start + TAG_AND_LENGTH_BYTES
+  if (lengthByte === INDEFINITE) return readIndefinite(bytes, tag, afterLengthByte, depth)
+
   let length = lengthByte
+  let contentAt = afterLengthByte
   if (lengthByte >= LONG_LENGTH) {
-    const count = lengthByte - LONG_LENGTH
-    length = 0
-    for (let i = 0; i < count; i++) length = length * 256 + (bytes[at++] ?? Number.NaN)
+    contentAt += lengthByte - LONG_LENGTH
+    length = bigEndianNumber(bytes.subarray(afterLengthByte, contentAt))
   }
-  if (!(at + length <= bytes.length)) throw new RangeError('unexpected end of data')
-  return { element: { tag, content: bytes.subarray(at, at + length) }, end: at + length }
+  const end = contentAt + length
+  if (end > bytes.length) throw new RangeError('unexpected end of data')
+  return { element: { tag, content: bytes.subarray(contentAt, end) }, end }
+}
+
+/** The content of an element without a length consists of elements, up to one whose tag and length are both zero. */
+function readIndefinite(bytes: Uint8Array, tag: number, contentAt: number, depth: number): ParsedElement {
+  if ((tag & CONSTRUCTED) === 0 || depth === MAX_DEPTH) throw new RangeError('invalid indefinite length')
+  let at = contentAt
+  while (bytes[at] !== 0 || bytes[at + 1] !== 0) at = readAt(bytes, at, depth + 1).end
+  return { element: { tag, content: bytes.subarray(contentAt, at) }, end: at + TAG_AND_LENGTH_BYTES }
 }
 
 /** The children of a constructed element. Throws if it has another tag. */
@@ -79,6 +91,7 @@ export function oidOf(element: Der | undefined): string {
   const bytes = contentOf(element, OBJECT_IDENTIFIER)
   const numbers: number[] = []
   let number = 0
+  // Each number has 7 bits per byte. The top bit is set in all its bytes but the last.
   for (const byte of bytes) {
     number = number * 128 + (byte & 0x7f)
     if (number > Number.MAX_SAFE_INTEGER / 128) throw new RangeError('invalid object identifier')
@@ -97,5 +110,9 @@ export function oidOf(element: Der | undefined): string {
 export function integerOf(element: Der | undefined): number {
   const bytes = contentOf(element, INTEGER)
   if (bytes.length === 0 || bytes.length > 4 || bytes[0]! >= 0x80) throw new RangeError('invalid integer')
+  return bigEndianNumber(bytes)
+}
+
+function bigEndianNumber(bytes: Uint8Array): number {
   return bytes.reduce((number, byte) => number * 256 + byte, 0)
 }

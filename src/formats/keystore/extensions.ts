@@ -48,22 +48,26 @@ const BOOLEAN = 0x01
 const BIT_STRING = 0x03
 const EXCLUDED = 0xa1
 const EXTENSION_LIST = 0xa3
-const NAME_TYPES: Readonly<Record<number, GeneralName['type']>> = { 130: 'DNS', 135: 'IP' }
+const DNS_NAME = 0x82
+const IP_ADDRESS = 0x87
+const NAME_TYPES: Readonly<Record<number, GeneralName['type']>> = { [DNS_NAME]: 'DNS', [IP_ADDRESS]: 'IP' }
 
 /** Throws RangeError if the certificate, or an extension that is decoded here, is malformed. */
 export function readDetails(encoded: Uint8Array): CertificateDetails {
   const [body, algorithm] = partsOf(readAll(encoded)[0])
   const fields = partsOf(body)
-  const list = fields.find(({ tag }) => tag === EXTENSION_LIST)
-  const entries = (list === undefined ? [] : partsOf(partsOf(list, EXTENSION_LIST)[0])).map((entry) => partsOf(entry))
+  const entries = extensionEntries(fields)
   const decode = <T>(oid: string, read: (value: Der | undefined) => T): T | undefined => {
     const entry = entries.find(([id]) => oidOf(id) === oid)
-    return entry && read(readAll(contentOf(entry.at(-1), OCTETS))[0])
+    if (entry === undefined) return undefined
+    // The value is the last field, because the critical flag before it is optional.
+    const [value] = readAll(contentOf(entry.at(-1), OCTETS))
+    return read(value)
   }
   return {
     isVersion1: fields[0]?.tag !== FIRST,
     signatureAlgorithm: oidOf(partsOf(algorithm)[0]),
-    extensions: new Map(entries.map(([id, flag]) => [oidOf(id), flag?.tag === BOOLEAN && flag.content[0] !== 0])),
+    extensions: new Map(entries.map(([id, flag]) => [oidOf(id), isCritical(flag)])),
     keyUsage: decode(EXTENSIONS.keyUsage, firstBits),
     nsCertType: decode(EXTENSIONS.nsCertType, firstBits),
     pathLength: decode(EXTENSIONS.basicConstraints, pathLengthOf),
@@ -72,12 +76,22 @@ export function readDetails(encoded: Uint8Array): CertificateDetails {
   }
 }
 
+/** The fields of each extension of a certificate. */
+function extensionEntries(certificateFields: readonly Der[]): readonly (readonly Der[])[] {
+  const taggedList = certificateFields.find(({ tag }) => tag === EXTENSION_LIST)
+  if (taggedList === undefined) return []
+  const [list] = partsOf(taggedList, EXTENSION_LIST)
+  return partsOf(list).map((entry) => partsOf(entry))
+}
+
+const isCritical = (flag: Der | undefined): boolean => flag?.tag === BOOLEAN && flag.content[0] !== 0
+
 /** A bit string starts with the number of its unused bits. */
 const firstBits = (value: Der | undefined): number => contentOf(value, BIT_STRING)[1] ?? 0
 
 function pathLengthOf(value: Der | undefined): number | undefined {
   const length = partsOf(value).find(({ tag }) => tag === INTEGER)
-  return length && integerOf(length)
+  return length === undefined ? undefined : integerOf(length)
 }
 
 function generalName(element: Der | undefined): GeneralName {

@@ -52,7 +52,7 @@ export function readJks(bytes: Uint8Array, password: string): JksStore | undefin
 
 function readEntry(reader: JuteReader, version: number): JksEntry {
   const tag = uint32(reader)
-  const alias = utf(reader)
+  const alias = readUtf(reader)
   reader.bytes(DATE_BYTES)
   if (tag === TAG.trusted) return { alias, kind: 'trusted', certificates: [readCertificate(reader, version)] }
   if (tag !== TAG.key) throw new FormatError('value', `unexpected tag ${tag}`, reader.at)
@@ -62,7 +62,8 @@ function readEntry(reader: JuteReader, version: number): JksEntry {
 }
 
 function readCertificate(reader: JuteReader, version: number): Uint8Array {
-  if (version === 2) utf(reader)
+  // Skip the certificate type.
+  if (version === 2) readUtf(reader)
   return reader.bytes(uint32(reader))
 }
 
@@ -74,7 +75,7 @@ function checkedCount(reader: JuteReader): number {
 
 const uint32 = (reader: JuteReader): number => reader.int() >>> 0
 
-function utf(reader: JuteReader): string {
+function readUtf(reader: JuteReader): string {
   const length = Buffer.from(reader.bytes(2)).readUInt16BE()
   return Buffer.from(reader.bytes(length)).toString('utf8')
 }

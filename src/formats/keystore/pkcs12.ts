@@ -9,8 +9,9 @@
  * openssl does not (PKCS12KeyStore.loadSafeContents).
  */
 import { createHmac } from 'node:crypto'
-import { decrypt, iterations, KEY_USE, pkcs12Key, type StoredKey, UnknownCipher } from './decrypt.ts'
+import { decrypt, iterations, type StoredKey, UnknownCipher } from './decrypt.ts'
 import { contentOf, type Der, FIRST, OCTETS, octetsOf, oidOf, partsOf, readAll, SEQUENCE, SET } from './der.ts'
+import { KEY_USE, pkcs12Key } from './pkcs12-key.ts'
 
 export interface Pkcs12Certificate {
   /** DER. */
@@ -46,12 +47,12 @@ const WRONG_PASSWORD = { state: 'password', why: 'the password is incorrect' } a
 
 export function readPkcs12(bytes: Uint8Array, password: string): Pkcs12 {
   try {
-    const [, authSafe, mac] = partsOf(readAll(bytes)[0])
+    const [, authSafe, mac] = readSequence(bytes)
     const content = dataOf(authSafe)
     if (mac !== undefined && !hasValidMac(mac, content, password)) return WRONG_PASSWORD
-    const bags = partsOf(readAll(content)[0]).flatMap((info) => bagsOf(info, password))
+    const bags = readSequence(content).flatMap((info) => bagsOf(info, password))
     const privateKeys = bags.flatMap(privateKeyOf)
-    return { state: 'opened', keys: bags.flatMap(keyOf), privateKeys, certificates: bags.flatMap(certificateOf) }
+    return { state: 'opened', keys: bags.flatMap(keyIdsIn), privateKeys, certificates: bags.flatMap(certificateOf) }
   } catch (error) {
     if (error instanceof WrongPassword) return WRONG_PASSWORD
     if (error instanceof UnknownCipher) {
@@ -64,11 +65,17 @@ export function readPkcs12(bytes: Uint8Array, password: string): Pkcs12 {
 
 class WrongPassword extends Error {}
 
+/** The fields of the SEQUENCE that these bytes encode. */
+const readSequence = (bytes: Uint8Array): readonly Der[] => partsOf(readAll(bytes)[0])
+
+/** The element inside an explicit [0] tag. */
+const unwrapExplicit = (wrapper: Der | undefined): Der | undefined => partsOf(wrapper, FIRST)[0]
+
 /** The bytes of an unencrypted ContentInfo. */
 function dataOf(info: Der | undefined): Uint8Array {
   const [kind, value] = partsOf(info)
   if (oidOf(kind) !== DATA) throw new RangeError(`unexpected content type ${oidOf(kind)}`)
-  return contentOf(partsOf(value, FIRST)[0], OCTETS)
+  return contentOf(unwrapExplicit(value), OCTETS)
 }
 
 const DIGESTS: Readonly<Record<string, string>> = {
@@ -92,10 +99,10 @@ function hasValidMac(mac: Der, content: Uint8Array, password: string): boolean {
 
 function bagsOf(info: Der, password: string): readonly Der[] {
   const [kind, value] = partsOf(info)
-  if (oidOf(kind) === DATA) return partsOf(readAll(dataOf(info))[0])
+  if (oidOf(kind) === DATA) return readSequence(dataOf(info))
   if (oidOf(kind) !== ENCRYPTED) throw new UnknownCipher(`content type ${oidOf(kind)}`)
-  const [, encrypted] = partsOf(partsOf(value, FIRST)[0])
-  const [, algorithm, content] = partsOf(encrypted)
+  const [, encryptedInfo] = partsOf(unwrapExplicit(value))
+  const [, algorithm, content] = partsOf(encryptedInfo)
   const ciphertext = octetsOf(content, IMPLICIT_FIRST)
   let plaintext: Uint8Array
   try {
@@ -104,10 +111,10 @@ function bagsOf(info: Der, password: string): readonly Der[] {
     if (error instanceof UnknownCipher) throw error
     throw new WrongPassword()
   }
-  return partsOf(readAll(plaintext)[0])
+  return readSequence(plaintext)
 }
 
-function keyOf(bag: Der): readonly (string | null)[] {
+function keyIdsIn(bag: Der): readonly (string | null)[] {
   const [kind, , attributes] = partsOf(bag)
   return KEY_BAGS.includes(oidOf(kind)) ? [keyId(attributes)] : []
 }
@@ -122,9 +129,9 @@ function privateKeyOf(bag: Der): readonly StoredKey[] {
 function certificateOf(bag: Der): readonly Pkcs12Certificate[] {
   const [kind, value, attributes] = partsOf(bag)
   if (oidOf(kind) !== CERTIFICATE_BAG) return []
-  const [type, wrapped] = partsOf(partsOf(value, FIRST)[0])
+  const [type, wrapper] = partsOf(unwrapExplicit(value))
   if (oidOf(type) !== X509) return []
-  const encoded = contentOf(partsOf(wrapped, FIRST)[0], OCTETS)
+  const encoded = contentOf(unwrapExplicit(wrapper), OCTETS)
   return [{ encoded, keyId: keyId(attributes), trusted: attribute(attributes, TRUSTED_KEY_USAGE) !== undefined }]
 }
 
@@ -136,6 +143,8 @@ function keyId(attributes: Der | undefined): string | null {
 /** The values of an attribute. */
 function attribute(attributes: Der | undefined, id: string): readonly Der[] | undefined {
   const elements = attributes === undefined ? [] : partsOf(attributes, SET)
-  const found = elements.map((element) => partsOf(element, SEQUENCE)).find(([kind]) => oidOf(kind) === id)
-  return found === undefined ? undefined : partsOf(found[1], SET)
+  const fields = elements.map((element) => partsOf(element, SEQUENCE)).find(([kind]) => oidOf(kind) === id)
+  if (fields === undefined) return undefined
+  const [, values] = fields
+  return partsOf(values, SET)
 }
