@@ -9,6 +9,8 @@ type PageOptions = Parameters<typeof writeDataPageV2>[0]
 
 type Compress = (bytes: Uint8Array) => Uint8Array
 
+const DICTIONARY_PAGE_STATS = { page_type: 'DICTIONARY_PAGE', encoding: 'PLAIN', count: 1 } as const
+
 /**
  * Writes a column chunk through the library's page writer. The library's row-level interface takes each cell as a
  * JavaScript value, which is several times slower. The page writer is not part of its documented interface, so
@@ -17,8 +19,10 @@ type Compress = (bytes: Uint8Array) => Uint8Array
 function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress: Compress): ChunkMetadata {
   const { schemaPath, pages, statistics } = chunk
   // If no value repeats, the dictionary equals the list of values, so indexes would only waste space.
-  const strings = chunk.dictionary?.length === pages[0]!.values.length ? chunk.dictionary : undefined
-  const dictionary = strings ? undefined : chunk.dictionary
+  const hasOnlyDistinctStrings = chunk.dictionary?.length === pages[0]!.values.length
+  const strings = hasOnlyDistinctStrings ? chunk.dictionary : undefined
+  const dictionary = hasOnlyDistinctStrings ? undefined : chunk.dictionary
+
   const names = schemaPath.slice(1).map(({ name }) => name)
   const element = schemaPath.at(-1)!
   const column: PageOptions['column'] = {
@@ -34,54 +38,56 @@ function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress:
   }
   const encoding = dictionary ? 'RLE_DICTIONARY' : 'PLAIN'
   const start = writer.offset
-  let uncompressed = dictionary ? writeDictionaryPage(writer, column, dictionary) : 0
+  let uncompressedBytes = dictionary ? writeDictionaryPage(writer, column, dictionary) : 0
   const dataStart = writer.offset
-  for (const page of pages) uncompressed += writePage({ writer, column, encoding }, page, strings)
-  return {
-    file_offset: BigInt(start),
-    meta_data: {
-      type: element.type!,
-      encodings: dictionary ? ['PLAIN', encoding] : [encoding],
-      path_in_schema: names,
-      codec: column.codec,
-      num_values: BigInt(pages.reduce((sum, page) => sum + page.definitionLevels.length, 0)),
-      total_compressed_size: BigInt(writer.offset - start),
-      total_uncompressed_size: BigInt(uncompressed),
-      data_page_offset: BigInt(dataStart),
-      ...(dictionary && { dictionary_page_offset: BigInt(start) }),
-      ...(statistics && { statistics }),
-      encoding_stats: [
-        ...(dictionary ? [{ page_type: 'DICTIONARY_PAGE', encoding: 'PLAIN', count: 1 } as const] : []),
-        { page_type: 'DATA_PAGE_V2', encoding, count: pages.length },
-      ],
-    },
+  for (const page of pages) uncompressedBytes += writePage({ writer, column, encoding }, page, strings)
+
+  const dataPageStats = { page_type: 'DATA_PAGE_V2', encoding, count: pages.length } as const
+  const metadata: NonNullable<ChunkMetadata['meta_data']> = {
+    type: element.type!,
+    encodings: dictionary ? ['PLAIN', encoding] : [encoding],
+    path_in_schema: names,
+    codec: column.codec,
+    num_values: BigInt(pages.reduce((sum, page) => sum + page.definitionLevels.length, 0)),
+    total_compressed_size: BigInt(writer.offset - start),
+    total_uncompressed_size: BigInt(uncompressedBytes),
+    data_page_offset: BigInt(dataStart),
+    encoding_stats: dictionary ? [DICTIONARY_PAGE_STATS, dataPageStats] : [dataPageStats],
   }
+  if (dictionary) metadata.dictionary_page_offset = BigInt(start)
+  if (statistics) metadata.statistics = statistics
+  return { file_offset: BigInt(start), meta_data: metadata }
 }
 
-let zeros: number[] = []
+/** The repetition levels of a column that is not a list. Pages of the same length share the array. */
+let zeroLevels: number[] = []
 
 /** Returns the uncompressed size of the page. If `strings` is given, it is written instead of the page's values. */
 function writePage(options: Omit<PageOptions, 'pageData'>, page: Page, strings: string[] | undefined): number {
   const { column } = options
   const { values, definitionLevels } = page
-  if (zeros.length !== definitionLevels.length) zeros = new Array<number>(definitionLevels.length).fill(0)
+  if (zeroLevels.length !== definitionLevels.length) zeroLevels = new Array<number>(definitionLevels.length).fill(0)
   // Given repetition levels, the library uses them to count rows, so the values need not include nulls. It writes the
   // levels only for lists.
-  const repetitionLevels = page.repetitionLevels ?? zeros
+  const repetitionLevels = page.repetitionLevels ?? zeroLevels
   const write = (cells: unknown[], element: SchemaElement = column.element): number =>
     writeDataPageV2({
       ...options,
       column: { ...column, element },
       pageData: {
         values: cells,
+        // The library declares plain arrays, but also accepts typed ones.
         definitionLevels: definitionLevels as unknown as number[],
         repetitionLevels: repetitionLevels as unknown as number[],
         maxDefinitionLevel: column.schemaPath.length - 1,
       },
     })
-  if (strings || values.length === 0) return write(strings ?? [])
+
+  if (strings !== undefined) return write(strings)
+  if (values.length === 0) return write([])
   if (values instanceof Int32Array || column.element.type === 'BOOLEAN') return write(cellsOf(values))
-  // The library copies a fixed-length value verbatim, and a page does not record its type.
+  // The values are already encoded, so they are passed as one fixed-length value, which the library copies verbatim.
+  // The false type does no harm, because a page does not record its type.
   return write([values], { ...column.element, type: 'FIXED_LEN_BYTE_ARRAY', type_length: values.length })
 }
 
@@ -100,6 +106,8 @@ export type WriteBytes = (bytes: Uint8Array) => void
 export type EncodeGroup = (group: RowGroup, offset: number) => GroupMetadata
 
 const BUFFER_BYTES = 1 << 20
+/** Data of this size is written without a copy into the buffer. */
+const UNBUFFERED_BYTES = 64 << 10
 
 /** Flushes its buffer whenever it is full, instead of growing with the file. */
 export class StreamWriter extends ByteWriter {
@@ -116,7 +124,7 @@ export class StreamWriter extends ByteWriter {
   }
 
   override appendBytes(bytes: Uint8Array): void {
-    if (bytes.length < BUFFER_BYTES / 16) return super.appendBytes(bytes)
+    if (bytes.length < UNBUFFERED_BYTES) return super.appendBytes(bytes)
     this.finish()
     this.write(bytes)
     this.offset += bytes.length
@@ -147,7 +155,8 @@ export async function groupEncoder(write: WriteBytes): Promise<EncodeGroup> {
 /** Snappy in WebAssembly is four times as fast as the library's codec, which is the fallback for `node --jitless`. */
 async function loadSnappy(): Promise<Compress> {
   try {
-    return (await import('hysnappy')).snappyCompressor()
+    const { snappyCompressor } = await import('hysnappy')
+    return snappyCompressor()
   } catch {
     return snappyCompress
   }

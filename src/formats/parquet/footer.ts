@@ -14,6 +14,8 @@ export interface Footer {
 }
 
 const LENGTH_BYTES = 4
+/** The header of a list with no element or one. */
+const SHORT_LIST_HEADER_BYTES = 1
 /** The header of a list of structs whose size follows as a varint. */
 const STRUCT_LIST = 0xfc
 /** The magic number at the start and the end of a file. */
@@ -26,25 +28,27 @@ export function parquetFooter(schema: SchemaElement[], createdBy: string): Foote
     writeMetadata(output, { ...metadata, metadata_length: 0 })
     return output.getBytes().subarray(0, -LENGTH_BYTES)
   }
-  const empty = serialize([], 0n)
+  const emptyFooter = serialize([], 0n)
   // The list header is the first byte that depends on the number of row groups.
-  const single = serialize([{ columns: [], total_byte_size: 0n, num_rows: 0n }], 0n)
-  const headerAt = empty.findIndex((byte, i) => byte !== single[i])
-  const rest = empty.subarray(headerAt + 1)
-  const groups: Uint8Array[] = []
-  let rows = 0n
+  const oneGroupFooter = serialize([{ columns: [], total_byte_size: 0n, num_rows: 0n }], 0n)
+  const headerAt = emptyFooter.findIndex((byte, i) => byte !== oneGroupFooter[i])
+  const fieldsAfterList = emptyFooter.subarray(headerAt + SHORT_LIST_HEADER_BYTES)
+  const serializedGroups: Uint8Array[] = []
+  let totalRows = 0n
   return {
     add(group) {
-      groups.push(serialize([group], 0n).slice(headerAt + 1, -rest.length))
-      rows += group.num_rows
+      // The library serializes only whole footers, so the group is cut out of a footer that has no other.
+      serializedGroups.push(serialize([group], 0n).slice(headerAt + SHORT_LIST_HEADER_BYTES, -fieldsAfterList.length))
+      totalRows += group.num_rows
     },
     write(output) {
       const start = output.offset
-      output.appendBytes(serialize([], rows).subarray(0, -rest.length - 1))
+      const fieldsBeforeList = serialize([], totalRows).subarray(0, -(SHORT_LIST_HEADER_BYTES + fieldsAfterList.length))
+      output.appendBytes(fieldsBeforeList)
       output.appendUint8(STRUCT_LIST)
-      output.appendVarInt(groups.length)
-      for (const group of groups) output.appendBytes(group)
-      output.appendBytes(rest)
+      output.appendVarInt(serializedGroups.length)
+      for (const group of serializedGroups) output.appendBytes(group)
+      output.appendBytes(fieldsAfterList)
       output.appendUint32(output.offset - start)
       output.appendBytes(MAGIC)
     },
