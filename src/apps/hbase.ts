@@ -5,7 +5,7 @@ import {
   decodeMetaRegionServer,
   decodePeerState,
   type ServerName,
-} from '../formats/payload/messages.ts'
+} from '../formats/payload/hbase.ts'
 import { groupBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import type { Count, Int } from '../support/json-types.ts'

@@ -1,6 +1,6 @@
 /* Trackers for Kafka, HBase, Hadoop's elector, services and ClickHouse. Each recognizes its znodes by name and data. */
 import { decodeActiveNodeInfo, decodeActiveRmInfo } from '../../formats/payload/hadoop.ts'
-import { decodeMaster } from '../../formats/payload/messages.ts'
+import { decodeMaster } from '../../formats/payload/hbase.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { hostText } from '../../support/host-port.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'

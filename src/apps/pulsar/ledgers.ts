@@ -1,5 +1,6 @@
 /* Reads the metadata of all ledgers, and keeps only totals and the ledgers that have a problem. */
-import { decodeLedger, type LedgerMetadata, topicOfLedger } from '../../formats/payload/bookkeeper.ts'
+import { decodeLedger, type LedgerMetadata } from '../../formats/payload/bookkeeper.ts'
+import { topicOfLedger } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type Context, type Format, parseValue } from '../application.ts'

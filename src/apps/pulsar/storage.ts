@@ -1,5 +1,6 @@
 /* Finds the BookKeeper cluster that stores a Pulsar cluster's topics, and checks that it has their ledgers. */
-import { decodeLedger, topicOfLedger, urlDecode } from '../../formats/payload/bookkeeper.ts'
+import { decodeLedger } from '../../formats/payload/bookkeeper.ts'
+import { topicOfLedger, urlDecode } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import { plural } from '../../support/plural.ts'
 import { bytesOf, type Context } from '../application.ts'

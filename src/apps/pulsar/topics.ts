@@ -1,10 +1,11 @@
 /* The persistent topics: `managed-ledgers/TENANT/NAMESPACE/persistent/TOPIC`, with a child for each cursor. */
-import { topicName, urlDecode } from '../../formats/payload/bookkeeper.ts'
+
 import {
   decodeManagedInfo,
   type ManagedCursorInfo,
   type ManagedLedgerInfo,
 } from '../../formats/payload/managed-ledger.ts'
+import { topicName, urlDecode } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'

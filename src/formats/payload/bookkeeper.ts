@@ -6,10 +6,11 @@
  *   body 2 => LedgerMetadataFormat in the text format
  *   body 1 => writeQuorum LF ensembleSize LF length LF (firstEntryId (TAB bookie)* LF)* (lastEntryId TAB 'CLOSED')?
  */
-import { attempt } from '../../support/errors.ts'
+
 import { exactInteger } from './integer.ts'
 import { messageDecoder } from './protobuf.ts'
 import { bytesField, messageField, parseTextMessage, stringField } from './protobuf-text.ts'
+import { type CustomMetadataEntry, topicOfLedger } from './pulsar-topic.ts'
 import { printableText } from './text.ts'
 import type { Decoded, ExactInteger } from './types.ts'
 
@@ -43,16 +44,24 @@ export interface LedgerMetadata {
   readonly password?: Uint8Array | undefined
   readonly ackQuorumSize?: number | undefined
   readonly ctime?: string | undefined
-  readonly customMetadata?: readonly { readonly key?: string | undefined; readonly value?: Uint8Array | undefined }[]
+  readonly customMetadata?: readonly CustomMetadataEntry[]
 }
 
 const decode = messageDecoder<{ Ledger: LedgerMetadata }>(SCHEMA)
 const MAGIC = Buffer.from('BookieMetadataFormatVersion\t')
 const LINE_FEED = 0x0a
+/** The version between the magic and the line feed has one digit. */
+const LINE_FEED_AT = MAGIC.length + 1
 const DIGIT_ZERO = 0x30
 const MAX_VARINT_BYTES = 4
 const STATES: readonly unknown[] = ['OPEN', 'IN_RECOVERY', 'CLOSED']
 const INTEGER = /^-?\d{1,19}$/
+
+const DECODERS_BY_VERSION: Readonly<Record<number, (body: Uint8Array) => LedgerMetadata | null>> = {
+  1: decodeVersion1,
+  2: decodeVersion2,
+  3: decodeVersion3,
+}
 
 export function hasLedgerMagic(data: Uint8Array): boolean {
   return MAGIC.every((byte, i) => data[i] === byte)
@@ -60,9 +69,10 @@ export function hasLedgerMagic(data: Uint8Array): boolean {
 
 /** Returns null for malformed metadata and for an unknown version. */
 export function decodeLedger(data: Uint8Array): LedgerMetadata | null {
-  if (!hasLedgerMagic(data) || data[MAGIC.length + 1] !== LINE_FEED) return null
-  const read = [version1, version2, version3][formatVersion(data) - 1]
-  const ledger = read?.(data.subarray(MAGIC.length + 2)) ?? null
+  if (!hasLedgerMagic(data) || data[LINE_FEED_AT] !== LINE_FEED) return null
+  const decodeBody = DECODERS_BY_VERSION[formatVersion(data)]
+  if (decodeBody === undefined) return null
+  const ledger = decodeBody(data.subarray(LINE_FEED_AT + 1))
   return ledger !== null && STATES.includes(ledger.state) ? ledger : null
 }
 
@@ -70,15 +80,19 @@ function formatVersion(data: Uint8Array): number {
   return data[MAGIC.length]! - DIGIT_ZERO
 }
 
-function version3(body: Uint8Array): LedgerMetadata | null {
-  for (let at = 0, length = 0; at < MAX_VARINT_BYTES && at < body.length; at++) {
+function decodeVersion3(body: Uint8Array): LedgerMetadata | null {
+  // The length is a varint: 7 bits per byte, lowest first, with the top bit set in all but the last byte.
+  let length = 0
+  for (let at = 0; at < MAX_VARINT_BYTES && at < body.length; at++) {
     length |= (body[at]! & 0x7f) << (7 * at)
-    if (body[at]! < 0x80) return at + 1 + length === body.length ? decode('Ledger', body.subarray(at + 1)) : null
+    if (body[at]! >= 0x80) continue
+    const message = body.subarray(at + 1)
+    return message.length === length ? decode('Ledger', message) : null
   }
   return null
 }
 
-function version2(body: Uint8Array): LedgerMetadata | null {
+function decodeVersion2(body: Uint8Array): LedgerMetadata | null {
   const message = parseTextMessage(body)
   if (message === null) return null
   const field = (name: string): string | undefined => stringField(message, name).at(-1)
@@ -120,50 +134,33 @@ function version1State(lastEntryId: string | undefined): string {
   return lastEntryId === V1_IN_RECOVERY ? 'IN_RECOVERY' : 'CLOSED'
 }
 
-function version1(body: Uint8Array): LedgerMetadata | null {
+function decodeVersion1(body: Uint8Array): LedgerMetadata | null {
   const [quorumSize = '', ensembleSize = '', length = '', ...lines] = Buffer.from(body).toString().trimEnd().split('\n')
   const rows = lines.map((line) => line.split('\t'))
-  if (![quorumSize, ensembleSize, length, ...rows.map((row) => row[0]!)].every((text) => INTEGER.test(text))) {
-    return null
-  }
-  const lastEntryId = rows.at(-1)?.[1] === 'CLOSED' ? rows.pop()![0] : undefined
+  const integers = [quorumSize, ensembleSize, length, ...rows.map(([entryId]) => entryId!)]
+  if (!integers.every((text) => INTEGER.test(text))) return null
+
+  const [finalRowId, finalRowMarker] = rows.at(-1) ?? []
+  const hasClosingRow = finalRowMarker === 'CLOSED'
+  const lastEntryId = hasClosingRow ? finalRowId : undefined
+  const segmentRows = hasClosingRow ? rows.slice(0, -1) : rows
   return {
     quorumSize: Number(quorumSize),
     ensembleSize: Number(ensembleSize),
     length,
     lastEntryId,
     state: version1State(lastEntryId),
-    segment: rows.map(([firstEntryId, ...ensembleMember]) => ({ firstEntryId: firstEntryId!, ensembleMember })),
+    segment: segmentRows.map(([firstEntryId, ...ensembleMember]) => ({ firstEntryId: firstEntryId!, ensembleMember })),
   }
 }
 
-/** The keys under which Pulsar names the topic of a ledger. */
-const TOPIC_KEYS: readonly unknown[] = ['pulsar/managed-ledger', 'pulsar/compactedTopic', 'pulsar/delayedIndexTopic']
-
-/** The Pulsar topic whose entries, cursor or compacted entries the ledger stores. */
-export function topicOfLedger({ customMetadata = [] }: LedgerMetadata): string | null {
-  const value = customMetadata.find(({ key }) => TOPIC_KEYS.includes(key))?.value
-  return value === undefined ? null : topicName(Buffer.from(value).toString())
-}
-
-/** Parses `TENANT/NAMESPACE/persistent/ENCODED_NAME`. Before Pulsar 2.0, a cluster name follows the tenant. */
-export function topicName(managedLedger: string): string {
-  const [, namespace, name] = /^((?:[^/]+\/){2,3})persistent\/([^/]+)$/.exec(managedLedger) ?? []
-  return name === undefined ? managedLedger : `persistent://${namespace}${urlDecode(name)}`
-}
-
-/** Decodes like Java's URLDecoder. Returns a malformed name unchanged. */
-export function urlDecode(name: string): string {
-  return attempt(() => decodeURIComponent(name.replaceAll('+', ' '))) ?? name
-}
-
 /** The most useful fields come first, because dump lines are truncated. */
-export function readLedger(data: Uint8Array, password: 'shown' | 'redacted' = 'shown'): Decoded | null {
+export function readLedger(data: Uint8Array, visibility: 'shown' | 'redacted' = 'shown'): Decoded | null {
   const ledger = decodeLedger(data)
   if (ledger === null) return null
   const { state, segment = [], customMetadata = [] } = ledger
   const integer = (text: string | undefined): ExactInteger | null => (text ? exactInteger(BigInt(text)) : null)
-  const created = new Date(Number(ledger.ctime))
+  const creationDate = new Date(Number(ledger.ctime))
   const value = {
     state,
     topic: topicOfLedger(ledger),
@@ -177,9 +174,9 @@ export function readLedger(data: Uint8Array, password: 'shown' | 'redacted' = 's
       firstEntryId: integer(firstEntryId),
       bookies: ensembleMember ?? [],
     })),
-    created: created.getTime() > 0 ? created.toISOString() : null,
+    created: creationDate.getTime() > 0 ? creationDate.toISOString() : null,
     digestType: ledger.digestType ?? null,
-    password: passwordText(ledger.password, password),
+    password: passwordText(ledger.password, visibility),
     customMetadata: Object.fromEntries(customMetadata.map(({ key = '', value }) => [key, textOrHex(value)])),
     formatVersion: formatVersion(data),
   }

@@ -16,7 +16,7 @@ import { readText } from './text.ts'
 import type { Decoded } from './types.ts'
 import { readZookeeperConfig } from './zookeeper-config.ts'
 
-type ReadBytes = (bytes: Uint8Array, inner: ReadInner) => Decoded | null
+type ReadBytes = (bytes: Uint8Array, decodeInner: ReadInner) => Decoded | null
 
 const READERS: readonly { readonly read: ReadBytes; readonly decompresses?: true }[] = [
   { read: readGzip, decompresses: true },
@@ -36,31 +36,32 @@ const MAX_COMPRESSION_DEPTH = 2
 /** Returns null if the data is null. */
 export function decodePayload(path: Text, data: Uint8Array | null): Decoded | null {
   if (data === null) return null
-  const node = path === null ? '' : textOf(path)
+  const pathText = path === null ? '' : textOf(path)
   return (
-    readZookeeperConfig(node, data) ??
-    readQuota(node, data) ??
-    readHbaseMessage(node, data) ??
-    readHadoopMessage(node, data) ??
+    readZookeeperConfig(pathText, data) ??
+    readQuota(pathText, data) ??
+    readHbaseMessage(pathText, data) ??
+    readHadoopMessage(pathText, data) ??
     readLedger(data) ??
     decodeBytes(data, MAX_COMPRESSION_DEPTH)
   )
 }
 
 /** Only a single item is decompressed, so that many items cannot multiply the limit on decompressed data. */
-function readQueueItems(bytes: Uint8Array, inner: ReadInner): Decoded | null {
+function readQueueItems(bytes: Uint8Array, decodeInner: ReadInner): Decoded | null {
   const items = decodeQueueItems(bytes)
   if (items === null) return null
   return {
     kind: 'curator-queue',
-    items: items.map((item) => (items.length === 1 ? inner(item) : decodeBytes(item, 0))),
+    items: items.map((item) => (items.length === 1 ? decodeInner(item) : decodeBytes(item, 0))),
   }
 }
 
 function decodeBytes(bytes: Uint8Array, remainingDepth: number): Decoded {
-  const inner = (decompressed: Uint8Array) => decodeBytes(decompressed, remainingDepth - 1)
+  const decodeInner = (decompressed: Uint8Array) => decodeBytes(decompressed, remainingDepth - 1)
   for (const { read, decompresses } of READERS) {
-    const decoded = decompresses && remainingDepth === 0 ? null : read(bytes, inner)
+    if (decompresses && remainingDepth === 0) continue
+    const decoded = read(bytes, decodeInner)
     if (decoded !== null) return decoded
   }
   return { kind: 'binary' }

@@ -18,15 +18,15 @@ const MIN_ZLIB_BYTES = 8
 
 export type ReadInner = (bytes: Uint8Array) => Decoded
 
-export function readGzip(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
+export function readGzip(bytes: Uint8Array, decodeInner: ReadInner): CompressedPayload | null {
   if (!hasGzipMagic(bytes) || bytes[2] !== DEFLATE_METHOD) return null
   try {
-    const value = gunzipSync(bytes, { maxOutputLength: MAX_DECOMPRESSED_BYTES })
-    return { kind: 'gzip', bytes: value.length, value: inner(value) }
+    const content = gunzipSync(bytes, { maxOutputLength: MAX_DECOMPRESSED_BYTES })
+    return { kind: 'gzip', bytes: content.length, value: decodeInner(content) }
   } catch (error) {
     if (systemErrorCode(error) !== 'ERR_BUFFER_TOO_LARGE') return { kind: 'gzip', error: (error as Error).message }
-    const value = gunzipSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
-    return decodeTruncated('gzip', value, inner)
+    const content = gunzipSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
+    return decodeTruncated('gzip', content, decodeInner)
   }
 }
 
@@ -35,22 +35,23 @@ function hasZlibHeader(bytes: Uint8Array): boolean {
   return (bytes[0]! & 0x0f) === DEFLATE_METHOD && ((bytes[0]! << 8) | bytes[1]!) % 31 === 0
 }
 
-export function readZlib(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
+/** The result of `inflateSync` with `info`, which the type declarations omit. `bytesWritten` counts consumed input. */
+interface InflateInfo {
+  readonly buffer: Buffer
+  readonly engine: { readonly bytesWritten: number }
+}
+
+export function readZlib(bytes: Uint8Array, decodeInner: ReadInner): CompressedPayload | null {
   if (bytes.length < MIN_ZLIB_BYTES || !hasZlibHeader(bytes)) return null
   try {
-    // With `info`, the result includes the engine, which the type declarations omit.
-    const { buffer: value, engine } = inflateSync(bytes, {
-      maxOutputLength: MAX_DECOMPRESSED_BYTES,
-      info: true,
-    }) as unknown as {
-      buffer: Buffer
-      engine: { bytesWritten: number }
-    }
-    return engine.bytesWritten === bytes.length ? { kind: 'zlib', bytes: value.length, value: inner(value) } : null
+    const options = { maxOutputLength: MAX_DECOMPRESSED_BYTES, info: true }
+    const { buffer, engine } = inflateSync(bytes, options) as unknown as InflateInfo
+    const hasTrailingBytes = engine.bytesWritten !== bytes.length
+    return hasTrailingBytes ? null : { kind: 'zlib', bytes: buffer.length, value: decodeInner(buffer) }
   } catch (error) {
     if (systemErrorCode(error) !== 'ERR_BUFFER_TOO_LARGE') return null
-    const value = inflateSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
-    return decodeTruncated('zlib', value, inner)
+    const content = inflateSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
+    return decodeTruncated('zlib', content, decodeInner)
   }
 }
 
@@ -58,8 +59,8 @@ export function readZlib(bytes: Uint8Array, inner: ReadInner): CompressedPayload
 export function decodeTruncated(
   kind: CompressedPayload['kind'],
   bytes: Uint8Array,
-  inner: ReadInner,
+  decodeInner: ReadInner,
 ): CompressedPayload {
-  const value = trimPartialCharacter(bytes)
-  return { kind, bytes: value.length, truncated: true, value: inner(value) }
+  const content = trimPartialCharacter(bytes)
+  return { kind, bytes: content.length, truncated: true, value: decodeInner(content) }
 }

@@ -37,6 +37,7 @@ interface Messages {
 }
 
 const decode = messageDecoder<Messages>(SCHEMA)
+const RM_INFO_FIELDS = 2
 
 /** `ActiveStandbyElectorLock` and `ActiveBreadCrumb` of an HDFS nameservice. */
 export function decodeActiveNodeInfo(data: Uint8Array): ActiveNodeInfo | null {
@@ -48,17 +49,19 @@ export function decodeActiveNodeInfo(data: Uint8Array): ActiveNodeInfo | null {
  */
 export function decodeActiveRmInfo(data: Uint8Array): ActiveRmInfo | null {
   const message = decode('ActiveRMInfo', data)
-  return message !== null && Object.keys(numberedFields(data) ?? {}).length === 2 ? message : null
+  if (message === null) return null
+  const fieldCount = Object.keys(numberedFields(data) ?? {}).length
+  return fieldCount === RM_INFO_FIELDS ? message : null
 }
 
 /** `RMVersionNode` of the ResourceManager's state store, such as `1.5`. */
 export function decodeStoreVersion(data: Uint8Array): { version: string } | null {
   const message = decode('Version', data)
-  return message && { version: `${message.major}.${message.minor ?? 0}` }
+  return message === null ? null : { version: `${message.major}.${message.minor ?? 0}` }
 }
 
 /** `EpochNode` of the state store: the epoch that the next active ResourceManager will use. */
 export function decodeEpoch(data: Uint8Array): { epoch: ExactInteger } | null {
   const message = decode('Epoch', data)
-  return message && { epoch: exactInteger(BigInt(message.epoch)) }
+  return message === null ? null : { epoch: exactInteger(BigInt(message.epoch)) }
 }

@@ -5,23 +5,27 @@
 const MAX_DEPTH = 500
 /** Limits the size after indentation, which grows with the depth of each value. */
 const MAX_INDENTED = 1 << 26
+/** A number with 16 digits, or with three digits of exponent, may not fit in a double. */
+const LARGE_NUMBER = /\d{16}|[eE]\+?\d{3}/
+const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|-?\d[\d.eE+-]*/g
 
 /** Returns null for invalid JSON. `maxIndented` limits the estimated length with an indentation of two spaces. */
 export function parseJson(text: string, maxIndented = MAX_INDENTED): { readonly value: unknown } | null {
   const depth = depthOf(text)
   if (depth > MAX_DEPTH || depth * text.length > maxIndented) return null
   try {
+    // The original text is always parsed first, because quoting its numbers could make invalid JSON valid.
     const value: unknown = JSON.parse(text)
-    return { value: /\d{16}|[eE]\+?\d{3}/.test(text) ? JSON.parse(exactNumbers(text)) : value }
+    return { value: LARGE_NUMBER.test(text) ? JSON.parse(quoteInexactNumbers(text)) : value }
   } catch {
     return null
   }
 }
 
 /** `text` must be JSON. */
-function exactNumbers(text: string): string {
+function quoteInexactNumbers(text: string): string {
   let inString = false
-  return text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+  return text.replace(ESCAPE_QUOTE_OR_NUMBER, (token) => {
     if (token === '"') inString = !inString
     else if (!inString && !isExact(token)) return `"${token}"`
     return token

@@ -9,27 +9,34 @@ import { getOrInsert } from '../../support/group.ts'
 /** The values of each field. A scalar is a Latin-1 string, so that it has one character for each byte. */
 export type TextMessage = ReadonlyMap<string, readonly (string | TextMessage)[]>
 
-const TOKEN = /\s*(?:(\w+)\s*(?::?\s*(\{)|:\s*(?:"([^"\\\n]*(?:\\.[^"\\\n]*)*)"|([\w.+-]+)))|(\})|$)/y
+const MESSAGE_START = /:?\s*(\{)/.source
+const QUOTED_SCALAR = /"([^"\\\n]*(?:\\.[^"\\\n]*)*)"/.source
+const BARE_SCALAR = /([\w.+-]+)/.source
+const FIELD = String.raw`(\w+)\s*(?:${MESSAGE_START}|:\s*(?:${QUOTED_SCALAR}|${BARE_SCALAR}))`
+/** A field, a closing brace, or the end of the text. */
+const TOKEN = new RegExp(String.raw`\s*(?:${FIELD}|(\})|$)`, 'y')
+
+const ESCAPE_SEQUENCE = /\\(?:([0-7]{1,3})|x([0-9a-f]{1,2})|(.))/gi
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
 /** Returns null for malformed text. */
 export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
   const text = Buffer.from(bytes).toString('latin1')
-  const open: Map<string, (string | TextMessage)[]>[] = [new Map()]
+  const messageStack: Map<string, (string | TextMessage)[]>[] = [new Map()]
   TOKEN.lastIndex = 0
   for (let token = TOKEN.exec(text); token !== null; token = TOKEN.exec(text)) {
-    const [, name, opening, quoted, bare, closing] = token
-    const message = open.at(-1)!
-    if (opening !== undefined) {
-      const nested = new Map()
-      getOrInsert(message, name!, () => []).push(nested)
-      open.push(nested)
+    const [, name, openingBrace, quotedScalar, bareScalar, closingBrace] = token
+    const message = messageStack.at(-1)!
+    if (openingBrace !== undefined) {
+      const nestedMessage = new Map()
+      getOrInsert(message, name!, () => []).push(nestedMessage)
+      messageStack.push(nestedMessage)
     } else if (name !== undefined) {
-      getOrInsert(message, name, () => []).push(bare ?? unescapeString(quoted!))
-    } else if (closing !== undefined && open.length > 1) {
-      open.pop()
+      getOrInsert(message, name, () => []).push(bareScalar ?? unescapeString(quotedScalar!))
+    } else if (closingBrace !== undefined && messageStack.length > 1) {
+      messageStack.pop()
     } else {
-      const isComplete = closing === undefined && open.length === 1
+      const isComplete = closingBrace === undefined && messageStack.length === 1
       return isComplete ? message : null
     }
   }
@@ -37,7 +44,7 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
 }
 
 function unescapeString(text: string): string {
-  return text.replace(/\\(?:([0-7]{1,3})|x([0-9a-f]{1,2})|(.))/gi, (_, octal?: string, hex?: string, char?: string) => {
+  return text.replace(ESCAPE_SEQUENCE, (_, octal?: string, hex?: string, char?: string) => {
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8))
     if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))
     return ESCAPES[char!] ?? char!
@@ -45,7 +52,8 @@ function unescapeString(text: string): string {
 }
 
 export function bytesField(message: TextMessage, name: string): readonly Buffer[] {
-  return (message.get(name) ?? []).flatMap((value) => (typeof value === 'string' ? [Buffer.from(value, 'latin1')] : []))
+  const scalars = (message.get(name) ?? []).filter((value) => typeof value === 'string')
+  return scalars.map((scalar) => Buffer.from(scalar, 'latin1'))
 }
 
 export function stringField(message: TextMessage, name: string): readonly string[] {

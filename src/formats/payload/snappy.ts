@@ -19,8 +19,10 @@ const CHECKSUM_BYTES = 4
 const CHUNK_BYTES = 1 << 20
 /** Shorter results are too likely to be false matches. */
 const MIN_BLOCK_BYTES = 4
+/** Any bytes decode as one of these kinds, so they do not confirm that a block was compressed. */
+const FALLBACK_KINDS: readonly string[] = ['binary', 'int32', 'int64']
 
-export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
+export function readSnappyStream(bytes: Uint8Array, decodeInner: ReadInner): CompressedPayload | null {
   const read = blockReader(bytes)
   if (read === null) return null
   const blocks: Uint8Array[] = []
@@ -30,14 +32,14 @@ export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): Compresse
       blocks.push(block)
       decompressedBytes += block.length
       if (decompressedBytes > MAX_DECOMPRESSED_BYTES) {
-        return decodeTruncated('snappy', Buffer.concat(blocks).subarray(0, MAX_DECOMPRESSED_BYTES), inner)
+        return decodeTruncated('snappy', Buffer.concat(blocks).subarray(0, MAX_DECOMPRESSED_BYTES), decodeInner)
       }
     }
   } catch (error) {
     if (!(error instanceof FormatError)) throw error
     return { kind: 'snappy', error: error.message }
   }
-  return { kind: 'snappy', bytes: decompressedBytes, value: inner(Buffer.concat(blocks)) }
+  return { kind: 'snappy', bytes: decompressedBytes, value: decodeInner(Buffer.concat(blocks)) }
 }
 
 /** Selects the format by its magic number. */
@@ -70,12 +72,14 @@ function* framedBlocks(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-export function readSnappyBlock(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
-  const value = attemptUnless(FormatError, () => decodeSnappyBlock(bytes, 0, MAX_DECOMPRESSED_BYTES + 1))
-  if (value === undefined || value.length < MIN_BLOCK_BYTES) return null
+export function readSnappyBlock(bytes: Uint8Array, decodeInner: ReadInner): CompressedPayload | null {
+  // One byte beyond the limit shows whether the content exceeds it.
+  const content = attemptUnless(FormatError, () => decodeSnappyBlock(bytes, 0, MAX_DECOMPRESSED_BYTES + 1))
+  if (content === undefined || content.length < MIN_BLOCK_BYTES) return null
   const payload: CompressedPayload =
-    value.length > MAX_DECOMPRESSED_BYTES
-      ? decodeTruncated('snappy', value.subarray(0, MAX_DECOMPRESSED_BYTES), inner)
-      : { kind: 'snappy', bytes: value.length, value: inner(value) }
-  return 'value' in payload && ['binary', 'int32', 'int64'].includes(payload.value.kind) ? null : payload
+    content.length > MAX_DECOMPRESSED_BYTES
+      ? decodeTruncated('snappy', content.subarray(0, MAX_DECOMPRESSED_BYTES), decodeInner)
+      : { kind: 'snappy', bytes: content.length, value: decodeInner(content) }
+  const isUnrecognized = 'value' in payload && FALLBACK_KINDS.includes(payload.value.kind)
+  return isUnrecognized ? null : payload
 }

@@ -25,9 +25,12 @@ export function printableText(bytes: Uint8Array): string | null {
 
 /** Drops a trailing multibyte character that truncation may have split. */
 export function trimPartialCharacter(bytes: Uint8Array): Uint8Array {
+  // An incomplete UTF-8 character has at most three bytes.
   for (let at = bytes.length - 1; at >= 0 && at >= bytes.length - 3; at--) {
-    if (bytes[at]! >= 0xc0) return bytes.subarray(0, at)
-    if (bytes[at]! < 0x80) break
+    const isLeadByte = bytes[at]! >= 0xc0
+    if (isLeadByte) return bytes.subarray(0, at)
+    const isAscii = bytes[at]! < 0x80
+    if (isAscii) break
   }
   return bytes
 }

@@ -10,12 +10,14 @@
  */
 import { hex64 } from '../../support/bigint.ts'
 import { printableText } from './text.ts'
-import type { ConfigMember, Decoded } from './types.ts'
+import type { ConfigAddress, ConfigMember, Decoded } from './types.ts'
 
 const PATH = '/zookeeper/config'
 const LINE = /^(?:(server|group|weight)\.(\d{1,10})|version) *= *(.*)$/
 const ADDRESS = /^(\[[^\]]*\]|[^:]+):(\d{1,5}):(\d{1,5})(?::(participant|observer))?$/i
 const CLIENT = /^(?:(\[[^\]]*\]|[^:]*):)?(\d{1,5})$/
+
+const NO_CLIENT = { clientAddress: null, clientPort: null }
 
 interface Config {
   readonly members: ConfigMember[]
@@ -61,6 +63,7 @@ function addLine(config: Config, line: string): boolean {
       config.weights.set(id, Number(value))
       return true
     default:
+      // Only the version line has no key with an id.
       if (!/^[0-9a-f]{1,16}$/i.test(value)) return false
       config.version = hex64(BigInt(`0x${value}`))
       return true
@@ -68,24 +71,31 @@ function addLine(config: Config, line: string): boolean {
 }
 
 function configMember(id: number, value: string): ConfigMember | null {
-  const [servers, client, ...more] = value.split(';')
-  const matches = servers!.split('|').map((address) => ADDRESS.exec(address.trim()))
-  const clientMatch = client === undefined ? undefined : CLIENT.exec(client.trim())
-  if (more.length > 0 || clientMatch === null || !matches.every((address) => address !== null)) return null
-  const endpoints = matches.map(([, host, quorumPort, electionPort]) => ({
-    host: stripBrackets(host!),
-    quorumPort: Number(quorumPort),
-    electionPort: Number(electionPort),
-  }))
-  const role = matches.map(([, , , , roleName]) => roleName?.toLowerCase()).find((roleName) => roleName !== undefined)
-  return {
-    id,
-    ...endpoints[0]!,
-    role: role === 'observer' ? 'observer' : 'participant',
-    clientAddress: clientMatch === undefined ? null : stripBrackets(clientMatch[1] || '0.0.0.0'),
-    clientPort: clientMatch === undefined ? null : Number(clientMatch[2]),
-    ...(endpoints.length > 1 ? { addresses: endpoints } : {}),
-  }
+  const [addressList, clientText, ...extraParts] = value.split(';')
+  const addresses = addressList!.split('|').map(parseAddress)
+  const client = clientText === undefined ? NO_CLIENT : parseClient(clientText)
+  if (extraParts.length > 0 || client === null || !addresses.every((address) => address !== null)) return null
+
+  const endpoints = addresses.map(({ endpoint }) => endpoint)
+  const declaredRole = addresses.find((address) => address.role !== undefined)?.role
+  const role = declaredRole === 'observer' ? 'observer' : 'participant'
+  const member: ConfigMember = { id, ...endpoints[0]!, role, ...client }
+  return endpoints.length > 1 ? { ...member, addresses: endpoints } : member
+}
+
+function parseAddress(text: string): { readonly endpoint: ConfigAddress; readonly role: string | undefined } | null {
+  const match = ADDRESS.exec(text.trim())
+  if (match === null) return null
+  const [, host, quorumPort, electionPort, role] = match
+  const endpoint = { host: stripBrackets(host!), quorumPort: Number(quorumPort), electionPort: Number(electionPort) }
+  return { endpoint, role: role?.toLowerCase() }
+}
+
+function parseClient(text: string): Pick<ConfigMember, 'clientAddress' | 'clientPort'> | null {
+  const match = CLIENT.exec(text.trim())
+  if (match === null) return null
+  const [, host, port] = match
+  return { clientAddress: stripBrackets(host || '0.0.0.0'), clientPort: Number(port) }
 }
 
 function stripBrackets(host: string): string {

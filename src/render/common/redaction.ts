@@ -3,7 +3,8 @@
  * not redact, so they are given only the rows before the next one that may hold a secret.
  */
 import { INT_BYTES } from '../../formats/jute/reader.ts'
-import { isSecretPath, secretIn } from '../../formats/payload/secrets.ts'
+import { isSecretPath } from '../../formats/payload/secret-path.ts'
+import { secretIn } from '../../formats/payload/secrets.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 

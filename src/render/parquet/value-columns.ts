@@ -2,7 +2,8 @@
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { INT_BYTES, juteReader } from '../../formats/jute/reader.ts'
-import { isSecretPath, publicFields } from '../../formats/payload/secrets.ts'
+import { isSecretPath } from '../../formats/payload/secret-path.ts'
+import { publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'

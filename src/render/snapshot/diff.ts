@@ -8,7 +8,7 @@
  */
 
 import { INT_BYTES } from '../../formats/jute/reader.ts'
-import { isSecretPath } from '../../formats/payload/secrets.ts'
+import { isSecretPath } from '../../formats/payload/secret-path.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'
 import { nodeKind, ttlMs } from '../../formats/snapshot/node.ts'

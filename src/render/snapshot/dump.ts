@@ -12,7 +12,8 @@
  */
 
 import { INT_BYTES } from '../../formats/jute/reader.ts'
-import { isSecretPath, publicFields } from '../../formats/payload/secrets.ts'
+import { isSecretPath } from '../../formats/payload/secret-path.ts'
+import { publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { type NODE_LINE_FORMAT, NODE_LINE_STOP } from '../../formats/snapshot/kernel/lines.ts'

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { isSecretPath, secretIn } from '../../../src/formats/payload/secrets.ts'
+import { isSecretPath } from '../../../src/formats/payload/secret-path.ts'
+import { secretIn } from '../../../src/formats/payload/secrets.ts'
 import { text } from '../../helpers/builders/log.ts'
 
 test.each([

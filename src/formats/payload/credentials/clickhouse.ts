@@ -6,9 +6,16 @@
 import { isCredentialName } from '../../../support/secrets.ts'
 import { hasInlineCredential, type Verdict } from './settings.ts'
 
+const ENTRY_PATH = /\/query-\d+(?![\w/])/
+const QUEUE_PATH = /\/(task_queue|ddl)\//
 const ENTRY = /^(?:version: \d+\n)?query: (.*)/
 const STATEMENT = /^\s*(CREATE|ATTACH|ALTER|DROP|DETACH|RENAME|TRUNCATE|OPTIMIZE)\s/i
 const DEFINITION = /^(ATTACH|CREATE DICTIONARY|CREATE NAMED COLLECTION) /
+const DATABASE_DEFINITION = /^\s*(CREATE|ATTACH)\s+DATABASE\b/i
+
+const KEY_OR_TOKEN_NAME = /^key$|_token$/i
+const AUTHORIZATION_HEADER = /^'(Bearer|Basic) \S+'$/
+const EMPTY_OR_MASKED_STRING = /^('.?|'\[HIDDEN\]')$/
 /** A string, a quoted identifier, a word or one other character. A lone quote starts a string that does not end. */
 const TOKEN = /'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|`[^`]*`|"[^"]*"|\w+|\S/gs
 
@@ -23,46 +30,48 @@ const POSITIONS: readonly (readonly [name: RegExp, position: number])[] = [
 const DATABASE_POSITION = 3
 /** These take a URL, and then either a key pair or a format. */
 const OBJECT_STORE = /^(s3|s3queue|gcs|oss|cosn|hudi|iceberg(s3)?|deltalake(s3)?|datalakecatalog)(cluster)?$/
-const NOT_A_KEY =
+const FORMAT_OR_NOSIGN =
   /^'?(NOSIGN|auto|(CSV|TSV|TSKV|TabSep|JSON|Parquet|ORC|Avro|Arrow|Native|Values|Line|Raw|Row)[A-Za-z]*)'?$/i
 
 export function ddlVerdict(text: string, path: string): Verdict {
-  if (!/\/query-\d+(?![\w/])/.test(path)) return false
-  const escaped = ENTRY.exec(text)?.[1]
-  if (escaped !== undefined) return statementVerdict(unescapeQuery(escaped))
+  if (!ENTRY_PATH.test(path)) return false
+  const escapedQuery = ENTRY.exec(text)?.[1]
+  if (escapedQuery !== undefined) return statementVerdict(unescapeQuery(escapedQuery))
   if (STATEMENT.test(text)) return statementVerdict(text)
   // Another application may use the same name for its sequential znodes.
-  return /\/(task_queue|ddl)\//.test(path) ? 'unparsable' : false
+  return QUEUE_PATH.test(path) ? 'unparsable' : false
 }
 
-function unescapeQuery(escaped: string): string {
-  return escaped.replace(/\\(.)/g, (_, char: string) => (/[nrt]/.test(char) ? ' ' : char))
+function unescapeQuery(escapedQuery: string): string {
+  return escapedQuery.replace(/\\(.)/g, (_, char: string) => (/[nrt]/.test(char) ? ' ' : char))
 }
 
 /** A table of a Replicated database, a user or a named collection. Other applications use the same paths. */
 export function definitionVerdict(text: string): Verdict {
-  return DEFINITION.test(text) && statementVerdict(text)
+  return DEFINITION.test(text) ? statementVerdict(text) : false
 }
 
 function statementVerdict(query: string): Verdict {
   const tokens: readonly string[] = query.match(TOKEN) ?? []
-  const isDatabase = /^\s*(CREATE|ATTACH)\s+DATABASE\b/i.test(query)
+  const isDatabase = DATABASE_DEFINITION.test(query)
   if (tokens.some((_, at) => isNamedSecret(tokens, at) || hasSecretArgument(tokens, at, isDatabase))) return true
-  return tokens.includes("'") ? 'unparsable' : false
+  const hasUnterminatedString = tokens.includes("'")
+  return hasUnterminatedString ? 'unparsable' : false
 }
 
 /** ClickHouse writes `[HIDDEN]` where it has masked a value itself. */
 function isNonEmptyString(token: string | undefined): boolean {
-  return token !== undefined && token.length > 2 && token.startsWith("'") && token !== "'[HIDDEN]'"
+  return token !== undefined && token.length > "''".length && token.startsWith("'") && token !== "'[HIDDEN]'"
 }
 
 /** Such as `IDENTIFIED BY 'x'`, `PASSWORD 'x'`, `kafka_sasl_password = 'x'` and a URL with a password. */
 function isNamedSecret(tokens: readonly string[], at: number): boolean {
   if (!isNonEmptyString(tokens[at])) return false
-  const name = tokens[tokens[at - 1] === '=' ? at - 2 : at - 1] ?? ''
+  const nameAt = tokens[at - 1] === '=' ? at - 2 : at - 1
+  const name = tokens[nameAt] ?? ''
   if (/^BY$/i.test(name)) return tokens.lastIndexOf('IDENTIFIED', at) >= 0 || tokens.lastIndexOf('identified', at) >= 0
-  if (/^key$|_token$/i.test(name)) return true
-  return isCredentialName(name) || hasInlineCredential(tokens[at]!) || /^'(Bearer|Basic) \S+'$/.test(tokens[at]!)
+  if (KEY_OR_TOKEN_NAME.test(name)) return true
+  return isCredentialName(name) || hasInlineCredential(tokens[at]!) || AUTHORIZATION_HEADER.test(tokens[at]!)
 }
 
 function hasSecretArgument(tokens: readonly string[], at: number, isDatabase: boolean): boolean {
@@ -70,17 +79,24 @@ function hasSecretArgument(tokens: readonly string[], at: number, isDatabase: bo
   const name = tokens[at]!.toLowerCase()
   const positions = POSITIONS.filter(([pattern]) => pattern.test(name)).map(([, position]) => position)
   if (positions.length === 0 && !OBJECT_STORE.test(name)) return false
-  const list = argumentsAt(tokens, at + 2)
-  const isGiven = (position: number): boolean => hasValue(list[position])
-  if (positions.length > 0) return (isDatabase ? [DATABASE_POSITION] : positions).some(isGiven)
-  const key = name.endsWith('cluster') ? 2 : 1
-  return isGiven(key + 1) && !NOT_A_KEY.test(list[key]?.[0] ?? '')
+
+  const callArguments = argumentsAt(tokens, at + 2)
+  if (positions.length === 0) return hasKeyPair(name, callArguments)
+  const secretPositions = isDatabase ? [DATABASE_POSITION] : positions
+  return secretPositions.some((position) => hasValue(callArguments[position]))
+}
+
+/** The arguments of an object store are `[cluster,] url, accessKey, secretKey`, unless a format follows the URL. */
+function hasKeyPair(functionName: string, callArguments: readonly (readonly string[])[]): boolean {
+  const urlPosition = functionName.endsWith('cluster') ? 1 : 0
+  const [accessKey, secretKey] = callArguments.slice(urlPosition + 1)
+  return hasValue(secretKey) && !FORMAT_OR_NOSIGN.test(accessKey?.[0] ?? '')
 }
 
 function hasValue(argument: readonly string[] | undefined): boolean {
   if (argument === undefined) return false
   // Old releases accept an identifier in place of a string.
-  if (argument.length === 1) return !/^('.?|'\[HIDDEN\]')$/.test(argument[0]!)
+  if (argument.length === 1) return !EMPTY_OR_MASKED_STRING.test(argument[0]!)
   // A named argument is classified by its name instead.
   return argument[1] !== '=' && argument.some(isNonEmptyString)
 }
@@ -88,6 +104,7 @@ function hasValue(argument: readonly string[] | undefined): boolean {
 /** Credentials always occur within this many tokens of the start of an argument list. */
 const MAX_ARGUMENT_TOKENS = 500
 
+/** Splits an argument list at its top-level commas, and returns the tokens of each argument. */
 function argumentsAt(tokens: readonly string[], from: number): readonly (readonly string[])[] {
   const list: string[][] = [[]]
   let depth = 0

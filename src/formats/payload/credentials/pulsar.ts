@@ -7,6 +7,8 @@ import { hasInlineCredential, hasText, jsonVerdict, parseSettings, type SettingR
 const PUBLIC_PARAMETER =
   /(file|path|type|url|domain|service|(key|user|client).?id|^audience|^scope|^saslJaasClientSectionName)$/i
 
+const FILE_URL = /^file:[^,]*$/
+
 const rule: SettingRule = (name, value) => {
   // The keys in these policies are role, topic and subscription names.
   if (name === 'auth_policies') return false
@@ -24,7 +26,7 @@ export function pulsarVerdict(text: string): Verdict {
  */
 function hasAuthentication(parameters: unknown): boolean {
   if (typeof parameters !== 'string') return hasText(parameters)
-  const isSecret = (value: unknown): boolean => hasText(value) && !/^file:[^,]*$/.test(String(value))
+  const isSecret = (value: unknown): boolean => hasText(value) && !FILE_URL.test(String(value))
   if (!isSecret(parameters)) return false
   const json = parseSettings(parameters)
   const pairs = json === null ? parameters.split(',').map(splitPair) : Object.entries(json)
@@ -33,6 +35,7 @@ function hasAuthentication(parameters: unknown): boolean {
   )
 }
 
+/** Splits `name:value`. Other text is a value without a name. */
 function splitPair(pair: string): readonly [string, unknown] {
   const [, name = '', value = pair] = /^\s*(\w+):(.*)$/s.exec(pair) ?? []
   return [name, value]

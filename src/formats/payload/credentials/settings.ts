@@ -6,12 +6,18 @@ import { parseJson } from '../json.ts'
 /** Whether a value contains a credential; `unparsable` if it does not have its application's format. */
 export type Verdict = boolean | 'unparsable'
 
+const BLANK_OR_VARIABLE = /^\s*(\$\{[^:}]*:?\}\s*)?$/
+
 /** False for blank text and for a reference to a variable without a default, such as `${db.password}`. */
 export function hasLiteralValue(text: string): boolean {
-  return !/^\s*(\$\{[^:}]*:?\}\s*)?$/.test(text)
+  return !BLANK_OR_VARIABLE.test(text)
 }
 
-const USER_INFO = /(?::\/\/[^\s/@:"'<]{0,200}:|:(?:thin|oci8?):[^\s/@:"'<]{1,200}\/)([^\s/@"'<]{1,500})@/g
+/** What precedes the password in `scheme://user:password@`, and in Oracle's `jdbc:oracle:thin:user/password@`. */
+const URL_USER = /:\/\/[^\s/@:"'<]{0,200}:/
+const ORACLE_USER = /:(?:thin|oci8?):[^\s/@:"'<]{1,200}\//
+/** Both of these patterns capture the password. */
+const USER_INFO = new RegExp(String.raw`(?:${URL_USER.source}|${ORACLE_USER.source})([^\s/@"'<]{1,500})@`, 'g')
 const PARAMETER = new RegExp(String.raw`${SECRET_PARAMETER}=["']?([^\s;&"'<]*)`, 'gi')
 
 /** Such as `mysql://user:PASSWORD@host` and `…;password=PASSWORD`. */
@@ -39,9 +45,11 @@ export type SettingRule = (name: string, value: unknown) => boolean | undefined
 export function hasCredential(settings: unknown, rule?: SettingRule): boolean {
   if (typeof settings === 'string') return hasInlineCredential(settings)
   if (typeof settings !== 'object' || settings === null) return false
-  return Object.entries(settings).some(
-    ([name, value]) => rule?.(name, value) ?? (isCredentialName(name) ? hasText(value) : hasCredential(value, rule)),
-  )
+  return Object.entries(settings).some(([name, value]) => {
+    const ruleVerdict = rule?.(name, value)
+    if (ruleVerdict !== undefined) return ruleVerdict
+    return isCredentialName(name) ? hasText(value) : hasCredential(value, rule)
+  })
 }
 
 export function jsonVerdict(text: string, rule?: SettingRule): Verdict {

@@ -14,7 +14,7 @@ import {
 /** The section with the empty name holds the version. */
 const SECTIONS: readonly string[] = ['authentication', 'authorization', 'auditlogging', '']
 
-const rule: SettingRule = (name, value) => {
+const securityRule: SettingRule = (name, value) => {
   // The keys of this object are user names.
   if (name === 'user-role') return false
   // These are the symmetric key and the private exponent of a JSON Web Key.
@@ -24,38 +24,46 @@ const rule: SettingRule = (name, value) => {
 export function securityVerdict(text: string): Verdict {
   const settings = parseSettings(text)
   if (settings === null) return 'unparsable'
-  if (hasCredential(settings, rule)) return true
+  if (hasCredential(settings, securityRule)) return true
   const hasUnknownSection = Object.entries(settings).some(([name, value]) => !SECTIONS.includes(name) && hasText(value))
   return hasUnknownSection ? 'unparsable' : false
 }
 
+/** Each pattern captures a name and a value. An element's value is its CDATA or, in a third group, its text. */
 const XML_SETTINGS: readonly RegExp[] = [
+  // NAME="VALUE" and NAME='VALUE'
   /\s([\w.:-]+)\s*=\s*"([^"]*)/g,
   /\s([\w.:-]+)\s*=\s*'([^']*)/g,
+  // <NAME>VALUE
   /<([\w.:-]+)(?:\s[^<>]*)?(?<!\/)>\s*(?:<!\[CDATA\[(.*?)(?:\]\]>|$)|([^<]*))/gs,
+  // <str name="NAME">VALUE
   /\sname\s*=\s*["']([^"'<>]*)["'][^<>]*(?<!\/)>\s*(?:<!\[CDATA\[(.*?)(?:\]\]>|$)|([^<]*))/gs,
+  // <property name="NAME" value="VALUE"
   /\sname\s*=\s*["']([^"'<>]*)["']\s+value\s*=\s*["']([^"']*)/g,
 ]
 const PROPERTY = /^[ \t#]*([\w.-]+)[ \t]*[=:](.*)$/gm
+const CONFIG_EXTENSION = /\.(xml|json|properties)(?![\w./-])/i
+/** The byte order mark of UTF-16 is decoded as two replacement characters. */
+const XML_DOCUMENT = /^\uFFFD{0,2}<.*>$/s
 
 /** Comments are searched too, because a password that was commented out is still readable. */
 export function configVerdict(text: string, path: string): Verdict {
-  const [, extension] = /\.(xml|json|properties)(?![\w./-])/i.exec(path) ?? []
+  const [, extension] = CONFIG_EXTENSION.exec(path) ?? []
   if (extension === undefined) return false
   if (extension.toLowerCase() === 'properties') return hasSetting(text, [PROPERTY])
-  // A config set can contain any JSON, such as a list of stop words.
-  if (extension.toLowerCase() === 'json') return jsonVerdict(`{"":${text}}`, managedResource)
+  // A config set can contain any JSON, such as a list of stop words, so the text is wrapped in an object.
+  if (extension.toLowerCase() === 'json') return jsonVerdict(`{"":${text}}`, managedResourceRule)
   // Removing the zero bytes turns UTF-16 markup into ASCII.
   const xml = text.replaceAll('\0', '').trim()
   if (hasSetting(xml, XML_SETTINGS)) return true
-  return /^\uFFFD{0,2}<.*>$/s.test(xml) ? false : 'unparsable'
+  return XML_DOCUMENT.test(xml) ? false : 'unparsable'
 }
 
 /** The keys of managed synonyms are ordinary words. */
-const managedResource: SettingRule = (name) => (name === 'managedMap' ? false : undefined)
+const managedResourceRule: SettingRule = (name) => (name === 'managedMap' ? false : undefined)
 
 function hasSetting(text: string, patterns: readonly RegExp[]): boolean {
-  const isSecret = ([, name, value, other]: RegExpMatchArray): boolean =>
-    isCredentialName(name!) && hasLiteralValue(value ?? other ?? '')
+  const isSecret = ([, name, value, elementText]: RegExpMatchArray): boolean =>
+    isCredentialName(name!) && hasLiteralValue(value ?? elementText ?? '')
   return patterns.some((pattern) => [...text.matchAll(pattern)].some(isSecret)) || hasInlineCredential(text)
 }

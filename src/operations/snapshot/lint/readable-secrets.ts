@@ -1,7 +1,8 @@
 /* Finds the secrets of known applications in znodes that any client can read. */
 
 import { INT_BYTES } from '../../../formats/jute/reader.ts'
-import { isSecretPath, secretIn } from '../../../formats/payload/secrets.ts'
+import { isSecretPath } from '../../../formats/payload/secret-path.ts'
+import { secretIn } from '../../../formats/payload/secrets.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { nodeAt } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
