@@ -22,10 +22,10 @@ const QUARANTINE =
 const FALLBACK_REMEDY = `Do not start a server on this snapshot. ${ASK_DOCTOR}`
 
 export function snapshotEndFindings(end: SnapshotEnd, context: EndContext): Finding[] {
-  const { file, broken } = context
+  const { file, broken: decompressionError } = context
   const findings: Finding[] = []
-  if (broken !== null) {
-    const message = `cannot decompress the entire file: ${broken}`
+  if (decompressionError !== null) {
+    const message = `cannot decompress the entire file: ${decompressionError}`
     const details = { file, offset: end.bytes, remedy: FALLBACK_REMEDY }
     findings.push(makeFinding('snapshot.compression', 'error', message, details))
   }
@@ -50,13 +50,19 @@ const SECTIONS = {
 function problemFinding(problem: ReadProblem, end: SnapshotEnd, { file, lastPath }: EndContext): Finding {
   const { kind, section, offset, value } = problem
   const path = section === 'nodes' ? lastPath : undefined
-  const shared = { file, offset, path, evidence: { readNodes: end.nodes, bytes: end.bytes }, remedy: FALLBACK_REMEDY }
+  const commonDetails = {
+    file,
+    offset,
+    path,
+    evidence: { readNodes: end.nodes, bytes: end.bytes },
+    remedy: FALLBACK_REMEDY,
+  }
   const fault = (code: string, message: string, details?: FindingDetails): Finding =>
-    makeFinding(code, 'error', message, { ...shared, ...details })
-  const after = lastPath === undefined ? '' : `, after ${end.nodes} znodes`
+    makeFinding(code, 'error', message, { ...commonDetails, ...details })
+  const progressText = lastPath === undefined ? '' : `, after ${end.nodes} znodes`
   switch (kind) {
     case 'truncated':
-      return fault('snapshot.truncated', `the snapshot ends inside ${SECTIONS[section]}${after}`)
+      return fault('snapshot.truncated', `the snapshot ends inside ${SECTIONS[section]}${progressText}`)
     case 'magic':
       return fault('snapshot.magic', 'the file does not begin with a snapshot header (ZKSN)', {
         evidence: { magic: (value! >>> 0).toString(16).padStart(8, '0') },
@@ -70,18 +76,20 @@ function problemFinding(problem: ReadProblem, end: SnapshotEnd, { file, lastPath
 }
 
 function nullAclFindings({ nullAcl, nullAclText }: SnapshotEnd, file: string): Finding[] {
-  const where = nullAcl ?? nullAclText
-  if (where === null) return []
-  const message = `ACL ${where.ref} ${nullAcl === null ? 'has a null scheme or id' : 'is null'}: servers refuse to start`
-  return [makeFinding('snapshot.acl-null', 'error', message, { file, offset: where.offset, remedy: QUARANTINE })]
+  const acl = nullAcl ?? nullAclText
+  if (acl === null) return []
+  const defect = nullAcl === null ? 'has a null scheme or id' : 'is null'
+  const message = `ACL ${acl.ref} ${defect}: servers refuse to start`
+  return [makeFinding('snapshot.acl-null', 'error', message, { file, offset: acl.offset, remedy: QUARANTINE })]
 }
 
-function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContext): Finding[] {
+function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken: decompressionError }: EndContext): Finding[] {
   const { trailer } = end
   if (trailer === null) return []
   const findings = checksumFindings(trailer, file)
-  if (trailer.cut && broken === null) {
-    const message = `the snapshot ends inside ${trailer.checksums.length === 0 ? 'its checksum' : 'the blocks after its znodes'}`
+  if (trailer.cut && decompressionError === null) {
+    const section = trailer.checksums.length === 0 ? 'its checksum' : 'the blocks after its znodes'
+    const message = `the snapshot ends inside ${section}`
     findings.push(
       makeFinding('snapshot.truncated', 'error', message, {
         file,

@@ -21,15 +21,15 @@ export interface NodeFilter {
 /** Returns a predicate for node `row` of a batch. */
 export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: NodeBatch, row: number) => boolean {
   const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
-  const wantedAcl = acl === undefined ? undefined : byReference(acl)
+  const matchesAcl = acl === undefined ? undefined : byReference(acl)
   const needsOwner = wantedOwner !== undefined || kinds !== undefined
   return (batch, row) => {
     const { view, table } = batch
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
-    const stored = needsOwner ? view.getBigInt64(aclAt + STAT.ephemeralOwner) : 0n
-    if (wantedOwner !== undefined && stored !== wantedOwner) return false
-    if (kinds !== undefined && !kinds.has(nodeKind(stored))) return false
-    if (wantedAcl !== undefined && !wantedAcl(batch.acls, view.getBigInt64(aclAt))) return false
+    const storedOwner = needsOwner ? view.getBigInt64(aclAt + STAT.ephemeralOwner) : 0n
+    if (wantedOwner !== undefined && storedOwner !== wantedOwner) return false
+    if (kinds !== undefined && !kinds.has(nodeKind(storedOwner))) return false
+    if (matchesAcl !== undefined && !matchesAcl(batch.acls, view.getBigInt64(aclAt))) return false
     if (path === undefined) return true
     const bytes = pathAt(batch, row)
     return path(bytes.length === 0 ? '/' : textOf(bytes))
@@ -50,7 +50,7 @@ export function byReference(acl: (list: AclList | undefined) => boolean): (acls:
 }
 
 /**
- * Builds an ACL test from `undefined`, or from a glob for the `scheme:id` or `scheme:id:perms` of any entry. `*`
+ * Builds an ACL test from the word "undefined", or from a glob for the `scheme:id` or `scheme:id:perms` of any entry. `*`
  * matches any text.
  */
 export function aclPattern(pattern: string): (list: AclList | undefined) => boolean {

@@ -13,6 +13,10 @@ import { readTrailer } from './trailer.ts'
 const AFTER_BYTES = 64 << 10
 /** Lookahead up to this distance is buffered. Beyond it, only the requested bytes are read. */
 const NEAR_BYTES = 2 << 20
+/** No znode can start at index 0 of the kernel's memory. */
+export const NO_PREVIOUS_NODE = 0
+/** The length fields of a znode's path and data. */
+const LENGTH_FIELDS_BYTES = 2 * INT_BYTES
 
 /** Reads `count` bytes at `offset`, or fewer at the end of the input. */
 export type ReadAt = (offset: number, count: number) => Promise<Uint8Array>
@@ -33,13 +37,13 @@ export class SnapshotInput {
   private readonly readAt: ReadAt | undefined
   /** The read position in the kernel's memory. */
   at = FIRST_FREE
-  /** The start of the previous znode, which stays in the buffer, or 0 if there is none. */
-  before = 0
+  /** The start of the previous znode, which stays in the buffer. */
+  before = NO_PREVIOUS_NODE
   /** The position up to which `adler` covers the input. */
-  private summed = FIRST_FREE
+  private checksumEnd = FIRST_FREE
   private adler = 1
   /** The last bytes read, which are the string "/" in a complete file. */
-  private last = new Uint8Array()
+  private lastBytes = new Uint8Array()
 
   /** With `readAt`, `peek` can read far ahead without buffering the bytes in between. */
   constructor(kernel: SnapshotKernel, read: ReadBytes, chunkBytes: number, readAt?: ReadAt) {
@@ -48,7 +52,7 @@ export class SnapshotInput {
     const trackingRead: ReadBytes = async (into) => {
       const count = await read(into)
       const newest = into.subarray(Math.max(0, count - END_PATH_BYTES), count)
-      this.last = Uint8Array.of(...this.last, ...newest).slice(-END_PATH_BYTES)
+      this.lastBytes = Uint8Array.of(...this.lastBytes, ...newest).slice(-END_PATH_BYTES)
       return count
     }
     this.window = new Window(kernel, trackingRead, chunkBytes, { first: FIRST_FREE })
@@ -67,13 +71,13 @@ export class SnapshotInput {
   async more(): Promise<boolean> {
     const { window } = this
     this.updateChecksum()
-    window.head = this.before === 0 ? this.at : this.before
+    window.head = this.before === NO_PREVIOUS_NODE ? this.at : this.before
     const base = window.base
     const hasMore = await window.more()
-    const moved = window.base - base
-    this.at -= moved
-    this.summed -= moved
-    if (this.before !== 0) this.before -= moved
+    const movedBytes = window.base - base
+    this.at -= movedBytes
+    this.checksumEnd -= movedBytes
+    if (this.before !== NO_PREVIOUS_NODE) this.before -= movedBytes
     return hasMore
   }
 
@@ -85,8 +89,8 @@ export class SnapshotInput {
 
   /** Peeks at `count` bytes, `skip` bytes ahead. Returns undefined if the input ends first. */
   async peek(skip: number, count: number): Promise<PeekedBytes | undefined> {
-    const found = await this.peekUpTo(skip, count)
-    return found.count < count ? undefined : found
+    const peekedBytes = await this.peekUpTo(skip, count)
+    return peekedBytes.count < count ? undefined : peekedBytes
   }
 
   /** Like `peek`, but returns fewer bytes at the end of the input. */
@@ -103,7 +107,7 @@ export class SnapshotInput {
 
   /** Discards `count` bytes, or the rest of the input if it is shorter. */
   async skip(count: number): Promise<void> {
-    this.before = 0
+    this.before = NO_PREVIOUS_NODE
     for (let left = count; left > 0 && (await this.need(1)); ) {
       const step = Math.min(left, this.fill - this.at)
       this.at += step
@@ -135,20 +139,25 @@ export class SnapshotInput {
   /** Reads one entry of the ACL table. Returns the problem if that fails. */
   async aclEntry(maxLength: number): Promise<{ ref: bigint; list: AclList } | Pick<ReadProblem, 'kind' | 'value'>> {
     for (;;) {
-      const reader = juteReader(this.kernel.bytes(), this.at, this.fill)
       try {
-        const ref = reader.long()
-        const list = readAcls(reader)
-        this.at = reader.at
-        return { ref, list: list && copyAcls(list) }
+        return this.bufferedAclEntry()
       } catch (error) {
         if (!(error instanceof FormatError)) throw error
         if (error.problem !== 'short') return { kind: 'length', value: this.intAt(error.offset) }
-        const wanted = this.fill - this.at
-        if (wanted > maxLength) return { kind: 'length', value: wanted }
+        const bufferedBytes = this.fill - this.at
+        if (bufferedBytes > maxLength) return { kind: 'length', value: bufferedBytes }
       }
       if (!(await this.more())) return { kind: 'truncated' }
     }
+  }
+
+  /** Throws FormatError, and consumes nothing, if the entry is invalid or not fully buffered. */
+  private bufferedAclEntry(): { ref: bigint; list: AclList } {
+    const reader = juteReader(this.kernel.bytes(), this.at, this.fill)
+    const ref = reader.long()
+    const list = readAcls(reader)
+    this.at = reader.at
+    return { ref, list: list === null ? null : copyAcls(list) }
   }
 
   /** Consumes the first `count` znodes of the kernel's table, which end at `to`. */
@@ -168,16 +177,17 @@ export class SnapshotInput {
   /** A server fails on a null path only after it has read the rest of the znode. */
   async nullPath(limit: number): Promise<ReadProblem> {
     const problem = { section: 'nodes', offset: this.offset } as const
-    if (!(await this.need(2 * INT_BYTES))) return { kind: 'truncated', ...problem }
+    if (!(await this.need(LENGTH_FIELDS_BYTES))) return { kind: 'truncated', ...problem }
     const length = this.intAt(this.at + INT_BYTES)
     if (length < -1 || length > limit) return { kind: 'length', value: length, ...problem }
-    const isComplete = await this.need(2 * INT_BYTES + Math.max(0, length) + AFTER_DATA_BYTES)
+    const isComplete = await this.need(LENGTH_FIELDS_BYTES + Math.max(0, length) + AFTER_DATA_BYTES)
     return { kind: isComplete ? 'null-path' : 'truncated', ...problem }
   }
 
+  /** The invalid length of the path or the data at which framing stopped. */
   badLength(stop: number): number {
-    const path = this.intAt(this.at)
-    return stop === NODE_STOP.badPathLength ? path : this.intAt(this.at + INT_BYTES + path)
+    const pathLength = this.intAt(this.at)
+    return stop === NODE_STOP.badPathLength ? pathLength : this.intAt(this.at + INT_BYTES + pathLength)
   }
 
   private intAt(at: number): number {
@@ -185,8 +195,8 @@ export class SnapshotInput {
   }
 
   /** Returns up to AFTER_BYTES of the remaining input. */
-  private async after(): Promise<{ bytes: Uint8Array; adler: number; more: boolean; offset: number }> {
-    this.before = 0
+  private async bytesAfterNodes(): Promise<{ bytes: Uint8Array; adler: number; more: boolean; offset: number }> {
+    this.before = NO_PREVIOUS_NODE
     this.updateChecksum()
     const more = await this.need(AFTER_BYTES + 1)
     const to = Math.min(this.fill, this.at + AFTER_BYTES)
@@ -196,19 +206,19 @@ export class SnapshotInput {
 
   /** Reads to the end of the input. `hasTrailer` means that the position is after the end marker of the znodes. */
   async finish(hasTrailer: boolean): Promise<Pick<SnapshotEnd, 'bytes' | 'trailer' | 'after' | 'lastBytes'>> {
-    const after = hasTrailer ? await this.after() : null
-    this.before = 0
+    const after = hasTrailer ? await this.bytesAfterNodes() : null
+    this.before = NO_PREVIOUS_NODE
     do this.at = this.fill
     while (await this.more())
-    const trailer = after && { ...readTrailer(after.bytes, after.adler), offset: after.offset }
-    return { bytes: this.offset, trailer, after, lastBytes: this.last }
+    const trailer = after === null ? null : { ...readTrailer(after.bytes, after.adler), offset: after.offset }
+    return { bytes: this.offset, trailer, after, lastBytes: this.lastBytes }
   }
 
   private updateChecksum(): void {
     // The position may have moved back into bytes that the checksum already covers.
-    if (this.at <= this.summed) return
-    this.adler = this.kernel.adler32(this.summed, this.at - this.summed, this.adler)
-    this.summed = this.at
+    if (this.at <= this.checksumEnd) return
+    this.adler = this.kernel.adler32(this.checksumEnd, this.at - this.checksumEnd, this.adler)
+    this.checksumEnd = this.at
   }
 }
 

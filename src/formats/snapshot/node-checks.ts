@@ -33,7 +33,7 @@ export interface MisplacedNode extends NodeLocation {
 }
 
 const ANY_FLAG = 0xff
-const UNUSUAL = ANY_FLAG & ~NODE_FLAG.owned
+const ANY_FLAG_BUT_OWNED = ANY_FLAG & ~NODE_FLAG.owned
 const MAX_NAMED = 10
 /** The longest path in a finding, in bytes. */
 const MAX_PATH_BYTES = 4096
@@ -62,10 +62,15 @@ export class NodeChecks {
     const { table, count } = batch
     for (let row = 0; row < count; row++) {
       // Once an undefined ACL is found, every znode is checked so that all its uses are counted.
-      if (this.noAcl.count === 0) row = nextFlagged(table, row, count, this.noSession.count === 0 ? UNUSUAL : ANY_FLAG)
+      if (this.noAcl.count === 0) {
+        // Likewise, every owned znode is checked once a session is found to be missing.
+        const flagsToCheck = this.noSession.count === 0 ? ANY_FLAG_BUT_OWNED : ANY_FLAG
+        row = nextFlagged(table, row, count, flagsToCheck)
+      }
       if (row < count) this.check(batch, row)
     }
 
+    // addRows stops at each duplicate, and returns `count` when there are no more.
     let duplicate = this.siblings.addRows(table, 0, count)
     while (duplicate < count) {
       recordOccurrence(this.duplicates, batch, duplicate)
@@ -94,6 +99,7 @@ export class NodeChecks {
 
   private checkOwner(batch: NodeBatch, row: number, at: number): void {
     const { view } = batch
+    // The session is looked up by its two 32-bit halves, which allocates no bigint.
     if (this.sessions.has(view.getInt32(at), view.getInt32(at + 4))) return
     const owner = view.getBigInt64(at)
     if (nodeKind(owner) === 'ephemeral') recordOccurrence(this.noSession, batch, row, owner)
@@ -125,41 +131,40 @@ export class NodeChecks {
       severity: Finding['severity'],
       message: string,
       remedy: string,
-    ): Finding[] =>
-      occurrences.first === undefined
-        ? []
-        : [{ code, severity, message, file, ...occurrences.first, evidence: evidence(occurrences), remedy }]
-    const [first] = orphans.slice(0, 1).map(({ parent: _, ...location }) => location)
-    const orphaned: Occurrences = { count: orphans.length, first, named: new Set() }
-    const nodes = (count: number, singular: string, plural: string) =>
+    ): Finding[] => {
+      if (occurrences.first === undefined) return []
+      return [{ code, severity, message, file, ...occurrences.first, evidence: evidence(occurrences), remedy }]
+    }
+
+    const znodesPhrase = (count: number, singular: string, plural: string) =>
       count === 1 ? `a znode ${singular}` : `${count} znodes ${plural}`
     return [
       ...toFindings(
-        orphaned,
+        orphanOccurrences(orphans),
         'snapshot.orphan',
         'error',
-        `${nodes(orphans.length, 'has', 'have')} no parent earlier in the file: servers do not load the snapshot`,
+        `${znodesPhrase(orphans.length, 'has', 'have')} no parent earlier in the file: servers do not load the snapshot`,
         ASK_DOCTOR,
       ),
       ...toFindings(
         this.noSlash,
         'snapshot.root-replaced',
         'error',
-        `${nodes(this.noSlash.count, 'has', 'have')} a path without a slash: a server treats such a znode as the root`,
+        `${znodesPhrase(this.noSlash.count, 'has', 'have')} a path without a slash: a server treats such a znode as the root`,
         ASK_DOCTOR,
       ),
       ...toFindings(
         this.duplicates,
         'snapshot.duplicate',
         'error',
-        `${nodes(this.duplicates.count, 'appears', 'appear')} twice: a server silently keeps the last copy`,
+        `${znodesPhrase(this.duplicates.count, 'appears', 'appear')} twice: a server silently keeps the last copy`,
         'Use another snapshot, and find out what created this one: servers do not write duplicates.',
       ),
       ...toFindings(
         this.noAcl,
         'snapshot.acl-undefined',
         fuzzy ? 'warning' : 'error',
-        `${nodes(this.noAcl.count, 'refers to an ACL', 'refer to ACLs')} that the snapshot does not define: 3.8.4+ and 3.9.2+ refuse to start if a transaction touches such a znode`,
+        `${znodesPhrase(this.noAcl.count, 'refers to an ACL', 'refer to ACLs')} that the snapshot does not define: 3.8.4+ and 3.9.2+ refuse to start if a transaction touches such a znode`,
         fuzzy
           ? 'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it.'
           : ASK_DOCTOR,
@@ -168,17 +173,17 @@ export class NodeChecks {
         this.noSession,
         'snapshot.ephemeral-without-session',
         'warning',
-        `${nodes(this.noSession.count, 'is owned', 'are owned')} by sessions that the snapshot does not list: a standalone server or a leader deletes them when it starts`,
+        `${znodesPhrase(this.noSession.count, 'is owned', 'are owned')} by sessions that the snapshot does not list: a standalone server or a leader deletes them when it starts`,
         'None needed if the sessions have ended or appear in the logs that follow.',
       ),
       ...toFindings(
         this.tooLong,
         'snapshot.over-limit',
         'warning',
-        `${nodes(this.tooLong.count, 'is', 'are')} too large for servers with this jute.maxbuffer`,
+        `${znodesPhrase(this.tooLong.count, 'is', 'are')} too large for servers with this jute.maxbuffer`,
         'Start servers with the larger jute.maxbuffer that the snapshot was written with.',
       ),
-      ...(this.rootQuota ? [rootQuota(file, this.quotaOfRoot!)] : []),
+      ...(this.rootQuota ? [rootQuotaFinding(file, this.quotaOfRoot!)] : []),
     ]
   }
 }
@@ -190,7 +195,7 @@ function nextFlagged(table: Uint32Array, row: number, count: number, flags: numb
   return row
 }
 
-function rootQuota(file: string, where: NodeLocation): Finding {
+function rootQuotaFinding(file: string, where: NodeLocation): Finding {
   const message = 'a quota is set on the root znode: servers before 3.9.7 refuse to start'
   const remedy = `A snapshot from before the quota was set does not have this fault. ${ASK_DOCTOR}`
   return makeFinding('snapshot.root-quota', 'warning', message, { file, ...where, remedy })
@@ -200,6 +205,13 @@ function emptyOccurrences(): Occurrences {
   return { count: 0, first: undefined, named: new Set() }
 }
 
+function orphanOccurrences(orphans: readonly MisplacedNode[]): Occurrences {
+  const [firstOrphan] = orphans
+  if (firstOrphan === undefined) return emptyOccurrences()
+  const { offset, path, zxid } = firstOrphan
+  return { count: orphans.length, first: { offset, path, zxid }, named: new Set() }
+}
+
 function recordOccurrence(occurrences: Occurrences, batch: NodeBatch, row: number, name?: bigint): void {
   occurrences.count++
   occurrences.first ??= locationOf(batch, row)
@@ -207,7 +219,8 @@ function recordOccurrence(occurrences: Occurrences, batch: NodeBatch, row: numbe
 }
 
 function evidence({ count, named }: Occurrences): Record<string, unknown> {
-  return { nodes: count, ...(named.size === 0 ? {} : { named: [...named].map(hex64) }) }
+  if (named.size === 0) return { nodes: count }
+  return { nodes: count, named: [...named].map(hex64) }
 }
 
 function locationOf(batch: NodeBatch, row: number): NodeLocation {

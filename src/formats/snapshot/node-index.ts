@@ -8,11 +8,18 @@ import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 import { nodeIndex } from './node.ts'
 import type { NodeBatch } from './scan.ts'
 
-/** An entry has two words of hash and two of offset, upper word first. The top bit of the offset is `seen`. */
-const WORDS = 4
+/** The words of an entry. The top bit of the offset's upper word is the SEEN flag. */
+const HASH1 = 0
+const HASH2 = 1
+const OFFSET_HIGH = 2
+const OFFSET_LOW = 3
+const ENTRY_WORDS = 4
+
 const CHUNK_SHIFT = 16
 const CHUNK_ENTRIES = 1 << CHUNK_SHIFT
 const SEEN = 0x8000_0000
+const MIN_SLOTS = 16
+const MAX_LOAD_FACTOR = 0.75
 
 export class NodeIndex {
   private readonly chunks: Uint32Array[] = []
@@ -28,30 +35,29 @@ export class NodeIndex {
   add(batch: NodeBatch): void {
     const { table } = batch
     for (let row = 0; row < batch.count; row++) {
-      if ((this.count & (CHUNK_ENTRIES - 1)) === 0) this.chunks.push(new Uint32Array(CHUNK_ENTRIES * WORDS))
+      if ((this.count & (CHUNK_ENTRIES - 1)) === 0) this.chunks.push(new Uint32Array(CHUNK_ENTRIES * ENTRY_WORDS))
       const chunk = this.chunks.at(-1)!
-      const word = (this.count & (CHUNK_ENTRIES - 1)) * WORDS
+      const word = (this.count & (CHUNK_ENTRIES - 1)) * ENTRY_WORDS
       const offset = nodeIndex(batch, row) + batch.base
-      chunk[word] = table[row * ROW_WORDS + ROW.hash]!
-      chunk[word + 1] = table[row * ROW_WORDS + ROW.hash + 1]!
-      chunk[word + 2] = Math.floor(offset / 2 ** 32)
-      chunk[word + 3] = offset
+      chunk[word + HASH1] = table[row * ROW_WORDS + ROW.hash]!
+      chunk[word + HASH2] = table[row * ROW_WORDS + ROW.hash + 1]!
+      chunk[word + OFFSET_HIGH] = Math.floor(offset / 2 ** 32)
+      chunk[word + OFFSET_LOW] = offset
       this.count++
     }
   }
 
   /** Builds the hash table. Call it after the last `add` and before `find`. */
   finish(): void {
-    // The table is at most three quarters full.
-    let slots = 16
-    while (slots * 3 < this.count * 4) slots *= 2
-    this.slots = new Uint32Array(slots)
-    this.mask = slots - 1
+    let slotCount = MIN_SLOTS
+    while (slotCount * MAX_LOAD_FACTOR < this.count) slotCount *= 2
+    this.slots = new Uint32Array(slotCount)
+    this.mask = slotCount - 1
     for (let entry = 0; entry < this.count; entry++) {
       const word = this.word(entry)
       const chunk = this.chunkOf(entry)
-      const hash1 = chunk[word]!
-      const hash2 = chunk[word + 1]!
+      const hash1 = chunk[word + HASH1]!
+      const hash2 = chunk[word + HASH2]!
       let slot = this.slotOf(hash1, hash2)
       for (; this.slots[slot] !== 0; slot = (slot + 1) & this.mask) {
         if (this.entryIn(slot, hash1, hash2) !== -1) this.distinct = false
@@ -81,30 +87,31 @@ export class NodeIndex {
     if (this.distinct) return false
     const chunk = this.chunkOf(entry)
     const word = this.word(entry)
-    const own = this.offset(entry)
-    return this.find(chunk[word]!, chunk[word + 1]!, (offset) => offset === own || predicate(offset)) !== entry
+    const entryOffset = this.offset(entry)
+    const hasSamePath = (offset: number): boolean => offset === entryOffset || predicate(offset)
+    return this.find(chunk[word + HASH1]!, chunk[word + HASH2]!, hasSamePath) !== entry
   }
 
   /** The file offset of an entry's znode. */
   offset(entry: number): number {
     const chunk = this.chunkOf(entry)
     const word = this.word(entry)
-    return (chunk[word + 2]! & ~SEEN) * 2 ** 32 + chunk[word + 3]!
+    return (chunk[word + OFFSET_HIGH]! & ~SEEN) * 2 ** 32 + chunk[word + OFFSET_LOW]!
   }
 
   /** Marks an entry as seen. Returns false if it was already marked. */
   markSeen(entry: number): boolean {
     const chunk = this.chunkOf(entry)
-    const word = this.word(entry) + 2
-    if (chunk[word]! & SEEN) return false
-    chunk[word] = chunk[word]! | SEEN
+    const flagWord = this.word(entry) + OFFSET_HIGH
+    if (chunk[flagWord]! & SEEN) return false
+    chunk[flagWord] = chunk[flagWord]! | SEEN
     return true
   }
 
   /** Yields the unmarked entries in file order. */
   *unseen(): Generator<number> {
     for (let entry = 0; entry < this.count; entry++) {
-      if ((this.chunkOf(entry)[this.word(entry) + 2]! & SEEN) === 0) yield entry
+      if ((this.chunkOf(entry)[this.word(entry) + OFFSET_HIGH]! & SEEN) === 0) yield entry
     }
   }
 
@@ -118,7 +125,7 @@ export class NodeIndex {
   private has(entry: number, hash1: number, hash2: number): boolean {
     const chunk = this.chunkOf(entry)
     const word = this.word(entry)
-    return chunk[word] === hash1 && chunk[word + 1] === hash2
+    return chunk[word + HASH1] === hash1 && chunk[word + HASH2] === hash2
   }
 
   private chunkOf(entry: number): Uint32Array {
@@ -126,9 +133,10 @@ export class NodeIndex {
   }
 
   private word(entry: number): number {
-    return (entry & (CHUNK_ENTRIES - 1)) * WORDS
+    return (entry & (CHUNK_ENTRIES - 1)) * ENTRY_WORDS
   }
 
+  /** Mixes the two words by Fibonacci hashing: the factor is a prime near 2^32 divided by the golden ratio. */
   private slotOf(hash1: number, hash2: number): number {
     return (hash1 ^ Math.imul(hash2, 0x9e3779b1)) & this.mask
   }

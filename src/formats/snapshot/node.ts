@@ -139,7 +139,9 @@ export function nodeAt(rows: NodeRows, row: number): SnapshotNode {
 /** Decodes the znode at the start of `bytes`. Returns undefined if it is incomplete or invalid. */
 export function nodeIn(bytes: Uint8Array): SnapshotNode | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const dataAt = bytes.length < 2 * INT_BYTES ? bytes.length : INT_BYTES + view.getUint32(0)
+  // A znode has at least the length fields of its path and its data.
+  if (bytes.length < 2 * INT_BYTES) return undefined
+  const dataAt = INT_BYTES + view.getUint32(0)
   if (dataAt + INT_BYTES > bytes.length) return undefined
   const aclAt = dataAt + INT_BYTES + Math.max(0, view.getInt32(dataAt))
   if (aclAt + AFTER_DATA_BYTES > bytes.length) return undefined

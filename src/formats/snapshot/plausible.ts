@@ -32,9 +32,12 @@ const DOT = 0x2e
 const MAX_NEW_ACLS = 1 << 12
 const MAX_ACLS = 1 << 24
 /** The upper word of 2^43 ms. */
-const LAST_TIME = 1 << 11
+const TIME_LIMIT_HIGH_WORD = 1 << 11
 
-/** Control characters are compared with literals, because the bundler turns constants into variables. */
+/**
+ * Checks the path in [from, to). Bytes below 0x20 and 0x7f are control characters, and bytes from 0x80 belong to UTF-8
+ * sequences. They are literals here because the bundler turns named constants into slower variables.
+ */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: A salvage checks every byte of every path, so all rules share one pass.
 export function plausiblePath(bytes: Uint8Array, from: number, to: number): boolean {
   if (to - from < 2 || bytes[from] !== SLASH || bytes[to - 1] === SLASH) return false
@@ -47,10 +50,10 @@ export function plausiblePath(bytes: Uint8Array, from: number, to: number): bool
     } else if (byte < 0x20 || byte === 0x7f) {
       return false
     } else if (byte >= 0x80) {
-      const more = continuationBytes(byte)
-      if (more === 0 || at + more >= to) return false
-      for (let i = 1; i <= more; i++) if ((bytes[at + i]! & 0xc0) !== 0x80) return false
-      at += more
+      const continuations = continuationBytes(byte)
+      if (continuations === 0 || at + continuations >= to) return false
+      for (let i = 1; i <= continuations; i++) if ((bytes[at + i]! & 0xc0) !== 0x80) return false
+      at += continuations
     }
   }
   return true
@@ -75,29 +78,37 @@ function isDots(bytes: Uint8Array, from: number, to: number): boolean {
 
 /** `at` is the position of the ACL reference, which the stat follows. */
 export function plausibleStat(view: DataView, at: number, { lastAcl, maxEpoch }: NodeBounds): boolean {
-  const high = view.getUint32(at)
-  const low = view.getUint32(at + INT_BYTES)
-  const isOpenAcl = high === 0xffffffff && low === 0xffffffff
-  const isTableAcl = high === 0 && low !== 0 && low <= Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)
+  // The 64-bit fields are read as 32-bit halves, which allocates no bigint. The upper half of a zxid is its epoch.
+  const aclHigh = view.getUint32(at)
+  const aclLow = view.getUint32(at + INT_BYTES)
+  const isOpenAcl = aclHigh === 0xffffffff && aclLow === 0xffffffff
+  const isTableAcl = aclHigh === 0 && aclLow !== 0 && aclLow <= Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)
   if (!isOpenAcl && !isTableAcl) return false
-  if (view.getUint32(at + STAT.ctime) >= LAST_TIME || view.getUint32(at + STAT.mtime) >= LAST_TIME) return false
+  if (
+    view.getUint32(at + STAT.ctime) >= TIME_LIMIT_HIGH_WORD ||
+    view.getUint32(at + STAT.mtime) >= TIME_LIMIT_HIGH_WORD
+  ) {
+    return false
+  }
   if (view.getUint32(at + STAT.mzxid) > maxEpoch || view.getUint32(at + STAT.pzxid) > maxEpoch) return false
-  return notBelow(view, at + STAT.mzxid, at + STAT.czxid) && notBelow(view, at + STAT.pzxid, at + STAT.czxid)
+  return isZxidAtLeast(view, at + STAT.mzxid, at + STAT.czxid) && isZxidAtLeast(view, at + STAT.pzxid, at + STAT.czxid)
 }
 
 /** Compares two stored zxids by their halves, which allocates no bigint. */
-function notBelow(view: DataView, zxidAt: number, otherAt: number): boolean {
-  const difference = view.getUint32(zxidAt) - view.getUint32(otherAt)
-  return (
-    difference > 0 || (difference === 0 && view.getUint32(zxidAt + INT_BYTES) >= view.getUint32(otherAt + INT_BYTES))
-  )
+function isZxidAtLeast(view: DataView, zxidAt: number, otherAt: number): boolean {
+  const epoch = view.getUint32(zxidAt)
+  const otherEpoch = view.getUint32(otherAt)
+  if (epoch !== otherEpoch) return epoch > otherEpoch
+  const counter = view.getUint32(zxidAt + INT_BYTES)
+  const otherCounter = view.getUint32(otherAt + INT_BYTES)
+  return counter >= otherCounter
 }
 
 /** The end of the znode that starts at `at`, or undefined if its data length is invalid. */
-export function nodeEnd(view: DataView, at: number, pathLength: number, maxLength: number): number | undefined {
-  const length = view.getInt32(at + INT_BYTES + pathLength)
+export function nodeEnd(view: DataView, at: number, pathBytes: number, maxLength: number): number | undefined {
+  const length = view.getInt32(at + INT_BYTES + pathBytes)
   if (length < -1 || length > maxLength) return undefined
-  return at + 2 * INT_BYTES + pathLength + Math.max(0, length) + AFTER_DATA_BYTES
+  return at + 2 * INT_BYTES + pathBytes + Math.max(0, length) + AFTER_DATA_BYTES
 }
 
 /** Values and paths up to this length are read without prior validation. */
@@ -120,8 +131,10 @@ export async function frameBytes(input: SnapshotInput, maxLength: number): Promi
   if (length === undefined) return undefined
   const data = await input.peek(INT_BYTES + length, INT_BYTES)
   if (data === undefined) return undefined
-  const end = nodeEnd(data.view, data.at - INT_BYTES - length, length, maxLength)
-  return end === undefined ? undefined : end - data.at + INT_BYTES + length
+  // The znode may start before the peeked bytes, but nodeEnd reads only its data length.
+  const nodeAt = data.at - INT_BYTES - length
+  const end = nodeEnd(data.view, nodeAt, length, maxLength)
+  return end === undefined ? undefined : end - nodeAt
 }
 
 /** Returns undefined if the length is unreadable or exceeds `maxLength`. */
@@ -135,14 +148,14 @@ export async function pathLength(input: SnapshotInput, maxLength: number): Promi
 export async function plausibleEnd(
   input: SnapshotInput,
   skip: number,
-  pathLength: number,
+  pathBytes: number,
   bounds: NodeBounds,
 ): Promise<number | undefined> {
-  const node = await peekNode(input, skip, pathLength)
+  const node = await peekNode(input, skip, pathBytes)
   if (node === undefined) return undefined
   const pathAt = node.at + INT_BYTES
-  if (pathLength > 0 && !plausiblePath(node.bytes, pathAt, pathAt + pathLength)) return undefined
-  const end = nodeEnd(node.view, node.at, pathLength, bounds.maxLength)
+  if (pathBytes > 0 && !plausiblePath(node.bytes, pathAt, pathAt + pathBytes)) return undefined
+  const end = nodeEnd(node.view, node.at, pathBytes, bounds.maxLength)
   if (end === undefined) return undefined
   const bytes = skip + end - node.at
   const stat = await input.peek(bytes - AFTER_DATA_BYTES, AFTER_DATA_BYTES)
@@ -156,11 +169,11 @@ export async function plausibleEnd(
 export async function peekNode(
   input: SnapshotInput,
   skip: number,
-  pathLength: number,
+  pathBytes: number,
 ): Promise<PeekedBytes | undefined> {
-  for (let count = FIRST_PEEK_BYTES; count < pathLength; count *= 2) {
+  for (let count = FIRST_PEEK_BYTES; count < pathBytes; count *= 2) {
     const part = await input.peek(skip + INT_BYTES, count)
     if (part === undefined || hasControls(part.bytes, part.at, part.at + count)) return undefined
   }
-  return input.peek(skip, 2 * INT_BYTES + pathLength)
+  return input.peek(skip, 2 * INT_BYTES + pathBytes)
 }

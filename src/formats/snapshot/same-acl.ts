@@ -15,23 +15,25 @@ export function sameAcls(
 ): (beforeHigh: number, beforeLow: number, afterHigh: number, afterLow: number) => boolean {
   const cache = new Map<number, boolean>()
   // Adjacent znodes usually have the same ACL.
-  let last = { key: Number.NaN, same: false }
+  let lastComparison = { key: Number.NaN, same: false }
   return (beforeHigh, beforeLow, afterHigh, afterLow) => {
     const key = compactIndex(beforeHigh, beforeLow) * INDEX_LIMIT + compactIndex(afterHigh, afterLow)
-    if (key === last.key) return last.same
+    // The key is NaN for a reference that is too large to cache. NaN equals no key, so such ACLs are always compared.
+    if (key === lastComparison.key) return lastComparison.same
     let same = cache.get(key)
     if (same === undefined) {
       same = listKey(before.list(refOf(beforeHigh, beforeLow))) === listKey(after.list(refOf(afterHigh, afterLow)))
       if (!Number.isNaN(key)) cache.set(key, same)
     }
-    last = { key, same }
+    lastComparison = { key, same }
     return same
   }
 }
 
 /** Maps a reference in the range that servers generate to a small number, and any other to NaN. */
 function compactIndex(high: number, low: number): number {
-  if (high === 0xffffffff && low === 0xffffffff) return 0
+  const isOpenAcl = high === 0xffffffff && low === 0xffffffff
+  if (isOpenAcl) return 0
   return high === 0 && low < INDEX_LIMIT - 1 ? low + 1 : Number.NaN
 }
 

@@ -111,6 +111,7 @@ export async function* scanSnapshot(
   kernel.begin()
   const reader = new SectionReader(input, options)
 
+  // Each section is read only if the earlier ones had no problem.
   let problem = yield* reader.header()
   problem ??= yield* reader.sessions()
   problem ??= yield* reader.acls()
@@ -202,7 +203,8 @@ class SectionReader {
       const { offset } = this.input
       if (this.aclEntries.length === MAX_TABLE_ENTRIES) return { kind: 'length', value: left, section: 'acls', offset }
       const entry = await this.input.aclEntry(this.maxStringBytes)
-      if ('kind' in entry) return { ...entry, section: 'acls', offset }
+      const isProblem = 'kind' in entry
+      if (isProblem) return { ...entry, section: 'acls', offset }
       this.addAcl(entry.ref, entry.list, offset)
     }
     return null
@@ -210,7 +212,8 @@ class SectionReader {
 
   private addAcl(ref: bigint, list: AclList, offset: number): void {
     const { content, options } = this
-    const isTooLong = list?.some(({ scheme, id }) => Math.max(scheme?.length ?? 0, id?.length ?? 0) > options.limit)
+    const exceedsLimit = (text: Uint8Array | null): boolean => text !== null && text.length > options.limit
+    const isTooLong = list?.some(({ scheme, id }) => exceedsLimit(scheme) || exceedsLimit(id))
     if (isTooLong) content.longAcl ??= { offset, ref }
     if (list === null) content.nullAcl ??= { offset, ref }
     else if (list.some(({ scheme, id }) => scheme === null || id === null)) content.nullAclText ??= { offset, ref }

@@ -72,10 +72,11 @@ const refuses = (why: string, exception: string): ServerVerdict => ({
 
 /** The verdict on a compressed file that passes the server's check for a plain snapshot. */
 export const READ_AS_PLAIN: ServerVerdict = fails('the file is compressed, but its name has no compression suffix')
-const TAIL = [0, 0, 0, 1, 0x2f]
+const PLAIN_SNAPSHOT_TAIL = [0, 0, 0, 1, 0x2f]
 const MIN_FILE_BYTES = 10
 
 const NULL_POINTER = 'NullPointerException'
+/** The spelling is ZooKeeper's. */
 const MISSING_ACLS = 'RuntimeException: Incorrent format of InputArchive when deserialize DataTree - missing acls'
 const NULL_ACL = 'an ACL, or a scheme or id in one, is null'
 
@@ -91,7 +92,7 @@ function fileVerdict({ end, form, namedForm, passesAsPlain }: ServerFacts): Serv
   if (passesAsPlain) return READ_AS_PLAIN
   if (namedForm !== null && namedForm !== form) return skips('the file extension does not match the compression')
   if (form !== 'none') return undefined
-  const hasTail = end.bytes >= MIN_FILE_BYTES && TAIL.every((byte, i) => end.lastBytes[i] === byte)
+  const hasTail = end.bytes >= MIN_FILE_BYTES && PLAIN_SNAPSHOT_TAIL.every((byte, i) => end.lastBytes[i] === byte)
   return hasTail ? undefined : skips('the file does not end in 00 00 00 01 2F')
 }
 
@@ -108,7 +109,7 @@ function treeVerdict(facts: ServerFacts): ServerVerdict | undefined {
     case 'null-path':
       return refuses('a path is null', NULL_POINTER)
     case 'truncated':
-      return truncated(facts.inputEnd)
+      return truncationVerdict(facts.inputEnd)
     case 'magic':
       return fails('mismatching magic headers')
     case 'length':
@@ -130,7 +131,7 @@ function trailerVerdict({ end, inputEnd, limit, reads = ALL_BLOCKS }: ServerFact
 }
 
 /** The verdict if the input ends inside a required part. */
-function truncated(inputEnd: InputEnd): ServerVerdict {
+function truncationVerdict(inputEnd: InputEnd): ServerVerdict {
   return inputEnd === 'fatal' ? BAD_SNAPPY_LENGTH : fails('the file is truncated')
 }
 
@@ -152,6 +153,7 @@ class TrailerReader {
   constructor({ bytes, adler, more }: NonNullable<SnapshotEnd['after']>, inputEnd: InputEnd, limit: number) {
     this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.adler = adler
+    // If the file continues beyond these bytes, running out of them is not a clean end of the input.
     this.inputEnd = more ? 'broken' : inputEnd
     this.limit = limit
   }
@@ -159,10 +161,10 @@ class TrailerReader {
   checksum(hasTerminator: boolean): ServerVerdict | undefined {
     const computed = BigInt(adler32(this.bytes, this.adler, 0, this.at))
     const stored = this.take(LONG_BYTES)?.readBigUInt64BE()
-    if (stored === undefined) return truncated(this.inputEnd)
+    if (stored === undefined) return truncationVerdict(this.inputEnd)
     const terminator = hasTerminator ? this.text() : null
     if (terminator === 'bad-length') return BAD_LENGTH
-    if (terminator === 'truncated') return truncated(this.inputEnd)
+    if (terminator === 'truncated') return truncationVerdict(this.inputEnd)
     return stored === computed ? undefined : fails('CRC corruption')
   }
 

@@ -42,6 +42,7 @@ class IdSet {
 
   constructor(view: DataView, count: number) {
     this.view = view
+    // The table has a power of two of slots, more than twice the count. `shift` reduces a 32-bit hash to a slot.
     this.shift = Math.clz32(count) - 1
     this.slots = new Int32Array(2 ** (32 - this.shift))
     for (let at = 0; at < view.byteLength; at += SESSION_BYTES) {
@@ -56,6 +57,7 @@ class IdSet {
   /** Finds the id's slot, or the free slot for it. Fibonacci hashing spreads the consecutive ids of a server. */
   private slotOf(high: number, low: number): number {
     const { view, slots } = this
+    // The factors are the usual odd mixing constants. The low word of a stored id is 4 bytes after the high word.
     let slot = Math.imul(Math.imul(high, 0x85ebca6b) + low, 0x9e3779b1) >>> this.shift
     for (; slots[slot] !== 0; slot = (slot + 1) & (slots.length - 1)) {
       const at = slots[slot]! - SESSION_BYTES

@@ -50,49 +50,50 @@ export interface Trailer {
 /** `bytes` is the data after the znodes, and `adler` is the checksum of everything before it. */
 export function readTrailer(bytes: Uint8Array, adler: number): Trailer {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const checksumAt = (at: number): SnapshotChecksum | undefined => {
-    if (bytes.length < at + SNAPSHOT_CHECKSUM_BYTES) return undefined
-    const computed = adler32(bytes, adler, 0, at)
-    const ended = view.getInt32(at + LONG_BYTES) === 1 && bytes[at + LONG_BYTES + INT_BYTES] === SLASH
-    return { at, stored: view.getBigUint64(at), computed, ended }
+  const checksumAt = (at: number) => readChecksum(bytes, view, adler, at)
+  const nodesChecksum = checksumAt(0)
+  if (nodesChecksum === undefined) {
+    return { checksums: [], digest: null, lastZxid: null, bytes: bytes.length, cut: true }
   }
-  const first = checksumAt(0)
-  if (first === undefined) return { checksums: [], digest: null, lastZxid: null, bytes: bytes.length, cut: true }
-  const checksums = [first]
+  const checksums = [nodesChecksum]
   let at = SNAPSHOT_CHECKSUM_BYTES
-  let digest: DigestBlock | null = null
-  let lastZxid: bigint | null = null
-  let cut = false
 
-  const afterDigest = checksumAt(at + DIGEST_BLOCK_BYTES)
-  const onlyLast = checksumAt(at + LAST_ZXID_BYTES)
-  const left = bytes.length - at
-  if (afterDigest !== undefined && (isValidChecksum(afterDigest) || !isValidChecksum(onlyLast))) {
-    digest = {
-      zxid: view.getBigInt64(at),
-      version: view.getInt32(at + LONG_BYTES),
-      value: view.getBigUint64(at + LONG_BYTES + INT_BYTES),
-    }
-    checksums.push(afterDigest)
+  // Either block may come first. It is read as the digest, unless only the other reading has a valid checksum.
+  const digestChecksum = checksumAt(at + DIGEST_BLOCK_BYTES)
+  const isValidAsLastZxid = isValidChecksum(checksumAt(at + LAST_ZXID_BYTES))
+  const hasDigest = digestChecksum !== undefined && (isValidChecksum(digestChecksum) || !isValidAsLastZxid)
+  const digest = hasDigest ? readDigestBlock(view, at) : null
+  if (hasDigest) {
+    checksums.push(digestChecksum)
     at += DIGEST_BLOCK_BYTES + SNAPSHOT_CHECKSUM_BYTES
-  } else if (isValidChecksum(onlyLast) || left === LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES) {
-    lastZxid = view.getBigInt64(at)
-    checksums.push(onlyLast!)
-    at += LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
-  } else if (left > 0) {
-    cut = true
   }
-  if (digest !== null) {
-    const last = checksumAt(at + LAST_ZXID_BYTES)
-    if (last !== undefined) {
-      lastZxid = view.getBigInt64(at)
-      checksums.push(last)
-      at += LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
-    } else if (bytes.length > at) {
-      cut = true
-    }
+
+  // Without a digest, these bytes could be a truncated one, so their checksum or their size must fit a last zxid.
+  const lastZxidChecksum = checksumAt(at + LAST_ZXID_BYTES)
+  const lastZxidEnd = at + LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
+  const canBeLastZxid = hasDigest || isValidAsLastZxid || lastZxidEnd === bytes.length
+  if (lastZxidChecksum === undefined || !canBeLastZxid) {
+    return { checksums, digest, lastZxid: null, bytes: bytes.length, cut: bytes.length > at }
   }
-  return { checksums, digest, lastZxid, bytes: cut ? bytes.length : at, cut }
+  checksums.push(lastZxidChecksum)
+  return { checksums, digest, lastZxid: view.getBigInt64(at), bytes: lastZxidEnd, cut: false }
+}
+
+/** Returns undefined if the bytes end before the checksum does. */
+function readChecksum(bytes: Uint8Array, view: DataView, adler: number, at: number): SnapshotChecksum | undefined {
+  if (bytes.length < at + SNAPSHOT_CHECKSUM_BYTES) return undefined
+  const computed = adler32(bytes, adler, 0, at)
+  const terminatorAt = at + LONG_BYTES
+  const ended = view.getInt32(terminatorAt) === '/'.length && bytes[terminatorAt + INT_BYTES] === SLASH
+  return { at, stored: view.getBigUint64(at), computed, ended }
+}
+
+function readDigestBlock(view: DataView, at: number): DigestBlock {
+  return {
+    zxid: view.getBigInt64(at),
+    version: view.getInt32(at + LONG_BYTES),
+    value: view.getBigUint64(at + LONG_BYTES + INT_BYTES),
+  }
 }
 
 /** Whether the checksum matches and its terminator follows. */

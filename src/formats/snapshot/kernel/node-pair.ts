@@ -37,7 +37,11 @@ export const DIFFERS = { data: 1, acl: 2, owner: 4, version: 8, other: 16 } as c
 export const MAX_RECORD_BYTES = 32 << 10
 const MAX_TEXT_BYTES = 8 << 10
 /** Escaping expands a byte to at most six bytes. */
-const MAX_LINE_BYTES = 12 * MAX_RECORD_BYTES + 2 * MAX_TEXT_BYTES + 4096
+const MAX_ESCAPED_RECORD_BYTES = 6 * MAX_RECORD_BYTES
+/** The allowance for field names, numbers and punctuation. */
+const LINE_MARGIN_BYTES = 4096
+/** A line shows the record and the ACL of both sides. */
+const MAX_LINE_BYTES = 2 * (MAX_ESCAPED_RECORD_BYTES + MAX_TEXT_BYTES) + LINE_MARGIN_BYTES
 
 const FLUSH_BYTES = 256 << 10
 const TEXTS_BYTES = 1 << 20
@@ -100,6 +104,7 @@ export class NodePair {
   setLeft(from: number, to: number): boolean {
     const node = CACHE_AT + from
     const end = CACHE_AT + Math.min(to, from + MAX_RECORD_BYTES)
+    // Each test ensures that the length field which the next one reads is in range.
     if (node + INT_BYTES > end || this.pathEnd(node) + INT_BYTES > end || this.aclAt(node) + AFTER_DATA_BYTES > end) {
       return false
     }

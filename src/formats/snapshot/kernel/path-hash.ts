@@ -8,12 +8,17 @@ const FACTORS = [0xff51afd7ed558ccdn, 0xc4ceb9fe1a85ec53n]
  * Returns a 64-bit hash of the path in [from, to) as two words, and its number of slashes. It matches
  * assembly/index.ts. The hash resists accidental collisions but not deliberate ones.
  */
-export function pathHash(bytes: Uint8Array, from: number, to: number): readonly [number, number, number] {
+export function pathHash(
+  bytes: Uint8Array,
+  from: number,
+  to: number,
+): readonly [low: number, high: number, slashes: number] {
   let hash = SEED ^ BigInt(to - from)
   let word = 0n
   let shift = 0n
   let slashes = 0
-  const add = (): void => {
+  /** Mixes the collected bytes, up to eight, into the hash. */
+  const mixWord = (): void => {
     hash ^= word
     for (const factor of FACTORS) hash = BigInt.asUintN(64, (hash ^ (hash >> 33n)) * factor)
     hash ^= hash >> 33n
@@ -24,8 +29,8 @@ export function pathHash(bytes: Uint8Array, from: number, to: number): readonly 
     if (bytes[at] === SLASH) slashes++
     word |= BigInt(bytes[at]!) << shift
     shift += 8n
-    if (shift === 64n) add()
+    if (shift === 64n) mixWord()
   }
-  add()
+  mixWord()
   return [Number(hash & 0xffffffffn), Number(hash >> 32n), slashes]
 }

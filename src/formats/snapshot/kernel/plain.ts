@@ -20,7 +20,7 @@ import { pathHash } from './path-hash.ts'
 import { USAGE_NUMBERS } from './usage.ts'
 
 const QUESTION_MARK = 0x3f
-const SYSTEM = Buffer.from('/zookeeper/')
+const SYSTEM_PREFIX = Buffer.from('/zookeeper/')
 
 export function plainSnapshotKernel(): SnapshotKernel {
   const memory = new PlainMemory(FIRST_FREE)
@@ -34,8 +34,8 @@ export function plainSnapshotKernel(): SnapshotKernel {
   let asciiDigest = 0n
 
   const addToDigest = (path: Uint8Array, data: Uint8Array, aclAt: number): void => {
-    const ordered = statInDigestOrder(memory.bytes.subarray(aclAt, aclAt + AFTER_DATA_BYTES))
-    const checksumWith = (name: Uint8Array) => BigInt(crc32(ordered, crc32(data, crc32(name))))
+    const digestStat = statInDigestOrder(memory.bytes.subarray(aclAt, aclAt + AFTER_DATA_BYTES))
+    const checksumWith = (name: Uint8Array) => BigInt(crc32(digestStat, crc32(data, crc32(name))))
     digest = BigInt.asUintN(64, digest + checksumWith(path))
     asciiDigest = BigInt.asUintN(64, asciiDigest + checksumWith(asciiPath(path)))
   }
@@ -47,26 +47,26 @@ export function plainSnapshotKernel(): SnapshotKernel {
   }
 
   /** Adds the complete znode at `at` to the table and the summary, and returns its end. */
-  const addNode = (row: number, at: number, before: number, options: FrameOptions): number => {
+  const addNode = (row: number, at: number, previousNodeAt: number, options: FrameOptions): number => {
     const { bytes, view } = memory
     const pathLength = view.getUint32(at)
-    const path = at + INT_BYTES
-    const dataAt = path + pathLength
+    const pathAt = at + INT_BYTES
+    const dataAt = pathAt + pathLength
     const dataLength = dataLengthAt(view, dataAt)
     const aclAt = dataAt + INT_BYTES + dataLength
 
-    const isSystem = pathLength >= SYSTEM.length && SYSTEM.every((byte, i) => bytes[path + i] === byte)
-    let flags = NODE_FLAG.firstUse | parentFlag(memory, path, pathLength, before)
+    const isSystem = pathLength >= SYSTEM_PREFIX.length && SYSTEM_PREFIX.every((byte, i) => bytes[pathAt + i] === byte)
+    let flags = NODE_FLAG.firstUse | parentFlag(memory, pathAt, pathLength, previousNodeAt)
     if (isSystem) flags |= NODE_FLAG.system
     if (view.getBigInt64(aclAt + STAT.ephemeralOwner) !== 0n) flags |= NODE_FLAG.owned
     if (pathLength > options.limit || dataLength > options.limit) flags |= NODE_FLAG.overLimit
 
-    if (!isConfig(bytes, path, dataAt)) updateMaxima(aclAt)
+    if (!isConfig(bytes, pathAt, dataAt)) updateMaxima(aclAt)
     if (options.digest && !isSystem) {
-      addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + INT_BYTES, aclAt), aclAt)
+      addToDigest(bytes.subarray(pathAt, dataAt), bytes.subarray(dataAt + INT_BYTES, aclAt), aclAt)
     }
 
-    const [hash1, hash2, depth] = pathHash(bytes, path, dataAt)
+    const [hash1, hash2, depth] = pathHash(bytes, pathAt, dataAt)
     const word = row * ROW_WORDS
     table[word + ROW.at] = at
     table[word + ROW.dataAt] = dataAt
@@ -88,7 +88,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
     },
     frame(from, to, previousStart, options) {
       let at = from
-      let before = previousStart
+      let previousNodeAt = previousStart
       let rows = 0
       stopKind = NODE_STOP.tableFull
       while (rows < ROWS) {
@@ -97,8 +97,8 @@ export function plainSnapshotKernel(): SnapshotKernel {
           stopKind = kind
           break
         }
-        const end = addNode(rows, at, before, options)
-        before = at
+        const end = addNode(rows, at, previousNodeAt, options)
+        previousNodeAt = at
         at = end
         rows++
       }
@@ -139,35 +139,41 @@ function dataLengthAt(view: DataView, at: number): number {
 }
 
 /** The NODE_FLAG of a znode that does not follow its parent, or 0. */
-function parentFlag(memory: PlainMemory, path: number, pathLength: number, before: number): number {
+function parentFlag(memory: PlainMemory, pathAt: number, pathLength: number, previousNodeAt: number): number {
   if (pathLength === 0) return 0
   let parentLength = pathLength - 1
-  while (parentLength >= 0 && memory.bytes[path + parentLength] !== SLASH) parentLength--
+  while (parentLength >= 0 && memory.bytes[pathAt + parentLength] !== SLASH) parentLength--
   if (parentLength < 0) return NODE_FLAG.noSlash
-  return isOpen(memory, path, parentLength, before) ? 0 : NODE_FLAG.parentNotOpen
+  return isPreviousOrAncestor(memory, pathAt, parentLength, previousNodeAt) ? 0 : NODE_FLAG.parentNotOpen
 }
 
-/** Whether the path is that of the znode at `before`, or of one of its ancestors. */
-function isOpen({ bytes, view }: PlainMemory, path: number, length: number, before: number): boolean {
-  if (before === 0) return false
-  const beforeLength = view.getUint32(before)
-  const beforePath = before + INT_BYTES
-  if (beforeLength < length) return false
-  for (let i = 0; i < length; i++) if (bytes[path + i] !== bytes[beforePath + i]) return false
-  return beforeLength === length || bytes[beforePath + length] === SLASH
+/** Whether the path is that of the znode at `previousNodeAt`, or of one of its ancestors. */
+function isPreviousOrAncestor(
+  { bytes, view }: PlainMemory,
+  pathAt: number,
+  length: number,
+  previousNodeAt: number,
+): boolean {
+  if (previousNodeAt === 0) return false
+  const previousLength = view.getUint32(previousNodeAt)
+  const previousPathAt = previousNodeAt + INT_BYTES
+  if (previousLength < length) return false
+  for (let i = 0; i < length; i++) if (bytes[pathAt + i] !== bytes[previousPathAt + i]) return false
+  return previousLength === length || bytes[previousPathAt + length] === SLASH
 }
 
 /** Replaces each non-ASCII character with a question mark, as a JVM in the C locale does. */
 function asciiPath(path: Uint8Array): Uint8Array {
+  // Dropping the continuation bytes of UTF-8 (10xxxxxx) leaves one byte per character.
   const leadBytes = path.filter((byte) => (byte & 0xc0) !== 0x80)
   return leadBytes.map((byte) => (byte < 0x80 ? byte : QUESTION_MARK))
 }
 
-const CONFIG = Buffer.from('/zookeeper/config')
+const CONFIG_PATH = Buffer.from('/zookeeper/config')
 
 /** Each server rewrites /zookeeper/config at startup, with the current time. */
 function isConfig(bytes: Uint8Array, from: number, to: number): boolean {
-  return to - from === CONFIG.length && CONFIG.equals(bytes.subarray(from, to))
+  return to - from === CONFIG_PATH.length && CONFIG_PATH.equals(bytes.subarray(from, to))
 }
 
 function highest(initial: bigint | null, ...values: readonly bigint[]): bigint | null {

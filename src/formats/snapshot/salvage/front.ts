@@ -31,9 +31,9 @@ export interface Front {
 }
 
 /** The maximum size of the sections before the znodes. */
-const MAX_FRONT = 64 << 20
+const MAX_FRONT_BYTES = 64 << 20
 /** Limits the value of a candidate root and the next path, so that a false match cannot exhaust memory. */
-const MAX_ROOT = 4 << 20
+const MAX_ROOT_BYTES = 4 << 20
 /** The initial read size for an ACL. */
 const INITIAL_ACL_BYTES = 1 << 12
 /** The chunk size of the search for the root. */
@@ -41,7 +41,10 @@ const SEARCH_BYTES = 1 << 20
 const MAX_ACL_REF = 1n << 40n
 const MAX_SCHEME_BYTES = 255
 const MAX_ENTRIES_PER_ACL = 1000
-const MAX_TEXT = 1 << 16
+const MAX_ID_BYTES = 1 << 16
+/** A read that is too short for an ACL is repeated with this factor more bytes, until it exceeds the limit. */
+const ACL_READ_GROWTH = 8
+const ACL_RETRY_LIMIT_BYTES = 4 << 20
 const SESSIONS_AT = SNAPSHOT_HEADER_BYTES + INT_BYTES
 /** The root's value follows the lengths of its path and its data. */
 const ROOT_DATA_AT = 2 * INT_BYTES
@@ -51,6 +54,9 @@ const ROOT_ACL_LOW_AT = ROOT_DATA_AT + INT_BYTES
 const MIN_ROOT_BYTES = ROOT_DATA_AT + AFTER_DATA_BYTES
 
 type Lists = Front['lists']
+type PartStates = Pick<Front, 'sessions' | 'acls'>
+
+const INTACT: PartStates = { sessions: 'whole', acls: 'whole' }
 
 /** Leaves the input at the presumed start of the znodes. `trusted` means that every byte is verified. */
 export async function readFront(input: SnapshotInput, maxLength: number, trusted: boolean): Promise<Front> {
@@ -58,12 +64,16 @@ export async function readFront(input: SnapshotInput, maxLength: number, trusted
   const header = await front.header()
   const storedParts = await front.readAsStored()
   const leadsToRoot = storedParts !== undefined && (trusted || (await front.isRoot(storedParts.end)))
-  if (leadsToRoot) return front.done(header, storedParts, 'whole', 'whole')
+  if (leadsToRoot) return front.finish(header, storedParts, INTACT)
   const root = await front.findRoot()
   if (root === undefined) {
     // The root may be the only damaged part.
-    if (storedParts !== undefined) return front.done(header, await front.beforeNode(storedParts), 'whole', 'whole')
-    return front.done(header, { sessions: 0, lists: [], end: SNAPSHOT_HEADER_BYTES }, 'lost', 'lost')
+    if (storedParts !== undefined) return front.finish(header, await front.alignWithFirstNode(storedParts), INTACT)
+    return front.finish(
+      header,
+      { sessions: 0, lists: [], end: SNAPSHOT_HEADER_BYTES },
+      { sessions: 'lost', acls: 'lost' },
+    )
   }
   return front.recoverBeforeRoot(root, header)
 }
@@ -76,7 +86,7 @@ interface Parts {
   readonly end: number
 }
 
-/** Uses file offsets. The input does not advance until `done`. */
+/** Uses file offsets. The input does not advance until `finish`. */
 class FrontReader {
   private readonly input: SnapshotInput
   private readonly maxLength: number
@@ -101,7 +111,7 @@ class FrontReader {
     const lists: (readonly [bigint, AclList])[] = []
     let end = at + INT_BYTES
     for (let i = 0; i < count; i++) {
-      const entry = await this.entryAt(end)
+      const entry = await this.aclEntryAt(end)
       if (entry === undefined) return undefined
       lists.push([entry.ref, entry.list])
       end = entry.end
@@ -110,7 +120,7 @@ class FrontReader {
   }
 
   /** Zeros that were read as the end of the ACLs may be the start of the first remaining znode. */
-  async beforeNode(parts: Parts): Promise<Parts> {
+  async alignWithFirstNode(parts: Parts): Promise<Parts> {
     for (let end = parts.end; end > parts.end - INT_BYTES; end--) {
       const length = await this.intAt(end)
       if (length === undefined || length < 2 || length > this.maxLength) continue
@@ -132,8 +142,8 @@ class FrontReader {
     const length = next?.view.getInt32(next.at)
     if (length === undefined || length < 1 || length > maxLength) return false
     if (length === 1) {
-      const end = await this.peek(rootEnd + INT_BYTES, 1)
-      return end?.bytes[end.at] === SLASH
+      const endMarker = await this.peek(rootEnd + INT_BYTES, 1)
+      return endMarker?.bytes[endMarker.at] === SLASH
     }
     const path = await this.pathAt(rootEnd, length)
     return path !== undefined && path.lastIndexOf(SLASH) === 0
@@ -154,11 +164,11 @@ class FrontReader {
 
   /** Finds the first root after the header. */
   async findRoot(): Promise<number | undefined> {
-    for (let from = SESSIONS_AT; from < MAX_FRONT; from += SEARCH_BYTES) {
+    for (let from = SESSIONS_AT; from < MAX_FRONT_BYTES; from += SEARCH_BYTES) {
       const piece = await this.input.peekUpTo(from - this.input.offset, SEARCH_BYTES + MIN_ROOT_BYTES)
-      for (const at of this.maybeRoots(piece)) {
+      for (const at of this.rootCandidates(piece)) {
         const offset = from + at - piece.at
-        if (await this.isRoot(offset, MAX_ROOT)) return offset
+        if (await this.isRoot(offset, MAX_ROOT_BYTES)) return offset
       }
       if (piece.count < SEARCH_BYTES + MIN_ROOT_BYTES) return undefined
     }
@@ -166,8 +176,8 @@ class FrontReader {
   }
 
   /** Lists the positions in a chunk that pass a quick check for a root. */
-  private maybeRoots({ view, at: from, count }: PeekedBytes): readonly number[] {
-    const found: number[] = []
+  private rootCandidates({ view, at: from, count }: PeekedBytes): readonly number[] {
+    const candidates: number[] = []
     const last = from + Math.min(SEARCH_BYTES - 1, count - MIN_ROOT_BYTES)
     for (let at = from; at <= last; at++) {
       if (view.getUint8(at + 3) !== 0) {
@@ -178,32 +188,41 @@ class FrontReader {
       if (view.getUint32(at) !== 0) continue
       const isZeroFilled = view.getUint32(at + INT_BYTES) === 0 && view.getUint32(at + ROOT_ACL_LOW_AT) === 0
       if (isZeroFilled) continue
-      const end = nodeEnd(view, at, 0, MAX_ROOT)
+      const end = nodeEnd(view, at, 0, MAX_ROOT_BYTES)
       if (end === undefined) continue
       const stat = end - AFTER_DATA_BYTES
-      if (end > from + count || (this.isRootStat(view, stat) && !hasUnwrittenValue(view, at, stat))) found.push(at)
+      // A candidate that extends beyond the chunk is left to the full check.
+      const isCutOff = end > from + count
+      if (isCutOff || (this.isRootStat(view, stat) && !hasUnwrittenValue(view, at, stat))) candidates.push(at)
     }
-    return found
+    return candidates
   }
 
   /** Recovers the sections that precede the root, which starts at `end`. */
   async recoverBeforeRoot(end: number, header: Front['header']): Promise<Front> {
     await this.bufferUpTo(end)
     const storedCount = await this.intAt(SNAPSHOT_HEADER_BYTES)
+    // With an implausible count, the sessions are taken to reach the root, which fails both tests of `sessionsEnd`.
     const sessionsEnd =
       storedCount !== undefined && isPlausibleCount(storedCount) ? SESSIONS_AT + storedCount * SESSION_BYTES : end
     if (sessionsEnd <= end - INT_BYTES) {
-      const lists = await this.chain(sessionsEnd + INT_BYTES, end)
-      if (lists !== undefined) return this.done(header, { sessions: storedCount!, lists, end }, 'whole', 'mended')
+      const lists = await this.consecutiveAcls(sessionsEnd + INT_BYTES, end)
+      if (lists !== undefined) {
+        return this.finish(header, { sessions: storedCount!, lists, end }, { sessions: 'whole', acls: 'mended' })
+      }
     }
 
     const recounted = await this.recountSessions(end)
-    if (recounted !== undefined) return this.done(header, recounted, 'mended', 'whole')
+    if (recounted !== undefined) return this.finish(header, recounted, { sessions: 'mended', acls: 'whole' })
 
     const { lists, first } = await this.readableAcls(end)
-    const sessions = sessionsEnd <= (first ?? end) - INT_BYTES ? storedCount! : 0
-    const state = sessions === storedCount ? 'whole' : 'lost'
-    return this.done(header, { sessions, lists: [...lists], end }, state, lists.size === 0 ? 'lost' : 'partial')
+    const aclCountAt = (first ?? end) - INT_BYTES
+    const sessions = sessionsEnd <= aclCountAt ? storedCount! : 0
+    const states: PartStates = {
+      sessions: sessions === storedCount ? 'whole' : 'lost',
+      acls: lists.size === 0 ? 'lost' : 'partial',
+    }
+    return this.finish(header, { sessions, lists: [...lists], end }, states)
   }
 
   /** Finds the number of sessions after which a complete ACL table ends at `end`. */
@@ -211,7 +230,7 @@ class FrontReader {
     for (let at = SESSIONS_AT, sessions = 0; at <= end - INT_BYTES; at += SESSION_BYTES, sessions++) {
       const count = (await this.intAt(at))!
       if (!isPlausibleCount(count)) continue
-      const lists = await this.chain(at + INT_BYTES, end)
+      const lists = await this.consecutiveAcls(at + INT_BYTES, end)
       if (lists?.length === count) return { sessions, lists, end }
     }
     return undefined
@@ -222,7 +241,7 @@ class FrontReader {
     const lists = new Map<bigint, AclList>()
     let first: number | undefined
     for (let at = SESSIONS_AT; at < end; ) {
-      const entry = await this.entryAt(at, end)
+      const entry = await this.aclEntryAt(at, end)
       if (entry === undefined || !entry.list.every(({ perms }) => perms > 0 && perms <= PERM.all)) {
         at++
       } else {
@@ -235,24 +254,19 @@ class FrontReader {
   }
 
   /** Moves the input to the start of the znodes. */
-  async done(
-    header: Front['header'],
-    { sessions, lists, end }: Parts,
-    sessionsState: PartState,
-    acls: PartState,
-  ): Promise<Front> {
+  async finish(header: Front['header'], { sessions, lists, end }: Parts, states: PartStates): Promise<Front> {
     await this.bufferUpTo(end)
-    const from = this.index(SESSIONS_AT)
+    const from = this.memoryIndex(SESSIONS_AT)
     const sessionBytes = this.input.kernel.bytes().slice(from, from + sessions * SESSION_BYTES)
-    this.input.at = Math.min(this.index(end), this.input.fill)
-    return { header, sessions: sessionsState, sessionBytes, acls, lists }
+    this.input.at = Math.min(this.memoryIndex(end), this.input.fill)
+    return { header, sessions: states.sessions, sessionBytes, acls: states.acls, lists }
   }
 
   /** Reads consecutive ACLs, which must end exactly at `end`. */
-  private async chain(from: number, end: number): Promise<Lists | undefined> {
+  private async consecutiveAcls(from: number, end: number): Promise<Lists | undefined> {
     const lists: (readonly [bigint, AclList])[] = []
     for (let at = from; at !== end; ) {
-      const entry = await this.entryAt(at, end)
+      const entry = await this.aclEntryAt(at, end)
       if (entry === undefined) return undefined
       lists.push([entry.ref, entry.list])
       at = entry.end
@@ -260,29 +274,29 @@ class FrontReader {
     return lists
   }
 
-  private async entryAt(
+  private async aclEntryAt(
     offset: number,
     end?: number,
   ): Promise<{ ref: bigint; list: NonNullable<AclList>; end: number } | undefined> {
-    for (let count = INITIAL_ACL_BYTES; offset - this.input.offset < MAX_FRONT; count *= 8) {
-      const wanted = Math.min(count, (end ?? Number.POSITIVE_INFINITY) - offset)
-      const { bytes, at, count: available } = await this.input.peekUpTo(offset - this.input.offset, wanted)
+    for (let count = INITIAL_ACL_BYTES; offset - this.input.offset < MAX_FRONT_BYTES; count *= ACL_READ_GROWTH) {
+      const wantedBytes = Math.min(count, (end ?? Number.POSITIVE_INFINITY) - offset)
+      const { bytes, at, count: available } = await this.input.peekUpTo(offset - this.input.offset, wantedBytes)
       const reader = juteReader(bytes, at, at + Math.max(0, available))
       try {
         const entry = readPlausibleAcl(reader)
-        return entry && { ...entry, end: offset + reader.at - at }
+        return entry === undefined ? undefined : { ...entry, end: offset + reader.at - at }
       } catch (error) {
         if (!(error instanceof FormatError)) throw error
         // Retry with more bytes only if the input has more and the size is still plausible.
-        if (error.problem !== 'short' || available < count || count > 64 * MAX_TEXT) return undefined
+        if (error.problem !== 'short' || available < count || count > ACL_RETRY_LIMIT_BYTES) return undefined
       }
     }
     return undefined
   }
 
   private async intAt(offset: number): Promise<number | undefined> {
-    const found = await this.peek(offset, INT_BYTES)
-    return found?.view.getInt32(found.at)
+    const field = await this.peek(offset, INT_BYTES)
+    return field?.view.getInt32(field.at)
   }
 
   private peek(offset: number, count: number): Promise<PeekedBytes | undefined> {
@@ -291,10 +305,10 @@ class FrontReader {
 
   private bufferUpTo(offset: number): Promise<boolean> {
     const bytes = offset - this.input.offset
-    return bytes > MAX_FRONT ? Promise.resolve(false) : this.input.need(bytes)
+    return bytes > MAX_FRONT_BYTES ? Promise.resolve(false) : this.input.need(bytes)
   }
 
-  private index(offset: number): number {
+  private memoryIndex(offset: number): number {
     return offset - this.input.offset + this.input.at
   }
 }
@@ -316,13 +330,13 @@ function readPlausibleAcl(reader: JuteReader): { ref: bigint; list: NonNullable<
   const ref = reader.long()
   if (ref < 1n || ref > MAX_ACL_REF) return undefined
   const list = readAcls(reader)
-  if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausible)) return undefined
+  if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausibleIdentity)) return undefined
   return { ref, list: copyAcls(list) }
 }
 
 /** A scheme is a short word in printable ASCII. */
-function isPlausible({ scheme, id }: NonNullable<AclList>[number]): boolean {
+function isPlausibleIdentity({ scheme, id }: NonNullable<AclList>[number]): boolean {
   if (scheme === null || scheme.length === 0) return false
-  if (id === null || id.length > MAX_TEXT) return false
+  if (id === null || id.length > MAX_ID_BYTES) return false
   return scheme.length <= MAX_SCHEME_BYTES && scheme.every((byte) => byte > 0x20 && byte < 0x7f)
 }

@@ -32,10 +32,10 @@ export class NodeSearch {
   async findNext(frameBytes: number | undefined): Promise<MatchKind | undefined> {
     const { input } = this
     if (frameBytes !== undefined) {
-      const found = await this.foundAt(frameBytes)
-      if (found !== undefined) {
+      const match = await this.foundAt(frameBytes)
+      if (match !== undefined) {
         await input.skip(frameBytes)
-        return found
+        return match
       }
     }
     // A znode starts four bytes before the leading slash of its path.
@@ -51,8 +51,8 @@ export class NodeSearch {
         return undefined
       }
       input.at = slash - INT_BYTES
-      const found = await this.foundAt(0)
-      if (found !== undefined) return found
+      const match = await this.foundAt(0)
+      if (match !== undefined) return match
       input.at++
     }
   }
@@ -75,12 +75,14 @@ export class NodeSearch {
   async isEnd(skip: number, expected: boolean): Promise<boolean> {
     const { input, options } = this
     if (expected && options.trusted) return true
-    const more = (await input.peek(skip, END_PATH_BYTES + TRAILER_BYTES + 1)) !== undefined
-    if (!more && expected) return true
+    // If no more than a trailer follows, an expected end marker is accepted even if the checksum is damaged.
+    const exceedsTrailer = (await input.peek(skip, END_PATH_BYTES + TRAILER_BYTES + 1)) !== undefined
+    if (!exceedsTrailer && expected) return true
     const peeked = await input.peek(skip, END_PATH_BYTES + SNAPSHOT_CHECKSUM_BYTES)
     if (peeked === undefined) return false
     const isSlash = (position: number) =>
       peeked.view.getUint32(position) === 1 && peeked.view.getUint8(position + INT_BYTES) === SLASH
+    // The end marker is followed by a checksum and a second "/".
     return isSlash(peeked.at) && isSlash(peeked.at + END_PATH_BYTES + LONG_BYTES)
   }
 

@@ -14,7 +14,7 @@
 
 import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
 import { textOf } from '../../txnlog/filter.ts'
-import type { SnapshotInput } from '../input.ts'
+import { NO_PREVIOUS_NODE, type SnapshotInput } from '../input.ts'
 import { NODE_FLAG, NODE_STOP, type NodeStop, ROW, ROW_WORDS, type SnapshotKernel } from '../kernel/kernel.ts'
 import { AFTER_DATA_BYTES, END_PATH_BYTES, SLASH } from '../node.ts'
 import { frameBytes, isPlausibleNode, plausiblePath, plausibleStat, UNCHECKED_BYTES } from '../plausible.ts'
@@ -45,10 +45,10 @@ export interface NodeSurveyOptions extends NodeSearchOptions {
   readonly lastZxid: bigint | null
 }
 
-const MAX_NAMES = 1000
+const MAX_LOST_PARENTS = 1000
 /** Pseudo-rows for znodes of earlier batches. */
-const ATTACHED = -1
-const BEFORE = -2
+const ATTACHED_ROW = -1
+const PRIOR_ATTACHED_ROW = -2
 
 /** `frame-large` allows the next znode to exceed UNCHECKED_BYTES. */
 type NextStep = 'frame' | 'frame-large' | 'end-of-znodes' | 'end-of-input'
@@ -65,14 +65,14 @@ export class NodeSurvey {
   private readonly search: NodeSearch
   private readonly siblings = new Siblings()
   /** The path of the last attached znode. The root counts as attached even if it is lost. */
-  private attached: Uint8Array = new Uint8Array()
+  private attachedPath: Uint8Array = new Uint8Array()
   /** The path of the attached znode before that, in which parents can be found if the last path is damaged. */
-  private before: Uint8Array = new Uint8Array()
+  private priorAttachedPath: Uint8Array = new Uint8Array()
   /** The path of the last intact znode, if its parent is lost. */
-  private orphan: Uint8Array | null = null
-  private begun = false
+  private orphanPath: Uint8Array | null = null
+  private hasAcceptedNode = false
   /** The kind of the directly preceding znode, or `none` after a gap. */
-  private previous: NodeRun['kind'] | 'none' = 'none'
+  private previousKind: NodeRun['kind'] | 'none' = 'none'
   private breaksSeen = 0
 
   constructor(kernel: SnapshotKernel, input: SnapshotInput, options: NodeSurveyOptions) {
@@ -94,10 +94,10 @@ export class NodeSurvey {
       const stop = kernel.stopKind()
       const to = kernel.stopAt()
 
-      const accepted = this.takeRows(count)
-      if (accepted < count) {
-        const { at, end } = this.rangeOf(accepted)
-        input.walked(at, accepted)
+      const acceptedRows = this.takeRows(count)
+      if (acceptedRows < count) {
+        const { at, end } = this.rangeOf(acceptedRows)
+        input.walked(at, acceptedRows)
         next = await this.skipDamage(end - at)
       } else {
         input.walked(to, count)
@@ -135,8 +135,8 @@ export class NodeSurvey {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     const base = input.offset - input.at
     /** The rows of the last two attached znodes. */
-    let attachedRow: number = ATTACHED
-    let beforeRow: number = BEFORE
+    let attachedRow: number = ATTACHED_ROW
+    let priorAttachedRow: number = PRIOR_ATTACHED_ROW
     let row = 0
     for (; row < count; row++) {
       const word = row * ROW_WORDS
@@ -150,107 +150,117 @@ export class NodeSurvey {
         if (this.search.spansBreak(at + base, end + base)) break
       }
       const isRoot = dataAt === at + INT_BYTES
-      if (isRoot ? this.begun : (flags & NODE_FLAG.noSlash) !== 0) break
+      const isSecondRoot = isRoot ? this.hasAcceptedNode : (flags & NODE_FLAG.noSlash) !== 0
+      if (isSecondRoot) break
       if (!options.trusted) {
         if (!plausibleStat(view, aclAt, options)) break
         if (!isRoot && !plausiblePath(bytes, at + INT_BYTES, dataAt)) break
       }
-      let kind: NodeRun['kind'] = 'tree'
-      const follows = this.previous === 'tree' && (flags & NODE_FLAG.parentNotOpen) === 0
-      if (!isRoot && !follows) {
-        const path = bytes.subarray(at + INT_BYTES, dataAt)
-        const length = parentLength(path)
-        const attached = this.pathOf(attachedRow)
-        if (!isAncestorOrSelf(path, length, attached) && !isAncestorOrSelf(path, length, this.pathOf(beforeRow))) {
-          kind = 'orphans'
-          this.noteParents(path, attached)
-        }
-      }
+
+      const followsParent = this.previousKind === 'tree' && (flags & NODE_FLAG.parentNotOpen) === 0
+      const kind = isRoot || followsParent ? 'tree' : this.placeNode(row, attachedRow, priorAttachedRow)
       if (kind === 'tree') {
-        if (this.siblings.addRows(table, row, row + 1) === row) break
-        beforeRow = attachedRow
+        const isDuplicate = this.siblings.addRows(table, row, row + 1) === row
+        if (isDuplicate) break
+        priorAttachedRow = attachedRow
         attachedRow = row
-        this.orphan = null
+        this.orphanPath = null
       } else {
-        this.orphan = bytes.slice(at + INT_BYTES, dataAt)
+        this.orphanPath = bytes.slice(at + INT_BYTES, dataAt)
       }
       if (isRoot) this.hasRoot = true
-      this.begun = true
-      this.take(kind, at + base, end + base)
+      this.hasAcceptedNode = true
+      this.addToRun(kind, at + base, end + base)
     }
     // The paths are copied because the next read moves the buffer.
-    const before = this.pathOf(beforeRow).slice()
-    this.attached = this.pathOf(attachedRow).slice()
-    this.before = before
+    const priorAttachedPath = this.pathOf(priorAttachedRow).slice()
+    this.attachedPath = this.pathOf(attachedRow).slice()
+    this.priorAttachedPath = priorAttachedPath
     return row
   }
 
-  private take(kind: NodeRun['kind'], from: number, to: number): void {
+  /** Looks for a znode's parent along the last two attached paths. If it is in neither, records the lost ancestors. */
+  private placeNode(row: number, attachedRow: number, priorAttachedRow: number): NodeRun['kind'] {
+    const path = this.pathOf(row)
+    const length = parentLength(path)
+    const attachedPath = this.pathOf(attachedRow)
+    if (isAncestorOrSelf(path, length, attachedPath)) return 'tree'
+    if (isAncestorOrSelf(path, length, this.pathOf(priorAttachedRow))) return 'tree'
+    this.noteParents(path, attachedPath)
+    return 'orphans'
+  }
+
+  private addToRun(kind: NodeRun['kind'], from: number, to: number): void {
     const run = this.runs.at(-1)
-    if (run?.kind === kind && run.to === from && this.previous !== 'none') {
+    if (run?.kind === kind && run.to === from && this.previousKind !== 'none') {
       run.to = to
       run.nodes++
     } else {
       this.runs.push({ kind, from, to, nodes: 1 })
     }
-    this.previous = kind
+    this.previousKind = kind
   }
 
   /** Records the missing ancestors of an orphan. */
-  private noteParents(path: Uint8Array, attached: Uint8Array): void {
-    const { orphan } = this
+  private noteParents(path: Uint8Array, attachedPath: Uint8Array): void {
+    const { orphanPath } = this
     for (let length = parentLength(path); length > 0; length = parentLength(path.subarray(0, length))) {
-      if (isAncestorOrSelf(path, length, attached) || (orphan !== null && isAncestorOrSelf(path, length, orphan))) {
-        return
-      }
-      if (this.lostParents.size < MAX_NAMES) this.lostParents.add(textOf(path.subarray(0, length)))
+      if (isAncestorOrSelf(path, length, attachedPath)) return
+      // The ancestors of the previous orphan have already been recorded.
+      if (orphanPath !== null && isAncestorOrSelf(path, length, orphanPath)) return
+      if (this.lostParents.size < MAX_LOST_PARENTS) this.lostParents.add(textOf(path.subarray(0, length)))
     }
   }
 
   private pathOf(row: number): Uint8Array {
-    if (row < 0) return row === ATTACHED ? this.attached : this.before
+    if (row === ATTACHED_ROW) return this.attachedPath
+    if (row === PRIOR_ATTACHED_ROW) return this.priorAttachedPath
     const table = this.kernel.table()
-    return this.kernel.bytes().subarray(table[row * ROW_WORDS]! + INT_BYTES, table[row * ROW_WORDS + ROW.dataAt]!)
+    return this.kernel
+      .bytes()
+      .subarray(table[row * ROW_WORDS + ROW.at]! + INT_BYTES, table[row * ROW_WORDS + ROW.dataAt]!)
   }
 
   /** The last intact node. */
   private lastPath(): string | null {
-    return this.begun ? textOf(this.orphan ?? this.attached) || '/' : null
+    return this.hasAcceptedNode ? pathText(this.orphanPath ?? this.attachedPath) : null
   }
 
   private rangeOf(row: number): { readonly at: number; readonly end: number } {
     const table = this.kernel.table()
-    return { at: table[row * ROW_WORDS]!, end: table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES }
+    return { at: table[row * ROW_WORDS + ROW.at]!, end: table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES }
   }
 
   /** Skips to the next intact znode or the end of the znodes. */
-  private async skipDamage(frameBytes: number | undefined): Promise<NextStep> {
+  private async skipDamage(declaredBytes: number | undefined): Promise<NextStep> {
     const { input } = this
-    const overlap = await this.overlapping()
+    const overlap = await this.findOverlap()
     const keepsLast = overlap === undefined || this.isLastIntact()
-    const discarded = keepsLast ? undefined : this.discardLast()
+    const discardedNode = keepsLast ? undefined : this.discardLast()
     if (overlap !== undefined) input.at -= overlap.bytes
-    const from = discarded?.from ?? input.offset
-    const after = this.lastPath()
-    const claimedPath = discarded?.path ?? (overlap === undefined ? await this.search.claimedPath() : null)
-    input.before = 0
-    const found = overlap?.found ?? (await this.search.findNext(frameBytes))
-    const before = found === 'node' ? await this.search.claimedPath() : null
-    this.lost.push({ from, to: input.offset, after, before, claimedPath })
+    const from = discardedNode?.from ?? input.offset
+    const previousPath = this.lastPath()
+    let claimedPath = discardedNode?.path ?? null
+    if (overlap === undefined) claimedPath = await this.search.claimedPath()
+
+    input.before = NO_PREVIOUS_NODE
+    const match = overlap?.match ?? (await this.search.findNext(declaredBytes))
+    const nextPath = match === 'node' ? await this.search.claimedPath() : null
+    this.lost.push({ from, to: input.offset, after: previousPath, before: nextPath, claimedPath })
     while (this.breaksSeen < this.options.breaks.length && this.options.breaks[this.breaksSeen]! <= input.offset) {
       this.breaksSeen++
     }
-    this.previous = 'none'
-    return found === undefined ? 'end-of-input' : 'frame'
+    this.previousKind = 'none'
+    return match === undefined ? 'end-of-input' : 'frame'
   }
 
   /** Detects bytes removed from the end of a znode, whose stat then overlaps the start of the next one. */
-  private async overlapping(): Promise<{ readonly found: MatchKind; readonly bytes: number } | undefined> {
+  private async findOverlap(): Promise<{ readonly match: MatchKind; readonly bytes: number } | undefined> {
     const { input, options } = this
-    if (this.previous === 'none' || input.before === 0 || options.trusted) return undefined
+    if (this.previousKind === 'none' || input.before === NO_PREVIOUS_NODE || options.trusted) return undefined
     for (let bytes = Math.min(AFTER_DATA_BYTES, input.at - input.before) - 1; bytes > 0; bytes--) {
-      const found = await this.search.foundAt(-bytes)
-      if (found !== undefined) return { found, bytes }
+      const match = await this.search.foundAt(-bytes)
+      if (match !== undefined) return { match, bytes }
     }
     return undefined
   }
@@ -270,12 +280,12 @@ export class NodeSurvey {
     run.to -= bytes
     run.nodes--
     if (run.nodes === 0) runs.pop()
-    const path = this.orphan ?? this.attached
+    const path = this.orphanPath ?? this.attachedPath
     const parent = path.slice(0, parentLength(path))
     if (path.length === 0) this.hasRoot = false
-    if (this.orphan === null) this.attached = parent
-    else this.orphan = parent
-    return { from: input.offset - bytes, path: textOf(path) || '/' }
+    if (this.orphanPath === null) this.attachedPath = parent
+    else this.orphanPath = parent
+    return { from: input.offset - bytes, path: pathText(path) }
   }
 
   /** Records each point of missing compressed data between two znodes as a lost range. */
@@ -283,11 +293,16 @@ export class NodeSurvey {
     const { breaks } = this.options
     for (; this.breaksSeen < breaks.length && breaks[this.breaksSeen]! <= offset; this.breaksSeen++) {
       const at = breaks[this.breaksSeen]!
-      const after = row > 0 ? textOf(this.pathOf(row - 1)) || '/' : this.lastPath()
-      this.lost.push({ from: at, to: at, after, before: null, claimedPath: null })
-      this.previous = 'none'
+      const previousPath = row > 0 ? pathText(this.pathOf(row - 1)) : this.lastPath()
+      this.lost.push({ from: at, to: at, after: previousPath, before: null, claimedPath: null })
+      this.previousKind = 'none'
     }
   }
+}
+
+/** A snapshot stores the root's path as empty. */
+function pathText(path: Uint8Array): string {
+  return path.length === 0 ? '/' : textOf(path)
 }
 
 function parentLength(path: Uint8Array): number {
