@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { CHUNK_BYTES, type Kernel } from '../../formats/kernel/kernel.ts'
+import { decompressionFinding, endFindings } from '../../formats/txnlog/end-findings.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import {
   type LogEnd,
@@ -11,14 +12,7 @@ import {
   scanLog,
   zxidAt,
 } from '../../formats/txnlog/scan.ts'
-import {
-  decompressionFinding,
-  endFindings,
-  isCleanTail,
-  mayBeWriteInProgress,
-  type Tail,
-  tailOf,
-} from '../../formats/txnlog/tail.ts'
+import { isCleanTail, mayBeWriteInProgress, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
 import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
 import { isOpenElsewhere, isRecentlyModified } from '../../io/open-files.ts'

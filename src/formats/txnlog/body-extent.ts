@@ -29,8 +29,11 @@ export function bodyEnd(view: DataView, type: number, at: number, end: number): 
     case OP.create:
     case OP.create2:
     case OP.createContainer:
-    case OP.createTTL:
-      return afterFixed(afterAcl(view, afterSized(view, pathEnd, end), end), end, bytesAfterAcl(type))
+    case OP.createTTL: {
+      const dataEnd = afterSized(view, pathEnd, end)
+      const aclEnd = afterAcl(view, dataEnd, end)
+      return afterFixed(aclEnd, end, bytesAfterAcl(type))
+    }
     default:
       return UNUSUAL
   }
@@ -48,17 +51,21 @@ export function multiEnd(view: DataView, start: number, end: number): number {
   if (count <= 0) return UNUSUAL
   let at = start + INT_BYTES
   for (let i = 0; i < count; i++) {
-    const opEnd = afterSized(view, at + INT_BYTES, end)
-    if (opEnd === UNUSUAL || bodyEnd(view, view.getInt32(at), at + 2 * INT_BYTES, opEnd) !== opEnd) return UNUSUAL
+    // An operation is its type, followed by a buffer with its body.
+    const bufferAt = at + INT_BYTES
+    const opEnd = afterSized(view, bufferAt, end)
+    if (opEnd === UNUSUAL || bodyEnd(view, view.getInt32(at), bufferAt + INT_BYTES, opEnd) !== opEnd) return UNUSUAL
     at = opEnd
   }
   return at
 }
 
+/** The position after a field of fixed size. Like the functions below, it passes UNUSUAL on, so that calls can nest. */
 function afterFixed(at: number, end: number, bytes: number): number {
   return at === UNUSUAL || end - at < bytes ? UNUSUAL : at + bytes
 }
 
+/** The position after a string or buffer, which starts with its length, or with -1 for null. */
 export function afterSized(view: DataView, at: number, end: number): number {
   if (at === UNUSUAL || end - at < INT_BYTES) return UNUSUAL
   const length = view.getInt32(at)
@@ -69,7 +76,9 @@ export function afterAcl(view: DataView, start: number, end: number): number {
   if (start === UNUSUAL || end - start < INT_BYTES) return UNUSUAL
   let at = start + INT_BYTES
   for (let left = view.getInt32(start); left > 0 && at !== UNUSUAL; left--) {
-    at = afterSized(view, afterSized(view, at + INT_BYTES, end), end)
+    // An entry has permissions, a scheme and an id.
+    const schemeEnd = afterSized(view, at + INT_BYTES, end)
+    at = afterSized(view, schemeEnd, end)
   }
   return at
 }

@@ -28,10 +28,7 @@ export const DAMAGE: Readonly<Record<number, (rest: Rest) => Damage>> = {
   }),
   [STOP.zeroLength]: zeroLength,
   [STOP.badLength]: badLength,
-  [STOP.badEndMark]: (rest) => ({
-    code: 'log.end-mark',
-    message: `the end-of-record byte is 0x${(rest.endMark ?? 0).toString(16).padStart(2, '0')} instead of 0x42: a server silently drops this record and the rest of the file (Last transaction was partial)`,
-  }),
+  [STOP.badEndMark]: badEndMark,
   [STOP.badChecksum]: () => BAD_CHECKSUM,
   [STOP.shortBody]: () => ({
     code: 'log.undecodable',
@@ -65,6 +62,14 @@ function zeroLength({ hidden, stale }: Rest): Damage {
   }
 }
 
+function badEndMark({ endMark }: Rest): Damage {
+  const hexByte = (endMark ?? 0).toString(16).padStart(2, '0')
+  return {
+    code: 'log.end-mark',
+    message: `the end-of-record byte is 0x${hexByte} instead of 0x42: a server silently drops this record and the rest of the file (Last transaction was partial)`,
+  }
+}
+
 function badLength(rest: Rest): Damage {
   if (rest.oversized) {
     return {
@@ -85,7 +90,7 @@ const SALVAGE = 'Run zkops log salvage to write a log that servers can read. No 
 export const FRAMING_DAMAGE: Readonly<Record<FramingFault, (rest: Rest, stop: StopKind) => Damage>> = {
   length: ({ head, proof }, stop) => ({
     code: 'log.length',
-    message: `the record's length field is wrong (${head?.length}, the checksum matches at length ${proof?.length}): a server ${FATAL_STOPS.has(stop) ? 'refuses to start' : 'silently drops this record and the rest of the file'}`,
+    message: `the record's length field is wrong (${head?.length}, the checksum matches at length ${proof?.length}): a server ${serverReaction(stop)}`,
     remedy: SALVAGE,
   }),
   'end-mark': (rest, stop) => ({ ...DAMAGE[stop]!(rest), remedy: `The record checksum matches. ${SALVAGE}` }),
@@ -97,3 +102,7 @@ export const FRAMING_DAMAGE: Readonly<Record<FramingFault, (rest: Rest, stop: St
 
 /** The stop kinds that prevent a server from starting. */
 const FATAL_STOPS: ReadonlySet<StopKind> = new Set([STOP.badLength, STOP.badChecksum])
+
+function serverReaction(stop: StopKind): string {
+  return FATAL_STOPS.has(stop) ? 'refuses to start' : 'silently drops this record and the rest of the file'
+}

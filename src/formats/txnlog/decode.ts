@@ -42,8 +42,10 @@ export function decodeTxn(input: Uint8Array, from = 0, to = input.length): Txn {
 
 /** Decodes a record of a batch. */
 export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
-  const payload = table[2 * row]! + RECORD_HEAD_BYTES
-  return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
+  // The table has two words per record.
+  const payloadAt = table[2 * row]! + RECORD_HEAD_BYTES
+  const payloadBytes = table[2 * row + 1]!
+  return decodeTxn(bytes, payloadAt, payloadAt + payloadBytes)
 }
 
 export function readTxnHeader(input: JuteReader): TxnHeader {
@@ -92,7 +94,7 @@ function readCreate(type: number, input: JuteReader): TxnBody {
 }
 
 function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: number): TxnBody {
-  if (type === OP.closeSession) return closeSession(input, reader, to)
+  if (type === OP.closeSession) return readCloseSession(input, reader, to)
   // A check is valid only inside a multi. The server rejects it as a top-level record.
   if (type === OP.check) return { kind: 'unknown', bytes: reader.bytes(reader.remaining) }
   return readBody(type, reader)
@@ -103,13 +105,14 @@ function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: n
  * rest of the payload is empty, a digest alone (12 bytes that start with version 2; two paths cannot fit in 12 bytes),
  * or a list followed by an optional digest.
  */
-function closeSession(input: Uint8Array, after: JuteReader, to: number): CloseSessionTxn {
-  if (after.remaining === 0 || isBareDigest(input, after.at, to)) return BARE_CLOSE_SESSION
-  const reader = juteReader(input, after.at, to)
+function readCloseSession(input: Uint8Array, reader: JuteReader, to: number): CloseSessionTxn {
+  if (reader.remaining === 0 || isBareDigest(input, reader.at, to)) return BARE_CLOSE_SESSION
+  // The list has a reader of its own, so that the payload's reader advances only if the list is complete.
+  const listReader = juteReader(input, reader.at, to)
   try {
-    const count = reader.count()
-    const paths = count === null ? null : Array.from({ length: count }, () => reader.buffer())
-    after.bytes(reader.at - after.at)
+    const count = listReader.count()
+    const paths = count === null ? null : Array.from({ length: count }, () => listReader.buffer())
+    reader.bytes(listReader.at - reader.at)
     return { kind: 'closeSession', paths, hasBody: true }
   } catch (error) {
     if (!(error instanceof FormatError)) throw error
@@ -139,8 +142,8 @@ function readMulti(input: JuteReader): MultiTxn {
 
 function subBody(type: number, data: Uint8Array | null): TxnBody {
   const bytes = data ?? new Uint8Array()
-  const raw = { kind: 'unknown', bytes } as const
+  const undecodedBody = { kind: 'unknown', bytes } as const
   // A failed operation with its original body cannot be decoded, and multis cannot be nested.
-  if ((type === OP.error && bytes.length !== INT_BYTES) || type === OP.multi) return raw
-  return attemptUnless(FormatError, () => readBody(type, juteReader(bytes))) ?? raw
+  if ((type === OP.error && bytes.length !== INT_BYTES) || type === OP.multi) return undecodedBody
+  return attemptUnless(FormatError, () => readBody(type, juteReader(bytes))) ?? undecodedBody
 }

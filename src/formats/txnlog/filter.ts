@@ -25,18 +25,19 @@ export interface TxnFilter {
   readonly minBytes?: number | undefined
 }
 
-/** Returns a predicate for record `i` of a batch. */
-export function recordFilter(filter: TxnFilter): (batch: RecordBatch, i: number) => boolean {
+/** Returns a predicate for a record of a batch. */
+export function recordFilter(filter: TxnFilter): (batch: RecordBatch, row: number) => boolean {
   const { types, minBytes } = filter
   const session = filter.session === undefined ? undefined : BigInt.asIntN(64, filter.session)
-  return (batch, i) => {
+  return (batch, row) => {
     const { view, table } = batch
-    const at = table[2 * i]!
-    if (minBytes !== undefined && table[2 * i + 1]! + RECORD_OVERHEAD < minBytes) return false
+    // The table has two words per record: its position and the length of its payload.
+    const at = table[2 * row]!
+    if (minBytes !== undefined && table[2 * row + 1]! + RECORD_OVERHEAD < minBytes) return false
     const type = view.getInt32(at + FIELD.type)
     if (types !== undefined && !types.has(isRecordType(type) ? type : null)) return false
     if (session !== undefined && view.getBigInt64(at + FIELD.session) !== session) return false
-    return matchesZxid(filter, view, at) && matchesTime(filter, view, at) && matchesBody(filter, batch, i, type)
+    return matchesZxid(filter, view, at) && matchesTime(filter, view, at) && matchesBody(filter, batch, row, type)
   }
 }
 
@@ -78,9 +79,9 @@ export function writtenPaths(body: TxnBody): readonly Text[] {
 
 /** The main path of a transaction. For a multi, this is the path of the first write with the largest value. */
 export function mainPath(body: TxnBody): Text {
-  const size = (write: TxnBody): number => ('data' in write ? (write.data?.length ?? 0) : 0)
+  const valueBytes = (write: TxnBody): number => ('data' in write ? (write.data?.length ?? 0) : 0)
   const paths = writesOf(body)
-    .toSorted((a, b) => size(b) - size(a))
+    .toSorted((a, b) => valueBytes(b) - valueBytes(a))
     .flatMap(pathsOf)
   return paths.find((path) => path !== null) ?? null
 }

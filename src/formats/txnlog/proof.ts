@@ -20,10 +20,11 @@ export interface Proof {
 const READ_AHEAD = 32 << 20
 /** The maximum number of candidate ends per record. This bounds the time spent on a heavily damaged log. */
 const MAX_ENDS = 64
+const END_MARK_BYTES = 1
 
 /**
- * Checks for a record with exactly one framing fault at the window's head. Its zxid must be above `after`. `readMore`
- * reads further input.
+ * Checks for a record with exactly one framing fault at the window's head. Its zxid must be above `previousZxid`.
+ * `readMore` reads further input.
  *
  * Data with two faults is probably not a record, and a checksum mismatch verifies nothing. A corrected length is
  * accepted only where a record can end (`trueLength`). The checksum matches a wrong position once in 2^32, and for a
@@ -32,7 +33,7 @@ const MAX_ENDS = 64
 export async function verifyRecord(
   window: Window,
   limit: number,
-  after: bigint,
+  previousZxid: bigint,
   readMore: () => Promise<boolean> = () => window.more(),
 ): Promise<Proof | undefined> {
   const ensureBuffered = async (bytes: number): Promise<void> => {
@@ -43,23 +44,23 @@ export async function verifyRecord(
   await ensureBuffered(RECORD_HEAD_BYTES + TXN_HEADER_BYTES)
   if (window.fill - window.head < RECORD_HEAD_BYTES + TXN_HEADER_BYTES) return undefined
   const view = new DataView(window.kernel.bytes().buffer)
-  const stored = view.getUint32(window.head + FIELD.adler)
-  const claimed = view.getUint32(window.head + FIELD.length)
+  const storedChecksum = view.getUint32(window.head + FIELD.adler)
+  const declaredLength = view.getUint32(window.head + FIELD.length)
   const hasNonzeroUpperHalf = view.getUint32(window.head) !== 0
-  // A stored checksum of 0 is treated as padding.
   const zxid = view.getBigInt64(window.head + FIELD.zxid)
-  if (stored === 0 || zxid <= after) return undefined
+  // A stored checksum of 0 is treated as padding.
+  if (storedChecksum === 0 || zxid <= previousZxid) return undefined
 
-  if (claimed >= TXN_HEADER_BYTES && claimed <= limit) {
-    await ensureBuffered(RECORD_HEAD_BYTES + claimed + 1)
-    if (isValidPayload(window, claimed, stored, limit)) {
-      const wrong = singleFault(window, claimed, hasNonzeroUpperHalf)
-      return wrong && { length: claimed, wrong, zxid }
+  if (declaredLength >= TXN_HEADER_BYTES && declaredLength <= limit) {
+    await ensureBuffered(RECORD_HEAD_BYTES + declaredLength + END_MARK_BYTES)
+    if (isValidPayload(window, declaredLength, storedChecksum, limit)) {
+      const wrong = singleFault(window, declaredLength, hasNonzeroUpperHalf)
+      return wrong === undefined ? undefined : { length: declaredLength, wrong, zxid }
     }
   }
   if (hasNonzeroUpperHalf) return undefined
-  const length = await trueLength(window, limit, stored, readMore)
-  if (length === undefined || !isValidPayload(window, length, stored, limit)) return undefined
+  const length = await trueLength(window, limit, storedChecksum, readMore)
+  if (length === undefined || !isValidPayload(window, length, storedChecksum, limit)) return undefined
   return { length, wrong: 'length', zxid }
 }
 
@@ -75,12 +76,17 @@ function singleFault(
   return hasEndMark ? undefined : 'end-mark'
 }
 
-function isValidPayload({ kernel, head, fill }: Window, length: number, stored: number, limit: number): boolean {
-  const payload = head + RECORD_HEAD_BYTES
+function isValidPayload(
+  { kernel, head, fill }: Window,
+  length: number,
+  storedChecksum: number,
+  limit: number,
+): boolean {
+  const payloadAt = head + RECORD_HEAD_BYTES
   return (
-    payload + length <= fill &&
-    kernel.adler32(payload, length, 1) === stored &&
-    bodyStop(new DataView(kernel.bytes().buffer), payload, length, limit) === undefined
+    payloadAt + length <= fill &&
+    kernel.adler32(payloadAt, length, 1) === storedChecksum &&
+    bodyStop(new DataView(kernel.bytes().buffer), payloadAt, length, limit) === undefined
   )
 }
 
@@ -91,43 +97,50 @@ function isValidPayload({ kernel, head, fill }: Window, length: number, stored: 
 async function trueLength(
   window: Window,
   limit: number,
-  stored: number,
+  storedChecksum: number,
   readMore: () => Promise<boolean>,
 ): Promise<number | undefined> {
   const { kernel } = window
-  const longest = Math.min(limit, READ_AHEAD)
-  let sum = 1
+  const maxLength = Math.min(limit, READ_AHEAD)
+  const lastSearchStart = maxLength + END_MARK_BYTES
+  let checksum = 1
   let checksummedBytes = 0
-  const endsAt = (length: number): boolean => {
-    const payload = window.head + RECORD_HEAD_BYTES
-    if (length < TXN_HEADER_BYTES || length > longest || kernel.bytes()[payload + length] !== END_MARK) return false
-    sum = kernel.adler32(payload + checksummedBytes, length - checksummedBytes, sum)
+
+  /** Whether an end marker follows a payload of this length, and the checksum matches. Lengths must ascend. */
+  const matchesAtLength = (length: number): boolean => {
+    const payloadAt = window.head + RECORD_HEAD_BYTES
+    if (length < TXN_HEADER_BYTES || length > maxLength || kernel.bytes()[payloadAt + length] !== END_MARK) return false
+    checksum = kernel.adler32(payloadAt + checksummedBytes, length - checksummedBytes, checksum)
     checksummedBytes = length
-    return sum === stored
+    return checksum === storedChecksum
   }
-  const atEndOfData = (): number | undefined => {
-    const payload = window.head + RECORD_HEAD_BYTES
-    const end = Math.min(window.fill, payload + longest + 1 + RECORD_HEAD_BYTES)
-    const endOfNonZero = kernel.endOfNonZero(payload, end)
+
+  /** The length if this is the last record, whose end marker is then the last nonzero byte. */
+  const lengthAsLastRecord = (): number | undefined => {
+    const payloadAt = window.head + RECORD_HEAD_BYTES
+    const end = Math.min(window.fill, payloadAt + lastSearchStart + RECORD_HEAD_BYTES)
+    const endOfNonZero = kernel.endOfNonZero(payloadAt, end)
     const isAtEnd = end - endOfNonZero >= RECORD_HEAD_BYTES || (window.ended && end === window.fill)
-    const length = endOfNonZero - 1 - payload
-    return isAtEnd && endsAt(length) ? length : undefined
+    const length = endOfNonZero - END_MARK_BYTES - payloadAt
+    return isAtEnd && matchesAtLength(length) ? length : undefined
   }
-  // Positions are relative to the payload, because reading moves the window.
-  let from = TXN_HEADER_BYTES + 1
-  for (let tries = 0; tries < MAX_ENDS && from <= longest + 1; ) {
-    const payload = window.head + RECORD_HEAD_BYTES
-    const next = kernel.search(payload + from, window.fill, limit)
-    if (next + RECORD_HEAD_BYTES > window.fill) {
-      from = Math.max(from, window.fill - payload - RECORD_HEAD_BYTES + 1)
+
+  // The search for the next record's head counts from the payload, because reading moves the window.
+  let searchStart = TXN_HEADER_BYTES + END_MARK_BYTES
+  for (let tries = 0; tries < MAX_ENDS && searchStart <= lastSearchStart; ) {
+    const payloadAt = window.head + RECORD_HEAD_BYTES
+    const nextRecordAt = kernel.search(payloadAt + searchStart, window.fill, limit)
+    if (nextRecordAt + RECORD_HEAD_BYTES > window.fill) {
+      // No complete head is buffered. The last bytes may be the start of one, so they are searched again.
+      searchStart = Math.max(searchStart, window.fill - payloadAt - RECORD_HEAD_BYTES + 1)
       // Stop at the payload limit, because the window may have no space for more.
-      if (from <= longest + 1 && (await readMore())) continue
-      return atEndOfData()
+      if (searchStart <= lastSearchStart && (await readMore())) continue
+      return lengthAsLastRecord()
     }
-    const length = next - payload - 1
-    if (endsAt(length)) return length
-    from = length + 2
+    const length = nextRecordAt - payloadAt - END_MARK_BYTES
+    if (matchesAtLength(length)) return length
+    searchStart = nextRecordAt - payloadAt + 1
     tries++
   }
-  return from > longest + 1 ? atEndOfData() : undefined
+  return searchStart > lastSearchStart ? lengthAsLastRecord() : undefined
 }

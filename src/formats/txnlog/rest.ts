@@ -9,6 +9,7 @@ import { STOP } from '../kernel/stop.ts'
 import { counterOf } from '../zxid.ts'
 import { END_MARK, FIELD, RECORD_HEAD_BYTES } from './ops.ts'
 import { type Proof, verifyRecord } from './proof.ts'
+import { RestObserver } from './rest-observer.ts'
 import { findRecords } from './resync.ts'
 import { oldPayloadLimit } from './servers.ts'
 
@@ -52,59 +53,39 @@ export interface RestOptions {
   readonly after: bigint
 }
 
+type RecordTally = { -readonly [K in keyof FoundRecords]: FoundRecords[K] }
+
 type EmbeddedRecordTest = (offset: number, timeMs: bigint) => boolean
 
 /** Reads the input to its end. Memory use is bounded by the largest plausible record. */
-export async function examineRest(window: Window, { limit, after }: RestOptions): Promise<Rest> {
-  const { kernel } = window
+export async function examineRest(window: Window, { limit, after: lastReadableZxid }: RestOptions): Promise<Rest> {
   const start = window.base + window.head
   await window.ensure(FIELD.body)
   const head = headAt(window)
   const rejectedByOlderReleases = head !== null && hasOldBadLength(window, head.length, limit)
-  const isEmbedded = embeddedRecordTest(window, limit, after)
+  const isEmbedded = embeddedRecordTest(window, limit, lastReadableZxid)
   const length = head?.length ?? 0
-  const markOffset = start + RECORD_HEAD_BYTES + length
-  let endMark = null as number | null
-  /** The Adler-32 of a payload above the limit, which is computed incrementally. */
-  let sum = 1
-  let endOfNonZero = start
-  let seen = window.head
-  /** Sees each byte of the rest once, as it is read. */
-  const observe = () => {
-    const end = kernel.endOfNonZero(seen, window.fill)
-    if (end > seen) endOfNonZero = window.base + end
-    const mark = markOffset - window.base
-    if (length > 0 && mark >= seen && mark < window.fill) endMark = kernel.bytes()[mark]!
-    const from = Math.max(seen, mark - length)
-    const to = Math.min(window.fill, mark)
-    if (length > limit && from < to) sum = kernel.adler32(from, to - from, sum)
-    seen = window.fill
-  }
-  const readMore = async (): Promise<boolean> => {
-    const base = window.base
-    const hasMore = await window.more()
-    seen -= window.base - base
-    observe()
-    return hasMore
-  }
-  observe()
 
-  const proof = (await verifyRecord(window, limit, after, readMore)) ?? null
-  const found = await countRecords(window, { limit, after }, isEmbedded, readMore)
+  const observer = new RestObserver(window, length, limit)
+  const readMore = () => observer.readMore()
+  const proof = (await verifyRecord(window, limit, lastReadableZxid, readMore)) ?? null
+  const validRecords = await countRecords(window, { limit, after: lastReadableZxid }, isEmbedded, readMore)
   const bytes = window.base + window.fill - start
-  const oversized = length > limit && endMark === END_MARK && BigInt(sum) === head?.checksum
-  return { bytes, endOfNonZero, head, proof, endMark, oversized, rejectedByOlderReleases, ...found }
+
+  const { endOfNonZero, endMark, payloadChecksum } = observer
+  const oversized = length > limit && endMark === END_MARK && BigInt(payloadChecksum) === head?.checksum
+  return { bytes, endOfNonZero, head, proof, endMark, oversized, rejectedByOlderReleases, ...validRecords }
 }
 
 /** Counts the valid records up to the end of the input. */
 async function countRecords(
   window: Window,
-  { limit, after }: RestOptions,
+  { limit, after: lastReadableZxid }: RestOptions,
   isEmbedded: EmbeddedRecordTest,
   readMore: () => Promise<boolean>,
 ): Promise<Pick<Rest, 'hidden' | 'stale'>> {
   const { kernel } = window
-  const found: Record<'hidden' | 'stale', { -readonly [K in keyof FoundRecords]: FoundRecords[K] } | null> = {
+  const validRecords: Record<'hidden' | 'stale', RecordTally | null> = {
     hidden: null,
     stale: null,
   }
@@ -114,18 +95,19 @@ async function countRecords(
     const table = kernel.table()
     const view = new DataView(kernel.bytes().buffer)
     for (let i = 0; i < count; i++) {
-      const record = table[2 * i]!
-      if (isEmbedded(window.base + record, view.getBigInt64(record + FIELD.timeMs))) continue
-      const zxid = view.getBigInt64(record + FIELD.zxid)
-      const kind = zxid > after ? 'hidden' : 'stale'
-      found[kind] ??= { count: 0, offset: window.base + record, firstZxid: zxid, lastZxid: zxid }
-      const records = found[kind]
+      // The first of a row's two words is the position of the record.
+      const recordAt = table[2 * i]!
+      if (isEmbedded(window.base + recordAt, view.getBigInt64(recordAt + FIELD.timeMs))) continue
+      const zxid = view.getBigInt64(recordAt + FIELD.zxid)
+      const kind = zxid > lastReadableZxid ? 'hidden' : 'stale'
+      validRecords[kind] ??= { count: 0, offset: window.base + recordAt, firstZxid: zxid, lastZxid: zxid }
+      const records = validRecords[kind]
       records.count++
       records.lastZxid = zxid
     }
     window.head = kernel.stopAt()
   }
-  return found
+  return validRecords
 }
 
 function headAt({ kernel, head, fill }: Window): Rest['head'] {
@@ -139,13 +121,17 @@ function headAt({ kernel, head, fill }: Window): Rest['head'] {
  * A znode's value can itself be a transaction log. Returns a test for records embedded in the unreadable record at the
  * head: they are inside it and older. A real record that is hidden by a wrong length was written later.
  */
-function embeddedRecordTest({ kernel, base, head, fill }: Window, limit: number, after: bigint): EmbeddedRecordTest {
+function embeddedRecordTest(
+  { kernel, base, head, fill }: Window,
+  limit: number,
+  lastReadableZxid: bigint,
+): EmbeddedRecordTest {
   if (fill - head < FIELD.body) return () => false
   const view = new DataView(kernel.bytes().buffer)
   const length = view.getInt32(head + FIELD.length)
   const zxid = view.getBigInt64(head + FIELD.zxid)
-  const startsEpoch = zxid > after && counterOf(zxid) === 1n
-  const isNext = after < 0n || zxid === after + 1n || startsEpoch
+  const startsEpoch = zxid > lastReadableZxid && counterOf(zxid) === 1n
+  const isNext = lastReadableZxid < 0n || zxid === lastReadableZxid + 1n || startsEpoch
   if (!isNext || length > limit) return () => false
   const start = base + head
   const recordTimeMs = view.getBigInt64(head + FIELD.timeMs)

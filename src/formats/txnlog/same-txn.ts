@@ -16,7 +16,7 @@ import { FormatError } from '../errors.ts'
 import { DIGEST_BYTES, decodeTxn } from './decode.ts'
 import { textOf } from './filter.ts'
 import { DIGEST_VERSION, isFailedMulti, isRecordType, OP, TXN_TYPE_AT } from './ops.ts'
-import type { MultiTxn, Txn } from './types.ts'
+import type { MultiTxn, Txn, TxnBody } from './types.ts'
 
 /** How two encodings of the same transaction differ. */
 export type TxnForm = 'digest' | 'failed-multi' | 'close-session' | 'trailing'
@@ -39,7 +39,7 @@ export function compareTxns(a: Uint8Array, b: Uint8Array): TxnComparison {
   if (longer.length === shorter.length + DIGEST_BYTES && differsOnlyByDigest(shorter, longer)) {
     return { same: true, forms: ['digest'] }
   }
-  return attemptUnless(FormatError, () => compareDecoded(decodeTxn(a), decodeTxn(b))) ?? different('bytes', a, b)
+  return attemptUnless(FormatError, () => compareDecoded(decodeTxn(a), decodeTxn(b))) ?? differenceIn('bytes', a, b)
 }
 
 function differsOnlyByDigest(shorter: Uint8Array, longer: Uint8Array): boolean {
@@ -54,35 +54,33 @@ function differsOnlyByDigest(shorter: Uint8Array, longer: Uint8Array): boolean {
 function compareDecoded(a: Txn, b: Txn): TxnComparison {
   for (const field of ['session', 'cxid', 'timeMs', 'type'] as const) {
     if (a.header[field] !== b.header[field]) {
-      return different(field === 'timeMs' ? 'time' : field, a.header[field], b.header[field])
+      return differenceIn(field === 'timeMs' ? 'time' : field, a.header[field], b.header[field])
     }
   }
-  const forms: TxnForm[] = []
-  const body = compareBodies(a, b, forms)
-  if (body !== undefined) return body
+  const bodyComparison = compareBodies(a.body, b.body)
+  if (!bodyComparison.same) return bodyComparison
+
+  const forms = [...bodyComparison.forms]
   if (a.digest?.version !== b.digest?.version) forms.push('digest')
-  else if (a.digest?.value !== b.digest?.value) return different('digest', a.digest?.value, b.digest?.value)
+  else if (a.digest?.value !== b.digest?.value) return differenceIn('digest', a.digest?.value, b.digest?.value)
   if (Buffer.compare(a.trailing, b.trailing) !== 0) forms.push('trailing')
   return { same: true, forms }
 }
 
-/** Returns undefined if the bodies are equivalent. */
-function compareBodies(a: Txn, b: Txn, forms: TxnForm[]): TxnComparison | undefined {
-  const left = a.body
-  const right = b.body
+function compareBodies(left: TxnBody, right: TxnBody): TxnComparison {
   if (left.kind === 'closeSession' && right.kind === 'closeSession' && left.hasBody !== right.hasBody) {
-    forms.push('close-session')
-    return undefined
+    return { same: true, forms: ['close-session'] }
   }
   if (left.kind === 'multi' && right.kind === 'multi' && isSameFailedMulti(left, right)) {
-    if (!equal(left, right)) forms.push('failed-multi')
-    return undefined
+    return { same: true, forms: isDeepEqual(left, right) ? [] : ['failed-multi'] }
   }
   for (const [field, value] of Object.entries(left)) {
-    const other = (right as unknown as Readonly<Record<string, unknown>>)[field]
-    if (!equal(value, other)) return different(left.kind === 'unknown' ? 'bytes' : field, value, other)
+    const otherValue: unknown = Reflect.get(right, field)
+    if (!isDeepEqual(value, otherValue)) {
+      return differenceIn(left.kind === 'unknown' ? 'bytes' : field, value, otherValue)
+    }
   }
-  return undefined
+  return { same: true, forms: [] }
 }
 
 /** Whether both multis failed and have the same operations, ignoring types that were overwritten with -1. */
@@ -94,25 +92,25 @@ function isSameFailedMulti(a: MultiTxn, b: MultiTxn): boolean {
     isFailedMulti(a) &&
     isFailedMulti(b) &&
     left.every((op, i) => {
-      const other = right[i]!
-      const typesAgree = op.type === other.type || op.type === OP.error || other.type === OP.error
-      return typesAgree && equal(op.data, other.data)
+      const otherOp = right[i]!
+      const typesAgree = op.type === otherOp.type || op.type === OP.error || otherOp.type === OP.error
+      return typesAgree && isDeepEqual(op.data, otherOp.data)
     })
   )
 }
 
-function equal(a: unknown, b: unknown): boolean {
+function isDeepEqual(a: unknown, b: unknown): boolean {
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) === 0
   if (typeof a !== 'object' || typeof b !== 'object') return a === b
   if (a === null || b === null) return a === b
   const keys = Object.keys(a)
   return (
     keys.length === Object.keys(b).length &&
-    keys.every((key) => equal((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]))
+    keys.every((key) => isDeepEqual((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]))
   )
 }
 
-function different(field: string, a: unknown, b: unknown): TxnComparison {
+function differenceIn(field: string, a: unknown, b: unknown): TxnComparison {
   return { same: false, field, how: `${field}: ${formatValue(field, a)} and ${formatValue(field, b)}` }
 }
 

@@ -83,6 +83,10 @@ export interface ScanPosition {
   readonly lastZxid: bigint
 }
 
+/** The last zxid before the first record. */
+const NO_ZXID = -1n
+const MIN_EXTRA_BYTES = 1024
+
 /** 0xfffff, the default of `jute.maxbuffer`. */
 export const DEFAULT_JUTE_MAXBUFFER = 1_048_575
 /** For readers that must not stop at a large record because the server's jute.maxbuffer is unknown. */
@@ -93,7 +97,7 @@ export const ANY_JUTE_MAXBUFFER = 128 << 20
  * defaults to the same value but at least 1024. The sum is capped at 2^31-1 (BinaryInputArchive.checkLength).
  */
 export function payloadLimit(juteMaxbuffer: number): number {
-  return Math.min(juteMaxbuffer + Math.max(juteMaxbuffer, 1024), 2 ** 31 - 1)
+  return Math.min(juteMaxbuffer + Math.max(juteMaxbuffer, MIN_EXTRA_BYTES), 2 ** 31 - 1)
 }
 
 /** The maximum buffer size of a scan. The buffer doubles until the longest record fits. */
@@ -114,7 +118,7 @@ export async function* scanLog(
   const header = from?.header ?? (await nextHeader(window))
   if (header === undefined) return { kind: 'no-header', bytes: window.base + window.fill }
   if (header.magic !== LOG_MAGIC) {
-    const rest = await examineRest(window, { limit, after: -1n })
+    const rest = await examineRest(window, { limit, after: NO_ZXID })
     return { kind: 'bad-magic', bytes: window.base + window.fill, magic: header.magic, rest }
   }
   if (from === undefined) window.head += LOG_HEADER_BYTES
@@ -136,7 +140,7 @@ async function* scanRecords(
   header: LogHeader,
   options: ScanOptions,
 ): AsyncGenerator<RecordBatch, RecordsEnd> {
-  let lastZxid = options.from?.lastZxid ?? -1n
+  let lastZxid = options.from?.lastZxid ?? NO_ZXID
   for (;;) {
     const end = yield* acceptedRecords(window, header, options, lastZxid)
     const batch = toleratedRecord(window, header, end.stop, options)
@@ -151,15 +155,15 @@ async function* scanRecords(
   }
 }
 
-/** Yields the records up to the first one that a server rejects. `after` is the zxid that precedes them. */
+/** Yields the records up to the first one that a server rejects. `previousZxid` precedes them. */
 export async function* acceptedRecords(
   window: Window,
   header: LogHeader,
   options: Pick<ScanOptions, 'limit' | 'skip'>,
-  after: bigint,
+  previousZxid: bigint,
 ): AsyncGenerator<RecordBatch, RecordsEnd> {
   const { kernel } = window
-  let lastZxid = after
+  let lastZxid = previousZxid
   for (;;) {
     const count = kernel.frame(window.head, window.fill, options.limit, TABLE_ROWS)
     const stop = kernel.stopKind()
@@ -193,6 +197,7 @@ function toleratedRecord(
   if (flaw === undefined && !passesAsUnknown && !passesAsCloseSession) return undefined
 
   const { kernel, head } = window
+  // The kernel has not framed this record, so its position and length are entered as the table's only row.
   kernel.table().set([head, viewOf(kernel).getUint32(head + FIELD.length)])
   const batch = batchOf(window, header, 1)
   return flaw === undefined ? batch : { ...batch, flaw }
@@ -218,8 +223,8 @@ function flawOf(window: Window, stop: StopKind, limit: number): Flaw | undefined
   // Here, needMore means that only the end marker is missing.
   if (stop !== STOP.badChecksum && stop !== STOP.badEndMark && stop !== STOP.needMore) return undefined
   if (bodyStop(view, head + RECORD_HEAD_BYTES, length, limit) !== undefined) return undefined
-  const checksum = view.getBigUint64(head) !== BigInt(kernel.adler32(head + RECORD_HEAD_BYTES, length, 1))
-  return { checksum, endMark: stop !== STOP.badChecksum }
+  const hasWrongChecksum = view.getBigUint64(head) !== BigInt(kernel.adler32(head + RECORD_HEAD_BYTES, length, 1))
+  return { checksum: hasWrongChecksum, endMark: stop !== STOP.badChecksum }
 }
 
 /** The first `count` rows of the kernel's table. */
@@ -236,9 +241,11 @@ function viewOf(kernel: Kernel): DataView {
   return new DataView(kernel.bytes().buffer)
 }
 
-/** The zxid of record `i` (signed, as stored). */
-export function zxidAt({ view, table }: RecordBatch, i: number): bigint {
-  return view.getBigInt64(table[2 * i]! + FIELD.zxid)
+// In the functions below, word `2 * row` of the table is a record's position, and the next word its payload length.
+
+/** The zxid of a record (signed, as stored). */
+export function zxidAt({ view, table }: RecordBatch, row: number): bigint {
+  return view.getBigInt64(table[2 * row]! + FIELD.zxid)
 }
 
 export function timeAt({ view, table }: RecordBatch, row: number): number {

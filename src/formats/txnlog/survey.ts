@@ -70,43 +70,43 @@ export async function* surveyLog(
   const batchHeader = header ?? NO_HEADER
   let lastZxid = -1n
   for (;;) {
-    const intact: RecordsEnd = yield* intactRecords(window, batchHeader, limit, lastZxid)
-    lastZxid = intact.lastZxid
+    const recordsEnd: RecordsEnd = yield* intactRecords(window, batchHeader, limit, lastZxid)
+    lastZxid = recordsEnd.lastZxid
 
-    if (intact.stop === STOP.badLength && (await isRecord(window, 0, MAX_OVERSIZED))) {
-      const [, oversized] = kernel.table()
-      const to = window.head + oversized! + RECORD_OVERHEAD
-      yield { ...damage(window, window.head, to), oversized: oversized! }
-      window.head = to
+    if (recordsEnd.stop === STOP.badLength && (await isRecord(window, 0, MAX_OVERSIZED))) {
+      const payloadBytes = new DataView(kernel.bytes().buffer).getUint32(window.head + FIELD.length)
+      const recordEnd = window.head + payloadBytes + RECORD_OVERHEAD
+      yield { ...damage(window, window.head, recordEnd), oversized: payloadBytes }
+      window.head = recordEnd
       continue
     }
-    const repaired = await repairFraming(window, batchHeader, limit, lastZxid)
-    if (repaired !== undefined) {
-      lastZxid = zxidAt(repaired, 0)
-      yield repaired
+    const repairedRecord = await repairFraming(window, batchHeader, limit, lastZxid)
+    if (repairedRecord !== undefined) {
+      lastZxid = zxidAt(repairedRecord, 0)
+      yield repairedRecord
       continue
     }
     const from = window.base + window.head
-    const { found, end } = await skipDamage(window, limit)
+    const { hasNextRecord, endOfNonZero } = await skipDamage(window, limit)
     const to = window.base + window.head
-    if (found === 0) {
-      if (end > from) yield { kind: 'damage', offset: from, end, zero: false }
-      return { header, bytes: to, paddingBytes: to - end }
+    if (!hasNextRecord) {
+      if (endOfNonZero > from) yield { kind: 'damage', offset: from, end: endOfNonZero, zero: false }
+      return { header, bytes: to, paddingBytes: to - endOfNonZero }
     }
-    yield { kind: 'damage', offset: from, end: to, zero: end === from }
+    yield { kind: 'damage', offset: from, end: to, zero: endOfNonZero === from }
   }
 }
 
 /** Consumes the header. A missing or invalid one is yielded as damage, and the result is null. */
 async function* surveyHeader(window: Window, limit: number): AsyncGenerator<Damage, LogHeader | null> {
-  const stored = await nextHeader(window)
-  const early = await earlyRecord(window, limit)
-  if (early === undefined && stored?.magic === LOG_MAGIC) {
+  const storedHeader = await nextHeader(window)
+  const earlyRecordOffset = await earlyRecord(window, limit)
+  if (earlyRecordOffset === undefined && storedHeader?.magic === LOG_MAGIC) {
     window.head += LOG_HEADER_BYTES
-    return stored
+    return storedHeader
   }
   // A damaged header usually still occupies its 16 bytes.
-  const bytes = early ?? Math.min(LOG_HEADER_BYTES, window.fill - window.head)
+  const bytes = earlyRecordOffset ?? Math.min(LOG_HEADER_BYTES, window.fill - window.head)
   if (bytes > 0) yield damage(window, window.head, window.head + bytes)
   window.head += bytes
   return null
@@ -116,9 +116,9 @@ async function* intactRecords(
   window: Window,
   header: LogHeader,
   limit: number,
-  after: bigint,
+  previousZxid: bigint,
 ): AsyncGenerator<IntactRecords, RecordsEnd> {
-  const batches = acceptedRecords(window, header, { limit }, after)
+  const batches = acceptedRecords(window, header, { limit }, previousZxid)
   for (;;) {
     const next = await batches.next()
     if (next.done) return next.value
@@ -152,22 +152,29 @@ function damage(window: Window, from: number, to: number): Damage {
   return { kind: 'damage', offset: window.base + from, end: window.base + to, zero }
 }
 
-/** Calls `findRecords`. `end` is the offset after the last nonzero byte that it skips, or else the starting offset. */
-async function skipDamage(window: Window, limit: number): Promise<{ found: number; end: number }> {
-  let seen = window.base + window.head
-  let end = seen
+interface SkippedBytes {
+  readonly hasNextRecord: boolean
+  /** The file offset after the last nonzero byte that was skipped, or the starting offset if all were zero. */
+  readonly endOfNonZero: number
+}
+
+/** Advances to the next valid record, or to the end of the input. */
+async function skipDamage(window: Window, limit: number): Promise<SkippedBytes> {
+  let observedOffset = window.base + window.head
+  let end = observedOffset
+  /** Must run before each read, which discards the skipped bytes. */
   const observe = (): void => {
     const { kernel, base, head } = window
-    const endOfNonZero = base + kernel.endOfNonZero(seen - base, head)
-    if (endOfNonZero > seen) end = endOfNonZero
-    seen = base + head
+    const endOfNonZero = base + kernel.endOfNonZero(observedOffset - base, head)
+    if (endOfNonZero > observedOffset) end = endOfNonZero
+    observedOffset = base + head
   }
-  const found = await findRecords(window, limit, () => {
+  const recordCount = await findRecords(window, limit, () => {
     observe()
     return window.more()
   })
   observe()
-  return { found, end }
+  return { hasNextRecord: recordCount > 0, endOfNonZero: end }
 }
 
 /** Repairs the framing of the record at the window's head. Returns undefined if its payload is not verified. */
@@ -175,13 +182,15 @@ async function repairFraming(
   window: Window,
   header: LogHeader,
   limit: number,
-  after: bigint,
+  previousZxid: bigint,
 ): Promise<RepairedRecord | undefined> {
-  const proof = await verifyRecord(window, limit, after)
+  const proof = await verifyRecord(window, limit, previousZxid)
   if (proof === undefined) return undefined
   const { length, wrong } = proof
   // If the next record starts where the end marker belongs, the marker is missing rather than wrong.
-  const marked = wrong !== 'end-mark' || !(await isRecord(window, RECORD_HEAD_BYTES + length, limit))
+  const isMarkMissing = wrong === 'end-mark' && (await isRecord(window, RECORD_HEAD_BYTES + length, limit))
+  const framingBytes = isMarkMissing ? RECORD_HEAD_BYTES : RECORD_OVERHEAD
+
   const { kernel, head, fill } = window
   const newHead = new Uint8Array(RECORD_HEAD_BYTES)
   const view = new DataView(newHead.buffer)
@@ -189,7 +198,7 @@ async function repairFraming(
   view.setUint32(FIELD.length, length)
   kernel.table().set([head, length])
   // The end marker may be cut off by the end of the file.
-  const storedBytes = Math.min(RECORD_HEAD_BYTES + length + (marked ? 1 : 0), fill - head)
+  const storedBytes = Math.min(framingBytes + length, fill - head)
   window.head += storedBytes
   return {
     ...batchOf(window, header, 1),

@@ -18,31 +18,36 @@ export interface ByteFix {
  */
 export function findByteFix(record: Uint8Array): ByteFix | undefined {
   const payload = record.subarray(RECORD_HEAD_BYTES)
-  const stored = new DataView(record.buffer, record.byteOffset).getUint32(FIELD.adler)
-  const computed = adler32(payload)
-  const differingBytes = [0, 1, 2, 3].filter((index) => byteOf(stored, index) !== byteOf(computed, index))
+  const storedChecksum = new DataView(record.buffer, record.byteOffset).getUint32(FIELD.adler)
+  const computedChecksum = adler32(payload)
+  const differingBytes = [0, 1, 2, 3].filter(
+    (index) => byteOf(storedChecksum, index) !== byteOf(computedChecksum, index),
+  )
   if (differingBytes.length === 0) return undefined
   // A wrong payload byte changes both sums, and therefore more than one byte of the checksum.
   if (differingBytes.length === 1) {
     const index = differingBytes[0]!
-    return { offset: FIELD.adler + index, value: byteOf(computed, index) }
+    return { offset: FIELD.adler + index, value: byteOf(computedChecksum, index) }
   }
 
-  const sumDelta = (stored & 0xffff) - (computed & 0xffff)
-  const weighted = (stored >>> 16) - (computed >>> 16)
-  const found = [sumDelta, sumDelta - ADLER_MODULUS, sumDelta + ADLER_MODULUS]
+  const sumDelta = (storedChecksum & 0xffff) - (computedChecksum & 0xffff)
+  const weightedDelta = (storedChecksum >>> 16) - (computedChecksum >>> 16)
+  // The sums are modular, so the byte's error may differ from their delta by the modulus.
+  const fixes = [sumDelta, sumDelta - ADLER_MODULUS, sumDelta + ADLER_MODULUS]
     .filter((step) => step !== 0 && Math.abs(step) <= 0xff)
-    .flatMap((step) => candidateFixes(payload, step, weighted))
-  return found.length === 1 ? found[0] : undefined
+    .flatMap((step) => candidateFixes(payload, step, weightedDelta))
+  return fixes.length === 1 ? fixes[0] : undefined
 }
 
 /** Lists the positions at which an error of `step` explains the weighted sum. */
-function candidateFixes(payload: Uint8Array, step: number, weighted: number): readonly ByteFix[] {
+function candidateFixes(payload: Uint8Array, step: number, weightedDelta: number): readonly ByteFix[] {
   const fixes: ByteFix[] = []
   for (let at = 0; at < payload.length; at++) {
     const value = payload[at]! + step
-    if (value < 0 || value > 0xff || ((payload.length - at) * step - weighted) % ADLER_MODULUS !== 0) continue
-    fixes.push({ offset: RECORD_HEAD_BYTES + at, value })
+    if (value < 0 || value > 0xff) continue
+    const weight = payload.length - at
+    const explainsDelta = (weight * step - weightedDelta) % ADLER_MODULUS === 0
+    if (explainsDelta) fixes.push({ offset: RECORD_HEAD_BYTES + at, value })
   }
   return fixes
 }

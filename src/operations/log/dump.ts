@@ -20,10 +20,10 @@ import {
   openLogs,
   type ReadLogsOptions,
 } from '../../datadir/read/read-logs.ts'
+import { checksumFinding } from '../../formats/txnlog/end-findings.ts'
 import { recordFilter, type TxnFilter } from '../../formats/txnlog/filter.ts'
 import { FIELD, isRecordType, OP } from '../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
-import { checksumFinding } from '../../formats/txnlog/tail.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'

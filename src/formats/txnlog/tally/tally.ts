@@ -18,8 +18,8 @@ export type Bounds = Readonly<Record<(typeof COUNTERS)[number], readonly [keys: 
 /** Key limits are three quarters of a power of two, to use the hash tables fully. The total is 10 MiB. */
 export const BOUNDS: Bounds = {
   paths: [49_152, 6 << 20],
-  prefixes: [12_288, 3 << 19],
-  sessions: [24_576, 3 << 19],
+  prefixes: [12_288, 1536 << 10],
+  sessions: [24_576, 1536 << 10],
   errors: [768, 48 << 10],
   failedOps: [768, 48 << 10],
 }
@@ -84,6 +84,8 @@ export interface KeyCount {
   readonly missed: number
 }
 
+const SPARE_CANDIDATES = 256
+
 interface Row {
   readonly count: number
   readonly bytes: number
@@ -94,17 +96,19 @@ interface Row {
 export function topKeys(counts: KeyCounts, limit: number): KeyCount[] {
   const order = (a: Row, b: Row): number =>
     b.count - a.count || b.bytes - a.bytes || Buffer.compare(counts.keyAt(a.ref), counts.keyAt(b.ref))
+  // Candidates accumulate well beyond the limit, so that they are sorted only rarely.
+  const maxCandidates = 2 * limit + SPARE_CANDIDATES
   let rows: Row[] = []
-  let last: Row | undefined
+  let lowestTopRow: Row | undefined
   const trim = () => {
     rows = rows.sort(order).slice(0, limit)
-    last = rows[limit - 1]
+    lowestTopRow = rows[limit - 1]
   }
   counts.each((count, bytes, ref) => {
     const row = { count, bytes, ref }
-    if (last === undefined || order(row, last) < 0) rows.push(row)
-    if (rows.length >= 2 * limit + 256) trim()
-    return last?.count ?? 0
+    if (lowestTopRow === undefined || order(row, lowestTopRow) < 0) rows.push(row)
+    if (rows.length >= maxCandidates) trim()
+    return lowestTopRow?.count ?? 0
   })
   trim()
   return rows.map(({ count, bytes, ref }) => ({

@@ -19,29 +19,32 @@ interface Exports {
 
 /** These must match assembly/tally.ts and assembly/counter.ts. */
 const FIRST_TYPE = -11
-const UNKNOWN = 33
+const UNKNOWN_TYPE_INDEX = 33
 const TYPE_ENTRY = { count: 0, bytes: 8, ops: 16 } as const
 const TYPE_ENTRY_BYTES = 24
 const UNBOUNDED = [0, 0] as const
+/** The tally must start in the lower half of the address space. */
+const START_ADDRESS_LIMIT = 2 ** 31
 
 /** Returns undefined without SIMD, or if no memory is left after the longest record. */
 export function wasmTally(kernel: Kernel, bufferBytes: number, { bounds, depth }: TallyOptions): Tally | undefined {
   const { memory } = kernel
   const at = FIRST_FREE + bufferBytes + VECTOR_GAP
-  if (memory === undefined || at >= 2 ** 31) return undefined
+  if (memory === undefined || at >= START_ADDRESS_LIMIT) return undefined
   const module = instantiate<Exports>(WASM_BASE64, { env: { memory } })
   if (module === undefined) return undefined
   const opened =
     module.open(at, depth) !== 0 &&
     COUNTERS.every((name, counter) => module.openCounter(counter, ...(bounds?.[name] ?? UNBOUNDED)) !== 0)
+  // Opening may have grown the memory. Reserving nothing refreshes the kernel's views of it.
   kernel.reserve(0)
   if (!opened) return undefined
   return {
     add({ count }) {
-      const done = module.tally(TABLE_AT, count)
+      const isOutOfMemory = module.tally(TABLE_AT, count) === 0
       // The tally may have grown the memory, so the views must be refreshed.
       kernel.reserve(0)
-      if (done === 0) {
+      if (isOutOfMemory) {
         throw new ZkopsError('input.too-large', 'too many distinct paths to fit in memory', {
           hint: 'Omit --exact to limit memory use.',
         })
@@ -64,11 +67,11 @@ export function wasmTally(kernel: Kernel, bufferBytes: number, { bounds, depth }
 }
 
 function typeCounts(view: DataView, at: number): TypeCount[] {
-  return Array.from({ length: UNKNOWN + 1 }, (_, i) => ({
-    type: i === UNKNOWN ? null : i + FIRST_TYPE,
-    count: long(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.count),
-    bytes: long(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.bytes),
-    ops: long(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.ops),
+  return Array.from({ length: UNKNOWN_TYPE_INDEX + 1 }, (_, i) => ({
+    type: i === UNKNOWN_TYPE_INDEX ? null : i + FIRST_TYPE,
+    count: readCount(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.count),
+    bytes: readCount(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.bytes),
+    ops: readCount(view, at + i * TYPE_ENTRY_BYTES + TYPE_ENTRY.ops),
   })).filter(({ count, ops }) => count > 0 || ops > 0)
 }
 
@@ -80,17 +83,21 @@ function keyCounts(module: Exports, view: DataView, counter: number): KeyCounts 
       let minCount = 0
       let entry = module.nextEntry(counter, 0, minCount) >>> 0
       while (entry !== 0) {
-        minCount = visit(long(view, entry + COUNTER_ENTRY.count), long(view, entry + COUNTER_ENTRY.bytes), entry)
+        minCount = visit(
+          readCount(view, entry + COUNTER_ENTRY.count),
+          readCount(view, entry + COUNTER_ENTRY.bytes),
+          entry,
+        )
         entry = module.nextEntry(counter, module.usedSlot.value + 1, minCount) >>> 0
       }
     },
     keyAt: (entry) =>
       new Uint8Array(view.buffer, entry + COUNTER_ENTRY.key, view.getUint32(entry + COUNTER_ENTRY.keyLength, true)),
-    missedAt: (entry) => long(view, entry + COUNTER_ENTRY.missed),
+    missedAt: (entry) => readCount(view, entry + COUNTER_ENTRY.missed),
   }
 }
 
 /** Little-endian, as in WebAssembly; counts stay below 2^53. */
-function long(view: DataView, at: number): number {
+function readCount(view: DataView, at: number): number {
   return view.getUint32(at, true) + view.getUint32(at + 4, true) * 2 ** 32
 }

@@ -2,8 +2,8 @@
 
 import { basename, join } from 'node:path'
 import { makeLogName } from '../../../datadir/names.ts'
+import { decompressionFinding } from '../../../formats/txnlog/end-findings.ts'
 import { writeLogHeader } from '../../../formats/txnlog/header.ts'
-import { decompressionFinding } from '../../../formats/txnlog/tail.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type PlanStep, reversibleStep } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'

@@ -1,0 +1,155 @@
+/* The findings for a log that does not end cleanly (tail.ts), with the reaction of each server release. */
+
+import { hex64 } from '../../support/bigint.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
+import { decompressHint } from '../compression/other-compressors.ts'
+import { STOP, type StopKind } from '../kernel/stop.ts'
+import { BAD_CHECKSUM, COPY_FIRST, DAMAGE, FRAMING_DAMAGE, RESYNC } from './damage.ts'
+import { OP } from './ops.ts'
+import type { FoundRecords, Rest } from './rest.ts'
+import type { LogEnd } from './scan.ts'
+import { oldPayloadLimit, refusedByOlder, SERVERS, type Servers } from './servers.ts'
+import { isCleanTail, type Tail, tailOf } from './tail.ts'
+
+/** The finding for a record that was read despite a checksum mismatch. */
+export function checksumFinding(location: Pick<Finding, 'file' | 'offset' | 'zxid'>): Finding {
+  const servers = SERVERS.checksum
+  return { ...BAD_CHECKSUM, severity: 'error', ...location, evidence: { servers } }
+}
+
+interface EndContext {
+  readonly file: string
+  /** Whether this is the last log in zxid order, the only one in which a torn tail is normal. */
+  readonly isLast: boolean
+  readonly lastZxid: bigint | null
+  /** The servers' `jute.maxbuffer` in bytes. */
+  readonly juteMaxbuffer: number
+}
+
+/** The finding for a log that could be decompressed only up to `end`. */
+export function decompressionFinding(file: string, { message }: Error, end: Pick<LogEnd, 'bytes'>): Finding {
+  const remedy = "Use another copy of the file, or another member's log (zkops log patch)."
+  const details = { file, offset: end.bytes, remedy }
+  return makeFinding('log.compression', 'error', `${message}: the rest of the log is unknown`, details)
+}
+
+/** The findings for the end of a log. Empty if it ends cleanly. */
+export function endFindings(end: LogEnd, context: EndContext): Finding[] {
+  const tail = tailOf(end)
+  if (isCleanTail(tail)) return []
+  const finding = endFinding(end, tail, context)
+  return [{ ...finding, evidence: { ...finding.evidence, servers: endServers(end, tail, context) } }]
+}
+
+function endFinding(end: LogEnd, tail: Tail, { file, isLast, lastZxid }: EndContext): Finding {
+  if (end.kind === 'no-header') return end.bytes === 0 ? emptyLog(file, isLast) : shortHeader(file, end.bytes)
+  if (end.kind === 'bad-magic') return badMagic(file, end.magic, end.rest)
+  const location = { file, offset: end.offset, ...(lastZxid === null ? {} : { zxid: lastZxid }) }
+  return tail === 'torn' ? tornTail(location, isLast) : damage(location, end)
+}
+
+type Location = Pick<Finding, 'file' | 'offset' | 'zxid'>
+
+function emptyLog(file: string, isLast: boolean): Finding {
+  const message = isLast
+    ? 'the log is empty: it was created and never written'
+    : 'the log is empty, but later logs exist: a server refuses to start'
+  const remedy = isLast
+    ? 'Quarantine the file with zkops data repair; it cannot have held a transaction. 3.9.3 and later delete it automatically; older servers refuse to start.'
+    : `Do not just delete the file: its transactions would still be missing. ${RESYNC}`
+  return makeFinding('log.empty', isLast ? 'info' : 'error', message, { file, offset: 0, remedy })
+}
+
+function shortHeader(file: string, bytes: number): Finding {
+  const message = `the file ends inside its 16-byte header: a server refuses to start (EOFException)`
+  const remedy = 'If this is the newest log, quarantine it with zkops data repair: it cannot have held a transaction.'
+  return makeFinding('log.header-short', 'error', message, { file, offset: 0, evidence: { bytes }, remedy })
+}
+
+function badMagic(file: string, magic: number, rest: Rest): Finding {
+  const { hidden } = rest
+  const message = `the file does not start with ZKLG: a server refuses to start (invalid magic number ${magic})`
+  const remedy = badMagicRemedy(magic, hidden)
+  const evidence = { magic, ...hiddenEvidence(rest.hidden) }
+  return makeFinding('log.magic', 'error', message, { file, offset: 0, evidence, remedy })
+}
+
+function badMagicRemedy(magic: number, hidden: FoundRecords | null): string {
+  if (hidden === null) return decompressHint(magic) ?? 'Check that the file is a transaction log.'
+  return `${hidden.count} valid records begin at offset ${hidden.offset}, each with its own checksum. Run zkops log salvage to write them to a log with a header.`
+}
+
+function tornTail(location: Location, isLast: boolean): Finding {
+  const message = isLast
+    ? 'the last record is incomplete, which is normal after a crash; a server ignores it'
+    : 'the log ends in an incomplete record although later logs exist; a server skips to the next log'
+  const remedy = isLast
+    ? 'None needed: the transaction was never acknowledged.'
+    : 'None needed if the next log starts with the next zxid; otherwise transactions are missing.'
+  return makeFinding('log.torn-tail', isLast ? 'info' : 'warning', message, { ...location, remedy })
+}
+
+function damage(location: Location, end: LogEnd & { kind: 'records' }): Finding {
+  const { rest, stop } = end
+  const description = rest.proof === null ? DAMAGE[stop]!(rest) : FRAMING_DAMAGE[rest.proof.wrong](rest, stop)
+  const message = description.message + hiddenNote(rest.hidden)
+  const remedy = description.remedy ?? `${COPY_FIRST} ${RESYNC}`
+  const evidence = damageEvidence(rest)
+  const severity = description.code === 'log.junk-behind-end' ? 'warning' : 'error'
+  return makeFinding(description.code, severity, message, { ...location, evidence, remedy })
+}
+
+function damageEvidence({ head, proof, hidden, stale }: Rest): Record<string, unknown> {
+  const headEvidence = head === null ? {} : { storedChecksum: head.checksum, length: head.length }
+  const proofEvidence = proof === null ? {} : { provenLength: proof.length }
+  const staleEvidence = stale === null ? {} : { staleRecords: stale.count }
+  return { ...headEvidence, ...proofEvidence, ...hiddenEvidence(hidden), ...staleEvidence }
+}
+
+function hiddenNote(hidden: FoundRecords | null): string {
+  if (hidden === null) return ''
+  const { count, offset, firstZxid, lastZxid } = hidden
+  return `; ${count} valid records follow from offset ${offset} (${hex64(firstZxid)} to ${hex64(lastZxid)})`
+}
+
+function hiddenEvidence(records: FoundRecords | null): Record<string, unknown> {
+  if (records === null) return {}
+  const { count, offset, firstZxid, lastZxid } = records
+  return { validRecordsBehind: count, validFrom: offset, firstZxid, lastZxid }
+}
+
+/** Stop kinds at which a server has validated only the length field. */
+const LENGTH_ONLY_STOPS: ReadonlySet<StopKind> = new Set([STOP.needMore, STOP.badEndMark])
+
+/** How each release reacts to this end of a log. */
+function endServers(end: LogEnd, tail: Tail, { isLast, juteMaxbuffer }: EndContext): Servers {
+  if (end.kind === 'bad-magic') return SERVERS.magic
+  if (end.kind === 'no-header') {
+    if (end.bytes > 0) return SERVERS['header-short']
+    return isLast ? SERVERS.empty : SERVERS['empty.before-others']
+  }
+  const servers = stopServers(end, tail, isLast)
+  const tooLong = (end.rest.head?.length ?? 0) > oldPayloadLimit(juteMaxbuffer)
+  const olderRejectLength = tooLong && LENGTH_ONLY_STOPS.has(end.stop)
+  const olderRejectBody = end.rest.rejectedByOlderReleases && end.stop === STOP.shortBody
+  return olderRejectLength || olderRejectBody ? refusedByOlder(servers) : servers
+}
+
+function stopServers({ stop, rest }: LogEnd & { readonly kind: 'records' }, tail: Tail, isLast: boolean): Servers {
+  switch (stop) {
+    case STOP.badLength:
+      return rest.head?.length === -1 ? SERVERS['length.-1'] : SERVERS.length
+    case STOP.badChecksum:
+      return SERVERS.checksum
+    case STOP.badInnerLength:
+      return rest.head?.type === OP.closeSession ? SERVERS['inner-length.close-session'] : SERVERS['inner-length']
+    case STOP.unknownType:
+      return SERVERS['unknown-type']
+  }
+
+  // At any other stop, a server treats the file as ended.
+  if (tail === 'torn') return isLast ? SERVERS['torn-tail'] : SERVERS['torn-tail.before-others']
+  const losesNoRecord = rest.hidden === null && rest.proof === null
+  if (stop === STOP.zeroLength && losesNoRecord) return SERVERS['junk-behind-end']
+  return isLast ? SERVERS.drops : SERVERS['drops.before-others']
+}
