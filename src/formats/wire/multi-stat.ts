@@ -11,6 +11,8 @@ import { REQUEST, type Request } from './requests.ts'
 const HEADER_BYTES = 9
 const DONE_AT = 4
 const ERROR_AT = 5
+/** The error field of a header that reports nothing. The codes of failed reads are lower. */
+const UNSET_ERROR = -1
 
 const STAT_BYTES = 68
 const STAT_FIELD = {
@@ -36,6 +38,7 @@ export interface LazyStat {
 
 /** Retains the whole reply buffer, so instances must be short-lived. */
 class StatInReply implements LazyStat {
+  // `declare` keeps the fields from being initialized to undefined before the constructor sets them.
   declare readonly dataLength: number
   declare readonly numChildren: number
   declare readonly view: DataView
@@ -70,8 +73,10 @@ export function lazyStat(stat: ZnodeStat): LazyStat {
   return { dataLength: stat.dataLength, numChildren: stat.numChildren, full: () => stat }
 }
 
-/** Each result is a stat or an error code. */
-export function multiStat(paths: readonly string[]): Request<(LazyStat | number)[]> {
+/** The KeeperException code of a failed read. */
+type ErrorCode = number
+
+export function multiStat(paths: readonly string[]): Request<(LazyStat | ErrorCode)[]> {
   return {
     type: REQUEST.multiRead,
     body: encode(paths),
@@ -83,19 +88,20 @@ const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes
 
 function encode(paths: readonly string[]): Buffer {
   // One conversion for all paths is much faster than one for each. Byte offsets equal string offsets only for ASCII.
-  const joined = paths.join('')
-  const text = Buffer.from(joined)
-  const body = Buffer.alloc(text.length + paths.length * (HEADER_BYTES + INT_BYTES + BOOLEAN_BYTES) + HEADER_BYTES)
+  const joinedPaths = paths.join('')
+  const pathBytes = Buffer.from(joinedPaths)
+  const isAscii = pathBytes.length === joinedPaths.length
+  const body = Buffer.alloc(pathBytes.length + paths.length * (HEADER_BYTES + INT_BYTES + BOOLEAN_BYTES) + HEADER_BYTES)
   const view = viewOf(body)
   let at = 0
   let from = 0
   for (let i = 0; i < paths.length; i++) {
-    const length = text.length === joined.length ? paths[i]!.length : Buffer.byteLength(paths[i]!)
+    const length = isAscii ? paths[i]!.length : Buffer.byteLength(paths[i]!)
     view.setInt32(at, REQUEST.getData)
-    view.setInt32(at + ERROR_AT, -1)
+    view.setInt32(at + ERROR_AT, UNSET_ERROR)
     view.setInt32(at + HEADER_BYTES, length)
     at += HEADER_BYTES + INT_BYTES
-    for (const end = from + length; from < end; ) body[at++] = text[from++]!
+    for (const end = from + length; from < end; ) body[at++] = pathBytes[from++]!
     // The watch flag stays 0.
     at++
   }
@@ -105,16 +111,16 @@ function encode(paths: readonly string[]): Buffer {
   return body
 }
 
-function decode(reply: Uint8Array, count: number): (LazyStat | number)[] {
+function decode(reply: Uint8Array, count: number): (LazyStat | ErrorCode)[] {
   const view = viewOf(reply)
-  const results: (LazyStat | number)[] = []
+  const results: (LazyStat | ErrorCode)[] = []
   let at = 0
   while (results.length < count) {
     if (at + HEADER_BYTES + INT_BYTES > reply.length || reply[at + DONE_AT] !== 0) throw malformed(count, at)
     const type = view.getInt32(at)
     const error = view.getInt32(at + ERROR_AT)
     // This is how ClickHouse Keeper reports a failure.
-    if (type === REQUEST.getData && error < -1) {
+    if (type === REQUEST.getData && error < UNSET_ERROR) {
       results.push(error)
       at += HEADER_BYTES
       continue

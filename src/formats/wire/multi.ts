@@ -55,6 +55,9 @@ export interface Failure {
 /** The type in the header that follows the last operation. */
 const END = -1
 const ANY_VERSION = -1
+/** The error field of a header that reports nothing. The codes of failed reads are lower. */
+const UNSET_ERROR = -1
+const NO_WATCH = false
 
 export function multi(ops: readonly MultiOp[]): Request<(MultiResult | Failure)[]> {
   const write = (output: JuteWriter): void => {
@@ -69,7 +72,7 @@ export function multiRead(ops: readonly ReadOp[]): Request<(ReadValue | Failure)
     for (const { type, path } of ops) {
       writeHeader(output, REQUEST[type])
       writeText(output, path)
-      output.boolean(false)
+      output.boolean(NO_WATCH)
     }
     writeHeader(output, END)
   }
@@ -77,17 +80,23 @@ export function multiRead(ops: readonly ReadOp[]): Request<(ReadValue | Failure)
 }
 
 function writeOperation(output: JuteWriter, op: MultiOp): void {
-  writeHeader(output, op.type === 'create' ? createType(op.mode ?? 'persistent', op) : REQUEST[op.type])
+  if (op.type === 'create') {
+    const mode = op.mode ?? 'persistent'
+    writeHeader(output, createType(mode, op))
+    writeText(output, op.path)
+    writeCreate(output, op.data, mode, op)
+    return
+  }
+  writeHeader(output, REQUEST[op.type])
   writeText(output, op.path)
   if (op.type === 'setData') output.buffer(op.data)
-  if (op.type === 'create') writeCreate(output, op.data, op.mode ?? 'persistent', op)
-  else output.int(op.version ?? ANY_VERSION)
+  output.int(op.version ?? ANY_VERSION)
 }
 
 function writeHeader(output: JuteWriter, type: number): void {
   output.int(type)
   output.boolean(type === END)
-  output.int(-1)
+  output.int(UNSET_ERROR)
 }
 
 /** Requires exactly one result per operation, of that operation's type. */
@@ -102,11 +111,12 @@ function readResults<T extends { readonly type: string }>(
     const type = input.int()
     const done = input.boolean()
     const error = input.int()
-    if (done !== (results.length === ops.length)) {
+    const hasAllResults = results.length === ops.length
+    if (done !== hasAllResults) {
       throw new FormatError('value', `expected ${ops.length} results of a multi`, at)
     }
     if (done) return results
-    const isKeeperFailure = error < -1
+    const isKeeperFailure = error < UNSET_ERROR
     if (type === REQUEST.error || isKeeperFailure) {
       results.push({ type: 'failure', error: type === REQUEST.error ? input.int() : error })
       continue

@@ -56,18 +56,13 @@ export function readList<T>(input: JuteReader, read: (input: JuteReader) => T): 
 export function readNames(input: JuteReader): string[] {
   const count = input.count() ?? 0
   if (count === 0) return []
-  const from = input.at
-  const first = input.bytes(0)
-  const rest = Buffer.from(first.buffer, first.byteOffset, input.remaining)
+
+  // An empty read locates the remaining bytes without consuming them.
+  const cursor = input.bytes(0)
+  const rest = Buffer.from(cursor.buffer, cursor.byteOffset, input.remaining)
   const view = new DataView(rest.buffer, rest.byteOffset, rest.length)
-  let end = 0
-  for (let i = 0; i < count; i++) {
-    const length = end + INT_BYTES <= rest.length ? view.getInt32(end) : -1
-    if (length >= 0) end += INT_BYTES + length
-    if (length < 0 || end > rest.length) {
-      throw new FormatError('length', 'invalid child name', from + end)
-    }
-  }
+  const end = measureNames(view, count, input.at)
+
   const list = input.bytes(end)
   const text = isAscii(list) ? rest.toString('latin1', 0, end) : undefined
   const names: string[] = []
@@ -78,6 +73,22 @@ export function readNames(input: JuteReader): string[] {
   }
   return names
 }
+
+/** Validates the lengths of `count` strings and returns their total size. `offset` locates the view in errors. */
+function measureNames(view: DataView, count: number, offset: number): number {
+  const { byteLength } = view
+  let end = 0
+  for (let i = 0; i < count; i++) {
+    if (end + INT_BYTES > byteLength) throw invalidName(offset + end)
+    const length = view.getInt32(end)
+    if (length < 0) throw invalidName(offset + end)
+    end += INT_BYTES + length
+    if (end > byteLength) throw invalidName(offset + end)
+  }
+  return end
+}
+
+const invalidName = (offset: number): FormatError => new FormatError('length', 'invalid child name', offset)
 
 export function readStat(input: JuteReader): ZnodeStat {
   return {
@@ -104,6 +115,7 @@ export const readAcl = (input: JuteReader): Acl => ({
 /** Null for an event that is not about a znode. */
 export function readEvent(input: JuteReader): WatchEvent | null {
   const type = EVENT_TYPES[input.int()]
+  // Skip the connection state.
   input.int()
   return type === undefined ? null : { type, path: readText(input) }
 }

@@ -102,10 +102,15 @@ export function request<T>(type: number, write: (output: JuteWriter) => void, re
 
 const noop = (): void => {}
 
-function onPath<T>(type: number, path: string, read: Request<T>['read'], rest: (output: JuteWriter) => void = noop) {
+function pathRequest<T>(
+  type: number,
+  path: string,
+  read: Request<T>['read'],
+  writeRest: (output: JuteWriter) => void = noop,
+) {
   const write = (output: JuteWriter): void => {
     writeText(output, path)
-    rest(output)
+    writeRest(output)
   }
   return request(type, write, read)
 }
@@ -141,41 +146,41 @@ export function writeCreate(
 }
 
 export function create(path: string, data: Uint8Array | null, mode: CreateMode, options: CreateOptions) {
-  return onPath(createType(mode, options), path, readText, (output) => writeCreate(output, data, mode, options))
+  return pathRequest(createType(mode, options), path, readText, (output) => writeCreate(output, data, mode, options))
 }
 
 export const remove = (path: string, version: number) =>
-  onPath(REQUEST.delete, path, noop, (output) => output.int(version))
+  pathRequest(REQUEST.delete, path, noop, (output) => output.int(version))
 
 export const exists = (path: string, watch: boolean) =>
-  onPath(REQUEST.exists, path, readStat, (output) => output.boolean(watch))
+  pathRequest(REQUEST.exists, path, readStat, (output) => output.boolean(watch))
 
 export const getData = (path: string, watch: boolean) =>
-  onPath(REQUEST.getData, path, readValue, (output) => output.boolean(watch))
+  pathRequest(REQUEST.getData, path, readValue, (output) => output.boolean(watch))
 
 export function getChildren(path: string, watch: boolean) {
   const read = (input: JuteReader) => ({ names: readNames(input), stat: readStat(input) })
-  return onPath(REQUEST.getChildren2, path, read, (output) => output.boolean(watch))
+  return pathRequest(REQUEST.getChildren2, path, read, (output) => output.boolean(watch))
 }
 
 export function setData(path: string, data: Uint8Array | null, version: number) {
-  return onPath(REQUEST.setData, path, readStat, (output) => {
+  return pathRequest(REQUEST.setData, path, readStat, (output) => {
     output.buffer(data)
     output.int(version)
   })
 }
 
 export const getAcl = (path: string) =>
-  onPath(REQUEST.getACL, path, (input) => ({ acl: readList(input, readAcl), stat: readStat(input) }))
+  pathRequest(REQUEST.getACL, path, (input) => ({ acl: readList(input, readAcl), stat: readStat(input) }))
 
 export function setAcl(path: string, acl: readonly Acl[], version: number) {
-  return onPath(REQUEST.setACL, path, noop, (output) => {
+  return pathRequest(REQUEST.setACL, path, noop, (output) => {
     writeAcl(output, acl)
     output.int(version)
   })
 }
 
-export const sync = (path: string) => onPath(REQUEST.sync, path, noop)
+export const sync = (path: string) => pathRequest(REQUEST.sync, path, noop)
 
 export function reconfig(joining: string | null, leaving: string | null, members: string | null, version: bigint) {
   const write = (output: JuteWriter): void => {
@@ -187,6 +192,7 @@ export function reconfig(joining: string | null, leaving: string | null, members
 
 export function auth(scheme: string, credentials: string) {
   const write = (output: JuteWriter): void => {
+    // Servers ignore the type field of an AuthPacket.
     output.int(0)
     writeText(output, scheme)
     writeText(output, credentials)
