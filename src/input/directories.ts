@@ -41,11 +41,15 @@ export async function resolveAllServerDirectories(
 ): Promise<DataLocation[]> {
   const { config, logDirs, members } = options
   if (members !== undefined) {
-    const hasPaths = directories.length > 0 || (config ?? logDirs) !== undefined
-    const local = hasPaths ? await resolveAllServerDirectories(directories, { ...options, members: undefined }) : []
+    const hasPaths = directories.length > 0 || config !== undefined || logDirs !== undefined
+    const localServers = hasPaths
+      ? await resolveAllServerDirectories(directories, { ...options, members: undefined })
+      : []
     const { openMembers } = await import('./member/open.ts')
-    return [...local, ...(await openMembers(members, { ...options, mayEvict: false, showsHost: hasPaths }))]
+    return [...localServers, ...(await openMembers(members, { ...options, mayEvict: false, showsHost: hasPaths }))]
   }
+
+  // Without a directory, --config selects one server.
   const count = Math.max(directories.length, 1)
   if (logDirs !== undefined && logDirs.length !== count) {
     throw new ZkopsError('usage', `--log-dir was passed ${logDirs.length} times for ${count} directories`, {
@@ -76,13 +80,13 @@ export function serverLayout(options: LayoutOptions): Layout {
 
 /** Throws `input.repository` for a backup repository and for any path inside one. */
 export function refuseRepository(path: string): void {
-  const file = path.startsWith('s3://') ? path : enclosingRepository(path)
-  if (file === undefined) return
-  const what =
-    file === path || file === canonical(path) ? 'a backup repository' : `inside the backup repository ${file}`
+  const repository = path.startsWith('s3://') ? path : enclosingRepository(path)
+  if (repository === undefined) return
+  const isRepositoryRoot = repository === path || repository === canonical(path)
+  const what = isRepositoryRoot ? 'a backup repository' : `inside the backup repository ${repository}`
   throw new ZkopsError('input.repository', `${path} is ${what}, not a server's data directory`, {
-    file,
-    hint: `To check it, run: zkops backup verify --repo ${quoted(file)}. To create a data directory from it, use "zkops backup restore".`,
+    file: repository,
+    hint: `To check it, run: zkops backup verify --repo ${quoted(repository)}. To create a data directory from it, use "zkops backup restore".`,
   })
 }
 
@@ -114,8 +118,8 @@ export function treeDirectories(
   if (repository !== undefined) {
     warn(`${dataDir.value} is inside a backup repository and may contain uncommitted transactions. Pass ${repository}.`)
   }
-  const dataPath =
-    directory !== undefined && resolve(rootOf(directory)) === resolve(dataDir.value) ? directory : dataDir.value
+  const namesDataDir = directory !== undefined && resolve(rootOf(directory)) === resolve(dataDir.value)
+  const dataPath = namesDataDir ? directory : dataDir.value
   return { location: dataPath, logDir: logs === snapshots ? undefined : (options.logDir ?? dataLogDir.value), layout }
 }
 
@@ -137,7 +141,8 @@ export async function isCopyOf(path: string, config: string): Promise<boolean> {
 /** Throws `input.ambiguous` if the path contains several servers. */
 export function singleLayout(layout: Layout): Layout {
   const { dataDir, candidates, unknowns } = layout
-  if (dataDir.status !== 'unknown' || candidates.length === 0 || hasData(storeAt(dataDir.value))) return layout
+  const isAmbiguous = dataDir.status === 'unknown' && candidates.length > 0 && !hasData(storeAt(dataDir.value))
+  if (!isAmbiguous) return layout
   throw new ZkopsError('input.ambiguous', dataDir.source, { file: dataDir.value, hint: unknowns[0]!.hint })
 }
 

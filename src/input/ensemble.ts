@@ -10,23 +10,23 @@ import type { TreeOptions } from './open.ts'
 /** `repo` is the repository that the request names. Without any input, that of the inventory is read. */
 export async function withEnsemble(request: TreeOptions, live: LiveOptions, repo?: string): Promise<TreeOptions> {
   const { location, member, at, isForLive } = request
-  const isNamed = (live.ensemble ?? live.inventory ?? member) !== undefined
+  const isNamed = [live.ensemble, live.inventory, member].some((flag) => flag !== undefined)
   const usesChroot = isNamed || isForLive
   if (!usesChroot && repo === undefined) return request
 
   const { backup, ensemble, chroot: ensembleChroot = null } = (await findListedTarget(live)) ?? {}
   const chroot = usesChroot ? ensembleChroot : null
-  const rooted = { ...request, chroot, at: at && { chroot, ...at } }
+  const chrootedRequest = { ...request, chroot, at: at === undefined ? undefined : { chroot, ...at } }
   const repository = { ...request.repository, ensemble: ensemble ?? undefined, inventory: live.inventory }
 
-  const hasInput = (repo ?? location ?? member) !== undefined
+  const hasInput = [repo, location, member].some((input) => input !== undefined)
   if (!hasInput) {
-    if (backup !== undefined) return { ...rooted, repository: { ...repository, repo: backup.repo } }
-    return { ...rooted, ...(await filesOfTarget(live, ensemble !== undefined)) }
+    if (backup !== undefined) return { ...chrootedRequest, repository: { ...repository, repo: backup.repo } }
+    return { ...chrootedRequest, ...(await filesOfTarget(live, { isListed: ensemble !== undefined })) }
   }
 
-  if (backup === undefined || repo === undefined) return rooted
-  return appliesBackupSettings(repo, backup.repo, isNamed) ? { ...rooted, repository } : rooted
+  if (backup === undefined || repo === undefined) return chrootedRequest
+  return appliesBackupSettings(repo, backup.repo, isNamed) ? { ...chrootedRequest, repository } : chrootedRequest
 }
 
 /** The keys and endpoint of a default ensemble are not meant for another repository. */
@@ -35,7 +35,10 @@ function appliesBackupSettings(repo: string, ensembleRepo: string, isEnsembleNam
 }
 
 /** Only the files of the server that gets the znodes are a safe default. Throws `usage` if the target is not a host. */
-async function filesOfTarget(live: LiveOptions, isListed: boolean): ReturnType<typeof defaultFiles> {
+async function filesOfTarget(
+  live: LiveOptions,
+  { isListed }: { readonly isListed: boolean },
+): ReturnType<typeof defaultFiles> {
   const target = isListed ? undefined : await findServers(live).catch(ignoreKinds('usage'))
   if (target?.source.kind === 'host') return defaultFiles(selectorOf(live))
   throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo, or set backup.repo in zkops.yaml', {

@@ -12,17 +12,15 @@ type Kind = 'log' | 'snapshot'
 const DATA_FILE = /^(log|snapshot)\.([0-9a-f]{1,16})(?:\.gz|\.snappy)?$/
 
 /** The file at or before the wanted zxid, which for a log contains it, and the next one. */
-export function nearestNames(wanted: string, names: readonly string[]): readonly string[] {
+export function nearestNames(wantedName: string, names: readonly string[]): readonly string[] {
   const zxidOf = (name: string): bigint => BigInt(`0x${DATA_FILE.exec(name)?.[2] ?? 0}`)
-  if (names.includes(wanted)) return [wanted]
-  const sorted = names
-    .filter((name) => DATA_FILE.exec(name)?.[1] === wanted.split('.')[0])
+  if (names.includes(wantedName)) return [wantedName]
+  const sortedNames = names
+    .filter((name) => DATA_FILE.exec(name)?.[1] === wantedName.split('.')[0])
     .sort((a, b) => Number(zxidOf(a) - zxidOf(b)))
-  const start = Math.max(
-    0,
-    sorted.findLastIndex((name) => zxidOf(name) <= zxidOf(wanted)),
-  )
-  return sorted.slice(start, start + 2)
+  const lastNotAfter = sortedNames.findLastIndex((name) => zxidOf(name) <= zxidOf(wantedName))
+  const start = Math.max(0, lastNotAfter)
+  return sortedNames.slice(start, start + 2)
 }
 
 /** Adds a hint to the error for a missing log or snapshot. Returns any other error as it is. */
@@ -46,16 +44,19 @@ function hintBeside(file: string, kind: Kind): string | undefined {
     const nearest = nearestIn(dirname(file), file)
     return nearest === '' ? undefined : `Pass the nearest ${kind}, ${nearest}, or the directory.`
   }
-  const moved = join(directory, basename(file))
+  const expectedPath = join(directory, basename(file))
   const key = kind === 'log' ? 'dataLogDir' : 'dataDir'
-  return `This server keeps its ${kind}s in its ${key}. Pass ${quoted(existsSync(moved) ? moved : directory)}.`
+  return `This server keeps its ${kind}s in its ${key}. Pass ${quoted(existsSync(expectedPath) ? expectedPath : directory)}.`
 }
 
 async function hintOnThisHost(file: string, kind: Kind): Promise<string | undefined> {
   if (isAbsolute(file) || process.env.ZKOPS_NO_LOCAL) return undefined
   const { peekAtThisHost } = await import('../ensemble/discovery/discover.ts')
-  const config = (await peekAtThisHost({}).catch(nullOnFailure))?.server?.config
-  const layout = config && attemptUnless(ZkopsError, () => resolveLayout({ config }))
+  const host = await peekAtThisHost({}).catch(nullOnFailure)
+  const config = host?.server?.config
+  if (!config) return undefined
+
+  const layout = attemptUnless(ZkopsError, () => resolveLayout({ config }))
   if (!layout) return undefined
   const directory = directoryOf(layout, kind)
   return `For the server of this host, pass no path, or ${nearestIn(directory, file) || quoted(directory)}.`

@@ -22,15 +22,25 @@ export async function treeArguments(
 
 /** A single argument is the znode path if a flag names the input, or if it cannot be a file and there is a default. */
 async function isZnodePath(argument: string, flags: TreeFlags): Promise<boolean> {
-  if ((flags.config ?? flags.member ?? flags.connect) !== undefined || flags.sudo) return true
+  const namesInput = [flags.config, flags.member, flags.connect].some((flag) => flag !== undefined)
+  if (namesInput || flags.sudo) return true
   if (!argument.startsWith('/') || (await mayBeFile(argument))) return false
-  const { config, member } = await (await import('./default.ts')).defaultFiles(selectorOf(flags))
-  return (config ?? member) !== undefined
+
+  const { defaultFiles } = await import('./default.ts')
+  const { config, member } = await defaultFiles(selectorOf(flags))
+  return config !== undefined || member !== undefined
 }
 
-/** A mistyped file must stay an error, so its first directory is enough. The root can be a volume. */
+/** A mistyped file must stay an error, so it is enough that its first directory exists. */
 async function mayBeFile(argument: string): Promise<boolean> {
-  if (argument !== '/') return existsSync(`/${argument.split('/')[1]}`) || /\/(version-2|snapshot\.)/.test(argument)
+  if (argument === '/') return hasDataDirBelowRoot()
+  const [, firstDirectory] = argument.split('/')
+  return existsSync(`/${firstDirectory}`) || /\/(version-2|snapshot\.)/.test(argument)
+}
+
+/** The root directory can be a volume that contains a server's data. */
+async function hasDataDirBelowRoot(): Promise<boolean> {
   const { resolveLayout } = await import('../datadir/resolve/layout.ts')
-  return (attemptUnless(ZkopsError, () => resolveLayout({ directory: '/' }).dataDir.value) ?? '/') !== '/'
+  const dataDir = attemptUnless(ZkopsError, () => resolveLayout({ directory: '/' }).dataDir.value)
+  return dataDir !== undefined && dataDir !== '/'
 }

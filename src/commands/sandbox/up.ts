@@ -5,7 +5,7 @@ import { directoryFlag, REPEATABLE, TIME_ZONE, textFlag } from '../../cli/flags/
 import { inputOf } from '../../cli/flags/input.ts'
 import { TREE } from '../../cli/flags/tree.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
-import { repositorySource } from '../../input/open.ts'
+import { repositorySource } from '../../input/repository.ts'
 import { type SandboxStatus, sandboxUp } from '../../operations/sandbox/sandbox.ts'
 import { sandboxText } from '../../render/sandbox/sandbox.ts'
 

@@ -10,6 +10,13 @@ import { asUnreachable } from './remote-files.ts'
 
 const NO_BYTES = Buffer.alloc(0)
 
+/** Matches no state of the member's files, so the copy counts as outdated. */
+const STALE_FINGERPRINT = ''
+/** Matches no real file, so its directory counts as changed. */
+const IMPOSSIBLE_STATUS = { bytes: -1, mtimeMs: 0 }
+
+const VISIBLE_DATA_FILE = /\/version-2\/[^./][^/]*$/
+
 /** Throws `refused.executor`, `server.*` and `input.*`. */
 export async function completeCopy({ layout, remote }: MemberLocation, signal: AbortSignal): Promise<MemberCopy> {
   const { root, survey, server, mirror } = remote
@@ -17,7 +24,8 @@ export async function completeCopy({ layout, remote }: MemberLocation, signal: A
   const dataLogDir = layout.dataLogDir.value.slice(root.length)
   const host = { executor: server, dataDir, dataLogDir }
   const files = await inspectHost(host, signal).catch((error) => Promise.reject(asUnreachable(error)))
-  const copy = { root, host, survey, files: isListed(files, remote) ? files : { ...files, fingerprint: '' } }
+  const fingerprint = matchesListing(files, remote) ? files.fingerprint : STALE_FINGERPRINT
+  const copy = { root, host, survey, files: { ...files, fingerprint } }
 
   for (const directory of files.manifests.keys()) mirror.addDirectory(directory)
   for (const [path, target] of files.links) addBrokenLink(mirror.pathOf(path), target)
@@ -42,11 +50,11 @@ export async function fetchBundle(
   { entries }: HostFiles,
   { mirror }: RemoteCopy,
 ): Promise<void> {
-  const saved = [...entries].filter(
+  const bundleEntries = [...entries].filter(
     ([path]) => dirname(mirror.pathOf(path)) === directory && !path.endsWith(BUNDLE_FILE),
   )
-  for (const [path, { kind }] of saved) if (kind === 'directory') mirror.addDirectory(path)
-  const files = saved
+  for (const [path, { kind }] of bundleEntries) if (kind === 'directory') mirror.addDirectory(path)
+  const files = bundleEntries
     .filter(([, { kind }]) => kind === 'file')
     .map(([path, entry]) => ({
       ...entry,
@@ -57,16 +65,16 @@ export async function fetchBundle(
       head: NO_BYTES,
       tail: NO_BYTES,
     }))
-  for (const file of files) mirror.addDeferred(file, false)
+  for (const file of files) mirror.addDeferred(file, { mayGrow: false })
   await mirror.fetchNow(files)
 }
 
 /** Whether nothing was written between the listing that the copy was made from and the inspection. */
-function isListed({ entries }: HostFiles, { listing }: RemoteCopy): boolean {
-  const listed = new Map(listing.files.map((file) => [file.path, file]))
+function matchesListing({ entries }: HostFiles, { listing }: RemoteCopy): boolean {
+  const listedFiles = new Map(listing.files.map((file) => [file.path, file]))
   return [...entries].every(([path, { kind, bytes, mtimeMs }]) => {
-    if (kind !== 'file' || !/\/version-2\/[^./][^/]*$/.test(path)) return true
-    return listed.get(path)?.bytes === bytes && Math.abs(listed.get(path)!.modifiedMs - mtimeMs) < 1
+    if (kind !== 'file' || !VISIBLE_DATA_FILE.test(path)) return true
+    return listedFiles.get(path)?.bytes === bytes && Math.abs(listedFiles.get(path)!.modifiedMs - mtimeMs) < 1
   })
 }
 
@@ -84,11 +92,14 @@ async function manifestForCopy(text: string, { host, files }: MemberCopy, { mirr
   const inCopy = mapPaths(onMember, (path) => mirror.pathOf(path))
   const targetsOf = ({ entries }: Bundle): ReadonlySet<string> => new Set(entries.map(({ target }) => target))
   const folders = inCopy.folders.map(async (directory, i) => {
-    const changed = changedName(directory.others, otherFiles(files, onMember.folders[i]!.folder, targetsOf(onMember)))
+    const changedFile = changedName(
+      directory.others,
+      otherFiles(files, onMember.folders[i]!.folder, targetsOf(onMember)),
+    )
     const others = existsSync(directory.folder) ? await listOtherFiles(directory.folder, targetsOf(inCopy)) : []
     return {
       ...directory,
-      others: changed === undefined ? others : [...others, { name: changed, bytes: -1, mtimeMs: 0 }],
+      others: changedFile === undefined ? others : [...others, { name: changedFile, ...IMPOSSIBLE_STATUS }],
     }
   })
   const root = manifest.root === files.realDataDir ? realpathSync(mirror.pathOf(host.dataDir)) : manifest.root

@@ -9,11 +9,15 @@ export interface CopiedMember {
 
 /** A shell word, without the punctuation of the sentence around it. */
 const WORD = String.raw`(?:'[^'\n]*'|\\'|[\w@%+=/-]|[.,:]+(?=[\w/]))+`
-/** A flag with its value, a path, or the id of an undo bundle. */
-const ARGUMENT = new RegExp(String.raw` (?:(?!--(?:list|sudo) )(--[a-z-]+)(?:=| (?!-))|(?=[-/'\d]))(${WORD})`, 'g')
-const NAMES =
+/** A flag up to the start of its value. It captures the name. --list and --sudo take no value. */
+const FLAG_BEFORE_VALUE = '(?!--(?:list|sudo) )(--[a-z-]+)(?:=| (?!-))'
+/** The start of a switch, a path, or the id of an undo bundle. Any other word belongs to the sentence. */
+const BARE_ARGUMENT_START = String.raw`(?=[-/'\d])`
+const ARGUMENT = new RegExp(` (?:${FLAG_BEFORE_VALUE}|${BARE_ARGUMENT_START})(${WORD})`, 'g')
+/** The commands that accept --member. */
+const COMMAND_NAMES =
   'data [a-z-]+|epoch [a-z]+|log (?:verify|dump|stat|diff)|snapshot (?:verify|show|du)|config lint|znode export'
-const COMMAND = new RegExp(`zkops (${NAMES})((?:${ARGUMENT.source})+)`, 'g')
+const COMMAND = new RegExp(`zkops (${COMMAND_NAMES})((?:${ARGUMENT.source})+)`, 'g')
 
 /** The flags that `--member` and the flags of its ensemble replace. */
 const REPLACED_FLAG = /^ --(ensemble|inventory|connect|sudo|check-files)\b/

@@ -8,7 +8,7 @@ import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { logFile } from '../../datadir/data-files.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
-import { isLiveLogName, zxidFromName } from '../../datadir/names.ts'
+import { isLiveLogName } from '../../datadir/names.ts'
 import { type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
@@ -18,12 +18,12 @@ import type { ByteSource } from '../../io/byte-source.ts'
 import { deferredFiles, type Extent } from '../../io/deferred-files.ts'
 import { temporaryError, withTemporaryErrors } from '../../io/temporary-directory.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { ascending } from '../../support/bigint.ts'
 import { attempt, interrupted, ZkopsError } from '../../support/errors.ts'
 import { usableBytes } from '../../support/free-space.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { onShutdown } from '../../support/shutdown.ts'
 import { warn } from '../../support/warn.ts'
+import { inZxidOrder, spaceFor, zxidOf } from './listed-files.ts'
 import { ACCESS_HINT, BLOCK_BYTES, type FileRequest, type ListedFile, transfer, unreadable } from './remote-files.ts'
 
 export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
@@ -34,30 +34,36 @@ export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
 /** A record that is not aligned to blocks reaches into one more at each end. */
 const PARTIAL_BLOCKS = 2
 
+const LOG_MAGIC = 'ZKLG'
+
+const hasLogMagic = ({ head }: ListedFile): boolean => head.toString('latin1', 0, LOG_MAGIC.length) === LOG_MAGIC
+
 export class Mirror {
   readonly root: string
   readonly #server: Executor
   readonly #options: MirrorOptions & { readonly readsAhead: boolean }
   readonly #files = new Set<ListedFile>()
-  readonly #pending = new Map<ListedFile, Promise<unknown>>()
-  readonly #incoming = new Map<ListedFile, FileRequest>()
-  readonly #fetched = new Map<ListedFile, Extent>()
-  readonly #purged = new Set<ListedFile>()
+  /** Each promise resolves when the transfer of its file has ended, even with an error. */
+  readonly #transfers = new Map<ListedFile, Promise<unknown>>()
+  /** The transfers of whole files, which a reader can follow while they run. */
+  readonly #activeRequests = new Map<ListedFile, FileRequest>()
+  readonly #fetchedExtents = new Map<ListedFile, Extent>()
+  readonly #purgedFiles = new Set<ListedFile>()
   /** The log that a running server writes. */
-  #growing: ListedFile | undefined
+  #growingLog: ListedFile | undefined
   #progress = noProgress
-  #partials = 0
+  #partialCount = 0
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor(root: string, server: Executor, options: MirrorOptions & { readonly readsAhead: boolean }) {
-    const ended = new AbortController()
+    const shutdown = new AbortController()
     onShutdown(async () => {
-      ended.abort(interrupted())
-      await Promise.all(this.#pending.values())
+      shutdown.abort(interrupted())
+      await Promise.all(this.#transfers.values())
     })
     this.root = root
     this.#server = server
-    this.#options = { ...options, signal: AbortSignal.any([options.signal, ended.signal]) }
+    this.#options = { ...options, signal: AbortSignal.any([options.signal, shutdown.signal]) }
   }
 
   /** A path from a member cannot lead out of the mirror. */
@@ -78,39 +84,46 @@ export class Mirror {
   }
 
   /** `mayGrow` is for the log that a running server writes. */
-  addDeferred(file: ListedFile, mayGrow: boolean): void {
+  addDeferred(file: ListedFile, { mayGrow }: { readonly mayGrow: boolean }): void {
     this.#addPlaceholder(file)
     this.#files.add(file)
-    if (mayGrow) this.#growing = file
-    if (file.head.length >= file.bytes && !mayGrow) this.#fetched.set(file, 'all')
+    if (mayGrow) this.#growingLog = file
+    if (file.head.length >= file.bytes && !mayGrow) this.#fetchedExtents.set(file, 'all')
     deferredFiles.set(this.pathOf(file.path), {
       allocatedBytes: file.allocatedBytes,
       isReadable: file.isReadable,
       withContent: (extent, open) => this.#inTurn(() => this.#fetchToRead(file, extent).then(open)),
-      isPurged: () => this.#purged.has(file),
+      isPurged: () => this.#purgedFiles.has(file),
       arriving: () => this.#arriving(file),
     })
   }
 
+  /** Lets a reader start on a log during its transfer. Undefined for a complete copy, and for other files. */
   #arriving(file: ListedFile): ByteSource | undefined {
-    if (this.#fetched.get(file) === 'all' || file.head.toString('latin1', 0, 4) !== 'ZKLG') return undefined
+    if (this.#fetchedExtents.get(file) === 'all' || !hasLogMagic(file)) return undefined
     const { juteMaxbuffer, signal } = this.#options
     const open = () => fs.promises.open(this.pathOf(file.path))
-    const complete = this.#inTurn(() => this.#fetchToRead(file, 'all', noProgress).then(open))
+    const completeFile = this.#inTurn(() => this.#fetchToRead(file, 'all', noProgress).then(open))
     const partialUpTo = (offset: number): string | undefined => {
-      const { copy, arrivedBytes = 0 } = this.#incoming.get(file) ?? {}
+      const { copy, arrivedBytes = 0 } = this.#activeRequests.get(file) ?? {}
       // The last record may yet be dropped as unfinished.
       return offset + payloadLimit(juteMaxbuffer) + BLOCK_BYTES < arrivedBytes ? copy : undefined
     }
-    return arrivingSource(file.bytes, complete, partialUpTo, signal)
+    return arrivingSource(file.bytes, completeFile, partialUpTo, signal)
   }
 
   /** Links the earlier copy of an unchanged file, unless that is a placeholder or has been rewritten. */
   adopt(file: ListedFile, earlier: Mirror, original: ListedFile): void {
-    if (file === this.#growing || this.#fetched.has(file) || earlier.#fetched.get(original) !== 'all') return
+    if (
+      file === this.#growingLog ||
+      this.#fetchedExtents.has(file) ||
+      earlier.#fetchedExtents.get(original) !== 'all'
+    ) {
+      return
+    }
     attempt(() => {
       const source = earlier.pathOf(file.path)
-      const partial = this.#partialOf(file)
+      const partial = this.#newPartialPath(file)
       const { size, mtimeMs } = fs.statSync(source)
       if (size !== file.bytes || Math.abs(mtimeMs - file.modifiedMs) >= 1) return
       fs.linkSync(source, partial)
@@ -132,16 +145,18 @@ export class Mirror {
   /** Fetches a log or snapshot by the path of its copy, with the later ones. Returns false if it has been purged. */
   async fetchFrom(copy: string): Promise<boolean> {
     const file = [...this.#files].find(({ path }) => this.pathOf(path) === copy)
-    if (file?.isReadable === false) throw unreadable(this.#server, file.path, 'permission denied', ACCESS_HINT)
-    if (file !== undefined && !this.#fetched.has(file)) await this.fetchNow([file, ...this.#later(file)])
-    return file !== undefined && !this.#purged.has(file)
+    if (file === undefined) return false
+    if (!file.isReadable) throw unreadable(this.#server, file.path, 'permission denied', ACCESS_HINT)
+    if (!this.#fetchedExtents.has(file)) await this.fetchNow([file, ...this.#laterFiles(file)])
+    return !this.#purgedFiles.has(file)
   }
 
   /** Fetches all files but `except`, which stay deferred. Throws `input.missing` if a file has been purged. */
   async makePlain(except: (file: ListedFile) => boolean): Promise<void> {
     const files = [...this.#files].filter((file) => !except(file))
     await this.fetchNow(files)
-    for (const file of this.#purged) throw this.#missing(file)
+    const [purgedFile] = this.#purgedFiles
+    if (purgedFile !== undefined) throw this.#purgedError(purgedFile)
     for (const { path, isReadable } of files) if (isReadable) deferredFiles.delete(this.pathOf(path))
   }
 
@@ -162,26 +177,24 @@ export class Mirror {
 
   /** A purged log is read as one without records, so that the newer logs are still read. */
   async #fetchToRead(file: ListedFile, extent: Extent, progress = this.#options.progress): Promise<void> {
-    await this.#fetch([file], extent, progress, () => (this.#options.readsAhead ? this.#readNext(file) : []))
-    if (!this.#purged.has(file)) return
-    if (!isLiveLogName(file.path)) throw this.#missing(file)
-    warn(`${this.#missing(file).message}, so its transactions are missing.`)
+    await this.#fetch([file], extent, progress, () => (this.#options.readsAhead ? this.#likelyNextFiles(file) : []))
+    if (!this.#purgedFiles.has(file)) return
+    if (!isLiveLogName(file.path)) throw this.#purgedError(file)
+    warn(`${this.#purgedError(file).message}, so its transactions are missing.`)
   }
 
   /** A snapshot is followed by its logs. A reader that opens a second snapshot is taken to need the later ones too. */
-  #readNext(file: ListedFile): readonly ListedFile[] {
+  #likelyNextFiles(file: ListedFile): readonly ListedFile[] {
     const zxid = zxidOf(file, 'snapshot')
-    if (zxid === undefined) return this.#later(file)
+    if (zxid === undefined) return this.#laterFiles(file)
     const logs = inZxidOrder([...this.#files], 'log')
-    const first = Math.max(
-      0,
-      logs.findLastIndex((log) => zxidOf(log, 'log')! <= zxid),
-    )
-    const isSecond = inZxidOrder([...this.#fetched.keys()], 'snapshot').length > 0
-    return [...(isSecond ? this.#later(file) : []), ...logs.slice(first)]
+    const firstLogIndex = logs.findLastIndex((log) => zxidOf(log, 'log')! <= zxid)
+    const logsToReplay = logs.slice(Math.max(0, firstLogIndex))
+    const hasFetchedSnapshot = inZxidOrder([...this.#fetchedExtents.keys()], 'snapshot').length > 0
+    return hasFetchedSnapshot ? [...this.#laterFiles(file), ...logsToReplay] : logsToReplay
   }
 
-  #later(file: ListedFile): readonly ListedFile[] {
+  #laterFiles(file: ListedFile): readonly ListedFile[] {
     const siblings = [...this.#files].filter(({ path }) => dirname(path) === dirname(file.path))
     const series = inZxidOrder(siblings, zxidOf(file, 'log') === undefined ? 'snapshot' : 'log')
     return series.includes(file) ? series.slice(series.indexOf(file) + 1) : []
@@ -194,20 +207,21 @@ export class Mirror {
     progress: Progress,
     ahead = (): readonly ListedFile[] => [],
   ): Promise<void> {
-    const lacks = (file: ListedFile): boolean => file.isReadable && !['all', extent].includes(this.#fetched.get(file)!)
-    if (!wanted.some(lacks)) return
+    const needsFetch = (file: ListedFile): boolean => {
+      const fetchedExtent = this.#fetchedExtents.get(file)
+      return file.isReadable && fetchedExtent !== 'all' && fetchedExtent !== extent
+    }
+    if (!wanted.some(needsFetch)) return
     this.#progress = progress
-    this.#progress.start(`fetching ${wanted.find(lacks)!.path}`, undefined, 'bytes')
+    this.#progress.start(`fetching ${wanted.find(needsFetch)!.path}`, undefined, 'bytes')
     try {
-      await Promise.all(wanted.map((file) => this.#pending.get(file)))
-      const files = wanted.filter(lacks)
+      await Promise.all(wanted.map((file) => this.#transfers.get(file)))
+      const files = wanted.filter(needsFetch)
       if (files.length === 0) return
-      if (this.#options.mayEvict && usableBytes(this.root) < spaceFor(files[0]!)) {
-        for (const other of this.#fetched.keys()) this.#addPlaceholder(other)
-        this.#fetched.clear()
-      }
-      const further = ahead().filter((file) => lacks(file) && !this.#pending.has(file))
-      await Promise.all(this.#transfer([...files, ...further], extent).slice(0, files.length))
+      this.#evictIfFull(files[0]!)
+      const filesAhead = ahead().filter((file) => needsFetch(file) && !this.#transfers.has(file))
+      const arrivals = this.#transfer([...files, ...filesAhead], extent)
+      await Promise.all(arrivals.slice(0, files.length))
     } catch (error) {
       throw temporaryError(error, dirname(this.root))
     } finally {
@@ -216,53 +230,72 @@ export class Mirror {
     }
   }
 
+  /** Turns all copies back into placeholders if `nextFile` would not fit. */
+  #evictIfFull(nextFile: ListedFile): void {
+    if (this.#options.mayEvict && usableBytes(this.root) < spaceFor(nextFile)) {
+      for (const file of this.#fetchedExtents.keys()) this.#addPlaceholder(file)
+      this.#fetchedExtents.clear()
+    }
+  }
+
   /** Starts one `exec`, and returns a promise for each file. */
   #transfer(files: readonly ListedFile[], extent: Extent): readonly Promise<void>[] {
     const { juteMaxbuffer, signal } = this.#options
     const requests = files.map((file) => {
-      const request = { file, path: file.path, copy: this.#partialOf(file), onEnd(_: boolean): void {} }
+      const request = { file, path: file.path, copy: this.#newPartialPath(file), onEnd(_: boolean): void {} }
       fs.writeFileSync(request.copy, file.head)
       return request
     })
     const tailBlocks = Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES) + PARTIAL_BLOCKS
     const fromBlock = extent === 'all' ? 0 : -tailBlocks
     const progress = { update: (done: number): void => this.#progress.update(done) }
-    const sent = transfer(this.#server, requests, fromBlock, { signal, progress })
+    const wholeTransfer = transfer(this.#server, requests, fromBlock, { signal, progress })
     return requests.map((request) => {
       const { file, copy } = request
-      if (extent === 'all') this.#incoming.set(file, request)
-      const published = new Promise<boolean>((resolve, reject) => {
+      if (extent === 'all') this.#activeRequests.set(file, request)
+      // The transfer reports the end of each file through `onEnd`. Its failure rejects the files that have not arrived.
+      const arrival = new Promise<boolean>((resolve, reject) => {
         request.onEnd = resolve
-        sent.catch(reject)
+        wholeTransfer.catch(reject)
       })
-        .finally(() => this.#incoming.delete(file))
-        .then(async (exists) => {
-          if (!exists) {
-            this.#purged.add(file)
-            fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
-          } else if (file === this.#growing && extent === 'all') {
-            await this.#dropUnfinishedRecord(file, copy)
-          }
-          this.#publish(file, copy, extent)
-        })
-      const settled = published.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#pending.delete(file))
-      this.#pending.set(file, settled)
-      return published
+      const publication = arrival
+        .finally(() => this.#activeRequests.delete(file))
+        .then((exists) => this.#finishCopy(file, copy, { extent, exists }))
+      const cleanup = publication.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#transfers.delete(file))
+      this.#transfers.set(file, cleanup)
+      return publication
     })
   }
 
+  /** The copy of a purged file keeps only the header. */
+  async #finishCopy(
+    file: ListedFile,
+    copy: string,
+    { extent, exists }: { readonly extent: Extent; readonly exists: boolean },
+  ): Promise<void> {
+    if (!exists) {
+      this.#purgedFiles.add(file)
+      fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
+    } else if (file === this.#growingLog && extent === 'all') {
+      await this.#dropUnfinishedRecord(file, copy)
+    }
+    this.#publish(file, copy, extent)
+  }
+
   /** Readers must not find a file while it is incomplete. */
-  #partialOf({ path }: ListedFile): string {
-    return join(this.root, `.${++this.#partials}-${basename(path)}`)
+  #newPartialPath({ path }: ListedFile): string {
+    this.#partialCount++
+    return join(this.root, `.${this.#partialCount}-${basename(path)}`)
   }
 
   #publish(file: ListedFile, partial: string, extent: Extent): void {
     fs.utimesSync(partial, file.modifiedMs / 1000, file.modifiedMs / 1000)
-    // A rename onto a file makes ext4 write the copy to disk. But no concurrent file operation may find the path missing.
+    // A rename onto an existing file makes ext4 write the copy to disk, so the placeholder is removed first.
+    // That is safe only while no file operation is in flight, which could find the path missing.
     const isQuiet = !process.getActiveResourcesInfo().some((resource) => resource.startsWith('FSReq'))
     if (isQuiet) fs.rmSync(this.pathOf(file.path), { force: true })
     fs.renameSync(partial, this.pathOf(file.path))
-    this.#fetched.set(file, extent)
+    this.#fetchedExtents.set(file, extent)
   }
 
   /** A last record that is complete at the second attempt was being written. Damage stays. */
@@ -281,7 +314,7 @@ export class Mirror {
     fs.truncateSync(copy, size)
   }
 
-  #missing({ path }: ListedFile): ZkopsError {
+  #purgedError({ path }: ListedFile): ZkopsError {
     const message = `${path} was deleted on server ${this.#server.id} before it could be read`
     return new ZkopsError('input.missing', message, { hint: 'Run the command again.' })
   }
@@ -293,17 +326,4 @@ export class Mirror {
     }
     return 0
   }
-}
-
-/** A file system that compresses reports fewer allocated bytes than a copy needs, so this is an estimate. */
-export function spaceFor({ bytes, allocatedBytes }: ListedFile): number {
-  return Math.min(bytes, allocatedBytes)
-}
-
-export const zxidOf = ({ path }: ListedFile, kind: 'log' | 'snapshot'): bigint | undefined =>
-  zxidFromName(basename(path), kind)
-
-export function inZxidOrder(files: readonly ListedFile[], kind: 'log' | 'snapshot'): readonly ListedFile[] {
-  const named = files.filter((file) => zxidOf(file, kind) !== undefined)
-  return named.sort((a, b) => ascending(zxidOf(a, kind)!, zxidOf(b, kind)!))
 }

@@ -20,9 +20,12 @@ export async function ownMember(selector: Selector, isImplicit: boolean): Promis
   if (member === undefined) throw unknownIdError(source.address)
   if (!isImplicit) return { ...selector, member }
   if (findInventory(searchContext()) === undefined) return { sudo: selector.sudo, member }
-  // An inventory that lists this server has its credentials and commands. Any other must not get the id.
-  const listed = selector.sudo ? undefined : await findListedTarget({}).catch(ignoreKinds('usage'))
-  const isListed = listed != null && (await listsServer(listed, servers.find(({ id }) => id === member)!))
+
+  // An inventory that lists this server has its credentials and commands, so the id alone is returned. With any other
+  // inventory, the id would select a server of another ensemble, so the address is kept.
+  const inventoryTarget = selector.sudo ? undefined : await findListedTarget({}).catch(ignoreKinds('usage'))
+  const isListed =
+    inventoryTarget != null && (await listsServer(inventoryTarget, servers.find(({ id }) => id === member)!))
   return isListed ? { member } : { ...selector, member }
 }
 
@@ -30,20 +33,27 @@ export async function ownMember(selector: Selector, isImplicit: boolean): Promis
 export async function memberHere(selector: Selector): Promise<number> {
   const target = await findServers(selector)
   if (target.source.kind === 'host' && target.source.ownId !== undefined) return target.source.ownId
-  const here = await findServers({ connect: THIS_HOST }).catch(ignoreKinds('usage', 'input', 'server'))
-  const own = here?.servers.find(({ id }) => here.source.kind === 'host' && id === here.source.ownId)
-  if (own !== undefined && (await listsServer(target, own))) return own.id
+  const localTarget = await findServers({ connect: THIS_HOST }).catch(ignoreKinds('usage', 'input', 'server'))
+  const localServer = localTarget?.servers.find(
+    ({ id }) => localTarget.source.kind === 'host' && id === localTarget.source.ownId,
+  )
+  if (localServer !== undefined && (await listsServer(target, localServer))) return localServer.id
   throw new ZkopsError('usage', 'cannot tell which member of the ensemble runs on this host', {
     hint: 'Name the members, as in "zkops restart 2", or pass --all.',
   })
 }
 
-async function listsServer({ servers }: Pick<Target, 'servers'>, own: Target['servers'][number]): Promise<boolean> {
-  const server = servers.find(({ id }) => id === own.id)
+async function listsServer(
+  { servers }: Pick<Target, 'servers'>,
+  localServer: Target['servers'][number],
+): Promise<boolean> {
+  const server = servers.find(({ id }) => id === localServer.id)
   if (server === undefined || server.via === 'exec' || entersContainer(server.exec)) return false
   const hasPort =
-    own.ports.client === null ? server.ports.secure === own.ports.secure : server.ports.client === own.ports.client
+    localServer.ports.client === null
+      ? server.ports.secure === localServer.ports.secure
+      : server.ports.client === localServer.ports.client
   // A loopback address with an exec of its own may be a tunnel to another host.
-  const mayBeTunnel = hostKind(server.host) === 'loopback' && ![null, own.exec].includes(server.exec)
+  const mayBeTunnel = hostKind(server.host) === 'loopback' && ![null, localServer.exec].includes(server.exec)
   return hasPort && !mayBeTunnel && isThisMachine(server.host)
 }

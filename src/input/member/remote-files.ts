@@ -12,6 +12,7 @@
 import { randomBytes } from 'node:crypto'
 import { closeSync, constants, ftruncateSync, openSync, writeSync } from 'node:fs'
 import type { Executor } from '../../net/remote/command.ts'
+import type { Section } from '../../net/remote/frame.ts'
 import { lastLines } from '../../net/remote/run.ts'
 import { packagedScript, runScript, type ScriptOptions, type ScriptResult } from '../../net/remote/script.ts'
 import { HOUR_MS } from '../../support/duration.ts'
@@ -37,9 +38,15 @@ export interface RemoteListing {
 
 export const BLOCK_BYTES = 65_536
 const FIELDS_BYTES = 40
-const FACTS = /^(\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
+/** SIZE BLOCKS BLOCK_SIZE SECONDS DATE| PATH. Only the fraction of a second is taken from DATE. */
+const FILE_FACTS = /^(\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
 const LIST_TIMEOUT_MS = 300_000
 const TRANSFER_TIMEOUT_MS = 6 * HOUR_MS
+
+/** The offset at which a file starts, or else its outcome, and then a size. */
+const MARKER_FIELDS = /^ *(?:(\d+)|(sent|missing)) +(\d+)$/
+
+const DD_STATISTICS = /^\d.* (records|copied).*\n?/gm
 
 export const ACCESS_HINT = "Run exec as the server's user or as root."
 
@@ -50,28 +57,34 @@ export async function listFiles(
   signal: AbortSignal,
 ): Promise<RemoteListing> {
   const { sections } = await run(server, { args: ['list', ...paths], timeoutMs: LIST_TIMEOUT_MS, signal })
-  const denied = sections.find(({ kind }) => kind === 'denied')?.detail
-  if (denied !== undefined) throw unreadable(server, denied, 'permission denied', ACCESS_HINT)
-  const files = sections.flatMap(({ kind, detail, body, error }, i): ListedFile[] => {
-    const [, bytes, blocks, blockBytes, seconds, fraction = 0, path] = FACTS.exec(detail) ?? []
-    const tail = sections[i + 1]?.kind === 'tail' ? sections[i + 1] : undefined
-    const problem = error ?? tail?.error
-    if (path === undefined || problem?.includes('No such file')) return []
-    if (problem !== undefined) throw unreadable(server, path, problem)
-    return [
-      {
-        path,
-        bytes: Number(bytes),
-        allocatedBytes: Number(blocks) * Number(blockBytes),
-        modifiedMs: 1000 * Number(seconds) + 1000 * Number(fraction),
-        isReadable: kind === 'file',
-        head: Buffer.from(body, 'latin1'),
-        tail: Buffer.from(tail?.body ?? '', 'latin1'),
-      },
-    ]
-  })
-  const details = (wanted: string): string[] => sections.flatMap(({ kind, detail }) => (kind === wanted ? detail : []))
-  return { listedMs: 1000 * Number(details('clock')[0]), directories: details('directory'), files }
+  const deniedPath = sections.find(({ kind }) => kind === 'denied')?.detail
+  if (deniedPath !== undefined) throw unreadable(server, deniedPath, 'permission denied', ACCESS_HINT)
+
+  const files = sections
+    .map((section, i) => parseFile(server, section, sections[i + 1]))
+    .filter((file) => file !== undefined)
+  const detailsOf = (kind: string): string[] =>
+    sections.filter((section) => section.kind === kind).map(({ detail }) => detail)
+  const [clockSeconds] = detailsOf('clock')
+  return { listedMs: 1000 * Number(clockSeconds), directories: detailsOf('directory'), files }
+}
+
+/** Undefined if the section describes no file, or one that was purged during the listing. */
+function parseFile(server: Executor, section: Section, nextSection: Section | undefined): ListedFile | undefined {
+  const [, bytes, blocks, blockBytes, seconds, fraction = 0, path] = FILE_FACTS.exec(section.detail) ?? []
+  const tail = nextSection?.kind === 'tail' ? nextSection : undefined
+  const problem = section.error ?? tail?.error
+  if (path === undefined || problem?.includes('No such file')) return undefined
+  if (problem !== undefined) throw unreadable(server, path, problem)
+  return {
+    path,
+    bytes: Number(bytes),
+    allocatedBytes: Number(blocks) * Number(blockBytes),
+    modifiedMs: 1000 * Number(seconds) + 1000 * Number(fraction),
+    isReadable: section.kind === 'file',
+    head: Buffer.from(section.body, 'latin1'),
+    tail: Buffer.from(tail?.body ?? '', 'latin1'),
+  }
 }
 
 export interface FileRequest {
@@ -98,12 +111,13 @@ export async function transfer(
   let index = 0
   let position = 0
   let descriptor: number | undefined
-  const altered = (): ZkopsError =>
+  const alteredOutputError = (): ZkopsError =>
     unreadable(server, (files[index] ?? files[0]!).path, 'exec alters the output of a command')
   const close = (): void => {
     if (descriptor !== undefined) closeSync(descriptor)
     descriptor = undefined
   }
+
   const onData = (bytes: Buffer): void => {
     // Before the first file, the loader of a long script may ask for another transport.
     if (descriptor === undefined) return
@@ -115,12 +129,15 @@ export async function transfer(
     files[index]!.arrivedBytes = position
     progress.update(position)
   }
+
   const onMarker = (fields: string): void => {
-    const [, offset, end, size] = /^ *(?:(\d+)|(sent|missing)) +(\d+)$/.exec(fields) ?? []
-    if (size === undefined || index === files.length) throw altered()
+    const [, offset, outcome, size] = MARKER_FIELDS.exec(fields) ?? []
+    if (size === undefined || index === files.length) throw alteredOutputError()
     close()
-    if (end !== undefined) {
-      files[index++]!.onEnd?.(end === 'sent')
+    if (outcome !== undefined) {
+      const file = files[index]!
+      index++
+      file.onEnd?.(outcome === 'sent')
     } else {
       descriptor = openSync(files[index]!.copy, constants.O_WRONLY | constants.O_CREAT)
       ftruncateSync(descriptor, Number(size))
@@ -129,11 +146,12 @@ export async function transfer(
   }
 
   const args = ['send', boundary, String(fromBlock), ...files.map(({ path }) => path)]
+
   const onOutput = markerSplitter(`\n${boundary}`, onData, onMarker)
   const { stderr } = await run(server, { args, timeoutMs: TRANSFER_TIMEOUT_MS, signal, onOutput }).finally(close)
   if (index === files.length) return
-  const cause = lastLines(stderr.replace(/^\d.* (records|copied).*\n?/gm, ''))
-  throw cause === '' ? altered() : unreadable(server, files[index]!.path, cause)
+  const cause = lastLines(stderr.replace(DD_STATISTICS, ''))
+  throw cause === '' ? alteredOutputError() : unreadable(server, files[index]!.path, cause)
 }
 
 /** Returns a consumer for a stream whose pieces may end anywhere. */
@@ -157,10 +175,10 @@ export function markerSplitter(
 }
 
 function dataBefore(boundary: string, bytes: Buffer): Buffer {
-  const found = bytes.indexOf(boundary)
+  const boundaryStart = bytes.indexOf(boundary)
   // The last bytes may be the start of a boundary.
-  const end = found === -1 ? bytes.indexOf(boundary[0]!, -boundary.length) : found
-  return end === -1 ? bytes : bytes.subarray(0, end)
+  const dataEnd = boundaryStart === -1 ? bytes.indexOf(boundary[0]!, -boundary.length) : boundaryStart
+  return dataEnd === -1 ? bytes : bytes.subarray(0, dataEnd)
 }
 
 async function run(server: Executor, options: ScriptOptions): Promise<ScriptResult> {

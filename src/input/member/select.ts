@@ -8,9 +8,9 @@ import type { MemberSelection } from '../open.ts'
 /** Without ids, selects every member. Throws `usage` and `input.*`. */
 export async function selectMembers({
   ids,
-  ...names
+  ...selector
 }: MemberSelection): Promise<Pick<Target, 'servers' | 'zookeeper'>> {
-  const target = await findServers(names).catch((error) => {
+  const target = await findServers(selector).catch((error) => {
     if (!isNoTarget(error)) throw error
     throw new ZkopsError('usage', '--member requires an inventory, but no zkops.yaml was found', {
       hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD, or create one: zkops init ADDRESS',
@@ -21,13 +21,13 @@ export async function selectMembers({
       hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD.',
     })
   }
-  const known = target.servers.map(({ id }) => id)
-  if (known.length === 0) {
+  const allIds = target.servers.map(({ id }) => id)
+  if (allIds.length === 0) {
     throw new ZkopsError('usage', `the inventory lists no servers for ${target.ensemble}`, {
       hint: 'Add servers and exec to the ensemble in zkops.yaml. See: zkops help inventory',
     })
   }
-  const servers = [...new Set(ids ?? known)].map((id) => {
+  const servers = [...new Set(ids ?? allIds)].map((id) => {
     const server = selectedServer(target, id)
     if (server.exec !== null || isLocalHost(server.host)) return { ...server, reachesStopped: true }
     if (target.source.kind === 'host') {

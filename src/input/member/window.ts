@@ -15,24 +15,49 @@ export interface LogStart {
  * transactions gives an empty result. Both readings of an ambiguous zxid are covered.
  */
 export function logsInWindow<T extends LogStart>(logs: readonly T[], window: SelectionFlags): readonly T[] {
-  const { 'from-zxid': from, 'to-zxid': to, since, until } = window
-  const times = logs.map(startTimeMs)
-  const untilMs = until?.endOfDayMs ?? until?.timeMs ?? Infinity
+  const startTimes = logs.map(startTimeMs)
+  const startZxid = firstLogZxid(logs, startTimes, window)
+  const endZxid = firstZxidAfterUntil(logs, startTimes, window)
+  const toZxid = window['to-zxid']?.hexReading ?? window['to-zxid']?.value
 
-  // Leaders' clocks differ, so the times need not ascend. Every log between two selected ones is selected too.
-  const firstSince = times.findIndex((timeMs) => timeMs !== undefined && timeMs >= (since?.timeMs ?? -Infinity))
-  const startByTime = times.findLastIndex((timeMs, i) => timeMs !== undefined && (firstSince === -1 || i < firstSince))
-  const startByZxid = logs.findLastIndex(
-    ({ zxid }, i) => from !== undefined && zxid <= from.value && times[i] !== undefined,
+  // Logs are selected by zxid, because a copy such as log.5.bak starts at the same zxid as its original.
+  return logs.filter(({ zxid }) => {
+    if (zxid === startZxid) return true
+    const isAfterUntil = endZxid !== undefined && zxid >= endZxid
+    const isAfterToZxid = toZxid !== undefined && zxid > toZxid
+    return zxid > startZxid && !isAfterUntil && !isAfterToZxid
+  })
+}
+
+/** The time of each log's first record, if it is known. Leaders' clocks differ, so the times need not ascend. */
+type StartTimes = readonly (number | undefined)[]
+
+/** The zxid of the log in which the range begins. */
+function firstLogZxid(logs: readonly LogStart[], startTimes: StartTimes, window: SelectionFlags): bigint {
+  const sinceMs = window.since?.timeMs ?? -Infinity
+  let indexByTime = 0
+  for (const [i, timeMs] of startTimes.entries()) {
+    if (timeMs === undefined) continue
+    if (timeMs >= sinceMs) break
+    indexByTime = i
+  }
+
+  const fromZxid = window['from-zxid']?.value
+  const indexByZxid = logs.findLastIndex(
+    ({ zxid }, i) => fromZxid !== undefined && zxid <= fromZxid && startTimes[i] !== undefined,
   )
-  // A copy such as log.5.bak starts at the same zxid as its original.
-  const start = logs[Math.max(0, startByTime, startByZxid)]?.zxid ?? 0n
+  return logs[Math.max(indexByTime, indexByZxid)]?.zxid ?? 0n
+}
 
-  const lastUntil = times.findLastIndex((timeMs) => timeMs !== undefined && timeMs <= untilMs)
-  const end = logs.find((_, i) => i > lastUntil && times[i] !== undefined)?.zxid
-  const toZxid = to?.hexReading ?? to?.value
-  const isInside = (zxid: bigint): boolean => (end === undefined || zxid < end) && zxid <= (toZxid ?? zxid)
-  return logs.filter(({ zxid }) => zxid === start || (zxid > start && isInside(zxid)))
+/** The zxid of the log from which all logs start after --until. Undefined if there is none. */
+function firstZxidAfterUntil(
+  logs: readonly LogStart[],
+  startTimes: StartTimes,
+  { until }: SelectionFlags,
+): bigint | undefined {
+  const untilMs = until?.endOfDayMs ?? until?.timeMs ?? Infinity
+  const lastIndexInRange = startTimes.findLastIndex((timeMs) => timeMs !== undefined && timeMs <= untilMs)
+  return logs.find((_, i) => i > lastIndexInRange && startTimes[i] !== undefined)?.zxid
 }
 
 /** Undefined unless the log starts with the record that its name announces. */

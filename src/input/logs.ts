@@ -1,0 +1,103 @@
+/* The part of `openInput` that finds transaction logs: on a member, in a repository, or on this machine. */
+
+import { resolve } from 'node:path'
+import { isDirectory, listLogs, versionDirectoryIn } from '../datadir/data-files.ts'
+import { rejectEmptyFile } from '../datadir/file-kind.ts'
+import { isConfigName } from '../datadir/names.ts'
+import type { Layout, LayoutOptions } from '../datadir/resolve/layout.ts'
+import { ZkopsError } from '../support/errors.ts'
+import { isFileOrStdin, openMember, withRecordLimit } from './common-steps.ts'
+import type { LogInput, LogOptions } from './open.ts'
+import { repositorySource } from './repository.ts'
+
+export async function logInput(request: LogOptions): Promise<LogInput> {
+  const { logPaths: paths, config, logDir, window = {}, juteMaxbuffer, signal, progress } = request
+  const input = { juteMaxbuffer, signal, progress, findings: [] }
+
+  const memberWindow = request.needsState ? {} : window
+  const member = await openMember({ ...request, window: memberWindow }, paths, { mayEvict: true })
+  if (member !== undefined) {
+    const { logs, snapshots, findings } = member
+    const hasSnapshots = logs !== snapshots && (await listLogs(snapshots)).snapshots.length > 0
+    return withRecordLimit({ ...input, findings, logPaths: hasSnapshots ? [logs, snapshots] : [logs] }, [member.layout])
+  }
+
+  const source = repositorySource(paths, request)
+  if (source !== undefined) {
+    const { fetchLogs } = await import('../backup/source.ts')
+    const { location, ...fetched } = await fetchLogs(source, window, request)
+    return { ...input, ...fetched, logPaths: [location] }
+  }
+
+  if (paths.length === 0 && config === undefined) {
+    if (logDir !== undefined) return { ...input, logPaths: [logDir] }
+    throw new ZkopsError('usage', 'no transaction logs specified', {
+      missing: 'files',
+      hint: 'Pass log files, a directory, - for standard input, or a zoo.cfg with --config.',
+    })
+  }
+
+  const servers = await serversOf(paths, config)
+  if (logDir !== undefined && servers.length > 1) {
+    throw new ZkopsError('usage', '--log-dir can be used with only one data directory')
+  }
+  const { logPaths, layouts } = await distinctLogPaths(servers, logDir)
+  return withRecordLimit({ ...input, logPaths }, layouts)
+}
+
+/** `config` names one more server, unless the only path is a copy of its data directory. */
+async function serversOf(paths: readonly string[], config: string | undefined): Promise<readonly LayoutOptions[]> {
+  const servers: LayoutOptions[] = paths.map((directory) => ({ directory }))
+  if (config === undefined) return servers
+  if (paths.length === 1) {
+    const { isCopyOf } = await import('./directories.ts')
+    if (await isCopyOf(paths[0]!, config)) return [{ ...servers[0], config }]
+  }
+  return [...servers, { config }]
+}
+
+/** The dataDir and dataLogDir of one server resolve to the same two directories, which must be read only once. */
+async function distinctLogPaths(
+  servers: readonly LayoutOptions[],
+  logDir: string | undefined,
+): Promise<{ logPaths: readonly string[]; layouts: readonly (Layout | undefined)[] }> {
+  const seenDirectories = new Set<string>()
+  const logPaths: string[] = []
+  const layouts: (Layout | undefined)[] = []
+  for (const server of servers) {
+    const serverLogs = await logsOf({ ...server, logDir })
+    layouts.push(serverLogs.layout)
+    for (const location of serverLogs.paths) {
+      if (location !== '-' && (await isDirectory(location))) {
+        const directory = resolve(await versionDirectoryIn(location))
+        if (seenDirectories.has(directory)) continue
+        seenDirectories.add(directory)
+      }
+      logPaths.push(location)
+    }
+  }
+  return { logPaths, layouts }
+}
+
+/** The snapshots are included because they show which gaps are harmless. */
+async function logsOf(server: LayoutOptions): Promise<{ paths: readonly string[]; layout?: Layout }> {
+  const { directory: path, config, logDir } = server
+  let explicitLogDir: string | undefined
+  const isOnlyPath = path !== undefined && config === undefined && logDir === undefined
+  if (isOnlyPath && !isConfigName(path)) {
+    if (await isFileOrStdin(path)) {
+      rejectEmptyFile(path)
+      return { paths: [path] }
+    }
+    const { logs, snapshots } = await listLogs(await versionDirectoryIn(path))
+    if (logs.length > 0 && snapshots.length > 0) {
+      const { checkForOtherLogs } = await import('./directories.ts')
+      checkForOtherLogs(path)
+      return { paths: [path] }
+    }
+    if (logs.length > 0) explicitLogDir = path
+  }
+
+  const { logDirectories } = await import('./directories.ts')
+  return logDirectories(server, explicitLogDir)
+}
