@@ -1,141 +1,16 @@
 /* Loads the credentials and routes of a target in the form that the connection code expects. */
-import { isIP } from 'node:net'
+
 import { isImplicitScheme, type TargetAdmin, type TargetSasl } from '../config/inventory/credentials.ts'
-import type { InventoryServer, TlsFiles, Via } from '../config/inventory/inventory.ts'
-import { podOf } from '../config/inventory/pod.ts'
+import type { TlsFiles } from '../config/inventory/inventory.ts'
 import type { AdminAccess } from '../net/admin/admin-server.ts'
 import type { SaslMechanism } from '../net/client/types.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
-import { addressesOf } from '../net/lookup.ts'
-import type { RelayPool } from '../net/relay/pool.ts'
-import type { Executor } from '../net/remote/command.ts'
-import { execTimeoutMs } from '../net/remote/time-limit.ts'
-import type { Route, Routes } from '../net/transport.ts'
+import type { Routes } from '../net/transport.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { getOrInsert } from '../support/group.ts'
-import { type HostPort, unbracketed } from '../support/host-port.ts'
-import { warn } from '../support/warn.ts'
-import { passwordOf, type Target } from './inventory/target.ts'
-import { isPlainHost } from './network/script.ts'
-
-export type RoutedServer = Executor & { readonly via?: Via | undefined }
-
-type RoutedTarget = Pick<Target, 'ensemble' | 'servers' | 'executor' | 'timeoutMs'>
-
-/** A failed lookup can take seconds, so it is not repeated for every connection. */
-const UNRESOLVED_MS = 10_000
-
-const FALLBACK_WARNING =
-  'member names do not resolve on this machine, so zkops connects through exec. Set "via: exec" in zkops.yaml to confirm this.'
-
-/** The pools are shared by all targets of a command that run the same `exec`. */
-const pools = new Map<string, RelayPool>()
-const routesCache = new WeakMap<RoutedTarget['servers'], Routes>()
-
-/**
- * Decides which members are reached through their `exec`: those with `via: exec`, and those whose names do not resolve.
- * Null if no member has an `exec`.
- */
-export function routesOf(target: RoutedTarget): Routes | null {
-  const { servers, executor } = target
-  if (executor === undefined && servers.every(({ exec }) => exec === null)) return null
-  return getOrInsert(routesCache, servers, () => createRoutes(target))
-}
-
-const mayRelay = ({ exec, via }: RoutedServer): boolean => exec !== null && via !== 'direct'
-
-function createRoutes(target: RoutedTarget): Routes {
-  const discoveredServers = new Map<string, RoutedServer>()
-  const unresolvedUntil = new Map<string, number>()
-  const isUnresolved = async (host: string): Promise<boolean> => {
-    if (isIP(unbracketed(host)) !== 0) return false
-    if ((unresolvedUntil.get(host) ?? 0) > performance.now()) return true
-    if ((await addressesOf(host).catch(() => null)) !== null) return false
-    unresolvedUntil.set(host, performance.now() + UNRESOLVED_MS)
-    return true
-  }
-  const serverAt = (address: HostPort, id: number | null): RoutedServer | undefined =>
-    listedServer(target.servers, address) ??
-    discoveredServers.get(address.host) ??
-    unlistedServer(target, address.host, id)
-  return {
-    async platformState(address, { id = null, execError, signal = new AbortController().signal }) {
-      const server = serverAt(address, id)
-      if (server?.exec == null) return undefined
-      // The alert for a member that is reached directly must not wait long for its platform.
-      const timeoutMs = execError === undefined ? target.timeoutMs : execTimeoutMs(target.timeoutMs)
-      return (await import('../net/platform/ask.ts')).askPlatform(server, execError, { timeoutMs, signal })
-    },
-    async to(address, id = null) {
-      const { host } = address
-      const server = serverAt(address, id)
-      if (server === undefined || !mayRelay(server)) return null
-      if (!target.servers.includes(server as InventoryServer)) discoveredServers.set(host, server)
-      const key = JSON.stringify([server, host])
-      const isFallback = server.via !== 'exec'
-      if (isFallback && !pools.get(key)?.isRunning && !(await isUnresolved(host))) return null
-      const { RelayPool } = await import('../net/relay/pool.ts')
-      const pool = getOrInsert(pools, key, () => new RelayPool(server, host, execTimeoutMs(target.timeoutMs)))
-      return routeOver(pool, address.port, isFallback, target.executor === undefined)
-    },
-  }
-}
-
-function routeOver(pool: RelayPool, port: number, isFallback: boolean, warns: boolean): Route {
-  const warnIfFallback = <T>(result: T): T => {
-    if (isFallback && warns) warn(FALLBACK_WARNING)
-    return result
-  }
-  return {
-    isFallback,
-    get delayMs() {
-      return pool.delayMs
-    },
-    ready: (signal) => pool.ready(port, signal).then(warnIfFallback),
-    connect: (to, use, signal) => pool.connect(to, use, signal).then(warnIfFallback),
-  }
-}
-
-/** Servers that share a host are distinguished by their ports. */
-export function listedServer(
-  servers: readonly InventoryServer[],
-  { host, port }: HostPort,
-): InventoryServer | undefined {
-  const onHost = servers.filter((server) => server.clientHost === host || server.host === host)
-  return onHost.find(({ ports }) => Object.values(ports).includes(port)) ?? onHost[0]
-}
-
-/**
- * The executor for a host that the inventory does not list: a member under another name, a joiner, or a server that
- * `config inventory init` discovers. Undefined unless it is certain to reach that host and not another member.
- */
-export function unlistedServer(target: RoutedTarget, host: string, id: number | null): RoutedServer | undefined {
-  const { servers, ensemble } = target
-  // A server reports this name, and it becomes an argument of `exec`.
-  if (!isPlainHost(host)) return undefined
-  const listed = servers.find((server) => server.id === id)
-  if (listed !== undefined && isIP(host) === 0 && firstLabel(listed.host) === firstLabel(host)) return listed
-  const { exec = null, via } = target.executor ?? commonExecutor(servers) ?? {}
-  const guessed = id ?? (servers.length === 0 ? idInName(host) : null)
-  if (exec === null || guessed === null) return undefined
-  const placeholderPattern = listed === undefined ? /\{(host|id|pod|ordinal)\}/ : /\{host\}/
-  if (!placeholderPattern.test(exec) && (id !== null || servers.length > 0)) return undefined
-  const own = { id: guessed, host }
-  const pod = podOf(own, [...servers, own], ensemble)
-  return { ...own, ...pod, exec, via, zone: null, dataDir: null, dataLogDir: null, config: null }
-}
-
-const firstLabel = (host: string): string => host.split('.')[0]!
-
-function commonExecutor(servers: readonly InventoryServer[]): InventoryServer | undefined {
-  const [first] = servers
-  return servers.every(({ exec, via }) => exec === first!.exec && via === first!.via) ? first : undefined
-}
-
-/** Guesses the value of `{id}` from the host name until the server reports its id. Pod 0 is usually server 1. */
-function idInName(host: string): number {
-  return (isIP(host) === 0 && Number(/\d+$/.exec(firstLabel(host))?.[0])) || 1
-}
+import { passwordOf } from './inventory/password.ts'
+import type { Target } from './inventory/target.ts'
+import { routesOf } from './routes.ts'
 
 /** Everything that a query or a session needs, except for a password that may require a prompt. */
 export interface Access {
@@ -149,23 +24,32 @@ export interface Access {
 /** Throws `usage` and `input.*`. */
 export async function accessOf(target: Target): Promise<Access> {
   const { timeoutMs, tls, sasl, admin } = target
-  const mechanism = async () => (await import('./sasl-login.ts')).saslMechanism(sasl!, timeoutMs)
+
   return {
     timeoutMs,
     routes: routesOf(target),
     tls: await tlsMaterial(tls),
-    sasl: sasl === undefined ? null : await getOrInsert(mechanisms, sasl, mechanism),
+    sasl: sasl === undefined ? null : await sharedMechanism(sasl, timeoutMs),
     admin: admin === undefined ? null : await adminAccess(admin),
   }
 }
 
 /** Throws `input.*`. */
 export async function tlsMaterial(files: TlsFiles | null): Promise<TlsMaterial | null> {
-  return files === null ? null : (await import('./tls-files.ts')).readTlsFiles(files)
+  if (files === null) return null
+  const { readTlsFiles } = await import('./tls-files.ts')
+  return readTlsFiles(files)
 }
 
 /** All sessions of a command share one mechanism, and with it the Kerberos tickets. */
 const mechanisms = new WeakMap<TargetSasl, Promise<SaslMechanism>>()
+
+function sharedMechanism(sasl: TargetSasl, timeoutMs: number): Promise<SaslMechanism> {
+  return getOrInsert(mechanisms, sasl, async () => {
+    const { saslMechanism } = await import('./sasl-login.ts')
+    return saslMechanism(sasl, timeoutMs)
+  })
+}
 
 const adminPasswords = new WeakMap<TargetAdmin, Promise<string>>()
 

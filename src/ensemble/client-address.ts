@@ -7,10 +7,12 @@ export function clientAddress({ host, clientPort, securePort }: MemberAddress, s
   return port === null ? null : hostPort({ host, port })
 }
 
-export const answeringAddresses = (
+export function answeringAddresses(
   members: readonly Pick<ObservedMember, 'address' | 'answer'>[],
   secure: boolean,
-): string[] =>
-  members.flatMap(({ address, answer }) =>
-    answer === null || answer.refusesClients ? [] : (clientAddress(address, secure) ?? []),
-  )
+): string[] {
+  return members
+    .filter(({ answer }) => answer !== null && !answer.refusesClients)
+    .map(({ address }) => clientAddress(address, secure))
+    .filter((address) => address !== null)
+}

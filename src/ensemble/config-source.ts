@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { quoted } from '../support/shell-words.ts'
 
 /** Where the start script of each image takes its settings from. */
-const IMAGES: Readonly<Record<string, string>> = {
+const SETTING_SOURCES: Readonly<Record<string, string>> = {
   bitnami:
     "the container's ZOO_* or ZOO_CFG_* environment variables, which the chart sets from its values and extraEnvVars",
   confluent: "the container's ZOOKEEPER_* environment variables",
@@ -72,14 +72,14 @@ interface Regeneration {
 /** The reason and the remedy of `regenerationOf` as one text. */
 export function regeneratedFrom(facts: string, recreated: boolean): string | undefined {
   const regeneration = regenerationOf(facts, recreated)
-  return regeneration && `${regeneration.reason}. ${regeneration.remedy}`
+  return regeneration === undefined ? undefined : `${regeneration.reason}. ${regeneration.remedy}`
 }
 
 /** Explains why an edit would be lost and where to make it instead. `recreated`: a restart creates a new container. */
 export function regenerationOf(facts: string, recreated: boolean): Regeneration | undefined {
   const source = factOf(facts, 'source')
   const image = factOf(facts, 'image')
-  const place = IMAGES[image ?? '']
+  const place = SETTING_SOURCES[image ?? '']
   if (image === 'pravega' || image === 'strimzi' || image === 'confluent') {
     return { reason: 'is regenerated at every start', remedy: `Edit ${place}` }
   }
@@ -107,6 +107,11 @@ export function regenerationOf(facts: string, recreated: boolean): Regeneration 
 /** An emptyDir of Kubernetes, or an anonymous volume of Docker. */
 const EPHEMERAL_VOLUME = /kubernetes\.io~empty-dir|\/volumes\/[0-9a-f]{64}(\/|$)/
 
+const CONFIG_VOLUME = /kubernetes\.io~(configmap|secret|projected)/
+
+/** The kubelet keeps the files of such a volume in a directory like ..2024_01_31_12_00_00.123. */
+const KUBELET_REVISION_DIRECTORY = /\/\.\.\d{4}_[\d_.]+\//
+
 interface Mount {
   readonly point: string | undefined
   readonly options: string
@@ -120,7 +125,7 @@ function innermostMount(facts: string): Mount {
 }
 
 function mountedFileRegeneration(file: string, { point, options, root }: Mount): Regeneration | undefined {
-  if (/kubernetes\.io~(configmap|secret|projected)/.test(root) || /\/\.\.\d{4}_[\d_.]+\//.test(file)) {
+  if (CONFIG_VOLUME.test(root) || KUBELET_REVISION_DIRECTORY.test(file)) {
     return {
       reason: 'is mounted from a ConfigMap or Secret',
       remedy: 'Edit that object, or the Helm values that create it',

@@ -6,6 +6,8 @@ import type { OpenSession } from '../net/client/types.ts'
  * `ephemeral` is a znode that must not outlive `close`, even if the session is disconnected at that time.
  */
 export function holdSession(options: SessionOptions, ephemeral?: string): Promise<OpenSession> {
+  // withSession closes the session when its work ends. So the outer promise hands the session to the caller, and the
+  // inner one keeps the work pending until `close` releases it.
   return new Promise((resolve, reject) => {
     const hold = (session: Session, release: () => void): OpenSession => ({
       session,

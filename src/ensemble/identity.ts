@@ -20,16 +20,19 @@ export interface EnsembleName {
   readonly route?: string | undefined
 }
 
+const ROUTE_HASH_LENGTH = 16
+
 export function ensembleName(target: Target, members: readonly string[] = target.connect.map(hostPort)): EnsembleName {
   const { source, servers } = target
   const relays = servers
     .filter(({ execProblem }) => execProblem === undefined)
-    .flatMap(({ exec, via }) => (via === 'exec' || /\sexec\s/.test(exec ?? '') ? [exec] : []))
+    .filter(({ exec, via }) => via === 'exec' || /\sexec\s/.test(exec ?? ''))
+    .map(({ exec }) => exec)
   return {
     ensemble: targetName(target),
     members,
     inventory: originOf(source),
-    route: relays.length === 0 ? undefined : sha256([...new Set(relays)].sort().join('\n')).slice(0, 16),
+    route: relays.length === 0 ? undefined : sha256([...new Set(relays)].sort().join('\n')).slice(0, ROUTE_HASH_LENGTH),
   }
 }
 

@@ -28,15 +28,15 @@ export function readJavaTls(tls: JavaTls): TlsMaterial {
 }
 
 /** Key derivation is slow by design, so a store is opened again only if its content has changed. */
-const opened = new WeakMap<StoreFile, { readonly hash: string; readonly material: TlsMaterial }>()
+const storeCache = new WeakMap<StoreFile, { readonly hash: string; readonly material: TlsMaterial }>()
 
 function readStore(store: StoreFile, role: Role): TlsMaterial {
   const bytes = readBytes(store, role)
   const hash = sha256(bytes)
-  const known = opened.get(store)
-  if (known?.hash === hash) return known.material
+  const cachedStore = storeCache.get(store)
+  if (cachedStore?.hash === hash) return cachedStore.material
   const material = role === 'key' ? identityIn(store, bytes) : trustedIn(store, bytes)
-  opened.set(store, { hash, material })
+  storeCache.set(store, { hash, material })
   return material
 }
 
@@ -65,8 +65,8 @@ function identityIn(store: StoreFile, bytes: Buffer): TlsMaterial {
 
 function trustedIn(store: StoreFile, bytes: Buffer): TlsMaterial {
   // The password of a JKS store protects only its integrity and its private keys.
-  const unchecked = isJks(bytes) && store.password() === null
-  const result = withPassword(store, (password) => openStore(bytes, password, unchecked))
+  const skipsIntegrityCheck = isJks(bytes) && store.password() === null
+  const result = withPassword(store, (password) => openStore(bytes, password, skipsIntegrityCheck))
   if (result.state !== 'opened') throw unusable(store, 'trust', result)
   // Java ignores the certificates of a PKCS12 store that openssl wrote, but the intent is clear.
   const certificates = result.kind === 'JKS' ? result.trusted : result.certificates
@@ -84,23 +84,25 @@ function unusable(
 ): ZkopsError {
   const { file, source } = store
   const key = `zookeeper.ssl.${role}Store`
-  const unset = store.password() === null
+  const lacksPassword = store.password() === null
   const error = (why: string, hint: string): ZkopsError =>
     new ZkopsError('input.tls', `cannot use the ${role} store ${file}: ${why}`, { file, hint })
   if (state === 'password') {
-    return error(unset ? 'it needs a password' : 'the password is incorrect', `Set ${key}.password in ${source}.`)
+    return error(
+      lacksPassword ? 'it needs a password' : 'the password is incorrect',
+      `Set ${key}.password in ${source}.`,
+    )
   }
   if (state === 'key-password') return error(why, `Set zookeeper.ssl.key.password in ${source}.`)
   return error(why, hint === undefined ? `Check ${key}.location in ${source}.` : `${hint} ${quoted(file)}`)
 }
 
+const PARTS_OMITTED_BY_OPENSSL = /^TLS_(RSA_)?|WITH_|CBC_|(?<=POLY1305)_SHA256/g
+
 /** Translates IANA names such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384. Names for TLS 1.3 are the same in OpenSSL. */
 function opensslName(suite: string): string {
   if (!suite.includes('_WITH_')) return suite
-  return suite
-    .replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=POLY1305)_SHA256/g, '')
-    .replace('AES_', 'AES')
-    .replaceAll('_', '-')
+  return suite.replace(PARTS_OMITTED_BY_OPENSSL, '').replace('AES_', 'AES').replaceAll('_', '-')
 }
 
 function opensslCiphers(suites: readonly string[]): string | undefined {

@@ -79,37 +79,41 @@ const NO_COMMANDS: WrittenCommands = { restart: null, stop: null, start: null, d
 
 export async function memberActions(options: ActionOptions): Promise<MemberActions> {
   const { target, members, exec } = options
-  const supplied = exec !== undefined || target.servers.some(({ restart, start }) => restart !== null || start !== null)
-  const sandbox = supplied ? null : await findSandbox(members)
-  const observed = new Map<number, Supervisor>()
+  const hasWrittenCommands =
+    exec !== undefined || target.servers.some(({ restart, start }) => restart !== null || start !== null)
+  const sandbox = hasWrittenCommands ? null : await findSandbox(members)
+  const supervisorsById = new Map<number, Supervisor>()
   const subjectOf = (member: ActionMember): Subject => memberSubject(member, options)
 
   function supervisor(member: ActionMember): Supervisor {
-    if (sandbox === null) return observed.get(member.id) ?? { ...UNOBSERVED, ...writtenActions(subjectOf(member)) }
+    if (sandbox === null) {
+      return supervisorsById.get(member.id) ?? { ...UNOBSERVED, ...writtenActions(subjectOf(member)) }
+    }
     const { stop, disable } = writtenActions(subjectOf(member))
     return { ...sandboxSupervisor(sandbox, member.id), finalStop: stop, disable }
   }
 
-  function hasHost(member: ActionMember): boolean {
+  /** Whether zkops can run a script on the member's host. */
+  function canAskHost(member: ActionMember): boolean {
     if (sandbox !== null) return false
     return inventoryServer(member, options)?.exec != null || (exec === undefined && isLocalHost(member.host))
+  }
+
+  function findSupervisor(member: ActionMember, signal: AbortSignal): Promise<Supervisor> {
+    const peers = members.filter((peer) => peer.id !== member.id && canAskHost(peer)).map(subjectOf)
+    const subject = subjectOf(member)
+    const container = containerOf(subject.executor)
+    return container ? containerSupervisor(container, subject, signal) : hostSupervisor(subject, peers, signal)
   }
 
   return {
     sandbox,
     supervisor,
     async observe(selected, signal) {
-      const pending = selected.filter((member) => hasHost(member) && !observed.has(member.id))
-      const asked = pending.map(async (member) => {
-        const peers = members.filter((peer) => peer.id !== member.id && hasHost(peer)).map(subjectOf)
-        const subject = subjectOf(member)
-        const container = containerOf(subject.executor)
-        const found = container
-          ? containerSupervisor(container, subject, signal)
-          : hostSupervisor(subject, peers, signal)
-        observed.set(member.id, await found)
-      })
-      await Promise.all(asked)
+      const unaskedMembers = selected.filter((member) => canAskHost(member) && !supervisorsById.has(member.id))
+      await Promise.all(
+        unaskedMembers.map(async (member) => supervisorsById.set(member.id, await findSupervisor(member, signal))),
+      )
     },
     restart(member) {
       const actions = restartActions(supervisor(member))
@@ -150,10 +154,14 @@ function memberSubject(member: ActionMember, options: ActionOptions): Subject {
   return { executor, timeoutMs, locator, commands, responds: member.up === true }
 }
 
+function verbsFor(purpose: 'restart' | 'stop', { restart }: WrittenCommands): readonly (keyof WrittenCommands)[] {
+  if (purpose === 'stop') return ['stop', 'disable']
+  return restart === null ? ['stop', 'start'] : ['restart']
+}
+
 function memberExecutor(member: ActionMember, purpose: 'restart' | 'stop', options: ActionOptions): Executor {
   const written = writtenCommands(member, options)
-  const restarting = written.restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
-  const commands = (purpose === 'stop' ? (['stop', 'disable'] as const) : restarting).flatMap((verb) => {
+  const commands = verbsFor(purpose, written).flatMap((verb) => {
     const command = written[verb]
     return command === null ? [] : [{ ...command, verb }]
   })
@@ -190,15 +198,15 @@ function valuesOf(member: ActionMember, { target, members, to }: ActionOptions):
   const { id, host, dataDir, dataLogDir } = member
   const server = target.servers.find((listed) => listed.id === id)
   // A path that a server reports is used only if it needs no quoting, because ssh passes it to a second shell.
-  const supplied = (directory: string | null) => (directory !== null && PLAIN_WORD.test(directory) ? directory : null)
+  const plainPath = (directory: string | null) => (directory !== null && PLAIN_WORD.test(directory) ? directory : null)
   return {
     ...podOf(server ?? member, [...target.servers, ...members], target.ensemble),
     id,
     host: server?.host ?? host,
     zone: server?.zone ?? null,
     config: server?.config ?? null,
-    dataDir: server?.dataDir ?? supplied(dataDir),
-    dataLogDir: server?.dataLogDir ?? supplied(dataLogDir),
+    dataDir: server?.dataDir ?? plainPath(dataDir),
+    dataLogDir: server?.dataLogDir ?? plainPath(dataLogDir),
     execProblem: server?.execProblem,
     to: to ?? null,
   }

@@ -97,11 +97,13 @@ export function memberStatus(member: ObservedMember, overview: Overview): Member
  * transaction of an epoch, it reports the last zxid of the previous epoch.
  */
 export function lagOf({ answer }: ObservedMember, { leader }: Overview): number | null {
-  const behind = answer?.zxid ?? null
-  const ahead = leader?.answer?.zxid ?? null
-  if (behind === null || ahead === null) return null
-  if (isKeeper({ answer }) || epochOf(behind) === epochOf(ahead)) return Math.max(0, Number(ahead - behind))
-  return epochOf(behind) < epochOf(ahead) ? Number(counterOf(ahead)) : 0
+  const memberZxid = answer?.zxid ?? null
+  const leaderZxid = leader?.answer?.zxid ?? null
+  if (memberZxid === null || leaderZxid === null) return null
+  if (isKeeper({ answer }) || epochOf(memberZxid) === epochOf(leaderZxid)) {
+    return Math.max(0, Number(leaderZxid - memberZxid))
+  }
+  return epochOf(memberZxid) < epochOf(leaderZxid) ? Number(counterOf(leaderZxid)) : 0
 }
 
 /** The first fields of a result that describes an ensemble at one time. */

@@ -41,28 +41,35 @@ export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'disco
   readonly signal: AbortSignal
 }
 
-export async function observeFound(found: FoundTarget, request: FoundOptions): Promise<ObservedTarget> {
+export async function observeFound(foundTarget: FoundTarget, request: FoundOptions): Promise<ObservedTarget> {
   const { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal } = request
-  const { target } = found
+  const { target } = foundTarget
   const addresses = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
   const idAt = (address: MemberAddress) => address.id ?? knownMembers?.[addressKey(address)]?.id
-  const selected = addresses.find(
+  const selectedAddress = addresses.find(
     (address) => server !== undefined && address.peerHost === undefined && idAt(address) === server,
   )
 
   const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
-  const discover = selected === undefined && known === undefined
+  const discover = selectedAddress === undefined && known === undefined
   const sessions = { thorough, login, writeHazard: request.writeHazard }
-  const observed = await observeEnsemble(selected === undefined ? addresses : [selected], {
+  const observed = await observeEnsemble(selectedAddress === undefined ? addresses : [selectedAddress], {
     ...options,
     ...sessions,
     discover,
   })
 
-  const complete = observed.membership?.from === 'voting-view' ? null : observed.membership
-  const membership = complete ?? known?.membership ?? observed.membership
+  // A voting view omits observers, so the membership of an earlier sample is preferred to it.
+  const fullMembership = observed.membership?.from === 'voting-view' ? null : observed.membership
+  const membership = fullMembership ?? known?.membership ?? observed.membership
   const overview = overviewOf({ ...observed, membership })
-  return { ...found, name: targetName(target), overview, tookMs: observed.tookMs, writeHazard: observed.writeHazard }
+  return {
+    ...foundTarget,
+    name: targetName(target),
+    overview,
+    tookMs: observed.tookMs,
+    writeHazard: observed.writeHazard,
+  }
 }
 
 export function targetName({ ensemble, name, connect }: Target): string {

@@ -26,6 +26,9 @@ export interface QuorumView {
 
 const SERVING: readonly MemberState[] = ['leading', 'following', 'serving']
 
+/** Matches no entry of a server list. */
+const NO_ID = -1
+
 interface Votes {
   readonly quorum: QuorumView
   /** Voters that may be serving: they cannot be queried, and no leader reports a count of its followers. */
@@ -46,16 +49,18 @@ export function votingMembers(
   membership: Ensemble | null,
 ): readonly ObservedMember[] {
   const servingFirst = [...members.filter(isServingVoter), ...members.filter((member) => !isServingVoter(member))]
-  const unique = servingFirst.filter(
-    (member, i, all) => !voterId(member) || all.findIndex((other) => voterId(other) === voterId(member)) === i,
-  )
+  const distinctMembers = servingFirst.filter((member, i) => {
+    const id = voterId(member)
+    if (!id) return true
+    return servingFirst.findIndex((other) => voterId(other) === id) === i
+  })
   if (membership === null) {
-    return unique.filter((member) => member.address.role !== 'observer' && stateOf(member) !== 'observing')
+    return distinctMembers.filter((member) => member.address.role !== 'observer' && stateOf(member) !== 'observing')
   }
   const ids = votersOf(membership).map(({ id }) => Number(id))
-  const named = unique.filter((member) => ids.includes(voterId(member) ?? -1))
-  const unnamed = unique.filter((member) => idOf(member) === null && member.answer === null)
-  return [...named, ...unnamed.slice(0, Math.max(0, ids.length - named.length))]
+  const identifiedVoters = distinctMembers.filter((member) => ids.includes(voterId(member) ?? NO_ID))
+  const unidentifiedMembers = distinctMembers.filter((member) => idOf(member) === null && member.answer === null)
+  return [...identifiedVoters, ...unidentifiedMembers.slice(0, Math.max(0, ids.length - identifiedVoters.length))]
 }
 
 /** A standalone server has its own data and no vote, even if the other members list it. */
@@ -72,7 +77,9 @@ export function syncedVoters(members: readonly ObservedMember[], membership: Ens
 
 /** An upper bound: ClickHouse Keeper counts a dead follower as synced until it is stale_log_gap entries behind. */
 function keeperLimit(members: readonly ObservedMember[]): number {
-  return members.some(isKeeper) ? 1 + (leaderMetrics(members)?.get('synced_followers') ?? Infinity) : Infinity
+  if (!members.some(isKeeper)) return Infinity
+  const followers = leaderMetrics(members)?.get('synced_followers')
+  return followers === undefined ? Infinity : 1 + followers
 }
 
 function leaderMetrics(members: readonly ObservedMember[]): ReadonlyMap<string, number> | undefined {
@@ -97,31 +104,27 @@ function nonVotingFollowers(members: readonly ObservedMember[], membership: Ense
 
 /** `unlisted` is the number of voters that are known to exist but are not among `members`. */
 export function votesOf(members: readonly ObservedMember[], membership: Ensemble | null, unlisted = 0): Votes {
-  const voting = votingMembers(members, membership)
+  const knownVoters = votingMembers(members, membership)
   const leader = leaderMetrics(members)
   // From 3.6 on, the leader reports the number of voters. Some specified members that are down may be observers.
-  const voters = membership === null ? (leader?.get('quorum_size') ?? voting.length) : votersOf(membership).length
+  const voters = membership === null ? (leader?.get('quorum_size') ?? knownVoters.length) : votersOf(membership).length
   const isAlone = members.length === 1 && voters === 1 && stateOf(members[0]!) === 'standalone'
-  const servingVoters = isAlone ? voting : voting.filter(isServingVoter).slice(0, keeperLimit(members))
+  const servingVoters = isAlone ? knownVoters : knownVoters.filter(isServingVoter).slice(0, keeperLimit(members))
 
   const weight = (member: ObservedMember) => Number(membership?.weights.get(serverIdOf(member)) ?? 1)
   // The leader does not report which voters are synced, so those with the lowest weights are assumed.
-  const hidden = voting.filter((member) => stateOf(member) === 'unknown').sort((a, b) => weight(a) - weight(b))
-  const seen = servingVoters.length
-  const unseen = hidden.length + unlisted
+  const hiddenVoters = knownVoters
+    .filter((member) => stateOf(member) === 'unknown')
+    .sort((a, b) => weight(a) - weight(b))
+  const seenCount = servingVoters.length
+  const unseenCount = hiddenVoters.length + unlisted
   const syncedCount = syncedVoters(members, membership)
-  // The members' own responses are more recent than the leader's count of them.
-  const serving = unseen === 0 || syncedCount === null ? seen : Math.min(Math.max(seen, syncedCount), seen + unseen)
+  // The members' own responses are more recent than the leader's count, so that count decides only about the others.
+  const furtherSyncedCount = syncedCount === null ? 0 : Math.max(0, syncedCount - seenCount)
+  const serving = unseenCount === 0 ? seenCount : seenCount + Math.min(furtherSyncedCount, unseenCount)
 
-  const activeVoters = [...servingVoters, ...hidden.slice(0, serving - seen)]
-  const activeIds = new Set(activeVoters.map(serverIdOf))
-  const hasGroups = membership !== null && membership.groups.size > 0
-  const required = hasGroups ? serving - spareVoters(membership, activeIds) : Math.floor(voters / 2) + 1
-  // Each member uses its own server list in elections, so a failure is tolerated only if every list tolerates it.
-  const lists = listGroups(servingVoters)
-  const spareCounts = lists.length < 2 ? [] : lists.map(({ list }) => spareVoters(list, activeIds))
-  const needed = Math.max(required, ...spareCounts.map((spare) => serving - Math.max(0, spare)))
-
+  const activeVoters = [...servingVoters, ...hiddenVoters.slice(0, serving - seenCount)]
+  const needed = neededVoters({ voters, serving }, servingVoters, new Set(activeVoters.map(serverIdOf)), membership)
   const weightless = membership?.groups.size ? activeVoters.filter((member) => weight(member) === 0).length : 0
   return {
     quorum: {
@@ -131,12 +134,29 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
       canLose: Math.max(0, serving - needed),
       ...(weightless === 0 ? {} : { weightless }),
     },
-    unseenVoters: syncedCount === null ? unseen : 0,
+    unseenVoters: syncedCount === null ? unseenCount : 0,
     moreVoters: membership === null && leader?.get('quorum_size') === undefined && isIncomplete(members),
   }
 }
 
-const serverIdOf = (member: ObservedMember): bigint => BigInt(voterId(member) ?? -1)
+/** The size of a quorum, given that the voters in `activeIds` are serving. */
+function neededVoters(
+  { voters, serving }: Pick<QuorumView, 'voters' | 'serving'>,
+  respondingVoters: readonly ObservedMember[],
+  activeIds: ReadonlySet<bigint>,
+  membership: Ensemble | null,
+): number {
+  const hasGroups = membership !== null && membership.groups.size > 0
+  const quorumSize = hasGroups ? serving - spareVoters(membership, activeIds) : Math.floor(voters / 2) + 1
+  const lists = listGroups(respondingVoters)
+  if (lists.length <= 1) return quorumSize
+
+  // Each member uses its own server list in elections, so a failure is tolerated only if every list tolerates it.
+  const sizesByList = lists.map(({ list }) => serving - Math.max(0, spareVoters(list, activeIds)))
+  return Math.max(quorumSize, ...sizesByList)
+}
+
+const serverIdOf = (member: ObservedMember): bigint => BigInt(voterId(member) ?? NO_ID)
 
 /** Returns text such as `2 are needed`, to follow the number of serving voters in a message. */
 export function neededText({ needed, weightless = 0 }: QuorumView): string {
@@ -147,11 +167,11 @@ export function neededText({ needed, weightless = 0 }: QuorumView): string {
 /** Whether members are missing from the list: learners of the leader, or the leader of the followers. */
 function isIncomplete(members: readonly ObservedMember[]): boolean {
   const states = members.map(stateOf)
-  const alone = members.length === 1 && isMember(members[0]!)
+  const isSoleMember = members.length === 1 && hasEnsembleState(members[0]!)
   const learners = leaderMetrics(members)?.get('learners')
   if (learners !== undefined) return learners >= members.length
   const hasOnlyLearners = states.every((state) => ['following', 'observing', 'looking'].includes(state))
-  return alone || (hasOnlyLearners && states.some((state) => state !== 'looking'))
+  return isSoleMember || (hasOnlyLearners && states.some((state) => state !== 'looking'))
 }
 
 export interface Overview extends Votes {
@@ -181,12 +201,12 @@ export function overviewOf({ at, members, membership }: ObservedEnsemble): Overv
     leader,
     ...votes,
     hasQuorum: votes.quorum.serving >= votes.quorum.needed,
-    isEnsemble: members.length > 1 || (membership?.servers.size ?? 0) > 1 || members.some(isMember),
+    isEnsemble: members.length > 1 || (membership?.servers.size ?? 0) > 1 || members.some(hasEnsembleState),
   }
 }
 
 /** These states occur only in an ensemble. A standalone server never runs an election. */
-const isMember = (member: ObservedMember): boolean => isInQuorum(member) || stateOf(member) === 'looking'
+const hasEnsembleState = (member: ObservedMember): boolean => isInQuorum(member) || stateOf(member) === 'looking'
 
 const epochOrZero = ({ answer }: ObservedMember): bigint => epochOf(answer?.zxid ?? 0n)
 
@@ -219,7 +239,8 @@ export const isStandalone = ({ members }: Overview): boolean =>
 /** An unresponsive server that a dynamic configuration does not list: it was removed, or has not been added yet. */
 export function isFormerMember(member: ObservedMember, membership: Membership | null): boolean {
   const id = idOf(member)
-  return member.answer === null && id !== null && Boolean(membership?.version) && !membership!.servers.has(BigInt(id))
+  if (member.answer !== null || id === null || !membership?.version) return false
+  return !membership.servers.has(BigInt(id))
 }
 
 /** Describes the members whose server list differs from the most common one, and how. Undefined if all agree. */

@@ -17,7 +17,7 @@ import {
 import { orUndefined } from '../net/observe/source.ts'
 import type { Finding } from '../support/finding.ts'
 import { accessOf } from './access.ts'
-import { markTlsProblems } from './assess.ts'
+import { markTlsProblems } from './examine-members.ts'
 import { findTarget, type LiveOptions } from './inventory/target.ts'
 import { observeFound } from './observe-target.ts'
 import { noAnswerError } from './outage.ts'
@@ -62,24 +62,29 @@ export interface RunningConfig {
 
 /** Throws `usage.*`, `input.*`, and `server.refused` when no member answers. */
 export async function runningConfig(options: LiveOptions, signal: AbortSignal): Promise<RunningConfig> {
-  const found = await findTarget(options)
-  const access = { ...(await accessOf(found.target)), signal }
-  const { name, overview, findings } = await observeFound(found, { observers: true, access, signal })
-  const up = overview.members.filter(({ answer }) => answer !== null)
-  const down = overview.members.filter(({ answer }) => answer === null)
-  if (up.length === 0) {
-    throw noAnswerError(name, { ...overview, members: await markTlsProblems(down, access) }, found.target.flags)
+  const foundTarget = await findTarget(options)
+  const access = { ...(await accessOf(foundTarget.target)), signal }
+  const { name, overview, findings } = await observeFound(foundTarget, { observers: true, access, signal })
+  const respondingMembers = overview.members.filter(({ answer }) => answer !== null)
+  const silentMembers = overview.members.filter(({ answer }) => answer === null)
+  if (respondingMembers.length === 0) {
+    throw noAnswerError(
+      name,
+      { ...overview, members: await markTlsProblems(silentMembers, access) },
+      foundTarget.target.flags,
+    )
   }
-  const lines = new Set(up.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
+  const lines = new Set(respondingMembers.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
+  const detailedMembers = await Promise.all(respondingMembers.map((member) => withAdminSettings(member, access)))
   return {
     name,
     membership: overview.membership,
     votersOnly: overview.membership?.from === 'voting-view',
-    members: (await Promise.all(up.map((member) => withAdminSettings(member, access)))).map(runningMember),
-    silent: down.map(memberName),
+    members: detailedMembers.map(runningMember),
+    silent: silentMembers.map(memberName),
     zookeeper: lines.size === 1 ? [...lines][0]! : null,
-    newerRelease: up.map(({ answer }) => answer?.version ?? '').find(isNewerLine) ?? null,
-    flags: found.target.flags,
+    newerRelease: respondingMembers.map(({ answer }) => answer?.version ?? '').find(isNewerLine) ?? null,
+    flags: foundTarget.target.flags,
     findings,
   }
 }
@@ -92,8 +97,10 @@ async function withAdminSettings(
   const { address, answer, failures } = member
   const hasFailed = address.admin === null || failures.some(({ source }) => source === 'admin')
   if (hasFailed || answer!.via === 'admin' || answer!.settings.size > 0) return member
-  const late = await orUndefined(fromAdmin({ ...options, address, deadline: performance.now() + options.timeoutMs }))
-  return late === undefined ? member : { ...member, answer: { ...answer, ...late } }
+  const adminAnswer = await orUndefined(
+    fromAdmin({ ...options, address, deadline: performance.now() + options.timeoutMs }),
+  )
+  return adminAnswer === undefined ? member : { ...member, answer: { ...answer, ...adminAnswer } }
 }
 
 function runningMember(member: ObservedMember): RunningMember {

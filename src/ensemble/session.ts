@@ -11,14 +11,8 @@ import { hostPort } from '../support/host-port.ts'
 import { quoted } from '../support/shell-words.ts'
 import { announce } from '../support/warn.ts'
 import { accessOf } from './access.ts'
-import {
-  type FoundTarget,
-  findTarget,
-  type LiveOptions,
-  passwordOf,
-  type SecretPrompt,
-  type Target,
-} from './inventory/target.ts'
+import { passwordOf, type SecretPrompt } from './inventory/password.ts'
+import { type FoundTarget, findTarget, type LiveOptions, type Target } from './inventory/target.ts'
 
 export type { LiveOptions } from './inventory/target.ts'
 
@@ -49,27 +43,29 @@ export interface LiveSession {
 /** A peer that its host has not confirmed may belong to another ensemble, so it is used only if the named server is down. */
 function sessionAddresses({ source, servers, connect, tls }: Target): Target['connect'] {
   if (source.kind !== 'host' || !source.isRunning) return connect
-  const own = clientAddresses(
+  const confirmedHosts = clientAddresses(
     servers.filter(({ config }) => config !== null),
     tls !== null,
   )
-  const confirmed = connect.filter((address) => own.map(hostPort).includes(hostPort(address)))
-  return confirmed.length > 0 ? confirmed : connect
+  const confirmedAddresses = connect.filter((address) => confirmedHosts.map(hostPort).includes(hostPort(address)))
+  return confirmedAddresses.length > 0 ? confirmedAddresses : connect
 }
 
 /** Throws as findTarget and withSession do. */
 export async function withLiveSession<T>(
   options: LiveOptions | FoundTarget,
   { prompt, auth, signal, readOnly = false, onConnection }: LiveContext,
-  work: (live: LiveSession, opened: SessionOptions) => Promise<T>,
+  work: (live: LiveSession, sessionOptions: SessionOptions) => Promise<T>,
 ): Promise<T> {
   const { target, findings } = 'target' in options ? options : await findTarget(options)
   const { chroot } = target
   const connect = sessionAddresses(target)
-  const opened: SessionOptions = {
+  // If the caller supplies the login, the target's password is neither read nor prompted for.
+  const access = await sessionAccess(auth === undefined ? target : { ...target, auth: null }, prompt)
+  const sessionOptions: SessionOptions = {
     connect: connect.map(hostPort).join(','),
-    ...(await sessionAccess(auth === undefined ? target : { ...target, auth: null }, prompt)),
-    ...(auth === undefined ? {} : { auth }),
+    ...access,
+    auth: auth === undefined ? access.auth : auth,
     readOnly,
     signal,
     onConnection(event) {
@@ -77,15 +73,20 @@ export async function withLiveSession<T>(
       onConnection?.(event)
     },
   }
-  return withSession(opened, (session) =>
-    work({ session, target, findings, real: (path) => prefixChroot(chroot, path) }, opened).catch(async (error) => {
+
+  const real = (path: string): string => prefixChroot(chroot, path)
+  const runWork = (session: Session): Promise<T> =>
+    work({ session, target, findings, real }, sessionOptions).catch(async (error) => {
       throw (await missingChroot(error, session, target)) ?? error
-    }),
-  ).catch(async (error) => {
+    })
+  try {
+    return await withSession(sessionOptions, runWork)
+  } catch (error) {
     if (readOnly || !isCode(error, 'server.timeout', 'server.connection-loss')) throw error
+    // A server in read-only mode drops other clients, which looks like a network failure.
     const { readOnlyError } = await import('../net/client/read-only.ts')
-    throw (await readOnlyError(connect, opened)) ?? error
-  })
+    throw (await readOnlyError(connect, sessionOptions)) ?? error
+  }
 }
 
 function announceConnection(event: ConnectionEvent): void {
@@ -100,7 +101,11 @@ export const flagsWithoutChroot = ({ flags, connect }: Target): string =>
 async function missingChroot(error: unknown, session: Session, target: Target): Promise<ZkopsError | null> {
   const { chroot, source } = target
   if (chroot === null || !isCode(error, 'input.no-znode', 'server.no-node')) return null
-  if ((await session.exists(chroot).catch(() => undefined)) !== null) return null
+  const isChrootMissing = await session.exists(chroot).then(
+    (stat) => stat === null,
+    () => false,
+  )
+  if (!isChrootMissing) return null
   return new ZkopsError(error.code, `the chroot ${chroot} does not exist on the servers`, {
     hint:
       source.kind === 'inventory'

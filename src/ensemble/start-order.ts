@@ -43,20 +43,20 @@ export interface Election {
   isQuorum(ids: readonly number[]): boolean
 }
 
-/** Who votes: the voters of the server list, or without a list, the `known` servers that are not observers. */
+/** Who votes: the voters of the server list, or without a list, the `servers` that are not observers. */
 export interface Electorate extends Pick<Election, 'isQuorum'> {
   readonly voters: readonly number[]
 }
 
 export function electorateOf(
   list: Ensemble | null,
-  known: readonly { readonly id: number; readonly role: string }[],
+  servers: readonly { readonly id: number; readonly role: string }[],
 ): Electorate {
   if (list !== null) {
     const voters = votersOf(list).map(({ id }) => Number(id))
     return { voters, isQuorum: (ids) => isQuorumOf(list, new Set(ids.map(BigInt))) }
   }
-  const voters = known.filter(({ role }) => role !== 'observer').map(({ id }) => id)
+  const voters = servers.filter(({ role }) => role !== 'observer').map(({ id }) => id)
   return { voters, isQuorum: (ids) => 2 * ids.length > voters.length }
 }
 
@@ -82,7 +82,9 @@ export type StartVerdict =
       readonly reachedZxid: bigint
     }
 
-const isRead = (member: ElectionMember): member is ReadMember => typeof member.data !== 'string'
+const isUnknownData = (data: ElectionMember['data']): data is string => typeof data === 'string'
+
+const isRead = (member: ElectionMember): member is ReadMember => !isUnknownData(member.data)
 const idsOf = (members: readonly ElectionMember[]): readonly number[] => members.map(({ id }) => id)
 const namesOf = (members: readonly ElectionMember[]): string => members.map(({ id }) => `server ${id}`).join(' and ')
 
@@ -92,15 +94,17 @@ export function latestFirst(a: bigint | undefined, b: bigint | undefined): numbe
 }
 
 export const lastZxidOf = ({ data }: Pick<ElectionMember, 'data'>): bigint | undefined =>
-  typeof data === 'string' ? undefined : data.lastZxid
+  isUnknownData(data) ? undefined : data.lastZxid
 
 /** Data of an epoch that no member has accepted comes from another ensemble, so its zxid cannot be compared. */
 export function withoutForeignData<M extends Pick<ElectionMember, 'data'>>(members: readonly M[]): readonly M[] {
-  const stored = members.flatMap(({ data }) => (typeof data === 'string' ? [] : [data]))
-  const highestEpoch = stored.flatMap((data) => [data.currentEpoch ?? 0n, data.acceptedEpoch ?? 0n]).reduce(maxOf, 0n)
+  const storedData = members.flatMap(({ data }) => (isUnknownData(data) ? [] : [data]))
+  const highestEpoch = storedData
+    .flatMap((data) => [data.currentEpoch ?? 0n, data.acceptedEpoch ?? 0n])
+    .reduce(maxOf, 0n)
   return members.map((member) => {
     const { data } = member
-    if (typeof data === 'string' || data.currentEpoch === null || data.acceptedEpoch === null) return member
+    if (isUnknownData(data) || data.currentEpoch === null || data.acceptedEpoch === null) return member
     const epoch = epochOf(data.lastZxid)
     if (epoch <= highestEpoch) return member
     return { ...member, data: `its files have data of epoch ${epoch}, which no member has accepted` }
@@ -122,8 +126,8 @@ export function withoutOutsiderData<M extends Pick<ElectionMember, 'id' | 'data'
 /** The election after `started` have been started with this data. */
 export function withStarted(election: Election, started: readonly Pick<ElectionMember, 'id' | 'data'>[]): Election {
   const members = election.members.map((member): ElectionMember => {
-    const own = started.find(({ id }) => id === member.id)
-    return own === undefined ? member : { ...member, data: own.data, state: 'running' }
+    const startedMember = started.find(({ id }) => id === member.id)
+    return startedMember === undefined ? member : { ...member, data: startedMember.data, state: 'running' }
   })
   return { ...election, members }
 }
@@ -135,44 +139,50 @@ export function canElect({ members, isQuorum }: Election): boolean {
 
 /** The member with the latest data. Among equals, a voter is preferred, and then one that runs. */
 function holderIn({ members }: Election): ReadMember | undefined {
-  const preference = ({ votes, state }: ElectionMember): number => 2 * Number(votes) + Number(state === 'running')
+  const votersFirst = (a: ReadMember, b: ReadMember): number => Number(b.votes) - Number(a.votes)
+  const runningFirst = (a: ReadMember, b: ReadMember): number =>
+    Number(b.state === 'running') - Number(a.state === 'running')
   const sorted = members
     .filter(isRead)
-    .sort((a, b) => latestFirst(a.data.lastZxid, b.data.lastZxid) || preference(b) - preference(a))
+    .sort((a, b) => latestFirst(a.data.lastZxid, b.data.lastZxid) || votersFirst(a, b) || runningFirst(a, b))
   return sorted[0]
 }
 
 /** Judges the start of the member `id`. In `election`, that member is already running. */
 export function judgeStart(election: Election, id: number): StartVerdict {
   const { members, isQuorum } = election
-  const voting = members.filter(({ votes, state }) => votes && state === 'running').filter(isRead)
+  const runningVoters = members.filter(({ votes, state }) => votes && state === 'running').filter(isRead)
   const holder = holderIn(election)
-  const starting = members.find((member) => member.id === id)
-  if (holder === undefined || !starting?.votes) return { answer: 'yes' }
-  // A member that has lost writes never waits without the latest data, because a supervisor may start the next one.
-  const hasLostData = isRead(starting) && starting.data.lossSign !== undefined
+  const startingMember = members.find((member) => member.id === id)
+  if (holder === undefined || !startingMember?.votes) return { answer: 'yes' }
+
+  // A start that completes no quorum is harmless, unless the member has lost writes: a supervisor may start the next
+  // member at any time, and the two would then elect a leader.
+  const hasLostData = isRead(startingMember) && startingMember.data.lossSign !== undefined
   if (!canElect(election) && !hasLostData) return { answer: 'yes' }
 
-  const reachedZxid = winnerOf(voting)?.data.loadedZxid ?? 0n
+  const reachedZxid = winnerOf(runningVoters)?.data.loadedZxid ?? 0n
   if (reachedZxid < holder.data.lastZxid) return { answer: 'no', reason: whyNotLeader(holder), holder, reachedZxid }
-  const doubtful = voting.find(({ data }) => data.lossSign !== undefined)
+
+  const doubtful = runningVoters.find(({ data }) => data.lossSign !== undefined)
   if (doubtful === undefined) return { answer: 'yes' }
+
   // If the others could have elected the holder already, something keeps it out of their election.
-  const behind = voting.filter(({ data }) => data.loadedZxid < holder.data.lastZxid)
-  if (isQuorum(idsOf(behind)) && behind.some(({ data }) => data.lossSign !== undefined)) {
-    return { answer: 'no', reason: 'cut-off', holder, reachedZxid: winnerOf(behind)!.data.loadedZxid }
+  const laggingVoters = runningVoters.filter(({ data }) => data.loadedZxid < holder.data.lastZxid)
+  if (isQuorum(idsOf(laggingVoters)) && laggingVoters.some(({ data }) => data.lossSign !== undefined)) {
+    return { answer: 'no', reason: 'cut-off', holder, reachedZxid: winnerOf(laggingVoters)!.data.loadedZxid }
   }
   const unread = members.filter((member) => member.votes && member.state !== 'running' && !isRead(member))
   return unread.length === 0 ? { answer: 'yes' } : { answer: 'unknown', doubtful, unread }
 }
 
-function winnerOf(voting: readonly ReadMember[]): ReadMember | undefined {
+function winnerOf(runningVoters: readonly ReadMember[]): ReadMember | undefined {
   const voteOf = ({ id, data }: ReadMember): Parameters<typeof electionOrder>[0] => ({
     currentEpoch: Number(data.currentEpoch ?? 0n),
     lastZxid: data.loadedZxid,
     myid: id,
   })
-  return voting.toSorted((a, b) => electionOrder(voteOf(b), voteOf(a)))[0]
+  return runningVoters.toSorted((a, b) => electionOrder(voteOf(b), voteOf(a)))[0]
 }
 
 function whyNotLeader({ votes, state, data }: ReadMember): 'absent' | 'observer' | 'outvoted' {
@@ -213,10 +223,10 @@ export function startOrderRefusal(verdict: StartVerdict, accept: readonly string
 
 /** The notes of a plan on the members that were compared, and on those that were not. */
 export function electionNotes({ members }: Election): readonly string[] {
-  const read = members.filter(isRead).map(({ id, data }) => `server ${id} at ${hex64(data.lastZxid)}`)
+  const positions = members.filter(isRead).map(({ id, data }) => `server ${id} at ${hex64(data.lastZxid)}`)
   const unread = members.filter((member) => !isRead(member))
   return [
-    ...(read.length < 2 ? [] : [`${PASSED_NOTE}the order of the starts ${reasonText(read.join(', '))}`]),
+    ...(positions.length < 2 ? [] : [`${PASSED_NOTE}the order of the starts ${reasonText(positions.join(', '))}`]),
     ...unread.map(({ id, data }) => uncheckedNote(`whether server ${id} has later data`, String(data))),
   ]
 }

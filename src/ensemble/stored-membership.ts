@@ -1,10 +1,11 @@
 /* Reads the membership from the files of the running members, which do not report it while they have no leader. */
+
 import { votersOf } from '../config/ensemble.ts'
 import type { Membership } from '../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../net/observe/model.ts'
 import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Target } from './inventory/target.ts'
-import { nextStartOf, predatesConfig } from './preflight/next-start.ts'
+import { isUnknownStart, nextStartOf, predatesConfig } from './preflight/next-start.ts'
 import { surveyMember } from './survey/member.ts'
 import type { Survey } from './survey/model.ts'
 
@@ -27,7 +28,7 @@ export async function storedMembership(
 /** The server list in a member's files, with the version in the name of its dynamic file. */
 export function storedList(id: number, survey: Survey): Membership | undefined {
   const next = nextStartOf(id, survey)
-  if (typeof next === 'string' || next.list == null) return undefined
+  if (isUnknownStart(next) || next.list == null) return undefined
   // A process does not see later edits of a static list, whereas it writes its dynamic files itself.
   if (next.dynamic === null && predatesConfig(survey)) return undefined
   const version = /\.dynamic\.([0-9a-f]+)$/.exec(next.config.dynamic?.file ?? '')?.[1]

@@ -29,7 +29,11 @@ export function readTlsFiles(files: TlsFiles): TlsMaterial {
     })
   }
   const { java } = files
-  const stores = java && readJavaTls({ ...java, ...(ca && { trustStore: null }), ...(key && { keyStore: null }) })
+  let stores: TlsMaterial | undefined
+  if (java) {
+    // A PEM file replaces the corresponding store of the Java client.
+    stores = readJavaTls({ ...java, trustStore: ca ? null : java.trustStore, keyStore: key ? null : java.keyStore })
+  }
   return {
     ...stores,
     ca: ca?.bytes ?? stores?.ca,

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { findInventory } from '../../src/ensemble/inventory/find.ts'
+import { passwordOf } from '../../src/ensemble/inventory/password.ts'
 import { readInventory } from '../../src/ensemble/inventory/read.ts'
-import { findTarget, type LiveOptions, passwordOf } from '../../src/ensemble/inventory/target.ts'
+import { findTarget, type LiveOptions } from '../../src/ensemble/inventory/target.ts'
 
 let root: string
 beforeEach(() => {

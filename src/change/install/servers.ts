@@ -2,9 +2,10 @@
 
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
 import type { Target } from '../../config/inventory/target.ts'
-import { accessOf, routesOf } from '../../ensemble/access.ts'
+import { accessOf } from '../../ensemble/access.ts'
 import { type ActionMember, memberActions, noServiceRefusal } from '../../ensemble/member-actions.ts'
 import { memberAddressesOf } from '../../ensemble/observe-target.ts'
+import { routesOf } from '../../ensemble/routes.ts'
 import { type Service, type Supervisor, serviceOf } from '../../ensemble/supervisor/model.ts'
 import { hasStopped, waitWhile } from '../../ensemble/supervisor/stopped.ts'
 import { surveyHost } from '../../ensemble/survey/survey.ts'

@@ -1,8 +1,8 @@
 /* Runs the commands that stop and start a member, and waits for their effect. */
 import type { TargetServer } from '../../config/inventory/target.ts'
-import { routesOf } from '../../ensemble/access.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberAction, MemberActions } from '../../ensemble/member-actions.ts'
+import { routesOf } from '../../ensemble/routes.ts'
 import { CutShortError } from '../../ensemble/supervisor/command.ts'
 import { hasStopped, type StopEvidence, waitWhile } from '../../ensemble/supervisor/stopped.ts'
 import { isListening } from '../../net/listening.ts'

@@ -52,15 +52,22 @@ const servesClients = ({ answer }: ObservedMember): boolean =>
 async function sourcesOf(member: ObservedMember, target: Target, options: PortCheckOptions): Promise<PortSources> {
   const server = target.servers.find(({ id }) => id === idOf(member))
   const file = await configOf(member, target, options.survey)
-  const container = server?.exec && (await import('../../net/platform/container.ts')).containerOf(server)
+  const isInContainer = await runsInContainer(server)
+  const hasListedPorts = server !== undefined && hasInventory(target) && !target.guessed?.has(server.id)
   return {
     member,
-    inventory: hasInventory(target) && !target.guessed?.has(server?.id ?? -1) ? server?.ports : undefined,
+    inventory: hasListedPorts ? server.ports : undefined,
     membership: member.answer?.membership ?? options.membership ?? file?.config.ensemble,
-    fileSetting: file && ((key) => settingOf(file.config, key)?.value),
+    fileSetting: file === undefined ? undefined : (key) => settingOf(file.config, key)?.value,
     isFileUncertain: file?.isUncertain,
-    isContainer: Boolean(container) || options.survey?.process?.pid === 1,
+    isContainer: isInContainer || options.survey?.process?.pid === 1,
   }
+}
+
+async function runsInContainer(server: Target['servers'][number] | undefined): Promise<boolean> {
+  if (!server?.exec) return false
+  const { containerOf } = await import('../../net/platform/container.ts')
+  return containerOf(server) !== undefined
 }
 
 async function configOf(
@@ -69,12 +76,14 @@ async function configOf(
   survey: Survey | undefined,
 ): Promise<{ readonly config: Member; readonly isUncertain: boolean } | undefined> {
   if (survey !== undefined) {
-    const { nextStartOf, predatesConfig } = await import('../preflight/next-start.ts')
+    const { isUnknownStart, nextStartOf, predatesConfig } = await import('../preflight/next-start.ts')
     const next = nextStartOf(idOf(member) ?? 0, survey)
-    if (typeof next !== 'string') return { config: next.config, isUncertain: predatesConfig(survey) }
+    if (!isUnknownStart(next)) return { config: next.config, isUncertain: predatesConfig(survey) }
   }
   if (source.kind !== 'config') return undefined
-  const config = (await import('../../config/files/load.ts')).loadMember(source.file).member
+
+  const { loadMember } = await import('../../config/files/load.ts')
+  const config = loadMember(source.file).member
   if (servers.length === 0 || memberId(config) === BigInt(idOf(member) ?? -1)) return { config, isUncertain: false }
   // Another member probably has the same ports, unless it shares its host.
   const hasOwnHost = servers.filter(({ clientHost }) => clientHost === member.address.host).length === 1
@@ -87,7 +96,8 @@ async function probePort(
   access: ObserveOptions,
 ): Promise<Probe> {
   if (exposure === 'none') return { outcome: 'untested', detail: 'it is bound to loopback or mapped to another number' }
-  const isVerified = hasAnswered(member) && (kind === 'plain') === (member.address.clientPort !== null)
+  const queriedKind = member.address.clientPort === null ? 'tls' : 'plain'
+  const isVerified = hasAnswered(member) && kind === queriedKind
   if (isVerified && kind === 'plain') return { outcome: 'answered' }
   const { probeCommand, probeTls } = await import('./probe.ts')
   const timeoutMs = Math.min(access.timeoutMs, exposure === 'possible' ? POSSIBLE_PORT_TIMEOUT_MS : Infinity)
@@ -100,11 +110,12 @@ function loadOf({ member, fileSetting }: PortSources, later: ObservedMember): Se
   const before = member.answer?.metrics.get('connection_rejected')
   const after = later.answer?.metrics.get('connection_rejected')
   const perClient = member.answer?.settings.get('maxClientCnxns') ?? fileSetting?.('maxClientCnxns')
-  const limits = [perClient ?? DEFAULT_MAX_CLIENT_CNXNS, fileSetting?.('maxCnxns')].map(Number)
+  const limits = [perClient ?? DEFAULT_MAX_CLIENT_CNXNS, fileSetting?.('maxCnxns') ?? 0].map(Number)
   return {
     isServing: servesClients(later),
     rejected: before === undefined || after === undefined ? undefined : after - before,
     connections: later.answer?.metrics.get('num_alive_connections'),
+    // A setting of 0 means no limit.
     limit: Math.min(...limits.filter((limit) => limit > 0)),
   }
 }

@@ -44,15 +44,15 @@ export function keepsPort(kind: ClientPortKind, id: number, current: Member, nex
 /** Omits a port unless it is known to be open now and closed after the restart. */
 export function closedPorts({ id, address, answer, current, next }: PortChange): readonly ClosedPort[] {
   if (answer === null || next.list === undefined) return []
-  const queried = address.clientPort === null ? 'tls' : 'plain'
+  const queriedKind = address.clientPort === null ? 'tls' : 'plain'
   // Files without any client port may be completed by a start script.
   const isComplete = PORT_KINDS.some((kind) => portIn(kind, id, current) !== undefined)
   return PORT_KINDS.flatMap((kind) => {
-    const answering = kind === 'plain' && answer.via !== 'admin' ? address.clientPort : null
-    const port = Number(answer.settings.get(PORT_KEYS[kind]) ?? portIn(kind, id, current) ?? answering)
+    const answeringPort = kind === 'plain' && answer.via !== 'admin' ? address.clientPort : null
+    const port = Number(answer.settings.get(PORT_KEYS[kind]) ?? portIn(kind, id, current) ?? answeringPort)
     const isClosed = isComplete && port > 0 && portIn(kind, id, next) === undefined
     // With client.portUnification, zkops may use TLS on the plaintext port.
-    const isQueried = kind === queried || (queried === 'tls' && port === address.securePort)
+    const isQueried = kind === queriedKind || (queriedKind === 'tls' && port === address.securePort)
     return isClosed ? [{ kind, port, isQueried }] : []
   })
 }
@@ -73,11 +73,11 @@ function lostPorts(change: PortChange): readonly Omit<ClosedPort, 'isQueried'>[]
 
 /** Refuses to close or move the port that zkops uses. The AdminServer replaces it while another member has the lock. */
 export function closingRefusal(changes: readonly PortChange[], memberCount: number): Refusal | null {
-  const lost = changes.flatMap((change) => lostPorts(change).map((closed) => ({ ...change, ...closed })))
-  const first = lost.find(({ answer }) => answer?.via !== 'admin' || lost.length === memberCount)
-  if (first === undefined) return null
+  const losses = changes.flatMap((change) => lostPorts(change).map((closed) => ({ ...change, ...closed })))
+  const blockingLoss = losses.find(({ answer }) => answer?.via !== 'admin' || losses.length === memberCount)
+  if (blockingLoss === undefined) return null
 
-  const { id, kind, port, next } = first
+  const { id, kind, port, next } = blockingLoss
   const evidence = { server: id, file: next.config.file }
   if (portIn(kind, id, next) === undefined) {
     const remedy = closedPortRemedy(kind, id, next)
@@ -91,8 +91,8 @@ export function closingRefusal(changes: readonly PortChange[], memberCount: numb
 }
 
 function closedPortRemedy(kind: ClientPortKind, id: number, next: Files): string {
-  const other = portIn(kind === 'plain' ? 'tls' : 'plain', id, next)
-  if (other === undefined) return 'The server would have no client port left. Open another one first'
-  if (kind === 'tls') return `Once port ${other} is open, connect to it without the TLS settings`
-  return `Once its TLS port is open, set tls and "ports: {secure: ${other}}" in zkops.yaml, or connect to that port with --tls-ca, --tls-cert and --tls-key`
+  const otherPort = portIn(kind === 'plain' ? 'tls' : 'plain', id, next)
+  if (otherPort === undefined) return 'The server would have no client port left. Open another one first'
+  if (kind === 'tls') return `Once port ${otherPort} is open, connect to it without the TLS settings`
+  return `Once its TLS port is open, set tls and "ports: {secure: ${otherPort}}" in zkops.yaml, or connect to that port with --tls-ca, --tls-cert and --tls-key`
 }

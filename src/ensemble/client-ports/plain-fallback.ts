@@ -18,6 +18,8 @@ export async function orAtPlainPort(
   if (clientPort === null || clientPort === address.securePort || sharing.length !== 1) return member
 
   const plain = await observeMember({ ...address, clientPort }, { ...options, timeoutMs: options.timeoutMs / 2 })
-  // A standalone server reports the id 0.
-  return plain.answer !== null && (plain.answer.id || address.id) === address.id ? plain : member
+  if (plain.answer === null) return member
+  // A standalone server reports the id 0, which contradicts no entry.
+  const isOtherServer = Boolean(plain.answer.id) && plain.answer.id !== address.id
+  return isOtherServer ? member : plain
 }

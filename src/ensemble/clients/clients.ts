@@ -27,28 +27,39 @@ export function clientsOf(
   before: readonly MemberConnections[],
   now: readonly MemberConnections[],
 ): readonly TopClient[] {
-  const earlier = new Map(before.map(({ member, ...rest }) => [member, rest]))
-  const rated = now.flatMap(({ member, atMs, connections }) => {
-    const previous = earlier.get(member)
-    const counts = new Map(
-      previous?.connections.map((connection) => [`${connection.address} ${connection.port}`, connection.received]),
-    )
-    const seconds = (atMs - (previous?.atMs ?? atMs)) / 1000
-    return connections.map(({ address, port, queued, received }) => {
-      const growth = received - (counts.get(`${address} ${port}`) ?? Infinity)
-      return { address, member, queued, rate: growth >= 0 && seconds > 0 ? growth / seconds : null }
-    })
-  })
-  return [...groupBy(rated, ({ address }) => address)]
-    .map(([address, connections]) => ({
-      address,
-      connections: connections.length,
-      members: [...new Set(connections.map(({ member }) => member))].sort(),
-      queued: connections.reduce((sum, { queued }) => sum + queued, 0),
-      requestsPerS: connections.reduce<number | null>(
-        (sum, { rate }) => (rate === null ? sum : (sum ?? 0) + rate),
-        null,
-      ),
-    }))
+  const previousSamples = new Map(before.map((sample) => [sample.member, sample]))
+  const ratedConnections = now.flatMap((sample) => withRates(sample, previousSamples.get(sample.member)))
+  return [...groupBy(ratedConnections, ({ address }) => address)]
+    .map(([address, connections]) => summarize(address, connections))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
+}
+
+interface RatedConnection extends Pick<Connection, 'address' | 'queued'> {
+  readonly member: string
+  /** Requests per second. Null if the connection is new, or its counter was reset. */
+  readonly rate: number | null
+}
+
+const keyOf = ({ address, port }: Pick<Connection, 'address' | 'port'>): string => `${address} ${port}`
+
+function withRates(sample: MemberConnections, previous: MemberConnections | undefined): readonly RatedConnection[] {
+  const previousCounts = new Map(previous?.connections.map((connection) => [keyOf(connection), connection.received]))
+  const seconds = previous === undefined ? 0 : (sample.atMs - previous.atMs) / 1000
+  return sample.connections.map((connection) => {
+    const { address, queued, received } = connection
+    const previousCount = previousCounts.get(keyOf(connection))
+    const isComparable = previousCount !== undefined && received >= previousCount && seconds > 0
+    return { address, member: sample.member, queued, rate: isComparable ? (received - previousCount) / seconds : null }
+  })
+}
+
+function summarize(address: string, connections: readonly RatedConnection[]): TopClient {
+  const rates = connections.map(({ rate }) => rate).filter((rate) => rate !== null)
+  return {
+    address,
+    connections: connections.length,
+    members: [...new Set(connections.map(({ member }) => member))].sort(),
+    queued: connections.reduce((sum, { queued }) => sum + queued, 0),
+    requestsPerS: rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0),
+  }
 }

@@ -1,7 +1,6 @@
-/* Decides which server of a host is meant, which member it is, and whether another host has one of its peers. Pure. */
+/* Decides which server of a host is meant, and which member it is. Pure. */
 
 import { posix } from 'node:path'
-import { type Ensemble, similarity } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
@@ -22,7 +21,7 @@ function isSandbox({ config, settings }: FoundServer): boolean {
   return /\/server\.\d+\/zoo\.cfg$/.test(config) && logging === `${posix.dirname(config)}/logback.xml`
 }
 
-const outsideContainers = ({ servers }: HostReport): readonly FoundServer[] =>
+export const outsideContainers = ({ servers }: HostReport): readonly FoundServer[] =>
   servers.filter(({ container }) => container === undefined)
 
 export const configOf = (address: HostAddress): string | undefined => ('config' in address ? address.config : undefined)
@@ -32,21 +31,27 @@ export const configOf = (address: HostAddress): string | undefined => ('config' 
  * zoo.cfg. Kafka and Pulsar bring a configuration of another name to hosts that never run ZooKeeper.
  */
 export function candidatesIn(report: HostReport, config?: string): readonly FoundServer[] {
-  const own = outsideContainers(report)
+  const hostServers = outsideContainers(report)
   if (config !== undefined) {
-    const real = own.find((server) => server.config === config)?.realConfig
-    return own.filter(({ realConfig }) => realConfig === real).slice(0, 1)
+    const realPath = hostServers.find((server) => server.config === config)?.realConfig
+    return hostServers.filter(({ realConfig }) => realConfig === realPath).slice(0, 1)
   }
-  const running = own.filter((server) => server.process !== undefined && !isSandbox(server))
-  if (running.length > 0) return running
-  const installed = own.filter(({ process, unread }) => process === undefined && unread?.status !== 'missing')
+
+  const runningServers = hostServers.filter((server) => server.process !== undefined && !isSandbox(server))
+  if (runningServers.length > 0) return runningServers
+
+  const installedServers = hostServers.filter(
+    ({ process, unread }) => process === undefined && unread?.status !== 'missing',
+  )
   // A service's configuration comes before its copies in the usual places.
-  const byData = groupBy(installed, ({ dataDir, realConfig }) => dataDir ?? realConfig)
-  const stopped = [...byData.values()].map(([first]) => first!)
-  const used = stopped.filter(({ origin, data, unread }) => origin === 'service' || data !== 'none' || unread)
-  const hasContainers = own.length < report.servers.length
-  if (used.length > 0 || hasContainers) return used
-  return stopped.filter((server) => server.config.endsWith('.cfg'))
+  const byData = groupBy(installedServers, ({ dataDir, realConfig }) => dataDir ?? realConfig)
+  const stoppedServers = [...byData.values()].map(([first]) => first!)
+  const usedServers = stoppedServers.filter(
+    ({ origin, data, unread }) => origin === 'service' || data !== 'none' || unread,
+  )
+  const hasContainers = hostServers.length < report.servers.length
+  if (usedServers.length > 0 || hasContainers) return usedServers
+  return stoppedServers.filter((server) => server.config.endsWith('.cfg'))
 }
 
 export const placeOf = (address: HostAddress): string =>
@@ -101,54 +106,6 @@ export function memberIdOf({ server, report }: Sighted): number | undefined {
     hostKind(host) === 'wildcard' ||
     [...report.addresses, ...ownNames].includes(unbracketed(host)) ||
     firstLabel(host) === firstLabel(report.hostname)
-  const own = entries.filter(({ addresses }) => addresses.some(({ host }) => isOwn(host)))
-  return own.length === 1 ? Number(own[0]!.id) : undefined
-}
-
-/** Returns the server in `report` that is member `id` of the ensemble of `named`, or else why there is none. */
-export function confirmPeer(id: number, report: HostReport, named: FoundServer): FoundServer | string {
-  const servers = outsideContainers(report).filter(({ unread }) => unread?.status !== 'missing')
-  const objections = servers.map((server) => objectionTo({ server, report }, id, named))
-  return servers[objections.indexOf(undefined)] ?? objections[0] ?? 'has no ZooKeeper server'
-}
-
-function objectionTo(peer: Sighted, id: number, named: FoundServer): string | undefined {
-  const { settings, config, myid } = peer.server
-  if (settings === undefined) return `does not let this user read ${config || 'its zoo.cfg'}`
-  const found = memberIdOf(peer)
-  if (found === undefined) return 'has no readable myid'
-  if (found !== id) return `is server ${found}`
-  const sharesNetwork = networkVerdict(peer, named)
-  // A member that has lost its server list must stay reachable, so that it can be repaired.
-  const isMember =
-    settings.ensemble.servers.size === 0
-      ? myid === id && sharesNetwork === true
-      : sharesNetwork !== false && listsAgree(peer.server, named)
-  return isMember ? undefined : `is server ${id} of another ensemble`
-}
-
-const addressesOf = ({ resolved }: FoundServer): readonly string[] =>
-  resolved.map(({ address }) => address).filter((address) => hostKind(address) === 'other')
-
-/** Lists may spell their hosts differently, and each member may have a wildcard for itself. */
-function listsAgree(own: FoundServer, other: FoundServer): boolean {
-  const hostsOf = (server: FoundServer): string => [...new Set(addressesOf(server))].sort().join()
-  const hasSameHosts = hostsOf(own) !== '' && hostsOf(own) === hostsOf(other)
-  const byLabel = (list: Ensemble): Ensemble => {
-    const label = (host: string): string => (/^[a-z]/i.test(host) ? firstLabel(host) : host)
-    const entries = [...list.servers].map(([id, line]) => {
-      const addresses = line.addresses.map((address) => ({ ...address, host: hasSameHosts ? '' : label(address.host) }))
-      return [id, { ...line, addresses }] as const
-    })
-    return { ...list, servers: new Map(entries) }
-  }
-  return similarity(byLabel(own.settings!.ensemble), byLabel(other.settings!.ensemble)) >= 0
-}
-
-/** Two ensembles can use the same names in different networks. Undefined if the hosts show no addresses. */
-function networkVerdict({ server, report }: Sighted, named: FoundServer): boolean | undefined {
-  const expected = addressesOf(named)
-  const resolved = addressesOf(server)
-  if ([...resolved, ...report.addresses].some((address) => expected.includes(address))) return true
-  return expected.length === 0 || resolved.length === 0 ? undefined : false
+  const ownEntries = entries.filter(({ addresses }) => addresses.some(({ host }) => isOwn(host)))
+  return ownEntries.length === 1 ? Number(ownEntries[0]!.id) : undefined
 }

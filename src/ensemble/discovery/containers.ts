@@ -29,41 +29,48 @@ export interface ListedContainer extends InspectedContainer {
 /** The output for this many containers stays within the size limit of a query. */
 const INSPECTED_AT_ONCE = 100
 
+const CONTAINER_IDS = /^[0-9a-f]{12,64}$/gm
+
 const nameOf = ({ Name = '' }: ListedContainer): string => Name.replace(/^\//, '')
 const labelOf = ({ Config }: ListedContainer, key: string): string | undefined =>
   Config?.Labels?.[`com.docker.compose.${key}`]
 
 /**
- * The containers that `own` may mean by `host`, the likeliest first. Two Compose projects can use the same names, so a
+ * The containers that `origin` may mean by `host`, the likeliest first. Two Compose projects can use the same names, so a
  * name counts only on a common network. Members that use published ports are found by their project and image.
  */
-export function containersFor(host: string, own: ListedContainer, all: readonly ListedContainer[]): readonly string[] {
-  const ownNetworks = Object.keys(own.NetworkSettings?.Networks ?? {})
+export function containersFor(
+  host: string,
+  origin: ListedContainer,
+  containers: readonly ListedContainer[],
+): readonly string[] {
+  const ownNetworks = Object.keys(origin.NetworkSettings?.Networks ?? {})
   const hasName = (container: ListedContainer): boolean =>
     Object.entries(container.NetworkSettings?.Networks ?? {}).some(([network, { Aliases, IPAddress, IPAMConfig }]) => {
       const names = [nameOf(container), container.Config?.Hostname, labelOf(container, 'service'), ...(Aliases ?? [])]
       const isNamed = [...names, IPAddress, IPAMConfig?.IPv4Address].includes(host) || names.includes(firstLabel(host))
       return ownNetworks.includes(network) && isNamed
     })
-  const others = all.filter((container) => container !== own && labelOf(container, 'oneoff') !== 'True')
-  const inProject = others.filter((container) => labelOf(container, 'project') === labelOf(own, 'project'))
-  const alike = inProject.filter(({ Image }) => Image === own.Image)
+
+  const others = containers.filter((container) => container !== origin && labelOf(container, 'oneoff') !== 'True')
+  const inProject = others.filter((container) => labelOf(container, 'project') === labelOf(origin, 'project'))
+  const sameImage = inProject.filter(({ Image }) => Image === origin.Image)
   const sharesNetwork = ({ NetworkSettings }: ListedContainer): boolean =>
     ownNetworks.some((network) => network in (NetworkSettings?.Networks ?? {}))
-  const preferences = [inProject.filter(hasName), others.filter(hasName), alike.filter(sharesNetwork)]
-  const isRunning = ({ State }: ListedContainer): number => Number(State?.Status === 'running')
+  const preferences = [inProject.filter(hasName), others.filter(hasName), sameImage.filter(sharesNetwork)]
+  const runningRank = ({ State }: ListedContainer): number => Number(State?.Status === 'running')
   return (preferences.find(({ length }) => length > 0) ?? [])
-    .toSorted((a, b) => isRunning(b) - isRunning(a))
+    .toSorted((a, b) => runningRank(b) - runningRank(a))
     .map(nameOf)
     .filter(isPlainHost)
 }
 
 /** The container of that name or id, or else the only one of a Compose service of that name. */
-export function containerNamed(name: string, all: readonly ListedContainer[]): ListedContainer | undefined {
+export function containerNamed(name: string, containers: readonly ListedContainer[]): ListedContainer | undefined {
   const matches = [
-    all.filter((container) => nameOf(container) === name),
-    all.filter(({ Id }) => Id?.startsWith(name)),
-    all.filter((container) => labelOf(container, 'service') === name && labelOf(container, 'oneoff') !== 'True'),
+    containers.filter((container) => nameOf(container) === name),
+    containers.filter(({ Id }) => Id?.startsWith(name)),
+    containers.filter((container) => labelOf(container, 'service') === name && labelOf(container, 'oneoff') !== 'True'),
   ].find(({ length }) => length > 0)
   return matches?.length === 1 ? matches[0] : undefined
 }
@@ -72,7 +79,7 @@ export function containerNamed(name: string, all: readonly ListedContainer[]): L
 async function listContainers(way: Way, { timeoutMs, signal }: Search): Promise<readonly ListedContainer[]> {
   const { engineCommand } = containerOf(executorOf(way))!
   const run = runWithin({ timeoutMs: execTimeoutMs(timeoutMs), signal })
-  const ids = (await run(engineCommand('ps', '-a', '-q'))).text.match(/^[0-9a-f]{12,64}$/gm) ?? []
+  const ids = (await run(engineCommand('ps', '-a', '-q'))).text.match(CONTAINER_IDS) ?? []
   const containers: ListedContainer[] = []
   for (let start = 0; start < ids.length; start += INSPECTED_AT_ONCE) {
     const { text } = await run(engineCommand('container', 'inspect', ...ids.slice(start, start + INSPECTED_AT_ONCE)))
@@ -87,20 +94,21 @@ export async function discoverContainers(address: ContainerAddress, search: Sear
     exec: `${search.sudo ? 'sudo -n ' : ''}${address.scheme} exec -i ${name} sh -c`,
     host: name,
   })
-  const all = await listContainers(wayTo(address.name), search)
-  const own = containerNamed(address.name, all)
-  const way = wayTo((own && nameOf(own)) || address.name)
+  const containers = await listContainers(wayTo(address.name), search)
+  const origin = containerNamed(address.name, containers)
+  const inspectedName = origin === undefined ? '' : nameOf(origin)
+  const way = wayTo(inspectedName || address.name)
   const named = namedServer(address, way, await askNamed(way, search))
 
   async function reachPeer({ id, host }: TargetServer): Promise<Reach> {
     const isRemoteName = hostKind(host) === 'other'
-    const guessed = isRemoteName ? [host] : []
-    const names = own === undefined ? guessed : containersFor(host, own, all)
+    const guessedNames = isRemoteName ? [host] : []
+    const names = origin === undefined ? guessedNames : containersFor(host, origin, containers)
     const reaches = await Promise.all(names.map((name) => askPeer(id, wayTo(name), named.server, search)))
     const confirmed = reaches.find(({ kind }) => kind === 'confirmed')
     if (confirmed !== undefined) return confirmed
     // With one container on each host, the peers are reached through their client ports.
-    const mayBeElsewhere = names.length === 0 || own === undefined
+    const mayBeElsewhere = names.length === 0 || origin === undefined
     if (mayBeElsewhere && isRemoteName && !(await isThisMachine(host))) return { kind: 'direct' }
     if (reaches.length === 1) return reaches[0]!
     return { kind: 'refuted', why: `server ${id} is not confirmed: no container beside ${way.host} has its myid` }

@@ -54,9 +54,19 @@ export async function thisHost(options: Options, address: HostAddress = LOCAL): 
 /** Throws `usage`, `input.*` and `server.refused`. */
 export async function discover(address: HostAddress, options: Options): Promise<Discovery> {
   const search = searchOf(options)
-  if (address.scheme === 'ssh') return (await import('./ssh.ts')).discoverThroughSsh(address, search)
-  if (address.scheme === 'kubectl') return (await import('./pods.ts')).discoverPods(address, search)
-  if (address.scheme !== 'local') return (await import('./containers.ts')).discoverContainers(address, search)
+  if (address.scheme === 'ssh') {
+    const { discoverThroughSsh } = await import('./ssh.ts')
+    return discoverThroughSsh(address, search)
+  }
+  if (address.scheme === 'kubectl') {
+    const { discoverPods } = await import('./pods.ts')
+    return discoverPods(address, search)
+  }
+  if (address.scheme !== 'local') {
+    const { discoverContainers } = await import('./containers.ts')
+    return discoverContainers(address, search)
+  }
+
   const { server, report } = await thisHost(options, address)
   if (server === undefined) throw noServerError(address, report)
   return discoverFromThisHost({ server, report }, address, search)
@@ -77,7 +87,8 @@ export async function baseOfThisHost(options: Options): Promise<TargetBase | und
   const defaultPort = baseOfConnect({ addresses: [{ host: 'localhost', port }], chroot: null })
   if (server?.process !== undefined) {
     // Without its zoo.cfg, the default port counts only if the server's user listens there.
-    const sockets = await (await import('../../datadir/server-process.ts')).socketTable()
+    const { socketTable } = await import('../../datadir/server-process.ts')
+    const sockets = await socketTable()
     const isOwnPort = sockets?.some((socket) => socket.port === port && socket.uid === server.process!.uid)
     return isOwnPort ? defaultPort : baseOfAddress(LOCAL, options)
   }

@@ -24,11 +24,11 @@ export function clientHostOf({ entry, reach }: FoundMember, { via }: Discovery):
 function rawServer({ entry, reach }: FoundMember, discovery: Discovery): RawServer {
   const { id, host, addresses, role, group, weight, ports } = entry
   const clientHost = clientHostOf({ entry, reach }, discovery)
-  const listed = { id, host, clientHost, addresses, role, group, weight, ports }
-  if (reach.kind === 'direct') return { ...listed, via: 'direct' }
-  if (reach.kind === 'silent' || reach.kind === 'refuted') return { ...listed, exec: NO_WAY }
+  const listedServer = { id, host, clientHost, addresses, role, group, weight, ports }
+  if (reach.kind === 'direct') return { ...listedServer, via: 'direct' }
+  if (reach.kind === 'silent' || reach.kind === 'refuted') return { ...listedServer, exec: NO_WAY }
   const config = reach.kind === 'confirmed' ? reach.server.config : null
-  return { ...listed, config, exec: ownExec(reach.way, host, discovery) ?? null, pod: reach.way.pod ?? null }
+  return { ...listedServer, config, exec: ownExec(reach.way, host, discovery) ?? null, pod: reach.way.pod ?? null }
 }
 
 /** The name in results, confirmations and state files: that of the host, the container or the StatefulSet. */
@@ -45,22 +45,22 @@ export function baseOfDiscovery(discovery: Discovery, address: HostAddress, sudo
   const name = nameOf(address)
     .replace(/[^\w.-]/g, '-')
     .slice(0, MAX_NAME_LENGTH)
-  const base = baseOfEnsemble('', inventoryEnsemble(name, entry))
-  const own = members.find((member) => member.entry.id === ownId)?.reach
-  const server = own?.kind === 'confirmed' ? own.server : undefined
-  const guessed = members.filter(({ entry: { id }, reach }) => {
+  const target = baseOfEnsemble('', inventoryEnsemble(name, entry))
+  const ownReach = members.find((member) => member.entry.id === ownId)?.reach
+  const server = ownReach?.kind === 'confirmed' ? ownReach.server : undefined
+  const membersWithGuessedPort = members.filter(({ entry: { id }, reach }) => {
     return reach.kind === 'direct' && !server?.settings?.ensemble.servers.get(BigInt(id))?.client
   })
   // Records must be found again by another user, and whether or not the address had to name the zoo.cfg.
   const place = hostAddressText({ ...address, user: undefined, config: server?.dataDir } as HostAddress)
   return {
-    ...base,
+    ...target,
     source: { kind: 'host', address, sudo, place, ownId, isRunning: server?.process !== undefined, entry },
-    servers: base.servers.map((listed, i) => {
+    servers: target.servers.map((listedServer, i) => {
       const { reach } = members[i]!
-      return 'why' in reach ? { ...listed, execProblem: reach.why } : listed
+      return 'why' in reach ? { ...listedServer, execProblem: reach.why } : listedServer
     }),
-    guessed: new Set(guessed.map((member) => member.entry.id)),
+    guessed: new Set(membersWithGuessedPort.map((member) => member.entry.id)),
     executor: sharedExec === undefined ? undefined : { exec: sharedExec, via },
   }
 }

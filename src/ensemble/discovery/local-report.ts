@@ -25,17 +25,20 @@ const placementOf = (pid: number): ReportSection =>
 
 function fileSection(kind: string, path: string): ReportSection {
   const bytes = path === '' ? 'denied' : readBytes(path)
-  if (typeof bytes !== 'string') return section(kind, `read ${path}`, Buffer.from(bytes).toString('latin1'))
+  const isRead = typeof bytes !== 'string'
+  if (isRead) return section(kind, `read ${path}`, Buffer.from(bytes).toString('latin1'))
   return section(kind, `${bytes === 'missing' ? 'missing' : 'denied'} ${path}`)
 }
 
 function describe({ pid, words, cwd, config = '' }: LocalProcess): readonly ReportSection[] {
   const file = fileSection('config', config)
   const entries = lastEntries(parseProperties(Buffer.from(file.body, 'latin1')))
+
+  // A relative path starts at the working directory, which may be hidden. It is then sought near the zoo.cfg.
   const locate = (key: string): string | undefined => {
     const path = entries.get(key)?.value.trim()
     if (!path) return undefined
-    const bases = [cwd ?? [], dirname(config), dirname(dirname(config))].flat()
+    const bases = [cwd, dirname(config), dirname(dirname(config))].filter((base) => base != null)
     const candidates = bases.map((base) => resolve(base, path))
     return candidates.find(existsSync) ?? candidates.at(-1)
   }

@@ -20,12 +20,12 @@ export interface NamedServer extends Confirmed {
 
 export function noServerError(address: HostAddress, { hidesProcesses }: HostReport): ZkopsError {
   const config = configOf(address)
-  const hidden = hidesProcesses ? ', which hides the processes of other users' : ''
+  const hiddenNote = hidesProcesses ? ', which hides the processes of other users' : ''
   const hint =
     config === undefined
       ? 'Name a member as ssh://HOST, docker://NAME or kubectl://POD. For a server inside Solr, HBase or another program, pass its client port: --connect HOST:PORT.'
       : `The path in an address is that of a zoo.cfg, and ${config} is not one.`
-  return new ZkopsError('usage', `no ZooKeeper server was found ${placeOf(address)}${hidden}`, { hint })
+  return new ZkopsError('usage', `no ZooKeeper server was found ${placeOf(address)}${hiddenNote}`, { hint })
 }
 
 /** Throws `usage` and `input.*`. */
@@ -48,12 +48,13 @@ export function unknownIdError(address: HostAddress): ZkopsError {
 /** The members as one server lists them. That server is included even if it is standalone, or has been removed. */
 function entriesOf({ settings }: FoundServer, id: number | undefined, host: string): readonly TargetServer[] {
   const defaults = { ...memberDefaults(settings!), dataDir: null, dataLogDir: null }
-  const listed = serversOf(settings!.ensemble, { ...defaults, ownId: id === undefined ? null : BigInt(id) })
-  if (id === undefined || listed.some((entry) => entry.id === id)) return listed
-  const [bound] = [...standaloneAddress(settings!), ...standaloneAddress(settings!, true)]
-  const clientHost = bound === undefined || hostKind(defaults.clientHost ?? '*') === 'wildcard' ? host : bound.host
+  const listedEntries = serversOf(settings!.ensemble, { ...defaults, ownId: id === undefined ? null : BigInt(id) })
+  if (id === undefined || listedEntries.some((entry) => entry.id === id)) return listedEntries
+  const [boundAddress] = [...standaloneAddress(settings!), ...standaloneAddress(settings!, true)]
+  const clientHost =
+    boundAddress === undefined || hostKind(defaults.clientHost ?? '*') === 'wildcard' ? host : boundAddress.host
   const ports = { client: defaults.clientPort, secure: defaults.secure, admin: defaults.admin }
-  return [...listed, serverOf({ id, host, clientHost, ports }, {})]
+  return [...listedEntries, serverOf({ id, host, clientHost, ports }, {})]
 }
 
 const hasPlainNames = ({ host, clientHost }: TargetServer): boolean =>
@@ -65,9 +66,11 @@ export async function findMembers(
   reachPeer: (entry: TargetServer) => Promise<Reach>,
 ): Promise<readonly FoundMember[]> {
   const entries = entriesOf(named.server, named.id, named.way.host)
-  const invalid = entries.find((entry) => !hasPlainNames(entry))
-  if (invalid !== undefined || entries.length > MAX_MEMBERS) {
-    const why = invalid ? `server.${invalid.id} has an invalid host name` : `it has more than ${MAX_MEMBERS} members`
+  const invalidEntry = entries.find((entry) => !hasPlainNames(entry))
+  if (invalidEntry !== undefined || entries.length > MAX_MEMBERS) {
+    const why = invalidEntry
+      ? `server.${invalidEntry.id} has an invalid host name`
+      : `it has more than ${MAX_MEMBERS} members`
     throw new ZkopsError('input.malformed', `cannot use the server list of ${named.way.name}: ${why}`, {
       hint: `Check ${named.server.config} there with "zkops config lint", or name another member.`,
     })
@@ -86,8 +89,8 @@ function withOwnSettings({ entry, reach }: FoundMember, members: readonly FoundM
   const views = members.flatMap((member) => (member.reach.kind === 'confirmed' ? entryIn(member.reach) : []))
   const withName = [entry, ...views].find((view) => hostKind(view.host) !== 'wildcard' && hasPlainNames(view))
   const host = withName?.host ?? reach.way.host
-  const own = entryIn(reach)
-  const clientHost = own.clientHost === own.host || !hasPlainNames(own) ? host : own.clientHost
-  const { client, secure, admin } = own.ports
+  const ownEntry = entryIn(reach)
+  const clientHost = ownEntry.clientHost === ownEntry.host || !hasPlainNames(ownEntry) ? host : ownEntry.clientHost
+  const { client, secure, admin } = ownEntry.ports
   return { entry: { ...entry, host, clientHost, ports: { ...entry.ports, client, secure, admin } }, reach }
 }

@@ -23,13 +23,16 @@ interface StatefulSet {
 
 const SET_AND_ORDINAL = /^(.+)-(\d+)$/
 
+/** POD.SERVICE with any domain, but not SERVICE.NAMESPACE.svc. */
+const NAME_BELOW_SERVICE = /^[^.]+\.[^.]+(?:$|\.(?!svc\b))/
+
 /** The pod of a member: the first label of its name, or else the pod of the same StatefulSet that its id implies. */
-export function podFor(peer: Pick<TargetServer, 'id' | 'host'>, known: { id: number; pod: string }): string {
+export function podFor(peer: Pick<TargetServer, 'id' | 'host'>, knownMember: { id: number; pod: string }): string {
   const label = firstLabel(peer.host)
-  const [, set, ordinal] = SET_AND_ORDINAL.exec(known.pod) ?? []
+  const [, set, ordinal] = SET_AND_ORDINAL.exec(knownMember.pod) ?? []
   // A Service for each pod is often numbered like the ids, so only a name below a headless Service is that of a pod.
-  const isPodName = SET_AND_ORDINAL.test(label) && /^[^.]+\.[^.]+(?:$|\.(?!svc\b))/.test(peer.host)
-  return set === undefined || isPodName ? label : `${set}-${Number(ordinal) + peer.id - known.id}`
+  const isPodName = SET_AND_ORDINAL.test(label) && NAME_BELOW_SERVICE.test(peer.host)
+  return set === undefined || isPodName ? label : `${set}-${Number(ordinal) + peer.id - knownMember.id}`
 }
 
 export async function discoverPods(address: PodAddress, search: Search): Promise<Discovery> {
@@ -49,6 +52,7 @@ export async function discoverPods(address: PodAddress, search: Search): Promise
 
   /** A pod in a crash loop cannot be entered, and one that is held may lack its zoo.cfg. */
   async function fromSiblings(failure: unknown): Promise<readonly FoundMember[]> {
+    // This rethrows an interruption or a programming error.
     nullOnFailure(failure)
     const set = await statefulSetOf(wayTo(address.pod), search)
     if (!set?.pods.includes(address.pod)) throw failure
@@ -65,8 +69,8 @@ export async function discoverPods(address: PodAddress, search: Search): Promise
   }
 
   const members = await read(address.pod).then(membersFrom, fromSiblings)
-  const own = members.find(({ reach }) => 'way' in reach && reach.way.pod === address.pod)
-  if (own !== undefined) return { ownId: own.entry.id, members, via: 'exec', sharedExec: exec }
+  const addressedMember = members.find(({ reach }) => 'way' in reach && reach.way.pod === address.pod)
+  if (addressedMember !== undefined) return { ownId: addressedMember.entry.id, members, via: 'exec', sharedExec: exec }
   throw new ZkopsError('usage', `pod ${address.pod} shows no server, and the other pods do not list it as a member`)
 }
 
@@ -75,6 +79,9 @@ interface PodSet {
   readonly service: string | undefined
   readonly mentionsZooKeeper: boolean
 }
+
+/** A name or image of ZooKeeper, or its default quorum or election port, in a pod template's JSON. */
+const ZOOKEEPER_IN_TEMPLATE = /"(?:name|image)":"[^"]*zookeeper|"containerPort":[23]888/
 
 async function statefulSetOf(way: Way, { timeoutMs, signal }: Search): Promise<PodSet | undefined> {
   const name = SET_AND_ORDINAL.exec(way.host)?.[1]
@@ -88,6 +95,6 @@ async function statefulSetOf(way: Way, { timeoutMs, signal }: Search): Promise<P
   return {
     pods: Array.from({ length: replicas }, (_, i) => `${name}-${(ordinals?.start ?? 0) + i}`),
     service: serviceName,
-    mentionsZooKeeper: /"(?:name|image)":"[^"]*zookeeper|"containerPort":[23]888/.test(JSON.stringify(template)),
+    mentionsZooKeeper: ZOOKEEPER_IN_TEMPLATE.test(JSON.stringify(template)),
   }
 }

@@ -70,6 +70,8 @@ export function parseReport(sections: readonly ReportSection[]): HostReport {
   }
 }
 
+const MYID_NUMBER = /^\s*\+?(\d{1,15})(\s|$)/
+
 function serverOf(sections: readonly ReportSection[], ownPlacement: string): FoundServer {
   const [, origin, realConfig] = /^(\w+) ?(.*)/.exec(sections[0]!.detail) ?? []
   const config = fileOf(sections, 'config') ?? { path: '', status: 'denied', body: '' }
@@ -77,18 +79,18 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
   const myid = fileOf(sections, 'myid')
   const process = sectionOf(sections, 'process')
   const placement = sectionOf(sections, 'placement')?.body ?? ''
-  const id = /^\s*\+?(\d{1,15})(\s|$)/.exec(myid?.body ?? '')?.[1]
+  const id = MYID_NUMBER.exec(myid?.body ?? '')?.[1]
   const unread = unreadFile(config, dynamic)
   const withoutData = myid?.status === 'denied' ? 'denied' : 'none'
   return {
     origin: origin as FoundServer['origin'],
     config: withoutBinDetour(config.path),
     realConfig: realConfig || config.path,
-    process: process && { pid: Number(process.detail), uid: uidIn(placement) },
-    container: process && containerOf(placement, ownPlacement),
+    process: process === undefined ? undefined : { pid: Number(process.detail), uid: uidIn(placement) },
+    container: process === undefined ? undefined : containerOf(placement, ownPlacement),
     settings: unread === undefined ? settingsFrom(config, dynamic, utf8(process?.body ?? '').split('\n')) : undefined,
     unread,
-    dataDir: myid && posix.dirname(myid.path),
+    dataDir: myid === undefined ? undefined : posix.dirname(myid.path),
     myid: id === undefined ? undefined : Number(id),
     data: id !== undefined || sectionOf(sections, 'data') !== undefined ? 'present' : withoutData,
     resolved: resolvedIn(sectionOf(sections, 'resolved')?.body ?? ''),
@@ -107,16 +109,17 @@ const withoutBinDetour = (path: string): string => path.replace(/\/bin\/\.\.(?=\
 function fileOf(sections: readonly ReportSection[], kind: string): FileReading | undefined {
   const section = sectionOf(sections, kind)
   const [, status = '', path = ''] = /^(\w+) (.*)/.exec(section?.detail ?? '') ?? []
-  return section && { path, status, body: section.body }
+  return section === undefined ? undefined : { path, status, body: section.body }
 }
 
 function settingsFrom(config: FileReading, dynamic: FileReading | undefined, words: readonly string[]): Member {
   const parse = ({ body }: FileReading) => parseProperties(Buffer.from(body, 'latin1'))
-  const stored = dynamic && { file: dynamic.path, settings: settingsOf(dynamic.path, parse(dynamic)) }
+  const stored =
+    dynamic === undefined ? null : { file: dynamic.path, settings: settingsOf(dynamic.path, parse(dynamic)) }
   const file = config.path
   const properties = [...systemProperties(flagsOfCommand(words))]
   const flags = new Map(properties.map(([key, value]) => [key, { key, value, file, line: 0 }]))
-  return { ...buildMember(file, parse(config), null, stored ?? null), flags }
+  return { ...buildMember(file, parse(config), null, stored), flags }
 }
 
 /** getent prints a name only beside its first address. */

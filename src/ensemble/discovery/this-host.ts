@@ -30,11 +30,13 @@ const wayHere = ({ sudo }: Search): Way => ({
 export async function askThisHost(address: HostAddress, search: Search): Promise<ThisHost> {
   const config = configOf(address)
   let report = localReport()
-  const running = candidatesIn(report, config)
+  const runningServers = candidatesIn(report, config)
   const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
-  const isAnswered = running.length > 0 && running.every(isIdentified) && !search.sudo && !search.isThorough
+  const isAnswered =
+    runningServers.length > 0 && runningServers.every(isIdentified) && !search.sudo && !search.isThorough
   if (!isAnswered && existsSync('/proc/self')) {
-    report = await (await import('./ask.ts')).askNamed(wayHere(search), search, config)
+    const { askNamed } = await import('./ask.ts')
+    report = await askNamed(wayHere(search), search, config)
   }
   return { server: chooseServer(report, address), report }
 }
@@ -45,8 +47,9 @@ export function describeLocal({ server, report }: Sighted): string {
   const details = [server.config || `process ${server.process?.pid}`]
   if (isStopped) details.push('not running')
 
-  const hidden = hiddenFromUser({ server, report })
-  const withSudo = hidden.length === 0 || report.isRoot ? '' : `; sudo would also show its ${hidden.join(' and ')}`
+  const hiddenParts = hiddenFromUser({ server, report })
+  const withSudo =
+    hiddenParts.length === 0 || report.isRoot ? '' : `; sudo would also show its ${hiddenParts.join(' and ')}`
   const container = report.servers.find((other) => other.container !== undefined)?.container
   const other = container === undefined ? '' : `, not the one in ${container}`
   const name = id === undefined ? 'the server' : `server ${id}`
@@ -54,11 +57,11 @@ export function describeLocal({ server, report }: Sighted): string {
 }
 
 function hiddenFromUser({ server, report }: Sighted): readonly string[] {
-  const hidden: string[] = []
-  if (server.unread?.status === 'denied') hidden.push('configuration')
-  if (server.process === undefined && report.hidesProcesses) hidden.push('process')
-  if (server.data === 'denied') hidden.push('data files')
-  return hidden
+  const hiddenParts: string[] = []
+  if (server.unread?.status === 'denied') hiddenParts.push('configuration')
+  if (server.process === undefined && report.hidesProcesses) hiddenParts.push('process')
+  if (server.data === 'denied') hiddenParts.push('data files')
+  return hiddenParts
 }
 
 /** An address of the ensemble, if its members are on several hosts. */
@@ -84,8 +87,9 @@ async function withLocalClientHost(member: FoundMember): Promise<FoundMember> {
   const { entry, reach } = member
   if (reach.kind !== 'confirmed' || entry.clientHost !== entry.host) return member
   const addresses = await addressesOf(entry.host).catch(() => [])
-  const own = ownNames()
-  const isOwn = ({ address }: { readonly address: string }): boolean => own.has(address) || address.startsWith('127.')
+  const localNames = ownNames()
+  const isOwn = ({ address }: { readonly address: string }): boolean =>
+    localNames.has(address) || address.startsWith('127.')
   return addresses.length > 0 && addresses.every(isOwn)
     ? member
     : { reach, entry: { ...entry, clientHost: 'localhost' } }

@@ -53,9 +53,9 @@ function pidFileOf(fact: string | undefined): PidFile | undefined {
 
 /** Unknown if more than one service may start the server. */
 function nextJvm(record: InstallationRecord): Jvm | undefined {
-  const own = record.all(HOST, 'own')
-  const isAmbiguous = own.length === 0 ? record.get(HOST, 'undecided') !== undefined : own.length > 1
-  const [name = HOST] = own
+  const ownServices = record.all(HOST, 'own')
+  const isAmbiguous = ownServices.length === 0 ? record.get(HOST, 'undecided') !== undefined : ownServices.length > 1
+  const [name = HOST] = ownServices
   const command = record.get(name, 'command')
   if (isAmbiguous || command === undefined) return undefined
   const origin = record.get(name, 'logDirectory') === undefined ? 'unit' : 'launcher'

@@ -1,5 +1,5 @@
 /* Finds zkops.yaml. A command that has none need not load the YAML parser. */
-import { existsSync, statSync } from 'node:fs'
+import { constants, existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
 import type { SearchContext } from './search-context.ts'
@@ -21,14 +21,20 @@ export function findInventory({ directory: startDirectory, home, environment }: 
 
 /** An inventory names programs to run, so one that another user could have planted is not used automatically. */
 function refuseForeign(file: string, { SUDO_UID }: SearchContext['environment']): void {
-  const own = process.getuid?.()
   const { uid, mode } = statSync(file)
-  const trusted = own === undefined || [0, own, SUDO_UID === undefined ? own : Number(SUDO_UID)].includes(uid)
-  const isWorldWritable = (mode & 0o002) !== 0
+  const trusted = isTrustedOwner(uid, SUDO_UID)
+  const isWorldWritable = (mode & constants.S_IWOTH) !== 0
   if (trusted && !isWorldWritable) return
   const why = trusted ? 'the file is world-writable' : 'the file belongs to another user'
   throw new ZkopsError('refused.foreign-inventory', `refusing to use ${file} automatically: ${why}`, {
     file,
     hint: `If you trust the file, pass --inventory ${file}`,
   })
+}
+
+/** Root, the caller, and the user who has run sudo. A platform without uids trusts every owner. */
+function isTrustedOwner(uid: number, sudoUid: string | undefined): boolean {
+  const callerUid = process.getuid?.()
+  if (callerUid === undefined || uid === 0 || uid === callerUid) return true
+  return sudoUid !== undefined && uid === Number(sudoUid)
 }

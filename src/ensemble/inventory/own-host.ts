@@ -15,6 +15,9 @@ import { memberAddressesOf, targetName } from '../observe-target.ts'
 
 const THIS_MACHINE = '127.0.0.1'
 
+/** Up to two probes precede the command's own queries, so each gets only a part of the timeout. */
+const PROBE_TIMEOUT_DIVISOR = 3
+
 const isWildcard = ({ host }: { readonly host: string }): boolean => hostKind(host) === 'wildcard'
 
 /** `isLocal` says that the file's server runs on this machine. A server whose host stays unknown loses its ports. */
@@ -40,15 +43,18 @@ async function hostOf(server: TargetServer, target: Target, isLocal: boolean): P
   if (data !== 'own') return reportedHost(server, target)
   const port = server.ports.client ?? server.ports.secure
   const listens = async (host: string): Promise<boolean> =>
-    port !== null && (await isListening(host, port, target.timeoutMs / 3, null)) === true
-  const reported = (await listens(THIS_MACHINE)) ? undefined : await reportedHost(server, target)
+    port !== null && (await isListening(host, port, target.timeoutMs / PROBE_TIMEOUT_DIVISOR, null)) === true
+  if (await listens(THIS_MACHINE)) return THIS_MACHINE
+  const reported = await reportedHost(server, target)
   return reported !== undefined && (await listens(reported)) ? reported : THIS_MACHINE
 }
 
 /** Whose data directory this machine has. One that the user may not read counts as the server's. */
 function localData({ id, dataDir }: TargetServer): 'own' | 'other' | 'none' {
   const myid = dataDir !== null && isAbsolute(dataDir) ? readBytes(join(dataDir, 'myid')) : 'missing'
-  if (typeof myid === 'string') return myid === 'missing' ? 'none' : 'own'
+  if (myid === 'missing') return 'none'
+  const isUnreadable = typeof myid === 'string'
+  if (isUnreadable) return 'own'
   return Number(Buffer.from(myid).toString()) === id ? 'own' : 'other'
 }
 
@@ -61,6 +67,7 @@ async function reportedHost({ id }: TargetServer, target: Target): Promise<strin
     .map(async (address) => {
       const [member] = await withOwnLists([await observeMember(address, options)], options)
       const entry = member!.answer?.membership?.servers.get(BigInt(id))?.addresses[0]
+      // A rejection makes Promise.any wait for the next member.
       return entry === undefined || isWildcard(entry) ? Promise.reject() : entry.host
     })
   return Promise.any(reports)

@@ -9,9 +9,7 @@
  */
 
 import { dirname, join, resolve } from 'node:path'
-import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { type ClientConfigs, credentialsOf } from '../../config/inventory/credentials.ts'
-import { INVENTORY_FINDINGS } from '../../config/inventory/findings.ts'
 import type { InventoryAdmin } from '../../config/inventory/inventory.ts'
 import {
   baseOfConnect,
@@ -20,7 +18,6 @@ import {
   type LiveOptions,
   selectTargetSource,
   type Target,
-  type TargetAuth,
   type TargetBase,
   withConnectVariable,
   withOptions,
@@ -31,9 +28,10 @@ import { allowScriptTime } from '../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isHostAddress } from '../../support/host-address.ts'
-import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { warn } from '../../support/warn.ts'
 import { findInventory, INVENTORY_NAME } from './find.ts'
+import { passwordFindings } from './password.ts'
+import type { Inventory } from './read.ts'
 import { type SearchContext, searchContext } from './search-context.ts'
 
 class NoTargetError extends ZkopsError {}
@@ -53,15 +51,21 @@ export async function findTarget(flags: LiveOptions, search: SearchContext = sea
   clientSettings()
   const { base, findings, isSandbox } = await baseOf(options, search)
   // A sandbox's superuser has its own password. The one in the environment belongs to a real ensemble.
-  const masked = isSandbox && options.authUser === undefined ? { ZKOPS_PASSWORD: undefined } : {}
-  const target = await targetOf(base, options, { ...search.environment, ...masked })
+  const maskedVariables = isSandbox && options.authUser === undefined ? { ZKOPS_PASSWORD: undefined } : {}
+  const target = await targetOf(base, options, { ...search.environment, ...maskedVariables })
   allowScriptTime(target.timeoutMs)
-  const hasWildcard =
-    target.source.kind === 'config' && target.servers.some(({ host }) => hostKind(host) === 'wildcard')
   return {
-    target: hasWildcard ? await (await import('./own-host.ts')).withOwnHost(target, options.local === true) : target,
+    target: await withoutWildcardHosts(target, options),
     findings: [...findings, ...passwordFindings(target.auth)],
   }
+}
+
+async function withoutWildcardHosts(target: Target, { local }: LiveOptions): Promise<Target> {
+  const hasWildcard =
+    target.source.kind === 'config' && target.servers.some(({ host }) => hostKind(host) === 'wildcard')
+  if (!hasWildcard) return target
+  const { withOwnHost } = await import('./own-host.ts')
+  return withOwnHost(target, local === true)
 }
 
 /** Applies the flags and the credential files. Throws `usage` and `input.*`. */
@@ -85,10 +89,10 @@ export async function findListedTarget(flags: LiveOptions): Promise<Target | und
   const search = searchContext()
   if (flags.sudo || isHostAddress(withConnectVariable(flags, search.environment).connect)) return undefined
   const environment = { ...search.environment, ZKOPS_NO_LOCAL: 'yes' }
-  const found = await findTarget(flags, { ...search, environment }).catch((error) =>
+  const foundTarget = await findTarget(flags, { ...search, environment }).catch((error) =>
     isNoTarget(error) ? undefined : Promise.reject(error),
   )
-  return found?.target
+  return foundTarget?.target
 }
 
 /** The TLS settings on the command line, for a command that selects no ensemble. Throws `usage` and `input.*`. */
@@ -123,21 +127,20 @@ interface FoundBase {
 }
 
 async function baseOf(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
-  const found = await selectedBase(options, search)
-  if (!options.sudo || found.base.source.kind === 'host') return found
+  const foundBase = await selectedBase(options, search)
+  if (!options.sudo || foundBase.base.source.kind === 'host') return foundBase
   throw new ZkopsError('usage', '--sudo applies only to the server of this host, or to an address such as ssh://HOST', {
     hint: 'For an ensemble in zkops.yaml, put sudo into its exec, or run "zkops init ADDRESS --sudo" again.',
   })
 }
-
-const discovery = () => import('../discovery/discover.ts')
 
 /** The readers are imported lazily, so that a check with --connect starts quickly. */
 async function selectedBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
   const choice = selectTargetSource(options, search.environment)
   if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
   if (choice.kind === 'host') {
-    return { base: await (await discovery()).baseOfAddress(choice.address, options), findings: [] }
+    const { baseOfAddress } = await import('../discovery/discover.ts')
+    return { base: await baseOfAddress(choice.address, options), findings: [] }
   }
   if (choice.kind === 'ensemble') return ensembleBase(choice.name, options, search)
   const [{ readMember }, { baseOfConfig }] = await Promise.all([
@@ -148,8 +151,12 @@ async function selectedBase(options: LiveOptions, search: SearchContext): Promis
 }
 
 async function hostBase(options: LiveOptions, { environment }: SearchContext): Promise<FoundBase> {
-  const base = environment.ZKOPS_NO_LOCAL ? undefined : await (await discovery()).baseOfThisHost(options)
-  if (base !== undefined) return { base, findings: [] }
+  if (!environment.ZKOPS_NO_LOCAL) {
+    const { baseOfThisHost } = await import('../discovery/discover.ts')
+    const base = await baseOfThisHost(options)
+    if (base !== undefined) return { base, findings: [] }
+  }
+
   const hostNote = environment.ZKOPS_NO_LOCAL ? '' : 'No server runs or is installed on this host. '
   throw new NoTargetError('usage', 'no servers specified', {
     missing: 'argument',
@@ -157,13 +164,19 @@ async function hostBase(options: LiveOptions, { environment }: SearchContext): P
   })
 }
 
+async function loadInventory(file: string): Promise<Inventory> {
+  const { readInventory } = await import('./read.ts')
+  return readInventory(file)
+}
+
 async function ensembleBase(name: string | null, options: LiveOptions, search: SearchContext): Promise<FoundBase> {
-  const given = options.inventory
-  const file = given ?? findInventory(search)
+  const explicitFile = options.inventory
+  const file = explicitFile ?? findInventory(search)
   if (file === undefined && name === null) return hostBase(options, search)
-  const inventory = file === undefined ? undefined : (await import('./read.ts')).readInventory(file)
-  if (name !== null && given === undefined && !inventory?.names.includes(name)) {
-    const sandbox = await (await import('./sandbox-ensemble.ts')).sandboxEnsemble(name)
+  const inventory = file === undefined ? undefined : await loadInventory(file)
+  if (name !== null && explicitFile === undefined && !inventory?.names.includes(name)) {
+    const { sandboxEnsemble } = await import('./sandbox-ensemble.ts')
+    const sandbox = await sandboxEnsemble(name)
     if (sandbox !== undefined) {
       return { base: baseOfEnsemble(sandbox.file, sandbox.ensemble), findings: [], isSandbox: true }
     }
@@ -180,70 +193,27 @@ async function ensembleBase(name: string | null, options: LiveOptions, search: S
 /** Relative paths in an inventory are resolved against its directory. */
 export function withPaths(base: TargetBase, file: string, home: string): TargetBase {
   const absolutePath = (path: string): string =>
-    path.startsWith('~/') ? join(home, path.slice(2)) : resolve(dirname(file), path)
-  const path = (value: string | null): string | null => value && absolutePath(value)
+    path.startsWith('~/') ? join(home, path.slice('~/'.length)) : resolve(dirname(file), path)
+  const optionalPath = <Unset extends null | undefined>(path: string | Unset): string | Unset =>
+    path ? absolutePath(path) : path
   const withPortPaths = ({ tls, auth, clientConfig }: InventoryAdmin): InventoryAdmin => ({
-    tls: tls && { ...tls, ca: path(tls.ca), cert: path(tls.cert), key: path(tls.key) },
-    auth: auth && { ...auth, passwordFile: path(auth.passwordFile) },
-    clientConfig: clientConfig && absolutePath(clientConfig),
+    tls: tls && { ...tls, ca: optionalPath(tls.ca), cert: optionalPath(tls.cert), key: optionalPath(tls.key) },
+    auth: auth && { ...auth, passwordFile: optionalPath(auth.passwordFile) },
+    clientConfig: optionalPath(clientConfig),
   })
-  const stored = {
+  const credentialPaths = {
     ...withPortPaths(base),
-    jaas: base.jaas && absolutePath(base.jaas),
+    jaas: optionalPath(base.jaas),
     admin: base.admin && withPortPaths(base.admin),
   }
-  if (base.backup === undefined) return { ...base, ...stored }
+  if (base.backup === undefined) return { ...base, ...credentialPaths }
   const { repo, identity } = base.backup
   const backup = {
     ...base.backup,
     repo: repo.includes('://') ? repo : absolutePath(repo),
     identity: identity === undefined ? undefined : absolutePath(identity),
   }
-  return { ...base, ...stored, backup }
-}
-
-function passwordFindings(auth: TargetAuth | null): readonly Finding[] {
-  if (auth?.password.kind !== 'file') return []
-  const { file } = auth.password
-  if (!isWorldReadable(file)) return []
-  const code = 'inventory.password-readable'
-  const message = `${file} is readable by all users`
-  return [{ code, severity: 'warning', message, file, remedy: INVENTORY_FINDINGS[code].remedy }]
-}
-
-/** Prompts on the terminal without echoing the input. */
-export type SecretPrompt = (question: string) => Promise<string>
-
-/** Returns the password without the user name. Throws `usage` and `input.*`. */
-export async function passwordOf(
-  { user, password }: TargetAuth,
-  prompt: SecretPrompt,
-  environment: Readonly<Record<string, string | undefined>> = process.env,
-): Promise<string> {
-  if (password.kind === 'prompt') return prompt(`Password for ${user}: `)
-  if (password.kind === 'entered') return password.read()
-  if (password.kind === 'file') return passwordIn(password.file)
-  const value = environment[password.variable]
-  if (value !== undefined) return checkedPassword(value, password.variable)
-  throw new ZkopsError('usage', `the environment variable ${password.variable} is not set`, {
-    hint: `Set it to the password of ${user}, or pass --password-file.`,
-  })
-}
-
-/** Returns the first line of the file. Throws `input.*`. */
-export function passwordIn(file: string): string {
-  return checkedPassword(readTextFile(file, LIMITS.password).split(/[\r\n]/, 1)[0]!, `the first line of ${file}`)
-}
-
-/** Any text is a valid password, so likely mistakes are reported but not corrected. */
-function checkedPassword(password: string, source: string): string {
-  if (password === '') {
-    warn(`the password in ${source} is empty.`)
-  } else if (password !== password.trim()) {
-    const where = password === password.trimEnd() ? 'starts' : 'ends'
-    warn(`the password in ${source} ${where} with whitespace. Remove it unless it is part of the password.`)
-  }
-  return password
+  return { ...base, ...credentialPaths, backup }
 }
 
 /** Whether `findTarget` failed because no flag or inventory names any server. */

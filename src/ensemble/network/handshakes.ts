@@ -42,6 +42,7 @@ interface Endpoint {
   readonly restarted: boolean
   readonly dials: Protocol | null
   readonly accepts: readonly Protocol[] | null
+  /** Why this end cannot be fully checked. */
   readonly unknown: string | undefined
 }
 
@@ -60,9 +61,9 @@ export function judgeHandshakes(
   const faults = [...groupBy(problems, ({ member, why }) => `${member} ${why}`).values()].map((group) => {
     const { member, why, remedy } = group[0]!
     const peers = [...new Set(group.map(({ peer }) => peer))].sort((a, b) => a - b)
-    const after = judgePairs(evidence, [...restarted, member], now)
+    const reportAfterRestart = judgePairs(evidence, [...restarted, member], now)
     const stores = storesOf(evidence.find(({ id }) => id === member)!)
-    const persists = after.problems.some((problem) => problem.member === member)
+    const persists = reportAfterRestart.problems.some((problem) => problem.member === member)
     return {
       member,
       peers,
@@ -77,23 +78,31 @@ export function judgeHandshakes(
 type PairReport = Omit<HandshakeReport, 'faults'> & { readonly problems: readonly PairProblem[] }
 
 function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[], now: number): PairReport {
-  const ends = evidence.map((member) => (restarted.includes(member.id) ? afterRestart(member) : running(member)))
-  const unchecked = new Map(ends.flatMap(({ member, unknown }) => (unknown ? [[member.id, unknown] as const] : [])))
-  const live = ends.filter((end) => end.restarted || end.member.port !== null)
-  const pairs = live.flatMap((from) =>
-    live.filter((to) => connects(from.member, to.member)).map((to) => ({ from, to })),
+  const ends = evidence.map((member) =>
+    restarted.includes(member.id) ? restartedEndpoint(member) : runningEndpoint(member),
+  )
+  const unchecked = new Map<number, string>()
+  for (const { member, unknown } of ends) {
+    if (unknown) unchecked.set(member.id, unknown)
+  }
+
+  const liveEnds = ends.filter((end) => end.restarted || end.member.port !== null)
+  const pairs = liveEnds.flatMap((from) =>
+    liveEnds.filter((to) => connects(from.member, to.member)).map((to) => ({ from, to })),
   )
 
-  const judged = pairs.map(({ from, to }) => ({ from, to, problems: problemsOf(from, to, now) }))
-  const passed = judged.filter(({ from, to, problems }) => problems.length === 0 && !from.unknown && !to.unknown).length
-  const all = judged.flatMap(({ problems }) => problems)
+  const judgedPairs = pairs.map(({ from, to }) => ({ from, to, problems: problemsOf(from, to, now) }))
+  const passed = judgedPairs.filter(
+    ({ from, to, problems }) => problems.length === 0 && !from.unknown && !to.unknown,
+  ).length
+  const allProblems = judgedPairs.flatMap(({ problems }) => problems)
 
   const warnings = new Map<number, string>()
-  for (const { member, why, remedy } of all.filter(({ answer }) => answer === 'unknown')) {
+  for (const { member, why, remedy } of allProblems.filter(({ answer }) => answer === 'unknown')) {
     if (!unchecked.has(member)) unchecked.set(member, `it ${why}`)
     if (remedy !== undefined) warnings.set(member, `server ${member} ${why}. ${remedy}`)
   }
-  return { passed, problems: all.filter(({ answer }) => answer === 'no'), unchecked, warnings }
+  return { passed, problems: allProblems.filter(({ answer }) => answer === 'no'), unchecked, warnings }
 }
 
 /** An observer with the higher id opens the connection itself, and observers do not connect to each other. */
@@ -112,32 +121,34 @@ function storesOf({ disk }: QuorumTls): readonly (MemberStore | undefined)[] {
   return [storeFor(stores, 'server', 'keyStore'), storeFor(stores, 'server', 'trustStore')]
 }
 
-function afterRestart(member: QuorumTls): Endpoint {
+function restartedEndpoint(member: QuorumTls): Endpoint {
   const { disk } = member
   if (disk === null) return { ...UNKNOWN_ENDPOINT, member, restarted: true, unknown: 'its zoo.cfg cannot be read' }
   const { sslQuorum, portUnification } = disk
   const dials = sslQuorum ? 'TLS' : 'plaintext'
-  const loaded = worstOf(storesOf(member).map((store) => store?.verdict ?? undecided('missing', 'a store is not set')))
-  const unknown = loaded.answer === 'yes' ? undefined : loaded.why
+  const storeVerdict = worstOf(
+    storesOf(member).map((store) => store?.verdict ?? undecided('missing', 'a store is not set')),
+  )
+  const unknown = storeVerdict.answer === 'yes' ? undefined : storeVerdict.why
   return { member, restarted: true, dials, unknown, accepts: portUnification ? ['TLS', 'plaintext'] : [dials] }
 }
 
 /** The trust store in memory cannot be inspected, so the one on disk is used instead. */
-function running(member: QuorumTls): Endpoint {
+function runningEndpoint(member: QuorumTls): Endpoint {
   const { port, disk } = member
-  const known = { ...UNKNOWN_ENDPOINT, member, restarted: false }
-  if (port === null) return { ...known, unknown: 'it does not answer, or its election port is unknown' }
+  const defaults = { ...UNKNOWN_ENDPOINT, member, restarted: false }
+  if (port === null) return { ...defaults, unknown: 'it does not answer, or its election port is unknown' }
   const trusted = storeFor(disk?.stores ?? [], 'server', 'trustStore')?.certificates ?? null
-  if (port.protocol === 'unseen') return { ...known, unknown: 'its election port did not answer a handshake' }
-  if (port.protocol === 'plain') return { ...known, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
+  if (port.protocol === 'unseen') return { ...defaults, unknown: 'its election port did not answer a handshake' }
+  if (port.protocol === 'plain') return { ...defaults, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
 
   const unknown = trusted === null ? 'its trust store cannot be read' : undefined
-  if (port.protocol === 'tls') return { ...known, dials: 'TLS', accepts: ['TLS'], unknown }
+  if (port.protocol === 'tls') return { ...defaults, dials: 'TLS', accepts: ['TLS'], unknown }
   // If a port accepts both TLS and plaintext, the protocol of the server's outgoing connections is unknown.
-  return { ...known, dials: null, accepts: ['TLS', 'plaintext'], unknown: unknown ?? AMBIGUOUS_PROTOCOL_REASON }
+  return { ...defaults, dials: null, accepts: ['TLS', 'plaintext'], unknown: unknown ?? AMBIGUOUS_PROTOCOL_REASON }
 }
 
-const presented = ({ port }: QuorumTls): Certificates | null =>
+const presentedChain = ({ port }: QuorumTls): Certificates | null =>
   port?.served?.state === 'tls' ? port.served.chain : null
 
 function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly PairProblem[] {
@@ -147,7 +158,7 @@ function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly PairPro
   const requiresTlsAfterRestart = to.restarted && to.accepts?.includes('plaintext') === false
   const usesTls = from.dials === 'TLS' || (from.dials === null && requiresTlsAfterRestart)
   if (!usesTls) return []
-  return [...verify(to, 'server', from, now), ...verify(from, 'client', to, now)]
+  return [...certificateProblems(to, 'server', from, now), ...certificateProblems(from, 'client', to, now)]
 }
 
 function protocolMismatch(culprit: Endpoint, peer: Endpoint): PairProblem {
@@ -159,29 +170,35 @@ function blame(culprit: Endpoint, peer: Endpoint, why: string, cause?: Problem):
   return { answer: 'no', ...cause, member: culprit.member.id, peer: peer.member.id, why }
 }
 
-/** The CA certificates with which `verifier` checks the `side` certificate of a peer that now presents `current`. */
-function trustedBy(verifier: Endpoint, side: Side, current: Certificates | null): Certificates | null {
+/** The CA certificates with which `verifier` checks the `side` certificate of a peer that now presents `currentChain`. */
+function trustedBy(verifier: Endpoint, side: Side, currentChain: Certificates | null): Certificates | null {
   const ownSide = side === 'server' ? 'client' : 'server'
-  const stored = storeFor(verifier.member.disk?.stores ?? [], ownSide, 'trustStore')?.certificates ?? null
-  if (verifier.restarted || stored === null || current === null) return stored
+  const storedIssuers = storeFor(verifier.member.disk?.stores ?? [], ownSide, 'trustStore')?.certificates ?? null
+  if (verifier.restarted || storedIssuers === null || currentChain === null) return storedIssuers
   // If the store on disk rejects a running peer, it is probably not the store in memory.
-  return isTrusted(current, stored) ? stored : null
+  return isTrusted(currentChain, storedIssuers) ? storedIssuers : null
 }
 
-function verify(owner: Endpoint, side: Side, verifier: Endpoint, now: number): readonly PairProblem[] {
+/** The problems that `verifier` would find with the certificate that `owner` presents as the `side` of a handshake. */
+function certificateProblems(owner: Endpoint, side: Side, verifier: Endpoint, now: number): readonly PairProblem[] {
   const stores = owner.member.disk?.stores ?? []
-  const loaded = allOf(owner.restarted ? stores.map(({ verdict }) => verdict) : [])
-  if (loaded.answer === 'no') return [blame(owner, verifier, `could not load its TLS stores (${loaded.why})`, loaded)]
-  const gaps = loaded.answer === 'yes' ? [] : [blame(owner, verifier, `has an unverified store, ${loaded.why}`, loaded)]
+  const storeVerdict = allOf(owner.restarted ? stores.map(({ verdict }) => verdict) : [])
+  if (storeVerdict.answer === 'no') {
+    return [blame(owner, verifier, `could not load its TLS stores (${storeVerdict.why})`, storeVerdict)]
+  }
+  const gaps =
+    storeVerdict.answer === 'yes'
+      ? []
+      : [blame(owner, verifier, `has an unverified store, ${storeVerdict.why}`, storeVerdict)]
 
   const keyStore = storeFor(stores, side, 'keyStore')
   // A port does not present the separate certificate for outgoing connections.
-  const current = keyStore?.sides.includes('server') === false ? null : presented(owner.member)
-  const chain = owner.restarted ? keyStore?.certificates : current
+  const currentChain = keyStore?.sides.includes('server') === false ? null : presentedChain(owner.member)
+  const chain = owner.restarted ? keyStore?.certificates : currentChain
   if (chain?.[0] === undefined) return gaps
 
   const { disk } = verifier.member
-  const trusted = trustedBy(verifier, side, current)
+  const trusted = trustedBy(verifier, side, currentChain)
   const view = { policy: disk?.policy ?? BASIC_POLICY, trusted, peer: disk?.peers.get(owner.member.id) }
   const problem = worstOf(judgePeer(chain, side, view, now))
   if (problem.answer === 'yes') return gaps

@@ -17,22 +17,40 @@ const isLoopback = (address: string): boolean => hostKind(address) === 'loopback
 const isWildcard = (address: string): boolean => hostKind(address) === 'wildcard'
 
 /** A server binds its quorum and election ports to the address of its own name. */
-async function bindFault(own: MemberProbe, all: readonly MemberProbe[]): Promise<readonly PathFault[]> {
-  const { member, names, preferred, listeners } = own
-  const bound = (listeners ?? []).filter((address) => !isLoopback(address) && !isWildcard(address))
-  const problems = member.addressesOf(member.id).flatMap(({ host }) => {
-    if (names.get(host) == null) return []
-    const next = preferred.get(host)
-    const dialled = all.flatMap((other) => (other === own ? [] : (other.preferred.get(host) ?? []))).map(normalizeHost)
-    if (next === undefined) return [`cannot resolve its own name ${host}, so it could not bind its ports again`]
-    const wrong = isLoopback(next)
-      ? bound.length > 0 || dialled.some((address) => !isLoopback(address))
-      : !bound.includes(normalizeHost(next)) && bound.some((address) => dialled.includes(address))
-    const kind = isLoopback(next) ? 'the loopback address ' : ''
-    return wrong ? [`resolves its own name ${host} to ${kind}${next}, and would bind its ports there`] : []
-  })
-  if (problems.length === 0 || (await bindsAllAddresses(own))) return []
+async function bindFault(probe: MemberProbe, probes: readonly MemberProbe[]): Promise<readonly PathFault[]> {
+  const { member } = probe
+  const peers = probes.filter((other) => other !== probe)
+  const problems = member
+    .addressesOf(member.id)
+    .map(({ host }) => bindProblem(host, probe, peers))
+    .filter((problem) => problem !== undefined)
+  if (problems.length === 0 || (await bindsAllAddresses(probe))) return []
   return problems.map((problem) => ({ from: member.id, to: member.id, problem, unbound: false }))
+}
+
+/** Why the peers could not reach the ports that the member would bind for its name `host`. */
+function bindProblem(
+  host: string,
+  { names, preferred, listeners }: MemberProbe,
+  peers: readonly MemberProbe[],
+): string | undefined {
+  const wasLookedUp = names.get(host) != null
+  if (!wasLookedUp) return undefined
+  const nextAddress = preferred.get(host)
+  if (nextAddress === undefined) return `cannot resolve its own name ${host}, so it could not bind its ports again`
+
+  const boundAddresses = (listeners ?? []).filter((address) => !isLoopback(address) && !isWildcard(address))
+  const dialledAddresses = peers.flatMap((peer) => peer.preferred.get(host) ?? []).map(normalizeHost)
+  const wouldBind = (address: string): string =>
+    `resolves its own name ${host} to ${address}, and would bind its ports there`
+  if (isLoopback(nextAddress)) {
+    const needsExternalAddress = boundAddresses.length > 0 || dialledAddresses.some((address) => !isLoopback(address))
+    return needsExternalAddress ? wouldBind(`the loopback address ${nextAddress}`) : undefined
+  }
+
+  const changesAddress = !boundAddresses.includes(normalizeHost(nextAddress))
+  const peersUseOldAddress = boundAddresses.some((address) => dialledAddresses.includes(address))
+  return changesAddress && peersUseOldAddress ? wouldBind(nextAddress) : undefined
 }
 
 async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<boolean> {
@@ -48,17 +66,17 @@ async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<bo
 function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): readonly PathFault[] {
   const addressOf = (host: string): string => normalizeHost(preferred.get(host) ?? host)
   // Members on one machine see each other's listeners, so those bound to this member's own address are preferred.
-  const named = member.addressesOf(member.id).map(({ host }) => addressOf(host))
-  const ownAddressListeners = listeners?.filter((address) => named.includes(address)) ?? []
-  const own = ownAddressListeners.length > 0 ? ownAddressListeners : (listeners ?? [])
-  const open = links.filter(({ port, outcome }) => port === 'election' && outcome === 'open')
-  return open.flatMap(({ to, host, number }, i) => {
+  const ownAddresses = member.addressesOf(member.id).map(({ host }) => addressOf(host))
+  const ownAddressListeners = listeners?.filter((address) => ownAddresses.includes(address)) ?? []
+  const ownListeners = ownAddressListeners.length > 0 ? ownAddressListeners : (listeners ?? [])
+  const openLinks = links.filter(({ port, outcome }) => port === 'election' && outcome === 'open')
+  return openLinks.flatMap(({ to, host, number }, i) => {
     const address = addressOf(host)
-    const duplicate = open
+    const duplicate = openLinks
       .slice(0, i)
       .find((earlier) => earlier.to !== to && earlier.number === number && addressOf(earlier.host) === address)
     const reachesOwnWildcard = isLoopback(address) && listeners?.some(isWildcard)
-    const isOwn = number === member.electionPort && (own.includes(address) || reachesOwnWildcard)
+    const isOwn = number === member.electionPort && (ownListeners.includes(address) || reachesOwnWildcard)
     if (duplicate === undefined && !isOwn) return []
     const where = duplicate === undefined ? 'its own address' : `the same address as ${duplicate.host},`
     return [{ from: member.id, to: Number(to), problem: `resolves ${host} to ${where} ${address}`, unbound: false }]
@@ -76,17 +94,17 @@ interface Doubt {
  * Decides whether the host in a member's entry for server N leads to server N. Any ensemble's election port accepts a
  * probe, and an address that N does not have may still be translated to it. So a connection is traced: while it is
  * open, it must appear among the sockets of N.
- * Links with one of the `known` faults are left out. Throws `interrupted`.
+ * Links with one of the `knownFaults` are left out. Throws `interrupted`.
  */
 export async function misdirectedLinks(
   probes: readonly MemberProbe[],
-  known: readonly PathFault[],
+  knownFaults: readonly PathFault[],
   signal: AbortSignal,
 ): Promise<readonly PathFault[]> {
   const doubts = probes
     .flatMap((from) => doubtsOf(from, probes))
-    .filter(({ from, to }) => !known.some((fault) => fault.from === from.member.id && fault.to === to.member.id))
-  const seen = new Map(probes.map((probe) => [probe, probe.sockets]))
+    .filter(({ from, to }) => !knownFaults.some((fault) => fault.from === from.member.id && fault.to === to.member.id))
+  const seenSockets = new Map(probes.map((probe) => [probe, probe.sockets]))
   const faults: PathFault[] = []
   // Traces run one at a time, so that one connection is not taken for another.
   for (const group of groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
@@ -98,8 +116,8 @@ export async function misdirectedLinks(
       signal,
     )
     if (sockets === undefined) continue
-    if (!hasNewConnection(seen.get(to)!, sockets, link.number)) faults.push(...group.map(faultOf))
-    seen.set(to, [...seen.get(to)!, ...sockets])
+    if (!hasNewConnection(seenSockets.get(to)!, sockets, link.number)) faults.push(...group.map(faultOf))
+    seenSockets.set(to, [...seenSockets.get(to)!, ...sockets])
   }
   return faults
 }
@@ -114,10 +132,12 @@ function doubtsOf(from: MemberProbe, probes: readonly MemberProbe[]): readonly D
     if (link.outcome !== 'open' || to?.listeners == null || link.number !== to.member.electionPort) return []
     // The host of a container listens on a published port, but has no sockets for the connections that it forwards.
     if (to.sockets.length === 0 && to.listeners.some((listener) => hostKind(listener) === 'wildcard')) return []
-    const own = [...to.listeners, ...to.sockets.map(({ local }) => local.host)]
+    const targetAddresses = [...to.listeners, ...to.sockets.map(({ local }) => local.host)]
     const address = normalizeHost(from.preferred.get(link.host) ?? link.host)
-    const isDirect = from.sockets.some(({ remote }) => hostKind(remote.host) === 'other' && own.includes(remote.host))
-    const isDoubted = !own.includes(address) && (isDirect || from.member.hasChanged(to.member.id))
+    const isDirect = from.sockets.some(
+      ({ remote }) => hostKind(remote.host) === 'other' && targetAddresses.includes(remote.host),
+    )
+    const isDoubted = !targetAddresses.includes(address) && (isDirect || from.member.hasChanged(to.member.id))
     return isDoubted ? [{ from, to, link, address }] : []
   })
 }

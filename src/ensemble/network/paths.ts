@@ -44,10 +44,10 @@ const RETRY_MS = 1000
 
 /** A fault must occur twice, because packets get lost and servers reopen their election port after a reconfig. */
 export async function probePaths(members: readonly PathMember[], options: PathOptions): Promise<PathReport> {
-  const first = await probe(members, { ...options, timeoutMs: Math.min(options.timeoutMs, FIRST_TIMEOUT_MS) })
+  const first = await probeOnce(members, { ...options, timeoutMs: Math.min(options.timeoutMs, FIRST_TIMEOUT_MS) })
   if (first.faults.length + first.misdirected.length === 0) return first
   await clock.sleep(RETRY_MS, options.signal)
-  const second = await probe(members, options)
+  const second = await probeOnce(members, options)
   // If exec fails on the second attempt, the faults from the first attempt are kept.
   const isUnconfirmed = ({ from }: PathFault): boolean => second.unchecked.has(from) && !first.unchecked.has(from)
   const merged = (kind: 'faults' | 'misdirected'): PathFault[] => [
@@ -63,38 +63,38 @@ export function executorOf(server: Executor | undefined): Executor | null {
   return server.exec !== null || (isLocalHost(server.host) && hostKind(server.host) === 'other') ? server : null
 }
 
-async function probe(members: readonly PathMember[], options: PathOptions): Promise<PathReport> {
+async function probeOnce(members: readonly PathMember[], options: PathOptions): Promise<PathReport> {
   const unchecked = new Map<number, string>()
   const results = await Promise.all(members.map((member) => probeMember(member, members, options)))
-  const probes = results.flatMap((result, i) => {
-    if (typeof result === 'string') unchecked.set(members[i]!.id, result)
-    return typeof result === 'string' || result === null ? [] : [result]
-  })
+  const probes = results.filter((result) => result.kind === 'probed').map((result) => result.probe)
+  for (const [i, result] of results.entries()) {
+    if (result.kind === 'unchecked') unchecked.set(members[i]!.id, result.why)
+  }
 
-  const tried = probes.flatMap(({ links }) => links)
+  const triedLinks = probes.flatMap(({ links }) => links)
   const passed: ProbedLink[] = []
   const faults: PathFault[] = []
   // One working address is enough for a member that has several.
-  for (const links of groupBy(tried, ({ from, to, port }) => `${from} ${to} ${port}`).values()) {
+  for (const links of groupBy(triedLinks, ({ from, to, port }) => `${from} ${to} ${port}`).values()) {
     const link = links[0]!
     const index = members.findIndex(({ id }) => String(id) === link.to)
     const from = Number(link.from)
     const to = members[index]!
-    const working = links.find((candidate) => isUsable(candidate, to))
-    if (working !== undefined) {
-      passed.push(working)
+    const workingLink = links.find((candidate) => isUsable(candidate, to))
+    if (workingLink !== undefined) {
+      passed.push(workingLink)
     } else if (link.outcome === 'failed') {
       unchecked.set(from, `the probe failed: ${link.detail}`)
-    } else if (to.assumed && !tried.some((other) => other.to === link.to && other.outcome === 'open')) {
+    } else if (to.assumed && !triedLinks.some((other) => other.to === link.to && other.outcome === 'open')) {
       unchecked.set(from, `server ${to.id} does not report its addresses, and those in zkops.yaml do not respond`)
     } else {
       faults.push(faultOf(link, results[index]!))
     }
   }
 
-  const names = await nameFaults(probes)
-  const misdirected = await misdirectedLinks(probes, names, options.signal)
-  return { passed, faults: [...faults, ...masterFaults(probes, members), ...names], misdirected, unchecked }
+  const resolutionFaults = await nameFaults(probes)
+  const misdirected = await misdirectedLinks(probes, resolutionFaults, options.signal)
+  return { passed, faults: [...faults, ...masterFaults(probes, members), ...resolutionFaults], misdirected, unchecked }
 }
 
 /** Only a leader listens on its quorum port, and only some followers are observer masters, so refusals are expected. */
@@ -106,9 +106,10 @@ function isUsable({ port, outcome }: ProbedLink, to: PathMember): boolean {
 function masterFaults(probes: readonly MemberProbe[], members: readonly PathMember[]): readonly PathFault[] {
   return probes.flatMap(({ member, links }) => {
     const masters = links.filter(({ port }) => port === 'observer-master')
-    const refuses = ({ id }: PathMember): boolean =>
-      masters.some(({ to }) => to === String(id)) && masters.every(({ outcome }) => outcome === 'refused')
-    if (masters.length === 0 || !members.filter(({ votes }) => votes).every(refuses)) return []
+    const isProbed = ({ id }: PathMember): boolean => masters.some(({ to }) => to === String(id))
+    const allRefuse = masters.every(({ outcome }) => outcome === 'refused')
+    const everyVoterRefuses = members.filter(({ votes }) => votes).every((voter) => isProbed(voter) && allRefuse)
+    if (masters.length === 0 || !everyVoterRefuses) return []
     const problem = `finds no observer master: every voter refuses port ${masters[0]!.number}`
     return [{ from: member.id, to: member.id, problem, unbound: false }]
   })
@@ -116,8 +117,8 @@ function masterFaults(probes: readonly MemberProbe[], members: readonly PathMemb
 
 function faultOf({ from, to, port, host, number, outcome }: ProbedLink, target: MemberResult): PathFault {
   const onLoopback =
-    typeof target === 'object' && target?.listeners?.every((address) => hostKind(address) === 'loopback')
-  const lacksListener = target === SETUP_GAPS.noListener || onLoopback === true
+    target.kind === 'probed' && target.probe.listeners?.every((address) => hostKind(address) === 'loopback')
+  const lacksListener = (target.kind === 'unchecked' && target.why === SETUP_GAPS.noListener) || onLoopback === true
   const unbound = port === 'election' && outcome === 'refused' && lacksListener
   const listenerState = onLoopback ? 'is bound to a loopback address' : 'is not listening'
   const cause = unbound ? ` (server ${to} ${listenerState})` : ''
@@ -125,8 +126,13 @@ function faultOf({ from, to, port, host, number, outcome }: ProbedLink, target: 
   return { from: Number(from), to: Number(to), problem, unbound }
 }
 
-/** A string is the reason why no probe ran. Null means that none was needed. */
-type MemberResult = MemberProbe | string | null
+/** The probes from one member. */
+type MemberResult =
+  | { readonly kind: 'probed'; readonly probe: MemberProbe }
+  | { readonly kind: 'unchecked'; readonly why: string }
+  | { readonly kind: 'not-needed' }
+
+const notChecked = (why: string): MemberResult => ({ kind: 'unchecked', why })
 
 async function probeMember(
   member: PathMember,
@@ -135,20 +141,21 @@ async function probeMember(
 ): Promise<MemberResult> {
   const { needs, timeoutMs, signal } = options
   const peers = members.filter((to) => to !== member && needs(member, to))
-  if (peers.length === 0) return null
-  if (member.executor === null) return SETUP_GAPS.noExec
+  if (peers.length === 0) return { kind: 'not-needed' }
+  if (member.executor === null) return notChecked(SETUP_GAPS.noExec)
 
   const config = member.votes ? null : await member.nextConfig()
   const masterPort = observerMasterPortOf(config === null ? null : loadMember('zoo.cfg', config).member)
   const links = peers.flatMap((to) => linksTo(member, to, masterPort))
-  if (links.length === 0) return 'the quorum and election ports are unknown'
+  if (links.length === 0) return notChecked('the quorum and election ports are unknown')
 
   const hosts = [...member.addressesOf(member.id), ...links].map(({ host }) => host)
   const names = [...new Set(hosts)].filter((host) => isIP(unbracketed(host)) === 0)
   const result = await probeFrom(member.executor, { links, names, ownPort: member.electionPort, timeoutMs, signal })
-  if (result.failed !== undefined) return result.failed
-  if (result.listeners?.length === 0) return SETUP_GAPS.noListener
-  return result.links.length < links.length ? 'a host name is not valid in a shell command' : { ...result, member }
+  if (result.failed !== undefined) return notChecked(result.failed)
+  if (result.listeners?.length === 0) return notChecked(SETUP_GAPS.noListener)
+  if (result.links.length < links.length) return notChecked('a host name is not valid in a shell command')
+  return { kind: 'probed', probe: { ...result, member } }
 }
 
 function linksTo(from: PathMember, to: PathMember, masterPort: number | undefined): readonly Link[] {

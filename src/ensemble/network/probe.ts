@@ -45,6 +45,9 @@ export interface ProbeResult {
 export const EXEC_MS = 10_000
 const MAX_OUTPUT_BYTES = 1 << 20
 
+/** The script must outlast its probes, so that it can report those that time out. */
+const SCRIPT_TIMEOUT_FACTOR = 2
+
 /** `failed` says why the script could not be run. Throws `interrupted`. */
 export async function probeFrom(
   server: Executor,
@@ -54,10 +57,15 @@ export async function probeFrom(
   const links = options.links.filter(({ host }) => isPlainHost(host))
   const names = options.names.filter(isPlainHost)
   const ports = links.flatMap(({ port, number }) => (port === 'election' ? [number] : []))
-  const own = ownPort === undefined ? [] : [listenerScript(ownPort), socketScript([...new Set([ownPort, ...ports])])]
-  const script = [...own, probeScript(links, names, timeoutMs)].join('\n')
+  const ownPortScripts =
+    ownPort === undefined ? [] : [listenerScript(ownPort), socketScript([...new Set([ownPort, ...ports])])]
+  const script = [...ownPortScripts, probeScript(links, names, timeoutMs)].join('\n')
 
-  const limits = { timeoutMs: Math.min(timeoutMs * 2 + EXEC_MS, MAX_WAIT_MS), maxBytes: MAX_OUTPUT_BYTES, signal }
+  const limits = {
+    timeoutMs: Math.min(timeoutMs * SCRIPT_TIMEOUT_FACTOR + EXEC_MS, MAX_WAIT_MS),
+    maxBytes: MAX_OUTPUT_BYTES,
+    signal,
+  }
   const { sections, failure } = await runScript(server, script, limits).catch((error) => {
     if (!(error instanceof ZkopsError) || signal.aborted) throw error
     return { sections: [], failure: error }
@@ -67,11 +75,16 @@ export async function probeFrom(
     return { failed: SETUP_GAPS.noProbe }
   }
 
-  const resolved = names.map((name, i) => [name, readAddresses(sections, i)] as const)
+  const lookups = names.map((name, i) => [name, readAddresses(sections, i)] as const)
+  const preferred = new Map<string, string>()
+  for (const [name, addresses] of lookups) {
+    const address = preferredAddress(addresses ?? [])
+    if (address !== undefined) preferred.set(name, address)
+  }
   return {
     links: links.map((link, i) => ({ ...link, ...readPort(sections, i) })),
-    names: new Map(resolved.map(([name, addresses]) => [name, addresses?.toSorted() ?? null])),
-    preferred: new Map(resolved.flatMap(([name, all]) => (all?.length ? [[name, preferredAddress(all)!]] : []))),
+    names: new Map(lookups.map(([name, addresses]) => [name, addresses?.toSorted() ?? null])),
+    preferred,
     listeners: readListeners(sections),
     sockets: readSockets(sections),
   }
@@ -98,6 +111,7 @@ export async function traceConnection(
   const hold = { args: [unbracketed(host), String(port)], signal: AbortSignal.any([signal, done.signal]) }
   const startedMs = Date.now()
   try {
+    // The script keeps running, so its output reports the connection. If it ends first, it could not connect.
     const isConnected = await new Promise<boolean>((resolve, reject) => {
       const onText = (text: string): void => {
         if (text.includes(CONNECTED)) resolve(true)

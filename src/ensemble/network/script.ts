@@ -60,9 +60,11 @@ export function probeScript(
   ].join('\n')
 }
 
+const INDEX_STATUS_TEXT = /^\d+ (\d{1,3})(?: |$)(.*)/
+
 function reportOf(sections: Sections, kind: string, index: number): { status: number; text: string } | undefined {
   const section = sections.find((candidate) => candidate.kind === kind && candidate.detail.startsWith(`${index} `))
-  const [, status, text] = /^\d+ (\d{1,3})(?: |$)(.*)/.exec(section?.detail ?? '') ?? []
+  const [, status, text] = INDEX_STATUS_TEXT.exec(section?.detail ?? '') ?? []
   return status === undefined ? undefined : { status: Number(status), text: text! }
 }
 
@@ -71,17 +73,19 @@ export function readPort(sections: Sections, index: number): Reach {
   if (report === undefined) return { outcome: 'failed', ms: null, detail: 'no result was reported' }
   const { status, text } = report
   if (status === 0) return { outcome: 'open', ms: null, detail: null }
-  const known = MESSAGES.find(([pattern]) => pattern.test(text))?.[1]
+  const reportedOutcome = MESSAGES.find(([pattern]) => pattern.test(text))?.[1]
   // A probe that reaches its limit is terminated.
-  const outcome = known ?? (TERMINATED.includes(status) ? 'timeout' : 'failed')
+  const outcome = reportedOutcome ?? (TERMINATED.includes(status) ? 'timeout' : 'failed')
   return { outcome, ms: null, detail: text.trim() || null }
 }
+
+const IP_ADDRESS = /^[0-9a-f.:]{2,45}(%\w+)?$/i
 
 /** The addresses of a name in the resolver's order. Null if the lookup could not be run. */
 export function readAddresses(sections: Sections, index: number): readonly string[] | null {
   const report = reportOf(sections, 'name', index)
   if (report === undefined || report.status === NOT_INSTALLED) return null
-  return [...new Set(report.text.split(' ').filter((word) => /^[0-9a-f.:]{2,45}(%\w+)?$/i.test(word)))]
+  return [...new Set(report.text.split(' ').filter((word) => IP_ADDRESS.test(word)))]
 }
 
 /** Java uses the first address of a name, and prefers IPv4. */
@@ -107,6 +111,11 @@ export interface Socket {
   readonly remote: HostPort
 }
 
+/** Shell patterns for the TCP states in /proc/net/tcp. */
+const LISTEN = '0A'
+const ESTABLISHED = '01'
+const ESTABLISHED_TO_TIME_WAIT = '0[1-6]'
+
 const hexOf = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0')
 
 /**
@@ -115,28 +124,33 @@ const hexOf = (port: number): string => port.toString(16).toUpperCase().padStart
  */
 export function listenerScript(port: number): string {
   const hex = hexOf(port)
-  return `all=$(grep -h " 0A " /proc/net/tcp /proc/net/tcp6 2>/dev/null)
+  return `all=$(grep -h " ${LISTEN} " /proc/net/tcp /proc/net/tcp6 2>/dev/null)
 case "$all" in ""|*":${hex} "*) ;; *) section listener none; exit 0;; esac
 echo "$all" | while read a b c; do case "$b" in *:${hex}) section listener "$b";; esac; done`
 }
+
+const LISTENER_ADDRESS = /^([0-9A-F]{8}|[0-9A-F]{32}):/
 
 /** Returns an empty list if nothing listens, and null if the host does not show its sockets. */
 export function readListeners(sections: Sections): readonly string[] | null {
   const details = sections.filter(({ kind }) => kind === 'listener').map(({ detail }) => detail)
   if (details.includes('none')) return []
-  const found = details.flatMap((detail) => /^([0-9A-F]{8}|[0-9A-F]{32}):/.exec(detail)?.[1] ?? [])
-  return found.length === 0 ? null : found.map(addressOf)
+  const hexAddresses = details.flatMap((detail) => LISTENER_ADDRESS.exec(detail)?.[1] ?? [])
+  return hexAddresses.length === 0 ? null : hexAddresses.map(addressOf)
 }
 
 /** Lists the connections from or to these ports, except those that the peer has closed first, as a probe does. */
 export function socketScript(ports: readonly number[], { onlyEstablished = false } = {}): string {
   return `grep -h ${ports.map((port) => `-e ":${hexOf(port)} "`).join(' ')} /proc/net/tcp /proc/net/tcp6 2>/dev/null |
-while read a b c state d; do case $state in ${onlyEstablished ? '01' : '0[1-6]'}) section socket "$b" "$c";; esac; done`
+while read a b c state d; do case $state in ${onlyEstablished ? ESTABLISHED : ESTABLISHED_TO_TIME_WAIT}) section socket "$b" "$c";; esac; done`
 }
+
+/** An IPv4 or IPv6 address and a port, both in hexadecimal. */
+const SOCKET_END = /\b([0-9A-F]{8}|[0-9A-F]{32}):([0-9A-F]{4})\b/g
 
 export function readSockets(sections: Sections): readonly Socket[] {
   return sections.flatMap(({ kind, detail }) => {
-    const ends = [...detail.matchAll(/\b([0-9A-F]{8}|[0-9A-F]{32}):([0-9A-F]{4})\b/g)]
+    const ends = [...detail.matchAll(SOCKET_END)]
     const [local, remote] = ends.map(([, host, port]) => ({ host: addressOf(host!), port: Number.parseInt(port!, 16) }))
     return kind === 'socket' && local !== undefined && remote !== undefined ? [{ local, remote }] : []
   })

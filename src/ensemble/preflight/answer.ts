@@ -96,12 +96,13 @@ export function no(fault: Fault, problem: string, remedy: Remedy): FaultOutcome 
 
 /** The refusal for the first fault that is neither tolerated nor accepted. A server that must not stop comes first. */
 export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {
-  const open = answers
+  const isAccepted = (fault: Fault): boolean => fault !== 'empty-data' && accept.includes(fault)
+  const blockingFaults = answers
     .filter((outcome): outcome is FailedAnswer => outcome.answer === 'no')
-    .filter(({ fault, tolerated }) => !tolerated && (fault === 'empty-data' || !accept.includes(fault)))
-  const first = open.find(({ stop }) => stop !== undefined) ?? open[0]
-  if (first === undefined) return null
-  const { fault, problem, remedy, server, stop } = first
+    .filter(({ fault, tolerated }) => !tolerated && !isAccepted(fault))
+  const firstFault = blockingFaults.find(({ stop }) => stop !== undefined) ?? blockingFaults[0]
+  if (firstFault === undefined) return null
+  const { fault, problem, remedy, server, stop } = firstFault
   const override = fault === 'empty-data' || stop ? '' : `. To proceed anyway, pass --accept ${fault}`
   return refusal(REFUSALS[fault], `${problem}. ${remedy}${override}`, server === null ? null : { server })
 }

@@ -1,4 +1,5 @@
 /* Whether a member's data directories and disks let it start and rejoin. It applies the rules of datadir/startup/. Pure. */
+
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
 import { type AccessVerdict, judgeReads, judgeWrites, type StartEvidence } from '../../datadir/access/obstacles.ts'
@@ -13,18 +14,19 @@ import type { StopVerdict } from '../stop/verdict.ts'
 import { epochStartOf } from '../survey/epochs.ts'
 import type { Directory, Survey } from '../survey/model.ts'
 import { type CheckItem, checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
-import { type NextStart, predatesConfig, propertiesOf } from './next-start.ts'
+import { isUnknownStart, type NextStart, predatesConfig, propertiesOf, type UnknownStart } from './next-start.ts'
 
 export interface DataEvidence extends SurveyedServer {
   readonly release: Release
   readonly isReleaseUnknown?: boolean
-  /** A string says why the configuration of the next start is unknown. */
-  readonly next: NextStart | string
+  readonly next: NextStart | UnknownStart
 }
 
 const KEYS = ['dataDir', 'dataLogDir'] as const
 const NOT_LISTED = 'cannot list the data directory'
 const MOVE_DATA = 'Restore the setting that the running server uses'
+
+const WITH_LONG_NAMES = true
 
 const dataNames = (directory: Directory | undefined): readonly string[] | undefined =>
   directory?.dataFiles?.map(({ name }) => name).filter((name) => /^(log|snapshot)\.[0-9a-f]/i.test(name))
@@ -33,12 +35,12 @@ export const hasData = (directory: Directory | undefined): boolean => (dataNames
 
 /** The survey falls back on the directories in use, which may differ from those of the next start. */
 function configuredDirectories({ survey, next }: DataEvidence): readonly CheckItem[] {
-  if (typeof next === 'string') return [{ subject: 'zoo.cfg', gap: next }]
+  if (isUnknownStart(next)) return [{ subject: 'zoo.cfg', gap: next }]
   const { settings } = next.config
   return KEYS.map((key) => {
     const path = (settings.get(key) ?? settings.get('dataDir'))?.value ?? key
-    const found = survey[key]?.path
-    const isExamined = found === path || found?.endsWith(`/${path}`) === true
+    const surveyedPath = survey[key]?.path
+    const isExamined = surveyedPath === path || surveyedPath?.endsWith(`/${path}`) === true
     return checkItem(path, isExamined, `the ${key} of zoo.cfg was not examined`)
   })
 }
@@ -46,7 +48,7 @@ function configuredDirectories({ survey, next }: DataEvidence): readonly CheckIt
 /** A server that does not respond is standalone if its zoo.cfg has no server list. */
 export function roleOf({ answer, next }: Pick<DataEvidence, 'answer' | 'next'>): Role {
   if (answer !== null) return answer.state === 'standalone' ? 'standalone' : 'quorum'
-  return typeof next !== 'string' && next.list === null ? 'standalone' : 'quorum'
+  return !isUnknownStart(next) && next.list === null ? 'standalone' : 'quorum'
 }
 
 const nextDirectories = (evidence: DataEvidence): Record<'snapshots' | 'logs', Directory | undefined> =>
@@ -57,31 +59,35 @@ function versionDirectoriesOf(evidence: DataEvidence): Record<'snapshots' | 'log
   const next = nextDirectories(evidence)
   const snapshots = versionListing(next.snapshots)
   const logs = versionListing(next.logs)
-  return snapshots && logs && { snapshots, logs }
+  if (snapshots === undefined || logs === undefined) return undefined
+  return { snapshots, logs }
 }
 
 function versionListing(directory: Directory | undefined): DirectoryListing | undefined {
-  const names = directory?.dataFiles?.map(({ name }) => name)
-  return names && { path: posix.join(directory!.path, 'version-2'), state: 'there', names }
+  if (directory?.dataFiles === undefined) return undefined
+  const names = directory.dataFiles.map(({ name }) => name)
+  return { path: posix.join(directory.path, 'version-2'), state: 'there', names }
 }
 
-/** Compares the directory that the server uses with that of its next start. Undefined if either is unknown. */
-function compareDirectory(evidence: DataEvidence, key: (typeof KEYS)[number]): Outcome | 'same' | undefined {
-  const { id, survey } = evidence
-  const used = pathInUse(evidence, key)
-  const next = nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']
-  if (used === undefined || next === undefined) return undefined
-  if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
+type DirectoryComparison = { readonly kind: 'same' | 'unknown' } | { readonly kind: 'moved'; readonly fault: Outcome }
 
-  const before = dataNames(survey.directories.find(({ path }) => path === used))
-  const after = dataNames(next)
-  if (before === undefined || after === undefined) return undefined
+/** Compares the directory that the server uses with that of its next start. */
+function compareDirectory(evidence: DataEvidence, key: (typeof KEYS)[number]): DirectoryComparison {
+  const { id, survey } = evidence
+  const usedPath = pathInUse(evidence, key)
+  const next = nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']
+  if (usedPath === undefined || next === undefined) return { kind: 'unknown' }
+  if (posix.resolve(usedPath) === posix.resolve(next.path)) return { kind: 'same' }
+
+  const currentNames = dataNames(survey.directories.find(({ path }) => path === usedPath))
+  const nextNames = dataNames(next)
+  if (currentNames === undefined || nextNames === undefined) return { kind: 'unknown' }
   // Two paths that contain the same files are treated as the same directory.
-  if (before.every((name) => after.includes(name))) return 'same'
+  if (currentNames.every((name) => nextNames.includes(name))) return { kind: 'same' }
 
   const setting = survey.dataDir === survey.dataLogDir ? 'dataDir' : key
-  const problem = `server ${id} would switch its ${setting} from ${used} to ${next.path}, and lose the transactions it acknowledged`
-  return no('moved-data', problem, MOVE_DATA)
+  const problem = `server ${id} would switch its ${setting} from ${usedPath} to ${next.path}, and lose the transactions it acknowledged`
+  return { kind: 'moved', fault: no('moved-data', problem, MOVE_DATA) }
 }
 
 /**
@@ -92,8 +98,8 @@ export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): O
   const { id, survey } = evidence
   const dataDirChange = compareDirectory(evidence, 'dataDir')
   const logDirChange = compareDirectory(evidence, 'dataLogDir')
-  if (typeof dataDirChange === 'object') return dataDirChange
-  if (typeof logDirChange === 'object') return logDirChange
+  if (dataDirChange.kind === 'moved') return dataDirChange.fault
+  if (logDirChange.kind === 'moved') return logDirChange.fault
 
   const versionDirs = versionDirectoriesOf(evidence)
   const isStandalone = roleOf(evidence) === 'standalone'
@@ -113,13 +119,13 @@ export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): O
     )
   }
 
-  const hasLogs = logsIn(versionDirs.logs, true).length > 0
-  if (!hasLogs && logsIn(versionDirs.snapshots, true).length > 0) {
+  const hasLogs = logsIn(versionDirs.logs, WITH_LONG_NAMES).length > 0
+  if (!hasLogs && logsIn(versionDirs.snapshots, WITH_LONG_NAMES).length > 0) {
     const problem = `server ${id} has no transaction log in ${versionDirs.logs.path}, and would lose the transactions it acknowledged`
     return no('moved-data', problem, `Check dataLogDir. ${MOVE_DATA}`)
   }
 
-  const isCurrent = logDirChange === 'same' || areFilesCurrent(evidence, versionDirs.snapshots, hasLogs)
+  const isCurrent = logDirChange.kind === 'same' || areFilesCurrent(evidence, versionDirs.snapshots, hasLogs)
   return passIfExamined([
     ...checkItems,
     checkItem(versionDirs.logs.path, isCurrent, 'the server does not report its directories'),
@@ -137,7 +143,7 @@ function areFilesCurrent({ answer, survey }: DataEvidence, snapshots: DirectoryL
   if (runsWithThisConfig) return true
   if (hasLogs) return answer === null && survey.state === 'absent'
   // A member that was synced by a snapshot has no log until the next transaction.
-  return answer?.zxid != null && answer.zxid <= (snapshotsIn(snapshots, true)[0]?.nameZxid ?? 0n)
+  return answer?.zxid != null && answer.zxid <= (snapshotsIn(snapshots, WITH_LONG_NAMES)[0]?.nameZxid ?? 0n)
 }
 
 /** Applies the startup checks that need only file names, file modes and the epochs. */
@@ -145,7 +151,7 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   const { id, answer, release, survey, next } = evidence
   const versionDirs = versionDirectoriesOf(evidence)
   // The settings decide which directories are used, and whether logs alone are enough.
-  if (typeof next === 'string') return unknown(next)
+  if (isUnknownStart(next)) return unknown(next)
   if (versionDirs === undefined) return unknown(NOT_LISTED)
 
   const settings = loaderSettings(release, roleOf(evidence), propertiesOf(next))
@@ -158,9 +164,9 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
       ? unknown(`the release is unknown, and ${cause}`)
       : rejected(cause)
 
-  const [mixed] = settings.checksMixed ? mixedDirectories(versionDirs) : []
-  if (mixed !== undefined) {
-    return rejectedByRelease(`${mixed.path} has ${mixed.kind}, which belong in the other directory`)
+  const mixedDirectory = settings.checksMixed ? mixedDirectories(versionDirs)[0] : undefined
+  if (mixedDirectory !== undefined) {
+    return rejectedByRelease(`${mixedDirectory.path} has ${mixedDirectory.kind}, which belong in the other directory`)
   }
   const logs = logsIn(versionDirs.logs, settings.longNames)
   const snapshots = snapshotsIn(versionDirs.snapshots, settings.longNames)
@@ -175,16 +181,23 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   const checkItems = [...configuredDirectories(evidence), ...gapsOf(reads)]
   if (settings.role === 'standalone') return passIfExamined(checkItems)
 
-  // The epoch files are read after the server's zxid, but before the listing, which an election may have changed.
-  const fallbackZxid = survey.state === 'absent' ? (snapshot?.nameZxid ?? 0n) : 0n
-  // The epoch files are in the snapshot directory, but the survey reads them only from dataDir.
-  const isSurveyed = nextDirectories(evidence).snapshots!.path === survey.dataDir!.path
-  const epochs = isSurveyed ? epochStartOf(survey, answer?.zxid ?? fallbackZxid, release) : undefined
+  const epochs = predictEpochCheck(evidence, snapshot?.nameZxid ?? 0n)
   if (epochs?.outcome === 'refuses') return rejected(epochs.message)
   return passIfExamined([
     ...checkItems,
     checkItem('the epoch files', epochs !== undefined, 'cannot read the epoch files'),
   ])
+}
+
+/** Undefined if the epoch files that the server would use were not read. */
+function predictEpochCheck(evidence: DataEvidence, snapshotZxid: bigint): ReturnType<typeof epochStartOf> {
+  const { answer, survey, release } = evidence
+  // The epoch files are in the snapshot directory, but the survey reads them only from dataDir.
+  if (nextDirectories(evidence).snapshots!.path !== survey.dataDir!.path) return undefined
+
+  // An election may have added a snapshot after the epoch files were read, so only that of a stopped server counts.
+  const fallbackZxid = survey.state === 'absent' ? snapshotZxid : 0n
+  return epochStartOf(survey, answer?.zxid ?? fallbackZxid, release)
 }
 
 export const UNKNOWN_USER = SETUP_GAPS.noUser
@@ -197,7 +210,8 @@ const gapsOf = ({ unknowns }: AccessVerdict): readonly CheckItem[] =>
 function startOf(evidence: DataEvidence): StartEvidence | undefined {
   const { snapshots, logs } = nextDirectories(evidence)
   const { release, answer } = evidence
-  return snapshots && logs && { release, role: roleOf(evidence), snapshots, logs, lastZxid: answer?.zxid ?? undefined }
+  if (snapshots === undefined || logs === undefined) return undefined
+  return { release, role: roleOf(evidence), snapshots, logs, lastZxid: answer?.zxid ?? undefined }
 }
 
 function accessRemedy({ obstacles }: AccessVerdict, { user, directories }: Survey, otherwise: string): string {
@@ -223,8 +237,8 @@ export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undef
   }
 
   const bytes = answer?.metrics.get('approximate_data_size') ?? 0
-  const free = Math.min(...[start.snapshots, start.logs].flatMap(({ disk }) => disk?.freeBytes ?? []))
-  const warning = free < bytes ? `server ${id} has ${free} bytes free and ${bytes} bytes of data` : undefined
+  const freeBytes = Math.min(...[start.snapshots, start.logs].flatMap(({ disk }) => disk?.freeBytes ?? []))
+  const warning = freeBytes < bytes ? `server ${id} has ${freeBytes} bytes free and ${bytes} bytes of data` : undefined
   const risks = writes.obstacles.map(({ path, problem }) => ({ subject: path, gap: `the server ${problem}` }))
   return passIfExamined([...configuredDirectories(evidence), ...risks, ...gapsOf(writes)], warning)
 }

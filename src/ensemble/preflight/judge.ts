@@ -8,7 +8,16 @@ import type { CommandTarget } from '../member-command.ts'
 import { seesOwnFiles } from '../stop/directories.ts'
 import { judgeStop, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
 import type { Survey } from '../survey/model.ts'
-import { type Answer, checkItem, no, type Outcome, passIfExamined, type Question, unknown } from './answer.ts'
+import {
+  type Answer,
+  checkItem,
+  type FaultOutcome,
+  no,
+  type Outcome,
+  passIfExamined,
+  type Question,
+  unknown,
+} from './answer.ts'
 import { configDirectoryCommand } from './config-directory.ts'
 import {
   type DataEvidence,
@@ -20,7 +29,8 @@ import {
   UNKNOWN_USER,
 } from './data.ts'
 import { judgeMembership } from './membership.ts'
-import { judgeAccess, judgeConfig, judgeLauncher, type NextStart, nextStartOf } from './next-start.ts'
+import { isUnknownStart, judgeConfig, type NextStart, nextStartOf, type UnknownStart } from './next-start.ts'
+import { judgeAccess, judgeLauncher } from './start-files.ts'
 
 export interface MemberEvidence {
   readonly id: number
@@ -46,7 +56,7 @@ const myidsOf = (survey: Survey | undefined): readonly number[] =>
   survey?.directories.flatMap(({ myid }) => myid ?? []) ?? []
 
 /** Returns the reason if the configuration of the member's next start is unknown. */
-export function nextStartFor({ id, survey, newConfig, answer = null }: ConfigEvidence): NextStart | string {
+export function nextStartFor({ id, survey, newConfig, answer = null }: ConfigEvidence): NextStart | UnknownStart {
   const ids = myidsOf(survey)
   // The files may be another server's, because this one may run in a container or behind a forwarded port.
   const isForeign = ids.length > 0 && !ids.includes(id) && !seesOwnFiles({ id, answer, survey: survey! })
@@ -59,74 +69,96 @@ export function judgeMember(
   members: readonly MemberEvidence[] = [],
   target?: CommandTarget,
 ): readonly Answer[] {
-  const { id, votes, answer, release, survey, storesMembership } = evidence
+  const { id, answer, release, storesMembership } = evidence
   const next = nextStartFor(evidence)
   const stop = judgeStop(evidence, members, answer?.membership ?? evidence.expected)
+  const data = dataEvidenceOf(evidence, next)
 
-  const withConfig = (judge: (next: NextStart) => Outcome): Outcome =>
-    typeof next === 'string' ? unknown(next) : judge(next)
-  const isStoppedStandalone = answer === null && roleOf({ answer, next }) === 'standalone' && hasData(survey?.dataDir)
-  const isOwn = survey !== undefined && (seesOwnFiles({ id, answer, survey }) || isStoppedStandalone)
-  const withData = (judge: (evidence: DataEvidence) => Outcome): Outcome => {
-    if (isOwn) return judge({ ...evidence, survey, next })
-    return unknown(typeof next === 'string' ? next : 'its data directory was not found')
-  }
+  // The order of insertion is that of the answers, and decides which fault a refusal names.
+  const outcomes = new Map<Question, Outcome>([
+    ['access', accessOutcome(evidence, next, data)],
+    ['config', ifStartKnown(next, (start) => judgeConfig(start, id, release, myidOf(evidence, start.survey)))],
+    ['membership', ifStartKnown(next, (start) => judgeMembership(evidence, start))],
+    ['launcher', ifStartKnown(next, (start) => judgeLauncher(id, start))],
+  ])
 
-  const outcomes: Partial<Record<Question, Outcome>> = {
-    access:
-      isOwn && survey.configSource !== 'guessed'
-        ? judgeAccess(id, survey, next, release)
-        : withConfig((start) => judgeAccess(id, start.survey, start, release)),
-    config: withConfig((start) => judgeConfig(start, id, release, myidOf(evidence, start.survey))),
-    membership: withConfig((start) => judgeMembership(evidence, start)),
-    launcher: withConfig((start) => judgeLauncher(id, start)),
-    disk: withData((data) => judgeDisks(data, target)),
-    ...(votes && { 'data-directory': withData((data) => judgeDataDirectory(data, stop)) }),
-    'data-files': withData(judgeDataFiles),
-  }
+  const noData = unknown(isUnknownStart(next) ? next : 'its data directory was not found')
+  outcomes.set('disk', data ? judgeDisks(data, target) : noData)
+  if (evidence.votes) outcomes.set('data-directory', data ? judgeDataDirectory(data, stop) : noData)
+  const filesOutcome = data ? judgeDataFiles(data) : noData
+  outcomes.set('data-files', filesOutcome)
+
   if (stop.answer === 'no') {
-    Object.assign(outcomes, mustNotStop(evidence, stop, outcomes['data-files']!, target?.flags ?? ''))
+    const stopFault = unsafeStopFault(evidence, stop, filesOutcome, target?.flags ?? '')
+    outcomes.set('data-directory', stopFault)
+    // The usual remedies for rejected files assume a stopped server.
+    if (filesOutcome.answer === 'no') outcomes.set('data-files', { ...filesOutcome, remedy: stopFault.remedy, stop })
   }
-  if (storesMembership || (typeof next !== 'string' && migratesToDynamicFile(next, release))) {
-    outcomes['config-directory'] = withConfig((start) => judgeConfigDirectory(id, start))
+  if (storesMembership || migratesToDynamicFile(next, release)) {
+    const directoryOutcome = ifStartKnown(next, (start) => judgeConfigDirectory(id, start))
+    outcomes.set('config-directory', directoryOutcome)
   }
-  return Object.entries(outcomes).map(([question, outcome]) => ({
-    ...outcome,
-    question: question as Question,
-    server: id,
-  }))
+  return [...outcomes].map(([question, outcome]) => ({ ...outcome, question, server: id }))
 }
 
-/** The loss of the only copy cannot be accepted, and neither can the vote of an empty member. */
-function mustNotStop(
+function ifStartKnown(next: NextStart | UnknownStart, judge: (start: NextStart) => Outcome): Outcome {
+  return isUnknownStart(next) ? unknown(next) : judge(next)
+}
+
+/** Undefined unless the survey shows this member's own data directories. */
+function dataEvidenceOf(evidence: MemberEvidence, next: NextStart | UnknownStart): DataEvidence | undefined {
+  const { id, answer, survey } = evidence
+  if (survey === undefined) return undefined
+  // A stopped standalone server has no process, and may have no myid, to identify it.
+  const isStoppedStandalone = answer === null && roleOf({ answer, next }) === 'standalone' && hasData(survey.dataDir)
+  return seesOwnFiles({ id, answer, survey }) || isStoppedStandalone ? { ...evidence, survey, next } : undefined
+}
+
+/** The modes of the member's own files can be judged even if its zoo.cfg cannot be read. */
+function accessOutcome(
+  { id, release }: MemberEvidence,
+  next: NextStart | UnknownStart,
+  data: DataEvidence | undefined,
+): Outcome {
+  if (data !== undefined && data.survey.configSource !== 'guessed') return judgeAccess(id, data.survey, next, release)
+  return ifStartKnown(next, (start) => judgeAccess(id, start.survey, start, release))
+}
+
+/** If the member has the only copy, or would vote without any data, the fault is one that --accept cannot override. */
+function unsafeStopFault(
   { id, survey }: MemberEvidence,
   stop: UnsafeStop,
-  files: Outcome,
+  filesOutcome: Outcome,
   flags: string,
-): Partial<Record<Question, Outcome>> {
-  const isFinal = stop.isOnlyCopy || !survey!.directories.some(hasData)
-  const acceptableFault = files.answer === 'no' ? files.fault : 'moved-data'
-  const fault = isFinal ? 'empty-data' : acceptableFault
+): FaultOutcome {
+  const isAcceptable = !stop.isOnlyCopy && survey!.directories.some(hasData)
+  const acceptableFault = filesOutcome.answer === 'no' ? filesOutcome.fault : 'moved-data'
+  const fault = isAcceptable ? acceptableFault : 'empty-data'
   const { problem, remedy } = stopWarning(`server ${id}`, stop, `${flags} --member ${id}`)
-  return {
-    'data-directory': { ...no(fault, problem, remedy), stop },
-    // The usual remedies for rejected files assume a stopped server.
-    'data-files': files.answer === 'no' ? { ...files, remedy, stop } : files,
-  }
+  return { ...no(fault, problem, remedy), stop }
 }
 
-/** myid counts as missing only if the member's data is visible, which shows that exec can see the member's paths. */
+const MYID_MISSING = null
+const MYID_UNREAD = undefined
+
+/** The first line of myid, in the form that `judgeConfig` takes. */
 function myidOf({ id, answer }: MemberEvidence, survey: Survey): string | null | undefined {
   const { files, dataDir } = survey
   // A standalone server needs no myid, and reconfig enable creates one for it.
   if (answer?.state === 'standalone') return String(id)
   if (files.myid?.status === 'read') return files.myid.content.split(/[\r\n]/, 1)[0]!
-  return files.myid?.status === 'missing' && (myidsOf(survey).includes(id) || hasData(dataDir)) ? null : undefined
+
+  // The file counts as missing only if the member's data is visible, which shows that exec sees the member's paths.
+  const isDataVisible = myidsOf(survey).includes(id) || hasData(dataDir)
+  return files.myid?.status === 'missing' && isDataVisible ? MYID_MISSING : MYID_UNREAD
 }
 
 /** With reconfigEnabled, a starting server moves its server.N entries to a dynamic file, and exits if it cannot. */
-const migratesToDynamicFile = ({ config }: NextStart, release: Release): boolean =>
-  release.minor > 4 && config.dynamic === null && isOn(config, 'reconfigEnabled', release)
+function migratesToDynamicFile(next: NextStart | UnknownStart, release: Release): boolean {
+  if (isUnknownStart(next)) return false
+  const supportsReconfig = release.minor > 4
+  return supportsReconfig && next.config.dynamic === null && isOn(next.config, 'reconfigEnabled', release)
+}
 
 function judgeConfigDirectory(id: number, { survey, config }: NextStart): Outcome {
   const { configDir } = survey

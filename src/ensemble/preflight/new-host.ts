@@ -3,7 +3,7 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import { listeningPorts, portsConflict } from '../../config/listening-ports.ts'
 import { effectiveOf, type Member, settingOf } from '../../config/member.ts'
-import { mib } from '../../config/profiles/sizing.ts'
+import { MIB, mib } from '../../config/profiles/sizing.ts'
 import { DEFAULT_RELEASE_LINE, minimumJava, type Release } from '../../config/release.ts'
 import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
@@ -27,7 +27,6 @@ export interface HostNeeds extends HostRequest {
 /** What the job expects on the host: nothing, its own earlier attempt, or a member that has already run there. */
 export type Occupancy = 'empty' | 'leftover' | 'member'
 
-const MIB = 2 ** 20
 /** The default size by which a server extends its log. */
 const LOG_BYTES = 64 * MIB
 
@@ -38,7 +37,8 @@ export function requiredPorts(config: Member, entry: ServerLine, release: Releas
 }
 
 export function newHostRefusal(needs: HostNeeds, host: NewHost | string, expected: Occupancy): Refusal | null {
-  if (typeof host === 'string') return refusal('executor', `${needs.name} cannot be reached: ${host}`)
+  const hasSurveyFailed = typeof host === 'string'
+  if (hasSurveyFailed) return refusal('executor', `${needs.name} cannot be reached: ${host}`)
   const fault = faultOf(needs, host, expected)
   if (fault === undefined) return null
   const [code, problem] = fault
@@ -51,7 +51,7 @@ function faultOf(needs: HostNeeds, host: NewHost, expected: Occupancy): Fault {
   if (!host.isRoot) return ['other-user', `needs root for the installation. In zkops.yaml, set "${SUDO_EXEC}"`]
   if (expected === 'member') return missingResource({ ...needs, ports: [] }, host)
   return (
-    occupant(needs, host, expected === 'leftover') ??
+    occupant(needs, host, expected) ??
     missingJava(needs, host) ??
     missingSoftware(needs, host) ??
     missingFile(needs, host) ??
@@ -59,26 +59,34 @@ function faultOf(needs: HostNeeds, host: NewHost, expected: Occupancy): Fault {
   )
 }
 
-function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost, isOwn: boolean): Fault {
+function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost, expected: Occupancy): Fault {
   const { stoppedServer } = host
-  const data = host.otherData ?? (isOwn ? undefined : host.data)
-  if (isOwn && data === undefined) return undefined
+  const hasOwnLeftover = expected === 'leftover'
+  if (hasOwnLeftover && host.otherData === undefined) return undefined
+
   const otherServer = sharesHost ? undefined : host.otherServers[0]
-  const running = host.isRunning && !host.runsSample ? (otherServer ?? confDir) : otherServer
-  if (running !== undefined) {
+  const runningConfig = host.isRunning && !host.runsSample ? (otherServer ?? confDir) : otherServer
+  if (runningConfig !== undefined) {
     return [
       'running-server',
-      `already runs a ZooKeeper server (${running}). Check the host name, or choose another host`,
+      `already runs a ZooKeeper server (${runningConfig}). Check the host name, or choose another host`,
     ]
   }
-  const others = 'Check the host name, or set other directories (config, dataDir, dataLogDir) for it in zkops.yaml'
-  if (data !== undefined) return ['not-empty', `has the data of another server in ${data}. ${others}`]
+
+  const data = host.otherData ?? host.data
+  const directoryAdvice =
+    'Check the host name, or set other directories (config, dataDir, dataLogDir) for it in zkops.yaml'
+  if (data !== undefined) return ['not-empty', `has the data of another server in ${data}. ${directoryAdvice}`]
   if (stoppedServer !== undefined && !sharesHost) {
     const advice = `Check the host name. If that server is retired, disable its service and rename ${stoppedServer.config}`
     return ['not-empty', `has the data of a stopped server in ${stoppedServer.data}. ${advice}`]
   }
-  if ((host.myid ?? id) !== id) return ['not-empty', `has the id ${host.myid} in ${dataDir}/myid. ${others}`]
-  return host.shared === undefined ? undefined : ['shared-directory', `shares a directory: ${host.shared}. ${others}`]
+  if (host.myid !== undefined && host.myid !== id) {
+    return ['not-empty', `has the id ${host.myid} in ${dataDir}/myid. ${directoryAdvice}`]
+  }
+  return host.shared === undefined
+    ? undefined
+    : ['shared-directory', `shares a directory: ${host.shared}. ${directoryAdvice}`]
 }
 
 function missingJava({ java, releases }: HostNeeds, host: NewHost): Fault {
@@ -94,16 +102,21 @@ function missingJava({ java, releases }: HostNeeds, host: NewHost): Fault {
 }
 
 function missingSoftware({ releases, unit }: HostNeeds, host: NewHost): Fault {
-  const wanted = `ZooKeeper ${releases.join(' or ')}`.trim()
+  const wantedRelease = `ZooKeeper ${releases.join(' or ')}`.trim()
   const lacksLibraries = host.releases.length === 0 && host.launcher.endsWith('/zkServer.sh')
   if (host.lacksLauncher || lacksLibraries) {
-    const others = host.launchers.filter((path) => path !== host.launcher)
-    const found = others.length === 0 ? '' : `, only at ${others.join(' and ')}`
-    return ['host', `has no ZooKeeper at ${host.launcher}${found}. Install ${wanted} at the expected path`]
+    const otherLaunchers = host.launchers.filter((path) => path !== host.launcher)
+    const elsewhereNote = otherLaunchers.length === 0 ? '' : `, only at ${otherLaunchers.join(' and ')}`
+    return [
+      'host',
+      `has no ZooKeeper at ${host.launcher}${elsewhereNote}. Install ${wantedRelease} at the expected path`,
+    ]
   }
-  const other = host.releases.find((found) => !releases.some((release) => `${found}.`.startsWith(`${release}.`)))
-  if (other !== undefined && releases.length > 0) {
-    return ['releases-differ', `has ZooKeeper ${other}. Install ${wanted}`]
+  const wrongRelease = host.releases.find(
+    (version) => !releases.some((release) => `${version}.`.startsWith(`${release}.`)),
+  )
+  if (wrongRelease !== undefined && releases.length > 0) {
+    return ['releases-differ', `has ZooKeeper ${wrongRelease}. Install ${wantedRelease}`]
   }
   if (host.lacksSystemd && unit !== null) return ['host', 'does not run systemd. Set stop and start in zkops.yaml']
   return undefined
@@ -118,12 +131,13 @@ function missingFile({ user }: HostNeeds, host: NewHost): Fault {
   return host.unreadable && !host.hasUnit ? ['host', `needs a user ${user} who can read ${host.unreadable}`] : undefined
 }
 
-function missingResource({ confDir, dataDir, logDir, ports, snapshotBytes }: HostNeeds, host: NewHost): Fault {
+function missingResource(needs: HostNeeds, host: NewHost): Fault {
   // A name may resolve to any address of the host.
-  const isTaken = (wanted: HostPort): boolean => host.listeners.some((other) => portsConflict(other, wanted) !== false)
-  const taken = host.isRunning ? undefined : ports.find(isTaken)
-  if (taken !== undefined) {
-    return ['host', `has another process on port ${taken.port}. Free the port, or choose another`]
+  const isTaken = (port: HostPort): boolean =>
+    host.listeners.some((listener) => portsConflict(listener, port) !== false)
+  const takenPort = host.isRunning ? undefined : needs.ports.find(isTaken)
+  if (takenPort !== undefined) {
+    return ['host', `has another process on port ${takenPort.port}. Free the port, or choose another`]
   }
   if (host.unmounted !== undefined) {
     return [
@@ -133,14 +147,22 @@ function missingResource({ confDir, dataDir, logDir, ports, snapshotBytes }: Hos
   }
   if (host.readOnly !== undefined) return ['not-writable', `cannot write ${host.readOnly}. Check its mount`]
 
+  return missingSpace(needs, host)
+}
+
+function missingSpace({ confDir, dataDir, logDir, snapshotBytes }: HostNeeds, host: NewHost): Fault {
   // A server writes a second snapshot when it has synced.
   const dataBytes = MIB + 2 * snapshotBytes + (logDir === dataDir ? LOG_BYTES : 0)
+  const [confFree, dataFree, logFree] = host.freeBytes
   const disks = [
-    { path: confDir, needed: MIB, free: host.freeBytes[0]! },
-    { path: dataDir, needed: dataBytes, free: host.freeBytes[1]! },
-    { path: logDir, needed: LOG_BYTES, free: host.freeBytes[2]! },
+    { path: confDir, needed: MIB, free: confFree! },
+    { path: dataDir, needed: dataBytes, free: dataFree! },
+    { path: logDir, needed: LOG_BYTES, free: logFree! },
   ]
-  const full = disks.find(({ needed, free }) => free < needed)
-  if (full === undefined) return undefined
-  return ['disk', `has too little space in ${full.path}: ${mib(full.free)} is free, and ${mib(full.needed)} is needed`]
+  const fullDisk = disks.find(({ needed, free }) => free < needed)
+  if (fullDisk === undefined) return undefined
+  return [
+    'disk',
+    `has too little space in ${fullDisk.path}: ${mib(fullDisk.free)} is free, and ${mib(fullDisk.needed)} is needed`,
+  ]
 }

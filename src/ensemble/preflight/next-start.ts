@@ -2,14 +2,13 @@
  * The configuration and other non-data files that a member will read at its next start, from the survey of its host.
  * Pure.
  */
+
 import { posix } from 'node:path'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { readLauncherEnv } from '../../config/files/launcher-env.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
-import { isOn, type Member, settingOf, settingsOf } from '../../config/member.ts'
+import { type Member, settingsOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import { jaasPath } from '../../config/security/login.ts'
-import { configuredStores, denials, filesOfStore, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
 import { predictVerdict, type ServerView } from '../../config/verdict/verdict.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { utf8 } from '../../net/remote/frame.ts'
@@ -28,11 +27,16 @@ export interface NextStart {
   readonly list: Membership | null | undefined
 }
 
+/** Why the configuration of the next start is unknown. */
+export type UnknownStart = string
+
+export const isUnknownStart = (next: NextStart | UnknownStart): next is UnknownStart => typeof next === 'string'
+
 export const bytesOf = (file: RemoteFile | undefined): Buffer | undefined =>
   file?.status === 'read' ? Buffer.from(file.content, 'latin1') : undefined
 
 /** Returns the reason if the configuration is unknown. `newConfig` is a zoo.cfg that the change will install. */
-export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: Uint8Array): NextStart | string {
+export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: Uint8Array): NextStart | UnknownStart {
   if (survey === undefined) return SETUP_GAPS.noHost
   if (survey.failure !== undefined) return survey.failure
   const onDisk = survey.files.config
@@ -40,14 +44,18 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
   const bytes = newConfig ?? bytesOf(onDisk)
   if (bytes === undefined) return `cannot read ${onDisk.path}`
 
-  const file = onDisk.path
+  return parseNextStart(id, survey, onDisk.path, bytes)
+}
+
+function parseNextStart(id: number, survey: Survey, file: string, bytes: Uint8Array): NextStart {
   const properties = parseProperties(bytes)
   const staticSettings = settingsOf(file, properties)
   const settings = new Map(staticSettings.map((setting) => [setting.key, setting]))
   const dynamicFile = settings.get('dynamicConfigFile')?.value
   const dynamic = dynamicFile === undefined ? null : dynamicOf(dynamicFile, survey)
-  const stored = dynamic == null || dynamic === 'missing' ? undefined : settingsOf(dynamicFile!, dynamic)
-  const entries = dynamic === null ? staticSettings : stored
+  const isDynamicRead = dynamic != null && dynamic !== 'missing'
+  const dynamicSettings = isDynamicRead ? settingsOf(dynamicFile!, dynamic) : undefined
+  const entries = dynamic === null ? staticSettings : dynamicSettings
 
   const flags = [...systemProperties([...survey.launcherFlags, ...survey.flags])]
   const config: Member = {
@@ -57,14 +65,14 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
     flags: new Map(flags.map(([key, value]) => [key, { key, value, file, line: 0 }])),
     hasUnknownFlags: !survey.flagsComplete,
     jvm: launcherEnv(survey, file),
-    dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: stored ?? [] },
+    dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: dynamicSettings ?? [] },
     ensemble: readEnsemble(entries ?? []),
     myid: { state: 'id', id: BigInt(id) },
     hasNextDynamicFile: survey.files.next?.status === 'read',
     writable: survey.configDir?.writable.answer !== 'no',
   }
   const lines = entries?.map(({ key, value }) => `${key}=${value}`)
-  return { survey, config, dynamic, list: lines && membershipOf(lines, 'file') }
+  return { survey, config, dynamic, list: lines === undefined ? undefined : membershipOf(lines, 'file') }
 }
 
 /** The system properties of the next start. A server turns the settings of zoo.cfg into properties. */
@@ -103,7 +111,7 @@ function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextS
   // If the process was not found, exec may be running outside the server's container, where its paths do not exist.
   if (dynamic.status === 'missing') return process === undefined ? undefined : 'missing'
   const bytes = bytesOf(dynamic)
-  return bytes && parseProperties(bytes)
+  return bytes === undefined ? undefined : parseProperties(bytes)
 }
 
 /** These errors depend on the class path, or on JVM flags that a start script may add. */
@@ -147,88 +155,4 @@ export function viewOf(
     // Write permission is checked separately.
     writable: () => true,
   }
-}
-
-export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
-const CLIENT_STORES = ['ssl.keyStore.location', 'ssl.trustStore.location'] as const
-
-type Configured = Pick<NextStart, 'config'>
-
-const jaasFiles = ({ config }: Configured): readonly string[] => [jaasPath(config) ?? []].flat()
-
-export function servesClientTls({ config }: Configured, release: Release): boolean {
-  const inEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)
-  const hasPort = inEntry || settingOf(config, 'secureClientPort') !== undefined
-  return release.minor > 4 && (hasPort || isOn(config, 'client.portUnification', release))
-}
-
-/** The JAAS file and the TLS stores that the server would open. */
-export function securityFiles(next: Configured, release: Release): readonly string[] {
-  const valuesOf = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
-  const hasQuorumTls =
-    release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))
-  return [
-    ...jaasFiles(next),
-    ...valuesOf(hasQuorumTls ? QUORUM_STORES : []),
-    ...valuesOf(servesClientTls(next, release) ? CLIENT_STORES : []),
-  ]
-}
-
-/** The password files of the stores in `securityFiles`. */
-export function passwordFiles(next: Configured, release: Release): readonly string[] {
-  const opened = securityFiles(next, release)
-  return configuredStores(next.config, release)
-    .filter(({ location }) => opened.includes(location.value))
-    .flatMap((store) => filesOfStore(next.config, store).slice(1))
-}
-
-export function readAccessOf({ paths }: Survey): ReadAccess {
-  return (path) => paths.get(path)?.readable
-}
-
-/** Returns a message about the paths in `wanted` that the server is not allowed to read. */
-export function unreadable(id: number, survey: Survey, wanted: readonly string[]): string | undefined {
-  const denied = denials(wanted, readAccessOf(survey))
-  return denied.length === 0 ? undefined : `server ${id} ${denied.join('; it ')}`
-}
-
-/** `next` is a string if exec cannot read zoo.cfg, whose mode may still be known. */
-export function judgeAccess(id: number, survey: Survey, next: NextStart | string, release: Release): Outcome {
-  const { config, dynamic, myid } = survey.files
-  const paths = [config, dynamic, myid].flatMap((file) => (file && file.status !== 'missing' ? [file.path] : []))
-  if (typeof next !== 'string') paths.push(...securityFiles(next, release), ...passwordFiles(next, release))
-  const problem = unreadable(id, survey, paths)
-  if (problem !== undefined) return no('config.rejected', problem, MAKE_READABLE)
-  if (typeof next === 'string') return passIfExamined([{ subject: 'zoo.cfg', gap: next }])
-  // The handshakes of the quorum are judged separately, and under another name for --accept.
-  const quorumStores = QUORUM_STORES.map((key) => settingOf(next.config, key)?.value)
-  const absent = securityFiles(next, release).find(
-    (path) => survey.absent.includes(path) && !quorumStores.includes(path),
-  )
-  if (absent) {
-    return no('config.rejected', `${absent} does not exist on server ${id}`, 'Install the file, or correct its path')
-  }
-  return passIfExamined(
-    paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', SETUP_GAPS.noUser)),
-  )
-}
-
-/** Most JVM flags and passwords cannot be validated in advance, so a file passes only if unchanged since startup. */
-export function judgeLauncher(id: number, next: NextStart): Outcome {
-  const { survey, config } = next
-  const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)
-  const isRunning = survey.process?.startedAtMs !== undefined
-  // A server that has started despite these files has a launcher that does not read them.
-  const [fatal] = config.jvm !== null && (!isRunning || config.jvm.files.some(isChanged)) ? config.jvm.fatal : []
-  if (fatal !== undefined) {
-    const problem = `Java would not start on server ${id}: ${fatal.file}:${fatal.line}: ${fatal.message}`
-    return no('config.jvm-flag-invalid', problem, 'Correct the flag')
-  }
-  const paths = [...new Set([...survey.launchers.map(({ path }) => path), ...jaasFiles(next)])]
-  const changed = paths.filter(isChanged)
-  return passIfExamined([
-    checkItem('the process', isRunning, SETUP_GAPS.noProcess),
-    checkItem('the time of its start', changed.length === 0, `${changed.join(', ')} changed after the start`),
-    ...paths.map((path) => checkItem(path, survey.paths.has(path), `cannot find ${path}`)),
-  ])
 }

@@ -40,54 +40,72 @@ export interface RolloutVerdict {
 
 /** `from` is the server list of the `leader`, either reported by it or taken from `assumedList`. */
 export function judgeRollout(members: readonly RolloutMember[], from: Membership, leader: number): RolloutVerdict {
-  const files = new Map(
-    members.flatMap(({ id, deployed }) => (deployed === undefined ? [] : [[id, deployed] as const])),
-  )
+  const files = new Map<number, Membership>()
+  for (const { id, deployed } of members) {
+    if (deployed !== undefined) files.set(id, deployed)
+  }
   const to = [...files.values()].find((list) => isDeployed(list, members, from))
   if (to === undefined) return {}
 
-  const outdated = members.flatMap(({ id, running }) =>
+  const outdatedMembers = members.flatMap(({ id, running }) =>
     running !== null && to.servers.has(BigInt(id)) && listChange(to, running) !== undefined ? [{ id, running }] : [],
   )
   const change = { from: quorumList(completeVotingView(from, to)), to: quorumList(to), leader }
-  const ids = [...change.to.servers.keys()]
+  const otherIds = [...change.to.servers.keys()].filter((id) => id !== leader)
+  const leaderLast = [...otherIds, leader]
   if (listChange(to, from) === undefined) {
-    if (from.from === 'file') return judgeNewcomers(members, to)
+    const isLeaderListAssumed = from.from === 'file'
+    if (isLeaderListAssumed) return judgeNewcomers(members, to)
     // The leader already uses the new list, so each restart only brings another member in line with it.
-    const order = [...new Set([...outdated.map(({ id }) => id), ...ids.filter((id) => id !== leader), leader])]
-    return outdated.length === 0 ? {} : { rollout: { from, to, order, files } }
+    const order = [...new Set([...outdatedMembers.map(({ id }) => id), ...leaderLast])]
+    return outdatedMembers.length === 0 ? {} : { rollout: { from, to, order, files } }
   }
 
-  const alsoRunning = outdated.map(({ running }) => quorumList(completeVotingView(running, to)))
+  const alsoRunning = outdatedMembers.map(({ running }) => quorumList(completeVotingView(running, to)))
   const verdict = judgeRollingChange({ ...change, alsoRunning })
   const steps = verdict.safe ? verdict.order.filter(({ action, id }) => action !== 'stop' || id === leader) : undefined
-  const order = steps?.map(({ id }) => id) ?? [...ids.filter((id) => id !== leader), leader]
+  const order = steps?.map(({ id }) => id) ?? leaderLast
   const rollout = { from: completeVotingView(from, to), to, order, files }
   if (verdict.safe) return { rollout }
 
-  const fault = unsafe(verdict, listText(change.from), listText(change.to))
-  // A list with both a dead voter and its replacement has no quorum while a third voter restarts.
+  const fault = splitBrainFault(verdict, listText(change.from), listText(change.to))
+  return { rollout, unsafe: withReplacementHint(fault, members, from, to) }
+}
+
+/** Extends the remedy if the change replaces a dead voter. A list with both has no quorum while a third voter restarts. */
+function withReplacementHint(
+  fault: FaultOutcome,
+  members: readonly RolloutMember[],
+  from: Membership,
+  to: Membership,
+): FaultOutcome {
   const isDown = (id: bigint): boolean => !members.some((member) => member.answers && BigInt(member.id) === id)
-  const dead = votersOf(from).find(({ id }) => !to.servers.has(id) && isDown(id))
-  if (dead === undefined || votersOf(to).every(({ id }) => from.servers.has(id))) return { rollout, unsafe: fault }
-  const replacementHint = `If server ${dead.id} is lost for good, restore the old list and give its id to the new host. Otherwise start it`
-  return { rollout, unsafe: { ...fault, remedy: `${replacementHint}. ${fault.remedy}` } }
+  const deadVoter = votersOf(from).find(({ id }) => !to.servers.has(id) && isDown(id))
+  const addsVoter = votersOf(to).some(({ id }) => !from.servers.has(id))
+  if (deadVoter === undefined || !addsVoter) return fault
+
+  const replacementHint = `If server ${deadVoter.id} is lost for good, restore the old list and give its id to the new host. Otherwise start it`
+  return { ...fault, remedy: `${replacementHint}. ${fault.remedy}` }
 }
 
 /** Whether every remaining member has this list in its file. The file of a new member may be inaccessible. */
 function isDeployed(list: Membership, members: readonly RolloutMember[], from: Membership): boolean {
-  const listed = members.filter(({ id }) => list.servers.has(BigInt(id)))
+  const listedMembers = members.filter(({ id }) => list.servers.has(BigInt(id)))
   const stays = ({ id }: RolloutMember): boolean => from.servers.has(BigInt(id))
   const agrees = (member: RolloutMember): boolean =>
     member.deployed === undefined
       ? !stays(member)
       : listChange(member.deployed, { ...list, from: from.from, version: from.version }) === undefined
-  return votersOf(list).length > 1 && listed.some(stays) && listed.every(agrees)
+  return votersOf(list).length > 1 && listedMembers.some(stays) && listedMembers.every(agrees)
 }
 
-function unsafe({ counterexample, lists }: RollingVerdict & { safe: false }, from: string, to: string): FaultOutcome {
-  const [old, next] = counterexample.quorums.map((ids) => nameList(ids.map(String)))
-  const problem = `the deployed server list ${to} cannot replace ${from} in one rolling restart: ${old} and ${next} could each elect a leader, and acknowledged writes would be lost`
+function splitBrainFault(
+  { counterexample, lists }: RollingVerdict & { safe: false },
+  from: string,
+  to: string,
+): FaultOutcome {
+  const [oldQuorum, newQuorum] = counterexample.quorums.map((ids) => nameList(ids.map(String)))
+  const problem = `the deployed server list ${to} cannot replace ${from} in one rolling restart: ${oldQuorum} and ${newQuorum} could each elect a leader, and acknowledged writes would be lost`
   const remedy =
     lists === null
       ? 'Restore the old list, and change the membership with "zkops reconfig"'
@@ -102,20 +120,20 @@ function unsafe({ counterexample, lists }: RollingVerdict & { safe: false }, fro
  */
 function judgeNewcomers(members: readonly RolloutMember[], to: Membership): RolloutVerdict {
   const localTime = (survey: Survey, ms: number | undefined): number => (ms ?? 0) - (survey.clock?.minMs ?? 0)
-  const stale = members.flatMap(({ survey }) => (predatesConfig(survey) ? [survey!] : []))
-  const oldestStart = Math.min(...stale.map((survey) => localTime(survey, survey.process!.startedAtMs)))
+  const staleSurveys = members.flatMap(({ survey }) => (predatesConfig(survey) ? [survey!] : []))
+  const oldestStart = Math.min(...staleSurveys.map((survey) => localTime(survey, survey.process!.startedAtMs)))
   const isNewcomer = ({ survey }: RolloutMember): boolean =>
     survey !== undefined &&
     !predatesConfig(survey) &&
     localTime(survey, survey.files.myid?.modifiedMs) > oldestStart + SLACK_MS
   const newcomers = members.filter(isNewcomer).map(({ id }) => id)
 
-  const next = quorumList(to)
-  if (newcomers.length === 0 || next.groups.size > 0) return {}
-  const old = { ...next, servers: new Map([...next.servers].filter(([id]) => !newcomers.includes(id))) }
-  const verdict = judgeRollingChange({ from: old, to: next })
-  const inferred = `${listText(old)} (inferred, because ${nameList(newcomers.map(String))} were set up after the others started)`
-  return verdict.safe ? {} : { unsafe: unsafe(verdict, inferred, listText(next)) }
+  const newList = quorumList(to)
+  if (newcomers.length === 0 || newList.groups.size > 0) return {}
+  const oldList = { ...newList, servers: new Map([...newList.servers].filter(([id]) => !newcomers.includes(id))) }
+  const verdict = judgeRollingChange({ from: oldList, to: newList })
+  const inferred = `${listText(oldList)} (inferred, because ${nameList(newcomers.map(String))} were set up after the others started)`
+  return verdict.safe ? {} : { unsafe: splitBrainFault(verdict, inferred, listText(newList)) }
 }
 
 /** The list to assume if no server reports one: a file with exactly these members, or else placeholder entries. */

@@ -2,6 +2,7 @@
  * Compares the user and the JVM flags of a started server with its earlier process, or else with its peers. A server that
  * lacks a flag or runs as root is in sync like any other, and fails only at a large write or at its next start. Pure.
  */
+
 import { posix } from 'node:path'
 import { comparedValue } from '../../config/compare.ts'
 import { isPublicProperty, REDACTED } from '../../config/disclosure.ts'
@@ -10,7 +11,7 @@ import type { Release } from '../../config/release.ts'
 import { mustAgree } from '../../config/rules/mismatches.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { nameList } from '../network/model.ts'
-import { isAfterStart, nextStartOf } from '../preflight/next-start.ts'
+import { isAfterStart, isUnknownStart, nextStartOf } from '../preflight/next-start.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Comparison, different, SAME, unknown } from './compare.ts'
@@ -33,9 +34,11 @@ export interface LaunchComparison {
   readonly flags: Comparison | undefined
 }
 
+const ROOT_UID = 0
+
 const keyOf = (property: string): string => property.replace(/^zookeeper\./, '')
-const shown = (name: string, value: string): string => (isPublicProperty(name) ? value : REDACTED)
-const flagText = (name: string, value: string): string => `-D${name}=${shown(name, value)}`
+const disclosedValue = (name: string, value: string): string => (isPublicProperty(name) ? value : REDACTED)
+const flagText = (name: string, value: string): string => `-D${name}=${disclosedValue(name, value)}`
 
 /** The properties that change what a server does, and do not belong to one host. */
 function sharedProperties(flags: readonly string[], hasSameRole: boolean = true): ReadonlyMap<string, string> {
@@ -46,15 +49,19 @@ function sharedProperties(flags: readonly string[], hasSameRole: boolean = true)
 export function launchOf(survey: Survey | undefined, isContainer: boolean = false): Launch | undefined {
   if (survey === undefined || survey.failure !== undefined) return undefined
   const { process, launchers } = survey
-  if (process === undefined) return { user: lastWriterOf(survey) ? 'unprivileged' : undefined }
+  if (process === undefined) {
+    const writerUid = lastWriterOf(survey)
+    return { user: writerUid === undefined || writerUid === ROOT_UID ? undefined : 'unprivileged' }
+  }
+
   // A restart is also the way to remove or change a flag, so those that the launcher no longer sets may go.
   const isEdited = isContainer || launchers.some(({ modifiedMs }) => isAfterStart(survey, modifiedMs))
   const next = systemProperties(survey.launcherFlags)
-  const kept = [...sharedProperties(survey.flags)].filter(([name, value]) => !isEdited || next.get(name) === value)
+  const keptFlags = [...sharedProperties(survey.flags)].filter(([name, value]) => !isEdited || next.get(name) === value)
   return {
     // A server that was started as root by mistake may return to its own user.
-    user: process.uid || undefined,
-    flags: Object.fromEntries(kept.map(([name, value]) => [name, shown(name, value)])),
+    user: process.uid === ROOT_UID ? undefined : process.uid,
+    flags: Object.fromEntries(keptFlags.map(([name, value]) => [name, disclosedValue(name, value)])),
   }
 }
 
@@ -68,55 +75,62 @@ export function lastWriterOf({ dataDir, dataLogDir }: Survey): number | undefine
 /** `peers` decide what `before` does not. They are needed only if it has no flags. */
 export function compareLaunch(
   before: Launch,
-  own: SurveyedLaunch,
+  server: SurveyedLaunch,
   peers: readonly SurveyedLaunch[],
   options: PeerOptions,
 ): LaunchComparison {
-  const { survey } = own
+  const { survey } = server
   if (survey?.process === undefined) {
     const gap = unknown(survey?.failure ?? SETUP_GAPS.noProcess)
-    return { user: before.user === undefined ? undefined : gap, flags: before.flags && gap }
+    return { user: before.user === undefined ? undefined : gap, flags: before.flags === undefined ? undefined : gap }
   }
-  const withPeers = before.flags === undefined ? compareWithPeers(own, peers, options) : undefined
-  return {
-    user: before.user === undefined ? withPeers?.user : compareUser(before.user, survey),
-    flags:
-      before.flags === undefined
-        ? (withPeers?.flags ?? compareWithLauncher(survey))
-        : compareFlags(before.flags, survey),
-  }
+
+  const user = before.user === undefined ? undefined : compareUser(before.user, survey)
+  if (before.flags !== undefined) return { user, flags: compareFlags(before.flags, survey) }
+
+  const peerComparison = compareWithPeers(server, peers, options)
+  return { user: user ?? peerComparison.user, flags: peerComparison.flags ?? compareWithLauncher(survey) }
 }
 
 function compareUser(before: NonNullable<Launch['user']>, { process }: Survey): Comparison {
   const uid = process?.uid
   if (uid === undefined) return unknown(SETUP_GAPS.noProcess)
-  if (before === 'unprivileged') return uid === 0 ? different('it runs as root, which does not own its files') : SAME
+  if (before === 'unprivileged') {
+    return uid === ROOT_UID ? different('it runs as root, which does not own its files') : SAME
+  }
   if (uid === before) return SAME
-  const user = uid === 0 ? 'root' : `uid ${uid}`
+  const user = uid === ROOT_UID ? 'root' : `uid ${uid}`
   return different(`it runs as ${user} instead of uid ${before}`)
 }
 
 function compareFlags(before: NonNullable<Launch['flags']>, survey: Survey): Comparison {
-  const now = systemProperties(survey.flags)
-  const configured = systemProperties(survey.launcherFlags)
-  const changed = Object.entries(before).filter(
-    ([name, value]) => !now.has(name) || shown(name, now.get(name)!) !== value,
+  const currentProperties = systemProperties(survey.flags)
+  const launcherProperties = systemProperties(survey.launcherFlags)
+  const changedFlags = Object.entries(before).filter(
+    ([name, value]) => !currentProperties.has(name) || disclosedValue(name, currentProperties.get(name)!) !== value,
   )
-  if (changed.length === 0) return SAME
+  if (changedFlags.length === 0) return SAME
   // A new value may come from an edit of a file that the survey does not read.
   const isLost = ([name, value]: readonly [string, string]): boolean =>
-    now.has(name) ? configured.get(name) === value : survey.flagsComplete
-  const lost = changed.filter(isLost)
-  const flags = (lost.length > 0 ? lost : changed).map(([name, value]) => flagText(name, value)).join(' ')
-  return lost.length > 0 ? different(`it runs without ${flags}`) : unknown(`it no longer shows ${flags}`)
+    currentProperties.has(name) ? launcherProperties.get(name) === value : survey.flagsComplete
+  const lostFlags = changedFlags.filter(isLost)
+  const flags = (lostFlags.length > 0 ? lostFlags : changedFlags)
+    .map(([name, value]) => flagText(name, value))
+    .join(' ')
+  return lostFlags.length > 0 ? different(`it runs without ${flags}`) : unknown(`it no longer shows ${flags}`)
 }
 
 /** For a server without an earlier process and without peers. With several units, the flags may be another server's. */
 function compareWithLauncher(survey: Survey): Comparison | undefined {
-  const configured = [...sharedProperties(survey.launcherFlags)]
+  const launcherProperties = [...sharedProperties(survey.launcherFlags)]
   const units = survey.launchers.filter(({ path }) => path.endsWith('.service'))
-  if (configured.length === 0 || new Set(units.map(({ path }) => posix.basename(path))).size > 1) return undefined
-  return compareFlags(Object.fromEntries(configured.map(([name, value]) => [name, shown(name, value)])), survey)
+  if (launcherProperties.length === 0 || new Set(units.map(({ path }) => posix.basename(path))).size > 1) {
+    return undefined
+  }
+  return compareFlags(
+    Object.fromEntries(launcherProperties.map(([name, value]) => [name, disclosedValue(name, value)])),
+    survey,
+  )
 }
 
 interface PeerOptions {
@@ -127,53 +141,54 @@ interface PeerOptions {
 
 /** A server differs if no peer is like it, so a change of flags that is being rolled out is no difference. */
 export function compareWithPeers(
-  own: SurveyedLaunch,
+  server: SurveyedLaunch,
   peers: readonly SurveyedLaunch[],
   options: PeerOptions,
 ): LaunchComparison {
   if (peers.length === 0) return { user: undefined, flags: undefined }
-  const seen = peers.filter(({ survey }) => survey?.process !== undefined)
-  const unseen = own.survey?.process === undefined ? own : peers[0]!
-  if (seen.length === 0 || own.survey?.process === undefined) {
-    const gap = unknown(
-      unseen.survey === undefined ? SETUP_GAPS.noHost : (unseen.survey.failure ?? SETUP_GAPS.noProcess),
-    )
-    return { user: gap, flags: gap }
-  }
+  const runningPeers = peers.filter(({ survey }) => survey?.process !== undefined)
+  if (server.survey?.process === undefined) return unseenProcess(server)
+  if (runningPeers.length === 0) return unseenProcess(peers[0]!)
+
   // The same account can have another uid on each host.
-  const isRoot = ({ survey }: SurveyedLaunch): boolean => survey!.process!.uid === 0
-  const isOnlyRoot = isRoot(own) && !seen.some(isRoot)
+  const isRoot = ({ survey }: SurveyedLaunch): boolean => survey!.process!.uid === ROOT_UID
+  const isOnlyRoot = isRoot(server) && !runningPeers.some(isRoot)
   return {
-    user: isOnlyRoot ? different(`it runs as root, unlike ${namesOf(seen)}`) : SAME,
-    flags: comparePeerFlags(own, seen, options),
+    user: isOnlyRoot ? different(`it runs as root, unlike ${namesOf(runningPeers)}`) : SAME,
+    flags: comparePeerFlags(server, runningPeers, options),
   }
+}
+
+function unseenProcess({ survey }: SurveyedLaunch): LaunchComparison {
+  const gap = survey === undefined ? unknown(SETUP_GAPS.noHost) : unknown(survey.failure ?? SETUP_GAPS.noProcess)
+  return { user: gap, flags: gap }
 }
 
 const namesOf = (members: readonly SurveyedLaunch[]): string => nameList(members.map(({ id }) => String(id)))
 
 function comparePeerFlags(
-  own: SurveyedLaunch,
+  server: SurveyedLaunch,
   peers: readonly SurveyedLaunch[],
   { release, votes }: PeerOptions,
 ): Comparison {
-  const all = [own, ...peers]
-  const names = [...new Set(all.flatMap(({ survey }) => [...sharedProperties(survey!.flags, votes).keys()]))]
-  const [config, ...peerConfigs] = all.map(runningConfigOf)
+  const servers = [server, ...peers]
+  const names = [...new Set(servers.flatMap(({ survey }) => [...sharedProperties(survey!.flags, votes).keys()]))]
+  const [config, ...peerConfigs] = servers.map(runningConfigOf)
   if (names.length > 0 && [config, ...peerConfigs].includes(undefined)) return unknown(SETUP_GAPS.noConfig)
 
-  const differing = names.filter((name) =>
+  const differingNames = names.filter((name) =>
     peerConfigs.every((peer) => meaningIn(peer!, keyOf(name), release) !== meaningIn(config!, keyOf(name), release)),
   )
-  const certain = differing.filter((name) =>
-    all.every((member) => member.survey!.flagsComplete || flagOf(member, name)),
+  const certainNames = differingNames.filter((name) =>
+    servers.every((member) => member.survey!.flagsComplete || flagOf(member, name)),
   )
-  if (certain.length === 0) {
-    const isComplete = all.every(({ survey }) => survey!.flagsComplete)
+  if (certainNames.length === 0) {
+    const isComplete = servers.every(({ survey }) => survey!.flagsComplete)
     return isComplete ? SAME : unknown(SETUP_GAPS.noEnvironment)
   }
 
-  const texts = certain.map((name) => {
-    const ownFlag = flagOf(own, name)
+  const texts = certainNames.map((name) => {
+    const ownFlag = flagOf(server, name)
     const peerFlag = peers.map((peer) => flagOf(peer, name)).find(Boolean)
     if (ownFlag === undefined) return `without ${peerFlag}`
     return ownFlag === peerFlag ? `with another value of -D${name}` : `with ${ownFlag}`
@@ -194,5 +209,5 @@ function flagOf({ survey }: SurveyedLaunch, name: string): string | undefined {
 /** The zoo.cfg with the flags of the process alone, because a setting can be in either. */
 function runningConfigOf({ id, survey }: SurveyedLaunch): Member | undefined {
   const next = nextStartOf(id, { ...survey!, launcherFlags: [] })
-  return typeof next === 'string' ? undefined : next.config
+  return isUnknownStart(next) ? undefined : next.config
 }

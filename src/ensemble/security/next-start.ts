@@ -1,11 +1,13 @@
 /* The preflight's answers on the client stores and the logins that members would start with. */
+
 import { readBytes } from '../../config/files/server-view.ts'
 import { parseJaas } from '../../config/java/jaas.ts'
+import type { Member } from '../../config/member.ts'
 import { jaasPath, judgeLogins, type LoginEvidence } from '../../config/security/login.ts'
 import { judgePeer } from '../../config/security/peer.ts'
 import { type MemberStore, storeFor } from '../../config/security/store.ts'
 import { allOf, undecided, type Verdict, withFlags } from '../../config/security/verdict.ts'
-import { callerVerifier, verifierOfCaller } from '../../config/security/verifiers.ts'
+import { type Caller, callerVerifier, verifierOfCaller } from '../../config/security/verifiers.ts'
 import { type ObservedMember, tlsFailureOf } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { nullOnFailure } from '../../support/errors.ts'
@@ -13,7 +15,8 @@ import { tlsMaterial } from '../access.ts'
 import type { Target } from '../inventory/target.ts'
 import { type Answer, type Fault, type FaultOutcome, no, type Outcome, passIfExamined } from '../preflight/answer.ts'
 import { type MemberEvidence, nextStartFor } from '../preflight/judge.ts'
-import { servesClientTls } from '../preflight/next-start.ts'
+import { isUnknownStart } from '../preflight/next-start.ts'
+import { servesClientTls } from '../preflight/start-files.ts'
 import { callerOf } from './caller.ts'
 import { readStores, remoteHost } from './stores.ts'
 
@@ -30,7 +33,8 @@ function outcomeOf(
   if (verdict.answer === 'yes') return passIfExamined([{ subject }])
   const { why, remedy, cause } = verdict
   if (verdict.answer === 'unknown') {
-    return { ...passIfExamined([{ subject, gap: why }], remedy && `${subject}: ${why}. ${remedy}`), cause }
+    const warning = remedy ? `${subject}: ${why}. ${remedy}` : remedy
+    return { ...passIfExamined([{ subject, gap: why }], warning), cause }
   }
   const failure = no(fault, `${subject}${context}: ${why}`, remedy ?? 'Correct the file or its settings')
   // Starting a member that is down restores its vote, and takes nothing from its clients.
@@ -60,18 +64,38 @@ export async function checkClientStores(
 ): Promise<readonly Answer[]> {
   const { id, release, answer, observed } = member
   const next = nextStartFor(member)
-  if (typeof next === 'string' || !servesClientTls(next, release)) return []
+  if (isUnknownStart(next) || !servesClientTls(next, release)) return []
 
   const stores = await readStores(next.config, release, remoteHost(member.executor, signal), 'ssl.')
   const caller = callerOf(await tlsMaterial(tls))
+  const verdict = judgeClientHandshake(member, next.config, stores, caller)
+
+  const timeout = verdict.answer === 'no' ? undefined : timeoutOf(id, stores, 'client-port')
+  const isAboutCaller = verdict.answer === 'no' && ['untrusted', 'host'].includes(verdict.fault)
+  const clients = isAboutCaller ? 'clients that have the TLS settings of zkops' : 'clients'
+  const outcome =
+    timeout ?? outcomeOf(member, verdict, 'client-port', ` would fail every TLS handshake with ${clients}`)
+  // Some servers read their stores for each connection, so the fault may be why a serving member does not answer.
+  const isDown = answer === null && tlsFailureOf(observed) === undefined
+  const finalOutcome = outcome.answer === 'no' ? { ...outcome, tolerated: isDown } : outcome
+  return [{ ...finalOutcome, question: 'client-tls', server: id }]
+}
+
+/** Whether the stores load, and whether the member and zkops would accept each other's certificates. */
+function judgeClientHandshake(
+  { id, release, observed }: HostedMember & { readonly observed: ObservedMember },
+  config: Member,
+  stores: readonly MemberStore[],
+  caller: Caller,
+): Verdict {
   const keyStore = storeFor(stores, 'server', 'keyStore')
   const chain = keyStore?.certificates
-  const server = verifierOfCaller({ id, config: next.config, stores }, release)
+  const server = verifierOfCaller({ id, config, stores }, release)
   const serverProblems = chain
     ? judgePeer(chain, 'server', callerVerifier(caller, observed.address.host), Date.now())
     : []
   const callerProblems = caller.chain.length > 0 ? judgePeer(caller.chain, 'client', server, Date.now()) : []
-  const verdict = allOf([
+  return allOf([
     keyStore?.verdict ?? undecided('missing', 'ssl.keyStore.location is not set'),
     ...stores.map((store) => store.verdict),
     ...serverProblems.map((problem) => ({
@@ -83,15 +107,6 @@ export async function checkClientStores(
       .filter(({ fault }) => fault === 'untrusted')
       .map((problem) => ({ ...problem, why: `with ${server.file}, the client certificate of zkops ${problem.why}` })),
   ])
-
-  const timeout = verdict.answer === 'no' ? undefined : timeoutOf(id, stores, 'client-port')
-  const isAboutCaller = verdict.answer === 'no' && ['untrusted', 'host'].includes(verdict.fault)
-  const clients = isAboutCaller ? 'clients that have the TLS settings of zkops' : 'clients'
-  const outcome =
-    timeout ?? outcomeOf(member, verdict, 'client-port', ` would fail every TLS handshake with ${clients}`)
-  // Some servers read their stores for each connection, so the fault may be why a serving member does not answer.
-  const isDown = answer === null && tlsFailureOf(observed) === undefined
-  return [{ ...outcome, ...(outcome.answer === 'no' && { tolerated: isDown }), question: 'client-tls', server: id }]
 }
 
 /** Judges the members in `ids`, and compares their passwords with those of all `members`. */
@@ -100,12 +115,14 @@ export async function checkLogins(
   ids: readonly number[],
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
-  const all = ids.length === 0 ? [] : await Promise.all(members.map((member) => loginEvidence(member, signal)))
+  if (ids.length === 0) return []
+  const logins = await Promise.all(members.map((member) => loginEvidence(member, signal)))
   return members.flatMap((member, i) => {
-    const own = all[i]
-    if (own === undefined || !ids.includes(member.id)) return []
-    const peers = all.filter((peer) => peer !== own).map((peer) => peer ?? { ...own, jaas: undefined })
-    const outcomes = judgeLogins(own, peers).map((verdict) =>
+    const ownLogin = logins[i]
+    if (ownLogin === undefined || !ids.includes(member.id)) return []
+    // A peer whose configuration is unknown counts as one whose JAAS file cannot be read.
+    const peers = logins.filter((peer) => peer !== ownLogin).map((peer) => peer ?? { ...ownLogin, jaas: undefined })
+    const outcomes = judgeLogins(ownLogin, peers).map((verdict) =>
       outcomeOf(member, verdict, 'login', '', verdict.isRequired),
     )
     return outcomes.map((outcome): Answer => ({ ...outcome, question: 'logins', server: member.id }))
@@ -114,7 +131,7 @@ export async function checkLogins(
 
 async function loginEvidence(member: HostedMember, signal: AbortSignal): Promise<LoginEvidence | undefined> {
   const next = nextStartFor(member)
-  if (typeof next === 'string') return undefined
+  if (isUnknownStart(next)) return undefined
   const path = jaasPath(next.config)
   const read = async (file: string) => remoteHost(member.executor, signal)?.read(file) ?? readBytes(file)
   const bytes = path?.startsWith('/') ? await read(path).catch(nullOnFailure) : null

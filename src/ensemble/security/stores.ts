@@ -39,7 +39,7 @@ export function readStores(
     if (!filesOfStore(config, store).every(isAbsolute)) return unknown('its path or passwordPath is relative')
     return host === null ? readLocalStore(config, store) : readRemoteStore(config, store, host)
   }
-  const stores = configuredStores(config, release).filter((store) => store.prefix === (prefix ?? store.prefix))
+  const stores = configuredStores(config, release).filter((store) => prefix === undefined || store.prefix === prefix)
   return Promise.all(
     stores.map(async (store) => judgeStore(config, store, await read(store).catch(failedRead), release, access)),
   )
@@ -58,6 +58,7 @@ async function readRemoteStore(config: Member, store: ConfiguredStore, host: Mem
   const { stdout } = await host.run(`set -- ${args}\n${packagedScript('store')}`, `${setting('password')}\n`)
 
   const text = stdout.toString()
+  // The first word says how templates/exec/store.sh has read the store, or why it could not.
   const [answer, detail = ''] = text.split(/\s/, 2)
   if (answer === 'missing') return unread(answer, 'the file', detail)
   if (answer === 'password-file') return unread(answer, `the file named by ${store.name}.passwordPath`, detail)
@@ -65,20 +66,22 @@ async function readRemoteStore(config: Member, store: ConfiguredStore, host: Mem
   if (answer === 'keytool') return keytoolEvidence(text)
   if (answer !== 'binary') return unknown('keytool is needed on its host')
   const bytes = await host.read(file)
-  return typeof bytes === 'string'
-    ? unread('missing', 'the file', bytes)
-    : examineStore(bytes, store.role, setting('password'))
+  const isUnreadable = typeof bytes === 'string'
+  return isUnreadable ? unread('missing', 'the file', bytes) : examineStore(bytes, store.role, setting('password'))
 }
+
+/** The messages with which the versions of openssl reject the password of a key. */
+const WRONG_KEY_PASSWORD = /bad decrypt|wrong password|pbe crypt error|decrypt_d2i.*decode error/
 
 function pemEvidence(output: string, hasPassword: boolean): StoreEvidence {
   const text = withoutPaddedBlocks(output)
   const isKeyPadded = /^padded-key/m.test(text)
-  const found = isKeyPadded ? null : /^key:(\w*):(\S*)/m.exec(text)
-  const outcome = pemCertificates(text, found !== null)
+  const keyLine = isKeyPadded ? null : /^key:(\w*):(\S*)/m.exec(text)
+  const outcome = pemCertificates(text, keyLine !== null)
   const file = { outcome, kind: 'PEM', hasPaddedBlock: isKeyPadded || text !== output } as const
-  if (found === null || outcome.state !== 'opened') return file
-  const evidence = { ...file, pemKey: { label: found[1]!, header: found[2]!, hasPassword } }
-  if (/bad decrypt|wrong password|pbe crypt error|decrypt_d2i.*decode error/.test(text)) {
+  if (keyLine === null || outcome.state !== 'opened') return file
+  const evidence = { ...file, pemKey: { label: keyLine[1]!, header: keyLine[2]!, hasPassword } }
+  if (WRONG_KEY_PASSWORD.test(text)) {
     return { ...evidence, key: 'locked' }
   }
   if (!text.includes('-----END PUBLIC KEY')) return evidence

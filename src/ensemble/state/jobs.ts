@@ -24,9 +24,11 @@ function runsIn(state: HealthState): readonly StoredRun[] {
 /** The state as a job left it. A new job continues a recent plain check, or else the latest run. */
 export function stateOfJob(state: HealthState, job: Job, now: number): HealthState {
   const runs = runsIn(state)
-  const own = runs.find((run) => isRunOf(run, job))
-  const plain = runs.find((run) => isRunOf(run, { ...job, output: 'plain' }) && now - Date.parse(run.at) < HOUR_MS)
-  return { ...state, ...(own ?? plain), alerts: own?.alerts }
+  const ownRun = runs.find((run) => isRunOf(run, job))
+  const recentPlainRun = runs.find(
+    (run) => isRunOf(run, { ...job, output: 'plain' }) && now - Date.parse(run.at) < HOUR_MS,
+  )
+  return { ...state, ...(ownRun ?? recentPlainRun), alerts: ownRun?.alerts }
 }
 
 /** The latest run, with the events that any job has found. */

@@ -69,8 +69,8 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
   const ensemble = targetName(target)
   const state = stateFileFor(target, options.state)
   const windows = await windowsOf(target, state)
-  const stored = windows.filter((window) => isShared(window) || window.file === `${state}.silence`)
-  const needsScope = forMs !== undefined || stored.length === 0
+  const storedWindows = windows.filter((window) => isShared(window) || window.file === `${state}.silence`)
+  const needsScope = forMs !== undefined || storedWindows.length === 0
   if (state === undefined && !shared && needsScope) {
     throw new ZkopsError('usage', `cannot determine which checks of ${ensemble} the maintenance window is for`, {
       hint: 'Pass --shared for all checks on this host, or the --state of one check, or select an ensemble from zkops.yaml.',
@@ -79,26 +79,26 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
 
   const addresses = shared || state === undefined ? windowAddresses(target) : []
   const file = addresses.length > 0 ? sharedFileOf(addresses) : silenceFileOf(state!)
-  const scopeOf = (listed: readonly string[]): WindowScope =>
-    listed.length > 0 ? { shared: true, addresses: listed } : { shared: false, state: state! }
+  const scopeOf = (sharedAddresses: readonly string[]): WindowScope =>
+    sharedAddresses.length > 0 ? { shared: true, addresses: sharedAddresses } : { shared: false, state: state! }
   if (end) {
-    await endWindows(stored, target, file)
+    await endWindows(storedWindows, target, file)
     return { ensemble, file, silence: null, scope: null }
   }
   if (forMs === undefined) {
-    const active = latest(stored)
-    if (active === undefined) return { ensemble, file, silence: null, scope: null }
-    return { ensemble, file: active.file, silence: active.silence, scope: scopeOf(active.addresses) }
+    const activeWindow = lastToEnd(storedWindows)
+    if (activeWindow === undefined) return { ensemble, file, silence: null, scope: null }
+    return { ensemble, file: activeWindow.file, silence: activeWindow.silence, scope: scopeOf(activeWindow.addresses) }
   }
 
   const silence = newSilence(forMs, why)
   // Replacing a shared window with a private one would end it for the other users' checks.
-  const current = latest(stored.filter(isShared))
-  const next = shared || current === undefined ? { file, addresses } : current
-  await writeWindow(next.file, silence, next.addresses, target)
-  const replaced = stored.filter((window) => window.file !== next.file)
-  await endWindows(replaced, target)
-  return { ensemble, file: next.file, silence, scope: scopeOf(next.addresses) }
+  const sharedWindow = lastToEnd(storedWindows.filter(isShared))
+  const destination = shared || sharedWindow === undefined ? { file, addresses } : sharedWindow
+  await writeWindow(destination.file, silence, destination.addresses, target)
+  const replacedWindows = storedWindows.filter((window) => window.file !== destination.file)
+  await endWindows(replacedWindows, target)
+  return { ensemble, file: destination.file, silence, scope: scopeOf(destination.addresses) }
 }
 
 /** Throws `usage`. */
@@ -138,12 +138,15 @@ async function writeWindow(
   }
 }
 
-/** An ended window stays stored, because it explains the restarts that the next check finds. A damaged `own` is removed. */
-async function endWindows(windows: readonly StoredWindow[], target: Target, own?: string): Promise<void> {
+/**
+ * An ended window stays stored, because it explains the restarts that the next check finds. A damaged `ownFile` is
+ * removed.
+ */
+async function endWindows(windows: readonly StoredWindow[], target: Target, ownFile?: string): Promise<void> {
   for (const { file, silence, expired, addresses } of windows) {
     if (silence !== null) {
       await writeWindow(file, { ...silence, until: new Date().toISOString() }, addresses, target)
-    } else if (file === own && expired === undefined) {
+    } else if (file === ownFile && expired === undefined) {
       await rm(file, { force: true }).catch((error) => Promise.reject(notWritable('remove', file, error)))
     }
   }
@@ -173,7 +176,7 @@ export async function findSilence(
 ): Promise<ReadSilence> {
   const windows = await windowsOf(target, state, discovered)
   return {
-    silence: latest(windows)?.silence ?? null,
+    silence: lastToEnd(windows)?.silence ?? null,
     expired: windows.flatMap(({ expired }) => expired ?? []),
     problem: windows.find(({ problem }) => problem !== null)?.problem ?? null,
   }
@@ -185,13 +188,13 @@ async function windowsOf(
   discovered: readonly MemberAddress[] = [],
 ): Promise<readonly StoredWindow[]> {
   const now = new Date()
-  const own = state === undefined ? [] : [readWindow(silenceFileOf(state), now)]
-  return [...own, ...(await sharedWindows(windowAddresses(target, discovered), now))]
+  const privateWindows = state === undefined ? [] : [readWindow(silenceFileOf(state), now)]
+  return [...privateWindows, ...(await sharedWindows(windowAddresses(target, discovered), now))]
 }
 
-function latest(windows: readonly StoredWindow[]): StoredWindow | undefined {
-  const active = windows.filter(({ silence }) => silence !== null)
-  return active.sort((a, b) => Date.parse(b.silence!.until) - Date.parse(a.silence!.until))[0]
+function lastToEnd(windows: readonly StoredWindow[]): StoredWindow | undefined {
+  const activeWindows = windows.filter(({ silence }) => silence !== null)
+  return activeWindows.sort((a, b) => Date.parse(b.silence!.until) - Date.parse(a.silence!.until))[0]
 }
 
 export type MaintenanceOptions = Omit<SilenceOptions, 'forMs' | 'why' | 'end'>
@@ -223,6 +226,6 @@ async function changeWindow(options: SilenceOptions): Promise<MaintenanceResult>
 }
 
 /** Returns the ensemble's active maintenance window, private or shared. */
-export async function maintenanceOf(target: Target, given?: string): Promise<Silence | null> {
-  return (await findSilence(target, stateFileFor(target, given))).silence
+export async function maintenanceOf(target: Target, stateFlag?: string): Promise<Silence | null> {
+  return (await findSilence(target, stateFileFor(target, stateFlag))).silence
 }

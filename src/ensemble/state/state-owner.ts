@@ -16,18 +16,24 @@ import { normalizedAddress, windowAddresses } from './window-files.ts'
 
 type Owned = Partial<Pick<HealthState, 'owner' | 'places'>>
 
+const INVENTORY_HASH_LENGTH = 8
+
 /** Lists all client ports, so that it does not depend on the TLS settings. */
 export const ownerOf = (target: Target): EnsembleName => ensembleName(target, windowAddresses(target))
 
 /** Whether the samples in a state are those of the target's members. */
 function isStateOf(stored: Owned, target: Target): boolean {
   const { owner, places = {} } = validated(stored)
-  const selected = ownerOf(target)
-  const sampled = Object.keys(places).map(normalizedAddress)
+  const selectedEnsemble = ownerOf(target)
+  const sampledAddresses = Object.keys(places).map(normalizedAddress)
   // Earlier releases stored only the members' own addresses, which a connect string need not contain.
-  if (owner === undefined) return sampled.length === 0 || target.servers.length === 0 || sharesMember(sampled, selected)
-  const members = [...owner.members, ...sampled]
-  return sharesMember(members, selected) && isSameEnsemble({ ...owner, members }, selected)
+  if (owner === undefined) {
+    return (
+      sampledAddresses.length === 0 || target.servers.length === 0 || sharesMember(sampledAddresses, selectedEnsemble)
+    )
+  }
+  const members = [...owner.members, ...sampledAddresses]
+  return sharesMember(members, selectedEnsemble) && isSameEnsemble({ ...owner, members }, selectedEnsemble)
 }
 
 /** A single server is a different target than its ensemble. */
@@ -43,25 +49,28 @@ export async function readOwnState(file: string, target: Target, server?: number
 }
 
 /** Undefined without --state or an ensemble name. A check of a single server has its own file. */
-export function stateFileFor(target: Target, given: string | undefined, server?: number): string | undefined {
-  if (given !== undefined || target.ensemble === null) return given
-  const selected = ownerOf(target)
+export function stateFileFor(target: Target, stateFlag: string | undefined, server?: number): string | undefined {
+  if (stateFlag !== undefined || target.ensemble === null) return stateFlag
+  const selectedEnsemble = ownerOf(target)
   const name = server === undefined ? target.ensemble : `${target.ensemble}.server-${server}`
-  const first = stateFileOf(name)
-  const own = stateFileOf(`${name}@${sha256(selected.inventory!).slice(0, 8)}`)
-  const others = storedFiles().filter((file) => basename(file).startsWith(`${name}@`))
+  const plainFile = stateFileOf(name)
+  const hashedFile = stateFileOf(`${name}@${sha256(selectedEnsemble.inventory!).slice(0, INVENTORY_HASH_LENGTH)}`)
+  const hashedFiles = storedFiles().filter((file) => basename(file).startsWith(`${name}@`))
   const isOwn = (file: string): boolean => {
     const stored = ownedIn(file)
-    if (stored.owner === undefined) return file === own || (file === first && isStateOf(stored, target))
-    return isSameEnsemble(stored.owner, selected)
+    if (stored.owner === undefined) return file === hashedFile || (file === plainFile && isStateOf(stored, target))
+    return isSameEnsemble(stored.owner, selectedEnsemble)
   }
-  return [...others, first].find(isOwn) ?? own
+  return [...hashedFiles, plainFile].find(isOwn) ?? hashedFile
 }
+
+/** What follows the ensemble's name in NAME[.server-N][@HASH].json. */
+const STATE_FILE_SUFFIX = /(\.server-\d+)?(@\w+)?\.json$/
 
 /** The state files of an ensemble and of its servers. A file may not exist yet if it has a maintenance window. */
 export function stateFilesOf({ ensemble, inventory }: EnsembleName): readonly string[] {
   return storedFiles()
-    .filter((file) => basename(file).replace(/(\.server-\d+)?(@\w+)?\.json$/, '') === ensemble)
+    .filter((file) => basename(file).replace(STATE_FILE_SUFFIX, '') === ensemble)
     .filter((file) => [undefined, inventory].includes(ownedIn(file).owner?.inventory))
 }
 

@@ -7,18 +7,17 @@
 
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { putFile } from '../../io/replace-file.ts'
-import type { MemberResponse } from '../../net/observe/model.ts'
-import { HOUR_MS } from '../../support/duration.ts'
 import { attempt, systemErrorCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { EnsembleName } from '../identity.ts'
-import { memberKey, type Overview } from '../overview.ts'
+import { ALERT_TIMES, isValidState } from './validate.ts'
 
 const FORMAT_VERSION = 1
+
+const MAX_SHOWN_VERSION_LENGTH = 40
 
 /** The growth of a counter between two samples. */
 export interface Growth {
@@ -63,12 +62,6 @@ export interface Fault {
   readonly isEvent: boolean
   readonly isError: boolean
 }
-
-/**
- * When a fault first began, last began, last began or ended, was last seen, was last critical, and was last reported.
- * The values are epoch milliseconds, or 0 for never.
- */
-const ALERT_TIMES = ['since', 'beganAt', 'turnedAt', 'seenAt', 'errorAt', 'toldAt'] as const
 
 /** What `--changes` remembers of a fault. */
 export interface Alert extends Fault, Readonly<Record<(typeof ALERT_TIMES)[number], number>> {
@@ -131,7 +124,7 @@ export async function readHealthState(file: string, target: string): Promise<Rea
   const state = parseState(text)
   if (state === undefined) return { state: null, problem: `${file} is not a health check state file` }
   if (state.form !== FORMAT_VERSION) {
-    const problem = `${file} has state format version ${JSON.stringify(state.form).slice(0, 40)}, but this zkops supports only version ${FORMAT_VERSION}`
+    const problem = `${file} has state format version ${JSON.stringify(state.form).slice(0, MAX_SHOWN_VERSION_LENGTH)}, but this zkops supports only version ${FORMAT_VERSION}`
     return { state: null, problem, unsupported: true }
   }
   if (state.target !== target) return { state: null, problem: `${file} belongs to another target, ${state.target}` }
@@ -168,55 +161,10 @@ function mapValues<T>(values: Readonly<Record<string, T>>, transform: (value: T)
 function parseState(text: string): HealthState | undefined {
   const value: Partial<HealthState> | undefined = attempt(() => JSON.parse(text))
   if (value?.form == null) return undefined
-  return value.form !== FORMAT_VERSION || attempt(() => isValidState(value)) ? (value as HealthState) : undefined
+  // Another format version cannot be validated. The caller reports it as unsupported.
+  if (value.form !== FORMAT_VERSION) return value as HealthState
+  return attempt(() => isValidState(value)) ? (value as HealthState) : undefined
 }
-
-function isValidState({ places, trend = [], jobs = [], ...latest }: Partial<HealthState>): boolean {
-  return (
-    isMapOf(places, isMap) && isListOf(trend, isPoint) && [latest, ...jobs].every(isValidRun) && Array.isArray(jobs)
-  )
-}
-
-function isValidRun(run: Partial<StoredRun>): boolean {
-  const { job, at, members, breaches, leaderChanges, events = [], alerts = [] } = run
-  const maps = job !== null && isMapOf(members, isStoredSample) && isMapOf(breaches, isBreach)
-  const lists = Array.isArray(leaderChanges) && isListOf(events, isEvent) && isListOf(alerts, isAlert)
-  return maps && lists && isTimestamp(at)
-}
-
-const isAlert = (value: unknown): boolean =>
-  isMap(value) && [...ALERT_TIMES, 'times', 'runs'].every((name) => /^\d+$/.test(JSON.stringify(value[name])))
-
-const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null
-
-const isMapOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
-  isMap(value) && Object.values(value).every(isValid)
-
-const isListOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
-  Array.isArray(value) && value.every(isValid)
-
-const isTimestamp = (value: unknown): boolean => typeof value === 'string' && !Number.isNaN(Date.parse(value))
-
-function isStoredSample(value: unknown): boolean {
-  if (!isMap(value) || !isMap(value.metrics)) return false
-  const { at, grown = {} } = value
-  if ((at !== undefined && !isTimestamp(at)) || !isMapOf(grown, isGrowth)) return false
-  return value.highestZxid === null || /^0x[0-9a-f]{1,16}$/.test(String(value.highestZxid))
-}
-
-const isGrowth = (value: unknown): boolean =>
-  isListOf(value, (growth) => isMap(growth) && isTimestamp(growth.since) && typeof growth.by === 'number')
-
-const isPoint = (value: unknown): boolean => isMap(value) && isTimestamp(value.at) && isMapOf(value.members, isMap)
-
-function isEvent(value: unknown): boolean {
-  if (!isMap(value) || !isTimestamp(value.at)) return false
-  if (value.severity !== 'warning' && value.severity !== 'error') return false
-  return [value.code, value.message, value.member ?? '', value.remedy ?? ''].every((text) => typeof text === 'string')
-}
-
-const isBreach = (value: unknown): boolean => isMap(value) && isTimestamp(value.since) && typeof value.runs === 'number'
 
 /** Throws `stopped.output` if the file cannot be written. The previous file is then left intact. */
 export async function writeHealthState(file: string, state: Omit<HealthState, 'form'>): Promise<void> {
@@ -230,33 +178,4 @@ export async function writeHealthState(file: string, state: Omit<HealthState, 'f
 /** The state file of an inventory's ensemble, in `zkops/health` under XDG_STATE_HOME. */
 export function stateFileOf(ensemble: string, env = process.env): string {
   return join(stateDirectory('health', env), `${ensemble}.json`)
-}
-
-const TREND_METRICS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
-
-const SAMPLE_INTERVAL_MS = HOUR_MS
-/** One week of samples. */
-const MAX_POINTS = 7 * 24
-
-/** A sample of the members' sizes, for forecasts. */
-export function trendPoint({ at, members }: Overview): TrendPoint {
-  const sizes = members.flatMap((member) =>
-    member.answer ? [[memberKey(member), storedNumbers(member.answer, TREND_METRICS)]] : [],
-  )
-  return { at: at.toISOString(), members: Object.fromEntries(sizes) }
-}
-
-/** The named metrics of a response, with the `counter` and `epoch` of its zxid. */
-export function storedNumbers({ metrics, zxid }: MemberResponse, names: readonly string[]): Record<string, number> {
-  const position = zxid === null ? {} : { counter: Number(counterOf(zxid)), epoch: Number(epochOf(zxid)) }
-  return { ...Object.fromEntries([...metrics].filter(([name]) => names.includes(name))), ...position }
-}
-
-/** Appends the current sample if an hour has passed since the last one. */
-export function nextTrend(overview: Overview, before: HealthState | null): readonly TrendPoint[] {
-  const now = overview.at.getTime()
-  const points = before?.trend ?? []
-  const last = points.at(-1)
-  if (last !== undefined && now - Date.parse(last.at) < SAMPLE_INTERVAL_MS) return points
-  return [...points, trendPoint(overview)].slice(-MAX_POINTS)
 }

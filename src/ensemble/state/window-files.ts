@@ -31,10 +31,12 @@ export interface StoredWindow {
   readonly addresses: readonly string[]
 }
 
+const NAME_HASH_LENGTH = 16
+
 const sharedDirectory = (): string => resolve(process.env.ZKOPS_MAINTENANCE_DIR || '/var/lib/zkops-maintenance')
 
 export function sharedFileOf(addresses: readonly string[]): string {
-  const name = sha256(addresses.join(',')).slice(0, 16)
+  const name = sha256(addresses.join(',')).slice(0, NAME_HASH_LENGTH)
   return join(sharedDirectory(), `${name}.silence`)
 }
 
@@ -58,10 +60,10 @@ export function normalizedAddress(address: string): string {
 export function readWindow(file: string, at: Date): StoredWindow {
   try {
     const { from, until, why, by, addresses } = JSON.parse(readTextFile(file, LIMITS.state))
-    const stored = [from, until, why, by].every((field) => typeof field === 'string')
-      ? { from, until, why, by }
-      : undefined
-    const state = stored && Date.parse(until) > at.getTime() ? { silence: stored } : { silence: null, expired: stored }
+    const isValid = [from, until, why, by].every((field) => typeof field === 'string')
+    const stored = isValid ? { from, until, why, by } : undefined
+    const isActive = stored !== undefined && Date.parse(until) > at.getTime()
+    const state = isActive ? { silence: stored } : { silence: null, expired: stored }
     return { file, ...state, problem: null, addresses: Array.isArray(addresses) ? addresses : [] }
   } catch (error) {
     return unreadable(file, systemErrorCode((error as Error).cause))

@@ -58,9 +58,13 @@ export function directoriesInUse(server: SurveyedServer, release: Release): Used
   const configured = directoriesByUse(release, role, survey.dataDir, survey.dataLogDir)
   const usedSnapshots = directoryInUse(server, 'dataDir')
   const usedLogs = directoryInUse(server, 'dataLogDir')
-  const observed = usedSnapshots ?? (configured.snapshots === configured.logs ? usedLogs : undefined)
+
+  // If one directory has both kinds of files, an open log also shows where the snapshots are.
+  const impliedSnapshots = configured.snapshots === configured.logs ? usedLogs : undefined
+  const observed = usedSnapshots ?? impliedSnapshots
   const snapshots = observed ?? configured.snapshots
   const logs = usedLogs ?? configured.logs
   const isAssumed = (usedSnapshots === undefined || usedLogs === undefined) && predatesConfig(survey)
-  return snapshots && logs && { snapshots, logs, isAssumed }
+  if (snapshots === undefined || logs === undefined) return undefined
+  return { snapshots, logs, isAssumed }
 }

@@ -4,6 +4,7 @@
  * A start loads the newest snapshot and replays the logs after it. Listings show a missing snapshot, a missing first
  * log and a missing current log. Damage, and a log that is missing between two others, show only in a simulated start.
  */
+
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
 import { type DataFile, filesOf } from '../../datadir/access/obstacles.ts'
@@ -12,7 +13,7 @@ import { loaderSettings } from '../../datadir/startup/settings.ts'
 import { counterOf, follows } from '../../formats/zxid.ts'
 import { isInQuorum, type MemberResponse } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { nextStartOf, propertiesOf, SLACK_MS } from '../preflight/next-start.ts'
+import { isUnknownStart, nextStartOf, propertiesOf, SLACK_MS } from '../preflight/next-start.ts'
 import type { Survey } from '../survey/model.ts'
 import {
   directoriesInUse,
@@ -59,8 +60,11 @@ const SYSTEM_ZNODES = 5
 const FIRST_EPOCH_ZXID = 1n << 32n
 
 /** Whether the server reports that it has no persistent znode of an application. */
-export const hasEmptyTree = (answer: MemberResponse | null | undefined): boolean =>
-  (answer?.metrics.get('znode_count') ?? Infinity) - (answer?.metrics.get('ephemerals_count') ?? 0) <= SYSTEM_ZNODES
+export function hasEmptyTree(answer: MemberResponse | null | undefined): boolean {
+  const znodes = answer?.metrics.get('znode_count')
+  const ephemerals = answer?.metrics.get('ephemerals_count') ?? 0
+  return znodes !== undefined && znodes - ephemerals <= SYSTEM_ZNODES
+}
 
 export function judgeFiles(evidence: FileEvidence): FilesVerdict {
   const { answer, survey, release, loaded } = evidence
@@ -73,24 +77,35 @@ export function judgeFiles(evidence: FileEvidence): FilesVerdict {
   // A process that is only starting has nothing in memory that it did not read from its files.
   if (zxid === undefined && !survey.process?.openLogs.length) return { answer: 'unknown', why: 'its zxid is unknown' }
 
-  // A file that stat could not examine is listed without a size and a time.
-  const snapshot = filesOf(used.snapshots, 'snapshot').find(({ file }) => !(file.bytes === 0 && file.modifiedMs > 0))
+  const snapshot = filesOf(used.snapshots, 'snapshot').find(({ file }) => !isKnownEmpty(file))
   const chain = { used, snapshot, logs: filesOf(used.logs, 'log'), zxid }
-  const why =
-    lostOpenLog(survey, chain) ??
-    (snapshot === undefined ? missingSnapshot(evidence, chain) : missingLog(evidence, chain, snapshot)) ??
-    (loaded && shortfall(loaded, zxid))
-
+  const why = whyIncomplete(evidence, chain)
   if (why === undefined) {
     const isChecked = (loaded !== undefined && zxid !== undefined) || hasCurrentLog(survey, chain)
     return isChecked ? { answer: 'yes' } : { answer: 'unknown', why: 'its current transaction log was not identified' }
   }
-  if (!areOwn(evidence, chain)) return { answer: 'unknown', why: 'the files may not be those of the running server' }
+  if (!belongToServer(evidence, chain)) {
+    return { answer: 'unknown', why: 'the files may not be those of the running server' }
+  }
   return { answer: 'no', why, isAssumed: used.isAssumed }
 }
 
+/** A file that stat could not examine is listed with the size and the time 0, and may have content. */
+const isKnownEmpty = ({ bytes, modifiedMs }: DataFile): boolean => bytes === 0 && modifiedMs > 0
+
+/** The first sign that a start would not restore the server's tree. */
+function whyIncomplete(evidence: FileEvidence, chain: Chain): string | undefined {
+  const lostLog = lostOpenLog(evidence.survey, chain)
+  if (lostLog !== undefined) return lostLog
+
+  const { snapshot, zxid } = chain
+  const missingFile = snapshot === undefined ? missingSnapshot(evidence, chain) : missingLog(evidence, chain, snapshot)
+  if (missingFile !== undefined) return missingFile
+  return evidence.loaded === undefined ? undefined : shortfall(evidence.loaded, zxid)
+}
+
 /** Without the process, files may be an old copy, unless the server names their directory. */
-function areOwn(evidence: FileEvidence, { used, snapshot, logs }: Chain): boolean {
+function belongToServer(evidence: FileEvidence, { used, snapshot, logs }: Chain): boolean {
   const { survey } = evidence
   if (![used.snapshots, used.logs].every((directory) => isVisible(directory, survey))) return false
   if (survey.process !== undefined || (snapshot === undefined && logs.length === 0)) return true
@@ -108,45 +123,48 @@ const isAfter = (zxid: bigint | undefined, last: bigint): zxid is bigint =>
 /** A server keeps appending to a log that was deleted or moved. The log before a roll stays open for a moment. */
 function lostOpenLog({ process }: Survey, { logs, used }: Chain): string | undefined {
   const zxidOf = (path: string): bigint => zxidFromName(posix.basename(path), 'log') ?? 0n
-  const current = process?.openLogs.toSorted((a, b) => Number(zxidOf(b.path) - zxidOf(a.path)))[0]
-  if (current === undefined) return undefined
-  if (current.isDeleted) return `it writes to ${current.path}, which was deleted`
-  const isListed = logs.some(({ file }) => file.name === posix.basename(current.path))
-  return isListed ? undefined : `it writes to ${current.path}, which is not in ${used.logs.store.path}`
+  const currentLog = process?.openLogs.toSorted((a, b) => Number(zxidOf(b.path) - zxidOf(a.path)))[0]
+  if (currentLog === undefined) return undefined
+  if (currentLog.isDeleted) return `it writes to ${currentLog.path}, which was deleted`
+  const isListed = logs.some(({ file }) => file.name === posix.basename(currentLog.path))
+  return isListed ? undefined : `it writes to ${currentLog.path}, which is not in ${used.logs.store.path}`
 }
 
 function missingSnapshot(evidence: FileEvidence, { used, logs, zxid }: Chain): string | undefined {
   const { id, answer, survey, release } = evidence
-  const first = logs.at(-1)
-  if (first === undefined) {
+  const oldestLog = logs.at(-1)
+  if (oldestLog === undefined) {
     const hasWrites = isAfter(zxid, 0n) || (answer?.metrics.get('znode_count') ?? 0) > SYSTEM_ZNODES
     return hasWrites ? `${used.snapshots.store.path} has no snapshot, and no transaction log is left` : undefined
   }
   const next = nextStartOf(id, survey)
-  const replays = typeof next === 'string' || loaderSettings(release, 'quorum', propertiesOf(next)).trustEmpty
+  const replays = isUnknownStart(next) || loaderSettings(release, 'quorum', propertiesOf(next)).trustEmpty
   // Several elections can precede the first transaction of an ensemble.
-  const isComplete = counterOf(first.zxid) === 1n
+  const isComplete = counterOf(oldestLog.zxid) === 1n
   return replays && isComplete ? undefined : `${used.snapshots.store.path} has no snapshot`
 }
 
 function missingLog(evidence: FileEvidence, { used, logs, zxid }: Chain, snapshot: NamedFile): string | undefined {
-  const first = logs.at(-1)
+  const oldestLog = logs.at(-1)
   const isMissing =
-    first === undefined
+    oldestLog === undefined
       ? isAfter(zxid, snapshot.zxid)
-      : !follows(snapshot.zxid, first.zxid) || (isAfter(zxid, snapshot.zxid) && lacksOwnLog(evidence, used))
+      : !follows(snapshot.zxid, oldestLog.zxid) || (isAfter(zxid, snapshot.zxid) && lacksOwnLog(evidence, used))
   return isMissing ? `${used.logs.store.path} lacks transactions that follow ${snapshot.file.name}` : undefined
 }
 
 /** A process never appends to the log of an earlier one. This shows a deleted log if its descriptors are hidden. */
 function lacksOwnLog({ answer, survey: { process } }: FileEvidence, { snapshots, logs }: UsedDirectories): boolean {
   if (process?.startedAtMs === undefined || process.openLogs.length > 0) return false
-  const isOwn = ({ modifiedMs }: DataFile): boolean => modifiedMs === 0 || modifiedMs >= process.startedAtMs! - SLACK_MS
+  const isSinceStart = ({ modifiedMs }: DataFile): boolean =>
+    modifiedMs === 0 || modifiedMs >= process.startedAtMs! - SLACK_MS
   // A standalone server gets past its own snapshot only by logging.
   const hasLogged = answer?.state === 'standalone' || (answer?.metrics.get('cnt_fsynctime') ?? 0) > 0
   // A file from the start shows that the clock has not been changed since.
-  const hasStartFile = snapshots.dataFiles!.some((file) => /^(snapshot\.|currentEpoch$)/.test(file.name) && isOwn(file))
-  return hasLogged && hasStartFile && !filesOf(logs, 'log').some(({ file }) => isOwn(file))
+  const hasStartFile = snapshots.dataFiles!.some(
+    (file) => /^(snapshot\.|currentEpoch$)/.test(file.name) && isSinceStart(file),
+  )
+  return hasLogged && hasStartFile && !filesOf(logs, 'log').some(({ file }) => isSinceStart(file))
 }
 
 function shortfall(loaded: Loaded, zxid: bigint | undefined): string | undefined {

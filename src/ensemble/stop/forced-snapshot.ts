@@ -4,11 +4,12 @@
  * A write that fails is logged and counts towards snapCount, but changes no znode. When the count is reached, every
  * member opens a new log and writes a snapshot (SyncRequestProcessor). A member that cannot do so exits.
  */
+
 import { numberOf } from '../../config/member.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { isInQuorum } from '../../net/observe/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { nextStartOf, predatesConfig } from '../preflight/next-start.ts'
+import { isUnknownStart, nextStartOf, predatesConfig } from '../preflight/next-start.ts'
 import type { Directory } from '../survey/model.ts'
 import type { UsedDirectories } from './directories.ts'
 import type { StopEvidence } from './verdict.ts'
@@ -31,7 +32,7 @@ const MAX_COUNTER = 0xffff_ffffn
 
 export function snapCountOf({ id, survey, release }: SnapshotMember): number {
   const next = nextStartOf(id, survey)
-  const configured = typeof next === 'string' ? null : numberOf(next.config, 'snapCount', release)
+  const configured = isUnknownStart(next) ? null : numberOf(next.config, 'snapCount', release)
   return Math.max(MIN_SNAP_COUNT, configured ?? DEFAULT_SNAP_COUNT)
 }
 
@@ -42,8 +43,10 @@ export const maxFailedWrites = (members: readonly SnapshotMember[]): number =>
 export const isServing = (member: Pick<SnapshotMember, 'answer'>): boolean =>
   member.answer?.state === 'standalone' || isInQuorum(member)
 
-export const missingStores = ({ used }: SnapshotMember): readonly Directory[] =>
-  [...new Set(used && [used.snapshots, used.logs])].filter(({ store }) => store.isMissing)
+export function missingStores({ used }: SnapshotMember): readonly Directory[] {
+  if (used === undefined) return []
+  return [...new Set([used.snapshots, used.logs])].filter(({ store }) => store.isMissing)
+}
 
 /** A member outside the quorum cannot be saved, but must not keep the others from it. */
 export function membersToSave<M extends SnapshotMember>(unsaved: readonly M[], selected: readonly M[]): readonly M[] {
@@ -96,13 +99,14 @@ function diskRefusal({ id, answer, used }: SnapshotMember, writes: number): Refu
   if (used === undefined) return undefined
   const metric = (name: string): number => answer?.metrics.get(name) ?? 0
   const snapshotBytes = metric('approximate_data_size') + ZNODE_BYTES * metric('znode_count')
-  const isShared = used.snapshots.disk?.totalBytes === used.logs.disk?.totalBytes
+  // Disks of the same size are taken to be one disk.
+  const isOneDisk = used.snapshots.disk?.totalBytes === used.logs.disk?.totalBytes
   const forSnapshots = SNAPSHOTS * snapshotBytes
   const forLogs = FAILED_WRITE_BYTES * writes
 
   for (const directory of [used.snapshots, used.logs]) {
     const ownBytes = directory === used.logs ? forLogs : forSnapshots
-    const refused = directoryRefusal(id, directory, isShared ? forSnapshots + forLogs : ownBytes)
+    const refused = directoryRefusal(id, directory, isOneDisk ? forSnapshots + forLogs : ownBytes)
     if (refused !== undefined) return refused
   }
   return undefined

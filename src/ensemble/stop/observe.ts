@@ -3,7 +3,7 @@
 import { readMember } from '../../config/files/read-member.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
-import { memberId } from '../../config/member.ts'
+import { type Member, memberId } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/release.ts'
 import type { LocalServer } from '../../datadir/local-server.ts'
 import { fromFourLetter } from '../../net/observe/from-four-letter.ts'
@@ -11,16 +11,19 @@ import { idOf, type MemberAddress, type MemberResponse, type ObservedMember } fr
 import type { SourceContext } from '../../net/observe/source.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
-import { routesOf, tlsMaterial } from '../access.ts'
+import { tlsMaterial } from '../access.ts'
 import { findTarget, type LiveOptions, type Target } from '../inventory/target.ts'
 import { isThisMachine } from '../member-host.ts'
 import { memberAddressesOf } from '../observe-target.ts'
+import { routesOf } from '../routes.ts'
 import { surveyMember } from '../survey/member.ts'
 import type { Survey } from '../survey/model.ts'
 import { surveyHost } from '../survey/survey.ts'
 import { directoriesInUse, seesOwnFiles } from './directories.ts'
 import type { SnapshotMember } from './forced-snapshot.ts'
 import type { StopEvidence } from './verdict.ts'
+
+const STANDALONE_ID = 0
 
 const QUERY_TIMEOUT_MS = 2000
 const NO_ADDRESS = { id: null, securePort: null, admin: null, role: null }
@@ -60,30 +63,39 @@ export async function surveyRunning(
   const survey = 'why' in result ? undefined : result
   const failure = 'why' in result ? result.why : undefined
 
-  const id = idOf(observed) ?? (answer?.state === 'standalone' ? 0 : (survey?.dataDir?.myid ?? 0))
+  const myid = answer?.state === 'standalone' ? undefined : survey?.dataDir?.myid
+  const id = idOf(observed) ?? myid ?? STANDALONE_ID
   const evidence = evidenceOf(id, answer, survey)
-  const surveyed = survey && { id, answer, survey }
+  const surveyed = survey === undefined ? undefined : { id, answer, survey }
   const used = surveyed && seesOwnFiles(surveyed) ? directoriesInUse(surveyed, evidence.release) : undefined
   return { ...evidence, votes: address.role !== 'observer', observed, server, used, failure }
 }
 
 export async function observeLocalServer({ config }: LocalServer, signal: AbortSignal): Promise<StopEvidence> {
   const member = attemptUnless(ZkopsError, () => readMember(config).member)
-  const base = member && attemptUnless(ZkopsError, () => baseOfConfig(member))
-  const myid = member && memberId(member)
-  const own = base?.servers.find(({ id }) => BigInt(id) === myid)
-  // A TLS port needs credentials, and would log a failed handshake.
-  const endpoint = base?.servers.length ? own && { host: own.clientHost, port: own.ports.client } : base?.connect[0]
-  const answer =
-    endpoint?.port == null
-      ? null
-      : await query({ ...NO_ADDRESS, host: endpoint.host, clientPort: endpoint.port }, NO_ACCESS, signal)
+  const myid = member === undefined ? undefined : memberId(member)
+  const address = member === undefined ? undefined : plaintextAddressOf(member)
+  const answer = address === undefined ? null : await query(address, NO_ACCESS, signal)
 
-  const id = Number(myid ?? 0)
+  const id = Number(myid ?? STANDALONE_ID)
   const dataDir = answer?.settings.get('dataDir') ?? null
   const dataLogDir = answer?.settings.get('dataLogDir') ?? null
   const executor = { id, host: 'localhost', zone: null, exec: null, config, dataDir, dataLogDir }
   return evidenceOf(id, answer, (await surveyHost(executor, { signal, timeoutMs: SURVEY_TIMEOUT_MS })).survey)
+}
+
+/** A TLS port is not used, because it needs credentials, and would log a failed handshake. */
+function plaintextAddressOf(member: Member): MemberAddress | undefined {
+  const target = attemptUnless(ZkopsError, () => baseOfConfig(member))
+  if (target === undefined) return undefined
+  if (target.servers.length === 0) {
+    const [endpoint] = target.connect
+    return endpoint === undefined ? undefined : { ...NO_ADDRESS, host: endpoint.host, clientPort: endpoint.port }
+  }
+
+  const server = target.servers.find(({ id }) => BigInt(id) === memberId(member))
+  if (server?.ports.client == null) return undefined
+  return { ...NO_ADDRESS, host: server.clientHost, clientPort: server.ports.client }
 }
 
 /** Null if the member does not respond. Throws `usage` and `input.*`. */

@@ -43,7 +43,8 @@ export function commandAction(verb: Verb, written: ServerCommand, { executor, ti
       let result = await runCommand(command, options)
       const advice: string[] = []
       if (result.exitCode === JOB_FAILED && reset !== undefined) {
-        if ((await runCommand(resolved(reset), options)).exitCode === 0) result = await runCommand(command, options)
+        const resetResult = await runCommand(resolved(reset), options)
+        if (resetResult.exitCode === 0) result = await runCommand(command, options)
         else advice.push('If the unit has reached its start limit, run "systemctl reset-failed" on it as root.')
       }
       if (result.exitCode !== 0) throw failureOf(command.text, result, advice)
@@ -62,15 +63,15 @@ function failureOf(text: string, result: CommandResult, advice: readonly string[
   return new Failure('stopped.command', `${text} ${exitText}`, { hint })
 }
 
+const NEVER_CONNECTED = /permission denied|could not resolve|connect to host|host key verification/i
+
+const CONNECTION_LOST = /closed by remote|connection (lost|reset)|broken pipe/i
+
 /** ssh exits with 255, and a shell reports a signal as 128 plus its number. Other tools say it only in their output. */
 function isCutShort({ exitCode, output }: CommandResult): boolean {
   const last = lastLines(output)
-  if (/permission denied|could not resolve|connect to host|host key verification/i.test(last)) return false
-  return (
-    exitCode === null ||
-    exitCode > SIGNAL_EXIT_BASE ||
-    /closed by remote|connection (lost|reset)|broken pipe/i.test(last)
-  )
+  if (NEVER_CONNECTED.test(last)) return false
+  return exitCode === null || exitCode > SIGNAL_EXIT_BASE || CONNECTION_LOST.test(last)
 }
 
 /** A command that zkops has derived. Placeholders in it stay text. */

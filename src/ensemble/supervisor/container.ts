@@ -47,8 +47,9 @@ async function derive(container: Container, subject: Subject, signal: AbortSigna
 async function engineActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
   const action = (verb: 'stop' | 'start' | 'restart') =>
     derivedAction(verb, container.command(verb, container.name), subject)
-  const found = subject.commands.restart === null ? await inspect(subject.executor, signal).catch(nullOnFailure) : null
-  const owner = found && ownerOf(found.inspected)
+  const inspection =
+    subject.commands.restart === null ? await inspect(subject.executor, signal).catch(nullOnFailure) : null
+  const owner = inspection ? ownerOf(inspection.inspected) : undefined
   if (owner) return { doubt: `${owner} runs container ${container.name}, and would replace it` }
   return { restart: action('restart'), stop: action('stop'), start: action('start') }
 }
@@ -63,7 +64,7 @@ export function ownerOf({ Config }: InspectedContainer): string | undefined {
 
 /** A StatefulSet creates a deleted pod again, but only its persistent volumes keep their data. */
 async function podActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
-  const survey = await surveySubject(subject, signal, false).catch(nullOnFailure)
+  const survey = await surveySubject(subject, signal).catch(nullOnFailure)
   const dataDir = survey?.dataDir?.path ?? subject.executor.dataDir
   const dataLogDir = survey?.dataLogDir?.path ?? subject.executor.dataLogDir
   const pod = await podHold({ ...subject.executor, dataDir, dataLogDir }, signal).catch(nullOnFailure)
@@ -91,7 +92,7 @@ function withState(container: Container, actions: Actions, { executor }: Route):
   let first: InspectedContainer | undefined
   const read = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullOnFailure))?.inspected
 
-  async function starting(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  async function recordStart(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
     before = await read(signal)
     first = undefined
     await inner()
@@ -109,8 +110,8 @@ function withState(container: Container, actions: Actions, { executor }: Route):
 
   return {
     ...actions,
-    restart: wrapped(actions.restart, undefined, starting),
-    start: wrapped(actions.start, undefined, starting),
+    restart: wrapped(actions.restart, undefined, recordStart),
+    start: wrapped(actions.start, undefined, recordStart),
     state,
   }
 }

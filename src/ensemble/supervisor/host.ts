@@ -23,7 +23,10 @@ export async function askHost(
   const { failure, sections, exitCode, stderr } = await runScript(executor, script, options)
   if (failure !== undefined) throw failure
   const sectionOf = (kind: string) => sections.find((section) => section.kind === kind && section.error === undefined)
-  const text = (kind: string): string | undefined => sectionOf(kind) && utf8(sectionOf(kind)!.body)
+  const text = (kind: string): string | undefined => {
+    const section = sectionOf(kind)
+    return section === undefined ? undefined : utf8(section.body)
+  }
   return {
     text,
     lines: (kind) => text(kind)?.split('\n').filter(Boolean) ?? [],

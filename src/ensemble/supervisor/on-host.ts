@@ -32,6 +32,7 @@ export async function hostSupervisor(
     return await observe(subject, peers, signal)
   } catch (error) {
     if (isKind(error, 'usage')) throw error
+    // This rethrows an interruption or a programming error.
     nullOnFailure(error)
     // Written commands may need no exec, and the checks of a change report an exec that it does need.
     const doubt = (error as Error).message
@@ -44,27 +45,29 @@ export async function hostSupervisor(
   }
 }
 
-async function observe(given: Subject, peers: readonly Subject[], signal: AbortSignal): Promise<Supervisor> {
-  const survey = await surveySubject(given, signal, true)
+async function observe(originalSubject: Subject, peers: readonly Subject[], signal: AbortSignal): Promise<Supervisor> {
+  const survey = await surveySubject(originalSubject, signal, { withInstallation: true })
   const { hasSystemd } = survey.installation!
   // Once the server has stopped, its port no longer leads to its configuration.
-  const config = given.executor.config ?? survey.files.config?.path ?? null
-  const subject = { ...given, executor: { ...given.executor, config } }
+  const config = originalSubject.executor.config ?? survey.files.config?.path ?? null
+  const subject = { ...originalSubject, executor: { ...originalSubject.executor, config } }
   const { commands, executor } = subject
 
   const mayDerive = leavesToHost(commands, false)
   const derived: Derived = mayDerive ? await derive(survey, subject, peers, signal) : { unit: unitOf(survey) }
   const namedUnit = hasSystemd ? writtenUnit(commands, executor.id) : undefined
-  const name = namedUnit ?? derived.unit?.name
-  const isOwnUnit = name !== undefined && name === derived.unit?.name
+  const unitName = namedUnit ?? derived.unit?.name
+  const isOwnUnit = unitName !== undefined && unitName === derived.unit?.name
   const program = isOwnUnit ? derived.unit?.command[0] : undefined
-  const facts = name === undefined ? undefined : await examineUnit(subject, name, program, signal)
+  const facts = unitName === undefined ? undefined : await examineUnit(subject, unitName, program, signal)
 
-  const fromHost = facts !== undefined && mayDerive ? asRoot(survey, facts.name, unitActions(facts, subject)) : derived
+  const fromHost =
+    facts !== undefined && mayDerive ? onlyForRoot(survey, facts.name, unitActions(facts, subject)) : derived
+  const mustRemovePidFile = facts === undefined
   const actions = withPidFileGuard(
     writtenFirst(subject, fromHost),
     stalePidFile(survey, subject.responds),
-    facts === undefined,
+    mustRemovePidFile,
     subject,
   )
 
@@ -74,7 +77,7 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   const dependentsStart = dependentsCommand(facts?.dependents ?? [], commands, survey.callerUid)
   return {
     ...UNOBSERVED,
-    ...(facts === undefined ? actions : asUnit(facts, actions, dependentsStart, survey, subject)),
+    ...(facts === undefined ? actions : unitSupervisor(facts, actions, dependentsStart, survey, subject)),
     doubt: fromHost.doubt,
     obstacle,
     stopObstacle: await sudoObstacle(subject, [commands.start, dependentsStart], signal),
@@ -82,16 +85,17 @@ async function observe(given: Subject, peers: readonly Subject[], signal: AbortS
   }
 }
 
-function asUnit(
+function unitSupervisor(
   facts: UnitFacts,
   actions: Actions,
   dependentsStart: ServerCommand | null,
   survey: Survey,
   subject: Subject,
 ): Partial<Supervisor> {
-  const startable = survey.state === 'absent' ? withStopOfExited(facts, actions) : actions
-  const watched = withUnitState(facts, startable, subject)
-  return { ...watched, ...(dependentsStart && withDependents(facts, watched, dependentsStart, subject)) }
+  const startableActions = survey.state === 'absent' ? withStopOfExited(facts, actions) : actions
+  const watchedActions = withUnitState(facts, startableActions, subject)
+  if (dependentsStart === null) return watchedActions
+  return { ...watchedActions, ...withDependents(facts, watchedActions, dependentsStart, subject) }
 }
 
 function unitOf({ installation, process }: Survey): Unit | undefined {
@@ -108,11 +112,13 @@ async function derive(
   const { process, files, installation } = survey
   const doubt = whyUnseen(survey, subject.responds)
   if (doubt !== undefined) return { doubt }
+
   const { launcher, units } = installation!
   // A server that zkops has stopped is started as it ran, unless a unit has taken it over.
   const isUnclaimed = process === undefined && units.every(({ activeState }) => activeState === 'inactive')
-  const noted = isUnclaimed && launcher ? await notedLaunch(files.config!.path, subject, signal) : undefined
-  if (noted !== undefined) return fromScript(launcher!, noted, subject, signal)
+  const savedLaunch = isUnclaimed && launcher ? await notedLaunch(files.config!.path, subject, signal) : undefined
+  if (savedLaunch !== undefined) return fromScript(launcher!, savedLaunch, subject, signal)
+
   const choice = chooseSupervisor(installation!, process !== undefined)
   switch (choice.kind) {
     case 'unknown':
@@ -120,19 +126,20 @@ async function derive(
     case 'systemd':
       return { unit: choice.unit }
     case 'init':
-      return asRoot(survey, choice.script, initActions(choice.script, subject))
+      return onlyForRoot(survey, choice.script, initActions(choice.script, subject))
     case 'script': {
       const launch =
         process === undefined
           ? await launchOfStopped(choice.launcher, survey, await scriptPeers(peers, signal), subject, signal)
           : await launchOfRunning(survey, subject, signal)
-      return typeof launch === 'string' ? { doubt: launch } : fromScript(choice.launcher, launch, subject, signal)
+      const isLaunchUnknown = typeof launch === 'string'
+      return isLaunchUnknown ? { doubt: launch } : fromScript(choice.launcher, launch, subject, signal)
     }
   }
 }
 
 /** zkops adds no sudo of its own. */
-function asRoot({ callerUid }: Survey, service: string, actions: Actions): Derived {
+function onlyForRoot({ callerUid }: Survey, service: string, actions: Actions): Derived {
   return callerUid === 0 ? actions : { doubt: `only root can control ${service}, and exec runs as uid ${callerUid}` }
 }
 
@@ -148,12 +155,19 @@ async function fromScript(
   subject: Subject,
   signal: AbortSignal,
 ): Promise<Derived> {
-  const actions = scriptActions(launcher, launch, (laterSignal) => surveySubject(subject, laterSignal, true), subject)
+  const actions = scriptActions(
+    launcher,
+    launch,
+    (laterSignal) => surveySubject(subject, laterSignal, { withInstallation: true }),
+    subject,
+  )
   return { ...actions, obstacle: await scriptObstacle(launcher, launch, subject, signal) }
 }
 
 async function scriptPeers(peers: readonly Subject[], signal: AbortSignal): Promise<readonly Survey[]> {
-  const surveys = await Promise.all(peers.map((peer) => surveySubject(peer, signal, true).catch(nullOnFailure)))
+  const surveys = await Promise.all(
+    peers.map((peer) => surveySubject(peer, signal, { withInstallation: true }).catch(nullOnFailure)),
+  )
   return surveys.flatMap((survey) => {
     const isScript = survey?.process !== undefined && chooseSupervisor(survey.installation!, true).kind === 'script'
     return isScript ? [survey] : []

@@ -4,7 +4,10 @@ import { type MemberAction, type Supervisor, UNOBSERVED } from './model.ts'
 
 export function sandboxSupervisor(spec: SandboxSpec, id: number): Supervisor {
   const load = () => import('../../sandbox/ensemble.ts')
-  const runs = async (): Promise<boolean> => (await load()).processOf(spec, id) !== undefined
+  const runs = async (): Promise<boolean> => {
+    const { processOf } = await load()
+    return processOf(spec, id) !== undefined
+  }
   const action = (verb: 'stop' | 'start', run: MemberAction['run']): MemberAction => ({
     verb,
     text: `zkops sandbox ${verb} ${spec.name} ${id}`,
@@ -12,8 +15,14 @@ export function sandboxSupervisor(spec: SandboxSpec, id: number): Supervisor {
   })
   return {
     ...UNOBSERVED,
-    stop: action('stop', async () => (await load()).stop(spec, [id])),
-    start: action('start', async () => (await load()).startInBackground(spec, id)),
+    stop: action('stop', async () => {
+      const { stop } = await load()
+      return stop(spec, [id])
+    }),
+    start: action('start', async () => {
+      const { startInBackground } = await load()
+      return startInBackground(spec, id)
+    }),
     sighting: async () => ((await runs()) ? 'runs' : 'absent'),
     state: async () =>
       (await runs())

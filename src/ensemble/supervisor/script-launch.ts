@@ -10,7 +10,10 @@ import { callerEnvironment, type Environment, parseEnvironment } from './caller-
 import type { Route } from './command.ts'
 import { askHost, type HostOutput } from './host.ts'
 
-/** The note of a stop has the path of the configuration, and then this. The environment may contain secrets. */
+/**
+ * How a launcher was called. A stop saves it in a note on the host, as JSON after a line with the path of the
+ * configuration. The environment may contain secrets.
+ */
 export interface ScriptLaunch {
   readonly origin: 'process' | 'note' | 'login'
   readonly uid: string
@@ -110,8 +113,7 @@ export async function launchOfStopped(
   if (login.PWD === undefined) return `it does not run, and the user of exec cannot act as uid ${uid}`
 
   const flags = flagsToBorrow(survey.flags, peers)
-  const variable = launcher.kind === 'kafka' ? 'KAFKA_OPTS' : 'JVMFLAGS'
-  const borrowed = flags.length === 0 ? {} : { [variable]: [login[variable] ?? [], flags].flat().join(' ') }
+
   return {
     ...accountIn(output),
     origin: 'login',
@@ -120,9 +122,16 @@ export async function launchOfStopped(
     openFiles: undefined,
     config,
     confDir: output.lines('own').length > 0 ? directory : undefined,
-    environment: { ...login, ...borrowed },
+    environment: withJvmFlags(login, flags, launcher),
     borrowed: flags.map(nameOf),
   }
+}
+
+function withJvmFlags(environment: Environment, flags: readonly string[], { kind }: Launcher): Environment {
+  if (flags.length === 0) return environment
+  const variable = kind === 'kafka' ? 'KAFKA_OPTS' : 'JVMFLAGS'
+  const words = [environment[variable], ...flags].filter((word) => word !== undefined)
+  return { ...environment, [variable]: words.join(' ') }
 }
 
 /** Root owns a new disk and many copies, so its files alone do not show that it has run the server. */
@@ -130,7 +139,8 @@ export function userOfStopped({ user, installation }: Survey, peers: readonly Su
   const pidFileOwner = installation?.pidFile?.uid
   const unprivileged = [user?.uid, pidFileOwner].find((uid) => uid !== undefined && uid !== 0)
   const hasRunAsRoot = peers.length === 0 ? pidFileOwner === 0 : peers.every(({ process }) => process?.uid === 0)
-  return unprivileged ?? (hasRunAsRoot ? 0 : undefined)
+  if (unprivileged !== undefined) return unprivileged
+  return hasRunAsRoot ? 0 : undefined
 }
 
 const nameOf = (flag: string): string => (flag.startsWith('-Xmx') ? '-Xmx' : flag.split('=')[0]!)

@@ -62,12 +62,14 @@ export function scriptActions(
   const findNote = noteOf(launch.config)
   const withBorrowed = borrowed.length === 0 ? '' : `, and ${borrowed.join(', ')} as on the other members`
 
-  async function stop(startsAgain: boolean, signal: AbortSignal): Promise<void> {
+  async function stop(signal: AbortSignal, { startsAgain }: { readonly startsAgain: boolean }): Promise<void> {
     const { process, state, installation } = await surveyNow(signal)
     if (state === 'unknown') {
       throw new ZkopsError('stopped.command', `cannot see the process of server ${route.executor.id}`)
     }
     if (process === undefined) return
+
+    // The note lets a later command start the server as it ran, so it is verified before the process ends.
     const note = `${launch.config}\n${JSON.stringify(launch)}`
     const size = Buffer.byteLength(note)
     const pidFile = installation?.pidFile
@@ -91,8 +93,8 @@ export function scriptActions(
   }
 
   return {
-    stop: { verb: 'stop', text: STOP_TEXT, run: (signal) => stop(true, signal) },
-    finalStop: { verb: 'stop', text: STOP_TEXT, run: (signal) => stop(false, signal) },
+    stop: { verb: 'stop', text: STOP_TEXT, run: (signal) => stop(signal, { startsAgain: true }) },
+    finalStop: { verb: 'stop', text: STOP_TEXT, run: (signal) => stop(signal, { startsAgain: false }) },
     start: {
       verb: 'start',
       text: `${call(...command)} (as uid ${uid}, ${ORIGINS[origin]}${withBorrowed})`,

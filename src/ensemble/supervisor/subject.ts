@@ -37,7 +37,7 @@ export function writtenFirst(subject: Subject, derived: Actions): Actions {
 export async function surveySubject(
   { executor, locator }: Subject,
   signal: AbortSignal,
-  withInstallation: boolean,
+  { withInstallation = false } = {},
 ): Promise<Survey> {
   const { survey, failure } = await surveyHost(executor, { ...locator, signal, withInstallation, assumesUser: true })
   if (failure !== undefined) throw failure
@@ -46,7 +46,7 @@ export async function surveySubject(
 
 /** Throws the failures of `exec`. */
 export async function sightingOf(subject: Subject, signal: AbortSignal): Promise<Sighting | undefined> {
-  const { state, dataDir } = await surveySubject(subject, signal, false)
+  const { state, dataDir } = await surveySubject(subject, signal)
   if (state === 'unknown') return undefined
   if (state !== 'absent') return 'runs'
   return dataDir?.status === 'present' ? 'absent' : 'not-here'

@@ -1,7 +1,12 @@
 /* Detects whether a user-supplied shell command starts a systemd unit. */
 import { PLAIN_WORD } from '../../support/shell-words.ts'
 
-const START = /\b(systemctl(?: +-\S+)* +)(?:re)?start(?: +-\S+)* +(["']?)([\w{][\w.@{}-]*)\2(?=$|[\s;&|'")])/
+const OPTIONS = String.raw`(?: +-\S+)*`
+/** A unit's name may contain placeholders such as {id}. */
+const UNIT = String.raw`[\w{][\w.@{}-]*`
+const END_OF_WORD = String.raw`(?=$|[\s;&|'")])`
+/** Captures the text before the verb ($1), the quote around the unit if there is one ($2), and the unit ($3). */
+const START = new RegExp(String.raw`\b(systemctl${OPTIONS} +)(?:re)?start${OPTIONS} +(["']?)(${UNIT})\2${END_OF_WORD}`)
 
 /** Returns the name of the unit that a command starts or restarts, exactly as written. */
 export function startedUnit(command: string): string | undefined {

@@ -123,7 +123,7 @@ export function withUnitState(
     return lines.map((line) => line.replace(SECRET_VALUE, `$1${REDACTED}`)).join('\n')
   }
 
-  async function starting(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  async function runStart(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
     before = { ...before, ...(await read(signal)) }
     first = undefined
     try {
@@ -131,7 +131,7 @@ export function withUnitState(
     } catch (error) {
       if (!isCode(error, 'stopped.command') || error instanceof CutShortError) throw error
       if ((await read(signal)).LoadState !== 'loaded') throw error
-      const hint = [error.hint ?? [], await report(signal)].flat().join('\n')
+      const hint = [error.hint, await report(signal)].filter((text) => text != null).join('\n')
       throw new ZkopsError('stopped.command', error.message, { hint, cause: error })
     }
   }
@@ -146,8 +146,8 @@ export function withUnitState(
 
   return {
     ...actions,
-    restart: wrapped(actions.restart, undefined, starting),
-    start: wrapped(actions.start, undefined, starting),
+    restart: wrapped(actions.restart, undefined, runStart),
+    start: wrapped(actions.start, undefined, runStart),
     state,
   }
 }

@@ -4,7 +4,9 @@ import { startedUnit } from './systemctl.ts'
 
 export type WrittenCommands = Pick<InventoryServer, 'restart' | 'stop' | 'start' | 'disable'>
 
+/** Any number of options, each with or without a value. */
 const OPTIONS = String.raw`(?: +-\S+(?: +[^\s-]\S*)?)*`
+/** Docker or Podman up to the verb, as in `docker compose -f FILE`. */
 const ENGINE = `(?:docker|podman)(?:-compose)?${OPTIONS}(?: +(?:compose|container)${OPTIONS})?`
 const NAME = String.raw` +[\w{][\w.@{}-]*`
 const TIMEOUT = / +(?:-t|--time|--timeout)[ =]?\d+/
@@ -45,7 +47,7 @@ export function leavesToHost({ restart, stop, start }: WrittenCommands, entersCo
   if (start !== null) return false
   if (!entersContainer) return restart === null
   if (stop !== null) return false
-  return restart === null || runsInside(restart, true) || USES_ENGINE.test(restart.command)
+  return restart === null || runsInside(restart, entersContainer) || USES_ENGINE.test(restart.command)
 }
 
 /** The unit that the written commands start on the member, which may not be installed yet. */
@@ -57,9 +59,14 @@ export function writtenUnit({ start, restart }: WrittenCommands, id: number): st
   return /\.(service|target)$/.test(name) ? name : `${name}.service`
 }
 
+const SUDO_WITHOUT_SHELL_SYNTAX = /^\s*sudo +[^;&|<>`#\n$=]*$/
+
+/** No option but -n and -u USER precedes the command. */
+const SUDO_WITH_PLAIN_OPTIONS = /^\s*sudo(?: +-n| +-u +\S+)* +[^\s-]/
+
 /** The command that asks sudo whether it allows this one. Undefined unless it is a single call of sudo. */
 export function sudoQuestion(written: ServerCommand | null): ServerCommand | undefined {
-  const isSingleCall = written !== null && /^\s*sudo +[^;&|<>`#\n$=]*$/.test(written.command)
-  const hasOnlyPlainOptions = isSingleCall && /^\s*sudo(?: +-n| +-u +\S+)* +[^\s-]/.test(written.command)
+  const isSingleCall = written !== null && SUDO_WITHOUT_SHELL_SYNTAX.test(written.command)
+  const hasOnlyPlainOptions = isSingleCall && SUDO_WITH_PLAIN_OPTIONS.test(written.command)
   return hasOnlyPlainOptions ? { ...written, command: written.command.replace('sudo', 'sudo -n -l') } : undefined
 }

@@ -19,8 +19,8 @@ import { printfFormat, quoted } from '../../support/shell-words.ts'
 import type { Survey } from './model.ts'
 import type { SurveyResult } from './survey.ts'
 
-const VARIABLE = /^(?:TZ|ZOOCFGDIR|ZOO_\w+_DIR|\w*JVMFLAGS|KAFKA_OPTS|\w*JAVA\w*_OPTIONS)=/
-const CONFIGURATION =
+const SERVER_VARIABLE = /^(?:TZ|ZOOCFGDIR|ZOO_\w+_DIR|\w*JVMFLAGS|KAFKA_OPTS|\w*JAVA\w*_OPTIONS)=/
+const CONFIGURATION_FILE =
   /(?:\.cfg(?:\.dynamic(?:\.\w+)?)?|\/zookeeper\.(?:properties|conf)|\/java\.env|\/zookeeper-env\.sh)$/
 const SHORT_ID_LENGTH = 12
 const TAR_BLOCK = 512
@@ -34,21 +34,29 @@ export async function surveyContainer(
 ): Promise<SurveyResult> {
   // Only exec can see a server process, so it comes first even if the container keeps exiting.
   let result = await survey()
-  const found = await inspect(executor, signal)
-  if (found === undefined || !needsTemporary(found.inspected, Date.now())) return result
+  const inspection = await inspect(executor, signal)
+  if (inspection === undefined || !needsTemporary(inspection.inspected, Date.now())) return result
   const wasEntered = result.failure === undefined
   if (!wasEntered) {
-    const prelude = await preludeOf(found, executor.config)
+    const prelude = await preludeOf(inspection, executor.config)
     if (prelude instanceof ZkopsError) return { survey: undefined, failure: prelude }
-    const copy = await survey(prelude, runArguments(found))
-    // A file that the temporary container lacks may be in the stopped container's own layer.
-    const user = copy.survey?.user && { ...copy.survey.user, commandPrefix: asRootOnVolumes(found) }
-    result = { ...copy, survey: copy.survey && { ...copy.survey, user, absent: [] } }
+    result = asStoppedContainer(await survey(prelude, runArguments(inspection)), inspection)
   }
-  const failure = result.survey && volumeRefusal(found, dataPaths(result.survey))
-  if (failure === undefined && result.survey?.dataDir !== undefined) onVolumes.add(found.inspected.Id)
-  const staysOnExec = wasEntered && found.inspected.State?.Status === 'running'
+  if (result.survey === undefined) return result
+
+  const failure = volumeRefusal(inspection, dataPaths(result.survey))
+  if (failure === undefined && result.survey.dataDir !== undefined) onVolumes.add(inspection.inspected.Id)
+  const staysOnExec = wasEntered && inspection.inspected.State?.Status === 'running'
   return failure === undefined || staysOnExec ? result : { survey: undefined, failure }
+}
+
+/** Adapts the survey of a temporary container to the stopped one that it stands for. */
+function asStoppedContainer(result: SurveyResult, inspection: Inspection): SurveyResult {
+  const { survey } = result
+  if (survey === undefined) return result
+  const user = survey.user === undefined ? undefined : { ...survey.user, commandPrefix: asRootOnVolumes(inspection) }
+  // A file that the temporary container lacks may be in the stopped container's own layer.
+  return { ...result, survey: { ...survey, user, absent: [] } }
 }
 
 /** Throws `refused.executor` if the member is a container whose data could not be reached after a stop. */
@@ -57,9 +65,10 @@ export async function requireReachableAfterStop(
   survey: Survey,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await inspect(executor, signal)
+  const inspection = await inspect(executor, signal)
+  if (inspection === undefined) return
   const paths = dataPaths(survey)
-  const refusal = found && (stopRefusal(found, paths) ?? (await temporaryRefusal(found, executor, paths, signal)))
+  const refusal = stopRefusal(inspection, paths) ?? (await temporaryRefusal(inspection, executor, paths, signal))
   if (refusal !== undefined) throw refusal
 }
 
@@ -74,6 +83,8 @@ function asRootOnVolumes({ container, inspected: { Id = '', Image = '', HostConf
 const dataPaths = ({ dataDir, dataLogDir }: Survey): readonly string[] =>
   [dataDir, dataLogDir].flatMap((directory) => directory?.realPath ?? directory?.path ?? [])
 
+const ADDED_OR_CHANGED_PATH = /(?<=^[AC] )\/.*/gm
+
 /** The shell code that restores the variables and configuration files of the stopped container. */
 export async function preludeOf(
   { container, inspected, run }: Inspection,
@@ -81,8 +92,8 @@ export async function preludeOf(
 ): Promise<string | ZkopsError> {
   const { Id = '' } = inspected
   const changes = await run(container.engineCommand('container', 'diff', Id))
-  const paths = (changes.text.match(/(?<=^[AC] )\/.*/gm) ?? [])
-    .filter((path) => path === config || CONFIGURATION.test(path))
+  const paths = (changes.text.match(ADDED_OR_CHANGED_PATH) ?? [])
+    .filter((path) => path === config || CONFIGURATION_FILE.test(path))
     // The point at which a file is mounted counts as a change, but that file must not be written.
     .filter((path) => volumeRefusal({ container, inspected }, [path]) !== undefined)
   const copies = await Promise.all(paths.map((path) => run(container.engineCommand('cp', `${Id}:${path}`, '-'))))
@@ -103,21 +114,25 @@ function writeCommand(path: string, content: Buffer): string {
   return `${prepare} && printf '${printfFormat(content)}' >${file} || exit`
 }
 
+const MAIN_CONFIG_PATH = /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/
+
 /** Exports the container's variables, and the facts that container.sh reads. `paths` are its changed files. */
 function exportCommand({ Config, Args = [], Mounts = [] }: Inspection['inspected'], paths: readonly string[]): string {
-  const mounted = Mounts.map(({ Destination }) => Destination)
-  const named =
-    [...Args, ...paths, ...mounted].find((word) => /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/.test(word)) ?? ''
-  const inherited = (Config?.Env ?? []).filter((variable) => VARIABLE.test(variable))
+  const mountPoints = Mounts.map(({ Destination }) => Destination)
+  const configPath = [...Args, ...paths, ...mountPoints].find((word) => MAIN_CONFIG_PATH.test(word)) ?? ''
+  const inherited = (Config?.Env ?? []).filter((variable) => SERVER_VARIABLE.test(variable))
   const [user] = (Config?.User || 'root').split(':')
-  const facts = [`container_args=${Args.join(' ')}`, `container_config=${named}`, `container_user=${user}`]
+  const facts = [`container_args=${Args.join(' ')}`, `container_config=${configPath}`, `container_user=${user}`]
   const variables = [...inherited, ...facts]
   return `export ${variables.map(quoted).join(' ')}`
 }
 
+/** A header from its size on: the octal size, the time and checksum, the type, the link name and the magic. */
+const TAR_HEADER = /([0-7]{11})[\0 ].{20}([0-7]).{100}ustar/s
+
 /** The content of the first entry, if that is a regular file. A login banner and extended headers may precede it. */
 function fileInTar(archive: string): Buffer | undefined {
-  const header = /([0-7]{11})[\0 ].{20}([0-7]).{100}ustar/s.exec(archive)
+  const header = TAR_HEADER.exec(archive)
   if (header?.[2] !== TAR_REGULAR_FILE) return undefined
   const start = header.index - TAR_SIZE_OFFSET + TAR_BLOCK
   return Buffer.from(archive.slice(start, start + Number.parseInt(header[1]!, 8)), 'latin1')

@@ -62,9 +62,12 @@ function existingStore(path: string, realPath: string, permissions: Permissions)
   }
 }
 
+/** The total, used and available KiB, which precede the percentage. */
+const DF_LINE = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/
+
 function diskOf(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
-  const [, total, used, free] = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/.exec(section?.body ?? '') ?? []
-  if (section === undefined || !(Number(total) > 0)) return undefined
+  const [, total, used, free] = DF_LINE.exec(section?.body ?? '') ?? []
+  if (section === undefined || total === undefined || Number(total) === 0) return undefined
   const [inodes = 0, freeInodes, type = 0, bsize = 0, blocks = 0, bfree = 0, bavail = 0] = section.detail
     .split(' ')
     .map(Number)
@@ -77,6 +80,9 @@ function diskOf(section: Section | undefined, uid: number | undefined): DiskUsag
   }
 }
 
+/** SIZE MODIFIED UID:GID:MODE:USER:NAME */
+const FILE_LINE = /^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm
+
 /** If stat fails, as it does for a file that was just purged, every name is repeated without size and time. */
 function dataFilesOf(
   section: Section | undefined,
@@ -88,7 +94,7 @@ function dataFilesOf(
   // ACLs on files are inherited from the directory, or set at the same time as the directory's.
   const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
   const files = new Map<string, DataFile>()
-  const lines = utf8(section.body).matchAll(/^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm)
+  const lines = utf8(section.body).matchAll(FILE_LINE)
   for (const [, bytes, seconds, uid = '', gid = '', mode = '', user = '', name = ''] of lines) {
     if (files.has(name)) continue
     const inode = inodeOf([uid, gid, mode, user], hasAcl)

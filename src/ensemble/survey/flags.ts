@@ -1,6 +1,8 @@
 /* The JVM flags of a server, from its command line, its environment and its launcher's files. */
 
+/** NAME=VALUE in a shell script or in a unit's Environment line. It captures the name and the value's first word. */
 const ASSIGNMENT = /(?:^[ \t]*(?:export +|Environment=)?|[ \t])["']?([A-Za-z_]\w*)=["']?([^\s"']*)/gm
+/** A word that starts with -D or -X. */
 const FLAG = /(?<=^|[\s"'=])-[DX][^\s"']+/g
 const MAX_VALUE_LENGTH = 4096
 
@@ -14,10 +16,13 @@ export function variablesOf(launcherText: string, environment: readonly string[]
   return variables
 }
 
+/** Captures a plain name, or a name in braces and its default. Log4j prefixes names with sys: or env:. */
+const VARIABLE_REFERENCE = /\$(?:(\w+)|\{(?:sys:|env:)?([\w.-]+)(?::-([^{}]*))?\})/g
+
 /** Substitutes `$NAME`, `${name}` and `${name:-default}` where the value is known. */
 export function expand(text: string, variables: ReadonlyMap<string, string>): string {
   return text.replace(
-    /\$(?:(\w+)|\{(?:sys:|env:)?([\w.-]+)(?::-([^{}]*))?\})/g,
+    VARIABLE_REFERENCE,
     (matchedText, plain?: string, braced?: string, fallback?: string) =>
       variables.get(plain ?? braced!) ?? fallback ?? matchedText,
   )

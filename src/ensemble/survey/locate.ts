@@ -22,19 +22,19 @@ type Locatable = Executor & { readonly ports: Pick<InventoryServer['ports'], 'cl
 const TIMEOUT_MS = 60_000
 
 /** The inventory takes precedence over the configuration. A guessed configuration may be another server's. */
-function memberPaths(given: MemberPaths, survey: Survey | undefined): MemberPaths {
+function memberPaths(listedPaths: MemberPaths, survey: Survey | undefined): MemberPaths {
   const file = survey?.configSource === 'guessed' ? undefined : survey?.files.config
-  const configured = file?.status === 'read' ? survey : undefined
-  const data = configured?.dataDir?.path
-  const logs = configured?.dataLogDir?.path
+  const configSurvey = file?.status === 'read' ? survey : undefined
+  const dataPath = configSurvey?.dataDir?.path
+  const logPath = configSurvey?.dataLogDir?.path
   const rootOf = (path: string | null): string | null =>
-    path === null || path === data || path === logs ? path : withoutVersion(path)
-  const dataDir = rootOf(given.dataDir) ?? data ?? null
-  const configuredLogs = logs !== undefined && logs === data ? dataDir : logs
+    path === null || path === dataPath || path === logPath ? path : withoutVersion(path)
+  const dataDir = rootOf(listedPaths.dataDir) ?? dataPath ?? null
+  const configuredLogs = logPath !== undefined && logPath === dataPath ? dataDir : logPath
   return {
-    config: file?.path ?? given.config,
+    config: file?.path ?? listedPaths.config,
     dataDir,
-    dataLogDir: rootOf(given.dataLogDir) ?? configuredLogs ?? survey?.process?.logDirectory ?? null,
+    dataLogDir: rootOf(listedPaths.dataLogDir) ?? configuredLogs ?? survey?.process?.logDirectory ?? null,
   }
 }
 
@@ -43,11 +43,11 @@ export async function locateMember(
   server: Locatable,
   { signal }: { readonly signal: AbortSignal },
 ): Promise<LocatedMember> {
-  const locate = async (port: number | 'any' | null, given = server): Promise<LocatedMember> => {
+  const locate = async (port: number | 'any' | null, executor = server): Promise<LocatedMember> => {
     const options = { signal, port, assumesUser: true, withInstallation: true, timeoutMs: TIMEOUT_MS }
-    const { survey, failure } = await surveyHost(given, options)
+    const { survey, failure } = await surveyHost(executor, options)
     if (failure !== undefined) throw failure
-    return { ...memberPaths(given, survey), survey: survey! }
+    return { ...memberPaths(executor, survey), survey: survey! }
   }
 
   const { client, secure } = server.ports
@@ -57,17 +57,24 @@ export async function locateMember(
   // A container has one server, and may publish its client port under another number.
   if (located.config === null && containerOf(server) !== undefined) located = await locate('any')
 
+  // A stopped container without a readable zoo.cfg is surveyed again with the directories of its image.
   const { state, files, imageDirectories = [] } = located.survey
-  const [dataDir, logs = null] = imageDirectories
+  const [dataDir, imageLogDir = null] = imageDirectories
   if (dataDir === undefined || state !== 'absent' || files.config?.status === 'read') return located
-  if ((server.dataDir ?? dataDir) !== dataDir) return located
-  return locate('any', { ...server, dataDir, dataLogDir: server.dataLogDir ?? logs })
+  if (server.dataDir !== null && server.dataDir !== dataDir) return located
+  return locate('any', { ...server, dataDir, dataLogDir: server.dataLogDir ?? imageLogDir })
 }
 
 /** The zoo.cfg in the inventory, or else the one that `exec` finds. Null if there is neither. */
 export async function configPathOf(server: InventoryServer, signal: AbortSignal): Promise<string | null> {
   if (server.config !== null || server.exec === null) return server.config
-  return (await locateMember(server, { signal }).catch(() => signal.throwIfAborted()))?.config ?? null
+  try {
+    const { config } = await locateMember(server, { signal })
+    return config
+  } catch {
+    signal.throwIfAborted()
+    return null
+  }
 }
 
 /**
@@ -113,22 +120,23 @@ async function surveyUnguided(server: Locatable, survey: Survey, signal: AbortSi
   const { config, dataDir, dataLogDir, ports } = server
   const file = survey.files.config
   const isFound = config === null ? file !== undefined : survey.process?.config === config
-  if (isFound || (config ?? dataDir ?? dataLogDir) === null || containerOf(server) !== undefined) return undefined
+  const hasListedPath = [config, dataDir, dataLogDir].some((path) => path !== null)
+  if (isFound || !hasListedPath || containerOf(server) !== undefined) return undefined
   // Only a running server could contradict `config`.
   if (config !== null && survey.seesNoServer) return undefined
   // The placeholders of exec still need the inventory's values.
   const options = { signal, port: ports.client ?? ports.secure, isUnguided: true, timeoutMs: TIMEOUT_MS }
-  const { survey: found, failure } = await surveyHost(server, options)
+  const { survey: unguidedSurvey, failure } = await surveyHost(server, options)
   if (failure !== undefined) throw failure
   // A stopped installation may be an unused one, and `config` says so.
-  return config === null || found?.process !== undefined ? found : undefined
+  return config === null || unguidedSurvey?.process !== undefined ? unguidedSurvey : undefined
 }
 
 /** Whether the snapshots would come from the inventory's dataDir, and the logs from a configuration with another one. */
-export function mixesInstallations(given: MemberPaths, survey: Survey): boolean {
+export function mixesInstallations(listedPaths: MemberPaths, survey: Survey): boolean {
   const { dataDir, dataLogDir } = survey
-  if (given.dataLogDir !== null || dataDir === undefined || dataLogDir?.path === dataDir.path) return false
-  const fileId = directoryAt(survey, given.dataDir)?.owner?.fileId
+  if (listedPaths.dataLogDir !== null || dataDir === undefined || dataLogDir?.path === dataDir.path) return false
+  const fileId = directoryAt(survey, listedPaths.dataDir)?.owner?.fileId
   return fileId !== undefined && fileId !== dataDir.owner?.fileId
 }
 

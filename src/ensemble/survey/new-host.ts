@@ -64,70 +64,77 @@ export async function surveyNewHost(
     ...['../config/install-functions', 'existing', 'new-host'].map(packagedScript),
   ].join('\n')
   const { sections, failure } = await runScript(executor, script, { args, signal })
-  return failure?.message ?? (await probeInput(executor, signal))?.why ?? parseNewHost(sections)
+  if (failure !== undefined) return failure.message
+
+  const inputFault = await probeInput(executor, signal)
+  return inputFault?.why ?? parseNewHost(sections)
 }
 
 export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' | 'body'>[]) {
-  const all = (kind: string): readonly string[] =>
+  const detailsOf = (kind: string): readonly string[] =>
     sections.flatMap((section) => (section.kind === kind ? section.detail : []))
   const body = (kind: string): string => sections.find((section) => section.kind === kind)?.body ?? ''
-  const has = (kind: string): boolean => all(kind).length > 0
+  const has = (kind: string): boolean => detailsOf(kind).length > 0
+  const [_configDevice, snapshotDevice, logDevice] = detailsOf('device')
   return {
-    isRoot: all('uid')[0] === '0',
+    isRoot: detailsOf('uid')[0] === '0',
     /** Equal for two executors that reach the same file system. */
-    identity: all('identity')[0] ?? '',
-    myid: all('myid')[0] ? Number(all('myid')[0]) : undefined,
+    identity: detailsOf('identity')[0] ?? '',
+    myid: detailsOf('myid')[0] ? Number(detailsOf('myid')[0]) : undefined,
     /** The server list in the existing configuration. */
     list: membershipOf(body('entries').split('\n'), 'file'),
-    missing: all('missing'),
-    unreadable: all('unreadable').join(', '),
+    missing: detailsOf('missing'),
+    unreadable: detailsOf('unreadable').join(', '),
     /** The SHA-256 of each destination that exists, by path. */
-    existing: new Map(all('existing').map((text) => [text.slice(text.indexOf(' ') + 1), text.split(' ', 1)[0]!])),
+    existing: new Map(detailsOf('existing').map((text) => [text.slice(text.indexOf(' ') + 1), text.split(' ', 1)[0]!])),
     /** The environment files that stay as they are. */
-    keptFiles: all('kept-file'),
+    keptFiles: detailsOf('kept-file'),
     /** The existing directories in which the server lacks the access that it needs. */
-    closedDirectories: all('closed'),
+    closedDirectories: detailsOf('closed'),
     /** Why a directory cannot be given to the server's user. */
-    shared: all('shared')[0],
+    shared: detailsOf('shared')[0],
     /** A mount point above one of the directories that is configured, but not mounted. */
-    unmounted: all('unmounted')[0],
-    readOnly: all('read-only')[0],
+    unmounted: detailsOf('unmounted')[0],
+    readOnly: detailsOf('read-only')[0],
     /** For the directories of the configuration, the snapshots and the logs. */
-    freeBytes: all('free').map((text) => text.split(' ').reduce((product, factor) => product * Number(factor), 1)),
-    separatesLogs: all('device')[1] !== all('device')[2],
+    freeBytes: detailsOf('free').map((text) =>
+      text.split(' ').reduce((product, factor) => product * Number(factor), 1),
+    ),
+    separatesLogs: snapshotDevice !== logDevice,
     /** One of the two data directories, if it is not empty. */
-    data: all('data')[0],
+    data: detailsOf('data')[0],
     hasLogs: has('logs'),
     /** Another dataDir with data, which the existing configuration names. */
-    otherData: all('other')[0],
+    otherData: detailsOf('other')[0],
     /** The configurations that were found, in the usual places and through processes and services. */
-    configs: [...new Set(all('config'))],
+    configs: [...new Set(detailsOf('config'))],
     /** Another configuration, and its directory that has data. */
-    stoppedServer: has('elsewhere') ? { config: utf8(body('elsewhere')), data: all('elsewhere')[0]! } : undefined,
+    stoppedServer: has('elsewhere') ? { config: utf8(body('elsewhere')), data: detailsOf('elsewhere')[0]! } : undefined,
     /** Why the services could not be listed. */
-    servicesProblem: all('problem')[0] || undefined,
+    servicesProblem: detailsOf('problem')[0] || undefined,
     /** A standalone server that no client has used runs in the unit, or has left its empty snapshot. */
     hasSample: has('sample') || has('running-sample'),
     runsSample: has('running-sample'),
     /** A server runs with this configuration or unit. */
     isRunning: has('running') || has('active'),
     /** The configuration files of all other running servers. */
-    otherServers: all('server'),
+    otherServers: detailsOf('server'),
     listeners: readSockets(sections).map(({ local }) => local),
     lacksSystemd: has('no-systemd'),
     hasUnit: has('kept-unit'),
-    launcher: all('launcher')[0] ?? '',
+    launcher: detailsOf('launcher')[0] ?? '',
     lacksLauncher: has('no-launcher'),
-    launchers: shortestPaths(all('found')),
-    releases: versionsOfJars(all('jar')),
+    launchers: shortestPaths(detailsOf('found')),
+    releases: versionsOfJars(detailsOf('jar')),
     java: javaMajor(body('java')),
     /** Another Java installation, if the requested one does not run. */
-    javaHome: all('java-home')[0],
+    javaHome: detailsOf('java-home')[0],
   }
 }
 
 /** The start scripts in the usual places, from lines of "PATH REAL-PATH". A link such as /opt/kafka outlasts an upgrade. */
 function shortestPaths(lines: readonly string[]): readonly string[] {
   const pairs = lines.map((line) => line.split(' ')).sort(([a], [b]) => b!.length - a!.length)
+  // The map keeps the last path for each real path, which is the shortest.
   return [...new Map(pairs.map(([path, real]) => [real, path!])).values()]
 }

@@ -41,6 +41,8 @@ const START_FIELD = 19
 
 const CONFIG_SOURCES = ['inventory', 'matched', 'guessed'] as const
 
+const COMMENT_LINE = /^[ \t]*[#;].*/gm
+
 /** Looks up sections by kind. All methods but `all` read the first one, and return an empty value if there is none. */
 interface SectionReader {
   all(kind: string): readonly Section[]
@@ -72,13 +74,16 @@ export function parseSurvey(
     SURVEYED_FILES.flatMap((kind) => all(kind).map((section) => [kind, fileOf(section)])),
   )
   const launchers = all('launcher').map(fileOf)
-  const launcherText = launchers.map(({ content }) => utf8(content).replace(/^[ \t]*[#;].*/gm, '')).join('\n')
+  const launcherText = launchers.map(({ content }) => utf8(content).replace(COMMENT_LINE, '')).join('\n')
   const variables = variablesOf(launcherText, lines('environment'))
 
   const process = processOf(reader)
   const recordParts = all('installation').map(({ body }) => utf8(body))
   const record = new InstallationRecord(recordParts.join('\n'))
-  const installation = installationOf(record, process && { pid: process.pid, words: lines('process') })
+  const installation = installationOf(
+    record,
+    process === undefined ? undefined : { pid: process.pid, words: lines('process') },
+  )
   const { jvm } = installation
   const launcherFlags =
     process === undefined
@@ -86,7 +91,8 @@ export function parseSurvey(
       : flagsIn(launcherText, variables)
 
   const paths = text('paths').split('\n')
-  const permissions = permissionsOf(sections, record, paths.slice(1).filter(Boolean), assumesUser)
+  const [_configPath, ...dataPaths] = paths
+  const permissions = permissionsOf(sections, record, dataPaths.filter(Boolean), assumesUser)
   const directories = parseDirectories(sections, permissions)
   const [configDir, dataDir, dataLogDir] = paths.map((wanted) => directories.find(({ path }) => path === wanted))
   const isEnvironmentRead = all('environment').some(({ error }) => error === undefined)
@@ -105,7 +111,7 @@ export function parseSurvey(
     launcherFlags,
     variables,
     launchers,
-    configSource: files.config && CONFIG_SOURCES.find((source) => source === detail('source')),
+    configSource: files.config === undefined ? undefined : CONFIG_SOURCES.find((source) => source === detail('source')),
     files,
     configDir,
     dataDir,
@@ -161,6 +167,10 @@ function stateOf(process: string, stat: string): ProcessState {
   return /^[A-Z] /.test(stat) ? 'running' : 'unknown'
 }
 
+const ARGUMENT_OF_MAIN_CLASS = /^org\.apache\.zookeeper\.server\..*Main\n(.+)/m
+
+const OPEN_LOG_LINE = /^\d+ (\/.*\/log\.[0-9a-f]+)( \(deleted\))?$/gm
+
 function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
   if (!/^\d+$/.test(detail('process'))) return undefined
   const field = (name: string): number | undefined => {
@@ -174,14 +184,14 @@ function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
     pid: Number(detail('process')),
     uid: field('Uid:\\s+\\d+'),
     startedAtMs: bootSeconds && ticks ? 1000 * bootSeconds + TICK_MS * Number(ticks) : undefined,
-    swappedBytes: swappedKib && 1024 * swappedKib,
+    swappedBytes: swappedKib === undefined ? undefined : 1024 * swappedKib,
     // Only the owner of a process may list its descriptors.
     openFiles: Number(detail('descriptors')) || undefined,
     maxOpenFiles: field('Max open files'),
     cwd: detail('cwd') || undefined,
-    config: /^org\.apache\.zookeeper\.server\..*Main\n(.+)/m.exec(text('process'))?.[1],
+    config: ARGUMENT_OF_MAIN_CLASS.exec(text('process'))?.[1],
     logDirectory: detail('logs') || undefined,
-    openLogs: [...text('open').matchAll(/^\d+ (\/.*\/log\.[0-9a-f]+)( \(deleted\))?$/gm)].map(([, path, deleted]) => ({
+    openLogs: [...text('open').matchAll(OPEN_LOG_LINE)].map(([, path, deleted]) => ({
       path: path!,
       isDeleted: deleted !== undefined,
     })),
@@ -190,13 +200,17 @@ function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
   }
 }
 
+/** Captures the seconds, and the milliseconds if date has printed nanoseconds. */
+const CLOCK_READING = /^(\d{9,10})(?:(\d{3})\d{6})?$/
+
 /** The clock was read after the command started and before its reading arrived. */
 function clockOf(readings: readonly Section[], startedMs: number): ClockReading | undefined {
   const bounds = readings.flatMap(({ detail, arrivedMs }) => {
-    const [, seconds, millis] = /^(\d{9,10})(?:(\d{3})\d{6})?$/.exec(detail) ?? []
+    const [, seconds, millis] = CLOCK_READING.exec(detail) ?? []
     if (seconds === undefined) return []
     const timeMs = 1000 * Number(seconds) + Number(millis ?? 0)
-    return [{ minMs: timeMs - arrivedMs, maxMs: timeMs + (millis === undefined ? 1000 : 1) - startedMs }]
+    const resolutionMs = millis === undefined ? 1000 : 1
+    return [{ minMs: timeMs - arrivedMs, maxMs: timeMs + resolutionMs - startedMs }]
   })
   if (bounds.length === 0) return undefined
   return { minMs: Math.max(...bounds.map(({ minMs }) => minMs)), maxMs: Math.min(...bounds.map(({ maxMs }) => maxMs)) }

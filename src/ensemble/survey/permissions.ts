@@ -56,7 +56,7 @@ export function permissionsOf(
   const mounts = text('mounts')
     .split('\n')
     .filter(Boolean)
-    .map((line) => parseMount(line, process !== undefined))
+    .map((line) => parseMount(line, { isServerMount: process !== undefined }))
   const inodes = parseInodes(text('owners'), text('acls'))
 
   const evidence = {
@@ -88,7 +88,10 @@ export function permissionsOf(
         readOnlyMountOf: () => (mount?.readOnly && !mount.isView ? mount.point || '/' : undefined),
         caller,
         isGranted(entry, wanted) {
-          const granted = wanted & WRITE && (mount ?? mountOf(entry))?.readOnly ? undefined : grants.get(entry)
+          // On a read-only mount, a denied write says nothing about the permissions.
+          const wantsWrite = (wanted & WRITE) !== 0
+          if (wantsWrite && (mount ?? mountOf(entry))?.readOnly) return undefined
+          const granted = grants.get(entry)
           return granted === undefined ? undefined : (granted & wanted) === wanted
         },
       }
@@ -97,9 +100,11 @@ export function permissionsOf(
   }
 }
 
+const OWNER_LINE = /^(\d+) (\d+) ([0-7]+) (\d+) (\S+) ([^:\n]*):(.*)/gm
+
 function parseInodes(owners: string, acls: string): Permissions['inodes'] {
   const inodes = new Map<string, Inode & { changedMs: number }>()
-  const lines = owners.matchAll(/^(\d+) (\d+) ([0-7]+) (\d+) (\S+) ([^:\n]*):(.*)/gm)
+  const lines = owners.matchAll(OWNER_LINE)
   for (const [, uid, gid, mode, changed, fileId, name, path] of lines) {
     const inode = inodeOf([uid!, gid!, mode!, name!], acls.includes(` ${path}\n`))
     inodes.set(path!, { ...inode, fileId, changedMs: 1000 * Number(changed) })
@@ -125,9 +130,10 @@ export function inodeOf([uid, gid, mode, name]: readonly [string, string, string
   return { uid: Number(uid), gid: Number(gid), mode: Number.parseInt(mode, 8), user, hasAcl }
 }
 
-function parseMount(line: string, isServers: boolean): Mount {
+function parseMount(line: string, { isServerMount }: { readonly isServerMount: boolean }): Mount {
   const [point = '', ...options] = line.split(' ')
   const decoded = point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)))
-  const isView = !isServers && options[0] === 'ro' && options[1] === 'rw'
-  return { point: decoded.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root: options[2] }
+  const [mountOption, superblockOption, root] = options
+  const isView = !isServerMount && mountOption === 'ro' && superblockOption === 'rw'
+  return { point: decoded.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
 }

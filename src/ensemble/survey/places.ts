@@ -48,20 +48,26 @@ function configuredPlaces(survey: Survey | undefined): Places | undefined {
 
 /** Describes each directory that the inventory names, itself or through its `config`, and that the host contradicts. */
 export function directoryConflicts(
-  given: Readonly<Record<Setting, string | null>>,
+  listedPaths: Readonly<Record<Setting, string | null>>,
   { survey, unguided, isEdited }: HostEvidence,
 ): readonly string[] {
   const placeOf = (path: string | null): Place | undefined =>
     path === null ? undefined : (directoryAt(survey, path) ?? { path })
-  const inventory = { source: 'the inventory', dataDir: placeOf(given.dataDir), dataLogDir: placeOf(given.dataLogDir) }
+  const inventory = {
+    source: 'the inventory',
+    dataDir: placeOf(listedPaths.dataDir),
+    dataLogDir: placeOf(listedPaths.dataLogDir),
+  }
   const configured = configuredPlaces(survey)
 
-  const configs = [survey, unguided].flatMap((host) =>
-    host !== undefined && isComparable(host.dataDir, host) ? (configuredPlaces(host) ?? []) : [],
-  )
+  const configs = [survey, unguided]
+    .filter((host) => host !== undefined && isComparable(host.dataDir, host))
+    .map(configuredPlaces)
+    .filter((places) => places !== undefined)
+  const hasListedPath = listedPaths.dataDir !== null || listedPaths.dataLogDir !== null
   const openLogs = directoryAt(survey, survey.process?.logDirectory ?? null)
   // If the process has read this zoo.cfg, a log that is open elsewhere was moved, and the inventory is right.
-  const needsProcess = (isEdited || configs.length === 0) && (given.dataDir ?? given.dataLogDir) !== null
+  const needsProcess = (isEdited || configs.length === 0) && hasListedPath
   const witnesses: readonly Places[] =
     needsProcess && isComparable(openLogs, survey)
       ? [...configs, { source: 'the running process', dataLogDir: openLogs }]
@@ -69,10 +75,10 @@ export function directoryConflicts(
 
   return SETTINGS.flatMap((setting) => {
     const claimant = inventory[setting] === undefined ? configured : inventory
-    const claimed = claimant?.[setting]
-    if (claimed === undefined) return []
-    const witness = witnesses.find(({ [setting]: place }) => place !== undefined && !isSamePlace(claimed, place))
+    const claimedPlace = claimant?.[setting]
+    if (claimedPlace === undefined) return []
+    const witness = witnesses.find(({ [setting]: place }) => place !== undefined && !isSamePlace(claimedPlace, place))
     if (witness === undefined) return []
-    return `its ${setting} is ${claimed.path} in ${claimant!.source}, but ${witness[setting]!.path} in ${witness.source}`
+    return `its ${setting} is ${claimedPlace.path} in ${claimant!.source}, but ${witness[setting]!.path} in ${witness.source}`
   })
 }

@@ -53,8 +53,8 @@ async function runSurvey(
   prelude = '',
 ): Promise<SurveyResult> {
   const { id } = executor
-  const { config, ...listed } = options.isUnguided ? { config: null, dataDir: null, dataLogDir: null } : executor
-  const { dataDir = listed.dataDir, dataLogDir = listed.dataLogDir, port, diagnosis, paths = [] } = options
+  const { config, ...listedPaths } = options.isUnguided ? { config: null, dataDir: null, dataLogDir: null } : executor
+  const { dataDir = listedPaths.dataDir, dataLogDir = listedPaths.dataLogDir, port, diagnosis, paths = [] } = options
   const directories = [dataDir, dataLogDir].map(withoutVersion)
   const switches = [diagnosis, options.withInstallation].map((isSet) => (isSet ? 'yes' : ''))
   const args = [String(id), String(port ?? ''), config ?? '', ...directories, ...switches, ...paths]
@@ -62,8 +62,8 @@ async function runSurvey(
   const result = await runScript(executor, script, { ...options, args })
 
   const { failure, startedMs } = result
-  const partial = diagnosis ? completeGroups(result.sections) : []
-  const sections = failure === undefined ? result.sections : partial
+  const partialSections = diagnosis ? completeGroups(result.sections) : []
+  const sections = failure === undefined ? result.sections : partialSections
   const hasHost = sections.some(({ kind }) => kind === 'host')
   const assumesUser = options.assumesUser ?? diagnosis
   const withInstallation = options.withInstallation || diagnosis
@@ -82,10 +82,15 @@ function completeGroups(sections: readonly Section[]): readonly Section[] {
 
 /** For a check that reports why it has no answer. The survey of a failed `exec` has nothing but the failure. */
 export function surveyOrFailure({ survey, failure }: SurveyResult): Survey | undefined {
-  return survey ?? (failure && { ...parseSurvey({ sections: [], startedMs: 0 }), failure: failure.message })
+  if (survey !== undefined || failure === undefined) return survey
+  const emptySurvey = parseSurvey({ sections: [], startedMs: 0 })
+  return { ...emptySurvey, failure: failure.message }
 }
+
+/** A final version-2 and trailing slashes, but not the slash of the root directory. */
+const VERSION_SUFFIX = /(?<=.)(?:\/version-2)?\/*$/
 
 /** Servers report their directories with the suffix version-2. */
 export function withoutVersion(directory: string | null): string {
-  return directory?.replace(/(?<=.)(?:\/version-2)?\/*$/, '') ?? ''
+  return directory?.replace(VERSION_SUFFIX, '') ?? ''
 }

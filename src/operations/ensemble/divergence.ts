@@ -1,7 +1,8 @@
 /* Checks whether running members have the same data and, given a `TreeRequest`, which znodes differ. */
 
 import { assessEnsemble } from '../../ensemble/assess.ts'
-import { findTarget, type SecretPrompt } from '../../ensemble/inventory/target.ts'
+import type { SecretPrompt } from '../../ensemble/inventory/password.ts'
+import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
 import { type LiveOptions, targetName } from '../../ensemble/observe-target.ts'
 import { authOf, prefixChroot } from '../../ensemble/session.ts'

@@ -5,11 +5,11 @@
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
-import { routesOf } from '../../ensemble/access.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
+import { routesOf } from '../../ensemble/routes.ts'
 import { checkClientStores, checkLogins, forEnsemble, timeoutOf } from '../../ensemble/security/next-start.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'

@@ -9,15 +9,8 @@ import { isCutOff } from '../../ensemble/outage.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { remedyText } from '../../ensemble/remedies.ts'
 import type { Silence } from '../../ensemble/state/silence.ts'
-import {
-  type Growth,
-  type HealthState,
-  nextTrend,
-  type StoredEvent,
-  type StoredIdentity,
-  type StoredSample,
-  storedNumbers,
-} from '../../ensemble/state/state.ts'
+import type { Growth, HealthState, StoredEvent, StoredIdentity, StoredSample } from '../../ensemble/state/state.ts'
+import { nextTrend, storedNumbers } from '../../ensemble/state/trend.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'

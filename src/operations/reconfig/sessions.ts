@@ -7,7 +7,8 @@
 
 import { type Access, accessOf } from '../../ensemble/access.ts'
 import { answeringAddresses, clientAddress } from '../../ensemble/client-address.ts'
-import type { SecretPrompt, Target } from '../../ensemble/inventory/target.ts'
+import type { SecretPrompt } from '../../ensemble/inventory/password.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
 import { authOf } from '../../ensemble/session.ts'
 import { CONFIG } from '../../net/client/config.ts'
 import { type Session, withSession } from '../../net/client/session.ts'

@@ -1,7 +1,7 @@
 /* Probes the election ports before and after the phases of `roll tls`. */
 
 import type { RollView } from '../../change/restart/view.ts'
-import { routesOf } from '../../ensemble/access.ts'
+import { routesOf } from '../../ensemble/routes.ts'
 import type { Check } from '../../support/change.ts'
 import { type MemberPort, memberPorts, SENDS_PLAIN, SENDS_TLS, type Stage } from './tls-stages.ts'
 import type { RollEnv } from './work.ts'

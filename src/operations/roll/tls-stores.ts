@@ -10,7 +10,7 @@ import { configuredStores, filesOfStore, MAKE_READABLE } from '../../config/secu
 import { withFlags } from '../../config/security/verdict.ts'
 import { judgeStoresOnDisk, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { QUORUM_STORES as STORES, unreadable } from '../../ensemble/preflight/next-start.ts'
+import { QUORUM_STORES as STORES, unreadable } from '../../ensemble/preflight/start-files.ts'
 import { timeoutOf } from '../../ensemble/security/next-start.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import { DAY_MS } from '../../support/duration.ts'

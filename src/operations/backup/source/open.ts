@@ -5,7 +5,7 @@ import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { selectedServer, selectorOf } from '../../../config/inventory/target.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
-import { accessOf, routesOf } from '../../../ensemble/access.ts'
+import { accessOf } from '../../../ensemble/access.ts'
 import {
   findServers,
   findTarget,
@@ -14,6 +14,7 @@ import {
   type Target,
 } from '../../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
+import { routesOf } from '../../../ensemble/routes.ts'
 import { authOf, type LiveContext } from '../../../ensemble/session.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'

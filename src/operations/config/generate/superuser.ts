@@ -2,7 +2,7 @@
 import type { Profile } from '../../../config/profiles/profile.ts'
 import { isSince, type Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../../../config/super-digest.ts'
-import type { SecretPrompt } from '../../../ensemble/inventory/target.ts'
+import type { SecretPrompt } from '../../../ensemble/inventory/password.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 
 export interface Superuser {
@@ -27,7 +27,7 @@ export async function readSuperuser(options: SuperuserOptions, prompt: SecretPro
   if (!/^[\w.@-]+$/.test(user)) {
     throw new ZkopsError('usage', 'invalid --auth-user: expected a name of letters, digits and . _ @ -')
   }
-  const { passwordIn } = await import('../../../ensemble/inventory/target.ts')
+  const { passwordIn } = await import('../../../ensemble/inventory/password.ts')
   const password =
     file === undefined ? (process.env.ZKOPS_PASSWORD ?? (await promptAndConfirm(user, prompt))) : passwordIn(file)
   if (password === '') throw new ZkopsError('usage', `the password of ${user} is empty`)

@@ -1,5 +1,7 @@
 /* Completes the login with which a repair compares a member's znodes with those of the running members. */
-import { findTarget, type LiveOptions, passwordOf, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
+
+import { passwordOf, type SecretPrompt } from '../../../ensemble/inventory/password.ts'
+import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { ignoreKinds } from '../../../support/errors.ts'
 
 export interface RepairLogin {

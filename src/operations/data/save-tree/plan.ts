@@ -6,7 +6,8 @@
  */
 
 import { localServerOf } from '../../../datadir/local-server.ts'
-import { findTarget, type LiveOptions, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
+import type { SecretPrompt } from '../../../ensemble/inventory/password.ts'
+import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { type SessionAccess, sessionAccess } from '../../../ensemble/session.ts'
 import {
   isServing,

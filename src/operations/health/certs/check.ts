@@ -8,15 +8,11 @@
 
 import { type CertificateView, certificateView } from '../../../config/security/certificate.ts'
 import type { MemberStore } from '../../../config/security/store.ts'
-import { routesOf, tlsMaterial } from '../../../ensemble/access.ts'
-import {
-  type FoundTarget,
-  findTarget,
-  type LiveOptions,
-  passwordIn,
-  tlsOfFlags,
-} from '../../../ensemble/inventory/target.ts'
+import { tlsMaterial } from '../../../ensemble/access.ts'
+import { passwordIn } from '../../../ensemble/inventory/password.ts'
+import { type FoundTarget, findTarget, type LiveOptions, tlsOfFlags } from '../../../ensemble/inventory/target.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
+import { routesOf } from '../../../ensemble/routes.ts'
 import { callerOf } from '../../../ensemble/security/caller.ts'
 import { servedChain } from '../../../net/served-chain.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'

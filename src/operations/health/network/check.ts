@@ -11,7 +11,6 @@
  */
 
 import type { TargetServer } from '../../../config/inventory/target.ts'
-import { routesOf } from '../../../ensemble/access.ts'
 import { findTarget } from '../../../ensemble/inventory/target.ts'
 import { observerMasterPortOf, remoteConfig } from '../../../ensemble/network/member-config.ts'
 import { networkMembers } from '../../../ensemble/network/members.ts'
@@ -26,6 +25,7 @@ import { probeFrom } from '../../../ensemble/network/probe.ts'
 import { type LiveOptions, observeFound, targetName } from '../../../ensemble/observe-target.ts'
 import { CUT_OFF, isCutOff } from '../../../ensemble/outage.ts'
 import { isFormerMember, memberKey, type Overview } from '../../../ensemble/overview.ts'
+import { routesOf } from '../../../ensemble/routes.ts'
 import { idOf } from '../../../net/observe/model.ts'
 import { reach, resolveName } from '../../../net/reach.ts'
 import type { Routes } from '../../../net/transport.ts'

@@ -3,7 +3,7 @@
 import { MAX_LISTED } from '../../../ensemble/clients/clients.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { Commands } from '../../../ensemble/remedies.ts'
-import { trendPoint } from '../../../ensemble/state/state.ts'
+import { trendPoint } from '../../../ensemble/state/trend.ts'
 import { DAY_MS, HOUR_MS } from '../../../support/duration.ts'
 import { SYNC_SAFETY_FACTOR, treeHeapBytes } from '../../../tree/needs.ts'
 import {

@@ -10,7 +10,7 @@ import {
 import type { AclEdit } from '../../../change/znodes/acl-edit.ts'
 import type { Acl } from '../../../change/znodes/model.ts'
 import { superDigest } from '../../../config/super-digest.ts'
-import { passwordIn } from '../../../ensemble/inventory/target.ts'
+import { passwordIn } from '../../../ensemble/inventory/password.ts'
 import { attempt, ZkopsError } from '../../../support/errors.ts'
 
 export type AclRequest = { readonly acl: readonly Acl[] } | AclEdit

@@ -1,0 +1,107 @@
+/* Checks the files that a start opens beside its data: their permissions, and changes to the launcher. Pure. */
+
+import { isOn, settingOf } from '../../config/member.ts'
+import type { Release } from '../../config/release.ts'
+import { jaasPath } from '../../config/security/login.ts'
+import { configuredStores, denials, filesOfStore, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
+import { SETUP_GAPS } from '../../support/setup-gaps.ts'
+import type { Survey } from '../survey/model.ts'
+import { checkItem, no, type Outcome, passIfExamined } from './answer.ts'
+import { isAfterStart, isUnknownStart, type NextStart, type UnknownStart } from './next-start.ts'
+
+export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
+
+const CLIENT_STORES = ['ssl.keyStore.location', 'ssl.trustStore.location'] as const
+
+type Configured = Pick<NextStart, 'config'>
+
+function jaasFiles({ config }: Configured): readonly string[] {
+  const path = jaasPath(config)
+  return path == null ? [] : [path]
+}
+
+export function servesClientTls({ config }: Configured, release: Release): boolean {
+  const inEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)
+  const hasPort = inEntry || settingOf(config, 'secureClientPort') !== undefined
+  return release.minor > 4 && (hasPort || isOn(config, 'client.portUnification', release))
+}
+
+/** The JAAS file and the TLS stores that the server would open. */
+export function securityFiles(next: Configured, release: Release): readonly string[] {
+  const valuesOf = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
+  const hasQuorumTls =
+    release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))
+
+  const files = [...jaasFiles(next)]
+  if (hasQuorumTls) files.push(...valuesOf(QUORUM_STORES))
+  if (servesClientTls(next, release)) files.push(...valuesOf(CLIENT_STORES))
+  return files
+}
+
+/** The password files of the stores in `securityFiles`. */
+export function passwordFiles(next: Configured, release: Release): readonly string[] {
+  const openedFiles = securityFiles(next, release)
+  return configuredStores(next.config, release)
+    .filter(({ location }) => openedFiles.includes(location.value))
+    .flatMap((store) => {
+      const [_storeFile, ...passwordPaths] = filesOfStore(next.config, store)
+      return passwordPaths
+    })
+}
+
+export function readAccessOf({ paths }: Survey): ReadAccess {
+  return (path) => paths.get(path)?.readable
+}
+
+/** Returns a message about the paths in `wanted` that the server is not allowed to read. */
+export function unreadable(id: number, survey: Survey, wanted: readonly string[]): string | undefined {
+  const denied = denials(wanted, readAccessOf(survey))
+  return denied.length === 0 ? undefined : `server ${id} ${denied.join('; it ')}`
+}
+
+/** `next` is unknown if exec cannot read zoo.cfg, whose mode may still be known. */
+export function judgeAccess(id: number, survey: Survey, next: NextStart | UnknownStart, release: Release): Outcome {
+  const { config, dynamic, myid } = survey.files
+  const paths = [config, dynamic, myid].flatMap((file) => (file && file.status !== 'missing' ? [file.path] : []))
+  if (!isUnknownStart(next)) paths.push(...securityFiles(next, release), ...passwordFiles(next, release))
+  const problem = unreadable(id, survey, paths)
+  if (problem !== undefined) return no('config.rejected', problem, MAKE_READABLE)
+  if (isUnknownStart(next)) return passIfExamined([{ subject: 'zoo.cfg', gap: next }])
+
+  // The handshakes of the quorum are judged separately, and under another name for --accept.
+  const quorumStores = QUORUM_STORES.map((key) => settingOf(next.config, key)?.value)
+  const absentFile = securityFiles(next, release).find(
+    (path) => survey.absent.includes(path) && !quorumStores.includes(path),
+  )
+  if (absentFile) {
+    return no(
+      'config.rejected',
+      `${absentFile} does not exist on server ${id}`,
+      'Install the file, or correct its path',
+    )
+  }
+  return passIfExamined(
+    paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', SETUP_GAPS.noUser)),
+  )
+}
+
+/** Most JVM flags and passwords cannot be validated in advance, so a file passes only if unchanged since startup. */
+export function judgeLauncher(id: number, next: NextStart): Outcome {
+  const { survey, config } = next
+  const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)
+  const isRunning = survey.process?.startedAtMs !== undefined
+  // A server that has started despite these files has a launcher that does not read them.
+  const areFilesUntested = !isRunning || config.jvm?.files.some(isChanged)
+  const fatalFlag = areFilesUntested ? config.jvm?.fatal[0] : undefined
+  if (fatalFlag !== undefined) {
+    const problem = `Java would not start on server ${id}: ${fatalFlag.file}:${fatalFlag.line}: ${fatalFlag.message}`
+    return no('config.jvm-flag-invalid', problem, 'Correct the flag')
+  }
+  const paths = [...new Set([...survey.launchers.map(({ path }) => path), ...jaasFiles(next)])]
+  const changedPaths = paths.filter(isChanged)
+  return passIfExamined([
+    checkItem('the process', isRunning, SETUP_GAPS.noProcess),
+    checkItem('the time of its start', changedPaths.length === 0, `${changedPaths.join(', ')} changed after the start`),
+    ...paths.map((path) => checkItem(path, survey.paths.has(path), `cannot find ${path}`)),
+  ])
+}
