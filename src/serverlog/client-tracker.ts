@@ -2,7 +2,8 @@
 
 import { getOrInsert } from '../support/group.ts'
 import { addressText } from './address.ts'
-import { type EventStore, newEvent, Run, type Series, type Stream } from './events.ts'
+import type { EventStore, Series } from './event-store.ts'
+import { newEvent, Run, type Stream } from './events.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { foreignBytes } from './foreign-bytes.ts'
 import { type ClientFault, dialedIn, PACKET_LENGTH } from './rules/client.ts'
@@ -16,7 +17,7 @@ export class ClientTracker {
   private readonly store: EventStore
   private readonly series = new Map<ClientFault | undefined, Map<string | undefined, Series>>()
   /** The last address dialed, because many errors do not include it. */
-  private dialed: string | undefined
+  private dialedAddress: string | undefined
 
   constructor(stream: Stream, store: EventStore) {
     this.run = new Run(stream, { isClient: true })
@@ -27,8 +28,7 @@ export class ClientTracker {
   accept(match: Match, fault: ClientFault | undefined): boolean {
     const { run, store } = this
     const { header, time } = match
-    const address = dialedIn(header.text) ?? (fault && dialedIn(recordLines(match).join('\n')))
-    if (address !== undefined && address !== this.dialed) this.dialed = detachedCopy(address)
+    this.updateDialedAddress(match, fault)
     if (fault === undefined && !CONNECTED.test(match.rule.literal)) return false
 
     const series = this.seriesOf(fault)
@@ -36,21 +36,33 @@ export class ClientTracker {
     const value = Number(FATAL.test(header.text))
     if (store.merge(series, time, value)) return true
 
-    const length = fault?.code === 'client.wrong-protocol' ? PACKET_LENGTH.exec(recordLines(match).join('\n')) : null
     const event = newEvent(run, fault === undefined ? 'client-connected' : 'client-error', match, {
       code: fault?.code,
       clientFault: fault,
-      subject: this.dialed && addressText(this.dialed),
-      decoded: length === null ? undefined : foreignBytes(length[1]!, 4).description,
+      subject: this.dialedAddress === undefined ? undefined : addressText(this.dialedAddress),
+      decoded: fault?.code === 'client.wrong-protocol' ? describePacketLength(match) : undefined,
       value,
     })
     store.add(series, event)
     return true
   }
 
+  private updateDialedAddress(match: Match, fault: ClientFault | undefined): void {
+    let address = dialedIn(match.header.text)
+    if (address === undefined && fault !== undefined) address = dialedIn(recordLines(match).join('\n'))
+    if (address !== undefined && address !== this.dialedAddress) this.dialedAddress = detachedCopy(address)
+  }
+
+  /** The addresses beyond the limit share one series. */
   private seriesOf(fault: ClientFault | undefined): Series {
     const byAddress = getOrInsert(this.series, fault, () => new Map())
-    const key = byAddress.size < MAX_ADDRESSES || byAddress.has(this.dialed) ? this.dialed : undefined
-    return getOrInsert(byAddress, key, () => this.store.newSeries())
+    const hasOwnSeries = byAddress.size < MAX_ADDRESSES || byAddress.has(this.dialedAddress)
+    return getOrInsert(byAddress, hasOwnSeries ? this.dialedAddress : undefined, () => this.store.newSeries())
   }
+}
+
+/** Describes the four bytes that the client misread as the length of a reply. */
+function describePacketLength(match: Match): string | undefined {
+  const length = PACKET_LENGTH.exec(recordLines(match).join('\n'))?.[1]
+  return length === undefined ? undefined : foreignBytes(length, 4).description
 }

@@ -4,7 +4,8 @@ import { getOrInsert } from '../support/group.ts'
 import { addressText } from './address.ts'
 import type { Advice } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
-import { type EventStore, type LogEvent, newEvent, type Run, type Series } from './events.ts'
+import type { EventStore, Series } from './event-store.ts'
+import { type LogEvent, newEvent, type Run } from './events.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { foreignBytes } from './foreign-bytes.ts'
 import { levelOf } from './record.ts'
@@ -19,6 +20,13 @@ const STARTING_FRAME = /at \S*(?:ZooKeeperServerMain|QuorumPeerMain)\.(?:main|ru
 export const EXPIRY_BURST_MS = 10_000
 /** The exit after a failed start is logged within this many lines. */
 const EXIT_LINES = 100
+const MAX_SERIES_PER_MEMBER = 2 * MAX_MEMBERS
+const SECOND_MS = 1000
+
+/** A string is `STATE_SERIES`, `OVERFLOW_SERIES`, or a kind of symptom followed by the id of a peer. */
+type SeriesKey = Rule | Advice | string
+const STATE_SERIES = 'state'
+const OVERFLOW_SERIES = 'other'
 
 export class Faults {
   /** True between the start script's banner and the first log record. */
@@ -27,7 +35,7 @@ export class Faults {
   caller: string | undefined
   private readonly store: EventStore
   private readonly runs: Runs
-  private readonly series = new Map<number | undefined, Map<Rule | Advice | string, Series>>()
+  private readonly series = new Map<number | undefined, Map<SeriesKey, Series>>()
   private failure: LogEvent | undefined
   private failureLine = Number.NEGATIVE_INFINITY
   private hasExited = false
@@ -46,14 +54,14 @@ export class Faults {
     run.state = kind
     run.stateSince = match.time
     run.isReadOnly = false
-    this.store.add(this.seriesOf(run, 'state'), event)
+    this.store.add(this.seriesOf(run, STATE_SERIES), event)
     return event
   }
 
   /** Occurrences with different `advice` are never merged. Without it, the first occurrence's advice is used. */
   symptom(run: Run, kind: EventKind, match: Match, advice: Advice | undefined): void {
     const { rule, groups, time } = match
-    if (rule.launch !== undefined || this.endsStart(run, match)) return this.fail(run, match)
+    if (rule.launch !== undefined || this.isStartFailure(run, match)) return this.fail(run, match)
     const peer = peerIn(kind, groups)
     if (peer !== undefined) run.stream.returnedPeers.delete(peer)
 
@@ -61,6 +69,7 @@ export class Faults {
     const series = this.seriesOf(run, peer === undefined ? (advice ?? rule) : `${kind} ${peer}`)
     if (this.store.merge(series, time, value)) return
     const details = this.symptomDetails(match)
+    // The server has survived a fault that would have aborted its start.
     const eventKind = kind === 'start-failed' ? 'data-error' : kind
     const event = newEvent(run, eventKind, match, { ...details, peer, value })
     if (advice?.variant === 'follower-silent') run.stream.departures.awaitFollower(event)
@@ -85,7 +94,8 @@ export class Faults {
     const { rule, header, groups } = match
     const details = detailsOf(match, code)
     const { failure } = this
-    const isRepeat = failure?.run === run && run.state === 'start-failed' && !(this.hasExited && header.isStamped)
+    const isNextAttempt = this.hasExited && header.isStamped
+    const isRepeat = failure?.run === run && run.state === 'start-failed' && !isNextAttempt
     if (!isRepeat) {
       this.failure = Object.assign(this.enter(run, 'start-failed', match), details)
     } else if (isMoreSpecific(details, failure)) {
@@ -105,23 +115,24 @@ export class Faults {
     const isAfterFailure =
       match.lineNumber - this.failureLine <= EXIT_LINES && this.failure?.run.state === 'start-failed'
     if (run.state === 'start-failed' || (isAfterFailure && run.state === undefined)) return
-    // A supervisor's timestamp can be in whole seconds, and must not precede the server's last record.
-    const time = match.header.isStamped || match.time % 1000 !== 0 ? match.time : match.time + 999
-    const event = this.enter(run, 'exited', { ...match, time })
+
+    const event = this.enter(run, 'exited', { ...match, time: exitTime(match) })
     Object.assign(event, detailsOf(match, match.rule.code), { value: valueIn(match.groups) })
   }
 
-  private endsStart({ state }: Run, match: Match): boolean {
+  private isStartFailure({ state }: Run, match: Match): boolean {
     const { rule, header, line } = match
     if (line === header && header.isStamped && !FATAL_KINDS.has(rule.kind)) return false
     if (this.isLaunching) return true
-    if (state !== undefined && state !== 'start' && state !== 'start-failed') {
+    const isRunning = state !== undefined && state !== 'start' && state !== 'start-failed'
+    if (isRunning) {
       // A running member that fails to reload its data exits in the same way as one that fails at startup.
       return rule.kind === 'start-failed' && (rule.code === 'data.heap' || LOAD_FAILED.test(header.text))
     }
     return abortsStartup(state, match)
   }
 
+  /** Returns the number of expiries in the current burst, including this one. */
   private countExpiry(time: number): number {
     if (Math.abs(time - this.burstStart) > EXPIRY_BURST_MS || this.burstSize === 0) {
       this.burstStart = time
@@ -130,12 +141,19 @@ export class Faults {
     return ++this.burstSize
   }
 
-  private seriesOf({ id, inheritedId }: Run, key: Rule | Advice | string): Series {
+  private seriesOf({ id, inheritedId }: Run, key: SeriesKey): Series {
     const memberSeries = getOrInsert(this.series, id ?? inheritedId, () => new Map())
-    const isPeerKey = typeof key === 'string' && key !== 'state'
-    const seriesKey = !isPeerKey || memberSeries.size < 2 * MAX_MEMBERS || memberSeries.has(key) ? key : 'other'
+    const isPeerKey = typeof key === 'string' && key !== STATE_SERIES
+    const overflows = isPeerKey && memberSeries.size >= MAX_SERIES_PER_MEMBER && !memberSeries.has(key)
+    const seriesKey = overflows ? OVERFLOW_SERIES : key
     return getOrInsert(memberSeries, seriesKey, () => this.store.newSeries())
   }
+}
+
+/** A supervisor's time in whole seconds is moved to the end of that second, after the server's last record. */
+function exitTime({ header, time }: Match): number {
+  const isTruncated = !header.isStamped && time % SECOND_MS === 0
+  return isTruncated ? time + SECOND_MS - 1 : time
 }
 
 /** Whether a record is fatal for a run that has not finished starting, or whose state is unknown. */

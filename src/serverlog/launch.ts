@@ -5,8 +5,10 @@ import { isServerText, levelOf } from './record.ts'
 import type { Rule } from './rules/rule.ts'
 
 const MAX_LINES = 60
+/** A word that reports a failure, or the "command: message" form of Unix tools. */
 const SCRIPT_ERROR =
   /error|exception|fail|cannot|can't|could not|unable|denied|not (?:found|permitted|set)|no such|invalid|illegal|unrecognized|improperly|killed|^[^\s:]+ ?: /i
+/** Notices of the JVM and its loggers, the output of "zkServer.sh status", JVM flags, and pasted shell prompts. */
 const HARMLESS =
   /^\s*(?:SLF4J|log4j:|WARNING|NOTE|Picked up|Mode:|Client port|Error contacting service|.*VM warning|\[[\d.]+s\]\[(?:info|warning)|.*-XX:|[\w@.~:/[\] -]*[$#] )/
 
@@ -31,11 +33,13 @@ export function errorAfter(banner: Match): Match | undefined {
     if (isRecord(line)) return undefined
     if (isBanner(line)) break
     // An exception from a log4j appender that cannot be opened does not abort startup.
-    isInAppenderError = HARMLESS.test(line.text)
-      ? line.text.includes('log4j:ERROR')
-      : isInAppenderError && isContinuation(line)
+    const isHarmless = HARMLESS.test(line.text)
+    if (isHarmless) isInAppenderError = line.text.includes('log4j:ERROR')
+    else if (isInAppenderError) isInAppenderError = isContinuation(line)
+
+    // The search continues after the first error, because a later record shows that the server has started.
     if (errorLine !== undefined || isInAppenderError) continue
-    if (!SCRIPT_ERROR.test(line.text) || HARMLESS.test(line.text)) continue
+    if (isHarmless || !SCRIPT_ERROR.test(line.text)) continue
     errorLine = {
       ...banner,
       header: line,

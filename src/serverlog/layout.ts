@@ -31,6 +31,7 @@ export interface LogLine {
 }
 
 const MONTHS = 'JanFebMarAprMayJunJulAugSepOctNovDec'
+const MONTH_NAME_LENGTH = 3
 const QUARTER_HOUR_MS = 900_000
 const MAX_OFFSET_MS = 14 * 3_600_000
 /** A larger value is not a plausible time in milliseconds. */
@@ -40,14 +41,18 @@ const ZONE = String.raw`Z|[+-]\d\d:?\d\d`
 const PROCESS = String.raw`(?<host>[\w.-]+ [\w@./-]+(?:\[\d+\])?):(?: |$)`
 /** After the time that kubectl adds, "Caused by:" looks like a host and a process. */
 const NOT_PROSE = String.raw`(?![A-Z][a-z]+ [a-z]+:|(?:INFO|WARN|ERROR) |\S+ \S*(?:Exception|Error):)`
+const BYTE_ORDER_MARK_OR_ZEROS = /^(?:\xef\xbb\xbf|\0+)/
 const COLORS = /\x1b\[[\d;]*[A-Za-z]/g
+/** "[pod/zk-0/zookeeper] " from kubectl, or "service-1  | " from Compose. */
 const ORIGIN = /^(?:\[(pod\/[^\]\s]+)\] |([A-Za-z][\w.-]*) +\|(?: |$))/
-const ZONED = new RegExp(`^(?<time>${ISO})(?<zone>${ZONE}) (?:std(?:out|err) [FP] ?|${NOT_PROSE}${PROCESS})?`)
-const SYSLOG = new RegExp(
+const ZONED_PREFIX = new RegExp(`^(?<time>${ISO})(?<zone>${ZONE}) (?:std(?:out|err) [FP] ?|${NOT_PROSE}${PROCESS})?`)
+const SYSLOG_PREFIX = new RegExp(
   String.raw`^(?<month>[A-Z][a-z]{2}) +(?<day>\d\d?) (?<time>\d\d:\d\d:\d\d(?:\.\d+)?) ${PROCESS}`,
 )
+/** A syslog line whose message starts with the server's timestamp. Captures the year and the month. */
 const DATED_SYSLOG = /^[A-Z][a-z]{2} +\d\d? \S+ \S+ \S+: \[?(\d{4})-(\d\d)-\d\d[T ]/m
-const FULL = new RegExp(String.raw`^[A-Z][a-z]{2} (?<time>${ISO}) (?<zone>\S+) ${PROCESS}`)
+const JOURNAL_FULL_PREFIX = new RegExp(String.raw`^[A-Z][a-z]{2} (?<time>${ISO}) (?<zone>\S+) ${PROCESS}`)
+/** The server's timestamp, which may follow a file name and line number from grep, and a level. */
 const STAMP = new RegExp(
   String.raw`^(?:[^\s\d]\S{0,200}?[:-]|\s*)(?:\d+[:-])?(?:\[?[A-Z]{4,5} *\]? +)?\[?(${ISO})(${ZONE})?`,
 )
@@ -56,12 +61,7 @@ const CONTINUATION =
   /^(?:\s|#011|\\t|#(?: |$)|at \S+\(|\.\.\. \d|Caused by|Suppressed|[\w.$]*(?:Exception|Error)(?::|\s*$))/
 const BANNER = /^\s*(?:(?:ZooKeeper )?JMX enabled|Using config: )/
 const PREFIX_TIME = new RegExp(`(${ISO})(${ZONE})`)
-const STOCK_PREFIX = /^\S+ \S+ \[myid:[^\]]*\] - \w+ +\[.*?@[\d?-]+\](?:\[.*?\])? - /
-const OTHER_PREFIX =
-  /^(?:[\d[].{0,120}?\b)?(?:INFO|WARN|ERROR|FATAL)\b[\]:]? +(?:(?:\[.{1,200}?\] +)?(?:[\w.$:@]+ +)?--? )?/
-const SPRING_PREFIX = /^(?:\S+ ){0,2} *[A-Z]{4,5} \d+ --- \[.{1,200}?\] [\w.$]+ +: /
 const LEADING_LEVEL = /^ *(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) /
-const LOGGER_SUFFIX = / \(org\.apache\.zookeeper[\w.$]*\)(?: \[.*\])?$/
 
 /** Infers the year of a syslog timestamp, which omits it, from the month (0 to 11). */
 export type YearOf = (month: number) => number
@@ -71,17 +71,25 @@ export type YearOf = (month: number) => number
  * server timestamp, the year is `fallback`.
  */
 export function syslogYears(text: string, fallback: number): YearOf {
-  let first: RegExpExecArray | null | undefined
+  let hasSearched = false
+  let firstDate: RegExpExecArray | null = null
   return (month) => {
-    if (first === undefined) first = DATED_SYSLOG.exec(text)
-    if (first === null) return fallback
-    const earliest = 12 * Number(first[1]) + Number(first[2]) - 2
-    return Math.ceil((earliest - month) / 12)
+    if (!hasSearched) {
+      firstDate = DATED_SYSLOG.exec(text)
+      hasSearched = true
+    }
+    if (firstDate === null) return fallback
+
+    // These count the months since January of the year 0.
+    const firstMonth = 12 * Number(firstDate[1]) + (Number(firstDate[2]) - 1)
+    const earliestMonth = firstMonth - 1
+    return Math.ceil((earliestMonth - month) / 12)
   }
 }
 
 export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): LogLine {
-  const clock = prefixes?.startsWithTime || prefixes?.isSampling ? Number.NaN : log4jClock(raw)
+  const mayHaveTimePrefix = prefixes?.startsWithTime || prefixes?.isSampling
+  const clock = mayHaveTimePrefix ? Number.NaN : log4jClock(raw)
   if (!Number.isNaN(clock)) return { tag: '', text: raw, clock, offset: Number.NaN, isStamped: true }
   if (raw.charCodeAt(0) === TAB) return parseServerLayout('', raw, Number.NaN, Number.NaN)
   if (raw.charCodeAt(0) === OPENING_BRACE) {
@@ -93,21 +101,26 @@ export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): Log
 /** Parses a line that may begin with the prefix of journald, kubectl, CRI or Compose. */
 function parseWrapped(raw: string, yearOf: YearOf, prefixes: Prefixes | undefined): LogLine {
   // A log that was rotated by truncation can start with a run of zero bytes.
-  const plain = (raw.includes('\x1b') ? raw.replace(COLORS, '') : raw).replace(/^(?:\xef\xbb\xbf|\0+)/, '')
-  const origin = ORIGIN.exec(plain)
-  const rest = origin === null ? plain : plain.slice(origin[0].length)
-  const wrapper = ZONED.exec(rest) ?? SYSLOG.exec(rest) ?? FULL.exec(rest)
+  const plainText = (raw.includes('\x1b') ? raw.replace(COLORS, '') : raw).replace(BYTE_ORDER_MARK_OR_ZEROS, '')
+  const origin = ORIGIN.exec(plainText)
+  const rest = origin === null ? plainText : plainText.slice(origin[0].length)
+  const wrapper = ZONED_PREFIX.exec(rest) ?? SYSLOG_PREFIX.exec(rest) ?? JOURNAL_FULL_PREFIX.exec(rest)
   const { time, zone, host = '', month, day } = wrapper?.groups ?? {}
   const tag = origin?.[1] ?? origin?.[2] ?? host
   if (wrapper === null) return stripCustomPrefix(tag, rest, Number.NaN, Number.NaN, prefixes)
 
-  const index = month === undefined ? undefined : MONTHS.indexOf(month) / 3
-  const date = index === undefined ? '' : `${yearOf(index)}-${pad(index + 1)}-${pad(Number(day))} `
+  const date = month === undefined ? '' : `${syslogDate(month, Number(day), yearOf)} `
   const text = rest.slice(wrapper[0].length)
   const line = stripCustomPrefix(tag, text, clockAt(`${date}${time}`, 0), offsetOf(zone), prefixes)
   // A time directly before a level belongs to the layout itself, as in Spring Boot, which pads the level on the left.
   const isOwnTime = !line.isStamped && wrapper[0] === `${time}${zone} ` && LEADING_LEVEL.test(text)
   return isOwnTime ? { ...line, text: line.text.trimStart(), isStamped: true } : line
+}
+
+/** Formats the date of a syslog timestamp as YYYY-MM-DD. */
+function syslogDate(monthName: string, day: number, yearOf: YearOf): string {
+  const monthIndex = MONTHS.indexOf(monthName) / MONTH_NAME_LENGTH
+  return `${yearOf(monthIndex)}-${pad(monthIndex + 1)}-${pad(day)}`
 }
 
 /** Strips a custom prefix that follows the wrapper or replaces it. */
@@ -118,11 +131,12 @@ function stripCustomPrefix(
   offset: number,
   prefixes: Prefixes | undefined,
 ): LogLine {
-  const found = text.charCodeAt(0) === TAB ? undefined : prefixes?.split(text)
-  if (found === undefined) return parseServerLayout(tag, text, clock, offset)
-  const time = Number.isNaN(clock) ? PREFIX_TIME.exec(found.prefix) : null
-  const origin = tag === '' || found.tag === '' ? tag + found.tag : `${found.tag} ${tag}`
-  return parseServerLayout(origin, found.text, time ? clockAt(time[1]!, 0) : clock, time ? offsetOf(time[2]) : offset)
+  const prefixedLine = text.charCodeAt(0) === TAB ? undefined : prefixes?.split(text)
+  if (prefixedLine === undefined) return parseServerLayout(tag, text, clock, offset)
+  const time = Number.isNaN(clock) ? PREFIX_TIME.exec(prefixedLine.prefix) : null
+  const origin = tag === '' || prefixedLine.tag === '' ? tag + prefixedLine.tag : `${prefixedLine.tag} ${tag}`
+  if (time === null) return parseServerLayout(origin, prefixedLine.text, clock, offset)
+  return parseServerLayout(origin, prefixedLine.text, clockAt(time[1]!, 0), offsetOf(time[2]))
 }
 
 /** Whether a line belongs to the record above it, as the lines of a stack trace do. */
@@ -145,30 +159,24 @@ export function isBanner({ text }: LogLine): boolean {
   return BANNER.test(text)
 }
 
-/** The message without the time, thread and logger of the layout. */
-export function messageOf(text: string): string {
-  const line = text.trim()
-  const message = line.replace(STOCK_PREFIX, '').replace(SPRING_PREFIX, '')
-  return (message === line ? line.replace(OTHER_PREFIX, '') : message).replace(LOGGER_SUFFIX, '')
-}
-
 /** Prefers the server's timestamp, and infers its UTC offset from the wrapper's timestamp if that has one. */
 function parseServerLayout(tag: string, text: string, outerClock: number, outerOffset: number): LogLine {
   let clock = log4jClock(text)
   let offset = Number.NaN
   if (Number.isNaN(clock) && text.charCodeAt(0) !== TAB) {
     const stamp = STAMP.exec(text)
-    const short = stamp === null ? SHORT_YEAR.exec(text) : null
+    const shortYearStamp = stamp === null ? SHORT_YEAR.exec(text) : null
     if (stamp !== null) {
       clock = clockAt(stamp[1]!, 0)
       offset = offsetOf(stamp[2])
-    } else if (short !== null) {
-      clock = clockAt(`20${short[1]}-${short[2]}-${short[3]} ${short[4]}`, 0)
+    } else if (shortYearStamp !== null) {
+      clock = clockAt(`20${shortYearStamp[1]}-${shortYearStamp[2]}-${shortYearStamp[3]} ${shortYearStamp[4]}`, 0)
     }
   }
   if (Number.isNaN(clock)) return { tag, text, clock: outerClock, offset: outerOffset, isStamped: false }
-  const difference = Math.round((clock - outerClock + outerOffset) / QUARTER_HOUR_MS) * QUARTER_HOUR_MS
-  if (Number.isNaN(offset) && Math.abs(difference) <= MAX_OFFSET_MS) offset = difference + 0
+  const inferredOffset = Math.round((clock - outerClock + outerOffset) / QUARTER_HOUR_MS) * QUARTER_HOUR_MS
+  // Adding 0 turns -0 into 0.
+  if (Number.isNaN(offset) && Math.abs(inferredOffset) <= MAX_OFFSET_MS) offset = inferredOffset + 0
   return { tag, text, clock, offset, isStamped: true }
 }
 

@@ -36,8 +36,9 @@ export function leaderlessPeriods(history: History, since: number): readonly Lea
   for (const event of history.events) {
     if (event.time >= since && !event.run.isStandalone) leadership.accept(event)
   }
-  const open = leadership.openPeriod()
-  return open === undefined ? leadership.endedPeriods : [...leadership.endedPeriods, open]
+  const { endedPeriods } = leadership
+  const openPeriod = leadership.openPeriod()
+  return openPeriod === undefined ? endedPeriods : [...endedPeriods, openPeriod]
 }
 
 /** Follows the state changes of all members in the order of time. */
@@ -45,27 +46,27 @@ class Leadership {
   readonly endedPeriods: LeaderlessPeriod[] = []
   private readonly history: History
   /** The members that have begun an election and do not serve yet. */
-  private readonly absent = new Map<Member, Absence>()
+  private readonly absences = new Map<Member, Absence>()
   private readonly states = new Map<Member, EventKind>()
   private leader: Member | undefined
-  private lastEnd: number
+  private earliestNextStart: number
 
   constructor(history: History, since: number) {
     this.history = history
-    this.lastEnd = since
+    this.earliestNextStart = since
   }
 
   accept(event: MemberEvent): void {
     const { kind, member, time } = event
     if (!isState(kind)) return
 
-    const before = this.states.get(member)
-    if (kind === 'looking' && !this.absent.has(member)) {
-      this.absent.set(member, { event, hasDropped: before !== 'start' })
+    const previousState = this.states.get(member)
+    if (kind === 'looking' && !this.absences.has(member)) {
+      this.absences.set(member, { event, hasDropped: previousState !== 'start' })
     } else if (kind === 'start' || kind === 'start-failed' || kind === 'exited') {
-      this.absent.delete(member)
+      this.absences.delete(member)
     } else if (kind === 'serving') {
-      this.startServing(member, time, before === 'leading')
+      this.startServing(member, time, previousState)
     }
     if (member === this.leader && kind !== 'serving') this.leader = undefined
     this.states.set(member, kind)
@@ -73,28 +74,29 @@ class Leadership {
 
   /** The period that lasts until the end of the logs, if there is one. */
   openPeriod(): LeaderlessPeriod | undefined {
-    const open = this.periodUntil(Number.NaN)
-    const isStillLooking = [...this.absent.keys()].some((member) => this.states.get(member) === 'looking')
-    if (open === undefined || !isStillLooking || this.isContradicted(open)) return undefined
+    const period = this.periodUntil(Number.NaN)
+    const isStillLooking = [...this.absences.keys()].some((member) => this.states.get(member) === 'looking')
+    if (period === undefined || !isStillLooking || this.isContradicted(period)) return undefined
 
     // A healthy member can be silent while another one fails to join it.
-    const hasDropped = [...this.absent.values()].some((absence) => absence.hasDropped)
+    const hasDropped = [...this.absences.values()].some((absence) => absence.hasDropped)
     const hasStopped = ({ id, lastTime }: Member): boolean =>
       hasDropped || this.history.events.some(({ peer, until }) => peer === id && until > lastTime)
     const stillServes = (member: Member): boolean =>
-      member.lastTime > open.from + STILL_RUNNING_MS || !hasStopped(member)
-    return this.servingMembers().some(stillServes) ? undefined : open
+      member.lastTime > period.from + STILL_RUNNING_MS || !hasStopped(member)
+    return this.servingMembers().some(stillServes) ? undefined : period
   }
 
-  private startServing(member: Member, time: number, isNewLeader: boolean): void {
+  private startServing(member: Member, time: number, previousState: EventKind | undefined): void {
+    const isNewLeader = previousState === 'leading'
     const isFirstToServe = this.leader === undefined && this.servingMembers().length === 0
     if (isNewLeader || isFirstToServe) {
       const period = this.periodUntil(time)
       if (period !== undefined && (isNewLeader || !this.isContradicted(period))) this.endedPeriods.push(period)
-      this.lastEnd = time + 1
+      this.earliestNextStart = time + 1
     }
     if (isNewLeader) this.leader = member
-    this.absent.delete(member)
+    this.absences.delete(member)
   }
 
   private servingMembers(): Member[] {
@@ -103,20 +105,26 @@ class Leadership {
 
   /** A period begins with the latest loss of a leader or, if no member had one, with the first election. */
   private periodUntil(to: number): LeaderlessPeriod | undefined {
-    const absences = [...this.absent.values()]
-    const recent = absences.filter(({ event }) => event.time >= this.lastEnd)
-    if (recent.length === 0) return undefined
+    const absences = [...this.absences.values()]
+    const recentAbsences = absences.filter(({ event }) => event.time >= this.earliestNextStart)
+    if (recentAbsences.length === 0) return undefined
 
-    const drops = recent.filter(({ hasDropped }) => hasDropped).map(({ event }) => event.time)
+    const drops = recentAbsences.filter(({ hasDropped }) => hasDropped).map(({ event }) => event.time)
     const latestDrops = drops.filter((time) => time >= Math.max(...drops) - SAME_LOSS_MS)
-    const starts = drops.length > 0 ? latestDrops : recent.map(({ event }) => event.time)
+    const starts = drops.length > 0 ? latestDrops : recentAbsences.map(({ event }) => event.time)
     return { from: Math.min(...starts), to, witnesses: absences.map(({ event }) => event) }
   }
 
-  /** A log that begins after the last election shows no state, but would show the loss of the leader. */
+  /**
+   * Whether a member seems to have kept serving during the period. A log that begins after the last election shows no
+   * state, so its member counts as serving if it keeps logging and does not report the loss of the leader.
+   */
   private isContradicted({ from, to }: LeaderlessPeriod): boolean {
-    const showsLoss = ({ kind, time, until }: MemberEvent): boolean =>
-      until >= from && !(time > to) && OUT_OF_QUORUM.test(kind)
+    const showsLoss = ({ kind, time, until }: MemberEvent): boolean => {
+      // This is false for a period without an end.
+      const isAfterPeriod = time > to
+      return until >= from && !isAfterPeriod && OUT_OF_QUORUM.test(kind)
+    }
     return this.history.members.some((member) => {
       const showsNoState = !this.states.has(member) && member.states[0]?.kind !== 'start'
       return showsNoState && member.lastTime > from + STILL_RUNNING_MS && !member.events.some(showsLoss)

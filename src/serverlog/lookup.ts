@@ -1,12 +1,15 @@
 /* Finds the code for a pasted message. */
+
 import type { FindingExplanation } from '../support/finding.ts'
 import { addressText } from './address.ts'
 import { type Advice, phraseOf } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
-import { EventStore, type LogEvent } from './events.ts'
+import { EventStore } from './event-store.ts'
+import type { LogEvent } from './events.ts'
 import { SERVER_LOG_FINDINGS } from './findings.ts'
-import { readerOf, scanLog } from './read.ts'
-import { deepestCause, isClientText, isServerText } from './record.ts'
+import { scanLog } from './read.ts'
+import { readerOf } from './readers.ts'
+import { causeExcerpt, deepestCause, isClientText, isServerText } from './record.ts'
 import { type ClientFault, clientFaultOf, dialedIn } from './rules/client.ts'
 import { LITERALS, RULES } from './rules/index.ts'
 import { QUIET_SERVER, routineOf } from './rules/routine.ts'
@@ -32,7 +35,7 @@ const ONE_EXPIRY: MessageCode = {
 }
 
 /** Messages that the rules match only in the context of a log, or that do not produce events. */
-const WITHOUT_CONTEXT: readonly (readonly [RegExp, string, ...string[]])[] = [
+const WITHOUT_CONTEXT: readonly (readonly [pattern: RegExp, code: string, ...alternatives: string[]])[] = [
   [
     /Unreasonable length/i,
     'log.length',
@@ -81,19 +84,30 @@ function withoutForeignErrors(text: string): string {
 
 /** Undefined for an unknown message. */
 export async function codeOfServerMessage(message: string): Promise<MessageCode | undefined> {
-  const store = new EventStore()
   const text = normalizeLiterals(withoutForeignErrors(message.replace(/ {2,}/g, ' ')))
-  await scanLog('-', readerOf(Buffer.from(text)), { store, zone: undefined, year: 2000 })
-  const events = store.all().filter(({ code, kind }) => code !== undefined && !kind.startsWith('unknown-'))
-  const first = [...events].sort((a, b) => RULES.indexOf(a.rule) - RULES.indexOf(b.rule))[0]
-  // Without the line above it, this exception can come from a file or from the network.
-  const isBareLength =
-    first?.rule.literal === 'Unreasonable length' && first.kind === 'oversized-packet' && !/leader|Learner/i.test(text)
-  if (first !== undefined && !isBareLength) return codeOfEvent(first, text)
+  const event = await mostSpecificEvent(text)
+  if (event === undefined || isAmbiguousLength(event, text)) return codeWithoutEvent(text)
+  return codeOfEvent(event, text)
+}
 
+/** Scans the text as a log, and returns the fault whose rule has the highest precedence. */
+async function mostSpecificEvent(text: string): Promise<LogEvent | undefined> {
+  const store = new EventStore()
+  // The year is arbitrary, because the times of the events are not used.
+  await scanLog('-', readerOf(Buffer.from(text)), { store, zone: undefined, year: 2000 })
+  const faults = store.all().filter(({ code, kind }) => code !== undefined && !kind.startsWith('unknown-'))
+  return faults.sort((a, b) => RULES.indexOf(a.rule) - RULES.indexOf(b.rule))[0]
+}
+
+/** Without the line above it, this exception can come from a file or from the network. */
+function isAmbiguousLength({ rule, kind }: LogEvent, text: string): boolean {
+  return rule.literal === 'Unreasonable length' && kind === 'oversized-packet' && !/leader|Learner/i.test(text)
+}
+
+function codeWithoutEvent(text: string): MessageCode | undefined {
   const lines = text.split('\n')
-  const cause = deepestCause(lines)
-  const routine = routineOf(lines[0]!, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
+  const routine = routineOf(lines[0]!, causeExcerpt(lines, deepestCause(lines)))
+  // A partial transaction is routine in a log, but has a code of its own that explains it.
   if (routine !== undefined && !/Last transaction was partial/.test(text)) {
     return { ...ROUTINE, details: { cause: routine.reason } }
   }
@@ -103,7 +117,10 @@ export async function codeOfServerMessage(message: string): Promise<MessageCode 
   if (code !== undefined) return { code, alternatives, details: detailsOf(adviceFor(code, text), undefined) }
   const fault = isServerText(text) ? undefined : clientFaultOf(text)
   if (fault !== undefined) return codeOfClientFault(fault, dialedIn(text), undefined)
-  return routineExcerpt(lines) ?? (QUIET_SERVER.test(text) ? ROUTINE : undefined)
+
+  const excerptCode = routineExcerpt(lines)
+  if (excerptCode !== undefined) return excerptCode
+  return QUIET_SERVER.test(text) ? ROUTINE : undefined
 }
 
 /** Restores the case and spacing of the rules' literals in a message that was retyped or wrapped. */
@@ -154,7 +171,12 @@ function codeOfClientFault(
   address: string | undefined,
   decoded: string | undefined,
 ): MessageCode {
-  const summary = `The client ${phraseOf(phrase, address && addressText(address))}${decoded ? `: its length field is ${decoded}` : ''}.`
-  const evidence = code.startsWith('server.') ? { evidence: APPLICATION_EVIDENCE } : {}
-  return { code, alternatives: [], details: { summary, ...evidence, ...(remedy === undefined ? {} : { remedy }) } }
+  const server = address ? addressText(address) : undefined
+  const lengthNote = decoded ? `: its length field is ${decoded}` : ''
+  const details: { summary: string; evidence?: string; remedy?: string } = {
+    summary: `The client ${phraseOf(phrase, server)}${lengthNote}.`,
+  }
+  if (code.startsWith('server.')) details.evidence = APPLICATION_EVIDENCE
+  if (remedy !== undefined) details.remedy = remedy
+  return { code, alternatives: [], details }
 }

@@ -2,7 +2,8 @@
 
 import { type Facts, isState, type LogEvent, type Stream } from './events.ts'
 import { signatureOf } from './record.ts'
-import { isLog, Roster, SUPERVISOR } from './roster.ts'
+import { isLog, isServerId, Roster, SUPERVISOR } from './roster.ts'
+import { isLaterOrUnknown } from './timestamps.ts'
 
 export interface Member extends Omit<Facts, 'votes'> {
   /** Null if no log shows the id, as for a standalone server without myid. */
@@ -43,6 +44,7 @@ const SPLIT_MS = 1000
 const MAX_COPY_DISTANCE = 1000
 /** The members apply a membership change within this time of each other. */
 const RECONFIG_MS = 5000
+const NOT_IN_TIMELINE = -1
 
 /** `isNamed` returns whether the user passed a file, rather than a directory that contains it. */
 export function historyOf(
@@ -66,31 +68,48 @@ export function historyOf(
     }
   }
 
-  const all = [...roster.members.values()].sort((a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE))
-  // A start that rejected its id does not indicate an additional server.
-  const isLeftover = (member: Member): boolean =>
-    member.id === null &&
-    member.events.length === 0 &&
-    all.some(({ id, origin }) => id !== null && origin === member.origin)
-  const servers = all.filter((member) => !member.isClient && !isLeftover(member))
-  const times = servers.map(({ lastTime }) => lastTime).filter((time) => !Number.isNaN(time))
-  const end = times.length === 0 ? Number.NaN : Math.max(...times)
+  const allMembers = [...roster.members.values()].sort(
+    (a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE),
+  )
+  const servers = allMembers.filter((member) => !member.isClient && !isLeftover(member, allMembers))
+  const clients = allMembers.filter(({ isClient }) => isClient)
   const departures = departuresOf(streams, servers, roster)
-  return { members: servers, clients: all.filter(({ isClient }) => isClient), events, departures, end }
+  return { members: servers, clients, events, departures, end: lastTimeOf(servers) }
+}
+
+/** A start that rejected its id leaves an empty member, which does not indicate an additional server. */
+function isLeftover(member: Member, allMembers: readonly Member[]): boolean {
+  const isEmpty = member.id === null && member.events.length === 0
+  return isEmpty && allMembers.some(({ id, origin }) => id !== null && origin === member.origin)
+}
+
+function lastTimeOf(servers: readonly Member[]): number {
+  const times = servers.map(({ lastTime }) => lastTime).filter((time) => !Number.isNaN(time))
+  return times.length === 0 ? Number.NaN : Math.max(...times)
 }
 
 /** Gives each member the latest facts and votes from all of its logs. */
 function mergeFacts(roster: Roster): void {
-  const facts = [...roster.owners].flatMap(([stream, key]) =>
-    [...stream.facts].map(([id, known]) => ({ stream, key: id ?? key, known })),
+  const entries = [...roster.owners].flatMap(([stream, streamOwner]) =>
+    [...stream.facts].map(([id, facts]) => ({ stream, owner: id ?? streamOwner, facts })),
   )
-  for (const { stream, key, known } of facts.sort((a, b) => (a.known.lastTime || 0) - (b.known.lastTime || 0))) {
+  entries.sort((a, b) => compareTimes(a.facts.lastTime, b.facts.lastTime))
+
+  for (const { stream, owner, facts } of entries) {
     // In a merged log, lines without an id do not indicate an additional member.
-    if (typeof key === 'string' && stream.facts.size > 1) continue
-    const { votes, ...latest } = known
-    const member = Object.assign(roster.memberOf(stream, key), latest)
-    for (const [peer, time] of votes) if (!(time <= member.votes.get(peer)!)) member.votes.set(peer, time)
+    if (!isServerId(owner) && stream.facts.size > 1) continue
+    const { votes, ...otherFacts } = facts
+    const member = roster.memberOf(stream, owner)
+    Object.assign(member, otherFacts)
+    for (const [peer, time] of votes) {
+      if (isLaterOrUnknown(time, member.votes.get(peer) ?? Number.NaN)) member.votes.set(peer, time)
+    }
   }
+}
+
+/** An unknown time (NaN) comes first. */
+function compareTimes(a: number, b: number): number {
+  return (a || 0) - (b || 0)
 }
 
 function withoutEchoes(logEvents: readonly LogEvent[]): LogEvent[] {
@@ -102,12 +121,19 @@ function withoutEchoes(logEvents: readonly LogEvent[]): LogEvent[] {
 }
 
 /** Adds each event to its member, and returns the timeline of all members. */
-function assignEvents(sorted: readonly LogEvent[], roster: Roster, clientStreams: ReadonlySet<Stream>): MemberEvent[] {
+function assignEvents(
+  sortedEvents: readonly LogEvent[],
+  roster: Roster,
+  clientStreams: ReadonlySet<Stream>,
+): MemberEvent[] {
   const timeline: MemberEvent[] = []
-  for (const event of sorted) {
+  for (const event of sortedEvents) {
     const { stream } = event.run
     const owner = roster.ownerOf(event)
-    if (owner === undefined && !(clientStreams.has(stream) && adoptByClient(event))) continue
+    if (owner === undefined) {
+      if (!clientStreams.has(stream) || !isRelevantToClient(event)) continue
+      reclassifyForClient(event)
+    }
     if (SUPERVISOR.test(stream.tag) && event.kind !== 'exited') continue
     appendEvent(timeline, roster.memberOf(stream, owner, event), event)
   }
@@ -117,66 +143,71 @@ function assignEvents(sorted: readonly LogEvent[], roster: Roster, clientStreams
 /** Skips an event that repeats or continues an earlier one. */
 function appendEvent(timeline: MemberEvent[], member: Member, event: LogEvent): void {
   if (isCopy(event, member.events)) return
-  const before = member.states.at(-1)
-  if (continuesPrevious(event, before)) {
+  const previousState = member.states.at(-1)
+  if (continuesPrevious(event, previousState)) {
     // systemd reports the OOM killer and the exit on separate lines.
-    if (event.advice?.variant === 'oom-killer' && before!.kind === 'exited') before!.advice = event.advice
+    if (event.advice?.variant === 'oom-killer' && previousState!.kind === 'exited') previousState!.advice = event.advice
     return
   }
 
-  const ordered = Object.assign(event, { member, order: timeline.length })
-  timeline.push(ordered)
-  member.events.push(ordered)
-  if (isState(event.kind)) member.states.push(ordered)
+  const memberEvent = Object.assign(event, { member, order: timeline.length })
+  timeline.push(memberEvent)
+  member.events.push(memberEvent)
+  if (isState(event.kind)) member.states.push(memberEvent)
   if (event.until > member.lastTime || Number.isNaN(member.lastTime)) member.lastTime = event.until
 }
 
 /** The departures since the last membership change. */
 function departuresOf(streams: readonly Stream[], servers: readonly Member[], roster: Roster): MemberEvent[] {
   const reconfiguredAt = Math.max(...streams.map(({ departures }) => departures.reconfiguredAt))
-  return streams
-    .flatMap((stream) => stream.departures.events())
-    .flatMap((event) => {
-      const member = servers.find(({ id }) => id === roster.ownerOf(event))
-      return member && event.time > reconfiguredAt + RECONFIG_MS ? { ...event, member, order: -1 } : []
-    })
+  const memberEvents: MemberEvent[] = []
+  for (const event of streams.flatMap(({ departures }) => departures.events())) {
+    const member = servers.find(({ id }) => id === roster.ownerOf(event))
+    if (member !== undefined && event.time > reconfiguredAt + RECONFIG_MS) {
+      memberEvents.push({ ...event, member, order: NOT_IN_TIMELINE })
+    }
+  }
+  return memberEvents
+}
+
+function isRelevantToClient({ run, kind, code }: LogEvent): boolean {
+  if (run.isClient || kind === 'unknown-error') return true
+  // An exit is ignored, because zkCli.sh exits with 1 after a failed command.
+  return code !== undefined && kind !== 'unknown-warning' && kind !== 'exited'
 }
 
 /** Server rules do not apply to an application's own records, so its errors are counted as unknown errors. */
-function adoptByClient(event: LogEvent): boolean {
-  if (event.run.isClient || event.kind === 'unknown-error') return true
-  // zkCli.sh exits with 1 after a failed command.
-  if (event.code === undefined || event.kind === 'unknown-warning' || event.kind === 'exited') return false
+function reclassifyForClient(event: LogEvent): void {
+  if (event.run.isClient || event.kind === 'unknown-error') return
   const subject = signatureOf(event.text)
   Object.assign(event, { kind: 'unknown-error', code: 'diagnose.unknown-error', advice: undefined, subject })
-  return true
 }
 
 /** Events without a time come first, in the order of their lines. */
 function compareEvents(a: LogEvent, b: LogEvent): number {
-  const first = a.run.stream.file
-  const second = b.run.stream.file
-  const byTime = (a.time || 0) - (b.time || 0)
+  const fileA = a.run.stream.file
+  const fileB = b.run.stream.file
+  const byTime = compareTimes(a.time, b.time)
   if (byTime !== 0) return byTime
-  if (first === second) return a.line - b.line
-  return first < second ? -1 : 1
+  if (fileA === fileB) return a.line - b.line
+  return fileA < fileB ? -1 : 1
 }
 
 /** A server often writes the same record to its console output and to its log file. */
-function isCopy(event: LogEvent, earlier: readonly LogEvent[]): boolean {
-  const oldest = Math.max(0, earlier.length - MAX_COPY_DISTANCE)
-  for (let i = earlier.length - 1; i >= oldest && earlier[i]!.time === event.time; i--) {
-    const { kind, text, run } = earlier[i]!
+function isCopy(event: LogEvent, earlierEvents: readonly LogEvent[]): boolean {
+  const oldest = Math.max(0, earlierEvents.length - MAX_COPY_DISTANCE)
+  for (let i = earlierEvents.length - 1; i >= oldest && earlierEvents[i]!.time === event.time; i--) {
+    const { kind, text, run } = earlierEvents[i]!
     if (kind === event.kind && text === event.text && run.stream.file !== event.run.stream.file) return true
   }
   return false
 }
 
 /** Whether an event continues the previous start, start failure or exit, whose lines can span several logs. */
-function continuesPrevious({ kind, code, time, run }: LogEvent, before: LogEvent | undefined): boolean {
+function continuesPrevious({ kind, code, time, run }: LogEvent, previousState: LogEvent | undefined): boolean {
   // A start that systemd did not attempt is not part of the preceding exit.
   if (kind === 'exited' && code === 'diagnose.start-failed') return false
-  if (kind === 'exited') return before?.kind === 'exited' || before?.kind === 'start-failed'
-  if (before?.kind !== kind || !kind.startsWith('start')) return false
-  return before.run.stream.file !== run.stream.file && time - before.time < SPLIT_MS
+  if (kind === 'exited') return previousState?.kind === 'exited' || previousState?.kind === 'start-failed'
+  if (previousState?.kind !== kind || !kind.startsWith('start')) return false
+  return previousState.run.stream.file !== run.stream.file && time - previousState.time < SPLIT_MS
 }

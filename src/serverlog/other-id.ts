@@ -1,37 +1,64 @@
 /* Recognizes a server that was started with the myid of another member, and attributes its run to the right member. */
 import { groupBy } from '../support/group.ts'
-import type { LogEvent } from './events.ts'
+import type { LogEvent, Run } from './events.ts'
 
-/** The server list and the host may qualify the same name differently. */
+const IP_ADDRESS_OR_FIRST_LABEL = /^(?:[\d.]+(?![\w-])|[\w-]+)/
+
+/** Drops the domain and the port, because the server list and the host may qualify the same name differently. */
 function shortName(address: string | undefined): string | undefined {
-  return /^(?:[\d.]+(?![\w-])|[\w-]+)/.exec(address ?? '')?.[0].toLowerCase()
+  return IP_ADDRESS_OR_FIRST_LABEL.exec(address ?? '')?.[0].toLowerCase()
 }
 
-/** Such a server fails to listen on the address of another host, and dials its own host as a peer. */
+/** A server with a wrong id fails to listen on the address of another host, and dials its own host as a peer. */
+interface WrongIdEvidence {
+  readonly correctId: number
+  readonly failedBinds: readonly LogEvent[]
+  readonly callsToSelf: readonly LogEvent[]
+}
+
+/** Corrects the affected runs and their events in place. Returns the events without a server's calls to itself. */
 export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
-  const ownCalls = new Set<LogEvent>()
-  for (const [run, runEvents] of groupBy(events, ({ run }) => (run.hostName === undefined ? undefined : run))) {
-    const isOwnHost = ({ subject }: LogEvent): boolean => shortName(subject) === shortName(run.hostName)
-    const binds = runEvents.filter((event) => event.advice?.variant === 'address-not-local' && !isOwnHost(event))
-    const calls = runEvents.filter((event) => event.kind === 'peer-unreachable' && isOwnHost(event))
-    const [id, ...others] = new Set(calls.map(({ peer }) => peer))
-    if (binds.length === 0 || id === undefined || others.length > 0) continue
-    const phrase = `has myid ${run.id}, although its host ${run.hostName} is server.${id} in the server list`
-    const remedy = `Write ${id} to the file myid in dataDir on ${run.hostName}. Its data can be kept.`
-    const advice = { ...binds[0]!.advice!, variant: 'host-name', phrase, remedy }
-    for (const event of binds) Object.assign(event, { code: 'data.other-id', advice })
-    for (const event of calls) ownCalls.add(event)
-    // The same log may also have runs with the right id, or runs of the member that has this one.
-    const { facts } = run.stream
-    const factsOfWrongId = facts.get(run.id)
-    const factsOfRightId = facts.get(id)
-    if (factsOfWrongId !== undefined && !(factsOfRightId && factsOfRightId.lastTime > run.lastTime)) {
-      facts.set(id, factsOfWrongId)
-    }
-    if (events.every(({ run: other }) => other === run || other.stream !== run.stream || other.id !== run.id)) {
-      facts.delete(run.id)
-    }
-    run.id = id
+  const callsToSelf = new Set<LogEvent>()
+  const eventsWithHost = events.filter(({ run }) => run.hostName !== undefined)
+  for (const [run, runEvents] of groupBy(eventsWithHost, (event) => event.run)) {
+    const evidence = findWrongId(run, runEvents)
+    if (evidence === undefined) continue
+
+    explainFailedBinds(run, evidence)
+    moveFacts(run, evidence.correctId, events)
+    // The two steps above still need the wrong id.
+    run.id = evidence.correctId
+    for (const event of evidence.callsToSelf) callsToSelf.add(event)
   }
-  return events.filter((event) => !ownCalls.has(event))
+  return events.filter((event) => !callsToSelf.has(event))
+}
+
+function findWrongId(run: Run, runEvents: readonly LogEvent[]): WrongIdEvidence | undefined {
+  const isOwnHost = ({ subject }: LogEvent): boolean => shortName(subject) === shortName(run.hostName)
+  const failedBinds = runEvents.filter((event) => event.advice?.variant === 'address-not-local' && !isOwnHost(event))
+  const callsToSelf = runEvents.filter((event) => event.kind === 'peer-unreachable' && isOwnHost(event))
+  const [correctId, ...otherIds] = new Set(callsToSelf.map(({ peer }) => peer))
+  if (failedBinds.length === 0 || correctId === undefined || otherIds.length > 0) return undefined
+  return { correctId, failedBinds, callsToSelf }
+}
+
+function explainFailedBinds(run: Run, { correctId, failedBinds }: WrongIdEvidence): void {
+  const phrase = `has myid ${run.id}, although its host ${run.hostName} is server.${correctId} in the server list`
+  const remedy = `Write ${correctId} to the file myid in dataDir on ${run.hostName}. Its data can be kept.`
+  const advice = { ...failedBinds[0]!.advice!, variant: 'host-name', phrase, remedy }
+  for (const event of failedBinds) Object.assign(event, { code: 'data.other-id', advice })
+}
+
+/** Files the facts of a run under its correct id, without losing those of other runs in the same log. */
+function moveFacts(run: Run, correctId: number, events: readonly LogEvent[]): void {
+  const { facts } = run.stream
+  const runFacts = facts.get(run.id)
+  const existingFacts = facts.get(correctId)
+  const hasNewerFacts = existingFacts !== undefined && existingFacts.lastTime > run.lastTime
+  if (runFacts !== undefined && !hasNewerFacts) facts.set(correctId, runFacts)
+
+  const isIdStillUsed = events.some(
+    ({ run: other }) => other !== run && other.stream === run.stream && other.id === run.id,
+  )
+  if (!isIdStillUsed) facts.delete(run.id)
 }

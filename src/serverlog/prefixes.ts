@@ -28,6 +28,10 @@ const OTHER_RECORD = new RegExp(
 )
 const FRAME = /(?:\s|#011|\\t)at [\w$.<>/@]+\([\w$]+\.(?:java|scala):\d+\)|(?:ZooKeeper )?JMX enabled by default/
 const NOT_A_PREFIX = /Exception|Error|\bat |#011|\\t/
+const GREP_LINE_NUMBER = /([:-])\d+\1$/
+const WORD_OR_IP_ADDRESS = /\b[A-Za-z][\w.-]*\w|\b(?:\d{1,3}\.){3}\d{1,3}\b|\w[\w.-]*/g
+const NAME_OR_IP_ADDRESS = /^(?:[A-Za-z]|[\d.]{7,15}$)/
+const ID_OR_NUMBER = /^(?:[\da-f-]{8,}|\d+\.?\d*)$/
 /** Words that vary from line to line and do not identify an origin. */
 const VARIABLE_WORD =
   /^(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun|[ap]m|std(?:out|err)|out|err|[FP]|info|warn(?:ing)?|error)$/i
@@ -42,37 +46,51 @@ export class Prefixes {
   split(line: string): PrefixedLine | undefined {
     const recordStart = line.search(KNOWN_LAYOUT_RECORD)
     if (recordStart === 0) return undefined
-    const knownPrefix = this.longestKnown(line)
+    const knownPrefix = this.splitAtLongestShape(line)
     if (recordStart > 0) {
-      return knownPrefix?.prefix.length === recordStart ? knownPrefix : this.registerPrefix(line, recordStart, true)
+      return knownPrefix?.prefix.length === recordStart
+        ? knownPrefix
+        : this.registerPrefix(line, recordStart, { namesOrigin: true })
     }
     if (knownPrefix !== undefined) return knownPrefix
 
-    const other = line.search(OTHER_RECORD)
-    if (other > 0) {
-      return this.registerPrefix(line, other, /org\.apache\.zookeeper\.server/.test(line) && line[0] !== '[')
+    const otherRecordStart = line.search(OTHER_RECORD)
+    if (otherRecordStart === 0) return undefined
+    if (otherRecordStart > 0) {
+      const namesOrigin = line.includes('org.apache.zookeeper.server') && !line.startsWith('[')
+      return this.registerPrefix(line, otherRecordStart, { namesOrigin })
     }
-
-    const frame = other === -1 && this.isSampling ? line.search(FRAME) : -1
-    const before = line.slice(0, Math.max(0, frame)).trimEnd()
-    if (before === '' || NOT_A_PREFIX.test(before)) return undefined
-    return this.registerPrefix(line, before.length + (/\s/.test(line[before.length]!) ? 1 : 0), true)
+    return this.isSampling ? this.splitBeforeFrame(line) : undefined
   }
 
-  private longestKnown(line: string): PrefixedLine | undefined {
+  private splitBeforeFrame(line: string): PrefixedLine | undefined {
+    const frameStart = line.search(FRAME)
+    if (frameStart === -1) return undefined
+    const prefix = line.slice(0, frameStart).trimEnd()
+    if (prefix === '' || NOT_A_PREFIX.test(prefix)) return undefined
+
+    const separatorLength = /\s/.test(line[prefix.length]!) ? 1 : 0
+    return this.registerPrefix(line, prefix.length + separatorLength, { namesOrigin: true })
+  }
+
+  private splitAtLongestShape(line: string): PrefixedLine | undefined {
     let prefix = ''
     let namesOrigin = false
     for (const shape of this.shapes) {
-      const found = shape.pattern.exec(line)?.[0]
-      if (found !== undefined && found.length > prefix.length) {
-        prefix = found
+      const candidate = shape.pattern.exec(line)?.[0]
+      if (candidate !== undefined && candidate.length > prefix.length) {
+        prefix = candidate
         namesOrigin = shape.namesOrigin
       }
     }
     return prefix === '' ? undefined : splitPrefix(line, prefix.length, namesOrigin)
   }
 
-  private registerPrefix(line: string, length: number, namesOrigin: boolean): PrefixedLine | undefined {
+  private registerPrefix(
+    line: string,
+    length: number,
+    { namesOrigin }: Pick<Shape, 'namesOrigin'>,
+  ): PrefixedLine | undefined {
     if (length > MAX_PREFIX_LENGTH) return undefined
     const prefix = line.slice(0, length)
     const pattern = patternOf(prefix)
@@ -89,6 +107,7 @@ function splitPrefix(line: string, length: number, namesOrigin: boolean): Prefix
   return { prefix, tag: namesOrigin ? tagOf(prefix) : '', text: line.slice(length) }
 }
 
+/** Generalizes a prefix to a pattern that also matches it with other numbers, dates and spacing. */
 function patternOf(prefix: string): RegExp {
   if (prefix.trim() === '') return /^\s+/
   const body = prefix.trim().replace(/[A-Za-z\d]+|\s+|\S/g, (token) => {
@@ -98,13 +117,14 @@ function patternOf(prefix: string): RegExp {
     // Grep marks context lines with "-" instead of ":".
     return token === ':' || token === '-' ? '[:-]' : token.replace(/[^A-Za-z]/, (sign) => `\\${sign}`)
   })
-  return new RegExp(String.raw`^\s*${body}${/\s$/.test(prefix) ? String.raw`(?:\s+|$)` : ''}`)
+  const separator = /\s$/.test(prefix) ? String.raw`(?:\s+|$)` : ''
+  return new RegExp(String.raw`^\s*${body}${separator}`)
 }
 
 /** The words of a prefix without its times, line numbers and record ids. */
 function tagOf(prefix: string): string {
-  const words = prefix.replace(/([:-])\d+\1$/, '').match(/\b[A-Za-z][\w.-]*\w|\b(?:\d{1,3}\.){3}\d{1,3}\b|\w[\w.-]*/g)
+  const words = prefix.replace(GREP_LINE_NUMBER, '').match(WORD_OR_IP_ADDRESS)
   const isName = (word: string): boolean =>
-    /^(?:[A-Za-z]|[\d.]{7,15}$)/.test(word) && !/^(?:[\da-f-]{8,}|\d+\.?\d*)$/.test(word) && !VARIABLE_WORD.test(word)
+    NAME_OR_IP_ADDRESS.test(word) && !ID_OR_NUMBER.test(word) && !VARIABLE_WORD.test(word)
   return (words ?? []).filter(isName).join(' ')
 }

@@ -33,31 +33,33 @@ export async function scanLog(file: string, read: Read, options: ScanOptions): P
   const scanner = new Scanner(file, options)
   const prefixes = new Prefixes()
   const levels = new Set<string>()
-  let base = 0
+  let fileOffset = 0
   let from = 0
-  let filled = 0
+  let filledBytes = 0
   let isEof = false
 
   for (;;) {
-    while (!isEof && filled < WINDOW_BYTES) {
-      const count = await read(buffer.subarray(filled))
-      filled += count
+    while (!isEof && filledBytes < WINDOW_BYTES) {
+      const count = await read(buffer.subarray(filledBytes))
+      filledBytes += count
       isEof = count === 0
     }
-    normalizeBareCarriageReturns(buffer.subarray(0, filled))
-    const window = new TextWindow(buffer.toString('latin1', 0, filled), base, options.year, prefixes)
+    normalizeBareCarriageReturns(buffer.subarray(0, filledBytes))
+    const window = new TextWindow(buffer.toString('latin1', 0, filledBytes), fileOffset, options.year, prefixes)
     sampleLevels(window, levels)
 
-    const to = isEof ? filled : filled - CONTEXT_BYTES
-    scanner.scan(window, buffer.subarray(0, filled), words, from, to)
+    const to = isEof ? filledBytes : filledBytes - CONTEXT_BYTES
+    scanner.scan(window, buffer.subarray(0, filledBytes), words, from, to)
     if (isEof) {
-      const lines = scanner.lineNumber - (endsWithEmptyLine(buffer.subarray(0, filled)) ? 1 : 0)
+      const lines = scanner.lineNumber - (endsWithEmptyLine(buffer.subarray(0, filledBytes)) ? 1 : 0)
       return { file, lines, levels, streams: scanner.finish(), offsets: [...scanner.offsets] }
     }
+
+    // The next window begins with the end of the searched part as context, followed by the part not yet searched.
     buffer.copyWithin(0, to - CONTEXT_BYTES)
-    base += to - CONTEXT_BYTES
+    fileOffset += to - CONTEXT_BYTES
     from = CONTEXT_BYTES
-    filled = 2 * CONTEXT_BYTES
+    filledBytes = 2 * CONTEXT_BYTES
   }
 }
 
@@ -78,37 +80,5 @@ function normalizeBareCarriageReturns(bytes: Buffer): void {
     while (bytes[end] === CARRIAGE_RETURN) end++
     if (end < bytes.length && bytes[end] !== LINE_FEED) bytes.fill(LINE_FEED, at, end)
     at = bytes.indexOf(CARRIAGE_RETURN, end)
-  }
-}
-
-export function readerOf(bytes: Uint8Array): Read {
-  let at = 0
-  return async (into: Uint8Array): Promise<number> => {
-    const part = bytes.subarray(at, at + into.length)
-    into.set(part)
-    at += part.length
-    return part.length
-  }
-}
-
-/** Converts UTF-16 to UTF-8 if the input starts with a byte order mark, as output redirected in PowerShell does. */
-export async function asUtf8(read: Read): Promise<Read> {
-  const raw = new Uint8Array(64 * 1024)
-  const first = raw.subarray(0, await read(raw))
-  const hasByteOrderMark = first[0] === 0xff && first[1] === 0xfe
-  const decoder = hasByteOrderMark ? new TextDecoder('utf-16le') : undefined
-  const decoded = (bytes: Uint8Array): Read =>
-    readerOf(decoder ? Buffer.from(decoder.decode(bytes, { stream: true })) : bytes)
-  let pending = decoded(first)
-  let isEof = first.length === 0
-  return async (into: Uint8Array): Promise<number> => {
-    for (;;) {
-      const count = await pending(into)
-      if (count > 0 || isEof) return count
-      if (decoder === undefined) return read(into)
-      const next = raw.subarray(0, await read(raw))
-      isEof = next.length === 0
-      pending = decoded(next)
-    }
   }
 }

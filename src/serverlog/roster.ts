@@ -10,60 +10,79 @@ import { serversOf } from './twins.ts'
 
 export const SUPERVISOR = / systemd(?:\[\d+\])?$/
 const HOST_AND_PROCESS = /^(\S+) (\S+)\[\d+\]$/
+const NUMBER_AFTER_EXTENSION = /(\.(?:log|out))[.-][\d._T-]+(?:\.gz)?$/
 const ROTATION = /(?:[.-](?:gz|log|out|txt|json|previous|\d{4}-\d\d-\d\d[\d_T.-]*|\d{8,}))+$/
 
 /** A server id, or the log family of a server whose id is unknown. */
 type Owner = number | string
 
+export function isServerId(owner: Owner | undefined): owner is number {
+  return typeof owner === 'number'
+}
+
 export class Roster {
   /** The members that `memberOf` has created so far. */
   readonly members = new Map<string, Member>()
   readonly owners: Map<Stream, Owner>
-  private readonly supervised: ReadonlyMap<Stream, Stream>
+  private readonly serverBySupervisor: ReadonlyMap<Stream, Stream>
   private readonly families: ReadonlyMap<Stream, string>
   /** Maps each duplicate id to the logs of each server that uses it. */
   private readonly duplicateIds = new Map<Owner, readonly (readonly string[])[]>()
 
   constructor(streams: readonly Stream[], events: readonly LogEvent[], isNamed: (file: string) => boolean) {
     this.owners = ownersOf(streams, isNamed)
-    this.supervised = supervisedBy(streams, [...this.owners.keys()])
-    for (const [stream, server] of this.supervised) this.owners.set(stream, this.owners.get(server)!)
-    this.families = new Map(streams.map((stream) => [stream, familyOf(this.supervised.get(stream) ?? stream)]))
-    this.findDuplicateIds(events.filter(({ run }) => !this.supervised.has(run.stream)))
+    this.serverBySupervisor = supervisedBy(streams, [...this.owners.keys()])
+    for (const [stream, server] of this.serverBySupervisor) this.owners.set(stream, this.owners.get(server)!)
+    this.families = new Map(streams.map((stream) => [stream, familyOf(this.serverBySupervisor.get(stream) ?? stream)]))
+    this.findDuplicateIds(events.filter(({ run }) => !this.serverBySupervisor.has(run.stream)))
   }
 
   /** Undefined if no server wrote the event. */
   ownerOf({ run }: LogEvent): Owner | undefined {
     const streamOwner = run.isClient ? undefined : this.owners.get(run.stream)
     if (streamOwner === undefined) return undefined
-    const streamId = typeof streamOwner === 'number' ? streamOwner : undefined
-    return run.id ?? run.inheritedId ?? streamId ?? run.rejectedId ?? streamOwner
+    const runId = run.id ?? run.inheritedId
+    if (runId !== undefined) return runId
+    if (isServerId(streamOwner)) return streamOwner
+    return run.rejectedId ?? streamOwner
   }
 
-  /** If `owner` is undefined, returns the member that represents the stream's client. */
+  /** Finds or creates a member, and adds the file to it. Without an `owner`, the member is the stream's client. */
   memberOf(stream: Stream, owner: Owner | undefined, event?: LogEvent): Member {
-    const family = this.families.get(stream)!
-    const servers = owner === undefined ? undefined : this.duplicateIds.get(owner)
-    const isOwn = (log: string): boolean =>
-      event && !this.supervised.has(stream) ? log === this.logOf(stream, event.run.segment) : log.endsWith(` ${family}`)
-    const duplicateIndex = servers?.findIndex((logs) => logs.some(isOwn))
-
-    const key = owner === undefined ? `client ${family}` : `server ${owner} ${Math.max(0, duplicateIndex ?? 0)}`
-    const member = getOrInsert(this.members, key, () =>
-      newMember(stream, owner, duplicateIndex !== undefined, event?.line),
-    )
+    const key =
+      owner === undefined
+        ? `client ${this.families.get(stream)}`
+        : `server ${owner} ${this.duplicateIndex(stream, owner, event)}`
+    const hasDuplicateId = owner !== undefined && this.duplicateIds.has(owner)
+    const member = getOrInsert(this.members, key, () => newMember(stream, owner, hasDuplicateId, event?.line))
     if (!member.files.includes(stream.file)) member.files.push(stream.file)
     return member
   }
 
+  /** Which of the servers that share an id wrote the stream or event. The default is the first. */
+  private duplicateIndex(stream: Stream, owner: Owner, event: LogEvent | undefined): number {
+    const servers = this.duplicateIds.get(owner)
+    if (servers === undefined) return 0
+
+    const isSourceLog = (logKey: string): boolean => {
+      if (event !== undefined && !this.serverBySupervisor.has(stream)) {
+        return logKey === this.logKeyOf(stream, event.run.segment)
+      }
+      // The segment is unknown, so any log of the family matches.
+      return logKey.endsWith(` ${this.families.get(stream)}`)
+    }
+    const index = servers.findIndex((logKeys) => logKeys.some(isSourceLog))
+    return index === -1 ? 0 : index
+  }
+
   private findDuplicateIds(events: readonly LogEvent[]): void {
     for (const [owner, ownEvents] of groupBy(events, (event) => this.ownerOf(event))) {
-      const servers = serversOf(groupBy(ownEvents, ({ run }) => this.logOf(run.stream, run.segment)))
+      const servers = serversOf(groupBy(ownEvents, ({ run }) => this.logKeyOf(run.stream, run.segment)))
       if (servers.length > 1) this.duplicateIds.set(owner, servers)
     }
   }
 
-  private logOf(stream: Stream, segment: number): string {
+  private logKeyOf(stream: Stream, segment: number): string {
     return `${segment} ${this.families.get(stream)}`
   }
 }
@@ -74,9 +93,7 @@ function idsOf({ facts }: Stream): number[] {
 
 /** Returns a key that the rotated files of one log and its console output share. */
 function familyOf({ file, tag }: Stream): string {
-  const name = basename(file)
-    .replace(/(\.(?:log|out))[.-][\d._T-]+(?:\.gz)?$/, '$1')
-    .replace(ROTATION, '')
+  const name = basename(file).replace(NUMBER_AFTER_EXTENSION, '$1').replace(ROTATION, '')
   return tag === '' ? `${dirname(file)}/${name}` : `${dirname(file)}/ ${withoutPid(tag)}`
 }
 
@@ -108,21 +125,21 @@ function ownersOf(streams: readonly Stream[], isNamed: (file: string) => boolean
 
 /** systemd logs a server's exit under its own name. Maps each systemd stream to the stream of that server. */
 function supervisedBy(streams: readonly Stream[], servers: readonly Stream[]): Map<Stream, Stream> {
-  const supervised = new Map<Stream, Stream>()
+  const serverBySupervisor = new Map<Stream, Stream>()
   for (const stream of streams.filter(({ tag, hasMatch }) => hasMatch && SUPERVISOR.test(tag))) {
     const host = stream.tag.replace(SUPERVISOR, ' ')
     const server = servers.findLast(
       ({ file, tag }) => file === stream.file && tag.startsWith(host) && !SUPERVISOR.test(tag),
     )
-    if (server !== undefined) supervised.set(stream, server)
+    if (server !== undefined) serverBySupervisor.set(stream, server)
   }
-  return supervised
+  return serverBySupervisor
 }
 
 function newMember({ tag, file }: Stream, owner: Owner | undefined, hasDuplicateId: boolean, line?: number): Member {
   const log = withoutPid(tag) || (file === '-' ? 'standard input' : file)
   const origin = hasDuplicateId && line !== undefined ? `${log}:${line}` : log
-  const id = typeof owner === 'number' ? owner : null
+  const id = isServerId(owner) ? owner : null
   const isClient = owner === undefined
   const [, host, program] = HOST_AND_PROCESS.exec(tag) ?? []
   const location = host === undefined ? `of ${origin}` : `on ${host} (${program})`

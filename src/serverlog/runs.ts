@@ -21,33 +21,36 @@ export class Runs {
   /** A standalone server reads its configuration a second time, which is not another start. */
   rereadsConfig = false
   private readonly stream: Stream
-  private readonly runs = new Map<number, Run>()
-  private current: Run
+  private readonly runsById = new Map<number, Run>()
+  private currentRun: Run
   /** Runs that have read their configuration and logged nothing else. */
-  private starting: Run[] = []
+  private startingRuns: Run[] = []
   /** Set once the lines of several members alternate, so that a line without an id may be from any of them. */
-  private anonymous: Run | undefined
+  private anonymousRun: Run | undefined
   private lastTime = Number.NaN
   private segment = 0
 
   constructor(stream: Stream) {
     this.stream = stream
-    this.current = this.newRun(undefined)
+    this.currentRun = this.newRun(undefined)
   }
 
   /** The run that wrote a line without an id. */
   get latest(): Run {
-    return this.anonymous ?? this.current
+    return this.anonymousRun ?? this.currentRun
   }
 
   /** Whether the run represents the lines without an id in a log of several members. */
   isAnonymous(run: Run): boolean {
-    return run === this.anonymous
+    return run === this.anonymousRun
   }
 
   /** Returns the run that probably wrote a record, without updating any state. */
   peek({ header }: Match): Run {
-    return (this.anonymous && this.runs.get(idIn(header.text) ?? -1)) ?? this.latest
+    if (this.anonymousRun === undefined) return this.currentRun
+    const id = idIn(header.text)
+    const knownRun = id === undefined ? undefined : this.runsById.get(id)
+    return knownRun ?? this.anonymousRun
   }
 
   /** Returns the run that wrote a record. Records must be passed in the order of their lines. */
@@ -60,63 +63,71 @@ export class Runs {
     if (rule.kind === 'start' && !this.rereadsConfig) return this.beginRun()
     this.rereadsConfig = false
 
-    const isKnown = id !== undefined && this.runs.has(id)
-    const continuesStart = this.starting.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))
+    const isKnown = id !== undefined && this.runsById.has(id)
+    const continuesStart = this.startingRuns.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))
     if (continuesStart) this.continueStart(time)
-    if (id === undefined) return continuesStart ? this.current : this.latest
+    if (id === undefined) return continuesStart ? this.currentRun : this.latest
 
     this.switchTo(id)
-    return this.current
+    return this.currentRun
   }
 
   /** Forgets the runs so far if the log of another member begins with this record. */
   private detectNewLog(time: number, id: number | undefined): void {
     const isNewLog = time < this.lastTime - MAX_BACKWARD_JUMP_MS
     if (!Number.isNaN(time)) this.lastTime = time
-    if (isNewLog && (id === undefined || id !== this.current.id)) {
+    if (isNewLog && (id === undefined || id !== this.currentRun.id)) {
       this.segment++
-      this.current = this.newRun(undefined)
-      this.starting = []
-      this.runs.clear()
+      this.currentRun = this.newRun(undefined)
+      this.startingRuns = []
+      this.runsById.clear()
     }
   }
 
   private beginRun(): Run {
-    this.current = this.newRun(this.anonymous ? undefined : (this.current.id ?? this.current.inheritedId))
-    this.starting = [...this.starting.slice(-MAX_MEMBERS), this.current]
-    return this.current
+    const previousId = this.currentRun.id ?? this.currentRun.inheritedId
+    const isMergedLog = this.anonymousRun !== undefined
+    this.currentRun = this.newRun(isMergedLog ? undefined : previousId)
+    this.startingRuns = [...this.startingRuns.slice(-MAX_MEMBERS), this.currentRun]
+    return this.currentRun
   }
 
   private continueStart(time: number): void {
     // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
-    const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < MAX_BACKWARD_JUMP_MS
-    this.current = isShared ? this.starting.shift()! : this.starting.splice(0).at(-1)!
+    const isShared = this.anonymousRun !== undefined || time - this.startingRuns[0]!.startedAt < MAX_BACKWARD_JUMP_MS
+    if (isShared) {
+      this.currentRun = this.startingRuns.shift()!
+    } else {
+      this.currentRun = this.startingRuns.at(-1)!
+      this.startingRuns = []
+    }
   }
 
   /** Makes the run with this id the current one. */
   private switchTo(id: number): void {
-    const { current } = this
-    if (id === current.id || id === current.rejectedId) return
+    const { currentRun } = this
+    if (id === currentRun.id || id === currentRun.rejectedId) return
 
-    const knownRun = this.runs.get(id)
-    const awaitsId = current.id === undefined && !this.starting.includes(current)
+    const knownRun = this.runsById.get(id)
+    const awaitsId = currentRun.id === undefined && !this.startingRuns.includes(currentRun)
     if (knownRun !== undefined && !awaitsId) {
       // The lines of several members alternate.
-      this.anonymous ??= this.newRun(undefined)
-      this.current = knownRun
+      this.anonymousRun ??= this.newRun(undefined)
+      this.currentRun = knownRun
       return
     }
-    if (knownRun === undefined && this.runs.size >= MAX_MEMBERS) return
+    if (knownRun === undefined && this.runsById.size >= MAX_MEMBERS) return
 
-    const hasOtherId = current.id !== undefined || current.rejectedId !== undefined
-    if (hasOtherId) this.current = this.newRun(undefined)
-    this.identify(this.current, id)
+    const hasOtherId = currentRun.id !== undefined || currentRun.rejectedId !== undefined
+    if (hasOtherId) this.currentRun = this.newRun(undefined)
+    this.identify(this.currentRun, id)
   }
 
+  /** Gives a run its id, and the facts that were logged before the id was known. */
   private identify(run: Run, id: number): void {
     const earlyFacts = this.stream.facts.get(undefined)
     run.id = id
-    this.runs.set(id, run)
+    this.runsById.set(id, run)
     if (earlyFacts === undefined) return
     this.stream.facts.delete(undefined)
     const runFacts = this.factsOf(run)
@@ -134,7 +145,7 @@ export class Runs {
   /** A run with a wrong myid is attributed to the member that wrote the rest of this log. */
   reject(run: Run, id: number): void {
     this.stream.facts.delete(id)
-    this.runs.delete(id)
+    this.runsById.delete(id)
     run.id = undefined
     run.rejectedId = id
   }
@@ -148,9 +159,8 @@ function idIn(text: string): number | undefined {
     for (let code = text.charCodeAt(end); code >= ZERO && code <= NINE; code = text.charCodeAt(++end)) {
       id = 10 * id + code - ZERO
     }
-    if (end > at + ID_OFFSET && end <= at + ID_OFFSET + MAX_ID_DIGITS && text.charCodeAt(end) === CLOSING_BRACKET) {
-      return id
-    }
+    const digits = end - (at + ID_OFFSET)
+    if (digits > 0 && digits <= MAX_ID_DIGITS && text.charCodeAt(end) === CLOSING_BRACKET) return id
   }
   return undefined
 }

@@ -4,15 +4,18 @@
  * Lines that contain neither a rule's literal nor a warning, error or exception keyword are only counted. For all
  * others, the scanner finds the enclosing record and passes its first matching rule to the tracker of its origin.
  */
+
 import { HOUR_MS } from '../support/duration.ts'
 import { instantsAt, type TimeZone } from '../support/time.ts'
-import type { EventStore, Stream } from './events.ts'
-import { detachedCopy, type Match, recordLines } from './evidence.ts'
+import type { EventStore } from './event-store.ts'
+import type { Stream } from './events.ts'
+import { detachedCopy, IN_EARLIER_WINDOW, type Match, recordLines } from './evidence.ts'
 import { isContinuation, type LogLine } from './layout.ts'
 import { LITERALS, RULES, RULES_OF_LITERAL } from './rules/index.ts'
 import { QUIET_SERVER } from './rules/routine.ts'
-import { LiteralSearch, Triggers } from './search.ts'
+import { LiteralSearch } from './search.ts'
 import { Tracker } from './tracker.ts'
+import { Triggers } from './triggers.ts'
 import type { Header, TextWindow } from './window.ts'
 
 export interface ScanOptions {
@@ -25,14 +28,15 @@ export interface ScanOptions {
   readonly clockOffsetMs?: number
 }
 
+/** The record in progress for one pod, host or process, whose lines can alternate with those of others. */
 class Origin {
   readonly tracker: Tracker
   /** The last line with a literal, its record, and the best rule for that record so far. */
   linePosition = -1
   header: Header | undefined
   time = Number.NaN
-  best: Match | undefined
-  precedence = RULES.length
+  bestMatch: Match | undefined
+  precedence = NO_RULE
   /** Whether the record contains a warning, error or exception keyword. */
   isMarked = false
 
@@ -42,7 +46,10 @@ class Origin {
 }
 
 const MAX_ORIGINS = 500
+const MAX_ORIGINS_WITHOUT_PID = 2 * MAX_ORIGINS
+/** A precedence is an index into the rules, and the lowest wins. The last rule applies to unmatched records. */
 const UNMATCHED = RULES.length - 1
+const NO_RULE = RULES.length
 const SERVER_LAYOUT = /\[myid:\d+\] - |\(org\.apache\.zookeeper\.server\.|^zookeeper \d\d:\d\d:\d\d\.\d\d /m
 const STOCK_LAYOUT = /\[myid:\] - /
 /** Text after these words, and transaction lines, can contain client-supplied znode paths and must not match rules. */
@@ -56,7 +63,7 @@ export class Scanner {
   private readonly options: ScanOptions
   private readonly origins = new Map<string, Origin>()
   /** For each literal, the number of the last line that contained it. */
-  private readonly seenIn = new Float64Array(LITERALS.length)
+  private readonly lastLineOfLiteral = new Float64Array(LITERALS.length)
   private search: LiteralSearch | undefined
   private window!: TextWindow
   private triggers!: Triggers
@@ -77,16 +84,16 @@ export class Scanner {
   /** Searches [from, to) of a window and uses the rest as context. `words` is a view of `bytes`. */
   scan(window: TextWindow, bytes: Uint8Array, words: Int32Array, from: number, to: number): void {
     if (this.search === undefined) {
-      this.search = new LiteralSearch(LITERALS, words.subarray(0, to >> 2))
+      this.search = new LiteralSearch(LITERALS, words.subarray(0, Math.floor(to / words.BYTES_PER_ELEMENT)))
       this.hasTags = window.sample()
-      this.recognize(window)
+      this.recognizeLayout(window)
     }
     this.window = window
     this.lineStart = from === 0 ? 0 : window.text.lastIndexOf('\n', from - 1) + 1
     this.lineEnd = window.endOf(from)
     this.line = undefined
     this.triggers = new Triggers(window.text, from)
-    this.search.scan(words, bytes, from, to, (literal, at) => this.found(literal, at))
+    this.search.scan(words, bytes, from, to, (literal, at) => this.applyRules(literal, at))
     this.markUpTo(to)
     this.advance(to)
     // A match keeps its window in memory, so matches are retained only for records that may continue.
@@ -106,8 +113,8 @@ export class Scanner {
     return [...this.origins.values()].map(({ tracker }) => tracker.stream)
   }
 
-  /** The log of a quiet server may not contain any literal. */
-  private recognize(window: TextWindow): void {
+  /** Recognizes a server by its layout, because the log of a quiet server may not contain any literal. */
+  private recognizeLayout(window: TextWindow): void {
     const head = window.text
     const server = Math.max(head.search(SERVER_LAYOUT), head.search(QUIET_SERVER))
     const at = server === -1 ? head.search(STOCK_LAYOUT) : server
@@ -126,6 +133,7 @@ export class Scanner {
     }
   }
 
+  /** Marks each record that has a warning, error or exception keyword before `end`. */
   private markUpTo(end: number): void {
     for (const { triggers } = this; triggers.next < end; triggers.skipTo(this.lineEnd)) {
       this.advance(triggers.next)
@@ -135,11 +143,11 @@ export class Scanner {
     }
   }
 
-  private found(literal: number, at: number): void {
+  private applyRules(literal: number, at: number): void {
     this.markUpTo(at)
     this.advance(at)
-    if (this.seenIn[literal] === this.lineNumber) return
-    this.seenIn[literal] = this.lineNumber
+    if (this.lastLineOfLiteral[literal] === this.lineNumber) return
+    this.lastLineOfLiteral[literal] = this.lineNumber
     this.line ??= this.enterLine()
     const { line, origin } = this
     const header = origin.header!.line
@@ -147,16 +155,22 @@ export class Scanner {
       if (precedence >= origin.precedence) return
       const rule = RULES[precedence]!
       const result = rule.pattern?.exec(header === line ? line.text : `${header.text}\n${line.text}`)
-      if (result === null || (rule.accepts !== undefined && !rule.accepts(Number(result?.groups?.value)))) continue
-      if (rule.trace?.test(recordLines(this.matchOf(precedence, line, undefined)).join('\n')) === false) continue
+      // The result is undefined, not null, for a rule without a pattern.
+      if (result === null || !this.meetsConditions(precedence, line, result?.groups)) continue
       if (!isClientSupplied(line, rule.literal)) this.choose(precedence, line, result?.groups)
       return
     }
   }
 
+  private meetsConditions(precedence: number, line: LogLine, groups: Match['groups']): boolean {
+    const { accepts, trace } = RULES[precedence]!
+    if (accepts !== undefined && !accepts(Number(groups?.value))) return false
+    return trace === undefined || trace.test(recordLines(this.matchOf(precedence, line, undefined)).join('\n'))
+  }
+
   private choose(precedence: number, line: LogLine, groups: Match['groups']): void {
     this.origin.precedence = precedence
-    this.origin.best = this.matchOf(precedence, line, groups)
+    this.origin.bestMatch = this.matchOf(precedence, line, groups)
   }
 
   private matchOf(precedence: number, line: LogLine, groups: Match['groups']): Match {
@@ -167,12 +181,13 @@ export class Scanner {
     return { rule, precedence, groups, header, headerEnd, line, lineEnd, lineNumber, time: origin.time, window }
   }
 
-  /** The end of the line at a position in the file, or -1 if the line starts in an earlier window. */
+  /** The end of the line at a position in the file, or `IN_EARLIER_WINDOW`. */
   private endInWindow(position: number): number {
     const { window } = this
-    return position < window.base ? -1 : window.endOf(position - window.base)
+    return position < window.base ? IN_EARLIER_WINDOW : window.endOf(position - window.base)
   }
 
+  /** Parses the current line and selects its origin. If the line is in a new record, the previous one is flushed. */
   private enterLine(): LogLine {
     const { window, lineStart } = this
     let line = window.lineAt(lineStart, this.lineEnd)
@@ -201,6 +216,7 @@ export class Scanner {
     const key = this.boundedKey(tag)
     let origin = this.origins.get(key)
     if (origin === undefined) {
+      // The key is copied, because a slice would keep its window in memory.
       const detachedKey = Buffer.from(key, 'latin1').toString('latin1')
       origin = new Origin(new Tracker(this.file, detachedCopy(key), this.options.store))
       this.origins.set(detachedKey, origin)
@@ -212,14 +228,14 @@ export class Scanner {
   private boundedKey(tag: string): string {
     if (this.origins.size < MAX_ORIGINS) return tag
     // A crash loop under systemd has a new process id for every start.
-    return this.origins.size < 2 * MAX_ORIGINS ? withoutPid(tag) : ''
+    return this.origins.size < MAX_ORIGINS_WITHOUT_PID ? withoutPid(tag) : ''
   }
 
   private flush(origin: Origin): void {
-    if (origin.best !== undefined) origin.tracker.accept(origin.best, origin.isMarked)
+    if (origin.bestMatch !== undefined) origin.tracker.accept(origin.bestMatch, origin.isMarked)
     origin.isMarked = false
-    origin.best = undefined
-    origin.precedence = RULES.length
+    origin.bestMatch = undefined
+    origin.precedence = NO_RULE
   }
 
   private timeOf(line: LogLine): number {
@@ -250,6 +266,8 @@ export function withoutPid(tag: string): string {
 
 function isClientSupplied({ text }: LogLine, literal: string): boolean {
   if (text.startsWith(", '/")) return true
-  const at = text.includes('h:') || text.includes('Invalid p') ? text.search(CLIENT_TEXT) : -1
+  // These fragments of CLIENT_TEXT are much cheaper to search for than the pattern.
+  if (!text.includes('h:') && !text.includes('Invalid p')) return false
+  const at = text.search(CLIENT_TEXT)
   return at !== -1 && at < text.indexOf(literal)
 }

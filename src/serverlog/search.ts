@@ -7,6 +7,7 @@
  */
 
 export const MIN_LITERAL_BYTES = 7
+const WORD_BYTES = 4
 const HASH_BITS = 16
 
 interface Candidate {
@@ -23,27 +24,16 @@ function hash(word: number): number {
 }
 
 export class LiteralSearch {
-  private readonly marks = new Uint8Array(1 << HASH_BITS)
-  private readonly slots = new Uint16Array(1 << HASH_BITS)
+  /** 1 for each hash that has a bucket. The inner loop reads only this table, which is the smaller one. */
+  private readonly isHashIndexed = new Uint8Array(1 << HASH_BITS)
+  private readonly bucketOfHash = new Uint16Array(1 << HASH_BITS)
   private readonly buckets: Candidate[][] = [[]]
 
   constructor(literals: readonly string[], sample: Int32Array) {
     const frequency = new Uint32Array(1 << HASH_BITS)
     for (const word of sample) frequency[hash(word)]!++
-    const scratch = new Int32Array(1)
-    const scratchBytes = new Uint8Array(scratch.buffer)
     for (const [literal, text] of literals.entries()) {
-      const bytes = Buffer.from(text, 'latin1')
-      const rarest: Candidate[] = []
-      for (let offset = 0; offset + 4 <= bytes.length; offset++) {
-        for (let i = 0; i < 4; i++) scratchBytes[i] = bytes[offset + i]!
-        const word = scratch[0]!
-        const best = rarest[offset % 4]
-        if (best === undefined || frequency[hash(word)]! < frequency[hash(best.word)]!) {
-          rarest[offset % 4] = { word, literal, bytes, offset }
-        }
-      }
-      for (const candidate of rarest) this.index(candidate)
+      for (const candidate of rarestWords(literal, text, frequency)) this.index(candidate)
     }
   }
 
@@ -53,73 +43,77 @@ export class LiteralSearch {
     bytes: Uint8Array,
     from: number,
     to: number,
-    found: (literal: number, at: number) => void,
+    onMatch: (literal: number, at: number) => void,
   ): void {
+    // The shifts convert byte positions to word indexes. The end is rounded up.
     const end = (to + 3) >> 2
-    for (let i = this.next(words, from >> 2, end); i < end; i = this.next(words, i + 1, end)) {
+    for (
+      let i = this.nextCandidateWord(words, from >> 2, end);
+      i < end;
+      i = this.nextCandidateWord(words, i + 1, end)
+    ) {
       const word = words[i]!
-      for (const candidate of this.buckets[this.slots[hash(word)]!]!) {
-        if (candidate.word === word && isAt(bytes, 4 * i - candidate.offset, candidate.bytes)) {
-          found(candidate.literal, 4 * i)
+      const position = WORD_BYTES * i
+      for (const candidate of this.buckets[this.bucketOfHash[hash(word)]!]!) {
+        if (candidate.word === word && isAt(bytes, position - candidate.offset, candidate.bytes)) {
+          onMatch(candidate.literal, position)
         }
       }
     }
   }
 
-  private next(words: Int32Array, from: number, end: number): number {
-    const { marks } = this
+  private nextCandidateWord(words: Int32Array, from: number, end: number): number {
+    const { isHashIndexed } = this
     let i = from
+    // Nearly all words miss, so four are tested with one branch.
     for (; i + 4 <= end; i += 4) {
       if (
-        marks[hash(words[i]!)]! |
-        marks[hash(words[i + 1]!)]! |
-        marks[hash(words[i + 2]!)]! |
-        marks[hash(words[i + 3]!)]!
+        isHashIndexed[hash(words[i]!)]! |
+        isHashIndexed[hash(words[i + 1]!)]! |
+        isHashIndexed[hash(words[i + 2]!)]! |
+        isHashIndexed[hash(words[i + 3]!)]!
       ) {
         break
       }
     }
-    while (i < end && marks[hash(words[i]!)] === 0) i++
+    while (i < end && isHashIndexed[hash(words[i]!)] === 0) i++
     return i
   }
 
   private index(candidate: Candidate): void {
-    const slot = hash(candidate.word)
-    if (this.marks[slot] === 0) this.slots[slot] = this.buckets.push([]) - 1
-    this.marks[slot] = 1
-    this.buckets[this.slots[slot]!]!.push(candidate)
+    const wordHash = hash(candidate.word)
+    if (this.isHashIndexed[wordHash] === 0) this.bucketOfHash[wordHash] = this.buckets.push([]) - 1
+    this.isHashIndexed[wordHash] = 1
+    this.buckets[this.bucketOfHash[wordHash]!]!.push(candidate)
   }
+}
+
+/** The rarest word of a literal for each of the four alignments. `frequency` is indexed by hash. */
+function rarestWords(literal: number, text: string, frequency: Uint32Array): Candidate[] {
+  const bytes = Buffer.from(text, 'latin1')
+  const byAlignment: Candidate[] = []
+  for (let offset = 0; offset + WORD_BYTES <= bytes.length; offset++) {
+    const word = wordAt(bytes, offset)
+    const alignment = offset % WORD_BYTES
+    const rival = byAlignment[alignment]
+    if (rival === undefined || frequency[hash(word)]! < frequency[hash(rival.word)]!) {
+      byAlignment[alignment] = { word, literal, bytes, offset }
+    }
+  }
+  return byAlignment
+}
+
+const scratchWord = new Int32Array(1)
+const scratchBytes = new Uint8Array(scratchWord.buffer)
+
+/** Reads a word in the byte order of this machine, in which the input is also read. */
+function wordAt(bytes: Uint8Array, offset: number): number {
+  for (let i = 0; i < WORD_BYTES; i++) scratchBytes[i] = bytes[offset + i]!
+  return scratchWord[0]!
 }
 
 function isAt(bytes: Uint8Array, at: number, literal: Uint8Array): boolean {
   if (at < 0 || at + literal.length > bytes.length) return false
   for (let i = 0; i < literal.length; i++) if (bytes[at + i] !== literal[i]) return false
   return true
-}
-
-const WORDS = ['WARN', 'ERROR', 'FATAL', 'SEVERE', 'Exception', 'Error']
-
-/** Finds the words that mark a warning, an error or an exception. Most are too short for the literal search. */
-export class Triggers {
-  /** The position of the next word, or infinity. */
-  next = -1
-  private readonly text: string
-  private readonly positions = WORDS.map(() => -1)
-
-  constructor(text: string, from: number) {
-    this.text = text
-    this.skipTo(from)
-  }
-
-  skipTo(from: number): void {
-    const { positions } = this
-    this.next = Number.POSITIVE_INFINITY
-    for (let i = 0; i < WORDS.length; i++) {
-      if (positions[i]! < from) {
-        const at = this.text.indexOf(WORDS[i]!, from)
-        positions[i] = at === -1 ? Number.POSITIVE_INFINITY : at
-      }
-      if (positions[i]! < this.next) this.next = positions[i]!
-    }
-  }
 }

@@ -13,6 +13,11 @@ export const STAMP_LENGTH = 23
 
 const DAY_SECONDS = 86_400
 
+/** An unknown time is NaN, so this differs from `time > other`: it is also true if either time is unknown. */
+export function isLaterOrUnknown(time: number, other: number): boolean {
+  return !(time <= other)
+}
+
 /** Reads `%d{ISO8601}` at the start of a line, with or without brackets. NaN for anything else. */
 export function log4jClock(text: string): number {
   const at = text.charCodeAt(0) === OPENING_BRACKET ? 1 : 0

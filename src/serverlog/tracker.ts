@@ -3,13 +3,16 @@
 import { addressText, LOOPBACK } from './address.ts'
 import { ClientTracker } from './client-tracker.ts'
 import { Departures } from './departures.ts'
-import { type EventStore, type Facts, newEvent, type Run, type Stream } from './events.ts'
+import type { EventStore } from './event-store.ts'
+import { type Facts, newEvent, type Run, type Stream } from './events.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { Faults } from './faults.ts'
 import { asImageError, errorAfter, hasStartupContinued } from './launch.ts'
 import { levelOf } from './record.ts'
+import { countRoutine } from './routine-counts.ts'
 import { MAX_MEMBERS, Runs } from './runs.ts'
-import { countRoutine, type Groups } from './unexplained.ts'
+import { isLaterOrUnknown } from './timestamps.ts'
+import type { Groups } from './unexplained.ts'
 import { type Verdict, verdictOf } from './verdict.ts'
 
 /** Kinds that need the whole record, because clients log them too or the same message has several causes. */
@@ -36,8 +39,8 @@ export class Tracker {
   private readonly runs: Runs
   private readonly faults: Faults
   private readonly client: ClientTracker
-  /** Keyed by member id, or by null for the client library. */
-  private readonly groups = new Map<number | null | undefined, Groups>()
+  /** Keyed by member id, which is undefined while it is unknown. */
+  private readonly unexplainedGroups = new Map<number | 'client' | undefined, Groups>()
 
   constructor(file: string, tag: string, store: EventStore) {
     const flags = { isServer: false, isClient: false, hasStockLayout: false, hasMatch: false, isStamped: false }
@@ -50,18 +53,19 @@ export class Tracker {
   }
 
   /** `isMarked` is true if the record is marked as a warning, an error or an exception. */
-  accept(found: Match, isMarked: boolean): void {
-    const match = found.rule.kind === 'unmatched' ? asImageError(found) : found
+  accept(scannedMatch: Match, isMarked: boolean): void {
+    const match = scannedMatch.rule.kind === 'unmatched' ? asImageError(scannedMatch) : scannedMatch
     const { rule, header } = match
     const { stream, faults } = this
     stream.isStamped ||= header.isStamped
     if (faults.isLaunching && (header.isStamped || levelOf(header.text) === 'info')) faults.isLaunching = false
 
+    // Classifying is costly. Each later step that relies on a verdict handles only generic or ambiguous rules.
     const verdict = rule.isGeneric || AMBIGUOUS_KINDS.has(rule.kind) ? verdictOf(match) : undefined
     if (rule.kind === 'unmatched' && !verdict!.isNotable) return
     if (verdict?.writer === 'client') {
       stream.isClient = true
-      if (!this.client.accept(match, verdict.clientFault)) this.unexplained(match, verdict)
+      if (!this.client.accept(match, verdict.clientFault)) this.countUnexplained(match, verdict)
       return
     }
     this.acceptServerRecord(match, verdict, isMarked)
@@ -73,9 +77,11 @@ export class Tracker {
     stream.isServer ||= !rule.isGeneric || verdict?.writer === 'server'
     const isDisconnect =
       (rule.kind === 'sasl-failure' || rule.kind === 'fatal-error') && verdict!.routine?.needsException
-    if (rule.kind === 'unmatched' || rule.kind === 'client' || isDisconnect) return this.unexplained(match, verdict!)
+    if (rule.kind === 'unmatched' || rule.kind === 'client' || isDisconnect) {
+      return this.countUnexplained(match, verdict!)
+    }
     if (rule.launch === 'possible' && hasStartupContinued(match)) {
-      return this.unexplained(match, { ...verdict!, level: 'warning' })
+      return this.countUnexplained(match, { ...verdict!, level: 'warning' })
     }
     stream.isServer ||= rule.launch !== undefined && SERVER_NAME.test(stream.tag)
     stream.hasMatch ||= !isFromOtherProgram(match)
@@ -90,7 +96,7 @@ export class Tracker {
     if (!PARTIAL_KINDS.has(rule.kind)) return
     const recordVerdict = verdictOf(match)
     if (recordVerdict.isNotable && (recordVerdict.level === 'error' || recordVerdict.routine !== undefined)) {
-      this.unexplained(match, recordVerdict)
+      this.countUnexplained(match, recordVerdict)
     }
   }
 
@@ -98,19 +104,19 @@ export class Tracker {
   finish(time: number): void {
     const { stream } = this
     stream.isServer ||= stream.hasStockLayout && !stream.isClient
-    if (!Number.isNaN(time)) this.note(this.runs.latest, time)
+    if (!Number.isNaN(time)) this.noteTime(this.runs.latest, time)
   }
 
   private runOf(match: Match): Run {
     const run = this.runs.of(match)
-    this.note(run, match.time)
+    this.noteTime(run, match.time)
     return run
   }
 
-  private note(run: Run, time: number): void {
+  private noteTime(run: Run, time: number): void {
     const facts = this.runs.factsOf(run)
-    if (!(time <= facts.lastTime)) facts.lastTime = time
-    if (!(time <= run.lastTime)) run.lastTime = time
+    if (isLaterOrUnknown(time, facts.lastTime)) facts.lastTime = time
+    if (isLaterOrUnknown(time, run.lastTime)) run.lastTime = time
     if (Number.isNaN(run.firstTime)) run.firstTime = time
   }
 
@@ -154,7 +160,8 @@ export class Tracker {
       case 'join-failed':
       case 'not-serving':
         // These matter only until the member starts serving, which is unknown for a line without an id in a merged log.
-        return this.runs.isAnonymous(run) ? undefined : faults.symptom(run, rule.kind, match, undefined)
+        if (!this.runs.isAnonymous(run)) faults.symptom(run, rule.kind, match, undefined)
+        return
       case 'exited':
         return faults.exit(run, match)
       case 'election-stalled':
@@ -223,7 +230,7 @@ export class Tracker {
   }
 
   /** Counts a warning or an error that no rule explains, unless it is routine. */
-  private unexplained(match: Match, verdict: Verdict): void {
+  private countUnexplained(match: Match, verdict: Verdict): void {
     const { level, routine, signature } = verdict
     if (level !== 'error' && level !== 'warning') return
     if (routine !== undefined) countRoutine(this.stream.routineCounts, routine, match)
@@ -232,18 +239,23 @@ export class Tracker {
     const run = this.writerOf(match, verdict)
     // The start-failed event already includes the launcher's output.
     if (run.state === 'start-failed' && !match.header.isStamped && levelOf(match.header.text) === undefined) return
-    const id = run.isClient ? null : (run.id ?? run.inheritedId)
-    let groups = this.groups.get(id)
-    if (groups === undefined) {
-      groups = this.store.newGroups()
-      this.groups.set(id, groups)
-    }
 
+    const groups = this.groupsOf(run)
     const key = routine?.message.source ?? signature
     if (groups.count(key, match.time, match.lineNumber)) return
     const kind = unexplainedKind(verdict)
     const code = kind === 'flood' ? 'diagnose.log-flood' : `diagnose.${kind}`
     groups.add(key, newEvent(run, kind, match, { code, subject: key, value: 1 }))
+  }
+
+  private groupsOf(run: Run): Groups {
+    const writer = run.isClient ? 'client' : (run.id ?? run.inheritedId)
+    let groups = this.unexplainedGroups.get(writer)
+    if (groups === undefined) {
+      groups = this.store.newGroups()
+      this.unexplainedGroups.set(writer, groups)
+    }
+    return groups
   }
 
   private writerOf(match: Match, { writer, routine }: Verdict): Run {
@@ -272,8 +284,10 @@ function indicatesServing(run: Run, match: Match): boolean {
     if (isReadOnly || header.text.includes('ReadOnly') || state === 'exited') return false
     return state !== 'looking' || time - stateSince > SETTLED_MS
   }
-  if (groups !== undefined) return isStandalone && state === 'start'
-  return rule.kind === 'serving' || (version?.startsWith('3.4.') ?? !logsPhases)
+  if (groups?.standaloneOnly !== undefined) return isStandalone && state === 'start'
+  if (rule.kind === 'serving') return true
+  // A follower of 3.4 logs nothing after the start of its sync, so that message counts as serving.
+  return version === undefined ? !logsPhases : version.startsWith('3.4.')
 }
 
 /** A ".." is kept, because the directory before it may be a symbolic link. */

@@ -1,5 +1,4 @@
 /* Distinguishes several servers with the same id from copies of one server's log. */
-import { groupBy } from '../support/group.ts'
 import { isState, type LogEvent, type Run } from './events.ts'
 
 /** A copy of a log may be in another time zone. All UTC offsets are multiples of this step. */
@@ -13,14 +12,11 @@ export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): rea
   const summaries = new Map([...logs].map(([key, events]) => [key, summaryOf(events)]))
   const servers: Key[][] = []
   for (const [key, log] of summaries) {
-    const others = (server: readonly Key[]): readonly Summary[] => server.map((other) => summaries.get(other)!)
-    const candidates = servers.filter(
-      (server) => !others(server).some((other) => differ(log, other) || differ(other, log)),
-    )
-    const copy = candidates.find((server) =>
-      others(server).some((other) => log.marks.some((mark) => containsEvent(other, mark))),
-    )
-    const server = copy ?? candidates[0]
+    const logsOf = (serverKeys: readonly Key[]): readonly Summary[] =>
+      serverKeys.map((logKey) => summaries.get(logKey)!)
+    const candidates = servers.filter((serverKeys) => logsOf(serverKeys).every((other) => areCompatible(log, other)))
+    const serverWithCopy = candidates.find((serverKeys) => logsOf(serverKeys).some((other) => shareEvent(log, other)))
+    const server = serverWithCopy ?? candidates[0]
     if (server === undefined) servers.push([key])
     else server.push(key)
   }
@@ -30,9 +26,9 @@ export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): rea
 interface Summary {
   /** The events that appear in every complete log of the server. */
   readonly marks: readonly LogEvent[]
-  readonly exact: ReadonlySet<string>
+  readonly exactKeys: ReadonlySet<string>
   /** The keys of `marks` at one-second precision, for comparison with a log whose timestamps come from a collector. */
-  readonly rough: ReadonlySet<string>
+  readonly roughKeys: ReadonlySet<string>
   readonly runs: readonly Run[]
   readonly isStamped: boolean
 }
@@ -43,13 +39,19 @@ function summaryOf(events: readonly LogEvent[]): Summary {
   const marks = events
     .filter(({ kind }) => isState(kind) || kind === 'duplicate-id')
     .filter(({ time, run }) => !Number.isNaN(time) && !portConflictRuns.has(run))
+  const runsWithState = new Set(marks.filter(({ kind }) => isState(kind)).map(({ run }) => run))
   return {
     marks,
-    exact: new Set(marks.map(({ kind, time }) => `${kind} ${time % ZONE_STEP_MS}`)),
-    rough: new Set(marks.map(({ kind, time }) => roughKey(kind, time))),
-    runs: [...groupBy(marks, ({ kind, run }) => (isState(kind) ? run : undefined)).keys()].slice(-MAX_LOGS),
+    exactKeys: new Set(marks.map(({ kind, time }) => exactKey(kind, time))),
+    roughKeys: new Set(marks.map(({ kind, time }) => roughKey(kind, time))),
+    runs: [...runsWithState].slice(-MAX_LOGS),
     isStamped: events.every(({ run }) => run.stream.isStamped),
   }
+}
+
+/** Identifies an event independently of the time zone of its log. */
+function exactKey(kind: string, time: number): string {
+  return `${kind} ${time % ZONE_STEP_MS}`
 }
 
 function roughKey(kind: string, time: number): string {
@@ -57,13 +59,25 @@ function roughKey(kind: string, time: number): string {
 }
 
 function containsEvent(log: Summary, { kind, time, run }: LogEvent): boolean {
-  if (log.isStamped && run.stream.isStamped) return log.exact.has(`${kind} ${time % ZONE_STEP_MS}`)
-  return [-1000, 0, 1000].some((shift) => log.rough.has(roughKey(kind, time + shift)))
+  if (log.isStamped && run.stream.isStamped) return log.exactKeys.has(exactKey(kind, time))
+  // A collector's timestamp can fall into a neighboring second.
+  return [-1000, 0, 1000].some((shift) => log.roughKeys.has(roughKey(kind, time + shift)))
+}
+
+function shareEvent(log: Summary, other: Summary): boolean {
+  return log.marks.some((mark) => containsEvent(other, mark))
+}
+
+function areCompatible(log: Summary, other: Summary): boolean {
+  return !contradicts(log, other) && !contradicts(other, log)
 }
 
 /** Whether `log` has events that are missing from `other`, within the time span that `other` covers. */
-function differ(log: Summary, other: Summary): boolean {
-  const covered = log.marks.filter(({ time }) => other.runs.some((run) => run.firstTime < time && time < run.lastTime))
-  const missing = covered.filter((mark) => !containsEvent(other, mark))
-  return 2 * missing.length > covered.length || missing.some(({ kind }) => kind === 'duplicate-id')
+function contradicts(log: Summary, other: Summary): boolean {
+  const coveredMarks = log.marks.filter(({ time }) =>
+    other.runs.some((run) => run.firstTime < time && time < run.lastTime),
+  )
+  const missingMarks = coveredMarks.filter((mark) => !containsEvent(other, mark))
+  const areMostMissing = missingMarks.length > coveredMarks.length / 2
+  return areMostMissing || missingMarks.some(({ kind }) => kind === 'duplicate-id')
 }

@@ -3,8 +3,9 @@
 import type { Advice } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
 import { detachedCopy, type Match, recordLines } from './evidence.ts'
-import { messageOf } from './layout.ts'
-import { deepestCause, isClientText, isServerText, type Level, levelOf, shapeOf, signatureOf } from './record.ts'
+import { messageOf } from './message.ts'
+import { causeExcerpt, deepestCause, isClientText, isServerText, type Level, levelOf, signatureOf } from './record.ts'
+import { shapeOf } from './record-shape.ts'
 import { type ClientFault, clientFaultOf } from './rules/client.ts'
 import { type Routine, routineOf } from './rules/routine.ts'
 
@@ -40,8 +41,8 @@ export function verdictOf(match: Match): Verdict {
 function classify(lines: readonly string[], { rule }: Match): Verdict {
   const header = lines[0]!
   const text = lines.join('\n')
-  const cause = deepestCause(lines)
-  const routine = routineOf(header, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
+  const causeIndex = deepestCause(lines)
+  const routine = routineOf(header, causeExcerpt(lines, causeIndex))
   const isServer = isServerText(text)
   const mayBeClient = !isServer && routine?.writer !== 'server'
   const isClient = mayBeClient && (rule.kind === 'client' || isClientText(text))
@@ -50,15 +51,16 @@ function classify(lines: readonly string[], { rule }: Match): Verdict {
   else if (isClient) writer = 'client'
 
   const level = levelOf(header)
+  const isError = causeIndex !== -1 || (level === undefined && UNLEVELLED_ERROR.test(header))
+  const isCauseBelowHeader = causeIndex > 0
+  const message = isCauseBelowHeader ? lines[causeIndex]!.replace(/^\s*(?:Caused by: )?/, '') : messageOf(header)
   return {
     writer,
-    level: cause !== -1 || (level === undefined && UNLEVELLED_ERROR.test(header)) ? 'error' : level,
+    level: isError ? 'error' : level,
     isNotable: level !== 'debug' && (level !== 'info' || lines.length > 1),
     routine,
     clientFault: isClient ? clientFaultOf(text) : undefined,
     advice: adviceFor(rule.code, text),
-    signature: detachedCopy(
-      signatureOf(cause > 0 ? lines[cause]!.replace(/^\s*(?:Caused by: )?/, '') : messageOf(header)),
-    ),
+    signature: detachedCopy(signatureOf(message)),
   }
 }

@@ -23,8 +23,8 @@ export class TextWindow {
   private readonly yearOf: YearOf
   private readonly prefixes: Prefixes
   /** The last result of `restOfRecord`, which several steps need for the same record. */
-  private rest: readonly LogLine[] = []
-  private restAfter = -1
+  private cachedRest: readonly LogLine[] = []
+  private cachedRestAfter = -1
   /** The line that was parsed last. The one that ends a record is often the next to be examined. */
   private line: LogLine | undefined
   private lineStart = -1
@@ -46,6 +46,7 @@ export class TextWindow {
     if (start === this.lineStart) return this.line!
     const { text } = this
     let from = start
+    // A log that was rotated by truncation can start with a run of zero bytes.
     while (from < end && text.charCodeAt(from) === 0) from++
     const limit = text.charCodeAt(from) === OPENING_BRACE ? MAX_JSON_LINE_BYTES : MAX_LINE_BYTES
     const to = Math.min(text.charCodeAt(end - 1) === CARRIAGE_RETURN ? end - 1 : end, from + limit)
@@ -88,47 +89,47 @@ export class TextWindow {
     for (let end = start - 1, count = 0; end > 0 && count < MAX_RECORD_LINES; count++) {
       const from = this.text.lastIndexOf('\n', end - 1) + 1
       const isKnown = knownHeader !== undefined && this.base + from === knownLine
-      const above = isKnown && knownHeader.position === knownLine ? knownHeader.line : this.lineAt(from, end)
+      const lineAbove = isKnown && knownHeader.position === knownLine ? knownHeader.line : this.lineAt(from, end)
       end = from - 1
-      if (!hasOrigin(above, line.tag)) continue
-      if (startsRecord(header.line, above)) break
+      if (!hasOrigin(lineAbove, line.tag)) continue
+      if (startsRecord(header.line, lineAbove)) break
       if (isKnown) return knownHeader
-      header = { line: above, position: this.base + from }
-      if (!isContinuation(above)) break
+      header = { line: lineAbove, position: this.base + from }
+      if (!isContinuation(lineAbove)) break
     }
     return header
   }
 
   /** The lines of a record that follow `line`, which ends at `end`. */
   restOfRecord(line: LogLine, end: number): readonly LogLine[] {
-    if (end === this.restAfter) return this.rest
+    if (end === this.cachedRestAfter) return this.cachedRest
     const lines: LogLine[] = []
     for (let start = end + 1, count = 0; start < this.text.length && count < MAX_RECORD_LINES; count++) {
-      const stop = this.endOf(start)
-      const below = this.lineAt(start, stop)
-      start = stop + 1
-      if (!hasOrigin(below, line.tag)) continue
-      if (!isContinuation(below) || startsRecord(below, lines.at(-1) ?? line)) break
-      lines.push(below)
+      const lineEnd = this.endOf(start)
+      const lineBelow = this.lineAt(start, lineEnd)
+      start = lineEnd + 1
+      if (!hasOrigin(lineBelow, line.tag)) continue
+      if (!isContinuation(lineBelow) || startsRecord(lineBelow, lines.at(-1) ?? line)) break
+      lines.push(lineBelow)
     }
-    this.restAfter = end
-    this.rest = lines
+    this.cachedRestAfter = end
+    this.cachedRest = lines
     return lines
   }
 
   /** Yields the lines with origin `tag` among the `limit` lines after `end`, each with its end and line distance. */
   *linesAfter(tag: string, end: number, limit: number): Generator<{ line: LogLine; end: number; distance: number }> {
     for (let start = end + 1, distance = 1; start < this.text.length && distance <= limit; distance++) {
-      const stop = this.endOf(start)
-      const line = this.lineAt(start, stop)
-      if (line.tag === tag) yield { line, end: stop, distance }
-      start = stop + 1
+      const lineEnd = this.endOf(start)
+      const line = this.lineAt(start, lineEnd)
+      if (line.tag === tag) yield { line, end: lineEnd, distance }
+      start = lineEnd + 1
     }
   }
 
   /** Returns the nearest timestamped line before `start`. If `tag` is given, other origins are skipped. */
-  timedBefore(start: number, tag?: string, floor = 0): LogLine | undefined {
-    for (let end = start - 1, count = 0; end > 0 && end >= floor && count < MAX_RECORD_LINES; count++) {
+  timedBefore(start: number, tag?: string, minPosition = 0): LogLine | undefined {
+    for (let end = start - 1, count = 0; end > 0 && end >= minPosition && count < MAX_RECORD_LINES; count++) {
       const from = this.text.lastIndexOf('\n', end - 1) + 1
       const line = this.lineAt(from, end)
       if (!Number.isNaN(line.clock) && (tag === undefined || line.tag === tag)) return line

@@ -8,6 +8,23 @@ import { START_RULES, UNKNOWN_FAILURE_RULES } from './start.ts'
 /** Applies to a warning, an error or an exception that no other rule matches. It has no literal. */
 const UNMATCHED: Rule = { literal: '', kind: 'unmatched', isGeneric: true }
 
+/** Gives a rule every property, always in the same order. */
+function withAllProperties(rule: Rule): Rule {
+  const defaults = {
+    literal: '',
+    kind: 'noise',
+    code: undefined,
+    alternatives: undefined,
+    startCode: undefined,
+    pattern: undefined,
+    trace: undefined,
+    accepts: undefined,
+    isGeneric: false,
+    launch: undefined,
+  }
+  return Object.assign(defaults, rule)
+}
+
 /** All rules in order of precedence. Every rule has the same properties, which keeps access to them fast. */
 export const RULES: readonly Rule[] = [
   ...START_RULES,
@@ -17,27 +34,13 @@ export const RULES: readonly Rule[] = [
   ...LIFECYCLE_RULES,
   ...rules(CLIENT_LITERALS, { kind: 'client', isGeneric: true }),
   UNMATCHED,
-].map((rule) =>
-  Object.assign(
-    {
-      literal: '',
-      kind: 'noise',
-      code: undefined,
-      alternatives: undefined,
-      startCode: undefined,
-      pattern: undefined,
-      trace: undefined,
-      accepts: undefined,
-      isGeneric: false,
-      launch: undefined,
-    },
-    rule,
-  ),
-)
+].map(withAllProperties)
 
-export const LITERALS: readonly string[] = [...new Set(RULES.slice(0, -1).map(({ literal }) => literal))]
+export const LITERALS: readonly string[] = [
+  ...new Set(RULES.filter(({ kind }) => kind !== 'unmatched').map(({ literal }) => literal)),
+]
 
 /** For each literal, the indexes of its rules. */
 export const RULES_OF_LITERAL: readonly (readonly number[])[] = LITERALS.map((literal) =>
-  RULES.flatMap((rule, index) => (rule.literal === literal ? [index] : [])),
+  [...RULES.keys()].filter((index) => RULES[index]!.literal === literal),
 )

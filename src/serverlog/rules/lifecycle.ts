@@ -11,6 +11,7 @@ function stateRule(kind: (typeof STATES)[number]): Rule {
   return { literal, kind, pattern: new RegExp(String.raw`${literal}(?<=${before}${literal})(?: \(org\.apache.*)?\s*$`) }
 }
 
+/** An empty capture group, such as `(?<readOnly>)`, is a flag by which the tracker recognizes the message. */
 export const LIFECYCLE_RULES: readonly Rule[] = [
   {
     literal: 'Reading configuration from',
@@ -31,7 +32,7 @@ export const LIFECYCLE_RULES: readonly Rule[] = [
   { literal: ' - synchronization', kind: 'fact', pattern: /Peer state changed(?<phase>)/ },
   { literal: 'connected to leader, using', kind: 'fact', pattern: new RegExp(`address: (?<leader>${ADDRESS})`) },
   // A standalone server logs nothing when it is ready, but it starts this component last, and writes only when ready.
-  ...rules(['Using checkIntervalMs=', 'Creating new log file'], { kind: 'serving', pattern: /(?<subject>)/ }),
+  ...rules(['Using checkIntervalMs=', 'Creating new log file'], { kind: 'serving', pattern: /(?<standaloneOnly>)/ }),
   // A member in read-only mode establishes sessions without a leader.
   { literal: 'Read-only server started', kind: 'fact', pattern: /(?<readOnly>)/ },
   { literal: 'Established session 0x', kind: 'session' },

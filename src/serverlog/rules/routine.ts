@@ -36,14 +36,15 @@ function or(pattern: RegExp, other: RegExp): RegExp {
   return new RegExp(`${pattern.source}|${other.source}`)
 }
 
+/** Builds entries with common properties. An entry that names no exception allows only a disconnect. */
 function group(
-  shared: Pick<Routine, 'reason' | 'writer'> & Partial<Routine>,
+  commonProperties: Pick<Routine, 'reason' | 'writer'> & Partial<Routine>,
   ...entries: readonly (RegExp | readonly [message: RegExp, exception: RegExp])[]
 ): readonly Routine[] {
   return entries.map((entry) => {
     const message = entry instanceof RegExp ? entry : entry[0]
     const exception = entry instanceof RegExp ? DISCONNECT : entry[1]
-    return { message, exception, mayFlood: false, needsException: false, ...shared }
+    return { message, exception, mayFlood: false, needsException: false, ...commonProperties }
   })
 }
 
@@ -205,6 +206,8 @@ const ROUTINES: readonly Routine[] = [
   ),
 ]
 
+/** The entry for "Unable to read additional data from client", which must stay the first. */
+const CLIENT_DISCONNECT = ROUTINES[0]
 const ANY_MESSAGE = new RegExp(ROUTINES.map(({ message }) => message.source).join('|'))
 /** Before 3.6, servers put the message of the exception on the same line, and log no stack trace. */
 const INLINE_REASON = /Exception causing close of session 0x\w+(?::| due to) (\S.*?)(?: \(org\.apache\S+)?\s*$/
@@ -213,7 +216,7 @@ const CLOSED_BY_CLIENT = /^\s*\S*EndOfStreamException: Unable to read additional
 /** `exceptionText` is the line of the deepest cause and the frames below it. */
 export function routineOf(header: string, exceptionText: string | undefined): Routine | undefined {
   const cause = exceptionText ?? INLINE_REASON.exec(header)?.[1]
-  if (cause !== undefined && CLOSED_BY_CLIENT.test(cause)) return ROUTINES[0]
+  if (cause !== undefined && CLOSED_BY_CLIENT.test(cause)) return CLIENT_DISCONNECT
   if (!ANY_MESSAGE.test(header)) return undefined
   return ROUTINES.find(
     ({ message, exception, needsException }) =>

@@ -28,6 +28,11 @@ function isTlsHandshake(length: number): boolean {
   return length >>> 16 === 0x1603
 }
 
+/** A server id has eight bytes, of which the first four are tested. */
+function isTlsHandshakeId(id: number): boolean {
+  return isTlsHandshake(Math.floor(id / 2 ** 32))
+}
+
 /** The codes that are not named after their kind. */
 const CODES: Readonly<Partial<Record<SymptomKind, string>>> = {
   'digest-mismatch': 'data.digest-mismatch',
@@ -128,7 +133,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
   ...symptom('tls-failure', ['Len error'], { pattern: CLIENT_LENGTH, accepts: isTlsHandshake }),
   ...symptom('tls-failure', ['Invalid server id'], {
     pattern: /server id: (?<value>\d+)/,
-    accepts: (value) => isTlsHandshake(Math.floor(value / 2 ** 32)),
+    accepts: isTlsHandshakeId,
   }),
   ...symptom('foreign-protocol', ['Len error'], { pattern: FOREIGN_LENGTH }),
   ...symptom('foreign-protocol', ['Unreasonable length'], {
@@ -148,7 +153,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
   }),
   ...symptom('tls-failure', ['Connection broken for id'], {
     pattern: /for id (?<value>\d{19})\b/,
-    accepts: (value) => isTlsHandshake(Math.floor(value / 2 ** 32)),
+    accepts: isTlsHandshakeId,
   }),
   ...symptom('foreign-protocol', ['Connection broken for id', 'Invalid server id'], {
     pattern: FOREIGN_ID,
