@@ -1,11 +1,11 @@
 /* The content of a repository according to its manifests. Loading it needs no decryption key. */
+
 import { epochOf } from '../formats/zxid.ts'
 import { maxOf } from '../support/bigint.ts'
 import { isCode, type ZkopsError } from '../support/errors.ts'
 import { getOrInsert } from '../support/group.ts'
 import { limitHeapGrowth } from '../support/heap-growth.ts'
 import { mapConcurrent } from '../support/pool.ts'
-import { distinct } from './entry-order.ts'
 import { type Facts, mergeFacts } from './facts.ts'
 import {
   DATA_KEY,
@@ -24,7 +24,8 @@ import {
 } from './format.ts'
 import { type History, type HistoryOptions, historyOf } from './history.ts'
 import { type Branch, branchesOf } from './legacy/branches.ts'
-import { linkKey, type TimelineContent } from './links.ts'
+import type { TimelineContent } from './links.ts'
+import { collectContent, mergeAdjacentLogs } from './manifest-content.ts'
 import { ManifestKeys } from './manifest-keys.ts'
 import { isPacked, LogPacker } from './packed-logs.ts'
 import { type Repository, timestampedName } from './repository.ts'
@@ -68,14 +69,13 @@ export class Catalog {
    * refresh lists only the manifests whose names have a timestamp since the previous refresh.
    */
   async refresh(isQuick = false): Promise<this> {
-    const from = timestampedName(this.#listedMs - RECENT_MS)
-    const to = timestampedName(Date.now() + RECENT_MS)
-    const shared = isQuick ? [...from].findIndex((digit, i) => digit !== to[i]) : 0
+    const prefix = isQuick ? `manifests/${this.#recentNamePrefix()}` : 'manifests/'
     this.#listedMs = Date.now()
     const packer = this.#condensed ? undefined : new LogPacker()
     for (let round = 0; round < MAX_LISTINGS; round++) {
-      const { unread, indexes } = await this.#listUnread(`manifests/${from.slice(0, shared)}`)
-      if (unread === 0) break
+      const { unreadCount, indexes } = await this.#listUnread(prefix)
+      if (unreadCount === 0) break
+      // The indexes come first, so that the manifests that they replace are never read.
       await mapConcurrent(indexes.sort(), PARALLEL_READS, (key) => this.#load(key, packer))
       await mapConcurrent(this.#keys.current(), PARALLEL_READS, (key) => this.#load(key))
     }
@@ -83,20 +83,28 @@ export class Catalog {
     return this
   }
 
+  /** The leading digits that all timestamped names since the previous listing have in common. */
+  #recentNamePrefix(): string {
+    const earliestName = timestampedName(this.#listedMs - RECENT_MS)
+    const latestName = timestampedName(Date.now() + RECENT_MS)
+    const firstDifference = [...earliestName].findIndex((digit, i) => digit !== latestName[i])
+    return earliestName.slice(0, firstDifference)
+  }
+
   /** Registers the keys of the manifests that have not been read. Returns their number, and the indexes among them. */
-  async #listUnread(prefix: string): Promise<{ unread: number; indexes: string[] }> {
+  async #listUnread(prefix: string): Promise<{ unreadCount: number; indexes: string[] }> {
     const indexes: string[] = []
-    let unread = 0
+    let unreadCount = 0
     for await (const keys of keysOf(this.repository.store, prefix)) {
       for (const key of keys) {
         if (!MANIFEST_KEY.test(key) || this.#isKnownKey(key)) continue
-        unread++
-        if (unread === MANY_MANIFESTS) limitHeapGrowth()
+        unreadCount++
+        if (unreadCount === MANY_MANIFESTS) limitHeapGrowth()
         if (key.endsWith('.index.json')) indexes.push(key)
         this.#keys.add(key)
       }
     }
-    return { unread, indexes }
+    return { unreadCount, indexes }
   }
 
   /** Publishes the objects and facts in a manifest, and returns its key. */
@@ -122,18 +130,18 @@ export class Catalog {
   }
 
   state(timeline: number): TimelineState {
-    let merged: TimelineState = { timeline, acceptedEpoch: 0, floorZxid: 0n, closed: false }
+    let mergedState: TimelineState = { timeline, acceptedEpoch: 0, floorZxid: 0n, closed: false }
     for (const { states } of this.manifests.values()) {
       for (const { acceptedEpoch, floorZxid, closed } of states.filter((state) => state.timeline === timeline)) {
-        merged = {
+        mergedState = {
           timeline,
-          acceptedEpoch: Math.max(merged.acceptedEpoch, acceptedEpoch),
-          floorZxid: maxOf(merged.floorZxid, floorZxid),
-          closed: merged.closed || closed,
+          acceptedEpoch: Math.max(mergedState.acceptedEpoch, acceptedEpoch),
+          floorZxid: maxOf(mergedState.floorZxid, floorZxid),
+          closed: mergedState.closed || closed,
         }
       }
     }
-    return merged
+    return mergedState
   }
 
   /** The positions, successions and replay marks of all timelines. */
@@ -157,11 +165,11 @@ export class Catalog {
   }
 
   /** Records in memory a rollback that a replay has revealed. Returns false if it is already known. */
-  addRollback(found: Rollback): boolean {
+  addRollback(rollback: Rollback): boolean {
     const isNew = !this.rollbacks().some(
-      ({ timeline, timeMs }) => timeline === found.timeline && timeMs === found.timeMs,
+      ({ timeline, timeMs }) => timeline === rollback.timeline && timeMs === rollback.timeMs,
     )
-    if (isNew) this.#foundRollbacks.push(found)
+    if (isNew) this.#foundRollbacks.push(rollback)
     this.#branches.clear()
     return isNew
   }
@@ -172,11 +180,12 @@ export class Catalog {
 
   /** The branches of a timeline, with the current one last. Most timelines have only one. */
   branches(timeline: number): readonly Branch[] {
-    if (!this.#branches.has(timeline)) {
-      const times = this.rollbacks().flatMap((rollback) => (rollback.timeline === timeline ? [rollback.timeMs] : []))
-      this.#branches.set(timeline, branchesOf(this.content(timeline), times))
-    }
-    return this.#branches.get(timeline)!
+    return getOrInsert(this.#branches, timeline, () => {
+      const rollbackTimes = this.rollbacks()
+        .filter((rollback) => rollback.timeline === timeline)
+        .map(({ timeMs }) => timeMs)
+      return branchesOf(this.content(timeline), rollbackTimes)
+    })
   }
 
   /** The history of the current branch of a timeline. */
@@ -184,34 +193,25 @@ export class Catalog {
     return historyOf(this.branches(timeline).at(-1)!.content, options)
   }
 
+  /** Whether the current branch of a timeline has a snapshot or a transaction. */
+  hasData(timeline: number): boolean {
+    return this.history(timeline).headZxid !== undefined
+  }
+
   /** The highest epoch that a member on the timeline has accepted or used. */
   highestEpoch(timeline: number): number {
     const { snapshots, logs } = this.content(timeline)
     const maxZxid = (zxid: bigint, entry: LogEntry | SnapshotEntry): bigint => maxOf(zxid, lastZxidOf(entry))
-    const last = logs.reduce(maxZxid, snapshots.reduce(maxZxid, 0n))
-    return Math.max(this.state(timeline).acceptedEpoch, Number(epochOf(last)))
+    const lastZxid = logs.reduce(maxZxid, snapshots.reduce(maxZxid, 0n))
+    return Math.max(this.state(timeline).acceptedEpoch, Number(epochOf(lastZxid)))
   }
 
   #collect(timeline: number, except?: Manifest): TimelineContent {
     const { floorZxid, closed } = this.state(timeline)
     const manifests = closed ? [] : [...this.manifests.values()].filter((manifest) => manifest !== except)
-    const retired = new Set(manifests.flatMap((manifest) => manifest.retired))
-    const isOwn = (entry: { readonly timeline: number }): boolean => entry.timeline === timeline
-    const live = <T extends LogEntry | SnapshotEntry>(lists: readonly (readonly T[])[]): T[] =>
-      distinct(
-        lists.filter((list) => list.some(isOwn)),
-        (entry) => isOwn(entry) && lastZxidOf(entry) >= floorZxid && !(retired.size > 0 && retired.has(entry.key)),
-      )
-    const links = manifests.flatMap((manifest) => manifest.links).filter(isOwn)
-    const snapshots = manifests.flatMap((manifest) => manifest.snapshots)
-    return {
-      floorZxid,
-      // A snapshot is published again once a log continues it, and the last entry for a key takes precedence.
-      snapshots: live([snapshots.filter(({ detached }) => detached), snapshots.filter(({ detached }) => !detached)]),
-      positions: (except === undefined && !closed ? this.facts : mergeFacts(manifests)).positions.filter(isOwn),
-      logs: live(manifests.map(({ logs }) => logs)),
-      links: [...new Map(links.map((link) => [linkKey(link), link])).values()],
-    }
+    const usesAllManifests = except === undefined && !closed
+    const { positions } = usesAllManifests ? this.facts : mergeFacts(manifests)
+    return collectContent(manifests, positions, { timeline, floorZxid })
   }
 
   #isKnownKey(key: string): boolean {
@@ -226,21 +226,25 @@ export class Catalog {
       ...position,
       source: position.source ?? manifest.source,
     }))
-    const invalid = [...manifest.snapshots, ...manifest.logs].find(
+    const invalidEntry = [...manifest.snapshots, ...manifest.logs].find(
       (entry) => !isPacked(entry) && !DATA_KEY.test(entry.key),
     )
-    if (invalid === undefined) this.#add(key, { ...manifest, ...(positions && { positions }) })
-    else this.damaged.set(key, damagedObject(this.repository.name(key), `invalid object key "${invalid.key}"`))
+    if (invalidEntry !== undefined) {
+      this.damaged.set(key, damagedObject(this.repository.name(key), `invalid object key "${invalidEntry.key}"`))
+      return
+    }
+    this.#add(key, positions === undefined ? manifest : { ...manifest, positions })
   }
 
   #add(key: string, manifest: Manifest): void {
     this.#contents.clear()
     this.#facts = undefined
     this.#branches.clear()
-    const logs = this.#condensed && manifest.replaces.length > 0 ? mergeAdjacentLogs(manifest.logs) : manifest.logs
+    const isIndex = manifest.replaces.length > 0
+    const logs = this.#condensed && isIndex ? mergeAdjacentLogs(manifest.logs) : manifest.logs
     this.manifests.set(key, { ...manifest, logs, replaces: [] })
-    for (const replaced of manifest.replaces) {
-      if (this.#keys.replace(replaced)) this.manifests.delete(replaced)
+    for (const replacedKey of manifest.replaces) {
+      if (this.#keys.replace(replacedKey)) this.manifests.delete(replacedKey)
     }
   }
 
@@ -256,38 +260,19 @@ export class Catalog {
 
   /** Ids are consecutive. A timeline whose document is lost stays restorable, because the manifests refer to it. */
   async #loadTimelines(): Promise<void> {
-    let highest = 0
+    let highestId = 0
     for (const { snapshots, logs, states } of this.manifests.values()) {
-      for (const { timeline } of [...snapshots, ...logs, ...states]) highest = Math.max(highest, timeline)
+      for (const { timeline } of [...snapshots, ...logs, ...states]) highestId = Math.max(highestId, timeline)
     }
     for (let id = this.timelines.length + 1; ; id++) {
       const key = timelineKey(id)
       const document = await this.#read<TimelineDocument>(key)
       if (document === undefined && !this.damaged.has(key)) {
-        if (id > highest) return
+        if (id > highestId) return
         this.damaged.set(key, damagedObject(this.repository.name(key), 'the object is missing'))
       }
-      const unknown = { parent: null, forkZxid: null, minEpoch: null, restore: null }
-      this.timelines.push(document ?? { id, createdMs: Date.now(), ...unknown })
+      const unknownOrigin = { parent: null, forkZxid: null, minEpoch: null, restore: null }
+      this.timelines.push(document ?? { id, createdMs: Date.now(), ...unknownOrigin })
     }
   }
-}
-
-function mergeAdjacentLogs(logs: readonly LogEntry[]): LogEntry[] {
-  const runs: LogEntry[] = []
-  for (const log of logs) {
-    const at = runs.findLastIndex((run) => run.timeline === log.timeline && run.last.zxid + 1n === log.first.zxid)
-    const run = runs[at]
-    if (run === undefined) {
-      runs.push(log)
-    } else {
-      runs[at] = {
-        ...run,
-        last: log.last,
-        minMs: Math.min(run.minMs, log.minMs),
-        maxMs: Math.max(run.maxMs, log.maxMs),
-      }
-    }
-  }
-  return runs
 }

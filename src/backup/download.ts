@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { pipeline, type Writable } from 'node:stream'
-import { createGunzip } from 'node:zlib'
+import { constants, createGunzip } from 'node:zlib'
 import { LOG_HEADER_BYTES } from '../formats/txnlog/header.ts'
 import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
 import { createBufferReleaser } from '../io/release-buffers.ts'
@@ -40,7 +40,9 @@ async function* storedBytes(
 
 /** Verifies the size and hash, which needs no decryption key. Throws `input.damaged-object`. */
 export async function checkObject(repository: Repository, object: StoredObject, signal: AbortSignal): Promise<void> {
-  for await (const _ of storedBytes(repository, object, signal));
+  for await (const _ of storedBytes(repository, object, signal)) {
+    // The checks run at the end of the stream.
+  }
 }
 
 /**
@@ -53,11 +55,13 @@ export async function* objectBytes(
   signal: AbortSignal,
 ): AsyncIterable<Buffer> {
   const decrypt = await repository.decryption()
-  const stored = storedBytes(repository, object, signal)
-  const gunzip = createGunzip({ chunkSize: Math.min(CHUNK_BYTES, object.rawBytes + 64) })
+  const storedChunks = storedBytes(repository, object, signal)
+  const gunzip = createGunzip({ chunkSize: Math.min(CHUNK_BYTES, object.rawBytes + constants.Z_MIN_CHUNK) })
   let size = 0
   try {
-    for await (const chunk of pipeline(decrypt?.(stored) ?? releasedAfter(gunzip, stored), gunzip, () => {})) {
+    const gzipChunks = decrypt === undefined ? releasedAfter(gunzip, storedChunks) : decrypt(storedChunks)
+    // The loop receives the errors of the pipeline, so the callback has nothing to do.
+    for await (const chunk of pipeline(gzipChunks, gunzip, () => {})) {
       size += chunk.length
       if (size > object.rawBytes) break
       yield chunk
@@ -90,32 +94,33 @@ export async function* pieceBytes(
   repository: Repository,
   { log, fromZxid, toZxid }: Piece,
   signal: AbortSignal,
-  aligned = false,
+  { aligned = false } = {},
 ): AsyncIterable<Buffer> {
   const isEntireLog = !aligned && fromZxid === log.first.zxid && toZxid === log.last.zxid
   // The zxids in a stored log are consecutive, so records are selected by their position.
-  const first = Number(fromZxid - log.first.zxid)
-  const last = Number(toZxid - log.first.zxid)
-  let header = LOG_HEADER_BYTES
+  const firstIndex = Number(fromZxid - log.first.zxid)
+  const lastIndex = Number(toZxid - log.first.zxid)
+  let headerBytesLeft = LOG_HEADER_BYTES
   let index = 0
-  let rest: Buffer = Buffer.alloc(0)
+  let partialRecord: Buffer = Buffer.alloc(0)
   for await (const chunk of objectBytes(repository, log, signal)) {
-    const body = chunk.subarray(header)
-    header = Math.max(0, header - chunk.length)
+    const body = chunk.subarray(headerBytesLeft)
+    headerBytesLeft = Math.max(0, headerBytesLeft - chunk.length)
     if (isEntireLog) yield body
-    if (isEntireLog || index > last) continue
-    const bytes = rest.length === 0 ? body : Buffer.concat([rest, body])
+    if (isEntireLog || index > lastIndex) continue
+    const bytes = partialRecord.length === 0 ? body : Buffer.concat([partialRecord, body])
     let start = 0
     let at = 0
-    while (index <= last && at + FIELD.session <= bytes.length) {
+    // The length of a record can be read once the bytes before its session id are present.
+    while (index <= lastIndex && at + FIELD.session <= bytes.length) {
       const end = at + recordBytesAt(bytes, at)
       if (end > bytes.length) break
       at = end
-      if (index < first) start = at
+      if (index < firstIndex) start = at
       index++
     }
     if (at > start) yield bytes.subarray(start, at)
-    rest = Buffer.from(bytes.subarray(at))
+    partialRecord = Buffer.from(bytes.subarray(at))
   }
 }
 

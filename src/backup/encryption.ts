@@ -9,6 +9,9 @@ export type Transform = (input: AsyncIterable<Uint8Array>) => AsyncIterable<Uint
 /** Placeholder for the recipients of an encrypted repository whose repository.json is lost. */
 export const UNKNOWN_RECIPIENT = 'unknown'
 
+/** A plugin's recipient has the form "age1NAME1…". The key itself never contains the digit 1. */
+const NATIVE_RECIPIENT = /^age1(pq1)?[^1]+$/
+
 export const recipientsText = (recipients: readonly string[]): string =>
   recipients.includes(UNKNOWN_RECIPIENT) ? 'the repository' : recipients.join(' or ')
 
@@ -17,7 +20,8 @@ export const identityVariableHint = (recipients: readonly string[]): string =>
 
 /** Throws `usage` for an invalid recipient. */
 export async function encryptor(recipients: readonly string[]): Promise<Transform> {
-  const encrypter: Encrypter = new (await import('age-encryption')).Encrypter()
+  const age = await import('age-encryption')
+  const encrypter: Encrypter = new age.Encrypter()
   for (const [i, recipient] of recipients.entries()) {
     try {
       encrypter.addRecipient(recipient)
@@ -35,7 +39,7 @@ export async function encryptor(recipients: readonly string[]): Promise<Transfor
 
 /** Throws `usage` if every recipient requires an age plugin, because zkops could then not decrypt the backups. */
 export function requireDecryptable(recipients: readonly string[]): void {
-  if (recipients.length === 0 || recipients.some((recipient) => /^age1(pq1)?[^1]+$/.test(recipient))) return
+  if (recipients.length === 0 || recipients.some((recipient) => NATIVE_RECIPIENT.test(recipient))) return
   throw new ZkopsError('usage', 'zkops cannot decrypt for any of the recipients: their identities need an age plugin', {
     hint: 'Add a --recipient that age-keygen has generated (age1… or age1pq1…), and keep its identity offline.',
   })
@@ -45,25 +49,30 @@ export function requireDecryptable(recipients: readonly string[]): void {
 export async function decryptor(file: string, recipients: readonly string[]): Promise<Transform> {
   const age = await import('age-encryption')
   const decrypter: Decrypter = new age.Decrypter()
-  const invalid = (why: string): ZkopsError =>
+  const identityError = (why: string): ZkopsError =>
     new FlagHintError('input.identity', `cannot decrypt with ${file}: ${why}`, {
       file,
       hint: `Pass the identity file of ${recipientsText(recipients)} to --identity.`,
       hintWithoutFlags: identityVariableHint(recipients),
     })
   const identities = readTextFile(file, LIMITS.configuration).match(/AGE-SECRET-KEY-[0-9A-Z-]+/g) ?? []
-  const known: string[] = []
+  const identityRecipients: string[] = []
   for (const identity of identities) {
     try {
       decrypter.addIdentity(identity)
-      known.push(await age.identityToRecipient(identity))
+      identityRecipients.push(await age.identityToRecipient(identity))
     } catch {
-      throw invalid('the file contains an invalid identity')
+      throw identityError('the file contains an invalid identity')
     }
   }
-  if (known.length === 0) throw invalid('the file contains no unencrypted age identity (AGE-SECRET-KEY-…)')
-  if (!recipients.includes(UNKNOWN_RECIPIENT) && !known.some((recipient) => recipients.includes(recipient))) {
-    throw invalid('the identity is for another recipient')
+  if (identityRecipients.length === 0) {
+    throw identityError('the file contains no unencrypted age identity (AGE-SECRET-KEY-…)')
+  }
+  if (
+    !recipients.includes(UNKNOWN_RECIPIENT) &&
+    !identityRecipients.some((recipient) => recipients.includes(recipient))
+  ) {
+    throw identityError('the identity is for another recipient')
   }
   return async function* (input) {
     yield* await decrypter.decrypt(webStream(input))
@@ -78,6 +87,8 @@ function webStream(input: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array>
       if (next.done) controller.close()
       else controller.enqueue(next.value)
     },
-    cancel: async () => void (await iterator.return?.()),
+    async cancel() {
+      await iterator.return?.()
+    },
   })
 }

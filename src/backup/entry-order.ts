@@ -7,7 +7,7 @@ import { type LogEntry, lastZxidOf, type SnapshotEntry } from './format.ts'
 export function orderByZxid(count: number, zxidAt: (index: number) => bigint): Uint32Array {
   const zxids = new BigUint64Array(count)
   const order = new Uint32Array(count)
-  const merged = new Uint32Array(count)
+  const mergedOrder = new Uint32Array(count)
   for (let i = 0; i < count; i++) {
     zxids[i] = zxidAt(i)
     order[i] = i
@@ -16,9 +16,9 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
   const mergeRuns = (start: number, middle: number, end: number): void => {
     for (let i = start, left = start, right = middle; i < end; i++) {
       const isLeft = right === end || (left < middle && zxids[order[left]!]! <= zxids[order[right]!]!)
-      merged[i] = order[isLeft ? left++ : right++]!
+      mergedOrder[i] = order[isLeft ? left++ : right++]!
     }
-    for (let i = start; i < end; i++) order[i] = merged[i]!
+    for (let i = start; i < end; i++) order[i] = mergedOrder[i]!
   }
 
   // This is a bottom-up merge sort. The built-in sort with a comparator would copy the numbers to the heap twice.
@@ -47,14 +47,15 @@ export function distinct<T extends LogEntry | SnapshotEntry>(
 ): T[] {
   const maxEntries = lists.reduce((sum, { length }) => sum + length, 0)
   const entries = new Array<T>(maxEntries)
-  // An open-addressed table of positions, counted from 1.
-  const slots = new Uint32Array(2 ** Math.ceil(Math.log2(maxEntries * 1.25 + 2)))
+  // An open-addressed table of positions in `entries`. They are counted from 1, so that 0 marks a free slot.
+  const slots = new Uint32Array(slotCountFor(maxEntries))
   const mask = slots.length - 1
   // Comparing hashes first avoids a cache miss for the entry in each occupied slot.
   const hashes = new Int32Array(maxEntries)
 
   /** The slot of an equal entry, or else the free slot for this one. */
   const slotOf = (entry: T, zxid: bigint, hash: number): number => {
+    // The high bits of the hash select the first slot.
     let slot = hash >>> Math.clz32(mask)
     for (; slots[slot] !== 0; slot = (slot + 1) & mask) {
       if (hashes[slots[slot]! - 1] !== hash) continue
@@ -84,10 +85,20 @@ export function distinct<T extends LogEntry | SnapshotEntry>(
   return entries
 }
 
-const hashed = new DataView(new ArrayBuffer(8))
+const SLOTS_PER_ENTRY = 1.25
+const MIN_SLOTS = 2
+
+/** A power of two that leaves enough free slots to keep the searches short. */
+function slotCountFor(maxEntries: number): number {
+  return 2 ** Math.ceil(Math.log2(maxEntries * SLOTS_PER_ENTRY + MIN_SLOTS))
+}
+
+const zxidView = new DataView(new ArrayBuffer(8))
 
 /** Multiplies the epoch and the counter by large odd numbers, which spreads consecutive zxids over the high bits. */
 function hashOf(zxid: bigint): number {
-  hashed.setBigUint64(0, zxid)
-  return Math.imul(Math.imul(hashed.getInt32(0), 0x85ebca6b) ^ hashed.getInt32(4), 0x9e3779b1)
+  zxidView.setBigUint64(0, zxid)
+  const epoch = zxidView.getInt32(0)
+  const counter = zxidView.getInt32(4)
+  return Math.imul(Math.imul(epoch, 0x85ebca6b) ^ counter, 0x9e3779b1)
 }

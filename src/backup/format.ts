@@ -94,8 +94,17 @@ export interface SnapshotEntry extends StoredObject {
   readonly detached?: boolean
 }
 
+export function isLogEntry(entry: LogEntry | SnapshotEntry): entry is LogEntry {
+  return 'last' in entry
+}
+
+/** The latest timestamp in a log, or in the stats of a snapshot. */
+export function lastTimeOf(entry: LogEntry | SnapshotEntry): number {
+  return isLogEntry(entry) ? entry.maxMs : entry.timeMs
+}
+
 export function lastZxidOf(entry: LogEntry | SnapshotEntry): bigint {
-  return 'last' in entry ? entry.last.zxid : entry.zxid
+  return isLogEntry(entry) ? entry.last.zxid : entry.zxid
 }
 
 /** A rollback in data written by an earlier release: objects from `timeMs` on belong to a new branch. */
@@ -185,6 +194,7 @@ export const DATA_KEY = /^timelines\/\d+\/(logs\/log|snapshots\/snapshot)\.[0-9a
 
 export function encodeDocument(document: object): Buffer {
   const body = JSON.stringify({ version: FORMAT_VERSION, ...document }, bigintAsHex)
+  // The checksum of the body is inserted before its closing brace.
   return Buffer.from(`${body.slice(0, -1)},"sha256":"${sha256(body)}"}\n`)
 }
 
@@ -215,7 +225,7 @@ export async function readDocument<T>(
   decode: Decode<T> = decodeDocument,
 ): Promise<T | undefined> {
   const bytes = await getBytes(store, key, MAX_DOCUMENT_BYTES)
-  return bytes && decode(bytes, `${store.location}/${key}`)
+  return bytes === undefined ? undefined : decode(bytes, `${store.location}/${key}`)
 }
 
 function parse(text: string): unknown {

@@ -4,10 +4,11 @@ import { hex64 } from '../support/bigint.ts'
 import type { Finding, Severity } from '../support/finding.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'
-import { countTransactions, type History, type Span, subtractSpans, union } from './history.ts'
+import type { History } from './history.ts'
 import { abandonedBranches, rollbackFindings } from './legacy/branch-findings.ts'
 import { replayFindings } from './replay-marks.ts'
 import { spanText } from './select-point.ts'
+import { countTransactions, type Span, subtractSpans, union } from './spans.ts'
 
 /** The default globalOutstandingLimit. An election cannot be expected to discard more proposals than that. */
 const MAX_IN_FLIGHT = 1000

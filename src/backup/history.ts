@@ -6,18 +6,14 @@
  * because a new leader would commit them, but they are unconfirmed until a majority has logged them, or a snapshot or
  * a later epoch contains them.
  */
-import { counterOf, epochOf, isInitialZxid } from '../formats/zxid.ts'
+
+import { counterOf, epochOf, isInitialZxid, startOfEpoch } from '../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../support/bigint.ts'
 import { Cover } from './cover.ts'
 import { logOrder } from './entry-order.ts'
 import type { LogEntry, SnapshotEntry } from './format.ts'
 import { confirmationsOf, discardsZxid, type Link, resolveLinks, type TimelineContent } from './links.ts'
-
-/** Both ends are inclusive. */
-export interface Span {
-  readonly fromZxid: bigint
-  readonly toZxid: bigint
-}
+import { contains, type Span, union } from './spans.ts'
 
 /** The part of a stored log that is used. Its fields may be getters, which the spread syntax does not copy. */
 export interface Piece extends Span {
@@ -51,7 +47,7 @@ export class History {
   readonly ranges: readonly Span[]
   /** The last stored zxid of the history, whether or not it is restorable. Undefined if nothing is stored. */
   readonly headZxid: bigint | undefined
-  readonly #confirmed = new Map<bigint, bigint>()
+  readonly #confirmedByEpoch = new Map<bigint, bigint>()
   /** For each piece, the last zxid that is reachable from it without a gap. */
   readonly #runEnds: bigint[]
 
@@ -60,10 +56,11 @@ export class History {
     const snapshots = content.snapshots
       .filter(({ zxid, endZxid }) => !this.isDiscarded(zxid) && !this.isDiscarded(endZxid))
       .sort((a, b) => ascending(a.zxid, b.zxid) || (a.revision ?? 0) - (b.revision ?? 0))
-    const proofs = [...this.links.map(({ after }) => after), ...confirmationsOf({ ...content, snapshots })]
-    for (const zxid of proofs) this.#confirmed.set(epochOf(zxid), maxOf(zxid, this.confirmedIn(zxid)))
-    const logged = content.logs.reduce((highest, { last }) => maxOf(highest, last.zxid), 0n)
-    const newestEpoch = epochOf([...this.links.map(({ start }) => start), ...proofs].reduce(maxOf, logged))
+    const committedZxids = [...this.links.map(({ after }) => after), ...confirmationsOf({ ...content, snapshots })]
+    for (const zxid of committedZxids) this.#confirmedByEpoch.set(epochOf(zxid), maxOf(zxid, this.confirmedIn(zxid)))
+    const lastLoggedZxid = content.logs.reduce((highest, { last }) => maxOf(highest, last.zxid), 0n)
+    const epochStarts = this.links.map(({ start }) => start)
+    const newestEpoch = epochOf([...epochStarts, ...committedZxids].reduce(maxOf, lastLoggedZxid))
 
     const proposals = this.#classifyProposals(content.logs, newestEpoch, { without, undecided })
     this.discarded = proposals.discarded
@@ -71,7 +68,7 @@ export class History {
     this.pieces = proposals.pieces
     this.snapshots = snapshots.filter(({ key }) => !without.has(key))
     this.#runEnds = this.#findRunEnds()
-    this.bases = this.#bases(content)
+    this.bases = this.#findBases(content)
     this.ranges = union(this.bases, (zxid, next) => this.follows(zxid, next))
     const ends = [...this.pieces.slice(-1).map(({ toZxid }) => toZxid), ...this.snapshots.map(({ endZxid }) => endZxid)]
     this.headZxid = ends.length === 0 ? undefined : ends.reduce(maxOf)
@@ -83,30 +80,33 @@ export class History {
     newestEpoch: bigint,
     { without, undecided }: Required<HistoryOptions>,
   ): Pick<History, 'discarded' | 'undecided' | 'pieces'> {
-    const dropped: Span[] = []
-    const open: Span[] = []
-    const kept = new Cover()
+    const discardedSpans: Span[] = []
+    const undecidedSpans: Span[] = []
+    const cover = new Cover()
     for (const index of logOrder(logs)) {
       const log = logs[index]!
       const fromZxid = log.first.zxid
       const last = log.last.zxid
+      // A part that ends at `fromZxid - 1` is empty.
       const lastKeptZxid = maxOf(this.#lastKept(last), fromZxid - 1n)
       const isSettled = undecided || epochOf(last) === newestEpoch
       const toZxid = isSettled ? lastKeptZxid : maxOf(minOf(lastKeptZxid, this.confirmedIn(last)), fromZxid - 1n)
-      if (lastKeptZxid < last) dropped.push({ fromZxid: lastKeptZxid + 1n, toZxid: last })
-      if (toZxid < lastKeptZxid) open.push({ fromZxid: toZxid + 1n, toZxid: lastKeptZxid })
-      if (toZxid >= fromZxid && !(without.size > 0 && without.has(log.key))) kept.add(log, fromZxid, toZxid)
+      if (lastKeptZxid < last) discardedSpans.push({ fromZxid: lastKeptZxid + 1n, toZxid: last })
+      if (toZxid < lastKeptZxid) undecidedSpans.push({ fromZxid: toZxid + 1n, toZxid: lastKeptZxid })
+      // The size is tested first, because a packed entry builds its key on every access.
+      const isUnreadable = without.size > 0 && without.has(log.key)
+      if (toZxid >= fromZxid && !isUnreadable) cover.add(log, fromZxid, toZxid)
     }
-    return { discarded: union(dropped), undecided: union(open), pieces: kept.end() }
+    return { discarded: union(discardedSpans), undecided: union(undecidedSpans), pieces: cover.end() }
   }
 
   /** The zxid itself, unless a later leader continued from an earlier one. */
   #lastKept(zxid: bigint): bigint {
-    let kept = zxid
+    let keptZxid = zxid
     for (const link of this.links) {
-      if (discardsZxid(link, zxid)) kept = minOf(kept, link.after)
+      if (discardsZxid(link, zxid)) keptZxid = minOf(keptZxid, link.after)
     }
-    return kept
+    return keptZxid
   }
 
   #findRunEnds(): bigint[] {
@@ -125,20 +125,20 @@ export class History {
 
   /** The last transaction known to be committed in the epoch of `zxid`, or the start of that epoch. */
   confirmedIn(zxid: bigint): bigint {
-    return this.#confirmed.get(epochOf(zxid)) ?? epochOf(zxid) << 32n
+    return this.#confirmedByEpoch.get(epochOf(zxid)) ?? startOfEpoch(epochOf(zxid))
   }
 
   /** The last point up to `zxid` that is known to be committed. */
   lastConfirmed(zxid: bigint): bigint {
-    const confirmed = minOf(zxid, this.confirmedIn(zxid))
-    if (confirmed === zxid) return zxid
-    return this.links.find(({ start, firm }) => firm && start === confirmed)?.after ?? confirmed
+    const confirmedZxid = minOf(zxid, this.confirmedIn(zxid))
+    if (confirmedZxid === zxid) return zxid
+    return this.links.find(({ start, firm }) => firm && start === confirmedZxid)?.after ?? confirmedZxid
   }
 
   /** Whether no transaction is missing between `zxid` and `next`. */
   follows(zxid: bigint, next: bigint): boolean {
     if (next <= zxid + 1n) return true
-    const start = epochOf(next) << 32n
+    const start = startOfEpoch(epochOf(next))
     return counterOf(next) <= 1n && this.links.some((link) => link.firm && link.start >= start && link.after <= zxid)
   }
 
@@ -181,7 +181,9 @@ export class History {
     for (const { log } of this.pieces.slice(Math.max(0, index - 1), index + 1)) {
       for (const mark of [log.first, log.last]) if (mark.zxid <= zxid) times.push(mark.timeMs)
     }
-    return times.reduce((a, b) => Math.max(a, b), 0) || null
+    const latestMs = times.reduce((a, b) => Math.max(a, b), 0)
+    // The empty tree has the time 0.
+    return latestMs === 0 ? null : latestMs
   }
 
   /** The first piece that ends after `zxid`. */
@@ -208,43 +210,63 @@ export class History {
     )
   }
 
-  #bases({ floorZxid, links }: TimelineContent): Base[] {
-    const first = this.pieces[0]?.fromZxid
+  #findBases(content: TimelineContent): Base[] {
     const bases: Base[] = []
-    // A snapshot at the start of an epoch connects to a later epoch only if a member made that transition.
-    const isDeadEnd = ({ zxid, seal }: SnapshotEntry): boolean =>
-      seal !== undefined &&
-      zxid > 0n &&
-      counterOf(zxid) === 0n &&
-      this.pieces[this.#indexAfter(zxid)]?.fromZxid !== zxid + 1n &&
-      !links.some(({ afterZxid, firm }) => firm && afterZxid === zxid)
-    const isolatedSnapshots = this.snapshots.filter((snapshot) => snapshot.detached || isDeadEnd(snapshot))
-    for (const snapshot of this.snapshots.filter((candidate) => !isolatedSnapshots.includes(candidate))) {
-      const { zxid, endZxid, exact } = snapshot
-      // A fuzzy snapshot must be replayed up to its end zxid, unless its digest verifies that it is complete.
-      const hasLogs = this.reachFrom(zxid) >= endZxid
-      if (!hasLogs && !exact) continue
-      const afterZxid = hasLogs ? zxid : endZxid
-      bases.push({ snapshot, afterZxid, fromZxid: endZxid, toZxid: this.reachFrom(afterZxid) })
+    const isolatedSnapshots: SnapshotEntry[] = []
+    for (const snapshot of this.snapshots) {
+      if (snapshot.detached || this.#isDeadEnd(snapshot, content)) {
+        isolatedSnapshots.push(snapshot)
+        continue
+      }
+      const base = this.#snapshotBase(snapshot)
+      if (base !== undefined) bases.push(base)
     }
 
-    const hasInitialLog = first !== undefined && isInitialZxid(first) && floorZxid < first
-    if (hasInitialLog && !this.#hasPast(first)) {
-      const earlier = bases.filter(({ fromZxid }) => fromZxid < first).length
-      bases.splice(earlier, 0, { snapshot: null, afterZxid: 0n, fromZxid: first, toZxid: this.#runEnds[0]! })
+    const emptyTreeBase = this.#emptyTreeBase(content)
+    if (emptyTreeBase !== undefined) {
+      // The position decides ties in the sort below.
+      const position = bases.filter(({ fromZxid }) => fromZxid < emptyTreeBase.fromZxid).length
+      bases.splice(position, 0, emptyTreeBase)
     }
-    const points = isolatedSnapshots
+
+    const singlePoints = isolatedSnapshots
       .filter(({ exact, endZxid }) => exact && !contains(bases, endZxid))
-      .map((snapshot) => ({
-        snapshot,
-        afterZxid: snapshot.endZxid,
-        fromZxid: snapshot.endZxid,
-        toZxid: snapshot.endZxid,
-      }))
-    return [...bases, ...points].sort((a, b) =>
-      ascending(a.snapshot?.zxid ?? a.fromZxid, b.snapshot?.zxid ?? b.fromZxid),
-    )
+      .map(singlePointBase)
+    const startOf = (base: Base): bigint => base.snapshot?.zxid ?? base.fromZxid
+    return [...bases, ...singlePoints].sort((a, b) => ascending(startOf(a), startOf(b)))
   }
+
+  /** A snapshot at the start of an epoch connects to a later epoch only if a member made that transition. */
+  #isDeadEnd({ zxid, seal }: SnapshotEntry, { links }: TimelineContent): boolean {
+    const isFromEarlierRelease = seal === undefined
+    const startsEpoch = zxid > 0n && counterOf(zxid) === 0n
+    if (isFromEarlierRelease || !startsEpoch) return false
+
+    const isContinuedByLog = this.pieces[this.#indexAfter(zxid)]?.fromZxid === zxid + 1n
+    return !isContinuedByLog && !links.some(({ afterZxid, firm }) => firm && afterZxid === zxid)
+  }
+
+  /** A fuzzy snapshot must be replayed up to its end zxid, unless its digest verifies that it is complete. */
+  #snapshotBase(snapshot: SnapshotEntry): Base | undefined {
+    const { zxid, endZxid, exact } = snapshot
+    const hasLogs = this.reachFrom(zxid) >= endZxid
+    if (!hasLogs && !exact) return undefined
+    const afterZxid = hasLogs ? zxid : endZxid
+    return { snapshot, afterZxid, fromZxid: endZxid, toZxid: this.reachFrom(afterZxid) }
+  }
+
+  /** Logs that begin with the very first transaction need no snapshot. */
+  #emptyTreeBase({ floorZxid }: TimelineContent): Base | undefined {
+    const fromZxid = this.pieces[0]?.fromZxid
+    const hasInitialLog = fromZxid !== undefined && isInitialZxid(fromZxid) && floorZxid < fromZxid
+    if (!hasInitialLog || this.#hasPast(fromZxid)) return undefined
+    return { snapshot: null, afterZxid: 0n, fromZxid, toZxid: this.#runEnds[0]! }
+  }
+}
+
+function singlePointBase(snapshot: SnapshotEntry): Base {
+  const { endZxid } = snapshot
+  return { snapshot, afterZxid: endZxid, fromZxid: endZxid, toZxid: endZxid }
 }
 
 const histories = { plain: new WeakMap<TimelineContent, History>(), undecided: new WeakMap<TimelineContent, History>() }
@@ -256,37 +278,3 @@ export function historyOf(content: TimelineContent, options: HistoryOptions = {}
   if (!cache.has(content)) cache.set(content, new History(content, options))
   return cache.get(content)!
 }
-
-export const spanOf = ({ first, last }: LogEntry): Span => ({ fromZxid: first.zxid, toZxid: last.zxid })
-
-export const contains = (spans: readonly Span[], zxid: bigint): boolean =>
-  spans.some(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
-
-/** The parts of `wanted` that are in none of the sorted spans. */
-export function subtractSpans(wanted: Span, present: readonly Span[]): Span[] {
-  const parts: Span[] = []
-  let { fromZxid } = wanted
-  for (const span of present) {
-    if (span.toZxid < fromZxid || span.fromZxid > wanted.toZxid) continue
-    if (span.fromZxid > fromZxid) parts.push({ fromZxid, toZxid: span.fromZxid - 1n })
-    fromZxid = span.toZxid + 1n
-  }
-  return fromZxid > wanted.toZxid ? parts : [...parts, { fromZxid, toZxid: wanted.toZxid }]
-}
-
-/** Joins spans that overlap or touch. */
-export function union(
-  spans: readonly Span[],
-  touches = (zxid: bigint, next: bigint): boolean => next <= zxid + 1n,
-): Span[] {
-  const joined: Span[] = []
-  for (const { fromZxid, toZxid } of spans.toSorted((a, b) => ascending(a.fromZxid, b.fromZxid))) {
-    const last = joined.at(-1)
-    if (last === undefined || !touches(last.toZxid, fromZxid)) joined.push({ fromZxid, toZxid })
-    else joined[joined.length - 1] = { fromZxid: last.fromZxid, toZxid: maxOf(last.toZxid, toZxid) }
-  }
-  return joined
-}
-
-export const countTransactions = (spans: readonly Span[]): number =>
-  spans.reduce((sum, { fromZxid, toZxid }) => sum + Number(toZxid - fromZxid) + 1, 0)

@@ -3,6 +3,9 @@
 const ZERO = 0x30
 /** Every integer of this length is exact as a number. */
 const MAX_DECIMAL_DIGITS = 15
+const MAX_HEX_DIGITS = 16
+const WORD_BYTES = 8
+/** The value of each character code as a digit, or -1. */
 const HEX_DIGITS = new Int8Array(256).map((_, code) => '0123456789abcdef'.indexOf(String.fromCharCode(code)))
 
 /** ASCII text that is compared eight bytes at a time. Read as a double, such text is never NaN or zero. */
@@ -14,7 +17,9 @@ export interface Literal {
 
 export function literalOf(text: string): Literal {
   const bytes = Buffer.from(text)
-  const words = Float64Array.from({ length: bytes.length >> 3 }, (_, i) => bytes.readDoubleLE(8 * i))
+  const words = Float64Array.from({ length: Math.floor(bytes.length / WORD_BYTES) }, (_, i) =>
+    bytes.readDoubleLE(WORD_BYTES * i),
+  )
   return { words, rest: Uint8Array.from(bytes.subarray(words.byteLength)), length: bytes.length }
 }
 
@@ -36,7 +41,7 @@ export class JsonCursor {
     const view = this.#view
     let { at } = this
     if (at + length > this.#bytes.length) return false
-    for (let i = 0; i < words.length; i++, at += 8) if (view.getFloat64(at, true) !== words[i]) return false
+    for (let i = 0; i < words.length; i++, at += WORD_BYTES) if (view.getFloat64(at, true) !== words[i]) return false
     for (let i = 0; i < rest.length; i++, at++) if (view.getUint8(at) !== rest[i]) return false
     this.at = at
     return true
@@ -71,10 +76,11 @@ export class JsonCursor {
     let high = 0
     let low = 0
     for (let digit = HEX_DIGITS[bytes[end]!]!; digit >= 0; digit = HEX_DIGITS[bytes[++end]!]!) {
+      // The top digit of the lower half moves into the upper half.
       high = (high << 4) | (low >>> 28)
       low = (low << 4) | digit
     }
-    this.#endNumber(end, 16)
+    this.#endNumber(end, MAX_HEX_DIGITS)
     halves[0] = high
     halves[1] = low
   }
@@ -83,6 +89,7 @@ export class JsonCursor {
   hexBytes(into: Uint8Array, offset: number, length: number): void {
     const bytes = this.#bytes
     let { at } = this
+    // An invalid digit makes its byte negative, and with it this union of all bytes.
     let bits = 0
     for (let i = 0; i < length; i++, at += 2) {
       const byte = (HEX_DIGITS[bytes[at]!]! << 4) | HEX_DIGITS[bytes[at + 1]!]!

@@ -1,5 +1,5 @@
 /* Decides where each epoch continued from, which separates committed history from discarded proposals. */
-import { counterOf, epochOf } from '../formats/zxid.ts'
+import { counterOf, epochOf, startOfEpoch } from '../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../support/bigint.ts'
 import type { EpochLink, LogEntry, Position, SnapshotEntry } from './format.ts'
 import { isAbandoned } from './legacy/abandoned-link.ts'
@@ -30,25 +30,33 @@ export function resolveLinks(content: TimelineContent): readonly Link[] {
     .filter((link) => !isAbandoned(link, logs))
     .map(linkOf)
     .filter((link) => !snapshots.some((snapshot) => contradicts(snapshot, link)))
-  const firm = claims.filter((link) => link.firm)
+  const firmClaims = claims.filter((link) => link.firm)
   // Only a link read from a member's logs may discard confirmed transactions.
-  const confirmed = confirmationsOf(content)
-  const keepsConfirmed = (link: Link): boolean => !confirmed.some((zxid) => discardsZxid(link, zxid))
-  const inferred = snapshots.flatMap((snapshot) => linkFromUnchangedTree(snapshot, logs) ?? []).filter(keepsConfirmed)
-  const tentative = claims.filter((link) => !link.firm && keepsConfirmed(link))
-  const resolved = new Map<bigint, Link>()
-  for (const start of [...new Set([...claims, ...inferred].map((link) => link.start))].sort(ascending)) {
-    const bases = (candidates: readonly Link[]): bigint[] =>
-      candidates
-        .filter((link) => link.start === start)
-        // If the preceding epoch has no transactions, its own base is used.
-        .map(({ after }) => (resolved.get(after)?.firm ? resolved.get(after)!.after : after))
-    const confirmedBases = bases(firm).length > 0 ? bases(firm) : bases(inferred)
-    const assumed = bases(tentative)
-    if (confirmedBases.length > 0) resolved.set(start, { after: confirmedBases.reduce(minOf), start, firm: true })
-    else if (assumed.length > 0) resolved.set(start, { after: assumed.reduce(maxOf), start, firm: false })
+  const confirmedZxids = confirmationsOf(content)
+  const keepsConfirmed = (link: Link): boolean => !confirmedZxids.some((zxid) => discardsZxid(link, zxid))
+  const inferredLinks = snapshots
+    .map((snapshot) => linkFromUnchangedTree(snapshot, logs))
+    .filter((link) => link !== undefined)
+    .filter(keepsConfirmed)
+  const tentativeClaims = claims.filter((link) => !link.firm && keepsConfirmed(link))
+
+  const linksByStart = new Map<bigint, Link>()
+  // If the preceding epoch has no transactions, its own base is used. The epochs are therefore resolved in order.
+  const baseOf = ({ after }: Link): bigint => {
+    const precedingLink = linksByStart.get(after)
+    return precedingLink?.firm ? precedingLink.after : after
   }
-  return [...resolved.values()]
+  const epochStarts = new Set([...claims, ...inferredLinks].map((link) => link.start))
+  for (const start of [...epochStarts].sort(ascending)) {
+    const basesIn = (candidates: readonly Link[]): bigint[] =>
+      candidates.filter((link) => link.start === start).map(baseOf)
+    const firmBases = basesIn(firmClaims)
+    const confirmedBases = firmBases.length > 0 ? firmBases : basesIn(inferredLinks)
+    const assumedBases = basesIn(tentativeClaims)
+    if (confirmedBases.length > 0) linksByStart.set(start, { after: confirmedBases.reduce(minOf), start, firm: true })
+    else if (assumedBases.length > 0) linksByStart.set(start, { after: assumedBases.reduce(maxOf), start, firm: false })
+  }
+  return [...linksByStart.values()]
 }
 
 /** The zxids known to be committed, regardless of later links. Earlier zxids of the same epochs are committed too. */
@@ -67,13 +75,22 @@ export const memberOf = ({ id, source }: Pick<Position, 'id' | 'source'>): numbe
 
 /** The zxids that at least half of the voters have logged in their epoch. Such a set intersects every quorum. */
 export function loggedByMajority(positions: readonly Position[]): bigint[] {
-  return positions.flatMap(({ zxid }) => {
-    const peers = positions.filter((other) => epochOf(other.zxid) === epochOf(zxid))
-    const known = peers.flatMap(({ voters }) => voters ?? [])
-    const voters = Math.max(...(known.length > 0 ? known : [DEFAULT_VOTERS, new Set(peers.map(memberOf)).size]))
-    const loggedBy = new Set(peers.filter((other) => other.zxid >= zxid).map(memberOf)).size
-    return 2 * loggedBy >= voters ? [zxid] : []
-  })
+  const isLoggedByHalf = (zxid: bigint): boolean => {
+    const epochPositions = positions.filter((position) => epochOf(position.zxid) === epochOf(zxid))
+    const membersWithZxid = countMembers(epochPositions.filter((position) => position.zxid >= zxid))
+    return membersWithZxid >= countVoters(epochPositions) / 2
+  }
+  return positions.map(({ zxid }) => zxid).filter(isLoggedByHalf)
+}
+
+function countMembers(positions: readonly Position[]): number {
+  return new Set(positions.map(memberOf)).size
+}
+
+function countVoters(positions: readonly Position[]): number {
+  const configuredCounts = positions.flatMap(({ voters }) => voters ?? [])
+  if (configuredCounts.length > 0) return Math.max(...configuredCounts)
+  return Math.max(DEFAULT_VOTERS, countMembers(positions))
 }
 
 /** Returns a key that is equal for equivalent links of one timeline. */
@@ -87,7 +104,7 @@ export function discardsZxid({ after, start }: Link, zxid: bigint): boolean {
 }
 
 export function linkOf({ epoch, afterZxid, firm }: Omit<EpochLink, 'timeline'>): Link {
-  return { after: afterZxid, start: BigInt(epoch) << 32n, firm }
+  return { after: afterZxid, start: startOfEpoch(BigInt(epoch)), firm }
 }
 
 /** Whether a snapshot of the later epoch contains a transaction that the link would discard. */

@@ -10,23 +10,23 @@ import { legacySuccessions } from './legacy/successions.ts'
 /** The highest stored zxid of a timeline, including discarded proposals. */
 export function endOf(catalog: Catalog, timeline: number): bigint {
   const { logs, snapshots } = catalog.content(timeline)
-  const logged = logs.reduce((highest, { last }) => maxOf(highest, last.zxid), 0n)
-  return snapshots.reduce((highest, { endZxid }) => maxOf(highest, endZxid), logged)
+  const lastLoggedZxid = logs.reduce((highest, { last }) => maxOf(highest, last.zxid), 0n)
+  return snapshots.reduce((highest, { endZxid }) => maxOf(highest, endZxid), lastLoggedZxid)
 }
 
 /** The successions whose superseded timeline has not grown since they were recorded. */
 export function validSuccessions(catalog: Catalog): Succession[] {
-  const all = [...legacySuccessions(catalog), ...catalog.facts.successions]
-  return all.filter(({ timeline, zxid }) => endOf(catalog, timeline) <= zxid)
+  const successions = [...legacySuccessions(catalog), ...catalog.facts.successions]
+  return successions.filter(({ timeline, zxid }) => endOf(catalog, timeline) <= zxid)
 }
 
 /** The timelines that have data and no successor. If all have a successor, none is ruled out. */
 export function liveTimelines(catalog: Catalog): number[] {
-  const stored = catalog.timelines.map(({ id }) => id).filter((id) => catalog.history(id).headZxid !== undefined)
-  if (stored.length < 2) return stored
+  const idsWithData = catalog.timelines.map(({ id }) => id).filter((id) => catalog.hasData(id))
+  if (idsWithData.length < 2) return idsWithData
   const successions = validSuccessions(catalog)
-  const live = stored.filter((id) => !successions.some(({ timeline }) => timeline === id))
-  return live.length > 0 ? live : stored
+  const liveIds = idsWithData.filter((id) => !successions.some(({ timeline }) => timeline === id))
+  return liveIds.length > 0 ? liveIds : idsWithData
 }
 
 const MAX_NAMED_SOURCES = 3
@@ -36,20 +36,22 @@ const MAX_NAMED_SOURCES = 3
  * A clone can have the same member names as its original, in which case the last transactions are added.
  */
 export function timelinesText(catalog: Catalog, ids: readonly number[]): string {
-  const sources = ids.map((id) => {
-    const { positions } = catalog.content(id)
-    const end = positions.map(({ zxid }) => zxid).reduce(maxOf, 0n)
-    return positions
-      .flatMap(({ zxid, source }) => (zxid === end ? [source] : []))
-      .sort()
-      .slice(0, MAX_NAMED_SOURCES)
-  })
-  const isAmbiguous = new Set(sources.flat()).size < sources.flatMap((names) => [...new Set(names)]).length
+  const sources = ids.map((id) => sourcesAtEnd(catalog, id))
+  const names = sources.flatMap((timelineSources) => [...new Set(timelineSources)])
+  const timelinesShareName = new Set(names).size < names.length
   const labelOf = (id: number, i: number): string => {
-    const details = [...sources[i]!, ...(isAmbiguous ? [endText(catalog, id)] : [])]
+    const details = [...sources[i]!]
+    if (timelinesShareName) details.push(endText(catalog, id))
     return details.length === 0 ? String(id) : `${id} (${details.join(', ')})`
   }
   return ids.map(labelOf).join(' and ')
+}
+
+function sourcesAtEnd(catalog: Catalog, timeline: number): string[] {
+  const { positions } = catalog.content(timeline)
+  const endZxid = positions.map(({ zxid }) => zxid).reduce(maxOf, 0n)
+  const sources = positions.filter(({ zxid }) => zxid === endZxid).map(({ source }) => source)
+  return sources.sort().slice(0, MAX_NAMED_SOURCES)
 }
 
 function endText(catalog: Catalog, timeline: number): string {

@@ -4,19 +4,21 @@
  */
 import { maxOf } from '../support/bigint.ts'
 import { logOrder, orderByZxid } from './entry-order.ts'
-import type { LogEntry, Mark, Position, SnapshotEntry } from './format.ts'
+import { isLogEntry, type LogEntry, type Mark, type Position, type SnapshotEntry } from './format.ts'
 import type { TimelineContent } from './links.ts'
 
 /** `fits` means that the zxid is inside a stored log, and the timestamp is within that log's time range. */
 type Verdict = 'same' | 'fits' | 'different' | 'unknown'
 
+const MARKS_PER_LOG = 2
+
 export const marksOf = (entry: LogEntry | SnapshotEntry): readonly Mark[] =>
-  'last' in entry ? [entry.first, entry.last] : entry.marks
+  isLogEntry(entry) ? [entry.first, entry.last] : entry.marks
 
 /** The indexes are built on first use. */
 export class StoredMarks {
   readonly #logs: readonly LogEntry[]
-  readonly #others: readonly Mark[]
+  readonly #nonLogMarks: readonly Mark[]
   /** One mark per zxid, in zxid order, stored as ids for `#markOf` because there can be a million. */
   #ids: Uint32Array | undefined
   /** For each log in zxid order, the highest zxid in it or in an earlier one. */
@@ -28,8 +30,8 @@ export class StoredMarks {
     positions = [],
   }: Pick<TimelineContent, 'logs' | 'snapshots'> & Partial<TimelineContent>) {
     this.#logs = logs
-    const recorded = positions.filter((position): position is Position & Mark => position.timeMs !== undefined)
-    this.#others = [...snapshots.flatMap(marksOf), ...recorded]
+    const positionMarks = positions.filter((position): position is Position & Mark => position.timeMs !== undefined)
+    this.#nonLogMarks = [...snapshots.flatMap(marksOf), ...positionMarks]
   }
 
   at(zxid: bigint): Mark | undefined {
@@ -40,8 +42,9 @@ export class StoredMarks {
   between(fromZxid: bigint, toZxid: bigint): readonly Mark[] {
     this.#ids ??= this.#index()
     const ids = this.#ids
-    const before = (zxid: bigint): number => countWhile(ids.length, (index) => this.#markOf(ids[index]!).zxid < zxid)
-    return Array.from(ids.subarray(before(fromZxid), before(toZxid + 1n)), (id) => this.#markOf(id))
+    const countBefore = (zxid: bigint): number =>
+      countWhile(ids.length, (index) => this.#markOf(ids[index]!).zxid < zxid)
+    return Array.from(ids.subarray(countBefore(fromZxid), countBefore(toZxid + 1n)), (id) => this.#markOf(id))
   }
 
   /** The stored logs that contain the zxid. */
@@ -53,20 +56,22 @@ export class StoredMarks {
       highest = maxOf(highest, logAt(index).last.zxid)
       return highest
     })
-    const found: LogEntry[] = []
-    const started = countWhile(order.length, (index) => logAt(index).first.zxid <= zxid)
-    for (let i = started - 1; i >= 0 && this.#reach[i]! >= zxid; i--) {
-      if (logAt(i).last.zxid >= zxid) found.push(logAt(i))
+    const containingLogs: LogEntry[] = []
+    const startedLogCount = countWhile(order.length, (index) => logAt(index).first.zxid <= zxid)
+    for (let i = startedLogCount - 1; i >= 0 && this.#reach[i]! >= zxid; i--) {
+      if (logAt(i).last.zxid >= zxid) containingLogs.push(logAt(i))
     }
-    return found
+    return containingLogs
   }
 
   compare({ zxid, timeMs, tree, hash }: Mark): Verdict {
-    const stored = this.at(zxid)
-    if (stored !== undefined) {
+    const storedMark = this.at(zxid)
+    if (storedMark !== undefined) {
       const agree = (a: string | undefined, b: string | undefined): boolean =>
         a === undefined || b === undefined || a === b
-      return stored.timeMs === timeMs && agree(stored.tree, tree) && agree(stored.hash, hash) ? 'same' : 'different'
+      return storedMark.timeMs === timeMs && agree(storedMark.tree, tree) && agree(storedMark.hash, hash)
+        ? 'same'
+        : 'different'
     }
     const logs = this.logsAt(zxid)
     if (logs.length === 0) return 'unknown'
@@ -75,14 +80,14 @@ export class StoredMarks {
 
   /** The ids count the marks of snapshots and positions, and then the two ends of each log. */
   #markOf(id: number): Mark {
-    const end = id - this.#others.length
-    if (end < 0) return this.#others[id]!
-    const log = this.#logs[end >> 1]!
-    return end % 2 === 0 ? log.first : log.last
+    const logMarkId = id - this.#nonLogMarks.length
+    if (logMarkId < 0) return this.#nonLogMarks[id]!
+    const log = this.#logs[Math.floor(logMarkId / MARKS_PER_LOG)]!
+    return logMarkId % MARKS_PER_LOG === 0 ? log.first : log.last
   }
 
   #index(): Uint32Array {
-    const ids = orderByZxid(this.#others.length + 2 * this.#logs.length, (id) => this.#markOf(id).zxid)
+    const ids = orderByZxid(this.#nonLogMarks.length + MARKS_PER_LOG * this.#logs.length, (id) => this.#markOf(id).zxid)
     let count = 0
     let previous: bigint | undefined
     // If several marks have the same zxid, the last one is kept.

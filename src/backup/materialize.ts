@@ -55,17 +55,18 @@ export async function materialize(
   { signal, progress }: TaskContext,
   readEarly?: EarlyReader,
 ): Promise<Materialized> {
+  // A missing or wrong identity fails here, before any file is created.
   await repository.decryption()
   const objects = [...snapshots.map(({ snapshot }) => snapshot), ...pieces.map(({ log }) => log)]
   const { directory, remove } = await temporaryDirectory('zkops-backup-', tmpdir())
   const materialized = { directory, objects, juteMaxbuffer: juteMaxbufferFor(objects), remove }
   const versionDirectory = join(directory, 'version-2')
-  const failed = new AbortController()
-  const combinedSignal = AbortSignal.any([signal, failed.signal])
+  const abortOnFailure = new AbortController()
+  const combinedSignal = AbortSignal.any([signal, abortOnFailure.signal])
   const transfers: Transfer[] = []
-  let reading: Promise<void> | undefined
-  const total = objects.reduce((sum, { rawBytes }) => sum + rawBytes, 0)
-  progress.start(`fetching from ${repository.store.location}`, total, 'bytes')
+  let earlyRead: Promise<void> | undefined
+  const totalBytes = objects.reduce((sum, { rawBytes }) => sum + rawBytes, 0)
+  progress.start(`fetching from ${repository.store.location}`, totalBytes, 'bytes')
   try {
     mkdirSync(versionDirectory, { mode: 0o700 })
     for (const { snapshot, afterZxid } of snapshots) {
@@ -77,20 +78,20 @@ export async function materialize(
       transfers.push({ file, chunks: logBytes(repository, group, combinedSignal) })
     }
     let isFetched = false
-    reading = readEarly?.(
+    earlyRead = readEarly?.(
       materialized,
       phasesWhen(() => isFetched, progress),
     )
     // The failure is reported after the transfer.
-    reading?.catch(() => {})
+    earlyRead?.catch(() => {})
     await transferAll(transfers, progress)
     isFetched = true
-    await reading
+    await earlyRead
     return materialized
   } catch (error) {
-    failed.abort(error)
+    abortOnFailure.abort(error)
     for (const { file } of transfers) file.fail(error)
-    await Promise.allSettled([reading])
+    await Promise.allSettled([earlyRead])
     await remove()
     throw temporaryError(error)
   } finally {
@@ -101,14 +102,14 @@ export async function materialize(
 
 /** Shows only the phases that start while `isShown` holds, because there is one progress line. */
 function phasesWhen(isShown: () => boolean, progress: Progress): Progress {
-  let current = noProgress
+  let phaseProgress = noProgress
   return {
     ...noProgress,
     start(...phase) {
-      current = isShown() ? progress : noProgress
-      current.start(...phase)
+      phaseProgress = isShown() ? progress : noProgress
+      phaseProgress.start(...phase)
     },
-    update: (done) => current.update(done),
+    update: (done) => phaseProgress.update(done),
   }
 }
 
@@ -128,14 +129,18 @@ export function juteMaxbufferFor(objects: readonly StoredObject[]): number {
 }
 
 function groupSmallPieces(pieces: readonly Piece[]): Piece[][] {
-  const result: Piece[][] = []
+  const groups: Piece[][] = []
   for (const piece of pieces) {
-    const group = result.at(-1)
-    const joins = group !== undefined && group.length < SMALL_PER_FILE && [group[0]!, piece].every(isSmall)
-    if (joins && group.at(-1)!.toZxid + 1n === piece.fromZxid) group.push(piece)
-    else result.push([piece])
+    const group = groups.at(-1)
+    if (group !== undefined && canAppend(group, piece)) group.push(piece)
+    else groups.push([piece])
   }
-  return result
+  return groups
+}
+
+function canAppend(group: readonly Piece[], piece: Piece): boolean {
+  if (group.length >= SMALL_PER_FILE || !isSmall(group[0]!) || !isSmall(piece)) return false
+  return group.at(-1)!.toZxid + 1n === piece.fromZxid
 }
 
 const isSmall = ({ log }: Piece): boolean => log.rawBytes <= SMALL_BYTES
@@ -152,7 +157,7 @@ async function* logBytes(
     for await (const chunk of pieceBytes(repository, piece, signal)) chunks.push(Buffer.from(chunk))
     return chunks
   })
-  // Each write is a trip to the thread pool.
+  // The parts are joined, because each write is a trip to the thread pool.
   for (let at = 0; at < parts.length; at += PARALLEL_SMALL) {
     yield Buffer.concat(parts.slice(at, at + PARALLEL_SMALL).flat())
   }

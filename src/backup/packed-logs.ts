@@ -31,6 +31,7 @@ const PAGE_BYTES = 2048 * ROW_BYTES
 const RECENT_ROWS = 8192
 const LOGS_FIELD = '],"logs":['
 
+/** The bits of the byte at `FLAGS`. */
 const COMMITTED = 1
 const COMPARED = 2
 const ENCRYPTED = 4
@@ -52,12 +53,12 @@ class PackedMark implements Record<keyof Mark, unknown> {
   readonly #row: number
   readonly #isLast: boolean
 
-  constructor(zxid: bigint, timeMs: number, page: Page, row: number, isLast: boolean) {
+  constructor(zxid: bigint, timeMs: number, page: Page, row: number, end: 'first' | 'last') {
     this.zxid = zxid
     this.timeMs = timeMs
     this.#page = page
     this.#row = row
-    this.#isLast = isLast
+    this.#isLast = end === 'last'
   }
 
   get tree(): string | undefined {
@@ -84,6 +85,7 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   }
 
   static equal(a: PackedLog, b: PackedLog): boolean {
+    // Rows are compared four bytes at a time from the end, where the SHA-256 shows a difference at once.
     for (let i = ROW_BYTES - 4; i >= 0; i -= 4) {
       if (a.#page.view.getInt32(a.#at + i) !== b.#page.view.getInt32(b.#at + i)) return false
     }
@@ -95,7 +97,7 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   }
 
   get key(): string {
-    const id = this.#page.bytes.toString('hex', this.#at + ID, this.#at + SHA256)
+    const id = this.#page.bytes.toString('hex', this.#at + ID, this.#at + ID + ID_BYTES)
     const suffix = hasFlag(this.#page, this.#at, ENCRYPTED) ? '.age' : ''
     // Unlike a template, `join` returns a flat string, which needs less memory.
     return ['timelines/', this.timeline, '/logs/log.', this.first.zxid.toString(16), '.', id, '.gz', suffix].join('')
@@ -106,7 +108,7 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   }
 
   get sha256(): string {
-    return this.#page.bytes.toString('hex', this.#at + SHA256, this.#at + ROW_BYTES)
+    return this.#page.bytes.toString('hex', this.#at + SHA256, this.#at + SHA256 + SHA256_BYTES)
   }
 
   get rawBytes(): number {
@@ -128,14 +130,14 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   get first(): PackedMark {
     const { view } = this.#page
     const at = this.#at
-    return new PackedMark(view.getBigUint64(at + FIRST_ZXID), view.getFloat64(at + FIRST_MS), this.#page, at, false)
+    return new PackedMark(view.getBigUint64(at + FIRST_ZXID), view.getFloat64(at + FIRST_MS), this.#page, at, 'first')
   }
 
   get last(): PackedMark {
     const { view } = this.#page
     const at = this.#at
     const zxid = BigInt.asUintN(64, view.getBigUint64(at + FIRST_ZXID) + BigInt(view.getUint32(at + LAST_ZXID)))
-    return new PackedMark(zxid, timeAt(view, at, LAST_MS), this.#page, at, true)
+    return new PackedMark(zxid, timeAt(view, at, LAST_MS), this.#page, at, 'last')
   }
 
   get minMs(): number {
@@ -164,7 +166,7 @@ export class LogPacker {
   #page: Page | undefined
   #at = PAGE_BYTES
   /** Recent rows by their random id. The indexes that several archivers write at about the same time share entries. */
-  readonly #recent: (PackedLog | undefined)[] = new Array(RECENT_ROWS)
+  readonly #recentLogs: (PackedLog | undefined)[] = new Array(RECENT_ROWS)
 
   /**
    * Like `decodeDocument`, but packs the logs straight from their bytes, which is several times faster than parsing
@@ -196,10 +198,10 @@ export class LogPacker {
 
     const log = new PackedLog(this.#page, this.#at)
     const slot = this.#page.view.getUint32(this.#at + ID) % RECENT_ROWS
-    const other = this.#recent[slot]
-    if (other !== undefined && PackedLog.equal(other, log)) return other as LogEntry
+    const recentLog = this.#recentLogs[slot]
+    if (recentLog !== undefined && PackedLog.equal(recentLog, log)) return recentLog as LogEntry
     this.#at += ROW_BYTES
-    this.#recent[slot] = log
+    this.#recentLogs[slot] = log
     return log as LogEntry
   }
 }
@@ -230,13 +232,15 @@ const TEXT = {
   committed: literalOf(',"committed":true}'),
   uncommitted: literalOf(',"committed":false}'),
 }
+const MAX_UINT16 = 0xffff
 const MAX_UINT32 = 0xffff_ffff
 /** The epoch and the counter of the zxid that was read last. */
 const halves = new Uint32Array(2)
 
+/** Reads one JSON entry into the row at `at`. The row is valid only if `cursor.matches` still holds afterwards. */
 function readRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
   let flags = 0
-  const timeline = cursor.expect(TEXT.timeline).integer(0xffff)
+  const timeline = cursor.expect(TEXT.timeline).integer(MAX_UINT16)
   view.setUint16(at + TIMELINE, timeline)
   cursor.require(cursor.expect(TEXT.key).integer() === timeline)
   cursor.expect(TEXT.name).hexNumber(halves)
@@ -288,6 +292,7 @@ function readTag(cursor: JsonCursor, name: Literal, bytes: Buffer, at: number): 
 
 function readTimeSince(cursor: JsonCursor, firstMs: number): number {
   const differenceMs = cursor.integer() - firstMs
-  cursor.require((differenceMs | 0) === differenceMs)
-  return differenceMs | 0
+  const int32 = differenceMs | 0
+  cursor.require(int32 === differenceMs)
+  return int32
 }

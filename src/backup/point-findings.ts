@@ -11,13 +11,14 @@ import { abandonedFindings, abandonedSince } from './legacy/branch-findings.ts'
 import type { Branch } from './legacy/branches.ts'
 import { isRollback } from './legacy/successions.ts'
 import { spanText } from './select-point.ts'
-import { periodOf } from './select-timeline.ts'
 import { readStatuses } from './status.ts'
 import { earliestTimeOf } from './time-position.ts'
+import { periodOf } from './timeline-period.ts'
 
 /** Reports a restore point that is not in the ensemble's current history. */
-export function branchFindings(current: History, branch: Branch, zxid: bigint): Finding[] {
-  if (!current.isDiscarded(zxid) || branch.untilMs < Infinity) return abandonedFindings(branch, zxid)
+export function branchFindings(currentHistory: History, branch: Branch, zxid: bigint): Finding[] {
+  const isAbandonedBranch = branch.untilMs < Infinity
+  if (isAbandonedBranch || !currentHistory.isDiscarded(zxid)) return abandonedFindings(branch, zxid)
   const message = `the ensemble discarded the transactions after ${hex64(branch.forkZxid)}: unless it was rolled back, no client saw them succeed`
   return [
     backupFinding('backup.discarded', 'warning', message, {
@@ -29,21 +30,26 @@ export function branchFindings(current: History, branch: Branch, zxid: bigint): 
 
 /** Reports the abandoned transactions since `sinceMs` that the logs of a branch do not contain. */
 export function omittedFindings(catalog: Catalog, timeline: number, branch: Branch, sinceMs: number): Finding[] {
-  const omitted = (what: string, flag: string): Finding =>
+  const omissionFinding = (what: string, flag: string): Finding =>
     backupFinding('backup.rolled-back', 'warning', `the ensemble was rolled back, and ${what} are not shown`, {
       remedy: `Pass ${flag} to read them.`,
     })
   const document = catalog.timelines[timeline - 1]!
-  const isRecent =
+  const isRecentRollback =
     isRollback(document, catalog.timelines) &&
     catalog.history(document.parent!).pieces.some(({ log }) => log.maxMs >= sinceMs)
-  const lost = `the transactions after ${hex64(document.forkZxid ?? 0n)} on timeline ${document.parent}`
-  return [
-    ...(isRecent ? [omitted(lost, `--timeline ${document.parent}`)] : []),
-    ...abandonedSince(catalog, timeline, branch, sinceMs).map((span) =>
-      omitted(`the abandoned transactions ${spanText(span)}`, `--to-zxid ${hex64(span.toZxid)} to "zkops log dump"`),
-    ),
-  ]
+  const parentTransactions = `the transactions after ${hex64(document.forkZxid ?? 0n)} on timeline ${document.parent}`
+  const findings: Finding[] = []
+  if (isRecentRollback) findings.push(omissionFinding(parentTransactions, `--timeline ${document.parent}`))
+  for (const span of abandonedSince(catalog, timeline, branch, sinceMs)) {
+    findings.push(
+      omissionFinding(
+        `the abandoned transactions ${spanText(span)}`,
+        `--to-zxid ${hex64(span.toZxid)} to "zkops log dump"`,
+      ),
+    )
+  }
+  return findings
 }
 
 /** Explains the result if the requested time is after the last transaction of a timeline. */
@@ -55,15 +61,15 @@ export async function endFindings(
 ): Promise<Finding[]> {
   if (timeMs === undefined) return []
   const endMs = history.timeOf(history.headZxid!) ?? 0
-  const [next] = catalog.timelines
-    .filter(({ id }) => id > timeline && catalog.history(id).headZxid !== undefined)
+  const [nextTimeline] = catalog.timelines
+    .filter(({ id }) => id > timeline && catalog.hasData(id))
     .map((document) => ({ ...document, ...periodOf(catalog, document) }))
     .filter((period) => period.endMs > endMs)
   // A status does not narrow the interval, because a member that was rolled back also confirms the old timeline.
-  const isBetweenTimelines = next !== undefined && endMs < timeMs && timeMs < next.startMs
-  if (isBetweenTimelines && isRollback(next, catalog.timelines)) {
-    const message = `the members were rolled back at an unknown time between ${isoTime(endMs)} (timeline ${timeline}) and ${isoTime(next.startMs)} (timeline ${next.id}): the result is the state before the rollback, including the writes that it lost`
-    const remedy = `Pass --timeline ${timeline} for the state before the rollback, or --timeline ${next.id} for the state after it.`
+  const isBetweenTimelines = nextTimeline !== undefined && endMs < timeMs && timeMs < nextTimeline.startMs
+  if (isBetweenTimelines && isRollback(nextTimeline, catalog.timelines)) {
+    const message = `the members were rolled back at an unknown time between ${isoTime(endMs)} (timeline ${timeline}) and ${isoTime(nextTimeline.startMs)} (timeline ${nextTimeline.id}): the result is the state before the rollback, including the writes that it lost`
+    const remedy = `Pass --timeline ${timeline} for the state before the rollback, or --timeline ${nextTimeline.id} for the state after it.`
     return [backupFinding('backup.rolled-back', 'warning', message, { remedy })]
   }
 
@@ -71,11 +77,15 @@ export async function endFindings(
   const currentMs = Math.max(status?.confirmedMs ?? 0, endMs)
   if (reachesPoint({ timeMs }, { zxid: history.headZxid!, timeMs: currentMs }).answer === 'yes') return []
   const current = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
-  if (next === undefined) {
+  if (nextTimeline === undefined) {
     return [backupFinding('backup.behind', 'warning', `the backups are ${current}: the result is the latest backup`)]
   }
-  const message = `timeline ${timeline} is ${current}: the result is its last backup, and timeline ${next.id} has later transactions`
-  return [backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${next.id} to select those.` })]
+  const message = `timeline ${timeline} is ${current}: the result is its last backup, and timeline ${nextTimeline.id} has later transactions`
+  return [
+    backupFinding('backup.behind', 'warning', message, {
+      remedy: `Pass --timeline ${nextTimeline.id} to select those.`,
+    }),
+  ]
 }
 
 /** Why the backups may not reach the requested time, given the findings of a fetched point. */
@@ -91,13 +101,13 @@ export async function skippedTimelineFindings(
   timeMs: number,
   signal: AbortSignal,
 ): Promise<Finding[]> {
-  const ended = catalog.timelines
-    .filter(({ id, parent }) => id !== timeline && parent !== null && catalog.history(id).headZxid !== undefined)
+  const endedTimelines = catalog.timelines
+    .filter(({ id, parent }) => id !== timeline && parent !== null && catalog.hasData(id))
     .map((document) => ({ id: document.id, ...periodOf(catalog, document) }))
     .filter(({ startMs, endMs }) => startMs <= endMs && endMs <= timeMs)
-  if (ended.length === 0) return []
+  if (endedTimelines.length === 0) return []
   const lastMs = (await earliestTimeOf(catalog.history(timeline), zxid, catalog.repository, signal)) ?? 0
-  return ended
+  return endedTimelines
     .filter(({ startMs }) => startMs > lastMs)
     .map(({ id, endMs }) => {
       const message = `timeline ${id} has later transactions, up to ${isoTime(endMs)}, and may have been in use at ${isoTime(timeMs)}`

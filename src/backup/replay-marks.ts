@@ -4,7 +4,8 @@ import type { Finding } from '../support/finding.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'
 import type { ReplayMark } from './format.ts'
-import { type History, type Span, union } from './history.ts'
+import type { History } from './history.ts'
+import { type Span, union } from './spans.ts'
 
 export function replaysOf(catalog: Catalog, timeline: number): ReplayMark[] {
   return catalog.facts.replays.filter((mark) => mark.timeline === timeline)
@@ -12,8 +13,10 @@ export function replaysOf(catalog: Catalog, timeline: number): ReplayMark[] {
 
 /** The failed replays that no successful replay covers. A replay from another member's snapshot may succeed. */
 function failuresOf(marks: readonly ReplayMark[]): ReplayMark[] {
-  const passes = (mark: ReplayMark, { toZxid }: ReplayMark): boolean => mark.fromZxid < toZxid && toZxid <= mark.toZxid
-  return marks.filter((mark) => mark.failed && !marks.some((other) => !other.failed && passes(other, mark)))
+  const successes = marks.filter((mark) => !mark.failed)
+  const isVerified = (zxid: bigint): boolean =>
+    successes.some(({ fromZxid, toZxid }) => fromZxid < zxid && zxid <= toZxid)
+  return marks.filter((mark) => mark.failed && !isVerified(mark.toZxid))
 }
 
 /** The restorable ranges of a history, excluding the points between a failed replay and the next usable snapshot. */
@@ -22,8 +25,8 @@ export function rangesExcludingFailures(history: History, marks: readonly Replay
   if (failures.length === 0) return history.ranges
   const spans = history.bases.map(({ snapshot, fromZxid, toZxid }) => {
     const start = snapshot?.zxid ?? 0n
-    const ahead = failures.filter((failure) => start < failure.toZxid || start === failure.fromZxid)
-    return { fromZxid, toZxid: ahead.map((failure) => failure.toZxid - 1n).reduce(minOf, toZxid) }
+    const failuresAhead = failures.filter((failure) => start < failure.toZxid || start === failure.fromZxid)
+    return { fromZxid, toZxid: failuresAhead.map((failure) => failure.toZxid - 1n).reduce(minOf, toZxid) }
   })
   return union(
     spans.filter(({ fromZxid, toZxid }) => fromZxid <= toZxid),
@@ -40,14 +43,23 @@ export interface ReplayState {
 
 export function replayState(history: History, marks: readonly ReplayMark[]): ReplayState {
   const ranges = rangesExcludingFailures(history, marks)
-  const reached = marks.map(({ toZxid, failed }) => (failed ? toZxid - 1n : toZxid)).reduce(maxOf, -1n)
-  const range = ranges.findLast(({ fromZxid }) => fromZxid <= reached)
-  const zxid = range && minOf(reached, range.toZxid)
-  const isCut = ranges.at(-1)?.toZxid !== history.ranges.at(-1)?.toZxid
+  const endsAtFailure = ranges.at(-1)?.toZxid !== history.ranges.at(-1)?.toZxid
   return {
-    replayedZxid: history.links.find(({ after, start }) => after < zxid! && zxid! < start)?.after ?? zxid,
-    failedZxid: isCut ? failuresOf(marks).reduce((last, { toZxid }) => maxOf(last, toZxid), 0n) : undefined,
+    replayedZxid: lastReplayedZxid(history, ranges, marks),
+    failedZxid: endsAtFailure ? failuresOf(marks).reduce((last, { toZxid }) => maxOf(last, toZxid), 0n) : undefined,
   }
+}
+
+function lastReplayedZxid(history: History, ranges: readonly Span[], marks: readonly ReplayMark[]): bigint | undefined {
+  if (marks.length === 0) return undefined
+  const reachedZxid = marks.map(({ toZxid, failed }) => (failed ? toZxid - 1n : toZxid)).reduce(maxOf)
+  const range = ranges.findLast(({ fromZxid }) => fromZxid <= reachedZxid)
+  if (range === undefined) return undefined
+
+  const zxid = minOf(reachedZxid, range.toZxid)
+  // A later leader may have discarded the last transactions of the replay.
+  const discardingLink = history.links.find(({ after, start }) => after < zxid && zxid < start)
+  return discardingLink?.after ?? zxid
 }
 
 export function replayFindings(catalog: Catalog, timeline: number): Finding[] {

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
-import { ignoreCodes, ZkopsError } from '../support/errors.ts'
+import { ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
 import { warn } from '../support/warn.ts'
 import {
@@ -15,35 +15,10 @@ import {
   UNKNOWN_RECIPIENT,
 } from './encryption.ts'
 import { FlagHintError } from './flag-hint-error.ts'
-import { encodeDocument, type Manifest, type RepositoryDocument, readDocument } from './format.ts'
+import { encodeDocument, type RepositoryDocument, readDocument } from './format.ts'
+import { recoverRootDocument } from './recover-root.ts'
 import { listAll, type ObjectStore } from './store/object-store.ts'
 import { openStore } from './store/open.ts'
-
-export interface RecoveredRoot extends Partial<RepositoryDocument> {
-  readonly createdMs: number
-  readonly isEncrypted: boolean
-}
-
-type StoredManifest = Manifest & { readonly createdMs: number; readonly repository?: RepositoryDocument }
-
-/**
- * Returns undefined unless the location has an intact manifest. Manifests include a copy of repository.json, except
- * for those of earlier releases, for which the id and the recipients are unknown.
- */
-async function recoverRootDocument(store: ObjectStore): Promise<RecoveredRoot | undefined> {
-  let recovered: RecoveredRoot | undefined
-  const keys = (await listAll(store, 'manifests/')).map(({ key }) => key).filter((key) => key.endsWith('.json'))
-  for (const key of keys.reverse()) {
-    const manifest = await readDocument<StoredManifest>(store, key).catch(ignoreCodes('input.damaged-object'))
-    if (manifest?.logs === undefined) continue
-    const { repository, createdMs, logs, snapshots } = manifest
-    if (repository !== undefined) return { ...repository, isEncrypted: repository.recipients.length > 0 }
-    const [object] = [...logs, ...snapshots]
-    recovered = { createdMs, isEncrypted: object?.key.endsWith('.age') ?? false }
-    if (object !== undefined) break
-  }
-  return recovered
-}
 
 const ROOT_KEY = 'repository.json'
 
@@ -75,6 +50,12 @@ interface Access {
   readonly write?: boolean
 }
 
+type WriteAccess = Required<Pick<Access, 'create' | 'write'>>
+
+interface OpenedRoot extends Pick<Repository, 'isRootKnown' | 'isNew'> {
+  readonly document: RepositoryDocument
+}
+
 export async function withRepository<T>(
   settings: InventoryBackup,
   { signal, create = false, write = create }: Access,
@@ -82,7 +63,7 @@ export async function withRepository<T>(
 ): Promise<T> {
   const store = await openStore(settings, signal)
   try {
-    return await work(await openRepository(store, settings, write, create))
+    return await work(await openRepository(store, settings, { write, create }))
   } finally {
     store.close()
   }
@@ -92,23 +73,17 @@ export async function withRepository<T>(
 async function openRepository(
   store: ObjectStore,
   settings: InventoryBackup,
-  write: boolean,
-  create: boolean,
+  { write, create }: WriteAccess,
 ): Promise<Repository> {
   const name = (key: string): string => `${store.location}/${key}`
 
   const requestedRecipients = [...new Set(settings.recipients?.map((recipient) => recipient.trim()))].sort()
+  // Building an encryptor validates the recipients before anything is written.
   if (write && requestedRecipients.length > 0) await encryptor(requestedRecipients)
-  const stored = await readRoot(store)
-  const lost = stored === undefined ? await reconstructRoot(store, requestedRecipients, write) : undefined
-  const isRebuilding = write && lost !== undefined
-  const mustWriteRoot = stored === undefined && (create || isRebuilding)
-  const written = mustWriteRoot ? await writeRoot(store, lost, requestedRecipients) : undefined
-  const document = written?.document ?? stored ?? lost
-  if (document === undefined) throw noRepository(store, settings, write)
-  if (lost !== undefined) warnOfLostRoot(name(ROOT_KEY), write)
+  const root = await openRoot(store, requestedRecipients, { write, create })
+  if (root === undefined) throw noRepository(store, settings, write)
 
-  const { id, createdMs, recipients } = document
+  const { id, createdMs, recipients } = root.document
   if (write) requireSameRecipients(store, recipients, requestedRecipients)
   const readable = recipients.length === 0 || settings.identity !== undefined
   return {
@@ -118,13 +93,34 @@ async function openRepository(
     store,
     name,
     readable,
-    isRootKnown: lost === undefined || write,
-    isNew: written?.isNew ?? false,
+    isRootKnown: root.isRootKnown,
+    isNew: root.isNew,
     decryption: lazyDecryption(store, recipients, settings),
   }
 }
 
-function warnOfLostRoot(file: string, isRebuilt: boolean): void {
+/** Reads, reconstructs or creates repository.json. Undefined if there is no repository and none is to be created. */
+async function openRoot(
+  store: ObjectStore,
+  requestedRecipients: readonly string[],
+  { write, create }: WriteAccess,
+): Promise<OpenedRoot | undefined> {
+  const storedRoot = await readRoot(store)
+  if (storedRoot !== undefined) return { document: storedRoot, isRootKnown: true, isNew: false }
+
+  const reconstructedRoot = await reconstructRoot(store, requestedRecipients, write)
+  if (reconstructedRoot === undefined) {
+    if (!create) return undefined
+    const newRoot = await writeRoot(store, undefined, requestedRecipients)
+    return { ...newRoot, isRootKnown: true }
+  }
+
+  const rebuiltRoot = write || create ? await writeRoot(store, reconstructedRoot, requestedRecipients) : undefined
+  warnOfLostRoot(`${store.location}/${ROOT_KEY}`, { isRebuilt: write })
+  return { document: rebuiltRoot?.document ?? reconstructedRoot, isRootKnown: write, isNew: false }
+}
+
+function warnOfLostRoot(file: string, { isRebuilt }: { readonly isRebuilt: boolean }): void {
   if (isRebuilt) warn(`${file} was missing, and has been rebuilt.`)
   else warn(`${file} is missing. The next backup rebuilds it.`)
 }
@@ -164,12 +160,12 @@ function readRoot(store: ObjectStore): Promise<RepositoryDocument | undefined> {
 /** Rebuilds a lost repository.json, or creates one in an empty location. Throws `refused.not-empty`. */
 async function writeRoot(
   store: ObjectStore,
-  lost: RepositoryDocument | undefined,
+  reconstructedRoot: RepositoryDocument | undefined,
   recipients: readonly string[],
 ): Promise<{ document: RepositoryDocument; isNew: boolean }> {
   let isNew = false
-  if (lost !== undefined) {
-    await store.putIfAbsent(ROOT_KEY, encodeDocument(lost))
+  if (reconstructedRoot !== undefined) {
+    await store.putIfAbsent(ROOT_KEY, encodeDocument(reconstructedRoot))
   } else if (!(await isOccupied(store))) {
     requireDecryptable(recipients)
     isNew = await store.putIfAbsent(ROOT_KEY, encodeDocument({ id: randomId(), createdMs: Date.now(), recipients }))
@@ -203,9 +199,9 @@ async function reconstructRoot(
   requestedRecipients: readonly string[],
   write: boolean,
 ): Promise<RepositoryDocument | undefined> {
-  const recovered = await recoverRootDocument(store)
-  if (recovered === undefined) return undefined
-  const { id = randomId(), createdMs, recipients, isEncrypted } = recovered
+  const recoveredRoot = await recoverRootDocument(store)
+  if (recoveredRoot === undefined) return undefined
+  const { id = randomId(), createdMs, recipients, isEncrypted } = recoveredRoot
   if (recipients !== undefined || !isEncrypted) return { id, createdMs, recipients: recipients ?? [] }
   if (!write) return { id, createdMs, recipients: [UNKNOWN_RECIPIENT] }
   requireDecryptable(requestedRecipients)
@@ -227,10 +223,12 @@ export async function requirePresent(repository: Repository): Promise<void> {
   const { id, createdMs, recipients, store } = repository
   const document = await readRoot(store)
   if (document?.id === id) return
-  const recovered = document === undefined ? await recoverRootDocument(store) : undefined
-  if (recovered !== undefined && (recovered.id ?? id) === id && !(await isStray(store))) {
+  const recoveredRoot = document === undefined ? await recoverRootDocument(store) : undefined
+  // The manifests of earlier releases have no repository id.
+  const hasOwnManifests = recoveredRoot !== undefined && (recoveredRoot.id === undefined || recoveredRoot.id === id)
+  if (hasOwnManifests && !(await hasOnlyStrayWrite(store))) {
     await store.putIfAbsent(ROOT_KEY, encodeDocument({ id, createdMs, recipients }))
-    return warnOfLostRoot(repository.name(ROOT_KEY), true)
+    return warnOfLostRoot(repository.name(ROOT_KEY), { isRebuilt: true })
   }
   const why = document === undefined ? `its ${ROOT_KEY} has disappeared` : 'it now contains another repository'
   throw new ZkopsError('stopped.output', `cannot write to ${store.location}: ${why}`, {
@@ -239,7 +237,7 @@ export async function requirePresent(repository: Repository): Promise<void> {
 }
 
 /** A write that raced with an unmount leaves at most one manifest, and no timeline, in the empty mount point. */
-async function isStray(store: ObjectStore): Promise<boolean> {
+async function hasOnlyStrayWrite(store: ObjectStore): Promise<boolean> {
   const keys = (await listAll(store, '')).map(({ key }) => key)
   return keys.filter((key) => key.startsWith('manifests/') || key.endsWith('/timeline.json')).length < 2
 }

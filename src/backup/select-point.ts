@@ -1,117 +1,46 @@
 /* Turns a point in time into a zxid of the committed history, or explains why it cannot be restored. */
-import type { DeletionSearch } from '../datadir/history/last-deletion.ts'
+
 import { disambiguate, type ResolvedPointInTime } from '../datadir/read/find-point-in-time.ts'
 import { counterOf } from '../formats/zxid.ts'
 import { hex64 } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'
-import type { Finding } from '../support/finding.ts'
 import { deletionPaths, type PointInTime } from '../support/point-in-time.ts'
 import type { TaskContext } from '../support/progress.ts'
 import { isoTime } from '../support/time.ts'
+import { beforeDeletion, type Point } from './before-deletion.ts'
 import type { Catalog } from './catalog.ts'
-import { type History, historyOf, type Piece, type Span } from './history.ts'
+import { type History, historyOf } from './history.ts'
 import type { TimelineContent } from './links.ts'
-import { materialize } from './materialize.ts'
 import type { Repository } from './repository.ts'
+import type { Span } from './spans.ts'
 import { ambiguousPosition, discardedAt, positionAt } from './time-position.ts'
-
-/** How much of the logs is fetched at a time. */
-const SEARCH_BYTES = 256 << 20
-
-/** Uses the first of `paths` that was ever deleted, and searches from the newest log. Throws `refused.not-deleted`. */
-export async function beforeDeletion(
-  repository: Repository,
-  { pieces }: History,
-  paths: readonly string[],
-  context: TaskContext,
-  searchBytes: number = SEARCH_BYTES,
-): Promise<Point> {
-  const { lastDeletion } = await import('../datadir/history/last-deletion.ts')
-
-  async function search(path: string, part: readonly Piece[]): Promise<DeletionSearch> {
-    const { directory, juteMaxbuffer, remove } = await materialize(repository, { snapshots: [], pieces: part }, context)
-    return lastDeletion(path, { ...context, logPaths: [directory], juteMaxbuffer }).finally(remove)
-  }
-
-  /** Returns the start index of the batch of logs that ends before `end`. */
-  function partStart(end: number): number {
-    let start = end
-    let bytes = 0
-    while (bytes < searchBytes && start > 0) {
-      start--
-      bytes += pieces[start]!.log.rawBytes
-    }
-    return start
-  }
-
-  /** Returns the end index of a batch that is extended to the logs up to `toMs`. */
-  function extendedEnd(end: number, toMs: number): number {
-    const after = pieces.findIndex(({ log }, index) => index > end && log.minMs > toMs)
-    return after === -1 ? pieces.length : after
-  }
-
-  async function findDeletion(path: string): Promise<Point | undefined> {
-    let end = pieces.length
-    let start = partStart(end)
-    while (end > 0) {
-      const { deletion, findings } = await search(path, pieces.slice(start, end))
-      if (deletion === undefined) {
-        end = start
-        start = partStart(end)
-        continue
-      }
-
-      // A recursive delete may continue in the neighbouring logs.
-      const { fromMs, toMs } = deletion.period
-      if (start > 0 && pieces[start - 1]!.log.maxMs >= fromMs) {
-        start = partStart(start)
-      } else if (end < pieces.length && pieces[end]!.log.minMs <= toMs) {
-        end = extendedEnd(end, toMs)
-      } else {
-        // A partial search does not see the sessions that started earlier, so that finding would be misleading.
-        const relevant = findings.filter(({ code }) => code !== 'story.unlisted-ephemerals')
-        return { zxid: deletion.zxid - 1n, text: deletion.text, findings: relevant }
-      }
-    }
-    return undefined
-  }
-
-  for (const path of paths) {
-    const point = await findDeletion(path)
-    if (point !== undefined) return point
-  }
-  throw new ZkopsError('refused.not-deleted', `no transaction in the backups deletes ${paths[0]}`, {
-    hint: 'Check the path. If the deletion is newer than the backups, omit --at. For a deletion before a restore, pass the earlier timeline with --timeline.',
-  })
-}
-
-interface Point {
-  readonly zxid: bigint
-  /** A description of the request, for the plan. */
-  readonly text: string
-  readonly findings?: readonly Finding[]
-}
 
 export const spanText = ({ fromZxid, toZxid }: Span): string =>
   fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
 
 /** Resolves input that has two possible interpretations. Throws `usage.ambiguous-id`. */
 export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
-  if ((pointInTime.localMs ?? pointInTime.hexReading) === undefined) return { pointInTime }
+  if (pointInTime.localMs === undefined && pointInTime.hexReading === undefined) return { pointInTime }
   const histories = catalog.timelines.map(({ id }) => catalog.history(id))
-  const spans = histories.flatMap(({ pieces: [first, ...later] }) => {
-    if (first === undefined) return []
-    const last = later.at(-1) ?? first
-    return { firstZxid: first.fromZxid, lastZxid: last.toZxid, firstMs: first.log.minMs, lastMs: last.log.maxMs }
-  })
+  const spans = histories
+    .filter(({ pieces }) => pieces.length > 0)
+    .map(({ pieces }) => {
+      const first = pieces[0]!
+      const last = pieces.at(-1)!
+      return { firstZxid: first.fromZxid, lastZxid: last.toZxid, firstMs: first.log.minMs, lastMs: last.log.maxMs }
+    })
   const reading = disambiguate(pointInTime, {
     spans,
     exists: (zxid) => histories.some((history) => history.baseOf(zxid) !== undefined),
   })
   // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction.
-  const isFirstSecond =
-    reading.pointInTime.timeMs === pointInTime.unixMs && (pointInTime.unixMs ?? Infinity) < (spans[0]?.firstMs ?? 0)
-  return isFirstSecond ? { pointInTime: { beforeZxid: spans[0]!.firstZxid } } : reading
+  const { unixMs } = pointInTime
+  const [firstSpan] = spans
+  const isUnixTime = unixMs !== undefined && reading.pointInTime.timeMs === unixMs
+  if (isUnixTime && firstSpan !== undefined && unixMs < firstSpan.firstMs) {
+    return { pointInTime: { beforeZxid: firstSpan.firstZxid } }
+  }
+  return reading
 }
 
 /** Like `interpretPointInTime`, but for a restore. Also throws `refused.time-zone`. */
@@ -156,46 +85,48 @@ async function selectByTime(
   const position = await positionAt(readable, timeMs, repository, context.signal)
   const text = isoTime(timeMs)
   const alternativePosition = await ambiguousPosition(readable, position, timeMs, repository, context.signal)
-  if (alternativePosition !== undefined) {
-    const message = `the times of the transactions are out of order around ${text}, because a clock was wrong or the ensemble went back to older data`
-    const earlier =
-      position.zxid === undefined ? '' : `--at ${hex64(position.zxid)}, the last point before a later time, or `
-    throw new ZkopsError('refused.ambiguous-time', message, {
-      hint: `Pass ${earlier}--at ${hex64(alternativePosition)}.`,
-    })
-  }
+  const { zxid } = position
+  if (alternativePosition !== undefined) throw timesOutOfOrder(text, zxid, alternativePosition)
+  const tooEarly = `${text} is before the first restorable point`
+  if (zxid === undefined) throw notRestorable(history, tooEarly)
 
-  const lost =
-    position.zxid === undefined
-      ? undefined
-      : await discardedAt(content, history, position, timeMs, repository, context.signal)
-  if (lost !== undefined) {
-    const message = `at ${text}, a member had logged up to ${hex64(lost)}, but the ensemble continued from ${hex64(position.zxid!)}: no backup shows whether those writes were acknowledged`
-    throw new ZkopsError('refused.ambiguous-time', message, {
-      hint: `Pass --at ${hex64(position.zxid!)} for the history that the ensemble kept, or --at ${hex64(lost)} --accept-loss to include the writes.`,
-    })
-  }
-  if (position.zxid === undefined || (counterOf(position.zxid) === 0n && history.timeOf(position.zxid) === null)) {
-    throw notRestorable(history, `${text} is before the first restorable point`)
-  }
+  const discardedZxid = await discardedAt(content, history, position, timeMs, repository, context.signal)
+  if (discardedZxid !== undefined) throw writesInDoubt(text, zxid, discardedZxid)
+  const isEmptyTree = counterOf(zxid) === 0n && history.timeOf(zxid) === null
+  if (isEmptyTree) throw notRestorable(history, tooEarly)
 
-  // The next proposal shows that nothing is missing before it, even if its own outcome is unknown.
-  const isFollowed = async (): Promise<boolean> =>
-    (await positionAt(historyOf(content, { undecided: true }), timeMs, repository, context.signal)).next?.zxid ===
-    position.zxid! + 1n
-  const isCertain = position.certain || (history.undecided.length > 0 && (await isFollowed()))
-  const endsAtDamage = position.zxid === readable.headZxid && position.zxid !== history.headZxid
-  if (!isCertain || endsAtDamage) {
-    throw notRestorable(history, `${text} may be in the gap after ${hex64(position.zxid)}`)
+  let isCertain = position.certain
+  if (!isCertain && history.undecided.length > 0) {
+    // The next proposal shows that nothing is missing before it, even if its own outcome is unknown.
+    const { next } = await positionAt(historyOf(content, { undecided: true }), timeMs, repository, context.signal)
+    isCertain = next?.zxid === zxid + 1n
   }
-  return { zxid: position.zxid, text: `at ${text}` }
+  const endsAtDamage = zxid === readable.headZxid && zxid !== history.headZxid
+  if (!isCertain || endsAtDamage) throw notRestorable(history, `${text} may be in the gap after ${hex64(zxid)}`)
+  return { zxid, text: `at ${text}` }
+}
+
+function timesOutOfOrder(time: string, zxid: bigint | undefined, alternativeZxid: bigint): ZkopsError {
+  const message = `the times of the transactions are out of order around ${time}, because a clock was wrong or the ensemble went back to older data`
+  const firstChoice = zxid === undefined ? '' : `--at ${hex64(zxid)}, the last point before a later time, or `
+  return new ZkopsError('refused.ambiguous-time', message, {
+    hint: `Pass ${firstChoice}--at ${hex64(alternativeZxid)}.`,
+  })
+}
+
+function writesInDoubt(time: string, keptZxid: bigint, discardedZxid: bigint): ZkopsError {
+  const message = `at ${time}, a member had logged up to ${hex64(discardedZxid)}, but the ensemble continued from ${hex64(keptZxid)}: no backup shows whether those writes were acknowledged`
+  return new ZkopsError('refused.ambiguous-time', message, {
+    hint: `Pass --at ${hex64(keptZxid)} for the history that the ensemble kept, or --at ${hex64(discardedZxid)} --accept-loss to include the writes.`,
+  })
 }
 
 /** Throws `refused.discarded` or `refused.not-restorable` unless the zxid can be restored. */
 export function requireRestorable(history: History, zxid: bigint): void {
-  const within = (spans: readonly Span[]) => spans.find(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
-  const discarded = within(history.discarded)
-  const undecided = within(history.undecided)
+  const enclosingSpan = (spans: readonly Span[]) =>
+    spans.find(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
+  const discarded = enclosingSpan(history.discarded)
+  const undecided = enclosingSpan(history.undecided)
   if (discarded !== undefined) {
     const message = `${hex64(zxid)} is not in the history of the ensemble, which discarded ${spanText(discarded)}`
     throw new ZkopsError('refused.discarded', message, {
@@ -215,10 +146,12 @@ export function requireRestorable(history: History, zxid: bigint): void {
 function whyNoBase(history: History, zxid: bigint): string {
   if (history.isDiscarded(zxid)) return 'its epoch ended earlier'
   if (zxid > history.headZxid!) return `the backups end at ${hex64(history.headZxid!)}`
-  const fuzzy = history.snapshots.some(
+  const isInFuzzySnapshot = history.snapshots.some(
     (snapshot) => snapshot.zxid <= zxid && zxid <= snapshot.endZxid && snapshot.zxid < snapshot.endZxid,
   )
-  if (fuzzy) return 'the snapshot at that point is fuzzy, and the logs or the older snapshot that it needs are missing'
+  if (isInFuzzySnapshot) {
+    return 'the snapshot at that point is fuzzy, and the logs or the older snapshot that it needs are missing'
+  }
   return 'no snapshot and unbroken sequence of logs lead to it'
 }
 
@@ -230,7 +163,7 @@ const MAX_HINTED_RANGES = 3
 
 export function rangesHint({ ranges }: History): string {
   if (ranges.length === 0) return "No point is restorable. Back up a member's data directory."
-  const shown = ranges.slice(-MAX_HINTED_RANGES).map(spanText).join(', ')
+  const latestRanges = ranges.slice(-MAX_HINTED_RANGES).map(spanText).join(', ')
   const more = ranges.length > MAX_HINTED_RANGES ? ', or one that "zkops backup ls" lists' : ''
-  return `Choose a restorable zxid, for example with "zkops backup restore --at": ${shown}${more}.`
+  return `Choose a restorable zxid, for example with "zkops backup restore --at": ${latestRanges}${more}.`
 }

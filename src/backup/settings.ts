@@ -16,10 +16,10 @@ export interface RepositoryOptions extends Selector {
 /** With `--repo`, the inventory is read only if `--ensemble` or `--inventory` is passed too. Throws `usage`. */
 export async function backupSettings(options: RepositoryOptions): Promise<InventoryBackup> {
   const { ensemble, inventory } = options
-  const usesInventory = (ensemble ?? inventory) !== undefined
-  const stored =
-    usesInventory || options.repo === undefined ? (await findListedTarget(selectorOf(options)))?.backup : undefined
-  const repo = options.repo ?? stored?.repo
+  const usesInventory = ensemble !== undefined || inventory !== undefined || options.repo === undefined
+  const target = usesInventory ? await findListedTarget(selectorOf(options)) : undefined
+  const inventorySettings = target?.backup
+  const repo = options.repo ?? inventorySettings?.repo
   if (repo === undefined) {
     throw new ZkopsError('usage', 'no backup repository specified', {
       missing: 'argument',
@@ -27,10 +27,10 @@ export async function backupSettings(options: RepositoryOptions): Promise<Invent
     })
   }
   return {
-    ...stored,
+    ...inventorySettings,
     repo,
-    identity: options.identity ?? (process.env.ZKOPS_BACKUP_IDENTITY || stored?.identity),
-    recipients: options.recipients ?? stored?.recipients,
-    endpoint: options.endpoint ?? stored?.endpoint,
+    identity: options.identity ?? (process.env.ZKOPS_BACKUP_IDENTITY || inventorySettings?.identity),
+    recipients: options.recipients ?? inventorySettings?.recipients,
+    endpoint: options.endpoint ?? inventorySettings?.endpoint,
   }
 }

@@ -58,7 +58,8 @@ export function fetchLogs(
     const range = await fetchRange(catalog, { ...request, ...zxids, ...times })
     if (range.objects.length > 0) return range
     await range.remove()
-    // A window without transactions is an empty result, whereas a directory without logs is an error.
+    // A window without transactions must give an empty result. The last log is fetched for that, because a directory
+    // without logs would be an error.
     const fromZxid = catalog.history(range.timeline).pieces.at(-1)?.fromZxid
     return fetchRange(catalog, { ...context, timeline: range.timeline, fromZxid })
   })
@@ -106,7 +107,7 @@ async function withEarlierLogs(
     if (name.startsWith('snapshot.')) await rename(join(from, name), join(to, name))
   }
   await fetchedPoint.remove()
-  const isNew = ({ message }: Finding): boolean => fetchedPoint.findings.every((known) => known.message !== message)
+  const isNew = ({ message }: Finding): boolean => fetchedPoint.findings.every((finding) => finding.message !== message)
   return {
     ...range,
     juteMaxbuffer: Math.max(range.juteMaxbuffer, fetchedPoint.juteMaxbuffer),
@@ -115,9 +116,7 @@ async function withEarlierLogs(
 }
 
 function unreadTimelines(catalog: Catalog, timeline: number): Finding[] {
-  const others = catalog.timelines
-    .map(({ id }) => id)
-    .filter((id) => id !== timeline && catalog.history(id).headZxid !== undefined)
+  const others = catalog.timelines.map(({ id }) => id).filter((id) => id !== timeline && catalog.hasData(id))
   if (others.length === 0) return []
   const noun = others.length === 1 ? 'timeline' : 'timelines'
   const flags = others.map((id) => `--timeline ${id}`).join(' or ')
@@ -131,10 +130,11 @@ async function withCatalog(
   context: TaskContext,
   fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'refusal' | 'point'>>,
 ): Promise<FetchedSource> {
-  const fetched = withRepository(await backupSettings(source), context, async (repository) => {
+  const pendingSource = withRepository(await backupSettings(source), context, async (repository) => {
     const catalog = await new Catalog(repository).refresh()
-    const { directory, timeline, juteMaxbuffer, findings: own, refusal, point } = await fetch(catalog)
-    const findings = source.timeline === undefined ? [...own, ...unreadTimelines(catalog, timeline)] : own
+    const { directory, timeline, juteMaxbuffer, findings: fetchFindings, refusal, point } = await fetch(catalog)
+    const findings =
+      source.timeline === undefined ? [...fetchFindings, ...unreadTimelines(catalog, timeline)] : fetchFindings
     registerTemporaryName(directory, `${repository.store.location}@timeline-${timeline}`)
     return {
       location: directory,
@@ -145,8 +145,8 @@ async function withCatalog(
     }
   })
   const { path } = source
-  if (path === undefined) return fetched
-  const result = await fetched.catch((error) => Promise.reject(errorForPath(error, path)))
+  if (path === undefined) return pendingSource
+  const result = await pendingSource.catch((error) => Promise.reject(errorForPath(error, path)))
   return { ...result, findings: result.findings.map((finding) => findingForPath(finding, path)) }
 }
 

@@ -38,12 +38,12 @@ export async function readStatuses(
   repository: Repository,
   limit = MAX_STATUSES,
 ): Promise<(BackupStatus & { readonly key: string })[]> {
-  const listed = (await listAll(repository.store, 'status/')).sort((a, b) => b.modifiedMs - a.modifiedMs)
-  const read = await mapConcurrent(listed.slice(0, limit), MAX_STATUSES, async ({ key }) => {
+  const entries = (await listAll(repository.store, 'status/')).sort((a, b) => b.modifiedMs - a.modifiedMs)
+  const statuses = await mapConcurrent(entries.slice(0, limit), MAX_STATUSES, async ({ key }) => {
     const status = await readDocument<BackupStatus>(repository.store, key).catch(ignoreCodes('input.damaged-object'))
     return status === undefined ? [] : [{ ...status, key }]
   })
-  return read.flat().sort((a, b) => b.confirmedMs - a.confirmedMs)
+  return statuses.flat().sort((a, b) => b.confirmedMs - a.confirmedMs)
 }
 
 /**
@@ -59,25 +59,18 @@ export async function backupStatus(settings: InventoryBackup, signal?: AbortSign
   if (statuses.length === 0) return undefined
 
   // A member that missed a rollback keeps writing statuses for the abandoned timeline.
-  const { live, timeline: newest } = statuses[0]!
-  const current = statuses.find(({ timeline }) => live?.includes(timeline))?.timeline ?? newest
+  const { live, timeline: lastWrittenTimeline } = statuses[0]!
+  const currentTimeline = statuses.find(({ timeline }) => live?.includes(timeline))?.timeline ?? lastWrittenTimeline
   // The status of a lagging member does not show that the repository is current.
-  const currentStatuses = statuses.filter((status) => status.timeline === current)
-  const { timeline, zxid, timeMs, confirmedMs, source, serverSeen, servedMs } = currentStatuses.reduce((a, b) =>
-    b.zxid > a.zxid ? b : a,
-  )
+  const currentStatuses = statuses.filter((status) => status.timeline === currentTimeline)
+  const furthestStatus = currentStatuses.reduce((a, b) => (b.zxid > a.zxid ? b : a))
+  const { timeline, zxid, timeMs, confirmedMs, source, serverSeen, servedMs } = furthestStatus
   const { failedZxid } = currentStatuses[0]!
+
+  let result: BackupStatus = { timeline, zxid, timeMs, confirmedMs, source, serverSeen }
+  if (live !== undefined && live.length > 1) result = { ...result, live }
+  if (failedZxid !== undefined) result = { ...result, failedZxid }
+  if (servedMs !== undefined) return { ...result, servedMs }
   // The empty tree has no timestamp, and counts as backed up since the repository was created.
-  const since = servedMs ?? (timeMs === null ? createdMs : undefined)
-  return {
-    timeline,
-    zxid,
-    timeMs,
-    confirmedMs,
-    source,
-    serverSeen,
-    ...((live?.length ?? 0) > 1 ? { live } : {}),
-    ...(failedZxid === undefined ? {} : { failedZxid }),
-    ...(since === undefined ? {} : { servedMs: since }),
-  }
+  return timeMs === null ? { ...result, servedMs: createdMs } : result
 }

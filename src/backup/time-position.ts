@@ -1,14 +1,15 @@
 /* Finds the last transaction at or before a time. */
 
 import { FIELD } from '../formats/txnlog/ops.ts'
-import { counterOf, epochOf } from '../formats/zxid.ts'
+import { counterOf, epochOf, startOfEpoch } from '../formats/zxid.ts'
 import { ascending, maxOf } from '../support/bigint.ts'
 import { isKind } from '../support/errors.ts'
 import { pieceBytes, recordBytesAt } from './download.ts'
 import type { Mark, SnapshotEntry } from './format.ts'
-import { contains, type History, historyOf, type Piece } from './history.ts'
+import { type History, historyOf, type Piece } from './history.ts'
 import { beforeLink, type TimelineContent } from './links.ts'
 import type { Repository } from './repository.ts'
+import { contains } from './spans.ts'
 
 export interface TimePosition {
   /** The last stored point at or before the requested time; undefined if all are later. */
@@ -33,17 +34,22 @@ export async function positionAt(
   signal: AbortSignal,
   nowMs = Infinity,
 ): Promise<TimePosition> {
-  const { logged, later } = await stampsAround(history, timeMs, repository, signal, nowMs)
-  const next = later?.zxid
-  const earlier = history.snapshots.filter(
-    (snapshot) => latestTimeOf(snapshot) <= timeMs && (next === undefined || snapshot.endZxid < next),
-  )
-  const points = [...(logged === undefined ? [] : [logged.zxid]), ...earlier.map(({ endZxid }) => endZxid)]
-  if (points.length === 0) return { zxid: undefined, certain: false, next: later }
+  const { logged, next } = await stampsAround(history, timeMs, repository, signal, nowMs)
+  const points = history.snapshots
+    .filter((snapshot) => latestTimeOf(snapshot) <= timeMs && (next === undefined || snapshot.endZxid < next.zxid))
+    .map(({ endZxid }) => endZxid)
+  if (logged !== undefined) points.push(logged.zxid)
+  if (points.length === 0) return { zxid: undefined, certain: false, next }
+
   const zxid = points.reduce(maxOf)
-  const head = history.headZxid!
-  const isLast = zxid === head || (counterOf(head) === 0n && history.follows(zxid, head))
-  return { zxid, certain: next === undefined ? isLast : history.follows(zxid, next), logged, next: later }
+  const certain = next === undefined ? isLastTransaction(history, zxid) : history.follows(zxid, next.zxid)
+  return { zxid, certain, logged, next }
+}
+
+/** Whether nothing follows `zxid`, except possibly the start of an epoch without transactions. */
+function isLastTransaction(history: History, zxid: bigint): boolean {
+  const headZxid = history.headZxid!
+  return zxid === headZxid || (counterOf(headZxid) === 0n && history.follows(zxid, headZxid))
 }
 
 /** The last logged transaction at or before `timeMs`, and the first one after it. */
@@ -53,9 +59,9 @@ async function stampsAround(
   repository: Repository | undefined,
   signal: AbortSignal,
   nowMs: number,
-): Promise<{ logged: Stamp | undefined; later: Stamp | undefined }> {
+): Promise<{ logged: Stamp | undefined; next: Stamp | undefined }> {
   let logged: Stamp | undefined
-  let later: Stamp | undefined
+  let next: Stamp | undefined
   for (const piece of history.pieces) {
     const { first, minMs, maxMs } = piece.log
     if (maxMs <= timeMs) {
@@ -63,16 +69,16 @@ async function stampsAround(
     } else if (minMs > nowMs) {
       continue
     } else if ((minMs > timeMs && piece.fromZxid === first.zxid) || repository === undefined) {
-      later = { zxid: piece.fromZxid, timeMs: first.timeMs }
+      next = { zxid: piece.fromZxid, timeMs: first.timeMs }
     } else {
       await forEachStamp(repository, piece, signal, (stamp) => {
-        if (later === undefined && stamp.timeMs <= timeMs) logged = stamp
-        else if (stamp.timeMs <= nowMs) later ??= stamp
+        if (next === undefined && stamp.timeMs <= timeMs) logged = stamp
+        else if (stamp.timeMs <= nowMs) next ??= stamp
       })
     }
-    if (later !== undefined) break
+    if (next !== undefined) break
   }
-  return { logged, later }
+  return { logged, next }
 }
 
 /** If timestamps are out of order around the position, returns another candidate for the last point before `timeMs`. */
@@ -89,26 +95,26 @@ export async function ambiguousPosition(
   if (logged !== undefined && logged.zxid < zxid! && history.snapshots.some(isOlder)) return logged.zxid
   if (next === undefined) return undefined
 
-  const rest = history.between(next.zxid - 1n, history.headZxid!)
-  let atOrBefore: bigint | undefined
+  const laterPieces = history.between(next.zxid - 1n, history.headZxid!)
+  let lastZxidInTime: bigint | undefined
   // The last transaction before the clock stepped back.
-  let beforeStep: bigint | undefined
-  for (const [i, piece] of rest.entries()) {
+  let zxidBeforeStep: bigint | undefined
+  for (const [i, piece] of laterPieces.entries()) {
     const { minMs, maxMs } = piece.log
-    const mayChangeResult = minMs < next.timeMs && (beforeStep === undefined || minMs <= timeMs)
+    const mayChangeResult = minMs < next.timeMs && (zxidBeforeStep === undefined || minMs <= timeMs)
     if (!mayChangeResult) continue
     if (maxMs <= timeMs) {
-      atOrBefore = piece.toZxid
+      lastZxidInTime = piece.toZxid
       continue
     }
-    let previous = rest[i - 1]?.toZxid
+    let previousZxid = laterPieces[i - 1]?.toZxid
     await forEachStamp(repository, piece, signal, (stamp) => {
-      if (stamp.timeMs <= timeMs) atOrBefore = stamp.zxid
-      else if (stamp.timeMs < next.timeMs) beforeStep ??= previous
-      previous = stamp.zxid
+      if (stamp.timeMs <= timeMs) lastZxidInTime = stamp.zxid
+      else if (stamp.timeMs < next.timeMs) zxidBeforeStep ??= previousZxid
+      previousZxid = stamp.zxid
     })
   }
-  return atOrBefore ?? beforeStep
+  return lastZxidInTime ?? zxidBeforeStep
 }
 
 /** The last discarded or undecided transaction up to `timeMs`, unless a committed one follows it by that time. */
@@ -121,27 +127,30 @@ export async function discardedAt(
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
   const spans = [...history.discarded, ...history.undecided]
-  for (const epoch of [...new Set(spans.map(({ toZxid }) => epochOf(toZxid)))].sort(ascending).reverse()) {
-    const start = (epoch + 1n) << 32n
+  const epochs = new Set(spans.map(({ toZxid }) => epochOf(toZxid)))
+  for (const epoch of [...epochs].sort(ascending).reverse()) {
+    const start = startOfEpoch(epoch + 1n)
     // After a rollback that looks like an election, the lost writes can be newer than those of a later epoch.
     const keptMs = logged !== undefined && logged.zxid > start ? logged.timeMs : -Infinity
     if (!content.logs.some((log) => log.maxMs > keptMs && epochOf(log.last.zxid) === epoch)) continue
     const branch = historyOf(beforeLink(content, { start }), { undecided: true })
-    const lost = (await positionAt(branch, timeMs, repository, signal)).logged
-    if (lost === undefined || epochOf(lost.zxid) !== epoch || !contains(spans, lost.zxid)) continue
+    const lostStamp = (await positionAt(branch, timeMs, repository, signal)).logged
+    if (lostStamp === undefined || epochOf(lostStamp.zxid) !== epoch || !contains(spans, lostStamp.zxid)) continue
     const supersededAtMs = [
       keptMs,
       ...content.links.filter((link) => link.epoch > epoch).map(({ seenMs }) => seenMs ?? Infinity),
-      ...history.snapshots.filter(({ endZxid }) => endZxid > lost.zxid).map(latestTimeOf),
+      ...history.snapshots.filter(({ endZxid }) => endZxid > lostStamp.zxid).map(latestTimeOf),
     ]
-    if (!supersededAtMs.some((ms) => lost.timeMs <= ms && ms <= timeMs)) return lost.zxid
+    if (!supersededAtMs.some((ms) => lostStamp.timeMs <= ms && ms <= timeMs)) return lostStamp.zxid
   }
   return undefined
 }
 
 /** The time of the last transaction in a snapshot if a stat shows it, and otherwise an upper bound. */
 function latestTimeOf({ endZxid, marks, writtenMs }: SnapshotEntry): number {
-  return endZxid === 0n ? 0 : (marks.find(({ zxid }) => zxid === endZxid)?.timeMs ?? writtenMs)
+  const isEmptyTree = endZxid === 0n
+  if (isEmptyTree) return 0
+  return marks.find(({ zxid }) => zxid === endZxid)?.timeMs ?? writtenMs
 }
 
 /**
@@ -165,9 +174,12 @@ export async function earliestTimeOf(
 
   const marks = [piece.log.first, piece.log.last, ...history.snapshots.flatMap((snapshot) => snapshot.marks)]
   let timeMs = marks.find((mark) => mark.zxid === zxid)?.timeMs
-  if (timeMs !== undefined || !repository.readable) return timeMs ?? piece.log.maxMs
+  if (timeMs !== undefined) return timeMs
+  if (!repository.readable) return piece.log.maxMs
+
+  // The piece has one record, but is read to its end so that its hash is verified.
   try {
-    for await (const bytes of pieceBytes(repository, piece, signal, true)) {
+    for await (const bytes of pieceBytes(repository, piece, signal, { aligned: true })) {
       timeMs = Number(bytes.readBigInt64BE(FIELD.timeMs))
     }
     return timeMs!
@@ -184,7 +196,7 @@ async function forEachStamp(
   signal: AbortSignal,
   visit: (stamp: Stamp) => void,
 ): Promise<void> {
-  for await (const bytes of pieceBytes(repository, piece, signal, true)) {
+  for await (const bytes of pieceBytes(repository, piece, signal, { aligned: true })) {
     for (let at = 0; at < bytes.length; at += recordBytesAt(bytes, at)) {
       visit({ zxid: bytes.readBigInt64BE(at + FIELD.zxid), timeMs: Number(bytes.readBigInt64BE(at + FIELD.timeMs)) })
     }

@@ -1,10 +1,10 @@
 /* Writes one data object. Blocks are compressed in parallel as separate gzip members, which gunzip reads as one file. */
+
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { promisify } from 'node:util'
-import { gzip } from 'node:zlib'
 import { createBufferReleaser } from '../io/release-buffers.ts'
+import { BLOCK_BYTES, type Compressor } from './compressor.ts'
 import { encryptor } from './encryption.ts'
 import type { StoredObject } from './format.ts'
 import { type Repository, randomId } from './repository.ts'
@@ -23,9 +23,9 @@ export class Upload {
   readonly #compressor: Compressor
   readonly #queue: PassThrough
   readonly #hash = createHash('sha256')
-  readonly #stored: Promise<void>
+  readonly #pendingPut: Promise<void>
   #block: Uint8Array | undefined
-  #filled = 0
+  #filledBytes = 0
   #size = 0
   #rawBytes = 0
 
@@ -36,9 +36,9 @@ export class Upload {
     this.#compressor = compressor
     this.#queue = new PassThrough({ objectMode: true, highWaterMark: compressor.depth })
     this.#queue.on('error', () => {})
-    this.#stored = repository.store.put(this.#key, this.#body(repository.recipients))
+    this.#pendingPut = repository.store.put(this.#key, this.#body(repository.recipients))
     // `write` and `end` report the failure.
-    this.#stored.catch((error) => this.#queue.destroy(error))
+    this.#pendingPut.catch((error) => this.#queue.destroy(error))
   }
 
   get rawBytes(): number {
@@ -50,11 +50,11 @@ export class Upload {
     this.#rawBytes += bytes.length
     for (let at = 0; at < bytes.length; ) {
       this.#block ??= this.#compressor.newBlock()
-      const part = bytes.subarray(at, at + BLOCK_BYTES - this.#filled)
-      this.#block.set(part, this.#filled)
-      this.#filled += part.length
+      const part = bytes.subarray(at, at + BLOCK_BYTES - this.#filledBytes)
+      this.#block.set(part, this.#filledBytes)
+      this.#filledBytes += part.length
       at += part.length
-      if (this.#filled === BLOCK_BYTES) await this.#flush()
+      if (this.#filledBytes === BLOCK_BYTES) await this.#flush()
     }
   }
 
@@ -62,7 +62,7 @@ export class Upload {
   async end(): Promise<Omit<StoredObject, 'largest'>> {
     await this.#flush()
     this.#queue.end()
-    await this.#stored
+    await this.#pendingPut
     const sha256 = this.#hash.digest('hex')
     return {
       timeline: this.#timeline,
@@ -77,61 +77,38 @@ export class Upload {
   /** Stores nothing, unless `end` has succeeded. */
   async abort(): Promise<void> {
     this.#queue.destroy(new Error('the upload was cancelled'))
-    await this.#stored.catch(() => {})
+    await this.#pendingPut.catch(() => {})
   }
 
   async #flush(): Promise<void> {
     const block = this.#block
     if (block === undefined) return
-    const member = this.#compressor.compress(block, this.#filled)
+    const member = this.#compressor.compress(block, this.#filledBytes)
     // The queue reports the failure, unless the upload is cancelled first.
     member.catch(() => {})
     this.#block = undefined
-    this.#filled = 0
-    if (this.#queue.destroyed) await this.#stored
-    if (!this.#queue.write({ member })) await once(this.#queue, 'drain').catch(() => this.#stored)
+    this.#filledBytes = 0
+    // If the queue has failed, awaiting the put throws the error of the store.
+    if (this.#queue.destroyed) await this.#pendingPut
+    if (!this.#queue.write({ member })) await once(this.#queue, 'drain').catch(() => this.#pendingPut)
   }
 
-  async *#members(): AsyncIterable<Uint8Array> {
+  async *#gzipMembers(): AsyncIterable<Uint8Array> {
     for await (const { member } of this.#queue) yield await member
   }
 
   async *#body(recipients: readonly string[]): AsyncIterable<Uint8Array> {
-    const members = this.#members()
-    for await (const chunk of recipients.length === 0 ? members : (await encryptor(recipients))(members)) {
+    let chunks = this.#gzipMembers()
+    if (recipients.length > 0) {
+      const encrypt = await encryptor(recipients)
+      chunks = encrypt(chunks)
+    }
+    for await (const chunk of chunks) {
       this.#hash.update(chunk)
       this.#size += chunk.length
       yield chunk
       // The store is done with the chunk. Freeing it now limits the archiver's memory use.
       if (recipients.length === 0) release(new Uint8Array(chunk.buffer))
     }
-  }
-}
-
-export const BLOCK_BYTES = 512 << 10
-/** A member fits one output buffer even if its block cannot be compressed. */
-const ZLIB = { level: 1, chunkSize: BLOCK_BYTES + 4096 }
-
-/** Compresses the blocks of data objects into gzip members. */
-export class Compressor {
-  /** How many blocks a writer should keep in progress. */
-  readonly depth: number
-  /** Reused, because the garbage collector lets many large buffers accumulate before it frees them. */
-  readonly #idleBlocks: Uint8Array[] = []
-
-  /** A parallel compressor uses all cores for large inputs. */
-  constructor({ parallel = false } = {}) {
-    this.depth = parallel ? 8 : 2
-  }
-
-  newBlock(): Uint8Array {
-    return this.#idleBlocks.pop() ?? new Uint8Array(BLOCK_BYTES)
-  }
-
-  /** Compresses the start of a block from `newBlock`, which the caller must not use again. */
-  async compress(block: Uint8Array, length: number): Promise<Uint8Array> {
-    const member = await promisify(gzip)(block.subarray(0, length), ZLIB)
-    this.#idleBlocks.push(block)
-    return member
   }
 }

@@ -4,6 +4,9 @@ export const epochOf = (zxid: bigint): bigint => zxid >> 32n
 
 export const counterOf = (zxid: bigint): bigint => zxid & 0xffff_ffffn
 
+/** The zxid with counter 0, which precedes the first transaction of an epoch. */
+export const startOfEpoch = (epoch: bigint): bigint => epoch << 32n
+
 /** Whether `zxid` starts a later epoch. This does not show whether the earlier epoch is complete. */
 export function beginsEpoch(before: bigint, zxid: bigint): boolean {
   return epochOf(zxid) > epochOf(before) && counterOf(zxid) === 1n

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { BLOCK_BYTES, Compressor } from '../../src/backup/compressor.ts'
 import { withRepository } from '../../src/backup/repository.ts'
-import { BLOCK_BYTES, Compressor, Upload } from '../../src/backup/upload.ts'
+import { Upload } from '../../src/backup/upload.ts'
 import { sha256 } from '../../src/support/sha256.ts'
 
 const repo = mkdtempSync(join(tmpdir(), 'zkops-upload-'))

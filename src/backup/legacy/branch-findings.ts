@@ -5,8 +5,9 @@ import type { Finding } from '../../support/finding.ts'
 import { isoTime } from '../../support/time.ts'
 import type { Catalog } from '../catalog.ts'
 import { backupFinding } from '../findings.ts'
-import { type History, historyOf, type Span } from '../history.ts'
+import { type History, historyOf } from '../history.ts'
 import { spanText } from '../select-point.ts'
+import type { Span } from '../spans.ts'
 import type { Branch } from './branches.ts'
 
 export const MIXED_TEXT =
@@ -20,19 +21,22 @@ export interface AbandonedBranch {
 }
 
 export function abandonedBranches(catalog: Catalog, timeline: number): AbandonedBranch[] {
-  return catalog
-    .branches(timeline)
-    .slice(0, -1)
-    .map(({ content, forkZxid, untilMs }) => {
-      const history = historyOf(content)
-      const ranges = history.ranges
-        .filter(({ toZxid }) => toZxid > forkZxid)
-        .map((range) => {
-          const isShared = forkZxid > 0n && range.fromZxid <= forkZxid
-          if (!isShared) return range
-          return { ...range, fromZxid: history.between(forkZxid, range.toZxid)[0]?.fromZxid ?? range.toZxid }
-        })
-      return { history, untilMs, ranges }
+  // The last branch is the current one.
+  const earlierBranches = catalog.branches(timeline).slice(0, -1)
+  return earlierBranches.map(({ content, forkZxid, untilMs }) => {
+    const history = historyOf(content)
+    return { history, untilMs, ranges: rangesAfterFork(history, forkZxid) }
+  })
+}
+
+function rangesAfterFork(history: History, forkZxid: bigint): Span[] {
+  return history.ranges
+    .filter(({ toZxid }) => toZxid > forkZxid)
+    .map((range) => {
+      const containsFork = forkZxid > 0n && range.fromZxid <= forkZxid
+      if (!containsFork) return range
+      const [firstPiece] = history.between(forkZxid, range.toZxid)
+      return { ...range, fromZxid: firstPiece?.fromZxid ?? range.toZxid }
     })
 }
 
@@ -40,13 +44,15 @@ export function abandonedBranches(catalog: Catalog, timeline: number): Abandoned
 export function rollbackFindings(catalog: Catalog, timeline: number): Finding[] {
   const branches = catalog.branches(timeline)
   return abandonedBranches(catalog, timeline).flatMap(({ ranges, untilMs }, i) => {
-    const kept =
+    const restorability =
       ranges.length === 0 ? 'has no restorable point' : `stays restorable: ${ranges.map(spanText).join(', ')}`
-    if (branches[i]!.forkZxid === 0n && branches.slice(i + 1).some(({ isMixed }) => isMixed)) {
-      const message = `timeline ${timeline} has two branches: ${MIXED_TEXT}. The transactions from ${isoTime(untilMs)} on are restorable only from a later snapshot. The abandoned branch ${kept}`
+    const { forkZxid } = branches[i]!
+    const isForkUnknown = forkZxid === 0n
+    if (isForkUnknown && branches.slice(i + 1).some(({ isMixed }) => isMixed)) {
+      const message = `timeline ${timeline} has two branches: ${MIXED_TEXT}. The transactions from ${isoTime(untilMs)} on are restorable only from a later snapshot. The abandoned branch ${restorability}`
       return [backupFinding('backup.mixed-branches', 'warning', message)]
     }
-    const message = `the ensemble lost the committed transactions after ${hex64(branches[i]!.forkZxid)} on timeline ${timeline}. The abandoned branch ${kept}`
+    const message = `the ensemble lost the committed transactions after ${hex64(forkZxid)} on timeline ${timeline}. The abandoned branch ${restorability}`
     return ranges.length === 0 ? [] : [backupFinding('backup.rolled-back', 'warning', message)]
   })
 }

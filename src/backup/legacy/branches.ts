@@ -6,10 +6,11 @@ import { epochOf } from '../../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../../support/bigint.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import type { Catalog } from '../catalog.ts'
-import { type LogEntry, lastZxidOf, type Mark, type Rollback, type SnapshotEntry } from '../format.ts'
-import { contains, historyOf, spanOf } from '../history.ts'
+import { type LogEntry, lastTimeOf, lastZxidOf, type Mark, type Rollback, type SnapshotEntry } from '../format.ts'
+import { historyOf } from '../history.ts'
 import { beforeLink, confirmationsOf, discardsZxid, resolveLinks, type TimelineContent } from '../links.ts'
 import { marksOf, StoredMarks } from '../marks.ts'
+import { contains, spanOf } from '../spans.ts'
 
 export interface Branch {
   readonly content: TimelineContent
@@ -21,38 +22,46 @@ export interface Branch {
   readonly isMixed: boolean
 }
 
-const timeOf = (entry: LogEntry | SnapshotEntry): number => ('last' in entry ? entry.maxMs : entry.timeMs)
 const minTime = (a: number, b: number): number => Math.min(a, b)
 const entriesOf = ({ snapshots, logs }: TimelineContent): (LogEntry | SnapshotEntry)[] => [...snapshots, ...logs]
 
 /** The branches from the oldest to the current one. `rollbacksMs` are times at which a new branch is known to exist. */
 export function branchesOf(entireTimeline: TimelineContent, rollbacksMs: readonly number[]): Branch[] {
   const branches: Branch[] = []
-  for (let content = entireTimeline; ; ) {
-    let firstMs = Infinity
-    let lastMs = 0
-    for (const entries of [content.snapshots, content.logs]) {
-      for (const entry of entries) {
-        firstMs = Math.min(firstMs, timeOf(entry))
-        lastMs = Math.max(lastMs, timeOf(entry))
-      }
-    }
-    const splits = [...rollbacksMs, ...conflictTimes(content)].filter((timeMs) => firstMs < timeMs && timeMs <= lastMs)
-    const untilMs = splits.reduce(minTime, Infinity)
-    const branchContent = untilMs === Infinity ? content : filterContent(content, (entry) => timeOf(entry) < untilMs)
+  let content = entireTimeline
+  for (;;) {
+    const untilMs = firstRollbackTime(content, rollbacksMs)
+    const isCurrent = untilMs === Infinity
+    const branchContent = isCurrent ? content : filterContent(content, (entry) => lastTimeOf(entry) < untilMs)
     const isMixed = content !== entireTimeline
     branches.push(...cutBranches(branchContent), { content: branchContent, forkZxid: 0n, untilMs, isMixed })
-    if (untilMs === Infinity) return branches
-    content = filterContent(content, (entry) => timeOf(entry) >= untilMs)
+    if (isCurrent) return branches
+    content = filterContent(content, (entry) => lastTimeOf(entry) >= untilMs)
   }
+}
+
+/** The earliest recorded or detected rollback that has objects on both sides. Infinite if there is none. */
+function firstRollbackTime(content: TimelineContent, rollbacksMs: readonly number[]): number {
+  let firstMs = Infinity
+  let lastMs = 0
+  for (const entries of [content.snapshots, content.logs]) {
+    for (const entry of entries) {
+      firstMs = Math.min(firstMs, lastTimeOf(entry))
+      lastMs = Math.max(lastMs, lastTimeOf(entry))
+    }
+  }
+  return [...rollbacksMs, ...conflictTimes(content)]
+    .filter((timeMs) => firstMs < timeMs && timeMs <= lastMs)
+    .reduce(minTime, Infinity)
 }
 
 /** A link that discards confirmed transactions shows that the ensemble lost them. */
 function cutBranches(content: TimelineContent): Branch[] {
-  const confirmed = confirmationsOf(content)
+  const confirmedZxids = confirmationsOf(content)
   return resolveLinks(content)
-    .filter((link) => confirmed.some((zxid) => discardsZxid(link, zxid)))
+    .filter((link) => confirmedZxids.some((zxid) => discardsZxid(link, zxid)))
     .map((link) => {
+      // This must be finite, because an infinite end marks the current branch.
       let untilMs = Number.MAX_SAFE_INTEGER
       for (const entry of entriesOf(content)) {
         for (const { zxid, timeMs } of marksOf(entry)) if (zxid > link.start) untilMs = Math.min(untilMs, timeMs)
@@ -64,49 +73,62 @@ function cutBranches(content: TimelineContent): Branch[] {
 /** The times of the transactions in snapshots that contradict older objects. */
 function conflictTimes({ snapshots, logs }: TimelineContent): number[] {
   if (snapshots.every(({ compared }) => compared)) return []
-  const logged = new StoredMarks({ logs, snapshots: [] })
+  const logMarks = new StoredMarks({ logs, snapshots: [] })
   const times: number[] = []
   // A transaction cannot be newer than the write time of a snapshot with a higher zxid.
   let writtenMs = Infinity
-  for (const snapshot of snapshots.toSorted((a, b) => ascending(b.endZxid, a.endZxid) || b.writtenMs - a.writtenMs)) {
-    for (const { zxid, timeMs } of snapshot.compared ? [] : snapshot.marks) {
-      const covering = logged.logsAt(zxid)
-      if (covering.length > 0 ? covering.some(({ maxMs }) => maxMs < timeMs) : writtenMs < timeMs) times.push(timeMs)
-    }
+  const contradictsObjects = ({ zxid, timeMs }: Mark): boolean => {
+    const coveringLogs = logMarks.logsAt(zxid)
+    return coveringLogs.length > 0 ? coveringLogs.some(({ maxMs }) => maxMs < timeMs) : writtenMs < timeMs
+  }
+
+  const newestFirst = snapshots.toSorted((a, b) => ascending(b.endZxid, a.endZxid) || b.writtenMs - a.writtenMs)
+  for (const snapshot of newestFirst) {
+    if (!snapshot.compared) times.push(...snapshot.marks.filter(contradictsObjects).map(({ timeMs }) => timeMs))
     writtenMs = Math.min(writtenMs, snapshot.writtenMs)
   }
   return times
 }
 
 function filterContent(content: TimelineContent, test: (entry: LogEntry | SnapshotEntry) => boolean): TimelineContent {
-  const kept = { ...content, snapshots: content.snapshots.filter(test), logs: content.logs.filter(test) }
-  const epochs = entriesOf(kept).map((entry) => epochOf(lastZxidOf(entry)))
+  const keptContent = { ...content, snapshots: content.snapshots.filter(test), logs: content.logs.filter(test) }
+  const epochs = entriesOf(keptContent).map((entry) => epochOf(lastZxidOf(entry)))
   const lowest = epochs.reduce(minOf)
   const highest = epochs.reduce(maxOf)
-  return { ...kept, links: content.links.filter(({ epoch }) => epoch > lowest && epoch <= highest) }
+  return { ...keptContent, links: content.links.filter(({ epoch }) => epoch > lowest && epoch <= highest) }
 }
 
 /** The current branch, unless the point exists only on an abandoned one. `undecided` lets a zxid select undecided proposals. */
-export function branchAt(branches: readonly Branch[], pointInTime: PointInTime, undecided: boolean): Branch {
-  const current = branches.at(-1)!
+export function branchAt(
+  branches: readonly Branch[],
+  pointInTime: PointInTime,
+  { undecided }: { readonly undecided: boolean },
+): Branch {
+  const currentBranch = branches.at(-1)!
   const zxid = pointInTime.zxid ?? pointInTime.beforeZxid
-  if (branches.length === 1) return current
-  if (zxid === undefined) return branches.find(({ untilMs }) => (pointInTime.timeMs ?? Infinity) < untilMs) ?? current
+  if (branches.length === 1) return currentBranch
+  if (zxid === undefined) {
+    return branches.find(({ untilMs }) => (pointInTime.timeMs ?? Infinity) < untilMs) ?? currentBranch
+  }
   // Transactions that were wrongly appended to another branch belong to the mixed branch, even if not restorable.
-  const has = ({ content, isMixed }: Branch): boolean =>
+  const containsZxid = ({ content, isMixed }: Branch): boolean =>
     historyOf(content, { undecided }).baseOf(zxid) !== undefined ||
     (isMixed && contains(content.logs.map(spanOf), zxid))
-  return branches.findLast(has) ?? current
+  return branches.findLast(containsZxid) ?? currentBranch
 }
 
 /** Uses a member's records to find where an earlier release mixed two branches. Readers cannot always detect that. */
 export function findMixedBranches(catalog: Catalog, timeline: number, marks: readonly Mark[]): Rollback | undefined {
   const logs = catalog.content(timeline).logs.filter(({ compared }) => !compared)
   if (logs.length === 0 || catalog.rollbacks().some((rollback) => rollback.timeline === timeline)) return undefined
-  const stored = new StoredMarks({ logs, snapshots: [] })
+  const legacyMarks = new StoredMarks({ logs, snapshots: [] })
   const entireTimeline = new StoredMarks(catalog.content(timeline))
-  const first = marks.find((mark) => entireTimeline.compare(mark) === 'different')
+  const firstConflict = marks.find((mark) => entireTimeline.compare(mark) === 'different')
+  if (firstConflict === undefined) return undefined
+
   const isAppended = (mark: Mark): boolean =>
-    mark.zxid > first!.zxid && epochOf(mark.zxid) === epochOf(first!.zxid) && stored.compare(mark) === 'same'
-  return first !== undefined && marks.some(isAppended) ? { timeline, timeMs: first.timeMs } : undefined
+    mark.zxid > firstConflict.zxid &&
+    epochOf(mark.zxid) === epochOf(firstConflict.zxid) &&
+    legacyMarks.compare(mark) === 'same'
+  return marks.some(isAppended) ? { timeline, timeMs: firstConflict.timeMs } : undefined
 }

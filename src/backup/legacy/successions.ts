@@ -1,13 +1,13 @@
 /* Earlier zkops releases recorded no successions, so the live timeline is inferred from the times of the objects. */
 import { maxOf } from '../../support/bigint.ts'
 import type { Catalog } from '../catalog.ts'
-import { lastZxidOf, type Succession, type TimelineDocument } from '../format.ts'
+import { lastTimeOf, type Succession, type TimelineDocument } from '../format.ts'
 
 /** Whether the timeline was started by a rollback to older data rather than by a restore. */
-export function isRollback(timeline: TimelineDocument, all: readonly TimelineDocument[]): boolean {
+export function isRollback(timeline: TimelineDocument, timelines: readonly TimelineDocument[]): boolean {
   const { id, parent, minEpoch, restore, reason } = timeline
   if (reason !== undefined) return reason === 'diverged'
-  const isOwnRestore = restore !== null && !all.some((other) => other.id < id && other.restore === restore)
+  const isOwnRestore = restore !== null && !timelines.some((other) => other.id < id && other.restore === restore)
   return parent !== null && minEpoch === null && !isOwnRestore
 }
 
@@ -15,28 +15,50 @@ export function isRollback(timeline: TimelineDocument, all: readonly TimelineDoc
 export function legacySuccessions(catalog: Catalog): Succession[] {
   const timelines = catalog.timelines.filter(({ reason }) => reason === undefined)
   if (timelines.length < 2) return []
-  const summaries = timelines.map((timeline) => {
-    const { logs, snapshots } = catalog.content(timeline.id)
-    const old = [
-      ...logs.filter(({ last }) => last.hash === undefined),
-      ...snapshots.filter(({ seal }) => seal === undefined),
-    ]
-    const times = old.map((entry) => ('last' in entry ? entry.maxMs : entry.timeMs))
-    const zxid = old.map((entry) => ('last' in entry ? lastZxidOf(entry) : entry.endZxid)).reduce(maxOf, 0n)
-    return { ...timeline, zxid, lastMs: times.reduce((a, b) => Math.max(a, b), 0), isEmpty: old.length === 0 }
-  })
-  return summaries.flatMap((newer, i) =>
-    summaries.slice(0, newer.isEmpty ? 0 : i).flatMap((older): Succession[] => {
-      const isOlderLast = isRollback(newer, catalog.timelines) && older.lastMs > newer.lastMs
-      if (older.lastMs <= newer.createdMs && !isOlderLast) {
-        return [{ timeline: older.id, zxid: older.zxid, by: newer.id }]
-      }
-      // The ensemble may have returned to the newer volumes after a rollback.
-      const { logs } = catalog.content(older.id)
-      const isReturn =
-        isOlderLast &&
-        !logs.some(({ minMs, maxMs }) => [minMs, maxMs].some((ms) => newer.createdMs < ms && ms < newer.lastMs))
-      return isReturn ? [{ timeline: newer.id, zxid: newer.zxid, by: older.id }] : []
-    }),
-  )
+
+  const summaries = timelines.map((timeline) => summarize(catalog, timeline))
+  const successions: Succession[] = []
+  for (const [index, newer] of summaries.entries()) {
+    if (newer.isEmpty) continue
+    for (const older of summaries.slice(0, index)) {
+      const succession = successionBetween(catalog, older, newer)
+      if (succession !== undefined) successions.push(succession)
+    }
+  }
+  return successions
+}
+
+/** A timeline, and the end of the objects that earlier releases stored on it. */
+interface LegacySummary extends TimelineDocument {
+  readonly zxid: bigint
+  readonly lastMs: number
+  readonly isEmpty: boolean
+}
+
+function summarize(catalog: Catalog, timeline: TimelineDocument): LegacySummary {
+  const { logs, snapshots } = catalog.content(timeline.id)
+  const legacyLogs = logs.filter(({ last }) => last.hash === undefined)
+  const legacySnapshots = snapshots.filter(({ seal }) => seal === undefined)
+  const endZxids = [...legacyLogs.map(({ last }) => last.zxid), ...legacySnapshots.map(({ endZxid }) => endZxid)]
+  const endTimes = [...legacyLogs, ...legacySnapshots].map(lastTimeOf)
+  return {
+    ...timeline,
+    zxid: endZxids.reduce(maxOf, 0n),
+    lastMs: endTimes.reduce((a, b) => Math.max(a, b), 0),
+    isEmpty: endZxids.length === 0,
+  }
+}
+
+function successionBetween(catalog: Catalog, older: LegacySummary, newer: LegacySummary): Succession | undefined {
+  const olderOutlivedRollback = isRollback(newer, catalog.timelines) && older.lastMs > newer.lastMs
+  if (!olderOutlivedRollback) {
+    return older.lastMs <= newer.createdMs ? { timeline: older.id, zxid: older.zxid, by: newer.id } : undefined
+  }
+
+  // The ensemble returned to the data from before the rollback, unless both timelines were in use at the same time.
+  const isDuringNewer = (timeMs: number): boolean => newer.createdMs < timeMs && timeMs < newer.lastMs
+  const overlaps = catalog
+    .content(older.id)
+    .logs.some(({ minMs, maxMs }) => isDuringNewer(minMs) || isDuringNewer(maxMs))
+  return overlaps ? undefined : { timeline: newer.id, zxid: newer.zxid, by: older.id }
 }

@@ -16,7 +16,7 @@ import type { ObjectBody, ObjectEntry, ObjectStore } from './object-store.ts'
 const openDescriptor = promisify(openWithCallback)
 const readDescriptor = promisify(read)
 
-const INCOMPLETE = 'tmp'
+const UPLOAD_DIRECTORY = 'tmp'
 const READ_BYTES = 1 << 20
 const LIST_PAGE = 256
 
@@ -32,17 +32,17 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async putIfAbsent(key: string, body: Uint8Array): Promise<boolean> {
-    let created = true
-    await this.#write(key, body, async (temporary, file) => {
+    let isCreated = true
+    await this.#write(key, body, async (temporaryFile, file) => {
       try {
-        await link(temporary, file)
+        await link(temporaryFile, file)
       } catch (error) {
         // Some mounted file systems have no hard links. There, the check and the rename are two steps.
-        created = systemErrorCode(error) !== 'EEXIST' && (await stat(file).catch(() => undefined)) === undefined
-        if (created) await rename(temporary, file)
+        isCreated = systemErrorCode(error) !== 'EEXIST' && (await stat(file).catch(() => undefined)) === undefined
+        if (isCreated) await rename(temporaryFile, file)
       }
     })
-    return created
+    return isCreated
   }
 
   async get(key: string): Promise<AsyncIterable<Uint8Array> | undefined> {
@@ -56,7 +56,7 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async *list(prefix: string): AsyncIterable<ObjectEntry> {
-    const keys = (await this.#keys(prefix)).sort()
+    const keys = (await this.#keysRecursively(prefix)).sort()
     for (let at = 0; at < keys.length; at += LIST_PAGE) {
       const page = await Promise.all(keys.slice(at, at + LIST_PAGE).map((key) => this.#entry(key)))
       yield* page.filter((entry) => entry !== undefined)
@@ -66,18 +66,14 @@ export class DirectoryStore implements ObjectStore {
   async *keys(prefix: string): AsyncIterable<readonly string[]> {
     const parentKey = prefix.slice(0, prefix.lastIndexOf('/') + 1)
     const path = join(this.location, parentKey)
-    const start = prefix.slice(parentKey.length)
+    const namePrefix = prefix.slice(parentKey.length)
     let directory: Dir | undefined
     try {
       directory = await opendir(path, { bufferSize: LIST_PAGE })
-      // Only the first read of a page is asynchronous. The remaining entries come from the directory's buffer.
       for (let first = await directory.read(); first !== null; first = await directory.read()) {
-        const keys: string[] = []
-        for (let i = 0, entry: Dirent | null = first; entry !== null; ) {
-          if (!entry.isDirectory() && entry.name.startsWith(start)) keys.push(parentKey + entry.name)
-          entry = ++i < LIST_PAGE ? directory.readSync() : null
-        }
-        yield keys
+        yield readPage(directory, first)
+          .filter((entry) => !entry.isDirectory() && entry.name.startsWith(namePrefix))
+          .map((entry) => parentKey + entry.name)
       }
     } catch (error) {
       if (systemErrorCode(error) !== 'ENOENT') throw this.#readError(error, path)
@@ -93,7 +89,7 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async discardIncomplete(beforeMs: number): Promise<void> {
-    for (const key of await this.#keys(`${INCOMPLETE}/`)) {
+    for (const key of await this.#keysRecursively(`${UPLOAD_DIRECTORY}/`)) {
       const entry = key.endsWith('.partial') ? await this.#entry(key) : undefined
       if (entry !== undefined && entry.modifiedMs < beforeMs) await this.delete(key)
     }
@@ -103,27 +99,27 @@ export class DirectoryStore implements ObjectStore {
 
   async #write(key: string, body: ObjectBody, publish: (from: string, to: string) => Promise<void>): Promise<void> {
     const file = join(this.location, key)
-    const temporary = join(this.location, INCOMPLETE, `${randomBytes(12).toString('hex')}.partial`)
+    const temporaryFile = join(this.location, UPLOAD_DIRECTORY, `${randomBytes(12).toString('hex')}.partial`)
     try {
       const setOwner = await ownerSetterFor(this.location)
-      await makeDirectory(dirname(temporary), setOwner)
+      await makeDirectory(dirname(temporaryFile), setOwner)
       await makeDirectory(dirname(file), setOwner)
-      const handle = await open(temporary, 'wx', 0o600)
+      const handle = await open(temporaryFile, 'wx', 0o600)
       try {
-        await setOwner(temporary)
+        await setOwner(temporaryFile)
         await writeFile(handle, body)
         await handle.sync()
-        await confirmWritten(temporary, (await handle.stat()).size)
+        await confirmWritten(temporaryFile, (await handle.stat()).size)
       } finally {
         await handle.close()
       }
-      await publish(temporary, file)
+      await publish(temporaryFile, file)
       await confirmWritten(file)
       await syncDirectory(dirname(file))
     } catch (error) {
       throw writeError(error, this.location, file, 'write')
     } finally {
-      await rm(temporary, { force: true }).catch(() => {})
+      await rm(temporaryFile, { force: true }).catch(() => {})
     }
   }
 
@@ -134,7 +130,7 @@ export class DirectoryStore implements ObjectStore {
     return new ZkopsError(failure.code, failure.message, { file, cause: error, hint })
   }
 
-  async #keys(prefix: string): Promise<string[]> {
+  async #keysRecursively(prefix: string): Promise<string[]> {
     const directory = join(this.location, prefix)
     const entries = await readdir(directory, { withFileTypes: true }).catch((error) =>
       systemErrorCode(error) === 'ENOENT' ? [] : Promise.reject(this.#readError(error, directory)),
@@ -142,8 +138,11 @@ export class DirectoryStore implements ObjectStore {
     let keys: string[] = []
     for (const entry of entries) {
       const key = prefix + entry.name
-      if (!entry.isDirectory()) keys.push(key)
-      else if (key !== INCOMPLETE && !VOLUME_ENTRIES.has(key)) keys = keys.concat(await this.#keys(`${key}/`))
+      if (!entry.isDirectory()) {
+        keys.push(key)
+      } else if (key !== UPLOAD_DIRECTORY && !VOLUME_ENTRIES.has(key)) {
+        keys = keys.concat(await this.#keysRecursively(`${key}/`))
+      }
     }
     return keys
   }
@@ -151,9 +150,20 @@ export class DirectoryStore implements ObjectStore {
   /** Returns undefined for an object that was deleted after it was listed. */
   async #entry(key: string): Promise<ObjectEntry | undefined> {
     const file = join(this.location, key)
-    const found = await stat(file).catch(ignoreMissing(file))
-    return found && { key, size: found.size, modifiedMs: found.mtimeMs }
+    const stats = await stat(file).catch(ignoreMissing(file))
+    return stats === undefined ? undefined : { key, size: stats.size, modifiedMs: stats.mtimeMs }
   }
+}
+
+/** Reading the first entry has filled the directory's buffer, so the rest of the page needs no I/O. */
+function readPage(directory: Dir, firstEntry: Dirent): Dirent[] {
+  const entries = [firstEntry]
+  while (entries.length < LIST_PAGE) {
+    const entry = directory.readSync()
+    if (entry === null) break
+    entries.push(entry)
+  }
+  return entries
 }
 
 /** Creates missing directories and makes their entries durable. */
@@ -201,16 +211,11 @@ function writeError(error: unknown, root: string, file: string, verb: 'write' | 
   const code = systemErrorCode(error)
   if (code === undefined || error instanceof ZkopsError || !/^E[A-Z]+$/.test(code)) return error
   const remedy = isDiskFull(error) ? 'Enlarge the volume or run "zkops backup expire"' : 'Fix the cause'
-  return new ZkopsError(
-    'stopped.output',
-    `cannot ${verb} ${file}: ${writeFailure(code === 'EEXIST' ? 'ENOTDIR' : code)}`,
-    {
-      file,
-      cause: error,
-      hint:
-        code === 'EACCES' ? ownerHint(root) : `No stored backup is affected. ${remedy}, then run the command again.`,
-    },
-  )
+  const hint =
+    code === 'EACCES' ? ownerHint(root) : `No stored backup is affected. ${remedy}, then run the command again.`
+  // mkdir reports EEXIST if a file has the name of the directory.
+  const reason = writeFailure(code === 'EEXIST' ? 'ENOTDIR' : code)
+  return new ZkopsError('stopped.output', `cannot ${verb} ${file}: ${reason}`, { file, cause: error, hint })
 }
 
 type SetOwner = (path: string) => Promise<void>

@@ -65,7 +65,8 @@ function addContentMd5(client: S3Client): void {
         const { Body } = args.input as { readonly Body?: unknown }
         if (!UPLOADS.has(commandName) || !(Body instanceof Uint8Array)) return next(args)
         const checksum = md5(Body)
-        return next({ ...args, input: { ...args.input, ...(checksum === undefined ? {} : { ContentMD5: checksum }) } })
+        if (checksum === undefined) return next(args)
+        return next({ ...args, input: { ...args.input, ContentMD5: checksum } })
       },
     { step: 'initialize', name: 'contentMd5' },
   )

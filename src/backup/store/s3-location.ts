@@ -32,7 +32,7 @@ export function parseS3Url(repo: string): S3Location {
   if (Buffer.byteLength(prefix) > MAX_PREFIX_BYTES) {
     throw new ZkopsError('usage', `the prefix in the repository URL is longer than ${MAX_PREFIX_BYTES} bytes`)
   }
-  return { bucket, prefix, url: ['s3:/', bucket, ...parts].join('/') }
+  return { bucket, prefix, url: `s3://${[bucket, ...parts].join('/')}` }
 }
 
 /** Throws `usage` unless `endpoint` is an HTTP or HTTPS URL without credentials. */

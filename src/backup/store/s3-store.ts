@@ -30,10 +30,10 @@ export async function openS3Store(
   settings: S3Settings,
   signal?: AbortSignal,
 ): Promise<ObjectStore> {
-  // Every concurrent request listens to the signal.
-  const shared = AbortSignal.any(signal === undefined ? [] : [signal])
-  setMaxListeners(0, shared)
-  return new S3Store(await createS3Client(settings), s3Location, shared)
+  // Every concurrent request listens to the signal, so the store uses a copy without a listener limit.
+  const storeSignal = AbortSignal.any(signal === undefined ? [] : [signal])
+  setMaxListeners(0, storeSignal)
+  return new S3Store(await createS3Client(settings), s3Location, storeSignal)
 }
 
 class S3Store implements ObjectStore {
@@ -50,18 +50,19 @@ class S3Store implements ObjectStore {
   }
 
   async put(key: string, body: ObjectBody): Promise<void> {
-    if (body instanceof Uint8Array) {
-      const command = new PutObjectCommand({ ...this.#object(key), Body: body })
-      await this.#request('write', key, this.#client.send(command, this.#options))
-      return
-    }
+    if (!(body instanceof Uint8Array)) return this.#putStream(key, body)
+    const command = new PutObjectCommand({ ...this.#object(key), Body: body })
+    await this.#request('write', key, this.#client.send(command, this.#options))
+  }
 
+  /** An error of `body` is thrown unchanged, so that it is not reported as a failure of S3. */
+  async #putStream(key: string, body: AsyncIterable<Uint8Array>): Promise<void> {
     let sourceFailure: { readonly error: unknown } | undefined
     const { abortSignal } = this.#options
     // The upload keeps chunks until a part is full, and the source may reuse its buffers.
     async function* copies(): AsyncGenerator<Buffer> {
       try {
-        for await (const chunk of body as AsyncIterable<Uint8Array>) {
+        for await (const chunk of body) {
           abortSignal.throwIfAborted()
           yield Buffer.from(chunk)
         }
@@ -93,10 +94,10 @@ class S3Store implements ObjectStore {
       const status = httpStatus(error)
       const isConflict = status === HTTP_STATUS.conflict || status === HTTP_STATUS.preconditionFailed
       if (!isConflict && status !== HTTP_STATUS.notImplemented) throw this.#error(error, 'write', key)
-      const stored = await getBytes(this, key, body.length)
+      const storedBytes = await getBytes(this, key, body.length)
       // The SDK repeats a request whose reply was lost, and then finds the object that it wrote itself.
       const { attempts = 1 } = (error as { $metadata: { attempts?: number } }).$metadata
-      if (stored !== undefined) return attempts > 1 && stored.equals(body)
+      if (storedBytes !== undefined) return attempts > 1 && storedBytes.equals(body)
       if (isConflict) return false
     }
     // The service has no conditional writes, so the check and the write are two steps.
@@ -129,7 +130,8 @@ class S3Store implements ObjectStore {
           modifiedMs: LastModified?.getTime() ?? Date.now(),
         }
       }
-      if (page.IsTruncated && (page.NextContinuationToken || token) === token) {
+      const hasNewToken = Boolean(page.NextContinuationToken) && page.NextContinuationToken !== token
+      if (page.IsTruncated && !hasNewToken) {
         const message = `cannot list ${this.location}/${prefix}: the listing is truncated, and has no new continuation token`
         throw new ZkopsError('input.s3', message, { hint: 'Use a service that supports ListObjectsV2.' })
       }
@@ -163,7 +165,10 @@ class S3Store implements ObjectStore {
     if (Initiated === undefined || Initiated.getTime() >= beforeMs) return
     const upload = { Bucket: this.#s3Location.bucket, Key, UploadId }
     const { Parts = [] } = await this.#client.send(new ListPartsCommand(upload), this.#options)
-    if (Parts.some(({ LastModified }) => (LastModified?.getTime() ?? beforeMs) >= beforeMs)) return
+    const mayBeActive = Parts.some(
+      ({ LastModified }) => LastModified === undefined || LastModified.getTime() >= beforeMs,
+    )
+    if (mayBeActive) return
     await this.#client.send(new AbortMultipartUploadCommand(upload), this.#options)
   }
 

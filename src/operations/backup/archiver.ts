@@ -1,10 +1,10 @@
 /* Runs one pass of `backup archive`, and keeps the position for the next pass. */
 import type { Catalog } from '../../backup/catalog.ts'
+import { Compressor } from '../../backup/compressor.ts'
 import type { LogEntry, SnapshotEntry } from '../../backup/format.ts'
 import { multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { writeIndex } from '../../backup/manifest-index.ts'
 import { requirePresent } from '../../backup/repository.ts'
-import { Compressor } from '../../backup/upload.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count, PositiveInt } from '../../support/json-types.ts'

@@ -14,11 +14,11 @@ import {
   type Succession,
   type TimelineState,
 } from '../../backup/format.ts'
-import { countTransactions, spanOf, union } from '../../backup/history.ts'
 import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
 import { timestampedName, withRepository } from '../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../backup/retention.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
+import { countTransactions, spanOf, union } from '../../backup/spans.ts'
 import { type BackupStatus, readStatuses, writeStatus } from '../../backup/status.ts'
 import { listAll, type ObjectEntry } from '../../backup/store/object-store.ts'
 import { isS3Url } from '../../backup/store/s3-location.ts'

@@ -2,11 +2,12 @@
 
 import type { Catalog } from '../../backup/catalog.ts'
 import type { StoredObject } from '../../backup/format.ts'
-import type { History, Span } from '../../backup/history.ts'
+import type { History } from '../../backup/history.ts'
 import { discardedOf, type Gap, gapsOf } from '../../backup/history-findings.ts'
 import { abandonedBranches } from '../../backup/legacy/branch-findings.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
 import { rangesExcludingFailures, replayState, replaysOf } from '../../backup/replay-marks.ts'
+import type { Span } from '../../backup/spans.ts'
 import type { BackupStatus } from '../../backup/status.ts'
 import { earliestTimeOf } from '../../backup/time-position.ts'
 import type { Count, PositiveInt } from '../../support/json-types.ts'

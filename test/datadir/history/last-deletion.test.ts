@@ -2,9 +2,9 @@
 
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { beforeDeletion } from '../../../src/backup/before-deletion.ts'
 import { Catalog } from '../../../src/backup/catalog.ts'
 import { withRepository } from '../../../src/backup/repository.ts'
-import { beforeDeletion } from '../../../src/backup/select-point.ts'
 import { backupSettings } from '../../../src/backup/settings.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'

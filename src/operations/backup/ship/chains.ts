@@ -1,6 +1,6 @@
 /* Divides the files of a source into chains: contiguous parts of one history. A snapshot sync starts a new chain. */
 import type { Mark } from '../../../backup/format.ts'
-import type { Span } from '../../../backup/history.ts'
+import type { Span } from '../../../backup/spans.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import type { Listing } from '../source/source.ts'
 import type { Claim } from './epoch-link.ts'

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LogEntry } from '../../../backup/format.ts'
-import type { Span } from '../../../backup/history.ts'
+import type { Span } from '../../../backup/spans.ts'
 import type { UploadTarget } from '../../../backup/upload.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { FIELD, OP } from '../../../formats/txnlog/ops.ts'

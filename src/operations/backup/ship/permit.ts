@@ -1,10 +1,10 @@
 /* Limits a writer to the data that its `Proof` covers, and detects source or repository changes that invalidate it. */
 import type { Catalog } from '../../../backup/catalog.ts'
 import type { Position, SnapshotEntry } from '../../../backup/format.ts'
-import { contains } from '../../../backup/history.ts'
 import { isBlank, linkKey } from '../../../backup/links.ts'
 import { liveTimelines } from '../../../backup/live-timelines.ts'
 import { StoredMarks } from '../../../backup/marks.ts'
+import { contains } from '../../../backup/spans.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import type { Listing, Source } from '../source/source.ts'
 import { addRecords, type Chain, isOnChain, type Records, withSnapshots } from './chains.ts'

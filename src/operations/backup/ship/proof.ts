@@ -6,7 +6,7 @@
  * every start opens a new log. Stored data that a replay could join to the chain must be covered by one of these rules.
  */
 import type { Position } from '../../../backup/format.ts'
-import { contains, type History, historyOf } from '../../../backup/history.ts'
+import { type History, historyOf } from '../../../backup/history.ts'
 import {
   confirmationsOf,
   discardsZxid,
@@ -18,6 +18,7 @@ import {
   type TimelineContent,
 } from '../../../backup/links.ts'
 import { StoredMarks } from '../../../backup/marks.ts'
+import { contains } from '../../../backup/spans.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
 import { type Chain, isIn } from './chains.ts'

@@ -1,7 +1,7 @@
 /* Reads the log records of a source as runs of consecutive zxids, and collects them into stored logs. */
 
 import { type LogEntry, type Mark, treeTag } from '../../../backup/format.ts'
-import type { Span } from '../../../backup/history.ts'
+import type { Span } from '../../../backup/spans.ts'
 import { Upload, type UploadTarget } from '../../../backup/upload.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'

@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Catalog } from '../../../backup/catalog.ts'
+import type { Compressor } from '../../../backup/compressor.ts'
 import { backupFinding } from '../../../backup/findings.ts'
 import type {
   EpochLink,
@@ -12,11 +13,11 @@ import type {
   Succession,
   TimelineDocument,
 } from '../../../backup/format.ts'
-import { spanOf, subtractSpans, union } from '../../../backup/history.ts'
 import { linkKey } from '../../../backup/links.ts'
 import { requirePresent } from '../../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../../backup/retention.ts'
-import { type Compressor, Upload, type UploadTarget } from '../../../backup/upload.ts'
+import { spanOf, subtractSpans, union } from '../../../backup/spans.ts'
+import { Upload, type UploadTarget } from '../../../backup/upload.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
