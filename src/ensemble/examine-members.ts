@@ -1,8 +1,8 @@
 /* The further probes that a report needs to interpret the first sample of the members. */
 
 import { SESSION_SERVER_IDS } from '../net/client/session-id.ts'
-import { sameHost } from '../net/observe/identify.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
+import { sameHost } from '../net/observe/match-ids.ts'
 import { addressKey, isInQuorum, type ObservedMember, type ObserveOptions, stateOf } from '../net/observe/model.ts'
 import { clientEndpoint, trySession } from '../net/observe/source.ts'
 import type { AssessOptions } from './assess.ts'

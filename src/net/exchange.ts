@@ -84,7 +84,7 @@ export async function converse(
   const { socket, transport } = await openSocket(endpoint, use, options)
 
   return new Promise((resolve, reject) => {
-    let size = 0
+    let receivedBytes = 0
     let hasFailed = false
     const fail = (error: ZkopsError) => {
       hasFailed = true
@@ -96,6 +96,7 @@ export async function converse(
       const timeout = new Timeout('server.timeout', `${where} did not answer ${what} within ${options.timeoutMs} ms`)
       if (transport.routeFault === undefined) return fail(timeout)
       if (transport.connecting) return fail(new RelayError(where, `no response within ${options.timeoutMs} ms`))
+      // Only after the close does a relay report whether the server or the route was silent.
       hasFailed = true
       socket.destroy()
       reject((await transport.routeFault()) ?? timeout)
@@ -108,19 +109,14 @@ export async function converse(
       start(socket, transport)
     })
     socket.on('data', (chunk: Buffer) => {
-      size += chunk.length
-      if (size > maxBytes) {
+      receivedBytes += chunk.length
+      if (receivedBytes > maxBytes) {
         fail(new ZkopsError('server.answer', `the response to ${what} from ${where} exceeds ${maxBytes} bytes`))
       }
     })
     socket.on('error', (error) => {
-      if (error instanceof RelayError) return fail(error)
-      const code = systemErrorCode(error)
-      // A server may reset the connection if it closes right after its response, or if it has too many connections.
-      const isReset = code === 'ECONNRESET' || code === 'EPIPE'
-      if (isReset && (size > 0 || endpoint.tls == null)) return
-      const kind = endpoint.tls != null && !SYSTEM_CODE.test(code ?? '') ? 'server.tls' : 'server.refused'
-      fail(new ConnectError(kind, where, code ?? error.message, { cause: error }))
+      const failure = socketFailure(error, endpoint, receivedBytes)
+      if (failure !== undefined) fail(failure)
     })
     socket.on('close', () => {
       clearTimeout(deadline)
@@ -130,6 +126,17 @@ export async function converse(
       resolve()
     })
   })
+}
+
+/** Undefined for an error that only marks the end of the response. */
+function socketFailure(error: Error, endpoint: Endpoint, receivedBytes: number): ZkopsError | undefined {
+  if (error instanceof RelayError) return error
+  const code = systemErrorCode(error)
+  // A server may reset the connection if it closes right after its response, or if it has too many connections.
+  const isReset = code === 'ECONNRESET' || code === 'EPIPE'
+  if (isReset && (receivedBytes > 0 || endpoint.tls == null)) return undefined
+  const kind = endpoint.tls != null && !SYSTEM_CODE.test(code ?? '') ? 'server.tls' : 'server.refused'
+  return new ConnectError(kind, hostPort(endpoint), code ?? error.message, { cause: error })
 }
 
 /** Network errors. Any other error of a TLS socket concerns certificates or the handshake. */

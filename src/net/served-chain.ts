@@ -33,7 +33,7 @@ export type ServedChain =
   /** `closed`: nothing listens. `plain`: the port does not use TLS. `silent`: no response in time. */
   | { readonly state: 'closed' | 'plain' | 'silent' | 'unreachable'; readonly why: string; readonly cause?: unknown }
 
-const CLOSED = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_\w+|EADDR\w+)$/
+const NETWORK_ERROR_CODE = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_\w+|EADDR\w+)$/
 /** With TLS 1.3, a server rejects a client certificate only after the handshake. */
 const POST_HANDSHAKE_MS = 150
 
@@ -90,7 +90,7 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
     socket.destroy()
     wire.destroy()
   }
-  const failed = (error: Error) => {
+  const onError = (error: Error) => {
     problem ??= error
     abort()
   }
@@ -99,7 +99,7 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
     try {
       certificates = chainOf(socket)
     } catch (error) {
-      failed(error as Error)
+      onError(error as Error)
     }
     protocol = socket.getProtocol()
     // A client learns the server's signature algorithms only from a CertificateRequest.
@@ -112,14 +112,15 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
     abort()
   }, options.timeoutMs)
   onAbort(options.signal, abort)
+  // This event fires during the handshake, before the server can abort it for lack of a client certificate.
   socket.on('keylog', captureChain)
   socket.on('secureConnect', () => {
     captureChain()
     if (options.command === undefined) setTimeout(() => socket.end(), POST_HANDSHAKE_MS)
     else socket.write(options.command)
   })
-  socket.on('error', failed)
-  wire.on('error', failed)
+  socket.on('error', onError)
+  wire.on('error', onError)
   socket.on('data', () => {
     replied = true
   })
@@ -131,13 +132,8 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
       if (certificates.length > 0) {
-        return resolve({
-          state: 'tls',
-          chain: certificates,
-          protocol,
-          refusedUs: problem !== null,
-          ...(replied && { replied }),
-        })
+        const result = { state: 'tls', chain: certificates, protocol, refusedUs: problem !== null } as const
+        return resolve(replied ? { ...result, replied } : result)
       }
       const routeFault = timedOut ? await (wire as Transport).routeFault?.() : null
       resolve(failedHandshake(routeFault ?? problem, timedOut, options.timeoutMs))
@@ -150,7 +146,7 @@ function failedHandshake(problem: Error | null, timedOut: boolean, timeoutMs: nu
   if (problem instanceof RelayError) return { state: 'unreachable', why: problem.message, cause: problem }
   if (timedOut) return { state: 'silent', why: `no answer to a TLS handshake within ${timeoutMs} ms` }
   if (code === 'ECONNREFUSED') return { state: 'closed', why: 'connection refused', cause: problem }
-  if (code !== undefined && CLOSED.test(code)) return { state: 'unreachable', why: code, cause: problem }
+  if (code !== undefined && NETWORK_ERROR_CODE.test(code)) return { state: 'unreachable', why: code, cause: problem }
   return { state: 'plain', why: code ?? problem?.message.split('\n')[0] ?? 'the connection was closed' }
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { adminCommand } from '../../src/net/admin/admin-server.ts'
+import { clockMetrics, heapMetrics, snapshotMetrics } from '../../src/net/observe/admin-metrics.ts'
 import { topClient } from '../../src/net/observe/connections.ts'
-import { clockMetrics, heapMetrics, snapshotMetrics } from '../../src/net/observe/from-admin.ts'
 import { metricsFrom } from '../../src/net/observe/keys.ts'
 import type { MemberResponse, ObservedMember } from '../../src/net/observe/model.ts'
 import { fakeMember } from '../helpers/mocks/fake-member.ts'

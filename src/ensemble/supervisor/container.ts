@@ -1,5 +1,6 @@
 /* A server that is a container of Docker or Podman, or a pod of a StatefulSet. */
-import { type Container, logsCommand } from '../../net/platform/container.ts'
+import type { Container } from '../../net/platform/container.ts'
+import { logsCommand } from '../../net/platform/container-logs.ts'
 import type { InspectedContainer } from '../../net/platform/container-state.ts'
 import { podHold } from '../../net/platform/pod-set.ts'
 import { inspect, isStopped } from '../../net/platform/stopped.ts'

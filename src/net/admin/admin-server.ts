@@ -60,7 +60,8 @@ interface AdminOptions extends ExchangeOptions {
  * peer is not an AdminServer.
  */
 export async function adminCommand(endpoint: Endpoint, command: string, options: AdminOptions): Promise<AdminReply> {
-  const headers = { Accept: 'application/json', ...(options.auth && { Authorization: authorization(options.auth) }) }
+  const headers: OutgoingHttpHeaders = { Accept: 'application/json' }
+  if (options.auth) headers.Authorization = authorization(options.auth)
   const sentAt = Date.now()
   const response = await httpGet(endpoint, `/commands/${command}`, headers, options)
   if (response === null) throw notAdminServerError(endpoint, 'the response is not HTTP', NotHttpError)
@@ -71,12 +72,12 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
 
   const { onChallenge } = options
   // The port may be a guess, so the password is sent only to an AdminServer or a proxy that requests its scheme.
-  const challenged =
+  const isChallenged =
     status === HTTP_STATUS.unauthorized && (typeof body?.command === 'string' || isBasic(onChallenge ?? options.auth))
-  if (challenged && onChallenge != null) {
+  if (isChallenged && onChallenge != null) {
     return adminCommand(endpoint, command, { ...options, auth: onChallenge, onChallenge: null })
   }
-  if (challenged && body?.command === undefined) throw notAllowed(endpoint, command, status, null)
+  if (isChallenged && body?.command === undefined) throw notAllowed(endpoint, command, status, null)
   return { ...commandResult(endpoint, command, status, body), clock }
 }
 
@@ -190,8 +191,9 @@ export async function overHttpOrHttps<T>(
     return await request(null)
   } catch (error) {
     if (!(error instanceof NotHttpError)) throw error
-    return request(tls ?? {}).catch((second) => {
-      throw isCode(second, 'server.tls') && !usesTls(second) ? error : second
+    return request(tls ?? {}).catch((httpsError) => {
+      // If the port does not use TLS either, the first error describes it better.
+      throw isCode(httpsError, 'server.tls') && !usesTls(httpsError) ? error : httpsError
     })
   }
 }

@@ -62,9 +62,18 @@ const CODES: Readonly<Record<string, KnownCode>> = {
 }
 
 const TRANSIENT = [
-  ...['connection-loss', 'outcome-unknown', 'timeout', 'operation-timeout', 'request-timeout', 'throttled'],
-  ...['session-expired', 'session-moved', 'unknown-session', 'not-read-only', 'refused'],
-].map((name) => `server.${name}`)
+  'server.connection-loss',
+  'server.outcome-unknown',
+  'server.timeout',
+  'server.operation-timeout',
+  'server.request-timeout',
+  'server.throttled',
+  'server.session-expired',
+  'server.session-moved',
+  'server.unknown-session',
+  'server.not-read-only',
+  'server.refused',
+]
 
 /** Whether the request may succeed later or on another server. A write that failed this way may have been applied. */
 export const isTransient = (error: unknown): error is ZkopsError => isCode(error, ...TRANSIENT)

@@ -30,10 +30,12 @@ function openAndClose(endpoint: Endpoint, options: ProbeOptions, watch: (socket:
   const start = async (socket: Duplex, transport: Transport): Promise<unknown> => {
     watch(socket)
     if (sasl == null) return socket.write(Buffer.concat([connect, close]))
+    // This flag only selects the text of a socket error, which the probe discards.
+    const secure = false
     const connection = new Connection(
       { socket, transport },
       { ...endpoint, name: endpoint.host },
-      false,
+      secure,
       MAX_REPLY_BYTES,
     )
     await Promise.allSettled([connection.roundTrip(connect).then(() => saslLogin(connection, sasl))])
@@ -82,6 +84,7 @@ export async function timeSession(
   const { sent, replied } = times
   const outcome = replied === undefined ? end : 'granted'
   if (sent === undefined || outcome === undefined) return undefined
-  const ms = (replied ?? performance.now()) - sent - (sent - started)
+  const connectMs = sent - started
+  const ms = (replied ?? performance.now()) - sent - connectMs
   return { ms: Math.max(0, ms), outcome }
 }

@@ -13,13 +13,15 @@ import type { ClientName, Session, SessionOptions } from './types.ts'
 export { MultiError } from './errors.ts'
 export type * from './types.ts'
 
+const ADDRESSES_AND_CHROOT = /^([^/]*)(.*?)\/?$/s
+
 /**
  * Opens a session, passes it to `work`, and always closes it, because an open session keeps its ephemeral znodes until
  * it times out. Throws `server.*`, `input.tls`, `usage`, and the errors of chooseClient.
  */
 export async function withSession<T>(options: SessionOptions, work: (session: Session) => Promise<T>): Promise<T> {
   allowLookupTime(options.timeoutMs)
-  const [, connect = '', chroot = ''] = /^([^/]*)(.*?)\/?$/s.exec(options.connect)!
+  const [, connect = '', chroot = ''] = ADDRESSES_AND_CHROOT.exec(options.connect)!
   const endpoints = parseEndpoints(connect)
   const routes = await Promise.all(endpoints.map((endpoint) => options.routes?.to(endpoint) ?? null))
   const isRelayed = routes.some((route) => route !== null)
@@ -33,7 +35,11 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
   }
   options.signal?.throwIfAborted()
 
-  const open = client === 'native' ? (await import('./native/session.ts')).openNative : openBuiltin
+  let open = openBuiltin
+  if (client === 'native') {
+    const { openNative } = await import('./native/session.ts')
+    open = openNative
+  }
   const { routeLog = new RouteLog() } = options
   try {
     const { session, close } = await open({ ...options, connect, routeLog })

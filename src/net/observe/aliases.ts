@@ -10,10 +10,11 @@ import { MAX_PORT } from '../../support/host-address.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { filterAsync } from '../../support/pool.ts'
 import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
-import { hasConfigZnode, type Identified, readConfig } from './identify.ts'
-import { entryClientAddress, listDifferences, type Membership } from './membership.ts'
+import { hasConfigZnode, type Identified, isReadFailure, readConfig } from './identify.ts'
+import { entryClientAddress, type Membership, serverWithId } from './membership.ts'
 import { addressKey, idOf, isInQuorum, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { addressesOf } from './seeds.ts'
+import { listDifferences } from './server-lists.ts'
 
 const DEFAULT_CLIENT_PORT = 2181
 
@@ -31,49 +32,62 @@ export async function findAliases(
 
 async function isAlias(seed: ObservedMember, membership: Membership, timeoutMs: number): Promise<boolean> {
   const { address, answer } = seed
-  const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
-  if (isWildcard(own)) return false
+  const entry = serverWithId(membership, idOf(seed))
+  if (isWildcard(entry)) return false
   if (address.expanded) return true
-  if (answer === null || own === undefined) return false
+  if (answer === null || entry === undefined) return false
 
   // A server outside the ensemble can have a member's id, and must stay visible.
   if (answer.state === 'standalone' || (answer.state === 'looking' && answer.via === 'admin')) return false
   if (answer.membership !== null && listDifferences(answer.membership, membership).length > 0) return false
 
-  if (await isAddressOf(own, seed, timeoutMs)) return false
+  if (await isAddressOf(entry, seed, timeoutMs)) return false
   const lines = [...membership.servers.values()]
-  return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
+  const matchingLines = await filterAsync(lines, (line) => isAddressOf(line, seed, timeoutMs))
+  return matchingLines.length === 0
 }
 
 /** Throws `usage` if the hosts in the seed's own list all resolve to other addresses than those of the members. */
 async function refuseForeign(seed: ObservedMember, membership: Membership, options: ObserveOptions): Promise<void> {
-  const read = seed.answer?.membership == null && hasConfigZnode(seed) ? await readConfig(seed, options) : seed.answer
-  const list = read === null || 'code' in read ? null : read.membership
-  const hostsOf = (serverList: Membership | null): readonly string[] =>
-    [...(serverList?.servers.values() ?? [])].flatMap(({ addresses: [first] }) =>
-      first && hostKind(first.host) === 'other' ? first.host : [],
-    )
-  const own = hostsOf(list)
-  const known = hostsOf(membership)
-  if (own.length === 0 || known.length === 0 || own.some((host) => known.includes(host))) return
+  const seedList = await serverListOf(seed, options)
+  if (seedList === null) return
+  const seedHosts = routableHosts(seedList)
+  const memberHosts = routableHosts(membership)
+  if (seedHosts.length === 0 || memberHosts.length === 0 || seedHosts.some((host) => memberHosts.includes(host))) return
+
   const resolve = (hosts: readonly string[]) => Promise.all(hosts.map((host) => addressesOf(host, options.timeoutMs)))
-  const [ownAddresses, knownAddresses] = await Promise.all([resolve(own), resolve(known)])
-  if ([...ownAddresses, ...knownAddresses].some(({ length }) => length === 0)) return
-  if (ownAddresses.flat().some((address) => knownAddresses.flat().includes(address))) return
-  const message = `the addresses belong to two ensembles: ${addressKey(seed.address)} is one of ${own.join(', ')}, and not of ${known.join(', ')}`
+  const [seedAddresses, memberAddresses] = await Promise.all([resolve(seedHosts), resolve(memberHosts)])
+  const hasUnresolvedHost = [...seedAddresses, ...memberAddresses].some(({ length }) => length === 0)
+  const shareAddress = seedAddresses.flat().some((address) => memberAddresses.flat().includes(address))
+  if (hasUnresolvedHost || shareAddress) return
+
+  const message = `the addresses belong to two ensembles: ${addressKey(seed.address)} is one of ${seedHosts.join(', ')}, and not of ${memberHosts.join(', ')}`
   throw new ZkopsError('usage', message, { hint: 'Correct the connect string, also in the clients that use it.' })
+}
+
+async function serverListOf(member: ObservedMember, options: ObserveOptions): Promise<Membership | null> {
+  const reportedList = member.answer?.membership ?? null
+  if (reportedList !== null || !hasConfigZnode(member)) return reportedList
+  const config = await readConfig(member, options)
+  return isReadFailure(config) ? null : config.membership
+}
+
+/** The first host of each entry, except loopback and wildcard addresses. */
+function routableHosts({ servers }: Membership): readonly string[] {
+  const firstAddresses = [...servers.values()].flatMap(({ addresses }) => addresses.slice(0, 1))
+  return firstAddresses.map(({ host }) => host).filter((host) => hostKind(host) === 'other')
 }
 
 async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember, timeoutMs: number): Promise<boolean> {
   const { host, port } = entryClientAddress(line)
-  const listening = port ?? (Number(answer?.settings.get('clientPort')) || address.clientPort)
-  if (address.clientPort !== null && listening !== address.clientPort) return false
+  const listeningPort = port ?? (Number(answer?.settings.get('clientPort')) || address.clientPort)
+  if (address.clientPort !== null && listeningPort !== address.clientPort) return false
   const isLocal = hostKind(address.host) === 'loopback'
   // The loopback address of another host is not reachable from here.
   if (host === address.host || (hostKind(host) === 'loopback' && !isLocal)) return true
-  const [own, given] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(address.host, timeoutMs)])
-  if (given.length > 0 && given.every((ip) => own.includes(ip))) return true
-  return isLocal && own.some((ip) => hostKind(ip) === 'other' && ownNames().has(ip))
+  const [entryIps, seedIps] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(address.host, timeoutMs)])
+  if (seedIps.length > 0 && seedIps.every((ip) => entryIps.includes(ip))) return true
+  return isLocal && entryIps.some((ip) => hostKind(ip) === 'other' && ownNames().has(ip))
 }
 
 /** Queries every member that is not in `known` at its own address, falling back to the alias that reached it. */
@@ -84,20 +98,22 @@ export async function queryAtOwnAddresses(
 ): Promise<readonly ObservedMember[]> {
   const queryWithPortsOf = (templates: readonly MemberAddress[]): Promise<readonly ObservedMember[]> =>
     queryDiscoveredMembers(unqueriedMembers(known, membership, unassignedIds, templates), known, membership, options)
-  const direct = known.filter(({ answer }) => answer !== null)
-  const guessed = await queryWithPortsOf((direct.length > 0 ? direct : aliases).map(listeningAddress))
-  const retried = mayUseDefaultPort(guessed, membership)
+  const directMembers = known.filter(({ answer }) => answer !== null)
+  const membersAtGuessedPort = await queryWithPortsOf(
+    (directMembers.length > 0 ? directMembers : aliases).map(listeningAddress),
+  )
+  const membersAtDefaultPort = mayUseDefaultPort(membersAtGuessedPort, membership)
     ? await queryWithPortsOf([{ ...aliases[0]!.address, clientPort: DEFAULT_CLIENT_PORT }])
     : []
-  const found = retried.some(hasAnswer) ? retried : guessed
-  const unroutable = ![...direct, ...found].some(hasAnswer) && aliases.some(isInQuorum)
-  return found.map((member) => {
+  const discoveredMembers = membersAtDefaultPort.some(hasAnswer) ? membersAtDefaultPort : membersAtGuessedPort
+  const unroutable = ![...directMembers, ...discoveredMembers].some(hasAnswer) && aliases.some(isInQuorum)
+  return discoveredMembers.map((member) => {
     if (hasAnswer(member)) return member
-    const reached = aliases.filter((alias) => idOf(alias) === idOf(member))
-    const answering = reached.find(hasAnswer)
-    if (answering !== undefined) return answering
+    const memberAliases = aliases.filter((alias) => idOf(alias) === idOf(member))
+    const answeringAlias = memberAliases.find(hasAnswer)
+    if (answeringAlias !== undefined) return answeringAlias
     if (!unroutable) return member
-    return reached[0] ?? { ...member, address: { ...member.address, unroutable } }
+    return memberAliases[0] ?? { ...member, address: { ...member.address, unroutable } }
   })
 }
 
@@ -109,18 +125,21 @@ export async function withoutWildcardAlias(
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   const seedMembers = members.filter(({ address }) => addressKey(address) === addressKey(seed))
-  const line = (list: Membership): ServerLine | undefined => list.servers.get(BigInt(seedMembers.map(idOf)[0] ?? -1))
-  if (!isWildcard(line(membership)) || hostKind(seed.host) === 'loopback') return members
-  const list = members
-    .flatMap(({ answer }) => answer?.membership ?? [])
-    .find((reported) => line(reported) && !isWildcard(line(reported)))
-  const aliases = list === undefined ? [] : await findAliases(seedMembers, list, options)
+  const [seedId = null] = seedMembers.map(idOf)
+  if (!isWildcard(serverWithId(membership, seedId)) || hostKind(seed.host) === 'loopback') return members
+
+  const namesSeedHost = (list: Membership): boolean => {
+    const entry = serverWithId(list, seedId)
+    return entry !== undefined && !isWildcard(entry)
+  }
+  const peerList = members.flatMap(({ answer }) => answer?.membership ?? []).find(namesSeedHost)
+  if (peerList === undefined) return members
+  const aliases = await findAliases(seedMembers, peerList, options)
   if (aliases.length === 0) return members
-  const known = members.filter((member) => !aliases.includes(member))
-  return [
-    ...known,
-    ...(await queryAtOwnAddresses(aliases, { known, membership: list!, unassignedIds: new Set() }, options)),
-  ]
+
+  const directMembers = members.filter((member) => !aliases.includes(member))
+  const identified = { known: directMembers, membership: peerList, unassignedIds: new Set<number>() }
+  return [...directMembers, ...(await queryAtOwnAddresses(aliases, identified, options))]
 }
 
 const isWildcard = (line: ServerLine | undefined): boolean =>
@@ -130,9 +149,9 @@ const hasAnswer = ({ answer }: ObservedMember): boolean => answer !== null
 
 /** The port of a load balancer may differ from those of the members, so the reported port is preferred. */
 function listeningAddress({ address, answer }: ObservedMember): MemberAddress {
-  const reported = Number(answer?.settings.get('clientPort'))
-  const isValidPort = reported > 0 && reported <= MAX_PORT
-  return address.clientPort !== null && isValidPort ? { ...address, clientPort: reported } : address
+  const reportedPort = Number(answer?.settings.get('clientPort'))
+  const isValidPort = reportedPort > 0 && reportedPort <= MAX_PORT
+  return address.clientPort !== null && isValidPort ? { ...address, clientPort: reportedPort } : address
 }
 
 /** Whether every member is on a separate host, and each host refused a guessed port. */

@@ -67,6 +67,7 @@ function* parsePorts(ports: readonly PortResponse[]): Generator<Connection | nul
   for (const port of ports) yield* parseText(port)
 }
 
+/** Captures the address and the fields of `ADDRESS[INTEREST_OPS](FIELDS)`. */
 const LINE = /^ ?(.{1,300})\[[0-9a-f]{1,8}\]\(([^()]{0,2000})\)$/
 
 /** Yields null for each line that cannot be parsed. */
@@ -96,18 +97,20 @@ export function* parseText({ text, secure, localPort }: PortResponse): Generator
 
 /** Yields null for each entry that cannot be parsed. */
 export function* parseBody(body: Readonly<Record<string, unknown>>): Generator<Connection | null> {
-  yield* parseList(body.connections, false)
-  yield* parseList(body.secure_connections, true)
+  yield* parseList(body.connections, { secure: false })
+  yield* parseList(body.secure_connections, { secure: true })
 }
 
-function* parseList(list: unknown, secure: boolean): Generator<Connection | null> {
+function* parseList(list: unknown, { secure }: Pick<Connection, 'secure'>): Generator<Connection | null> {
   if (!Array.isArray(list)) return yield null
   for (const entry of list) {
     if (typeof entry !== 'object' || entry === null) {
       yield null
     } else {
       const remote = parseSocketAddress(entry.remote_socket_address)
-      yield connectionOf(remote, secure, id64From(entry.session_id) || null, (_, name) => entry[name])
+      // The AdminServer reports the id 0 for a connection without a session.
+      const session = id64From(entry.session_id) || null
+      yield connectionOf(remote, secure, session, (_consName, adminName) => entry[adminName])
     }
   }
 }

@@ -5,9 +5,10 @@ import { hostKind, numberedHost } from '../../config/topology.ts'
 import { groupBy } from '../../support/group.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { warn } from '../../support/warn.ts'
-import { hasConfigZnode, readConfig, sameHost } from './identify.ts'
+import { hasConfigZnode, isReadFailure, readConfig } from './identify.ts'
+import { sameHost } from './match-ids.ts'
 import { observeMember } from './member.ts'
-import { type ClientAddress, entryClientAddress, type Membership } from './membership.ts'
+import { type ClientAddress, entryClientAddress, type Membership, serverWithId } from './membership.ts'
 import {
   addressKey,
   GUESSED_ADMIN_PORT,
@@ -36,8 +37,8 @@ export async function resolveSharedLoopback(
   options: ObserveOptions,
 ): Promise<readonly MemberAddress[]> {
   const groups = groupBy(addresses, (address) => (address.peerHost === undefined ? undefined : addressKey(address)))
-  const resolved = await Promise.all([...groups.values()].map((group) => resolveGroup(group, options)))
-  return [...addresses.filter(({ peerHost }) => peerHost === undefined), ...resolved.flat()]
+  const resolvedGroups = await Promise.all([...groups.values()].map((group) => resolveGroup(group, options)))
+  return [...addresses.filter(({ peerHost }) => peerHost === undefined), ...resolvedGroups.flat()]
 }
 
 async function resolveGroup(
@@ -45,14 +46,17 @@ async function resolveGroup(
   options: ObserveOptions,
 ): Promise<readonly MemberAddress[]> {
   const { query = observeMember, knownMembers } = options
-  const local: MemberAddress = { ...group[0]!, id: null, role: null, peerHost: undefined }
-  const member = await query(local, options)
-  const session = member.answer?.id === null && hasConfigZnode(member) ? await readConfig(member, options) : null
-  const id =
-    member.answer?.id ?? (session !== null && 'id' in session ? session.id : knownMembers?.[addressKey(local)]?.id)
+  const loopbackAddress: MemberAddress = { ...group[0]!, id: null, role: null, peerHost: undefined }
+  const member = await query(loopbackAddress, options)
+  let id: number | null | undefined = member.answer?.id ?? null
+  if (id === null) {
+    const config = hasConfigZnode(member) ? await readConfig(member, options) : undefined
+    const storedId = knownMembers?.[addressKey(loopbackAddress)]?.id
+    id = config === undefined || isReadFailure(config) ? storedId : config.id
+  }
   const owner = group.find((address) => address.id === id)
   const others = group.filter((address) => address !== owner).map((address) => atPeerHost(address, address.peerHost!))
-  return [{ ...(owner ?? local), peerHost: undefined }, ...others]
+  return [{ ...(owner ?? loopbackAddress), peerHost: undefined }, ...others]
 }
 
 /** Server ids fit in one byte. The limit keeps a bogus membership from causing connections to any number of hosts. */
@@ -66,17 +70,17 @@ export function unqueriedMembers(
   templates: readonly MemberAddress[] = members.map(({ address }) => address),
 ): readonly MemberAddress[] {
   const ids = new Set([...members.map(idOf), ...unassignedIds])
-  const queried = new Set(members.map(({ address }) => `${address.host}:${address.clientPort}`))
+  const queriedKeys = new Set(members.map(({ address }) => `${address.host}:${address.clientPort}`))
   const ports = new Set(templates.flatMap(({ clientPort }) => clientPort ?? []))
   const usualPort = ports.size === 1 ? [...ports][0]! : null
-  const secure = templates[0]?.clientPort === null
+  const usesOnlyTls = templates[0]?.clientPort === null
   const addresses = [...membership.servers.values()].map(entryClientAddress)
   return [...membership.servers.values()].slice(0, MAX_FOLLOWED).flatMap((server): MemberAddress[] => {
     const id = Number(server.id)
     if (ids.has(id)) return []
     const { host, port: configuredPort } = entryClientAddress(server)
-    const guess = configuredPort === null && !queried.has(`${host}:${usualPort}`) ? usualPort : null
-    const securePort = secure ? (server.secureClient?.port ?? templates[0]?.securePort ?? null) : null
+    const guess = configuredPort === null && !queriedKeys.has(`${host}:${usualPort}`) ? usualPort : null
+    const securePort = usesOnlyTls ? (server.secureClient?.port ?? templates[0]?.securePort ?? null) : null
     const address: MemberAddress = {
       id,
       host,
@@ -88,9 +92,10 @@ export function unqueriedMembers(
       admin: { host, port: GUESSED_ADMIN_PORT },
     }
     if (!isSharedLoopback({ host, port: configuredPort }, addresses)) return [address]
-    return [
-      atPeerHost(securePort === null ? address : { ...address, clientPort: null }, server.addresses[0]?.host ?? host),
-    ]
+
+    // The plaintext port is bound to another host's loopback interface, so a known TLS port replaces it.
+    const remoteAddress = securePort === null ? address : { ...address, clientPort: null }
+    return [atPeerHost(remoteAddress, server.addresses[0]?.host ?? host)]
   })
 }
 
@@ -101,28 +106,32 @@ export function unqueriedMembers(
  */
 export async function queryDiscoveredMembers(
   memberAddresses: readonly MemberAddress[],
-  known: readonly ObservedMember[],
+  knownMembers: readonly ObservedMember[],
   membership: Membership,
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   if (memberAddresses.length === 0) return []
   const { servers } = membership
   const { query = observeMember, timeoutMs } = options
-  const serving = known.find(isInQuorum)
-  const line = servers.get(BigInt(serving === undefined ? -1 : (idOf(serving) ?? -1)))
-  const own =
-    serving === undefined || line === undefined ? null : await configuredAddress(serving.address, line, timeoutMs)
-  const [requeried, ...found] = await Promise.all([
-    own === null ? null : query(own, options),
+  const servingMember = knownMembers.find(isInQuorum)
+  const line = servingMember === undefined ? undefined : serverWithId(membership, idOf(servingMember))
+  const entryAddress =
+    servingMember === undefined || line === undefined
+      ? null
+      : await configuredAddress(servingMember.address, line, timeoutMs)
+  const [memberAtEntry, ...discoveredMembers] = await Promise.all([
+    entryAddress === null ? null : query(entryAddress, options),
     ...memberAddresses.map((address) =>
       hostKind(address.host) === 'wildcard'
-        ? queryWildcard(address, membership, known, options)
+        ? queryWildcard(address, membership, knownMembers, options)
         : queryDiscovered(address, servers, options),
     ),
   ])
-  const verified = found.map(withVerifiedId)
-  const unroutable = requeried?.answer === null && verified.every(({ answer }) => answer === null)
-  return unroutable ? verified.map((member) => ({ ...member, address: { ...member.address, unroutable } })) : verified
+  const verifiedMembers = discoveredMembers.map(withVerifiedId)
+  const unroutable = memberAtEntry?.answer === null && verifiedMembers.every(({ answer }) => answer === null)
+  return unroutable
+    ? verifiedMembers.map((member) => ({ ...member, address: { ...member.address, unroutable } }))
+    : verifiedMembers
 }
 
 /**
@@ -133,19 +142,20 @@ export async function queryDiscoveredMembers(
 async function queryWildcard(
   address: MemberAddress,
   membership: Membership,
-  known: readonly ObservedMember[],
+  knownMembers: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<ObservedMember> {
   const query = (candidate: MemberAddress): Promise<ObservedMember> =>
     queryDiscovered(candidate, membership.servers, options)
   const host = numberedHost(membership, BigInt(address.id!))
-  const guessed =
-    host === undefined ? undefined : await query({ ...address, host, admin: { host, port: GUESSED_ADMIN_PORT } })
-  const { id, membership: reported } = guessed?.answer ?? {}
-  if (id === address.id && reported != null && numberedHost(reported, BigInt(id!)) === host) return guessed!
+  if (host !== undefined) {
+    const member = await query({ ...address, host, admin: { host, port: GUESSED_ADMIN_PORT } })
+    const { id, membership: reportedList } = member.answer ?? {}
+    if (id === address.id && reportedList != null && numberedHost(reportedList, BigInt(id!)) === host) return member
+  }
 
-  const listed = [...membership.servers.values()].flatMap(({ addresses }) => addresses)
-  const hosts = [...listed, ...known.map((member) => member.address)].map((endpoint) => endpoint.host)
+  const peerAddresses = [...membership.servers.values()].flatMap(({ addresses }) => addresses)
+  const hosts = [...peerAddresses, ...knownMembers.map((member) => member.address)].map((endpoint) => endpoint.host)
   if (hosts.every((name) => hostKind(name) !== 'other' || ownNames().has(name))) return query(address)
   const message = `the host of server ${address.id} is unknown: its entry has the wildcard ${address.host}`
   const failures = [{ source: '4lw', code: 'server.no-port', message } as const]
@@ -164,17 +174,18 @@ async function queryDiscovered(
   const { query = observeMember, tls } = options
   if (tls === null || address.clientPort === null || address.securePort === null) return query(address, options)
   const host = secureHostOf(servers.get(BigInt(address.id!))!)
-  const shared = [...servers.values()].filter((line) => secureHostOf(line) === host).length > 1
-  const secure = shared ? null : await query({ ...address, host, clientPort: null }, options)
+  const isHostShared = [...servers.values()].filter((line) => secureHostOf(line) === host).length > 1
+  const tlsResult = isHostShared ? null : await query({ ...address, host, clientPort: null }, options)
   const isPlainPort = host === address.host && address.securePort === address.clientPort
-  const isAbsent = secure?.answer == null && (isPlainPort || secure?.failures.at(-1)?.code === 'server.refused')
-  if (secure !== null && !isAbsent) return secure
+  const lacksTlsPort =
+    tlsResult?.answer == null && (isPlainPort || tlsResult?.failures.at(-1)?.code === 'server.refused')
+  if (tlsResult !== null && !lacksTlsPort) return tlsResult
 
-  const plain = await query(address, options)
-  if (plain.answer?.via === '4lw') {
+  const plaintextResult = await query(address, options)
+  if (plaintextResult.answer?.via === '4lw') {
     warn(`server ${address.id} was queried in plaintext, because its TLS port is unknown. List that port in --connect.`)
   }
-  return plain.answer === null ? (secure ?? plain) : plain
+  return plaintextResult.answer === null ? (tlsResult ?? plaintextResult) : plaintextResult
 }
 
 /** A plaintext port that is bound to loopback does not imply that the TLS port is. */
@@ -203,8 +214,8 @@ export function withVerifiedId(member: ObservedMember): ObservedMember {
   const reportedId = member.answer?.id ?? null
   const { id, host, clientPort, loopbackOnly = false } = member.address
   // An anonymous response on this machine may come from the server that owns the shared loopback address.
-  const ambiguous = loopbackOnly && clientPort !== null && member.answer !== null && hostKind(host) !== 'other'
-  const isVerified = reportedId === null ? !ambiguous : id === null || reportedId === id
+  const isAmbiguous = loopbackOnly && clientPort !== null && member.answer !== null && hostKind(host) !== 'other'
+  const isVerified = reportedId === null ? !isAmbiguous : id === null || reportedId === id
   if (isVerified) return member
 
   const responder = reportedId === null ? 'an unidentified server' : `server ${reportedId}`

@@ -15,13 +15,14 @@
 import { allowLookupTime } from '../lookup.ts'
 import { findAliases, queryAtOwnAddresses, withoutWildcardAlias } from './aliases.ts'
 import { queryDiscoveredMembers, resolveSharedLoopback, unqueriedMembers, withVerifiedId } from './discover.ts'
-import { hasConfigZnode, type Identified, identify, newestMembership, readConfig } from './identify.ts'
+import { hasConfigZnode, type Identified, identify, isReadFailure, newestMembership, readConfig } from './identify.ts'
 import { refuseKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
-import { listDifferences, listGroups, type Membership } from './membership.ts'
+import type { Membership } from './membership.ts'
 import { addressKey, idOf, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { withNonServingLeader } from './non-serving-leader.ts'
 import { identifySeeds, querySeeds } from './seeds.ts'
+import { listDifferences, listGroups } from './server-lists.ts'
 
 export interface ObservedEnsemble {
   readonly at: Date
@@ -44,35 +45,45 @@ export async function observeEnsemble(
   allowLookupTime(options.timeoutMs)
 
   const areSeeds = discover && addresses.every(({ id }) => id === null)
-  const queried = areSeeds ? await querySeeds(addresses, options) : await queryListed(addresses, options)
-  if (!options.keeper) refuseKeeper(queried)
-  const writeHazard = await options.writeHazard?.(queried)
+  const queriedMembers = areSeeds ? await querySeeds(addresses, options) : await queryListed(addresses, options)
+  if (!options.keeper) refuseKeeper(queriedMembers)
+  const writeHazard = await options.writeHazard?.(queriedMembers)
   const timing = () => ({ at, tookMs: performance.now() - started })
   if (writeHazard !== undefined) {
-    return { ...timing(), members: queried, membership: newestMembership(queried), writeHazard }
+    return { ...timing(), members: queriedMembers, membership: newestMembership(queriedMembers), writeHazard }
   }
 
-  const identified = areSeeds ? await identifySeeds(queried, options) : await identify(queried, discover, options)
-  const { membership, unassignedIds } = identified
-  const aliases = areSeeds && membership !== null ? await findAliases(identified.known, membership, options) : []
-  const { current, found } = await queryRemaining(identified, aliases, options)
-
-  let agreed: { readonly all: readonly ObservedMember[]; readonly membership: Membership | null } = {
-    all: [...current, ...found],
-    membership,
-  }
-  const isStatic = membership !== null && !membership.version
-  if (isStatic) {
-    const all = options.ownLists ? await withOwnLists(agreed.all, options) : agreed.all
-    agreed = await byCommonList(all, current.length, { membership, unassignedIds }, options)
-  }
-  const isOneSeed = areSeeds && isStatic && addresses.length === 1
-  const resolved = isOneSeed ? await withoutWildcardAlias(agreed.all, addresses[0]!, membership, options) : agreed.all
+  const identified = areSeeds
+    ? await identifySeeds(queriedMembers, options)
+    : await identify(queriedMembers, { discover }, options)
+  const roster = await completeRoster(identified, areSeeds ? addresses : undefined, options)
   options.signal?.throwIfAborted()
 
-  const sorted = resolved.map((member) => withStoredIdentity(member, options.knownMembers)).sort(byId)
-  const members = await withNonServingLeader(sorted, agreed.membership, options)
-  return { ...timing(), members, membership: agreed.membership }
+  const sortedMembers = roster.members.map((member) => withStoredIdentity(member, options.knownMembers)).sort(byId)
+  const members = await withNonServingLeader(sortedMembers, roster.membership, options)
+  return { ...timing(), members, membership: roster.membership }
+}
+
+type Roster = Pick<ObservedEnsemble, 'members' | 'membership'>
+
+/** Performs steps 3 and 4. `seeds` is undefined unless the addresses are those of a connect string. */
+async function completeRoster(
+  identified: Identified,
+  seeds: readonly MemberAddress[] | undefined,
+  options: ObserveOptions,
+): Promise<Roster> {
+  const { membership, unassignedIds } = identified
+  const aliases =
+    seeds !== undefined && membership !== null ? await findAliases(identified.known, membership, options) : []
+  const { specifiedMembers, discoveredMembers } = await queryRemaining(identified, aliases, options)
+  let members = [...specifiedMembers, ...discoveredMembers]
+  const isStatic = membership !== null && !membership.version
+  if (!isStatic) return { members, membership }
+
+  if (options.ownLists) members = await withOwnLists(members, options)
+  const roster = await byCommonList(members, specifiedMembers.length, { membership, unassignedIds }, options)
+  if (seeds?.length !== 1) return roster
+  return { ...roster, members: await withoutWildcardAlias(roster.members, seeds[0]!, membership, options) }
 }
 
 function byId(a: ObservedMember, b: ObservedMember): number {
@@ -84,35 +95,35 @@ async function queryListed(
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   const { query = observeMember } = options
-  const resolved = await resolveSharedLoopback(addresses, options)
+  const resolvedAddresses = await resolveSharedLoopback(addresses, options)
   return Promise.all(
-    resolved.map(async (address) => {
+    resolvedAddresses.map(async (address) => {
       const member = await query(address, options)
       return address.guessed || address.loopbackOnly ? withVerifiedId(member) : member
     }),
   )
 }
 
-/** `current` are the specified members without the aliases, and `found` are the other members of the membership. */
+/** Queries the members that only the membership lists. The specified members are returned without the aliases. */
 async function queryRemaining(
   identified: Identified,
   aliases: readonly ObservedMember[],
   options: ObserveOptions,
-): Promise<Record<'current' | 'found', readonly ObservedMember[]>> {
+): Promise<Record<'specifiedMembers' | 'discoveredMembers', readonly ObservedMember[]>> {
   const { membership, unassignedIds } = identified
-  const known = identified.known.filter((member) => !aliases.includes(member))
-  if (membership === null) return { current: known, found: [] }
+  const directMembers = identified.known.filter((member) => !aliases.includes(member))
+  if (membership === null) return { specifiedMembers: directMembers, discoveredMembers: [] }
 
-  const missing = options.discover === false ? [] : unqueriedMembers(known, membership, unassignedIds)
+  const missingAddresses = options.discover === false ? [] : unqueriedMembers(directMembers, membership, unassignedIds)
   // Opening and closing a session advances the zxid, so earlier samples would appear to lag.
-  const stale = options.thorough === true && membership.from === 'config-znode' && missing.length > 0
-  const [current, found] = await Promise.all([
-    stale ? resample(known, options) : known,
+  const areSamplesStale = options.thorough === true && membership.from === 'config-znode' && missingAddresses.length > 0
+  const [specifiedMembers, discoveredMembers] = await Promise.all([
+    areSamplesStale ? resample(directMembers, options) : directMembers,
     aliases.length > 0
-      ? queryAtOwnAddresses(aliases, { known, membership, unassignedIds }, options)
-      : queryDiscoveredMembers(missing, known, membership, options),
+      ? queryAtOwnAddresses(aliases, { known: directMembers, membership, unassignedIds }, options)
+      : queryDiscoveredMembers(missingAddresses, directMembers, membership, options),
   ])
-  return { current, found }
+  return { specifiedMembers, discoveredMembers }
 }
 
 /** Fills in a missing server list from the member's own /zookeeper/config, which mirrors that list. */
@@ -122,26 +133,31 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
       const { answer, failures } = member
       const hasSessionFailed = failures.some(({ source }) => source === 'client')
       if (answer?.membership !== null || !hasConfigZnode(member) || hasSessionFailed) return member
-      const read = await readConfig(member, options)
-      return 'code' in read ? member : { ...member, answer: { ...answer, membership: read.membership } }
+      const configRead = await readConfig(member, options)
+      return isReadFailure(configRead)
+        ? member
+        : { ...member, answer: { ...answer, membership: configRead.membership } }
     }),
   )
 }
 
 /** Repeats the discovery if it used an uncommon list. The first `specifiedCount` members were specified by the user. */
 async function byCommonList(
-  all: readonly ObservedMember[],
+  members: readonly ObservedMember[],
   specifiedCount: number,
   { membership, unassignedIds }: { readonly membership: Membership; readonly unassignedIds: ReadonlySet<number> },
   options: ObserveOptions,
-): Promise<{ readonly all: readonly ObservedMember[]; readonly membership: Membership }> {
-  const common = listGroups(all)[0]?.list
-  if (common === undefined || listDifferences(membership, common).length === 0) return { all, membership }
-  const kept = all.filter(
-    (member, i) => i < specifiedCount || member.answer !== null || common.servers.has(BigInt(idOf(member)!)),
+): Promise<Roster> {
+  const commonList = listGroups(members)[0]?.list
+  if (commonList === undefined || listDifferences(membership, commonList).length === 0) return { members, membership }
+  const keptMembers = members.filter(
+    (member, i) => i < specifiedCount || member.answer !== null || commonList.servers.has(BigInt(idOf(member)!)),
   )
-  const missing = options.discover === false ? [] : unqueriedMembers(kept, common, unassignedIds)
-  return { all: [...kept, ...(await queryDiscoveredMembers(missing, kept, common, options))], membership: common }
+  const missingAddresses = options.discover === false ? [] : unqueriedMembers(keptMembers, commonList, unassignedIds)
+  return {
+    members: [...keptMembers, ...(await queryDiscoveredMembers(missingAddresses, keptMembers, commonList, options))],
+    membership: commonList,
+  }
 }
 
 /** Queries the responding members again. Earlier session failures are kept. */
@@ -161,8 +177,8 @@ export function resample(members: readonly ObservedMember[], options: ObserveOpt
 
 /** Without a leader, members do not report their ids, so the id last seen at the same address is used. */
 function withStoredIdentity(member: ObservedMember, knownMembers: ObserveOptions['knownMembers'] = {}): ObservedMember {
-  const before = knownMembers[addressKey(member.address)]
-  return idOf(member) !== null || before === undefined
+  const storedIdentity = knownMembers[addressKey(member.address)]
+  return idOf(member) !== null || storedIdentity === undefined
     ? member
-    : { ...member, address: { ...member.address, ...before } }
+    : { ...member, address: { ...member.address, ...storedIdentity } }
 }

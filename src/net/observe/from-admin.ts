@@ -4,66 +4,24 @@
  *
  * The port is often a guess (8080) and may be closed, so the other requests wait until the first has connected. It may
  * also belong to another server or program, so responses are used only if the id or the client port matches.
- *
- * Metrics that mntr does not provide, under names that zkops defines:
- *
- *   heap_used, heap_max              bytes; environment (os.memory.* or jvm.memory.*, in MB) or the Prometheus provider
- *   snapshot_epoch, snapshot_counter the zxid of the last snapshot; last_snapshot (3.5.10, 3.6.0 on)
- *   snapshot_at                      when that snapshot was taken, in milliseconds since 1970
- *   clock_low, clock_high            bounds on how far the server's clock is ahead; the HTTP Date header
  */
-import { counterOf, epochOf } from '../../formats/zxid.ts'
+
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { withTimeout } from '../../support/with-timeout.ts'
-import { type AdminReply, adminCommand, type ClockBounds, overHttpOrHttps } from '../admin/admin-server.ts'
+import { type AdminReply, adminCommand, overHttpOrHttps } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import type { Endpoint } from '../exchange.ts'
 import { RelayError } from '../transport.ts'
+import { clockMetrics, type Fields, heapMetrics, snapshotMetrics } from './admin-metrics.ts'
 import { notAllowed } from './from-four-letter.ts'
 import { idFrom, metricsFrom, serverStatsMetrics, stateFrom, versionFrom, zxidFrom } from './keys.ts'
 import { membershipOfConf, membershipOfVotingView, settingsOfConf } from './membership.ts'
-import { GUESSED_ADMIN_PORT, type MemberAddress, type MemberResponse, type Metrics } from './model.ts'
+import { GUESSED_ADMIN_PORT, type MemberAddress, type MemberResponse } from './model.ts'
 import { clientEndpoint, exchangeOptions, orUndefined, type SourceContext } from './source.ts'
 
-const MEGABYTE = 2 ** 20
 const MIN_FOUR_LETTER_WAIT_MS = 250
-
-const metricsOf = (values: Readonly<Record<string, number>>): Metrics => new Map(Object.entries(values))
-
-/** The used heap includes garbage. */
-export function heapMetrics(environment: Fields): Metrics {
-  const [free, total, max] = ['free', 'total', 'max'].map((name) =>
-    megabytes(environment[`jvm.memory.${name}`] ?? environment[`os.memory.${name}`]),
-  )
-  if (free === undefined || total === undefined || max === undefined) return new Map()
-  return metricsOf({ heap_used: total - free, heap_max: max })
-}
-
-function megabytes(value: unknown): number | undefined {
-  const number = /^(\d{1,9})MB$/.exec(String(value))?.[1]
-  return number === undefined ? undefined : Number(number) * MEGABYTE
-}
-
-export function snapshotMetrics({ zxid: text, timestamp }: Fields): Metrics {
-  // The zxid is hexadecimal without a prefix.
-  const zxid = zxidFrom(`0x${String(text).replace(/^0x/, '')}`)
-  // The server reports -1 and 0 if it has taken no snapshot since it started.
-  if (zxid === null || typeof timestamp !== 'number' || timestamp <= 0) return new Map()
-  return metricsOf({
-    snapshot_epoch: Number(epochOf(zxid)),
-    snapshot_counter: Number(counterOf(zxid)),
-    snapshot_at: timestamp * 1000,
-  })
-}
-
-export function clockMetrics(clock: ClockBounds | null): Metrics {
-  if (clock === null) return new Map()
-  return metricsOf({ clock_low: clock.lowMs, clock_high: clock.highMs })
-}
-
-type Fields = Readonly<Record<string, unknown>>
 
 export async function fromAdmin(context: SourceContext): Promise<MemberResponse> {
   const started = performance.now()
@@ -79,7 +37,11 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   const statsBody = bodyOf(stats)
   const serverStats = isRecord(statsBody.server_stats) ? statsBody.server_stats : {}
   const answerMs = performance.now() - started
-  const state = stateOfReplies(configuration, statsBody, text(counters.server_state) ?? text(serverStats.server_state))
+  const state = stateOfReplies(
+    configuration,
+    statsBody,
+    asString(counters.server_state) ?? asString(serverStats.server_state),
+  )
 
   // Sending the four-letter commands last keeps them out of the connection count.
   const [conf, srvr] = await Promise.all([
@@ -94,11 +56,11 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
     ...(srvr?.startsWith(NOT_SERVING) ? { refusesClients: true } : {}),
     clientPortAnswered: /^clientPort=/m.test(confText) || isNotAllowed(confText, 'conf'),
     id: identity.id,
-    version: versionFrom(text(counters.version) ?? text(statsBody.version)),
+    version: versionFrom(asString(counters.version) ?? asString(statsBody.version)),
     zxid: zxidFrom(lastZxid) ?? decimalZxid(serverStats.last_processed_zxid),
-    zabState: text(zabstate) || null,
+    zabState: asString(zabstate) || null,
     // A server that is not serving reports false regardless of its role.
-    voting: typeof voting === 'boolean' && text(zabstate) ? voting : null,
+    voting: typeof voting === 'boolean' && asString(zabstate) ? voting : null,
     metrics: new Map([
       ...serverStatsMetrics(serverStats, statsBody.node_count),
       ...heapMetrics(bodyOf(environment)),
@@ -119,21 +81,22 @@ function stateOfReplies(configuration: AdminReply, stats: Fields, role: string |
   return stateFrom(role) ?? (configuration.error === null ? 'serving' : 'looking')
 }
 
+/** The reply to `configuration`, followed by those to `OTHER_COMMANDS` in their order. */
 type Replies = readonly [AdminReply, ...(readonly (AdminReply | undefined)[])]
 
 async function queryAll(endpoint: Endpoint, context: SourceContext): Promise<Replies> {
-  let others: readonly Promise<AdminReply | undefined>[] | undefined
+  let otherReplies: readonly Promise<AdminReply | undefined>[] | undefined
   const options = () => ({ ...exchangeOptions(context), onChallenge: context.admin?.auth })
   const queryOthers = () => {
-    others ??= OTHER_COMMANDS.map((command) => adminCommand(endpoint, command, options()).catch(unlessRouteFault))
-    return others
+    otherReplies ??= OTHER_COMMANDS.map((command) => adminCommand(endpoint, command, options()).catch(unlessRouteFault))
+    return otherReplies
   }
   // A relay reports no local port, so its other queries wait until the first has shown that the server responds.
   const configuration = await adminCommand(endpoint, 'configuration', { ...options(), onLocalPort: queryOthers })
   return [configuration, ...(await Promise.all(queryOthers()))]
 }
 
-/** Without the other replies, a member would appear to have no role. */
+/** Ignores a failed command, but not a failed relay, because the member would then appear to have no role. */
 function unlessRouteFault(error: unknown): undefined {
   if (error instanceof RelayError) throw error
 }
@@ -146,7 +109,7 @@ function bodyOf(reply: AdminReply | undefined): Fields {
   return reply === undefined || reply.error !== null ? {} : reply.body
 }
 
-function text(value: unknown): string | undefined {
+function asString(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined
 }
 
@@ -161,7 +124,7 @@ interface Identity {
 function identityOf(configuration: AdminReply, zab: AdminReply | undefined): Identity {
   const { server_id: id, client_port: port } = bodyOf(configuration)
   const { myid, client_address: address, quorum_address: quorum } = bodyOf(zab)
-  const digits = /:(\d+)$/.exec(text(address) ?? '')?.[1]
+  const digits = /:(\d+)$/.exec(asString(address) ?? '')?.[1]
   const zabPort = digits === undefined ? null : Number(digits)
   return {
     id: idFrom(id) ?? idFrom(myid),
@@ -218,7 +181,7 @@ function configurationSettings(configuration: Fields): readonly (readonly [strin
   )
 }
 
-/** The wait is short because a firewall may drop connections to the client port. */
+/** Waits only twice as long as the AdminServer took, because a firewall may drop connections to the client port. */
 function queryFourLetter(command: string, context: SourceContext, tookMs: number): Promise<string | undefined> {
   const endpoint = clientEndpoint(context)
   if (endpoint === null) return Promise.resolve(undefined)

@@ -11,7 +11,7 @@ import { probeSession } from '../client/session-probe.ts'
 import { isKeeper, KEEPER, KEEPER_ROOT, keeperMembership, notInAllowList } from './keeper.ts'
 import { type Membership, membershipOf } from './membership.ts'
 import { type MemberResponse, nothingReported, ownData } from './model.ts'
-import { exchangeOptions, noClientPort, type SourceContext, sessionEndpoint } from './source.ts'
+import { exchangeOptions, isSessionGranted, noClientPort, type SourceContext, sessionEndpoint } from './source.ts'
 
 const STATUS_DATA = ownData((its) => `${its} role, zxid, version and metrics`)
 
@@ -40,10 +40,11 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
 export async function detectKeeperBySession(context: SourceContext): Promise<MemberResponse | undefined> {
   const started = performance.now()
   const endpoint = sessionEndpoint(context, context.tls)
+  if (endpoint === null) return undefined
   // Probe once first, because a session would keep retrying a server that closes every connection.
-  const granted =
-    endpoint && (await probeSession({ host: context.address.host, ...endpoint }, exchangeOptions(context)))
-  if (typeof granted !== 'number') return undefined
+  const probe = await probeSession({ host: context.address.host, ...endpoint }, exchangeOptions(context))
+  if (!isSessionGranted(probe)) return undefined
+
   const answer: MemberResponse = {
     via: 'client',
     product: KEEPER,

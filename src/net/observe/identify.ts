@@ -7,7 +7,6 @@
  *      servers on one host, a mapped port), the id is taken from a session with that member.
  */
 
-import { normalizeHost } from '../../config/ensemble.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
 import { getOrInsert, groupBy } from '../../support/group.ts'
@@ -15,18 +14,13 @@ import { filterAsync } from '../../support/pool.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { isLoginFailure } from '../client/sasl/errors.ts'
 import { SESSION_SERVER_IDS } from '../client/session-id.ts'
-import { resolveName } from '../reach.ts'
 import type { ConfigZnode } from './from-client.ts'
-import { type ClientAddress, entryClientAddress, type Membership, peersText } from './membership.ts'
-import {
-  idOf,
-  isInQuorum,
-  type MemberAddress,
-  type ObservedMember,
-  type ObserveOptions,
-  type SourceFailure,
-} from './model.ts'
+import { idsOfUnresponsive, matchIds } from './match-ids.ts'
+import { type Membership, peersText, serverWithId } from './membership.ts'
+import { isInQuorum, type ObservedMember, type ObserveOptions, type SourceFailure } from './model.ts'
 import { clientEndpoint, failureOf } from './source.ts'
+
+const NO_VERSION = -1n
 
 export interface Identified {
   readonly membership: Membership | null
@@ -37,21 +31,23 @@ export interface Identified {
 }
 
 export async function identify(
-  queried: readonly ObservedMember[],
-  discover: boolean,
+  queriedMembers: readonly ObservedMember[],
+  { discover }: { readonly discover: boolean },
   options: ObserveOptions,
 ): Promise<Identified> {
   const sessions = new Map<ObservedMember, Promise<ConfigZnode | SourceFailure>>()
   const fetchConfig = async (member: ObservedMember) => {
     if (!discover || !hasConfigZnode(member)) return null
-    const read = await getOrInsert(sessions, member, () => readConfig(member, options))
-    return 'code' in read ? null : read
+    const configRead = await getOrInsert(sessions, member, () => readConfig(member, options))
+    return isReadFailure(configRead) ? null : configRead
   }
-  const identified = await identifyWith(fetchConfig, queried, options)
-  const failures = await Promise.all(queried.map(async (member) => (await sessions.get(member)) ?? null))
+  const identified = await identifyWith(fetchConfig, queriedMembers, options)
+  const configReads = await Promise.all(queriedMembers.map((member) => sessions.get(member)))
   const known = identified.known.map((member, i) => {
-    const failure = failures[i]!
-    return failure !== null && 'code' in failure ? { ...member, failures: [...member.failures, failure] } : member
+    const configRead = configReads[i]
+    return configRead !== undefined && isReadFailure(configRead)
+      ? { ...member, failures: [...member.failures, configRead] }
+      : member
   })
   return { ...identified, known }
 }
@@ -59,54 +55,59 @@ export async function identify(
 /** A session's membership is used only if all responding members are found in it. Others would be queried twice. */
 async function identifyWith(
   fetchConfig: (member: ObservedMember) => Promise<ConfigZnode | null>,
-  queried: readonly ObservedMember[],
+  queriedMembers: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<Identified> {
   const { timeoutMs } = options
-  const reported = newestMembership(queried)
-  const candidates = await sessionCandidates(queried, reported, options)
-  const membership = (await storedMembership(candidates, fetchConfig, reported)) ?? reported
-  const unknown = { membership: null, known: queried, unassignedIds: new Set<number>() }
-  if (membership === null) return unknown
+  const reportedList = newestMembership(queriedMembers)
+  const candidates = await sessionCandidates(queriedMembers, reportedList, options)
+  const membership = (await storedMembership(candidates, fetchConfig, reportedList)) ?? reportedList
+  const withoutMembership = { membership: null, known: queriedMembers, unassignedIds: new Set<number>() }
+  if (membership === null) return withoutMembership
 
-  const matched = await matchIds(membership, queried, timeoutMs)
-  const found = await Promise.all(
-    queried.map(async (member, i) => matched[i] ?? (await fetchConfig(member))?.id ?? null),
+  const matchedIds = await matchIds(membership, queriedMembers, timeoutMs)
+  const foundIds = await Promise.all(
+    queriedMembers.map(async (member, i) => matchedIds[i] ?? (await fetchConfig(member))?.id ?? null),
   )
-  const unidentified = queried.filter((_, i) => found[i] === null)
-  const unassignedIds = await idsOfUnresponsive(membership, found, unidentified, timeoutMs)
+  const unidentifiedMembers = queriedMembers.filter((_, i) => foundIds[i] === null)
+  const unassignedIds = await idsOfUnresponsive(membership, foundIds, unidentifiedMembers, timeoutMs)
   // A server that is not serving cannot report its id, but only one id may be left unassigned on its host.
-  const isLast = unassignedIds.size === 1 && unidentified.length === 1 && unidentified[0]!.answer?.state === 'looking'
-  const ids = isLast ? found.map((id) => id ?? [...unassignedIds][0]!) : found
-  if (reported === null && queried.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown
+  const isOnlyIdLeft =
+    unassignedIds.size === 1 && unidentifiedMembers.length === 1 && unidentifiedMembers[0]!.answer?.state === 'looking'
+  const ids = isOnlyIdLeft ? foundIds.map((id) => id ?? [...unassignedIds][0]!) : foundIds
+  if (reportedList === null && queriedMembers.some(({ answer }, i) => answer !== null && ids[i] === null)) {
+    return withoutMembership
+  }
 
-  const known = queried.map((member, i) => {
+  const known = queriedMembers.map((member, i) => {
     const id = ids[i] ?? null
-    const line = id === null ? undefined : membership.servers.get(BigInt(id))
+    const line = serverWithId(membership, id)
     return { ...member, address: { ...member.address, id, role: line?.role ?? member.address.role } }
   })
   return { membership, known, unassignedIds }
 }
 
-/** The members whose /zookeeper/config may add to the `reported` membership, in the order in which to read them. */
+/** The members whose /zookeeper/config may add to the reported membership, in the order in which to read them. */
 async function sessionCandidates(
-  queried: readonly ObservedMember[],
-  reported: Membership | null,
+  queriedMembers: readonly ObservedMember[],
+  reportedList: Membership | null,
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   const { observers, thorough = false, discover = true } = options
-  const serving = queried.filter(hasConfigZnode)
-  if (reported === null) return serving
-  if (reported.from !== 'voting-view') return []
+  const servingMembers = queriedMembers.filter(hasConfigZnode)
+  if (reportedList === null) return servingMembers
+  if (reportedList.from !== 'voting-view') return []
 
-  const forObservers = serving.filter(
+  const forObservers = servingMembers.filter(
     (member) => observers === true || (member.address.id === null && hasOpenClientPort(member)),
   )
   const needsWeights = thorough && discover
   if (forObservers.length > 0 || !needsWeights) return forObservers
 
-  const reachable = await findReachableMember(serving, options)
-  return reachable === undefined ? [] : [reachable, ...serving.filter((member) => member !== reachable)]
+  const reachableMember = await findReachableMember(servingMembers, options)
+  return reachableMember === undefined
+    ? []
+    : [reachableMember, ...servingMembers.filter((member) => member !== reachableMember)]
 }
 
 /**
@@ -116,19 +117,19 @@ async function sessionCandidates(
 async function storedMembership(
   candidates: readonly ObservedMember[],
   fetchConfig: (member: ObservedMember) => Promise<ConfigZnode | null>,
-  reported: Membership | null,
+  reportedList: Membership | null,
 ): Promise<Membership | null> {
-  let doubtful: Membership | null = null
+  let doubtfulList: Membership | null = null
   for (const member of candidates) {
     const { id = null, membership = null } = (await fetchConfig(member)) ?? {}
     if (membership === null) break
     // A session id has only the lowest byte of the server's id.
-    const listedBytes = [...membership.servers.keys()].map((listed) => Number(listed % BigInt(SESSION_SERVER_IDS)))
+    const listedBytes = [...membership.servers.keys()].map((listedId) => Number(listedId % BigInt(SESSION_SERVER_IDS)))
     const listsItself = id === null || listedBytes.includes(id % SESSION_SERVER_IDS)
     if (listsItself || membership.version) return membership
-    doubtful ??= membership
+    doubtfulList ??= membership
   }
-  return reported ?? doubtful
+  return reportedList ?? doubtfulList
 }
 
 /**
@@ -136,12 +137,18 @@ async function storedMembership(
  * lists none of the responding servers loses a tie of versions.
  */
 export function newestMembership(members: readonly ObservedMember[]): Membership | null {
-  const all = members.flatMap(({ answer }) => answer?.membership ?? [])
-  const highest = all.reduce((max, { version }) => maxOf(max, version ?? -1n), -1n)
-  const byPeers = groupBy(all, (list) => ((list.version ?? -1n) === highest ? peersText(list) : undefined))
-  const ids = members.flatMap(({ answer }) => answer?.id ?? [])
-  const isForeign = ([list]: readonly Membership[]): number => Number(!ids.some((id) => list!.servers.has(BigInt(id))))
-  return [...byPeers.values()].sort((a, b) => isForeign(a) - isForeign(b) || b.length - a.length)[0]?.[0] ?? null
+  const lists = members.flatMap(({ answer }) => answer?.membership ?? [])
+  const versionOf = ({ version }: Membership): bigint => version ?? NO_VERSION
+  const highestVersion = lists.map(versionOf).reduce(maxOf, NO_VERSION)
+  const newestLists = lists.filter((list) => versionOf(list) === highestVersion)
+
+  const respondingIds = members.flatMap(({ answer }) => answer?.id ?? [])
+  const candidates = [...groupBy(newestLists, peersText).values()].map((equalLists) => {
+    const list = equalLists[0]!
+    return { list, count: equalLists.length, listsResponder: respondingIds.some((id) => list.servers.has(BigInt(id))) }
+  })
+  candidates.sort((a, b) => Number(b.listsResponder) - Number(a.listsResponder) || b.count - a.count)
+  return candidates[0]?.list ?? null
 }
 
 /** True for a serving member of 3.5 or later. The configuration of a standalone server lists no other members. */
@@ -167,6 +174,9 @@ async function findReachableMember(
   return members.find(hasOpenClientPort) ?? (await filterAsync(members, responds))[0]
 }
 
+export const isReadFailure = (result: ConfigZnode | SourceFailure): result is SourceFailure => 'code' in result
+
+/** Reads /zookeeper/config through a session, and logs in only if the server denies anonymous access. */
 export async function readConfig(
   { address, answer }: ObservedMember,
   { timeoutMs, tls, sasl, routes, login, signal = new AbortController().signal }: ObserveOptions,
@@ -183,72 +193,4 @@ export async function readConfig(
       if (sasl != null && isLoginFailure(error)) throw error
       return failureOf('client', error)
     })
-}
-
-type Line = ClientAddress & { readonly id: number }
-
-const linesOf = ({ servers }: Membership): readonly Line[] =>
-  [...servers.values()].map((server) => ({ id: Number(server.id), ...entryClientAddress(server) }))
-
-/** Each member's id, as reported or as derived from its address. Null if the address has no unique match. */
-async function matchIds(
-  membership: Membership,
-  members: readonly ObservedMember[],
-  timeoutMs: number,
-): Promise<readonly (number | null)[]> {
-  const taken = new Set(members.flatMap((member) => idOf(member) ?? []))
-  const lines = linesOf(membership).filter(({ id }) => !taken.has(id))
-  const ids = await Promise.all(
-    members.map(async (member) => idOf(member) ?? (await idByAddress(member.address, lines, timeoutMs))),
-  )
-  // An address does not distinguish two members that share it.
-  return ids.map((id, i) => (ids.indexOf(id) === i || taken.has(id ?? -1) ? id : null))
-}
-
-/** The ids of a host's entries without client ports, if that host has at least as many unidentified members. */
-async function idsOfUnresponsive(
-  membership: Membership,
-  ids: readonly (number | null)[],
-  unidentified: readonly ObservedMember[],
-  timeoutMs: number,
-): Promise<ReadonlySet<number>> {
-  if (unidentified.length === 0) return new Set()
-  const left = linesOf(membership).filter(({ id, port }) => port === null && !ids.includes(id))
-  const onSameHost = await filterAsync(left, async ({ host }) => {
-    const onHost = await filterAsync(unidentified, ({ address }) => sameHost(host, address.host, timeoutMs))
-    return onHost.length >= left.filter((line) => line.host === host).length
-  })
-  return new Set(onSameHost.map(({ id }) => id))
-}
-
-/**
- * Matches an address to an entry, literally or else after name resolution. Configurations seldom have the TLS port, and
- * have no client port before 3.5. In those cases the host must belong to exactly one server.
- */
-async function idByAddress(
-  { host, clientPort, securePort }: MemberAddress,
-  lines: readonly Line[],
-  timeoutMs: number,
-): Promise<number | null> {
-  const byPort = lines.filter(({ port }) => port === (clientPort ?? securePort))
-  const byHost = lines.filter(({ port }) => port === null || clientPort === null)
-  for (const candidates of [byPort, byHost]) {
-    const literalMatches = candidates.filter((line) => line.host === host)
-    const found =
-      literalMatches.length > 0
-        ? literalMatches
-        : await filterAsync(candidates, (line) => sameHost(line.host, host, timeoutMs))
-    if (found.length > 0) return found.length === 1 ? found[0]!.id : null
-  }
-  return null
-}
-
-/** Whether both names resolve to a common address on this machine. */
-export async function sameHost(a: string, b: string, timeoutMs: number): Promise<boolean> {
-  if (a === b) return true
-  const addresses = await Promise.all([a, b].map((host) => resolveName(host, timeoutMs / 3)))
-  const [left, right] = addresses.map((found) =>
-    found === 'timeout' ? [] : found.map((address) => normalizeHost(address)),
-  )
-  return left!.some((address) => right!.includes(address))
 }

@@ -39,6 +39,7 @@ export function keeperMembership(text: string): Membership | null {
   const lines = text.split('\n').flatMap((line) => {
     const [, server, port, role] = /^(server\.\d+=[^;]+):(\d+)(?:;(\w+))?/.exec(line.trim()) ?? []
     const type = role === 'learner' ? 'observer' : 'participant'
+    // The placeholder must differ from the quorum port.
     const electionPort = port === '1' ? 2 : 1
     return server === undefined ? [] : `${server}:${port}:${electionPort}:${type}`
   })
@@ -55,7 +56,8 @@ export function notInAllowList(data: DataName, commands: string): MissingData {
 export function refuseKeeper(members: readonly ObservedMember[]): void {
   const keeper = members.find(isKeeper)
   if (keeper === undefined) return
-  const server = [KEEPER, keeper.answer!.version ?? []].flat().join(' ')
+  const { version } = keeper.answer!
+  const server = version == null ? KEEPER : `${KEEPER} ${version}`
   const message = `this command supports only Apache ZooKeeper, and ${addressKey(keeper.address)} is ${server}`
   throw new ZkopsError('refused.keeper', message, {
     hint: 'No changes were made. Use clickhouse-keeper-client, or see "zkops help live" for the commands that apply.',

@@ -41,10 +41,12 @@ async function queryThroughRelay(
     return { address, answer: null, failures: [failureOf('4lw', error)] }
   }
   const { isFallback, delayMs } = route
-  const times = [0]
-  const member = await querySources(address, options, (ms) => times.push(ms))
-  const answer = member.answer && { ...member.answer, answerMs: Math.max(...times), relay: { isFallback, delayMs } }
-  return { ...member, answer }
+  let slowestMs = 0
+  const member = await querySources(address, options, (ms) => {
+    slowestMs = Math.max(slowestMs, ms)
+  })
+  if (member.answer === null) return member
+  return { ...member, answer: { ...member.answer, answerMs: slowestMs, relay: { isFallback, delayMs } } }
 }
 
 async function querySources(
@@ -55,7 +57,7 @@ async function querySources(
   const controller = new AbortController()
   const signal = options.signal === undefined ? controller.signal : AbortSignal.any([controller.signal, options.signal])
   const deadline = performance.now() + options.timeoutMs
-  let hedge: NodeJS.Timeout | undefined
+  let fallbackTimer: NodeJS.Timeout | undefined
   const context = {
     ...options,
     address,
@@ -63,32 +65,34 @@ async function querySources(
     signal,
     onServerTime(ms: number): void {
       context.deadline = performance.now() + options.timeoutMs
-      hedge?.refresh()
+      fallbackTimer?.refresh()
       onServerTime?.(ms)
     },
   }
 
-  const failed: Partial<Record<Source, SourceFailure>> = {}
+  const failureBySource: Partial<Record<Source, SourceFailure>> = {}
   const query = (source: Source, ask: SourceQuery): Promise<MemberResponse> =>
     ask(context).catch((error) => {
-      failed[source] = failureOf(source, error)
+      failureBySource[source] = failureOf(source, error)
       throw error
     })
+  // Without an AdminServer, the first source counts as failed, so that the fallback starts at once.
   const admin = address.admin === null ? Promise.reject() : query('admin', fromAdmin)
   const fallback = new Promise((start) => {
-    hedge = setTimeout(start, options.timeoutMs / 3)
+    fallbackTimer = setTimeout(start, options.timeoutMs / 3)
     admin.catch(start)
   }).then(() => query('4lw', fromFourLetterOrSession))
   const answer = await Promise.any([admin, fallback]).catch(() => null)
-  clearTimeout(hedge)
+  clearTimeout(fallbackTimer)
   controller.abort()
 
   // The service on the default AdminServer port is seldom the cause, so the client port's failure comes last.
-  const failures = [failed.admin ?? [], failed['4lw'] ?? []].flat()
-  const isAdminLate = answer?.via !== 'admin' && address.admin !== null && failed.admin === undefined
+  const failures = [failureBySource.admin, failureBySource['4lw']].filter((failure) => failure !== undefined)
+  if (answer === null) return { address, answer, failures }
+  const isAdminLate = answer.via !== 'admin' && address.admin !== null && failureBySource.admin === undefined
   return {
     address,
-    answer: answer && (isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, failed.admin)),
+    answer: isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, failureBySource.admin),
     failures,
   }
 }
@@ -129,7 +133,9 @@ async function fromFourLetterOrSession(context: SourceContext): Promise<MemberRe
   } catch (error) {
     if (error instanceof EmptyReply) {
       const { detectKeeperBySession } = await import('./from-client.ts')
-      return (await detectKeeperBySession(context).catch(() => undefined)) ?? Promise.reject(error)
+      const keeperResponse = await detectKeeperBySession(context).catch(() => undefined)
+      if (keeperResponse === undefined) throw error
+      return keeperResponse
     }
     if (!isCode(error, 'server.not-allowed')) throw error
     const { fromClient } = await import('./from-client.ts')

@@ -99,9 +99,9 @@ export type Metrics = ReadonlyMap<string, number>
 
 /** Those of the named metrics that the response has. */
 export function selectMetrics(answer: MemberResponse | null, names: readonly string[]): Record<string, number> {
-  return Object.fromEntries(
-    names.flatMap((name) => (answer?.metrics.has(name) ? [[name, answer.metrics.get(name)!]] : [])),
-  )
+  if (answer === null) return {}
+  const { metrics } = answer
+  return Object.fromEntries(names.filter((name) => metrics.has(name)).map((name) => [name, metrics.get(name)!]))
 }
 
 /** Data that could not be collected, and the setting that would make it available. */
@@ -201,7 +201,9 @@ export function tlsFailureOf({ answer, failures }: Pick<ObservedMember, 'answer'
 }
 
 export function stateOf(member: ObservedMember): MemberState {
-  return member.answer?.state ?? (member.unreachable === undefined && hasKnownAddress(member) ? 'down' : 'unknown')
+  const state = member.answer?.state
+  if (state !== undefined) return state
+  return member.unreachable === undefined && hasKnownAddress(member) ? 'down' : 'unknown'
 }
 
 /** The error of the member's `exec`, if that is why there is no response. */

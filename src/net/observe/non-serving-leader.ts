@@ -11,9 +11,9 @@ import { filterAsync } from '../../support/pool.ts'
 import { reach } from '../reach.ts'
 import { isKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
-import type { Membership } from './membership.ts'
+import { type Membership, serverWithId } from './membership.ts'
 import { idOf, type MissingData, type ObservedMember, type ObserveOptions, ownData, stateOf } from './model.ts'
-import { trySession } from './source.ts'
+import { isSessionGranted, trySession } from './source.ts'
 
 const MISSING_LEADER_DATA: MissingData = {
   ...ownData((its) => `${its} zxid, version and metrics`),
@@ -58,13 +58,21 @@ const isCandidate = ({ address, answer }: ObservedMember): boolean =>
 
 /** Requires all voters to be known, and all but one to be following or stopped. */
 function byElimination(members: readonly ObservedMember[], membership: Membership | null): ObservedMember | undefined {
-  const voters =
-    membership === null
-      ? members.filter(({ address }) => address.role !== 'observer').map((member) => member.address.role && member)
-      : votersOf(membership).map(({ id }) => members.find((member) => idOf(member) === Number(id)))
-  const possibleLeaders = voters.filter((voter) => voter == null || !cannotLead(voter))
-  const [only] = possibleLeaders
-  return possibleLeaders.length === 1 && only != null && isCandidate(only) ? only : undefined
+  const possibleLeaders = observedVoters(members, membership)?.filter((voter) => !cannotLead(voter))
+  return possibleLeaders?.length === 1 ? possibleLeaders.find(isCandidate) : undefined
+}
+
+/** Undefined if a voter was not queried, or if the role of a member is unknown. */
+function observedVoters(
+  members: readonly ObservedMember[],
+  membership: Membership | null,
+): readonly ObservedMember[] | undefined {
+  if (membership === null) {
+    if (members.some(({ address }) => address.role == null)) return undefined
+    return members.filter(({ address }) => address.role !== 'observer')
+  }
+  const voters = votersOf(membership).map(({ id }) => members.find((member) => idOf(member) === Number(id)))
+  return voters.every((voter) => voter !== undefined) ? voters : undefined
 }
 
 function cannotLead(member: ObservedMember): boolean {
@@ -82,9 +90,11 @@ async function byQuorumPort(
 ): Promise<ObservedMember | undefined> {
   const listens = async (member: ObservedMember): Promise<boolean> => {
     const { host, quorumPort } = member.address
-    const listed = membership?.servers.get(BigInt(idOf(member) ?? -1))?.addresses[0]?.quorumPort
-    const port = listed ?? quorumPort ?? Number(follower.answer?.settings.get('quorumPort'))
-    if (!(port > 0 && port <= MAX_PORT)) return false
+    const entry = membership === null ? undefined : serverWithId(membership, idOf(member))
+    const configuredPort = entry?.addresses[0]?.quorumPort ?? quorumPort
+    const port = configuredPort ?? Number(follower.answer?.settings.get('quorumPort'))
+    const isValidPort = port > 0 && port <= MAX_PORT
+    if (!isValidPort) return false
     return (await reach(host, port, { timeoutMs: timeoutMs / 3, routes, signal })).outcome === 'open'
   }
   const listening = await filterAsync(candidates, listens)
@@ -92,7 +102,8 @@ async function byQuorumPort(
 }
 
 async function hasQuorum({ address, answer }: ObservedMember, options: ObserveOptions): Promise<boolean> {
-  // The first transaction gives a 3.4 server a log without a snapshot, on which 3.5 does not start.
+  // No session is opened on an unused 3.4 server: that transaction would leave a log without a snapshot, on which 3.5
+  // does not start.
   if (answer?.version?.startsWith('3.4.') && counterOf(answer.zxid ?? 0n) === 0n) return true
-  return typeof (await trySession(address, options)) === 'number'
+  return isSessionGranted(await trySession(address, options))
 }

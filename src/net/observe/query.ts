@@ -88,16 +88,22 @@ export async function queryMember(
   if (member.answer === null) return unanswered('the server does not respond')
   if (isKeeper(member)) return unanswered(`this is not supported for ${KEEPER}`)
 
-  const last: QueryContext = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
-  const first: QueryContext = { ...last, deadline: last.deadline - timeoutMs / 3 }
-  const preferred = query.preferFourLetter ? await queryPorts(query, member, first) : undefined
-  if (preferred?.answer) return preferred
-  const fromAdmin = await queryAdminServer(query, member, preferred === undefined ? first : last)
-  if (typeof fromAdmin !== 'string') return fromAdmin
-  const result = preferred ?? (await queryPorts(query, member, last))
-  return fromAdmin === 'late' ? { ...result, unreported: result.unreported.map(withLateAdmin) } : result
+  const deadline = performance.now() + timeoutMs
+  const fallbackContext: QueryContext = { tls, admin, routes, signal, deadline }
+  const firstContext: QueryContext = { ...fallbackContext, deadline: deadline - timeoutMs / 3 }
+
+  let portsResult = query.preferFourLetter ? await queryPorts(query, member, firstContext) : undefined
+  if (portsResult?.answer) return portsResult
+
+  const adminResult = await queryAdminServer(query, member, query.preferFourLetter ? fallbackContext : firstContext)
+  if (adminResult !== 'late' && adminResult !== 'unavailable') return adminResult
+
+  portsResult ??= await queryPorts(query, member, fallbackContext)
+  if (adminResult === 'unavailable') return portsResult
+  return { ...portsResult, unreported: portsResult.unreported.map(withLateAdmin) }
 }
 
+/** Only a gap in the whitelist has a setting. Its reason ends with "the AdminServer does not answer COMMAND". */
 const withLateAdmin = (gap: Unreported): Unreported =>
   gap.setting === null ? gap : { ...gap, why: `${gap.why} in time`, isAdminLate: true }
 
@@ -131,22 +137,24 @@ async function queryAdminServer(
   }
 }
 
+const isPortResponse = (reply: PortResponse | Unreported): reply is PortResponse => 'text' in reply
+
 async function queryPorts(query: MemberQuery, member: ObservedMember, context: QueryContext): Promise<QueryResult> {
-  const all = portsOf(member, context.tls)
-  const queried = query.everyPort ? all : all.slice(0, 1)
-  if (queried.length === 0) return unanswered('the client port is unknown')
-  const replies = await Promise.all(queried.map((port) => queryPort(query, member.address.host, port, context)))
-  const ports = replies.flatMap((reply) => ('text' in reply ? [reply] : []))
-  const unreported = replies.flatMap((reply) => ('why' in reply ? [reply] : []))
+  const clientPorts = portsOf(member, context.tls)
+  const queriedPorts = query.everyPort ? clientPorts : clientPorts.slice(0, 1)
+  if (queriedPorts.length === 0) return unanswered('the client port is unknown')
+  const replies = await Promise.all(queriedPorts.map((port) => queryPort(query, member.address.host, port, context)))
+  const ports = replies.filter(isPortResponse)
+  const unreported = replies.filter((reply): reply is Unreported => !isPortResponse(reply))
   return { answer: ports.length === 0 ? null : { via: '4lw', ports }, unreported }
 }
 
 /** The plaintext port comes first. Ports that were not specified are taken from the member's reported settings. */
 function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly ClientEndpoint[] {
-  const plain = address.clientPort ?? portFrom(answer?.settings.get('clientPort'))
+  const plaintextPort = address.clientPort ?? portFrom(answer?.settings.get('clientPort'))
   const secure = address.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
   const ports: ClientEndpoint[] = []
-  if (plain !== null) ports.push({ port: plain, tls: null })
+  if (plaintextPort !== null) ports.push({ port: plaintextPort, tls: null })
   if (secure !== null) ports.push({ port: secure, tls: tls ?? {} })
   return ports
 }
@@ -163,8 +171,8 @@ async function queryPort(
   context: QueryContext,
 ): Promise<PortResponse | Unreported> {
   let localPort: number | null = null
-  const onLocalPort = (own: number) => {
-    localPort = own
+  const onLocalPort = (assignedPort: number) => {
+    localPort = assignedPort
   }
   const options = { ...context, timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_TEXT_BYTES, tls, onLocalPort }
   try {

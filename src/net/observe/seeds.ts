@@ -27,49 +27,69 @@ export async function querySeeds(
   options: ObserveOptions,
 ): Promise<ObservedMember[]> {
   const { query = observeMember, tls, timeoutMs } = options
-  const [name] = addresses
+  const [firstSeed] = addresses
   // A certificate is verified against the name, so TLS connections keep it.
-  const hosts =
-    name === undefined || addresses.length > 1 || tls !== null ? [] : await addressesOf(name.host, timeoutMs)
+  const mayExpand = firstSeed !== undefined && addresses.length === 1 && tls === null
+  const hosts = mayExpand ? await addressesOf(firstSeed.host, timeoutMs) : []
   if (hosts.length < 2) return Promise.all(addresses.map((endpoint) => query(endpoint, options)))
   const members = await Promise.all(
-    hosts.map((host) => query({ ...name!, host, admin: { host, port: GUESSED_ADMIN_PORT }, expanded: true }, options)),
+    hosts.map((host) =>
+      query({ ...firstSeed!, host, admin: { host, port: GUESSED_ADMIN_PORT }, expanded: true }, options),
+    ),
   )
   const standalone = members.find(({ answer }) => answer?.state === 'standalone')
-  return standalone === undefined ? members : [{ ...standalone, address: name! }]
+  return standalone === undefined ? members : [{ ...standalone, address: firstSeed! }]
 }
 
 /** Resolves a host to addresses of a single family, so that a dual-stack host counts once. */
 export async function addressesOf(host: string, timeoutMs: number): Promise<readonly string[]> {
-  const all = isIP(host) === 0 ? await resolveName(host, timeoutMs / 3) : [host]
-  return all === 'timeout' ? [] : [...new Set(all.filter((address) => isIP(address) === isIP(all[0]!)))]
+  const addresses = isIP(host) === 0 ? await resolveName(host, timeoutMs / 3) : [host]
+  return addresses === 'timeout'
+    ? []
+    : [...new Set(addresses.filter((address) => isIP(address) === isIP(addresses[0]!)))]
 }
 
 export async function identifySeeds(seeds: readonly ObservedMember[], options: ObserveOptions): Promise<Identified> {
-  const { query = observeMember, knownMembers = {} } = options
-  const direct = await identify(seeds, true, options)
-  if (direct.membership !== null) return direct
+  const { knownMembers = {} } = options
+  const seedResult = await identify(seeds, { discover: true }, options)
+  if (seedResult.membership !== null) return seedResult
 
   const addresses = rememberedAddresses(seeds, knownMembers)
   if (addresses.length === 0) {
-    const other = seeds.length === 1 ? await servingBackend(seeds[0]!, options) : undefined
-    return other === undefined ? withoutDuplicates(direct) : identify([other], true, options)
+    const backend = seeds.length === 1 ? await servingBackend(seeds[0]!, options) : undefined
+    return backend === undefined ? withoutDuplicates(seedResult) : identify([backend], { discover: true }, options)
   }
 
-  const others = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
-  const members = direct.known.filter(({ address: endpoint }) => addressKey(endpoint) in knownMembers)
-  const unresponsive = direct.known.filter(
-    (seed) => !members.includes(seed) && seed.answer === null && !seed.address.expanded,
+  return identifyWithRemembered(seeds, seedResult, addresses, options)
+}
+
+/** Tries the members of an earlier run, after the seeds alone have yielded no membership. */
+async function identifyWithRemembered(
+  seeds: readonly ObservedMember[],
+  seedResult: Identified,
+  addresses: readonly MemberAddress[],
+  options: ObserveOptions,
+): Promise<Identified> {
+  const { query = observeMember, knownMembers = {} } = options
+  const rememberedMembers = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
+  const rememberedSeeds = seedResult.known.filter(({ address: endpoint }) => addressKey(endpoint) in knownMembers)
+  const unresponsiveSeeds = seedResult.known.filter(
+    (seed) => !rememberedSeeds.includes(seed) && seed.answer === null && !seed.address.expanded,
   )
   // A server from an earlier run that does not respond may have been removed. It is retried only if it is a member.
-  const answering = others.filter(({ answer }) => answer !== null)
-  const found =
-    answering.length === 0 ? direct : await identify([...answering, ...members, ...unresponsive], true, options)
-  if (found.membership !== null) return found
+  const answeringMembers = rememberedMembers.filter(({ answer }) => answer !== null)
+  if (answeringMembers.length > 0) {
+    const result = await identify(
+      [...answeringMembers, ...rememberedSeeds, ...unresponsiveSeeds],
+      { discover: true },
+      options,
+    )
+    if (result.membership !== null) return result
+  }
 
-  const known = [...members, ...others]
+  const known = [...rememberedSeeds, ...rememberedMembers]
   const usesRemembered = known.some(({ answer }) => answer !== null) || seeds.every(({ answer }) => answer === null)
-  return usesRemembered ? { ...direct, known } : direct
+  return usesRemembered ? { ...seedResult, known } : seedResult
 }
 
 /** The latest address of each server that an earlier run found, except the seeds. */
@@ -81,7 +101,8 @@ function rememberedAddresses(
   const secure = seeds[0]?.address.clientPort === null
   const byId = groupBy(Object.entries(knownMembers), ([, member]) => member?.id ?? undefined)
   return [...byId].flatMap(([id, entries]): MemberAddress[] => {
-    const [, host, digits] = /^(.+):(\d{1,5})$/.exec(entries.at(-1)![0]) ?? []
+    const [latestAddressKey] = entries.at(-1)!
+    const [, host, digits] = /^(.+):(\d{1,5})$/.exec(latestAddressKey) ?? []
     const port = Number(digits)
     if (host === undefined || port > MAX_PORT || seedIds.has(id)) return []
     return [seedAddress(host, port, secure)]

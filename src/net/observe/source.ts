@@ -42,9 +42,9 @@ export function sessionEndpoint(
   tls: TlsMaterial | null,
 ): ClientEndpoint | null {
   if (tls === null || address.clientPort === null) return clientEndpoint({ address, tls })
-  const reported = Number(answer?.settings.get('secureClientPort'))
+  const reportedPort = Number(answer?.settings.get('secureClientPort'))
   // With client.portUnification, the plaintext port also accepts TLS.
-  return { port: reported > 0 ? reported : (address.securePort ?? address.clientPort), tls }
+  return { port: reportedPort > 0 ? reportedPort : (address.securePort ?? address.clientPort), tls }
 }
 
 export function noClientPort({ address }: Pick<SourceContext, 'address'>): ZkopsError {
@@ -80,6 +80,10 @@ export function failureOf(source: Source, error: unknown): SourceFailure {
   }
   return { source, code: 'server.answer', message: `cannot parse the response: ${(error as Error).message}` }
 }
+
+/** A session probe returns the id of the server if it was granted a session. */
+export const isSessionGranted = (outcome: number | 'timeout' | 'rejected'): outcome is number =>
+  typeof outcome === 'number'
 
 /** Opens and closes a session on the member's client port. Returns as `probeSession` does. */
 export async function trySession(

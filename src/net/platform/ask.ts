@@ -20,9 +20,13 @@ export type Run = (command: MemberCommand) => Promise<Output>
 const CACHE_MS = 3000
 const MAX_BYTES = 4 << 20
 const CONTAINER_ID = /^[0-9a-f]{12,64}(?=\r?$)/gm
+const JSON_START = /^(?:\[\s*)?\{/m
 const UNREADABLE = 'the output is not a JSON object'
 
 const replies = new Map<string, Promise<Reply>>()
+
+/** A query that fails returns its error message in place of an object. */
+export const isQueryError = (result: object | string): result is string => typeof result === 'string'
 
 export const runWithin =
   (limits: Limits): Run =>
@@ -53,9 +57,11 @@ export async function askPlatform(
 
 /** The error of `exec` is kept unless the platform explains it. */
 function combine(reply: Reply, execError: string | undefined, container: Container): PlatformState {
-  if (typeof reply !== 'string' && (reply.state !== 'running' || execError === undefined)) return reply
-  const list = container.command(...(container.platform === 'kubernetes' ? ['get', 'pods', '-o', 'wide'] : ['ps'])).text
-  const hasQueryFailed = typeof reply === 'string'
+  const hasQueryFailed = isQueryError(reply)
+  if (!hasQueryFailed && (reply.state !== 'running' || execError === undefined)) return reply
+
+  const listArgs = container.platform === 'kubernetes' ? ['get', 'pods', '-o', 'wide'] : ['ps']
+  const list = container.command(...listArgs).text
   const reason = hasQueryFailed ? (execError ?? reply) : `${execError}; ${reply.reason}`
   const check = hasQueryFailed ? 'this user can run' : 'the container has sh and its host responds'
   return judgeForbidden(reason, container) ?? { state: 'unknown', reason, remedy: `Check that ${check}: ${list}` }
@@ -76,9 +82,9 @@ async function queryPod(container: Container, run: Run): Promise<Reply> {
 }
 
 async function queryContainer(container: Container, run: Run): Promise<Reply> {
-  const found = await inspectContainer(container, run)
-  if (found === undefined) return judgeMissingContainer(container)
-  return typeof found === 'string' ? found : judgeContainer(found, container)
+  const inspection = await inspectContainer(container, run)
+  if (inspection === undefined) return judgeMissingContainer(container)
+  return isQueryError(inspection) ? inspection : judgeContainer(inspection, container)
 }
 
 /** Returns the error of a query that has failed, and undefined if the container does not exist. */
@@ -116,8 +122,11 @@ async function listService({ tool, name, command, engineCommand }: Container, ru
 /** The printed object, or the first of a list. A login banner may surround it. */
 export function objectIn({ text, problem }: Output): object | undefined {
   // One pattern would search for the end again from every possible start, which takes quadratic time.
-  const start = text.search(/^(?:\[\s*)?\{/m)
-  const json = start < 0 ? undefined : /.*[\]}](?=\r?$)/msy.exec(text.slice(start))?.[0]
+  const start = text.search(JSON_START)
+  const upToLastClosingBracket = /.*[\]}](?=\r?$)/msy
+  const json = start < 0 ? undefined : upToLastClosingBracket.exec(text.slice(start))?.[0]
   if (problem !== undefined || json === undefined) return undefined
-  return attempt(() => [JSON.parse(Buffer.from(json, 'latin1').toString())].flat().find(isRecord))
+  const parsedJson: unknown = attempt(() => JSON.parse(Buffer.from(json, 'latin1').toString()))
+  const values: unknown[] = Array.isArray(parsedJson) ? parsedJson : [parsedJson]
+  return values.find(isRecord)
 }

@@ -1,6 +1,7 @@
 /* Judges a member by the output of `docker container inspect`, or that of Podman or nerdctl. The functions are pure. */
 import { plural } from '../../support/plural.ts'
-import { type Container, logsCommand } from './container.ts'
+import type { Container } from './container.ts'
+import { logsCommand } from './container-logs.ts'
 import { detailsText, type PlatformState } from './model.ts'
 
 export interface InspectedContainer {

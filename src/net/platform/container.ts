@@ -2,9 +2,11 @@
  * Finds the pod or container that an `exec` enters, and builds other commands for it. They keep the wrapper (ssh, sudo,
  * env) and every option that selects the cluster, namespace or engine, so they reach what `exec` reaches.
  */
+
 import { quoted } from '../../support/shell-words.ts'
 import { type Executor, type MemberCommand, throughExec } from '../remote/command.ts'
 import { findLiteralSecret } from '../remote/written-secret.ts'
+import { kubectlArguments, SLOT } from './kubectl-arguments.ts'
 
 export interface Container {
   readonly platform: 'kubernetes' | 'docker' | 'compose'
@@ -22,17 +24,14 @@ export interface Container {
   enter(shell: string, args?: readonly string[]): Omit<MemberCommand, 'text'>
 }
 
-/** Stands for the shell command while `exec` is parsed. */
-const SLOT = '\0'
 const TOOL = /(?:^|[/.])(kubectl|oc|(?:docker|podman|nerdctl)(?:-compose)?)$/
 /** The words of a script, with their quotes. */
 const RAW_WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g
 const DOCKER_FLAG_WITH_VALUE = /^(?:-[itdT]*[uew]|--(?:user|env|env-file|workdir|detach-keys|index))$/
+const USER_OPTION = /(?:^| )(?:-[itdT]*u|--user)[ =]?['"]?([^\s'"]+)/
+const STDIN_OPTION = /^(?:-[tq]*i|--stdin|--interactive)/
+const SSH_WORD = /(?:^|[\s/])ssh(?:\s|$)/
 const ENGINE_OPTION = /^(?:-[Hc]|--(?:host|context|tls))/
-const KUBECTL_EXEC_OPTIONS = ['container', 'pod-running-timeout', 'shell', 'timeout']
-const KUBECTL_EXEC_SWITCH = /^(?:-[itqT]+|--(?:stdin|tty|no-tty|quiet)(?:=\w+)?)$/
-const KUBECTL_SWITCH = /^--(?:insecure-skip-tls-verify|match-server-version|disable-compression|warnings-as-errors|)$/
-const LONG_NAMES: Readonly<Record<string, string>> = { '-c': '--container', '-n': '--namespace' }
 
 /** The words in which a container tool is sought: those of `exec`, or those of a script among its arguments. */
 interface CommandLine {
@@ -65,8 +64,8 @@ export function containerOf(executor: Executor): Container | undefined {
       build: (replacement) => [...words.slice(0, index), replacement.join(' ')],
       scriptArgs: words.slice(index + 1),
     })
-  const direct = containerIn({ words, build: (replacement) => replacement })
-  return direct ?? words.map(inScript).find((container) => container !== undefined)
+  const directContainer = containerIn({ words, build: (replacement) => replacement })
+  return directContainer ?? words.map(inScript).find((container) => container !== undefined)
 }
 
 function containerIn(commandLine: CommandLine): Container | undefined {
@@ -80,7 +79,7 @@ function splitAtVerb(line: CommandLine): ExecLine | undefined {
   const verbAt = words.findLastIndex((word) => word === 'exec' || word === 'rsh')
   const after = words.slice(verbAt + 1)
   // A container from which exec goes on to another container or host is a wrapper, and says nothing about the member.
-  if (after.some((word) => /(?:^|[\s/])ssh(?:\s|$)/.test(word))) return undefined
+  if (after.some((word) => SSH_WORD.test(word))) return undefined
 
   // A host or user can be named like a program, but only the program has nothing but options before the verb.
   const toolAt = words.findIndex((word, i) => i < verbAt && isTool(word) && areOptions(words.slice(i + 1, verbAt)))
@@ -98,13 +97,13 @@ function splitAtVerb(line: CommandLine): ExecLine | undefined {
 
 function kubernetesContainer(line: ExecLine): Container | undefined {
   const { tool, wrapper, before, after } = line
-  const global = kubectlArguments(before, false)
-  const own = kubectlArguments(after, true)
-  const name = own.operand?.replace(/^(?:po|pods?)\//, '')
+  const globalArgs = kubectlArguments(before, { isAfterVerb: false })
+  const execArgs = kubectlArguments(after, { isAfterVerb: true })
+  const name = execArgs.operand?.replace(/^(?:po|pods?)\//, '')
   if (!name) return undefined
 
-  const command = commandOf(line, [...wrapper, ...global.kept], own.kept)
-  const options = { ...global.options, ...own.options }
+  const command = commandOf(line, [...wrapper, ...globalArgs.kept], execArgs.kept)
+  const options = { ...globalArgs.options, ...execArgs.options }
   const enter: Container['enter'] = (shell) => withShellCommand(line, wordsWithInput(line), shell)
   return { platform: 'kubernetes', tool, name, options, command, engineCommand: command, enter }
 }
@@ -116,7 +115,7 @@ function engineContainer(line: ExecLine): Container | undefined {
   if (!name || name === SLOT) return undefined
 
   const platform = tool.endsWith('-compose') || before.includes('compose') ? 'compose' : 'docker'
-  const user = /(?:^| )(?:-[itdT]*u|--user)[ =]?['"]?([^\s'"]+)/.exec(after.slice(0, nameAt).join(' '))?.[1]
+  const user = USER_OPTION.exec(after.slice(0, nameAt).join(' '))?.[1]
   const engine = engineWords(line)
   const enter: Container['enter'] = (shell, args) => {
     if (args !== undefined) {
@@ -153,7 +152,7 @@ function engineWords(line: ExecLine): readonly string[] {
 }
 
 function wordsWithInput({ words, wrapper, before, verb, after }: ExecLine): readonly string[] {
-  const hasInput = verb === 'rsh' || after.some((word) => /^(?:-[tq]*i|--stdin|--interactive)/.test(word))
+  const hasInput = verb === 'rsh' || after.some((word) => STDIN_OPTION.test(word))
   return hasInput ? words : [...wrapper, ...before, verb, '-i', ...after]
 }
 
@@ -180,93 +179,17 @@ function commandOf(line: ExecLine, head: readonly string[], tail: readonly strin
   return (...args) => {
     const words = line.build([...head, ...quotedIfSplit(line, args), ...tail])
     const text = words.map(quoted).join(' ')
-    const shown = findLiteralSecret(text) === undefined ? text : [line.tool, ...args].map(quoted).join(' ')
-    return { program: words[0]!, args: words.slice(1), text: shown }
+    const safeText = findLiteralSecret(text) === undefined ? text : [line.tool, ...args].map(quoted).join(' ')
+    return { program: words[0]!, args: words.slice(1), text: safeText }
   }
 }
 
 const isTool = (word: string): boolean => TOOL.test(word) && !/\s/.test(word)
 
+/** Whether a word is an option that selects the engine, or the value of one. */
 const selectsEngine = (word: string, i: number, words: readonly string[]): boolean =>
   ENGINE_OPTION.test(word.startsWith('-') ? word : (words[i - 1] ?? ''))
 
+/** Whether each word is an option, the value of one, or the subcommand `compose` or `container`. */
 const areOptions = (words: readonly string[]): boolean =>
   words.every((word, i) => /^(?:-|compose$|container$)/.test(word) || /^--?\w/.test(words[i - 1] ?? ''))
-
-type KubectlArguments = Pick<Container, 'options'> & { readonly kept: string[]; readonly operand: string | undefined }
-
-/** Keeps the options that every verb accepts. After the verb, they end where the container's command begins. */
-function kubectlArguments(words: readonly string[], isAfterVerb: boolean): KubectlArguments {
-  const remaining = [...words]
-  const options: KubectlOption[] = []
-  let operand: string | undefined
-  while (remaining.length > 0) {
-    const next = remaining.shift()!
-    if (KUBECTL_EXEC_SWITCH.test(next)) continue
-    const word = next.replace(/^-[itq]+(?=[a-z])/, '-')
-    const startsCommand = word === '--' || (operand !== undefined && !word.startsWith('-'))
-    if (isAfterVerb && startsCommand) break
-
-    const option = takeOption(word, remaining)
-    if (option === undefined) operand = word.replace(SLOT, '')
-    else options.push(option)
-  }
-
-  const selectors = options.filter(({ name }) => ['container', 'namespace', 'context'].includes(name))
-  return {
-    kept: options.filter(({ name }) => !KUBECTL_EXEC_OPTIONS.includes(name)).flatMap((option) => option.words),
-    options: Object.fromEntries(selectors.map(({ name, value }) => [name, value])),
-    operand,
-  }
-}
-
-interface KubectlOption {
-  /** The long name, without its dashes. */
-  readonly name: string
-  readonly value: string | undefined
-  readonly words: readonly string[]
-}
-
-/** Undefined if `word` is not an option. A value in a separate word is removed from `remaining`. */
-function takeOption(word: string, remaining: string[]): KubectlOption | undefined {
-  const [, flag, attached] = /^(--[^=]*|-.)=?(.+)?/.exec(word) ?? []
-  if (flag === undefined) return undefined
-  const name = (LONG_NAMES[flag] ?? flag).slice(2)
-  if (attached !== undefined || KUBECTL_SWITCH.test(flag)) return { name, value: attached, words: [word] }
-  const value = remaining.shift() ?? ''
-  return { name, value, words: [word, value] }
-}
-
-export interface ContainerLog {
-  /** The command, in the form that is reported as the source of the log. */
-  readonly source: string
-  readonly name: string
-  readonly command: MemberCommand
-}
-
-const MAX_LINES = 200_000
-
-/** The command that prints the output of a pod or container, even while it does not run. */
-export function logsCommand({ platform, name, options, command }: Container, ...flags: string[]): MemberCommand {
-  if (platform !== 'kubernetes') return command('logs', ...flags, name)
-  return command('logs', name, ...(options.container === undefined ? [] : ['-c', options.container]), ...flags)
-}
-
-/** Without `sinceSeconds`, the commands print the latest output of any age. */
-export function containerLogs(container: Container, sinceSeconds: number | undefined): readonly ContainerLog[] {
-  const { platform, tool } = container
-  // Compose 1 has no --since, and exits with 0 after a usage error. The log is trimmed to the period later anyway.
-  const since = sinceSeconds && tool !== 'docker-compose' ? [`--since=${sinceSeconds}s`] : []
-  const flags = ['--timestamps', `--tail=${MAX_LINES}`, ...since]
-  if (platform === 'kubernetes') {
-    return [['--previous'], []].map((more) => ({
-      source: ['kubectl logs', ...more].join(' '),
-      name: more.length > 0 ? 'container.previous.log' : 'container.log',
-      command: { ...logsCommand(container, ...flags, ...more), text: 'kubectl logs' },
-    }))
-  }
-  const source = `${tool} logs`
-  // Docker forwards the container's standard error to its own.
-  const command = { ...logsCommand(container, ...flags), text: source, mergesOutput: true }
-  return [{ source, name: 'container.log', command }]
-}

@@ -2,8 +2,8 @@
 import { type Refusal, refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
+import type { Metadata } from './kubernetes-objects.ts'
 import { objectsFrom, PAUSED, type PodSet } from './pod-set.ts'
-import type { Metadata } from './pod-state.ts'
 
 /** The custom resource that tells a controller what to do. */
 interface Resource {
@@ -60,11 +60,12 @@ function anywhere(resource: string, name: string, namespace: string | undefined)
 function argo({ annotations = {}, labels = {}, managedFields = [] }: Metadata): readonly Controller[] {
   // Before version 3, Argo CD tracks objects by a label that most charts also set.
   const hasApplied = managedFields.some(({ manager }) => manager?.startsWith('argocd'))
-  const application =
-    annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ??
-    labels['argocd.argoproj.io/instance'] ??
-    (hasApplied ? labels['app.kubernetes.io/instance'] : undefined)
+  const legacyLabel = hasApplied ? labels['app.kubernetes.io/instance'] : undefined
+  const instanceLabel = labels['argocd.argoproj.io/instance'] ?? legacyLabel
+  const application = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ?? instanceLabel
   if (application === undefined) return []
+
+  // The application is written as NAME or NAMESPACE_NAME.
   const parts = application.split('_')
   const controller: Controller = {
     name: `the Argo CD application ${parts.join('/')}`,

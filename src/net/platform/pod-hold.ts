@@ -37,8 +37,8 @@ const isOrdered = ({ object }: PodSet): boolean => object.spec?.podManagementPol
 const annotationsOf = ({ object }: PodSet): Readonly<Record<string, string>> => object.metadata?.annotations ?? {}
 
 interface Moves {
-  readonly stopping: readonly SetPod[]
-  readonly waking: readonly SetPod[]
+  readonly podsToStop: readonly SetPod[]
+  readonly podsToWake: readonly SetPod[]
   /** The pods without whose readiness the controller would not create those again. */
   readonly mustBeReady: readonly SetPod[]
 }
@@ -47,18 +47,18 @@ interface Moves {
 function movesOf(set: PodSet, { hold = [], release = [] }: HoldGoal): Moves {
   const isStray = (pod: SetPod): boolean => set.isOpen && pod.sleeps && !pod.isRecorded
   const isLeftOver = (pod: SetPod): boolean => (isStray(pod) || pod.isReturning) && !hold.includes(pod.name)
-  const stopping = set.pods.filter((pod) => hold.includes(pod.name) && !pod.sleeps)
-  const waking = set.pods.filter((pod) => isLeftOver(pod) || (release.includes(pod.name) && pod.isHeld))
-  const highest = set.pods.findLastIndex((pod) => stopping.includes(pod) || waking.includes(pod))
-  return { stopping, waking, mustBeReady: isOrdered(set) ? set.pods.slice(0, Math.max(highest, 0)) : [] }
+  const podsToStop = set.pods.filter((pod) => hold.includes(pod.name) && !pod.sleeps)
+  const podsToWake = set.pods.filter((pod) => isLeftOver(pod) || (release.includes(pod.name) && pod.isHeld))
+  const lastMovedIndex = set.pods.findLastIndex((pod) => podsToStop.includes(pod) || podsToWake.includes(pod))
+  return { podsToStop, podsToWake, mustBeReady: isOrdered(set) ? set.pods.slice(0, Math.max(lastMovedIndex, 0)) : [] }
 }
 
 /** Under OrderedReady, the controller creates a pod only while all lower ones are ready. These are not. */
 export function blockersOf(set: PodSet, goal: HoldGoal): readonly SetPod[] {
-  const { stopping, mustBeReady } = movesOf(set, goal)
+  const { podsToStop, mustBeReady } = movesOf(set, goal)
   const becomesReady = ({ sleeps, object }: SetPod): boolean =>
     sleeps && !object?.spec?.containers?.some(({ readinessProbe }) => readinessProbe)
-  return mustBeReady.filter((pod) => !pod.isReady && !stopping.includes(pod) && !becomesReady(pod))
+  return mustBeReady.filter((pod) => !pod.isReady && !podsToStop.includes(pod) && !becomesReady(pod))
 }
 
 /** Empty once the set is in the state of the goal. */
@@ -68,26 +68,30 @@ export function holdSteps(set: PodSet, goal: HoldGoal): readonly HoldStep[] {
   // The original template has to be read before it can be recorded.
   if (needsHistory && !isManual) return [rollBack(set)]
 
-  const { stopping, waking, mustBeReady } = movesOf(set, goal)
+  const { podsToStop, podsToWake, mustBeReady } = movesOf(set, goal)
   const blockers = blockersOf(set, goal)
-  const restarted = blockers.filter((pod) => pod.sleeps || restart.includes(pod.name))
-  const staying = set.pods.filter((pod) => hold.includes(pod.name) || (pod.isHeld && !release.includes(pod.name)))
-  const recreated = set.pods.filter((pod) => stopping.includes(pod) || restarted.includes(pod))
-  const woken = set.pods.filter((pod) => waking.includes(pod) || (restarted.includes(pod) && !staying.includes(pod)))
-  const starting = set.pods.filter((pod) => hold.includes(pod.name) && !(pod.sleeps && pod.hasStarted))
+  const restartedBlockers = blockers.filter((pod) => pod.sleeps || restart.includes(pod.name))
+  const podsStayingHeld = set.pods.filter(
+    (pod) => hold.includes(pod.name) || (pod.isHeld && !release.includes(pod.name)),
+  )
+  const podsToPutToSleep = set.pods.filter((pod) => podsToStop.includes(pod) || restartedBlockers.includes(pod))
+  const releasedPods = set.pods.filter(
+    (pod) => podsToWake.includes(pod) || (restartedBlockers.includes(pod) && !podsStayingHeld.includes(pod)),
+  )
+  const startingPods = set.pods.filter((pod) => hold.includes(pod.name) && !(pod.sleeps && pod.hasStarted))
   // A returning pod may have begun to serve, unless the template sleeps again before it exists.
-  const asleep = woken.filter((pod) => !pod.isReturning || recreated.length > 0)
+  const sleepingPods = releasedPods.filter((pod) => !pod.isReturning || podsToPutToSleep.length > 0)
   // A held pod that is ready gets connections, and counts for a disruption budget, so it keeps its probe if it can.
-  const dropsProbes = recreated.some((pod) => mustBeReady.includes(pod))
+  const dropsProbes = podsToPutToSleep.some((pod) => mustBeReady.includes(pod))
 
   return [
     ...(needsHistory ? [rollBack(set)] : []),
-    ...blockers.filter((pod) => !restarted.includes(pod)).map(waitUntil('ready')),
-    ...recordSteps(set, goal, recreated.length > 0),
-    ...sleepSteps(set, recreated, { dropsProbes, isManual }),
-    ...wakeSteps(set, asleep),
-    ...[...starting, ...woken].map(waitUntil('started')),
-    ...closeSteps(set, staying),
+    ...blockers.filter((pod) => !restartedBlockers.includes(pod)).map(waitUntil('ready')),
+    ...recordSteps(set, goal, { editsTemplate: podsToPutToSleep.length > 0 }),
+    ...sleepSteps(set, podsToPutToSleep, { dropsProbes, isManual }),
+    ...wakeSteps(set, sleepingPods),
+    ...[...startingPods, ...releasedPods].map(waitUntil('started')),
+    ...closeSteps(set, podsStayingHeld),
   ]
 }
 
@@ -111,23 +115,30 @@ function annotate({ name }: PodSet, changes: readonly string[]): readonly HoldSt
   return changes.length === 0 ? [] : [{ kind: 'edit', args: ['annotate', `sts/${name}`, '--overwrite', ...changes] }]
 }
 
+/** The argument with which `kubectl annotate` removes an annotation. */
+const removalOf = (key: string): string => `${key}-`
+
 const rollBack = ({ name }: PodSet): HoldStep => ({ kind: 'edit', args: ['rollout', 'undo', `sts/${name}`] })
 
 /** As process 1, `sleep` ignores SIGTERM, so a grace period would only delay its end. */
-function recreate(pods: readonly SetPod[], areAsleep: boolean): readonly HoldStep[] {
+function recreate(pods: readonly SetPod[], { areAsleep }: { readonly areAsleep: boolean }): readonly HoldStep[] {
   if (pods.length === 0) return []
   const args = ['delete', 'pod', ...podNamesOf(pods), '--ignore-not-found', ...(areAsleep ? ['--now'] : [])]
   return [{ kind: 'delete', args }, ...pods.map(waitUntil('created'))]
 }
 
 function originalStrategy(set: PodSet): unknown {
-  const [, saved = ''] = Object.entries(annotationsOf(set)).find(([key]) => key.startsWith(HELD)) ?? []
-  return attempt(() => JSON.parse(saved)) ?? set.object.spec?.updateStrategy
+  const [, savedJson = ''] = Object.entries(annotationsOf(set)).find(([key]) => key.startsWith(HELD)) ?? []
+  return attempt(() => JSON.parse(savedJson)) ?? set.object.spec?.updateStrategy
 }
 
-function recordSteps(set: PodSet, { hold = [], keepsTree }: HoldGoal, editsTemplate: boolean): readonly HoldStep[] {
+function recordSteps(
+  set: PodSet,
+  { hold = [], keepsTree }: HoldGoal,
+  { editsTemplate }: { readonly editsTemplate: boolean },
+): readonly HoldStep[] {
   const changesOf = ({ name, isRecorded, isUnchanged }: SetPod): readonly string[] => {
-    if (isRecorded) return isUnchanged && !keepsTree ? [`${UNCHANGED}${name}-`] : []
+    if (isRecorded) return isUnchanged && !keepsTree ? [removalOf(UNCHANGED + name)] : []
     const record = `${HELD}${name}=${JSON.stringify(originalStrategy(set))}`
     return keepsTree ? [record, `${UNCHANGED}${name}=true`] : [record]
   }
@@ -150,42 +161,41 @@ function sleepSteps(
   pods: readonly SetPod[],
   { dropsProbes, isManual }: { readonly dropsProbes: boolean; readonly isManual: boolean | undefined },
 ): readonly HoldStep[] {
-  const saved = set.templateSleeps ? annotationsOf(set)[ORIGINAL] : undefined
-  const original = saved ?? JSON.stringify(originalContainers(set))
+  const savedJson = set.templateSleeps ? annotationsOf(set)[ORIGINAL] : undefined
+  const originalJson = savedJson ?? JSON.stringify(originalContainers(set))
   const template = (containers: unknown): object => ({ spec: { template: { spec: { containers } } } })
   const record = (value: string | null): object => ({ metadata: { annotations: { [ORIGINAL]: value } } })
-  const restore = patch(set, { ...record(null), ...template(attempt(() => JSON.parse(original))) })
-  if (pods.length === 0) return saved === undefined ? [] : [restore]
+  const restore = patch(set, { ...record(null), ...template(attempt(() => JSON.parse(originalJson))) })
+  if (pods.length === 0) return savedJson === undefined ? [] : [restore]
 
-  const sleeping = (set.object.spec?.template?.spec?.containers ?? []).map(({ name }) => ({
-    name,
-    ...(name === set.container && NO_SERVER),
-    ...(dropsProbes && { readinessProbe: null }),
-  }))
-  const usesHistory = isManual && saved === undefined
+  const sleepingContainers = (set.object.spec?.template?.spec?.containers ?? []).map(({ name }) => {
+    const changes = name === set.container ? { name, ...NO_SERVER } : { name }
+    return dropsProbes ? { ...changes, readinessProbe: null } : changes
+  })
+  const sleepPatch = isManual
+    ? template(sleepingContainers)
+    : { ...record(originalJson), ...template(sleepingContainers) }
+  const usesHistory = isManual && savedJson === undefined
   const areAsleep = pods.every(({ sleeps }) => sleeps)
-  return [
-    patch(set, { ...(!isManual && record(original)), ...template(sleeping) }),
-    ...recreate(pods, areAsleep),
-    usesHistory ? rollBack(set) : restore,
-  ]
+  return [patch(set, sleepPatch), ...recreate(pods, { areAsleep }), usesHistory ? rollBack(set) : restore]
 }
 
 /** A released pod may need a quorum to become ready, so the lower pods stay held, and ready, until it exists. */
 function wakeSteps(set: PodSet, pods: readonly SetPod[]): readonly HoldStep[] {
-  return isOrdered(set) ? pods.toReversed().flatMap((pod) => recreate([pod], true)) : recreate(pods, true)
+  if (!isOrdered(set)) return recreate(pods, { areAsleep: true })
+  return pods.toReversed().flatMap((pod) => recreate([pod], { areAsleep: true }))
 }
 
 /** The original strategy would restart any pod that stays held. */
-function closeSteps(set: PodSet, staying: readonly SetPod[]): readonly HoldStep[] {
+function closeSteps(set: PodSet, podsStayingHeld: readonly SetPod[]): readonly HoldStep[] {
   if (!set.isOpen) return []
-  const isLast = staying.length === 0
-  const kept = staying.flatMap(({ name }) => [HELD + name, UNCHANGED + name])
+  const isLast = podsStayingHeld.length === 0
+  const keptKeys = podsStayingHeld.flatMap(({ name }) => [HELD + name, UNCHANGED + name])
   const isObsolete = (key: string): boolean => {
     if (key === PAUSED || key === ORIGINAL) return isLast
-    return (key.startsWith(HELD) || key.startsWith(UNCHANGED)) && !kept.includes(key)
+    return (key.startsWith(HELD) || key.startsWith(UNCHANGED)) && !keptKeys.includes(key)
   }
-  const removals = Object.keys(annotationsOf(set)).flatMap((key) => (isObsolete(key) ? `${key}-` : []))
+  const removals = Object.keys(annotationsOf(set)).filter(isObsolete).map(removalOf)
   const strategy = patch(set, { spec: { updateStrategy: originalStrategy(set) } })
   return [...(isLast ? [strategy] : []), ...annotate(set, removals)]
 }

@@ -4,7 +4,8 @@ import type { Executor, MemberCommand } from '../remote/command.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
 import { objectIn, runWithin } from './ask.ts'
 import { type Container, containerOf } from './container.ts'
-import { containerName, type KubeConfig, type Pod, type PodContainer, type StatefulSet } from './pod-state.ts'
+import type { KubeConfig, Pod, PodContainer, StatefulSet } from './kubernetes-objects.ts'
+import { containerName } from './pod-state.ts'
 
 /** Followed by the name of a held pod. The value is the original update strategy. */
 export const HELD = 'held.zkops/'
@@ -17,7 +18,7 @@ export const PAUSED = 'zkops/paused'
 /** Older versions of BusyBox reject "infinity". */
 export const SLEEP = ['sleep', '2147483647']
 
-const EPHEMERAL = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI']
+const EPHEMERAL_VOLUME_KINDS = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI']
 /** The kubelet ends the back-off of a container that has run for this long. */
 const BACK_OFF_MS = 10 * 60_000
 /** Without a strict probe, a container is ready between two crashes. */
@@ -111,25 +112,30 @@ const sleeps = (pod: Pod | undefined, name: string | undefined): boolean =>
 
 /** Whether the data outlasts the pod. If its directories are unknown, any persistent volume of the container counts. */
 export function keepsData(pod: Pod, name: string | undefined, paths: DataPaths): boolean {
-  const persistent = (pod.spec?.volumes ?? []).filter((volume) => !EPHEMERAL.some((kind) => kind in volume))
+  const persistentVolumes = (pod.spec?.volumes ?? []).filter(
+    (volume) => !EPHEMERAL_VOLUME_KINDS.some((kind) => kind in volume),
+  )
   const { volumeMounts: mounts = [], env = [] } = containerIn(pod, name) ?? {}
   const variable = (key: string): string | null => env.find((entry) => entry.name === key)?.value || null
-  const isKept = (mount?: { readonly name?: string }): boolean => persistent.some(({ name }) => name === mount?.name)
+  const isPersistent = (mount?: { readonly name?: string }): boolean =>
+    persistentVolumes.some((volume) => volume.name === mount?.name)
   // The innermost mount has the files, and it may hide a claim.
   const mountOf = (path: string) =>
     mounts
       .filter(({ mountPath }) => `${path}/version-2/`.startsWith(mountPath.replace(/\/*$/, '/')))
       .sort((a, b) => b.mountPath.length - a.mountPath.length)[0]
-  return [paths.dataDir ?? variable('ZOO_DATA_DIR'), paths.dataLogDir ?? variable('ZOO_DATA_LOG_DIR')].every((path) =>
-    path === null ? mounts.some(isKept) : isKept(mountOf(path)),
-  )
+
+  const directories = [paths.dataDir ?? variable('ZOO_DATA_DIR'), paths.dataLogDir ?? variable('ZOO_DATA_LOG_DIR')]
+  return directories.every((path) => (path === null ? mounts.some(isPersistent) : isPersistent(mountOf(path))))
 }
 
 /** The writable mounts that outlast a crash of the container, but not the deletion of the pod. */
 export function scratchMounts(pod: Pod | undefined, name: string | undefined): readonly string[] {
-  const scratch = (pod?.spec?.volumes ?? []).filter((volume) => 'emptyDir' in volume || 'ephemeral' in volume)
+  const scratchVolumes = (pod?.spec?.volumes ?? []).filter((volume) => 'emptyDir' in volume || 'ephemeral' in volume)
   const mounts = containerIn(pod, name)?.volumeMounts ?? []
-  return mounts.filter((mount) => scratch.some(({ name }) => name === mount.name)).map(({ mountPath }) => mountPath)
+  return mounts
+    .filter((mount) => scratchVolumes.some((volume) => volume.name === mount.name))
+    .map(({ mountPath }) => mountPath)
 }
 
 export const setNameOf = ({ platform, name }: Container): string | undefined =>

@@ -1,93 +1,30 @@
 /* Judges a member by the objects that kubectl prints. The functions are pure. */
 import { plural } from '../../support/plural.ts'
-import { type Container, logsCommand } from './container.ts'
+import type { Container } from './container.ts'
+import { logsCommand } from './container-logs.ts'
+import type { Cause, ContainerStatus, KubeConfig, Pod, StatefulSet, Termination } from './kubernetes-objects.ts'
 import { detailsText, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD } from './model.ts'
-
-interface Cause {
-  readonly reason?: string
-  readonly message?: string
-}
-
-type Termination = Cause & { readonly exitCode?: number }
-
-interface ContainerStatus {
-  readonly name: string
-  readonly ready?: boolean
-  readonly restartCount?: number
-  readonly state?: {
-    readonly running?: { readonly startedAt?: string }
-    readonly waiting?: Cause
-    readonly terminated?: Termination
-  }
-  readonly lastState?: { readonly terminated?: Termination }
-}
-
-export interface Metadata {
-  readonly name?: string
-  readonly namespace?: string
-  readonly deletionTimestamp?: string
-  readonly annotations?: Readonly<Record<string, string>>
-  readonly labels?: Readonly<Record<string, string>>
-  readonly generation?: number
-  readonly managedFields?: readonly { readonly manager?: string }[]
-  readonly ownerReferences?: readonly { readonly apiVersion?: string; readonly kind: string; readonly name: string }[]
-}
-
-export interface PodContainer {
-  readonly name: string
-  readonly command?: readonly string[]
-  readonly env?: readonly { readonly name: string; readonly value?: string }[]
-  readonly readinessProbe?: object
-  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[]
-}
-
-export interface Pod {
-  readonly metadata?: Metadata
-  readonly spec?: {
-    readonly nodeName?: string
-    readonly containers?: readonly PodContainer[]
-    readonly volumes?: readonly { readonly name: string }[]
-  }
-  readonly status?: Cause & {
-    readonly phase?: string
-    readonly conditions?: readonly (Cause & { readonly type: string; readonly status: string })[]
-    readonly containerStatuses?: readonly ContainerStatus[]
-    readonly initContainerStatuses?: readonly ContainerStatus[]
-  }
-}
-
-export interface StatefulSet {
-  readonly metadata?: Metadata
-  readonly spec?: {
-    readonly replicas?: number
-    readonly ordinals?: { readonly start?: number }
-    readonly podManagementPolicy?: string
-    readonly updateStrategy?: { readonly type?: string }
-    readonly template?: Pod
-  }
-  readonly status?: { readonly observedGeneration?: number; readonly updateRevision?: string }
-}
-
-/** The output of `kubectl config view --minify`. */
-export interface KubeConfig {
-  readonly contexts?: readonly { readonly name?: string; readonly context?: { readonly namespace?: string } }[]
-}
 
 const SIGTERM_EXIT_CODE = 143
 const START_FAILURES = ['StartError', 'ContainerCannotRun']
 
 /** Names the namespace and context too, because `exec` may take them from a kubeconfig that has been switched. */
 export function podText({ name, options }: Container, config: KubeConfig | undefined): string {
-  const current = config?.contexts?.[0]
-  const namespace = options.namespace ?? (current && (current.context?.namespace || 'default'))
-  return `pod ${name}${detailsText(namespace && `namespace ${namespace}`, current?.name && `context ${current.name}`)}`
+  const entry = config?.contexts?.[0]
+  let { namespace } = options
+  if (entry !== undefined) namespace ??= entry.context?.namespace || 'default'
+
+  const details: string[] = []
+  if (namespace) details.push(`namespace ${namespace}`)
+  if (entry?.name) details.push(`context ${entry.name}`)
+  return `pod ${name}${detailsText(...details)}`
 }
 
 /** The container of the pod that `exec` enters. */
 export function containerName({ metadata, spec }: Pod, { options }: Container): string | undefined {
   const names = spec?.containers?.map(({ name }) => name) ?? []
-  const preferred = metadata?.annotations?.['kubectl.kubernetes.io/default-container']
-  return options.container ?? names.find((name) => name === preferred) ?? names[0]
+  const defaultName = metadata?.annotations?.['kubectl.kubernetes.io/default-container']
+  return options.container ?? names.find((name) => name === defaultName) ?? names[0]
 }
 
 interface PodVerdict {
@@ -131,13 +68,15 @@ function containerVerdict(pod: Pod, container: Container, nowMs: number): PodVer
   const { status = {} } = pod
   const { phase = '', containerStatuses = [] } = status
   const name = containerName(pod, container)
-  const own = containerStatuses.find((candidate) => candidate.name === name)
-  if (own?.state?.running !== undefined) return runningVerdict(pod, own, container, nowMs)
-  if (own?.state?.terminated !== undefined) return { state: 'down', ...afterExit('has exited', own, container) }
+  const containerStatus = containerStatuses.find((candidate) => candidate.name === name)
+  if (containerStatus?.state?.running !== undefined) return runningVerdict(pod, containerStatus, container, nowMs)
+  if (containerStatus?.state?.terminated !== undefined) {
+    return { state: 'down', ...afterExit('has exited', containerStatus, container) }
+  }
 
-  const waiting = own?.state?.waiting
+  const waiting = containerStatus?.state?.waiting
   if (waiting?.reason === 'CrashLoopBackOff') {
-    return { state: 'down', ...afterExit('is in CrashLoopBackOff', own!, container) }
+    return { state: 'down', ...afterExit('is in CrashLoopBackOff', containerStatus!, container) }
   }
   if (waiting === undefined && !['Pending', 'Failed', 'Succeeded'].includes(phase)) {
     return { state: 'unknown', predicate: `reports no state for container ${name}` }
@@ -147,7 +86,7 @@ function containerVerdict(pod: Pod, container: Container, nowMs: number): PodVer
 
 function runningVerdict(
   { metadata, spec }: Pod,
-  own: ContainerStatus,
+  containerStatus: ContainerStatus,
   container: Container,
   nowMs: number,
 ): PodVerdict {
@@ -155,8 +94,8 @@ function runningVerdict(
   if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs) {
     return { state: 'unknown', predicate: `was deleted, but node ${spec?.nodeName} has not reported its end` }
   }
-  if (lastExitOf(own) !== undefined && !own.ready) {
-    return { state: 'running', ...afterExit('has restarted and is not ready', own, container) }
+  if (lastExitOf(containerStatus) !== undefined && !containerStatus.ready) {
+    return { state: 'running', ...afterExit('has restarted and is not ready', containerStatus, container) }
   }
   const remedy = `Read the server log: ${logsCommand(container).text}`
   return { state: 'running', predicate: `runs on node ${spec?.nodeName}`, remedy }
@@ -166,14 +105,18 @@ const lastExitOf = ({ state, lastState }: ContainerStatus): Termination | undefi
   state?.terminated ?? lastState?.terminated
 
 /** Adds the details of the container's last exit, and the remedy for it. */
-function afterExit(predicate: string, own: ContainerStatus, container: Container): Omit<PodVerdict, 'state'> {
-  const exit = lastExitOf(own)
-  const details = exit === undefined ? '' : terminationText(exit, own.restartCount)
-  return { predicate: predicate + details, remedy: exitRemedy(own, container) }
+function afterExit(
+  predicate: string,
+  containerStatus: ContainerStatus,
+  container: Container,
+): Omit<PodVerdict, 'state'> {
+  const exit = lastExitOf(containerStatus)
+  const details = exit === undefined ? '' : terminationText(exit, containerStatus.restartCount)
+  return { predicate: predicate + details, remedy: exitRemedy(containerStatus, container) }
 }
 
-function exitRemedy(own: ContainerStatus, container: Container): string {
-  const exit = lastExitOf(own)
+function exitRemedy(containerStatus: ContainerStatus, container: Container): string {
+  const exit = lastExitOf(containerStatus)
   const describe = describeCommand(container)
   if (exit?.reason === 'OOMKilled') {
     return `Raise the memory limit of the container, or lower the heap. For the limit, run: ${describe}`
@@ -181,7 +124,7 @@ function exitRemedy(own: ContainerStatus, container: Container): string {
   if (exit?.exitCode === SIGTERM_EXIT_CODE || START_FAILURES.includes(exit?.reason ?? '')) {
     return `Check the probes, command and mounts of the container. For its events, run: ${describe}`
   }
-  const isFromEarlierRun = exit && !own.state?.terminated
+  const isFromEarlierRun = exit && !containerStatus.state?.terminated
   const logs = isFromEarlierRun ? logsCommand(container, '--previous') : logsCommand(container)
   return `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs.text}`
 }
@@ -193,8 +136,8 @@ function waitingVerdict(status: NonNullable<Pod['status']>, waiting: Cause | und
     ({ ready, state }) => !ready && state?.terminated?.exitCode !== 0 && state?.waiting?.reason !== 'PodInitializing',
   )
   const initReason = init?.state?.running ? 'still running' : (init?.state?.waiting ?? init?.state?.terminated)?.reason
-  const unscheduled = conditions.find(({ type, status: value }) => type === 'PodScheduled' && value === 'False')
-  const { reason, message } = unscheduled ?? waiting ?? {}
+  const schedulingFailure = conditions.find(({ type, status: value }) => type === 'PodScheduled' && value === 'False')
+  const { reason, message } = schedulingFailure ?? waiting ?? {}
   const details = initReason ? detailsText(`init container ${init!.name}: ${initReason}`) : detailsText(reason, message)
   return { state: 'down', predicate: `is ${phase === 'Running' ? 'waiting' : phase}${details}` }
 }

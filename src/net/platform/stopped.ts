@@ -3,7 +3,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Executor } from '../remote/command.ts'
 import { runScript } from '../remote/script.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
-import { inspectContainer, type Run, runWithin } from './ask.ts'
+import { inspectContainer, isQueryError, type Run, runWithin } from './ask.ts'
 import { type Container, containerOf } from './container.ts'
 import type { InspectedContainer } from './container-state.ts'
 
@@ -27,14 +27,14 @@ export async function inspect(executor: Executor, signal: AbortSignal): Promise<
   const container = containerOf(executor)
   if (container === undefined || !/^(?:docker|podman)/.test(container.tool)) return undefined
   const run = runWithin({ timeoutMs: scriptTimeoutMs(), signal })
-  const found = await inspectContainer(container, run)
-  return { container, inspected: typeof found === 'object' ? found : {}, run }
+  const inspection = await inspectContainer(container, run)
+  return { container, inspected: inspection === undefined || isQueryError(inspection) ? {} : inspection, run }
 }
 
 /** True only if the engine reports that the container is stopped and stays so. Undefined for any other kind of `exec`. */
 export async function isStopped(executor: Executor, signal: AbortSignal): Promise<boolean | undefined> {
-  const found = await inspect(executor, signal)
-  return found && staysStopped(found.inspected)
+  const inspection = await inspect(executor, signal)
+  return inspection === undefined ? undefined : staysStopped(inspection.inspected)
 }
 
 export const staysStopped = (inspected: InspectedContainer): boolean =>
@@ -56,9 +56,10 @@ export const needsTemporary = (inspected: InspectedContainer, nowMs: number): bo
 
 /** Undefined if a script must go through `exec` itself. The root is read-only, so only a volume can take a change. */
 export async function temporaryFor(executor: Executor, signal: AbortSignal): Promise<readonly string[] | undefined> {
-  const found = await inspect(executor, signal)
-  if (found?.inspected.State?.Status === 'running' && !onVolumes.has(found.inspected.Id)) return undefined
-  return found && needsTemporary(found.inspected, Date.now()) ? runArguments(found, '--read-only') : undefined
+  const inspection = await inspect(executor, signal)
+  if (inspection === undefined) return undefined
+  if (inspection.inspected.State?.Status === 'running' && !onVolumes.has(inspection.inspected.Id)) return undefined
+  return needsTemporary(inspection.inspected, Date.now()) ? runArguments(inspection, '--read-only') : undefined
 }
 
 export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, ...flags: string[]): readonly string[] {
@@ -85,39 +86,40 @@ function userNamespaceOf({ HostConfig, Config }: InspectedContainer): string | u
 
 /** Only a process with the member's SELinux level can read a volume that is mounted with :Z. */
 function labelOptions({ ProcessLabel, HostConfig }: InspectedContainer): readonly string[] {
-  const given = (HostConfig?.SecurityOpt ?? []).filter((option) => /^label[=:]/.test(option))
+  const configuredLabels = (HostConfig?.SecurityOpt ?? []).filter((option) => /^label[=:]/.test(option))
+  // The label has the form user:role:type:level, and the level can contain colons.
   const level = ProcessLabel?.split(':').slice(3).join(':')
-  const isSettled = given.some((option) => /^label.(?:disable|level)/.test(option))
-  return level && !isSettled ? [...given, `label=level:${level}`] : given
+  const isLevelConfigured = configuredLabels.some((option) => /^label.(?:disable|level)/.test(option))
+  return level && !isLevelConfigured ? [...configuredLabels, `label=level:${level}`] : configuredLabels
 }
 
 /** Undefined if a temporary container starts beside the running one, and has the access to the paths that `exec` has. */
 export async function temporaryRefusal(
-  found: Omit<Inspection, 'run'>,
+  inspection: Omit<Inspection, 'run'>,
   executor: Executor,
   paths: readonly string[],
   signal: AbortSignal,
 ): Promise<ZkopsError | undefined> {
-  if (found.inspected.State?.Status !== 'running') return undefined
+  if (inspection.inspected.State?.Status !== 'running') return undefined
   const script =
     'for path do [ ! -e "$path" ] || { ls "$path/" >/dev/null && [ -w "$path" ]; } || section denied "$path"; done'
-  const options = { args: paths, temporary: runArguments(found, '--read-only'), signal }
+  const options = { args: paths, temporary: runArguments(inspection, '--read-only'), signal }
   const { failure, sections } = await runScript({ ...executor, reachesStopped: false }, script, options)
   const why = failure?.message ?? sections.map(({ detail }) => `a temporary container cannot write to ${detail}`)[0]
   if (why === undefined) return undefined
   return new ZkopsError(
     'refused.executor',
-    `cannot reach the files of ${found.container.name} after its stop: ${why}`,
+    `cannot reach the files of ${inspection.container.name} after its stop: ${why}`,
     {
-      hint: `Allow "${found.container.tool} run", or set exec to the host of the container, and dataDir and dataLogDir to its volumes there.`,
+      hint: `Allow "${inspection.container.tool} run", or set exec to the host of the container, and dataDir and dataLogDir to its volumes there.`,
     },
   )
 }
 
 /** Undefined if the paths can still be reached after the container is stopped. */
-export function stopRefusal(found: Omit<Inspection, 'run'>, paths: readonly string[]): ZkopsError | undefined {
-  const { container, inspected } = found
-  if (inspected.Id && !isDisposable(inspected)) return volumeRefusal(found, paths)
+export function stopRefusal(inspection: Omit<Inspection, 'run'>, paths: readonly string[]): ZkopsError | undefined {
+  const { container, inspected } = inspection
+  if (inspected.Id && !isDisposable(inspected)) return volumeRefusal(inspection, paths)
   const why = inspected.Id ? 'it would be deleted or replaced (--rm or Swarm)' : 'it cannot be inspected'
   const hint = 'In zkops.yaml, set exec to the host of the container, and dataDir and dataLogDir to its volumes there.'
   return new ZkopsError('refused.executor', `cannot stop container ${container.name}: ${why}`, { hint })

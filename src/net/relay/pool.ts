@@ -28,12 +28,12 @@ export class RelayPool {
   readonly #startMs: number
   readonly #relays = new Set<Relay>()
   /** The timers stop relays that stay idle. */
-  readonly #idle = new Map<Relay, NodeJS.Timeout>()
+  readonly #idleRelays = new Map<Relay, NodeJS.Timeout>()
   readonly #waiters: Waiter[] = []
   #isStarting = false
   #lastUsedAt = 0
   #failure: { readonly why: string; readonly at: number } | undefined
-  #recheck: NodeJS.Timeout | undefined
+  #recheckTimer: NodeJS.Timeout | undefined
 
   /** A relay that is not ready after `startMs` has failed. */
   constructor(executor: Executor, host: string, startMs: number) {
@@ -93,14 +93,18 @@ export class RelayPool {
   }
 
   #dispatch(): void {
-    clearTimeout(this.#recheck)
-    while (this.#waiters.length > 0 && this.#idle.size > 0) this.#waiters[0]!.take([...this.#idle.keys()][0]!)
+    clearTimeout(this.#recheckTimer)
+    while (this.#waiters.length > 0 && this.#idleRelays.size > 0) {
+      const [relay] = this.#idleRelays.keys()
+      // The waiter removes itself from the list, and the relay from the idle ones if it connects.
+      this.#waiters[0]!.take(relay!)
+    }
     if (this.#waiters.length === 0 || this.#isStarting || this.#relays.size >= MAX_RELAYS) return
     const now = performance.now()
     if (this.#failure !== undefined && now - this.#failure.at < RETRY_MS) return this.#failAll(this.#failure.why)
     const longLivedAt = this.#lastUsedAt + LONG_LIVED_MS + LONG_LIVED_ROUND_TRIPS * this.delayMs
     const waitMs = this.isRunning ? longLivedAt - now : 0
-    if (waitMs > 0) this.#recheck = setTimeout(() => this.#dispatch(), waitMs).unref()
+    if (waitMs > 0) this.#recheckTimer = setTimeout(() => this.#dispatch(), waitMs).unref()
     else this.#start()
   }
 
@@ -123,7 +127,7 @@ export class RelayPool {
     relay.on('idle', () => {
       if (!hasStarted) finishStart()
       this.delayMs = relay.delayMs
-      this.#idle.set(relay, setTimeout(() => relay.stop('it was idle'), IDLE_MS).unref())
+      this.#idleRelays.set(relay, setTimeout(() => relay.stop('it was idle'), IDLE_MS).unref())
       this.#dispatch()
     })
     relay.on('end', (why) => {
@@ -138,8 +142,8 @@ export class RelayPool {
   }
 
   #leaveIdle(relay: Relay): void {
-    clearTimeout(this.#idle.get(relay))
-    this.#idle.delete(relay)
+    clearTimeout(this.#idleRelays.get(relay))
+    this.#idleRelays.delete(relay)
   }
 
   #failAll(why: string): void {

@@ -52,7 +52,9 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   #child: ChildProcess | undefined
   #supervision: Supervision | undefined
   #pipes: readonly Socket[] = []
-  #banner: string | undefined = ''
+  #isGreeted = false
+  /** The output before the script's greeting, which may explain a failed start. */
+  #banner = ''
   #greetedAt = 0
   #errors = ''
   #partialLine = ''
@@ -117,7 +119,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.#keepProcessAlive(false)
     this.#login.abort()
     this.#supervision?.stop()
-    if (this.#banner !== undefined) this.#endSession(this.#banner === '')
+    if (!this.#isGreeted) this.#endSession({ isSilent: this.#banner === '' })
     clearTimeout(this.#timer)
     this.#timer = setTimeout(() => this.#fail('it stopped responding'), GRACE_MS).unref()
     this.emit('end', why)
@@ -129,7 +131,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.stop(why)
   }
 
-  #endSession(isSilent: boolean): void {
+  #endSession({ isSilent }: { readonly isSilent: boolean }): void {
     this.#session?.end(isSilent)
     this.#session = undefined
   }
@@ -143,10 +145,11 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   }
 
   #onOutput(bytes: Buffer): void {
-    if (this.#banner !== undefined) {
+    if (!this.#isGreeted) {
       this.#banner = `${this.#banner}${bytes}`.slice(-MAX_BUFFERED_CHARS)
       if (!this.#banner.endsWith(`${this.#mark}\n`)) return
-      this.#banner = undefined
+      this.#isGreeted = true
+      this.#banner = ''
       this.#greetedAt = performance.now()
       this.#pipes[0]!.write(`${this.#mark}\n`)
     } else if (this.#socket === undefined) {
@@ -161,7 +164,8 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     const lines = `${this.#partialLine}${text}`.split('\n')
     this.#partialLine = lines.pop()!.slice(-MAX_BUFFERED_CHARS)
     for (const line of lines) {
-      const [, event, size] = EVENT.exec(line.split(this.#mark)[1]?.trimEnd() ?? '') ?? []
+      const [, textAfterMark = ''] = line.split(this.#mark)
+      const [, event, size] = EVENT.exec(textAfterMark.trimEnd()) ?? []
       if (event === undefined) this.#errors = `${this.#errors}${line}\n`.slice(-MAX_BUFFERED_CHARS)
       else this.#onEvent(event.trim(), Number(size))
     }
@@ -203,11 +207,11 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   }
 
   async #onExit(code: number | null): Promise<void> {
-    const lost = (await this.#session?.connectionErrors(code)) ?? ''
-    const errors = `${this.#errors}${this.#partialLine}${lost}`
-    this.#endSession(false)
-    const printed = lastLines(errors) || lastLines(this.#banner ?? '')
-    this.#fail(printed.replaceAll(this.#mark, '').trim() || exitText(code))
+    const connectionErrors = (await this.#session?.connectionErrors(code)) ?? ''
+    const errors = `${this.#errors}${this.#partialLine}${connectionErrors}`
+    this.#endSession({ isSilent: false })
+    const lastOutput = lastLines(errors) || lastLines(this.#banner)
+    this.#fail(lastOutput.replaceAll(this.#mark, '').trim() || exitText(code))
     clearTimeout(this.#timer)
     for (const pipe of this.#pipes) pipe.destroy()
   }

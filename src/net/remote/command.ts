@@ -62,7 +62,8 @@ export function throughExec(shell: string, exec: string | null, values: CommandV
   }
 
   const template = withShell(splitWords(exec))
-  const argument = DIRECT_EXEC.test(template.join(' ')) && template.at(-1) === '{command}' ? shell : quoted(shell)
+  const isPassedUnchanged = DIRECT_EXEC.test(template.join(' ')) && template.at(-1) === '{command}'
+  const argument = isPassedUnchanged ? shell : quoted(shell)
   const words = template.map((word) =>
     word
       .split(COMMAND)
@@ -81,6 +82,7 @@ function withShell(words: readonly string[]): readonly string[] {
   return needsDashes ? [...words, '--', 'sh', '-c'] : [...words, 'sh', '-c']
 }
 
+/** `TOOL … exec [OPTIONS] NAME [-n NAMESPACE] [--]` without ssh. Captures the tool and the final dashes. */
 const WITHOUT_PROGRAM =
   /^(?!.*\bssh ).*?\b(kubectl|oc|docker|podman|nerdctl)\b.* exec(?: -[itT]+| -[ncu] \S+| --\S+=\S+)* [^\s-]\S*(?: -n \S+)?( --)?$/
 const COMMAND = /(?<!\$)\{command\}/

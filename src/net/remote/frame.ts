@@ -64,7 +64,7 @@ export class FrameReader {
   #pieces: Buffer[] = []
   #size = 0
   /** The latest bytes, with which the end of the frame may have begun. */
-  #recent: Buffer = Buffer.alloc(0)
+  #recentBytes: Buffer = Buffer.alloc(0)
   #isComplete = false
   #state: 'closed' | 'pipe' | 'terminal' = 'closed'
   /** A terminal on a shared ssh connection leaves the line endings as they are. */
@@ -90,21 +90,31 @@ export class FrameReader {
   }
 
   add(piece: Buffer): void {
-    const end = `\n${this.#mark} end`
-    const seam = Buffer.concat([this.#recent, piece.subarray(0, end.length)])
-    this.#isComplete ||= seam.includes(end) || piece.includes(end)
-    this.#recent = (piece.length > end.length ? piece : seam).subarray(-end.length)
+    this.#detectEnd(piece)
     this.#pieces.push(piece)
     this.#size += piece.length
-    if (this.#state === 'closed') this.#open()
-    if (this.#state === 'closed') return
-    if (this.#onOutput === undefined) {
-      this.#arrivals.push({ end: this.#size, timeMs: Date.now() })
-    } else {
-      while (this.#size - this.#pieces[0]!.length >= TAIL_BYTES) {
-        this.#size -= this.#pieces[0]!.length
-        this.#onOutput(this.#pieces.shift()!)
-      }
+    if (!this.isOpen) this.#detectStart()
+    if (!this.isOpen) return
+
+    if (this.#onOutput === undefined) this.#arrivals.push({ end: this.#size, timeMs: Date.now() })
+    else this.#streamAllButTail(this.#onOutput)
+  }
+
+  /** The end marker may be split between pieces. */
+  #detectEnd(piece: Buffer): void {
+    const marker = `\n${this.#mark} end`
+    const seam = Buffer.concat([this.#recentBytes, piece.subarray(0, marker.length)])
+    this.#isComplete ||= seam.includes(marker) || piece.includes(marker)
+    const latestBytes = piece.length > marker.length ? piece : seam
+    this.#recentBytes = latestBytes.subarray(-marker.length)
+  }
+
+  /** The tail is held back, because it may contain the end of the frame. */
+  #streamAllButTail(onOutput: (bytes: Buffer) => void): void {
+    while (this.#size - this.#pieces[0]!.length >= TAIL_BYTES) {
+      const oldestPiece = this.#pieces.shift()!
+      this.#size -= oldestPiece.length
+      onOutput(oldestPiece)
     }
   }
 
@@ -115,13 +125,14 @@ export class FrameReader {
 
   finish(): Frame {
     const raw = this.isOpen ? this.text() : ''
-    const line = this.#lineEnding
-    const end = new RegExp(`${line}${this.#mark} exit (\\d+)${line}([^]*)${line}${this.#mark} end`).exec(raw)
+    const newline = this.#lineEnding
+    const end = new RegExp(`${newline}${this.#mark} exit (\\d+)${newline}([^]*)${newline}${this.#mark} end`).exec(raw)
     const output = raw.slice(0, end?.index)
     const stdout = Buffer.from(this.#normalizeNewlines(output), 'latin1')
     this.#onOutput?.(stdout)
 
     const sections = this.#sectionsOf(output)
+    // Without the end of the frame, the last section may be cut off.
     if (end === null) sections.pop()
     return {
       exitCode: end === null ? null : Number(end[1]),
@@ -141,25 +152,25 @@ export class FrameReader {
   }
 
   #sectionsOf(output: string): Section[] {
-    const line = this.#lineEnding
+    const newline = this.#lineEnding
     // Bash writes line by line, so the headers of concurrent jobs can share one line ending.
     const headers = [
-      ...output.matchAll(new RegExp(`${line}${this.#mark} ([\\w.-]+) ?([^\\n]{0,8192}?)(?=${line})`, 'g')),
+      ...output.matchAll(new RegExp(`${newline}${this.#mark} ([\\w.-]+) ?([^\\n]{0,8192}?)(?=${newline})`, 'g')),
     ]
     const sections: Section[] = []
     for (const [i, match] of headers.entries()) {
       const [header, kind, detail] = match
-      const start = match.index + header.length + line.length
+      const start = match.index + header.length + newline.length
       const body = this.#normalizeNewlines(output.slice(start, headers[i + 1]?.index))
       const arrivedMs = this.#arrivals.find((arrival) => arrival.end >= start)?.timeMs ?? Date.now()
-      const current = kind === 'error' ? sections.pop() : undefined
-      if (current === undefined) sections.push({ kind: kind!, detail: utf8(detail!), body, arrivedMs })
-      else sections.push({ ...current, error: utf8(body).trim() || `exit code ${detail}` })
+      const failedSection = kind === 'error' ? sections.pop() : undefined
+      if (failedSection === undefined) sections.push({ kind: kind!, detail: utf8(detail!), body, arrivedMs })
+      else sections.push({ ...failedSection, error: utf8(body).trim() || `exit code ${detail}` })
     }
     return sections
   }
 
-  #open(): void {
+  #detectStart(): void {
     const bytes = Buffer.concat(this.#pieces)
     for (const state of ['pipe', 'terminal'] as const) {
       const opening = `${this.#mark} ${CANARY}${state === 'pipe' ? '\n' : '\r\n'}`

@@ -16,7 +16,8 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
-import { commandStarter, killGroup, spawnGroup } from './process-group.ts'
+import { DRAIN_MS, ProcessExit } from './process-exit.ts'
+import { commandStarter, spawnGroup } from './process-group.ts'
 import { openSession } from './shared-ssh.ts'
 import { supervise } from './supervise.ts'
 
@@ -45,11 +46,6 @@ export interface CommandResult {
 }
 
 const KEEP_BYTES = 64 << 10
-/** The time to wait for remaining output after the process has exited. */
-const DRAIN_MS = 100
-const KILL_AFTER_MS = 3000
-/** An ssh that a wrapper has made the master of a shared connection exits only with the last session. */
-const LINGER_MS = 1000
 const SUMMARY_LINES = 2
 const MAX_SUMMARY_CHARS = 300
 
@@ -70,10 +66,11 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
     try {
       child = start(command, session.invocation, options, spawn)
       const result = await awaitCommand(child, command.text, { ...options, signal: limit.signal }, timer)
-      const lost = await session.connectionErrors(result.exitCode)
-      return { ...result, stderr: result.stderr + lost, output: result.output + lost }
+      const connectionErrors = await session.connectionErrors(result.exitCode)
+      return { ...result, stderr: result.stderr + connectionErrors, output: result.output + connectionErrors }
     } finally {
-      session.end(limit.signal.aborted && (child?.stdout as Socket | undefined)?.bytesRead === 0)
+      const hasPrintedNothing = (child?.stdout as Socket | undefined)?.bytesRead === 0
+      session.end(limit.signal.aborted && hasPrintedNothing)
     }
   } finally {
     clearTimeout(timer)
@@ -92,9 +89,12 @@ function start(
   { input }: RunOptions,
   spawn: typeof startScript,
 ): ChildProcess {
-  const merged = { program: 'sh', args: ['-c', 'exec "$@" 2>&1', 'sh', invocation.program, ...invocation.args] }
+  const withMergedOutput = {
+    program: 'sh',
+    args: ['-c', 'exec "$@" 2>&1', 'sh', invocation.program, ...invocation.args],
+  }
   try {
-    return spawn(mergesOutput ? merged : invocation, input === undefined ? 'ignore' : 'pipe')
+    return spawn(mergesOutput ? withMergedOutput : invocation, input === undefined ? 'ignore' : 'pipe')
   } catch (error) {
     throw notStarted(text, error)
   }
@@ -110,29 +110,18 @@ async function awaitCommand(
   const { signal, input } = options
   const { pid } = child
   if (pid === undefined) throw notStarted(text, await startError(child))
-  const script = options.isComplete && supervise(child)
+  const supervision = options.isComplete === undefined ? undefined : supervise(child)
   const recordedOutput = recordOutput(child)
   const outputClosed = new Promise((resolve) => child.stdout!.once('close', resolve))
-  const closed = new Promise((resolve) => child.once('close', resolve))
-  const ended = new Promise<number | null>((resolve) => child.once('exit', resolve))
+  const allClosed = new Promise((resolve) => child.once('close', resolve))
+  const exit = new ProcessExit(child, pid)
 
   let failure: unknown
-  let killTimer: NodeJS.Timeout | undefined
-  let abandon = () => {}
-  const abandoned = new Promise<null>((resolve) => {
-    abandon = () => resolve(null)
-  })
-  let lingerTimer: NodeJS.Timeout | undefined
   const terminate = (reason: unknown) => {
     failure ??= reason
-    if (script !== undefined) return abandon()
-    killGroup(pid, 'SIGTERM')
-    killTimer ??= setTimeout(() => {
-      killGroup(pid, 'SIGKILL')
-      // A process in uninterruptible disk wait ignores SIGKILL.
-      child.unref()
-      setTimeout(abandon, DRAIN_MS)
-    }, KILL_AFTER_MS)
+    // A script is ended by its supervision, once it is no longer awaited.
+    if (supervision === undefined) exit.kill()
+    else exit.abandon()
   }
 
   child.stdout!.on('data', (piece: Buffer) => {
@@ -141,16 +130,11 @@ async function awaitCommand(
     } catch (error) {
       terminate(error)
     }
-    // After the exit, the rest is read at once, because the wait for it is limited.
-    const backlog = child.exitCode === null ? options.backlog?.() : undefined
-    if (backlog !== undefined) {
-      child.stdout!.pause()
-      void backlog.then(() => child.stdout!.resume())
-    }
-    if (lingerTimer !== undefined || !options.isComplete?.()) return
-    script?.spare()
+    pauseForBacklog(child, options)
+    if (exit.isLingering || !options.isComplete?.()) return
+    supervision?.spare()
     clearTimeout(timer)
-    lingerTimer = setTimeout(abandon, LINGER_MS)
+    exit.linger()
   })
 
   const abort = () => terminate(signal.reason)
@@ -165,10 +149,10 @@ async function awaitCommand(
     else child.stdin?.end(input)
     source?.pipe(child.stdin!)
 
-    const exitCode = await Promise.race([ended, abandoned])
-    await Promise.race([closed, sleep(DRAIN_MS, undefined, { signal: drain.signal }).catch(() => {})])
+    const exitCode = await exit.wait()
+    await Promise.race([allClosed, sleep(DRAIN_MS, undefined, { signal: drain.signal }).catch(() => {})])
     if (failure !== undefined) throw failure
-    const outputWaitMs = lingerTimer === undefined ? (options.outputWaitMs ?? 0) : 0
+    const outputWaitMs = exit.isLingering ? 0 : (options.outputWaitMs ?? 0)
     await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
     // On a busy machine the timers can fire before the event loop has read the pipes.
     await setImmediate()
@@ -176,25 +160,37 @@ async function awaitCommand(
     return { exitCode, ...recordedOutput() }
   } finally {
     drain.abort()
-    clearTimeout(lingerTimer)
     source?.destroy()
-    killTimer?.unref()
-    script?.stop()
+    exit.releaseTimers()
+    supervision?.stop()
     signal.removeEventListener('abort', abort)
     child.stdout?.destroy()
     child.stderr?.destroy()
   }
 }
 
+function pauseForBacklog(child: ChildProcess, options: RunOptions): void {
+  // After the exit, the rest is read at once, because the wait for it is limited.
+  if (child.exitCode !== null) return
+  const backlog = options.backlog?.()
+  if (backlog === undefined) return
+  child.stdout!.pause()
+  void backlog.then(() => child.stdout!.resume())
+}
+
 /** Starts to keep the end of a process's output, and returns a function that reads it. */
 function recordOutput(child: ChildProcess): () => Omit<CommandResult, 'exitCode'> {
-  const out = tail(KEEP_BYTES)
-  const errors = tail(KEEP_BYTES)
-  const all = tail(KEEP_BYTES)
-  child.stdout!.on('data', out.add)
-  child.stderr!.on('data', errors.add)
-  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', all.add)
-  return () => ({ stdout: out.bytes(), stderr: errors.bytes().toString(), output: all.bytes().toString() })
+  const stdoutTail = tail(KEEP_BYTES)
+  const stderrTail = tail(KEEP_BYTES)
+  const interleavedTail = tail(KEEP_BYTES)
+  child.stdout!.on('data', stdoutTail.add)
+  child.stderr!.on('data', stderrTail.add)
+  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', interleavedTail.add)
+  return () => ({
+    stdout: stdoutTail.bytes(),
+    stderr: stderrTail.bytes().toString(),
+    output: interleavedTail.bytes().toString(),
+  })
 }
 
 /** The last lines of error output, joined into one short line. */

@@ -122,20 +122,21 @@ async function send(
   const mark = `zkops${randomBytes(8).toString('hex')}`
   const { code, input = options.input } = loader(program, transport, mark)
   const shell = `sh -c ${quoted(wrapInFrame(code, mark))}`
-  const container = (options.temporary ?? input) === undefined ? undefined : containerOf(executor)
+  const needsOtherExecArgs = options.temporary !== undefined || input !== undefined
+  const container = needsOtherExecArgs ? containerOf(executor) : undefined
   const invocation = container?.enter(shell, options.temporary) ?? throughExec(shell, executor.exec, executor)
   const command = { ...invocation, text: name }
 
   const reader = new FrameReader(mark, options.onOutput)
-  const tooLong = new ZkopsError('input.too-long', `the output exceeds ${exactSizeText(maxBytes)}`)
+  const tooLongError = new ZkopsError('input.too-long', `the output exceeds ${exactSizeText(maxBytes)}`)
   const onOutput = (piece: Buffer): void => {
     reader.add(piece)
     options.onText?.(reader.text())
-    if (reader.size > maxBytes && options.onOutput === undefined) throw tooLong
+    if (reader.size > maxBytes && options.onOutput === undefined) throw tooLongError
   }
   const outputWaitMs = options.onOutput === undefined ? OUTPUT_WAIT_MS : STREAM_WAIT_MS
   const startedMs = Date.now()
-  const limits = {
+  const runOptions = {
     timeoutMs,
     signal,
     input,
@@ -144,9 +145,9 @@ async function send(
     backlog: options.backlog,
     isComplete: () => reader.isComplete,
   }
-  const outcome = await runCommand(command, limits).catch((error) => {
+  const outcome = await runCommand(command, runOptions).catch((error) => {
     if (isCode(error, 'environment.command')) return new ZkopsError('stopped.command', error.message, { cause: error })
-    if (error === tooLong || isCode(error, 'server.timeout')) return error as ZkopsError
+    if (error === tooLongError || isCode(error, 'server.timeout')) return error as ZkopsError
     throw error
   })
 
@@ -181,8 +182,8 @@ async function explainIncompleteFrame(
   }
   if (outcome.exitCode !== 0) {
     // The output of the script itself is never shown, because it may contain secrets.
-    const printed = lastLines(outcome.stderr) || (reader.isOpen ? '' : lastLines(reader.text()))
-    return execFailure(executor, printed || `exit code ${outcome.exitCode}`, options)
+    const lastOutput = lastLines(outcome.stderr) || (reader.isOpen ? '' : lastLines(reader.text()))
+    return execFailure(executor, lastOutput || `exit code ${outcome.exitCode}`, options)
   }
   if (reader.isOpen) {
     const hint = 'Retry. If this happens again, remove whatever filters the output of exec.'

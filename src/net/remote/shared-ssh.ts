@@ -28,28 +28,33 @@ const SILENT_MS = 2000
 const RETRY_MS = 60_000
 /** A master ends its sessions before it says why. */
 const REPORT_MS = 500
+const SHEBANG = '#!'
 const SSH_FAILED = 255
 const TIMED_OUT = 124
 
 /** The connection for new commands, by the words of its login. */
-const current = new Map<string, SshConnection>()
+const connectionByLogin = new Map<string, SshConnection>()
 /** The number of commands that use or await each connection. A replaced one stays until its last command ends. */
-const users = new Map<SshConnection, number>()
+const userCounts = new Map<SshConnection, number>()
 
-const unchanged = (invocation: Invocation): Session => ({ invocation, connectionErrors: async () => '', end() {} })
+const unsharedSession = (invocation: Invocation): Session => ({
+  invocation,
+  connectionErrors: async () => '',
+  end() {},
+})
 
 /** Waits for the login, if the command is one of ssh. Throws the reason of `signal`. */
 export async function openSession(invocation: Invocation, signal: AbortSignal): Promise<Session> {
   const command = parseSsh(invocation)
-  if (command === undefined || !isBinary(command.ssh)) return unchanged(invocation)
+  if (command === undefined || !isBinary(command.ssh)) return unsharedSession(invocation)
   const key = JSON.stringify({ ...command, remote: [] })
   const connection = connectionFor(key, command)
   const leave = (isSuspect: boolean): void => {
-    if (isSuspect && current.get(key) === connection) current.delete(key)
-    count(connection, -1)
-    if (current.get(key) !== connection) closeIfUnused(connection)
+    if (isSuspect && connectionByLogin.get(key) === connection) connectionByLogin.delete(key)
+    addUsers(connection, -1)
+    if (connectionByLogin.get(key) !== connection) closeIfUnused(connection)
   }
-  count(connection, 1)
+  addUsers(connection, 1)
 
   const deadline = performance.now() + timeLimitMs(command)
   while (connection.state === 'opening' && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
@@ -63,13 +68,15 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
     }
   }
 
-  leave(state === 'opening' && (!signal.aborted || startedAt - connection.startedAt > SILENT_MS))
+  // A login that is interrupted soon after its start is not suspect.
+  const isLoginStuck = state === 'opening' && (!signal.aborted || startedAt - connection.startedAt > SILENT_MS)
+  leave(isLoginStuck)
   signal.throwIfAborted()
-  if (state === 'opening') return unchanged(failure('', TIMED_OUT))
-  if (state === 'closed') return unchanged(failure('', SSH_FAILED))
+  if (state === 'opening') return unsharedSession(failingProcess('', TIMED_OUT))
+  if (state === 'closed') return unsharedSession(failingProcess('', SSH_FAILED))
   // A second attempt would double the wait, and count towards the lockout of the account.
-  if (state === 'failed') return unchanged(failure(connection.errors, connection.exitCode ?? SSH_FAILED))
-  return unchanged(state === 'foreign' ? invocation : connection.client(command))
+  if (state === 'failed') return unsharedSession(failingProcess(connection.errors, connection.exitCode ?? SSH_FAILED))
+  return unsharedSession(state === 'foreign' ? invocation : connection.client(command))
 }
 
 async function lastErrors(connection: SshConnection): Promise<string> {
@@ -80,13 +87,13 @@ async function lastErrors(connection: SshConnection): Promise<string> {
 }
 
 function connectionFor(key: string, command: SshCommand): SshConnection {
-  const existing = current.get(key)
+  const existing = connectionByLogin.get(key)
   if (existing !== undefined && isUsable(existing)) return existing
   if (existing !== undefined) closeIfUnused(existing)
   ensureWatchdog()
   onShutdown(closeAll)
   const connection = new SshConnection(command)
-  current.set(key, connection)
+  connectionByLogin.set(key, connection)
   return connection
 }
 
@@ -95,28 +102,29 @@ function isUsable({ state, startedAt }: SshConnection): boolean {
   return state === 'opening' || state === 'open'
 }
 
-function count(connection: SshConnection, change: number): void {
-  users.set(connection, (users.get(connection) ?? 0) + change)
+function addUsers(connection: SshConnection, change: number): void {
+  userCounts.set(connection, (userCounts.get(connection) ?? 0) + change)
 }
 
 function closeIfUnused(connection: SshConnection): void {
-  if (users.get(connection) === 0) void connection.close().then(() => users.delete(connection))
+  if (userCounts.get(connection) === 0) void connection.close().then(() => userCounts.delete(connection))
 }
 
 async function closeAll(): Promise<void> {
-  current.clear()
-  await Promise.all([...users.keys()].map((connection) => connection.close()))
-  users.clear()
+  connectionByLogin.clear()
+  await Promise.all([...userCounts.keys()].map((connection) => connection.close()))
+  userCounts.clear()
 }
 
 /** A process that fails as the login has failed. */
-function failure(errors: string, exitCode: number): Invocation {
+function failingProcess(errors: string, exitCode: number): Invocation {
   return { program: '/bin/sh', args: ['-c', `printf %s "$1" >&2; exit ${exitCode}`, 'ssh', errors] }
 }
 
 /** A wrapper script with the name of ssh may not accept options. */
 function isBinary(program: string): boolean {
   const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
-  const start = directories.map((directory) => attempt(() => readStart(join(directory, program), 2))).find(Boolean)
-  return start !== undefined && start.toString('latin1') !== '#!'
+  const fileStarts = directories.map((directory) => attempt(() => readStart(join(directory, program), SHEBANG.length)))
+  const start = fileStarts.find(Boolean)
+  return start !== undefined && start.toString('latin1') !== SHEBANG
 }

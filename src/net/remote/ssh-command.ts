@@ -16,7 +16,10 @@ export interface SshCommand {
   readonly remote: readonly string[]
 }
 
-/** The wrappers that run ssh as the same user on this machine, with the arguments that are known to be harmless. */
+/**
+ * The wrappers that run ssh as the same user on this machine, with the arguments that are known to be harmless. Each
+ * pattern is matched against the following words, each of which ends with a NUL character.
+ */
 const WRAPPERS: Readonly<Record<string, RegExp>> = {
   env: /^(?:(?:-i|-u\0\w+|(?!PATH=)\w+=[^\0]*)\0)*/,
   nice: /^(?:-n\0?\d+\0)?/,
@@ -25,6 +28,9 @@ const WRAPPERS: Readonly<Record<string, RegExp>> = {
     /^(?:(?:-[ks]\0?[\w.]+|--(?:kill-after|signal)[=\0][\w.]+|--foreground|--preserve-status)\0)*[\d.]+[smhd]?\0/,
 }
 const SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 }
+
+/** `[ssh://][USER@]HOST[:PORT]` */
+const JUMP_HOST = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/
 
 const SWITCHES = '46AaCgKkMnqTtvXxYy'
 const WITH_VALUE = 'BbcDEeFIiJLlmoPpRS'
@@ -35,24 +41,34 @@ export function parseSsh({ program, args }: Invocation): SshCommand | undefined 
   const words = [program, ...args]
   const wrappers: string[][] = []
   while (basename(words[0] ?? '') !== 'ssh') {
-    const name = basename(words[0] ?? '')
-    const own = Object.hasOwn(WRAPPERS, name) ? WRAPPERS[name]!.exec(`${words.slice(1).join('\0')}\0`) : null
-    if (own === null) return undefined
-    wrappers.push(words.splice(0, own[0].split('\0').length))
+    const wrapper = takeWrapper(words)
+    if (wrapper === undefined) return undefined
+    wrappers.push(wrapper)
   }
 
   const ssh = words.shift()!
-  const before = takeOptions(words)
-  const hasEnded = takeDashes(words)
+  const leadingOptions = takeOptions(words)
+  const haveOptionsEnded = takeDashes(words)
   const destination = words.shift()
   // ssh also accepts options after the destination.
-  const after = hasEnded ? [] : takeOptions(words)
-  if (!hasEnded) takeDashes(words)
-  if (before === undefined || after === undefined) return undefined
+  const trailingOptions = haveOptionsEnded ? [] : takeOptions(words)
+  if (!haveOptionsEnded) takeDashes(words)
+  if (leadingOptions === undefined || trailingOptions === undefined) return undefined
   if (destination === undefined || words.length === 0) return undefined
 
-  const options = [...before, ...after].filter(([flag]) => !SHARING_FLAGS.includes(flag))
+  const options = [...leadingOptions, ...trailingOptions].filter(([flag]) => !SHARING_FLAGS.includes(flag))
   return { wrappers, ssh, options, destination, remote: words }
+}
+
+/** Removes a known wrapper and its arguments from the start of `words`, and returns them. */
+function takeWrapper(words: string[]): string[] | undefined {
+  const [program = '', ...args] = words
+  const name = basename(program)
+  if (!Object.hasOwn(WRAPPERS, name)) return undefined
+  const match = WRAPPERS[name]!.exec(`${args.join('\0')}\0`)
+  if (match === null) return undefined
+  const argumentCount = match[0].split('\0').length - 1
+  return words.splice(0, 1 + argumentCount)
 }
 
 /** Removes a leading `--` from `words`, and returns whether there was one. */
@@ -83,9 +99,17 @@ function takeOptions(words: string[]): readonly Option[] | undefined {
 export function withSettings(command: SshCommand, settings: readonly string[]): Invocation {
   const { wrappers, ssh, options, destination, remote } = command
   const hasProxy = settings.some((setting) => setting.startsWith('ProxyCommand='))
-  const kept = options.filter(([flag]) => !(hasProxy && flag === '-J'))
-  const own = settings.flatMap((setting) => ['-o', setting])
-  const [program, ...args] = [...wrappers.flat(), ssh, ...own, ...kept.flat(), '--', destination, ...remote]
+  const keptOptions = options.filter(([flag]) => !(hasProxy && flag === '-J'))
+  const settingArgs = settings.flatMap((setting) => ['-o', setting])
+  const [program, ...args] = [
+    ...wrappers.flat(),
+    ssh,
+    ...settingArgs,
+    ...keptOptions.flat(),
+    '--',
+    destination,
+    ...remote,
+  ]
   return { program: program!, args }
 }
 
@@ -104,7 +128,10 @@ export function loginOf(command: SshCommand, flag: '-G' | '-N'): SshCommand {
 /** The limit that a `timeout` before ssh sets. */
 export function timeLimitMs({ wrappers }: SshCommand): number {
   const duration = wrappers.find(isTimeout)?.at(-1) ?? '0'
-  return 1000 * Number.parseFloat(duration) * (SECONDS[duration.at(-1)!] ?? 1) || Number.POSITIVE_INFINITY
+  const unitSeconds = SECONDS[duration.at(-1)!] ?? 1
+  const limitMs = 1000 * Number.parseFloat(duration) * unitSeconds
+  // A duration of 0 disables the limit.
+  return limitMs > 0 ? limitMs : Number.POSITIVE_INFINITY
 }
 
 /**
@@ -134,13 +161,13 @@ export const settingOf = (config: string, name: string): string | undefined =>
 
 /** The command that ssh itself derives from ProxyJump. Each ssh expands the percent signs once. */
 function jumpCommand(command: SshCommand, jumps: readonly string[]): string {
-  const [, user, host, port] = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/.exec(jumps.at(-1)!)!
-  const earlier = jumps.slice(0, -1)
+  const [, user, host, port] = JUMP_HOST.exec(jumps.at(-1)!)!
+  const earlierJumps = jumps.slice(0, -1)
   const configOption = command.options.findLast(([flag]) => flag === '-F') ?? []
   const words = [command.ssh, '-o', 'ControlPath=none', ...configOption]
   if (user !== undefined) words.push('-l', user)
   if (port !== undefined) words.push('-p', port)
-  if (earlier.length > 0) words.push('-o', `ProxyCommand=${jumpCommand(command, earlier)}`)
+  if (earlierJumps.length > 0) words.push('-o', `ProxyCommand=${jumpCommand(command, earlierJumps)}`)
 
   const literal = (word: string): string => quoted(word).replaceAll('%', '%%')
   return `${words.map(literal).join(' ')} -W '[%h]:%p' -- ${literal(host!)}`

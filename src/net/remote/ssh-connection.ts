@@ -97,7 +97,7 @@ export class SshConnection {
   }
 
   async #run(command: SshCommand): Promise<void> {
-    const config = await this.#execute(withSettings(loginOf(command, '-G'), []), true)
+    const config = await this.#execute(withSettings(loginOf(command, '-G'), []), { isShortLived: true })
     if (settingOf(config, 'controlmaster') === undefined) return this.#settle('foreign')
     const proxy = unsharedProxy(command, config)
     if (proxy !== undefined) this.#proxy = [`ProxyCommand=${proxy}`]
@@ -105,13 +105,13 @@ export class SshConnection {
     if (this.#directory === undefined || this.#isClosed) return this.#settle('unshared')
     const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no', 'LogLevel=INFO']
     const settings = [...sharing, ...keepAlive(config), ...fastCiphers(config), ...this.#proxy]
-    await this.#execute(withSettings(loginOf(command, '-N'), settings), false)
+    await this.#execute(withSettings(loginOf(command, '-N'), settings), { isShortLived: false })
     const isLoginFailure = LOGIN_FAILURE.test(this.errors) && !this.errors.includes(this.#socket)
     this.#settle(isLoginFailure ? 'failed' : 'unshared')
   }
 
   /** Returns the standard output. The process does not keep zkops alive: the commands that wait for it do that. */
-  #execute(invocation: Invocation, isShortLived: boolean): Promise<string> {
+  #execute(invocation: Invocation, { isShortLived }: { readonly isShortLived: boolean }): Promise<string> {
     const child = spawnGroup(invocation, 'ignore', isShortLived)
     const release = child.pid === undefined ? undefined : cleanUpAfterExit({ pid: child.pid, needsSignal: true })
     const stdout = child.stdout as Socket

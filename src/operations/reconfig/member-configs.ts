@@ -4,8 +4,9 @@ import { existsSync, readFileSync } from 'node:fs'
 import type { Access } from '../../ensemble/access.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { configZnode } from '../../net/observe/from-client.ts'
-import { listDifferences, type Membership, membershipOf } from '../../net/observe/membership.ts'
+import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
+import { listDifferences } from '../../net/observe/server-lists.ts'
 
 export interface MemberConfig {
   readonly id: number

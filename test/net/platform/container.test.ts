@@ -1,7 +1,8 @@
 /* The commands that are derived from an exec. The real programs run them in docker.server.test.ts and pods.hosts.test.ts. */
 import { describe, expect, test } from 'vitest'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
-import { type Container, containerLogs, containerOf } from '../../../src/net/platform/container.ts'
+import { type Container, containerOf } from '../../../src/net/platform/container.ts'
+import { containerLogs } from '../../../src/net/platform/container-logs.ts'
 import type { MemberCommand } from '../../../src/net/remote/command.ts'
 
 const OPTIONS = '--timestamps --tail=200000 --since=60s'

@@ -3,7 +3,8 @@ import { expect, test } from 'vitest'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { type Container, containerOf } from '../../../src/net/platform/container.ts'
 import { judgeContainer } from '../../../src/net/platform/container-state.ts'
-import { judgeMissingPod, judgePod, type Pod, podText } from '../../../src/net/platform/pod-state.ts'
+import type { Pod } from '../../../src/net/platform/kubernetes-objects.ts'
+import { judgeMissingPod, judgePod, podText } from '../../../src/net/platform/pod-state.ts'
 
 const entered = (exec: string): Container =>
   containerOf(inventoryEnsemble('zk', { servers: [{ id: 1, host: 'zk1' }], exec }).servers[0]!)!

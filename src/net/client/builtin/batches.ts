@@ -27,7 +27,7 @@ export class Batches {
   #limit = Number.POSITIVE_INFINITY
   /** The server logs each such rejection, so larger batches are retried with increasing backoff. */
   #limitBackoff = INITIAL_LIMIT_BACKOFF
-  #served = 0
+  #successCount = 0
 
   /** Returns one result per operation, in order. */
   async read<Op, Result>(ops: readonly Op[], reader: BatchRead<Op, Result>): Promise<readonly Result[]> {
@@ -39,7 +39,9 @@ export class Batches {
         const length = this.#size === 1 ? SINGLES : this.#size
         const part = ops.slice(from, from + length)
         from += length
-        const index = parts.push([]) - 1
+        // The position is reserved first, because parts can finish in any order.
+        const index = parts.length
+        parts.push([])
         parts[index] = await this.#readPart(part, reader)
       }
     }
@@ -63,24 +65,28 @@ export class Batches {
     if (ops.length >= size && size === this.#size) this.#grow()
     if (size === 1 || !results.some(reader.isFailure)) return results
     return Promise.all(
-      results.map(async (result, i) => (reader.isFailure(result) ? (await reader.singly([ops[i]!]))[0]! : result)),
+      results.map(async (result, i) => {
+        if (!reader.isFailure(result)) return result
+        const [retriedResult] = await reader.singly([ops[i]!])
+        return retriedResult!
+      }),
     )
   }
 
   #shrink(size: number, error: BatchRefused): void {
     if (size >= this.#size) return
     this.#size = size
-    this.#served = 0
+    this.#successCount = 0
     if (error.code === 'server.throttled') return
     this.#limit = size
     this.#limitBackoff *= 2
   }
 
   #grow(): void {
-    this.#served++
+    this.#successCount++
     const isBelowLimit = this.#size < this.#limit
-    if (this.#served < (isBelowLimit ? BATCHES_BEFORE_GROWTH : this.#limitBackoff)) return
+    if (this.#successCount < (isBelowLimit ? BATCHES_BEFORE_GROWTH : this.#limitBackoff)) return
     this.#size = isBelowLimit ? Math.min(this.#limit, this.#size * 2) : this.#size * 2
-    this.#served = 0
+    this.#successCount = 0
   }
 }

@@ -35,9 +35,9 @@ const STABLE_MS = 1000
 const MIN_ATTEMPT_MS = 1000
 
 /** The connections whose sessions must be closed if the process exits early, for example on a closed pipe. */
-const attached = new Set<Connection>()
+const attachedConnections = new Set<Connection>()
 process.once('exit', () => {
-  for (const connection of attached) connection.send(CLOSE_FRAME)
+  for (const connection of attachedConnections) connection.send(CLOSE_FRAME)
 })
 
 export class Client {
@@ -47,18 +47,18 @@ export class Client {
   granted: Handshake
   readonly #options: DialOptions
   /** Fires when the session has ended. */
-  readonly #over = new AbortController()
+  readonly #sessionEnd = new AbortController()
   #addresses: readonly Address[]
   #connection: Connection | undefined
   #heartbeat: NodeJS.Timeout | undefined
   #lastZxid = 0n
   /** False if the next connection needs a new session: this one expired, or exists only on a read-only server. */
-  #durable: boolean
+  #isResumable: boolean
   #interruptedLogins = 0
-  #pauses = 0
+  #failedRounds = 0
   #onLost: (error: ZkopsError) => void = () => {}
   #onClosed: () => void = () => {}
-  readonly #abort = (): void => this.queue.end(this.#options.signal?.reason, true)
+  readonly #abort = (): void => this.queue.end(this.#options.signal?.reason, { certain: true })
 
   /** Throws as withSession does. */
   static async open(options: DialOptions, attempt = 1): Promise<Client> {
@@ -80,7 +80,7 @@ export class Client {
     this.#addresses = addresses
     this.queue = new RequestQueue(options)
     this.granted = handshake.granted
-    this.#durable = !handshake.granted.readOnly
+    this.#isResumable = !handshake.granted.readOnly
     this.lost = new Promise((resolve) => {
       this.#onLost = resolve
     })
@@ -99,10 +99,10 @@ export class Client {
     const waitMs = this.queue.stalled ? CLOSE_MS.stalled : CLOSE_MS.responsive
     const closedError = new ZkopsError('server.closing', `the session with ${this.#options.connect} is closed`)
     this.#options.signal?.removeEventListener('abort', this.#abort)
-    this.#over.abort()
-    this.queue.end(closedError, false)
+    this.#sessionEnd.abort()
+    this.queue.end(closedError, { certain: false })
     if (connection === undefined) return
-    attached.delete(connection)
+    attachedConnections.delete(connection)
     clearInterval(this.#heartbeat)
     const closed = new Promise<void>((resolve) => {
       this.#onClosed = resolve
@@ -115,17 +115,17 @@ export class Client {
   #attach({ connection, granted }: GrantedSession): void {
     const attachedAt = performance.now()
     this.granted = granted
-    this.#durable ||= !granted.readOnly
+    this.#isResumable ||= !granted.readOnly
     this.#connection = connection
     this.#interruptedLogins = 0
-    attached.add(connection)
+    attachedConnections.add(connection)
     connection.onEvent = (event) => this.watches.fire(event)
     connection.listener = {
       reply: (frame) => this.#reply(frame),
       received: (bytes) => this.queue.received(bytes),
       drained: () => this.queue.flushSoon(),
       closed: (error) => {
-        if (performance.now() - attachedAt > STABLE_MS) this.#pauses = 0
+        if (performance.now() - attachedAt > STABLE_MS) this.#failedRounds = 0
         this.#detach(connection, error)
       },
     }
@@ -136,12 +136,14 @@ export class Client {
 
   #detach(connection: Connection, error: ZkopsError): void {
     this.#connection = undefined
-    attached.delete(connection)
+    attachedConnections.delete(connection)
     clearInterval(this.#heartbeat)
     this.#onClosed()
-    if (this.#over.signal.aborted) return
+    if (this.#sessionEnd.signal.aborted) return
     const causedByRequest = this.queue.detach(error)
-    this.#reconnect(connection.address, error, causedByRequest).catch((failure) => this.#lose(failure, false))
+    this.#reconnect(connection.address, error, causedByRequest).catch((failure) =>
+      this.#lose(failure, { certain: false }),
+    )
   }
 
   get lastZxid(): bigint {
@@ -152,51 +154,57 @@ export class Client {
     const header = replyHeader(frame)
     const { xid, zxid, error } = header
     if (xid === CLOSE_XID) return this.#onClosed()
-    if (this.#over.signal.aborted || this.#options.signal?.aborted) return
+    if (this.#sessionEnd.signal.aborted || this.#options.signal?.aborted) return
     if (error === SESSION_EXPIRED && this.#options.readOnly) {
       return this.#connection?.end(this.#connection.lost('the session expired'))
     }
-    if (error === LOGIN_REQUIRED || error === SESSION_EXPIRED) return this.#lose(this.queue.errorOf(header), true)
+    if (error === LOGIN_REQUIRED || error === SESSION_EXPIRED) {
+      return this.#lose(this.queue.errorOf(header), { certain: true })
+    }
     if (xid === XID.ping) return
     if (zxid > this.#lastZxid) this.#lastZxid = zxid
     this.queue.answer(header, frame)
-    this.#pauses = 0
+    this.#failedRounds = 0
   }
 
-  #lose(reason: unknown, certain: boolean): void {
-    if (this.#over.signal.aborted) return
+  #lose(reason: unknown, { certain }: { readonly certain: boolean }): void {
+    if (this.#sessionEnd.signal.aborted) return
     const error =
       reason instanceof ZkopsError
         ? reason
         : new ZkopsError('bug', `the session failed: ${(reason as Error).message}`, { cause: reason })
-    this.#over.abort()
-    this.queue.end(error, certain)
+    this.#sessionEnd.abort()
+    this.queue.end(error, { certain })
     this.#connection?.end(error)
     this.#onLost(error)
   }
 
   /** Retries until the session is closed. Expiry cannot be determined locally, because an election renews sessions. */
   async #reconnect(previous: Address, { message }: ZkopsError, causedByRequest: boolean): Promise<void> {
-    const { signal } = this.#over
+    const { signal } = this.#sessionEnd
     const { onConnection } = this.#options
     // A disconnect that a request caused is reported only if the session cannot be resumed at once.
     const quietRounds = causedByRequest ? 1 : 0
     for (let round = 0; !signal.aborted; round++) {
       if (round === quietRounds) onConnection?.({ type: 'lost', message })
-      const pauses = this.#pauses++
-      if (pauses > 0) await sleep(backoffMs(pauses - 1), undefined, { signal })
+      const failedRounds = this.#failedRounds++
+      if (failedRounds > 0) await sleep(backoffMs(failedRounds - 1), undefined, { signal })
       // A server that was replaced may have a new address.
       if (round > 0) this.#addresses = await addressesFor(this.#options).catch(() => this.#addresses)
-      if (await this.#tryServers(previous, round, round >= quietRounds)) return
+      if (await this.#tryServers(previous, round, { announced: round >= quietRounds })) return
     }
   }
 
   /** Tries each server once, beginning after `previous`. Returns whether one of them has resumed the session. */
-  async #tryServers(previous: Address, round: number, announced: boolean): Promise<boolean> {
-    const { signal } = this.#over
+  async #tryServers(
+    previous: Address,
+    round: number,
+    { announced }: { readonly announced: boolean },
+  ): Promise<boolean> {
+    const { signal } = this.#sessionEnd
     const { onConnection } = this.#options
-    const after = this.#addresses.indexOf(previous) + 1
-    for (const address of [...this.#addresses.slice(after), ...this.#addresses.slice(0, after)]) {
+    const startIndex = this.#addresses.indexOf(previous) + 1
+    for (const address of [...this.#addresses.slice(startIndex), ...this.#addresses.slice(0, startIndex)]) {
       const handshake = signal.aborted ? undefined : await this.#resume(address, round)
       if (handshake === undefined) continue
       const { connection, granted } = handshake
@@ -211,16 +219,21 @@ export class Client {
   async #resume(address: Address, round: number): Promise<GrantedSession | undefined> {
     const { timeoutMs } = this.granted
     const readOnly = this.#options.readOnly === true && (round > 0 || this.granted.readOnly)
-    const request = { ...(this.#durable ? this.granted : NEW_SESSION), timeoutMs, readOnly, lastZxid: this.#lastZxid }
+    const request = {
+      ...(this.#isResumable ? this.granted : NEW_SESSION),
+      timeoutMs,
+      readOnly,
+      lastZxid: this.#lastZxid,
+    }
     const attempt = new AbortController()
     const attemptMs = Math.max(MIN_ATTEMPT_MS, Math.min(timeoutMs, this.#options.timeoutMs) / this.#addresses.length)
     const timer = setTimeout(() => attempt.abort(), attemptMs)
-    const { signal } = this.#over
+    const { signal } = this.#sessionEnd
     const handshake = await performHandshake(address, request, this.#options, AbortSignal.any([signal, attempt.signal]))
       .catch((error) => {
         const expired = isCode(error, 'server.session-expired')
         if (!isKind(error, 'server') || (expired && !this.#options.readOnly)) throw error
-        if (expired) this.#durable = false
+        if (expired) this.#isResumable = false
       })
       .finally(() => clearTimeout(timer))
     return handshake !== undefined && (await this.#prepare(handshake.connection)) ? handshake : undefined
@@ -228,7 +241,7 @@ export class Client {
 
   /** Logs in and registers the watches. Returns false if the connection failed in the meantime. */
   async #prepare(connection: Connection): Promise<boolean> {
-    const { signal } = this.#over
+    const { signal } = this.#sessionEnd
     const close = (): void => abandonSession(connection, 'the session was closed')
     let timer: NodeJS.Timeout | undefined
     onAbort(signal, close)

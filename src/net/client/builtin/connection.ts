@@ -70,7 +70,7 @@ export class Connection {
   readonly #socket: Duplex
   readonly #splitter = new FrameSplitter(HANDSHAKE_LIMIT)
   readonly #replyLimit: number
-  #greeted = false
+  #hasHandshakeReply = false
   #pendingReply: { resolve(frame: Buffer): void; reject(error: ZkopsError): void } | undefined
 
   constructor({ socket, transport }: OpenSocket, address: Address, secure: boolean, replyLimit: number) {
@@ -80,9 +80,9 @@ export class Connection {
     this.fault = async () => transport.routeFault?.() ?? null
     if (transport instanceof Socket) transport.setNoDelay(true)
     this.#replyLimit = replyLimit
-    let connected = false
+    let isConnected = false
     transport.once('connect', () => {
-      connected = true
+      isConnected = true
     })
     socket.on('data', (chunk: Buffer) => this.#receive(chunk))
     socket.on('drain', () => this.listener?.drained())
@@ -90,10 +90,10 @@ export class Connection {
     socket.on('error', (error) => {
       const code = systemErrorCode(error)
       if (error instanceof RelayError) {
-        this.end(connected ? this.lost(error.message) : error)
-      } else if (!connected) {
+        this.end(isConnected ? this.lost(error.message) : error)
+      } else if (!isConnected) {
         this.end(new ConnectError('server.refused', this.where, code ?? error.message, { cause: error }))
-      } else if (secure && !this.#greeted) {
+      } else if (secure && !this.#hasHandshakeReply) {
         // With TLS 1.3 a server rejects our certificate only after our side of the handshake.
         this.end(tlsError(this.where, error))
       } else {
@@ -130,14 +130,14 @@ export class Connection {
   }
 
   invalid(error: FormatError): ZkopsError {
-    if (this.#greeted && error instanceof FrameTooLarge) {
+    if (this.#hasHandshakeReply && error instanceof FrameTooLarge) {
       const limit = exactSizeText(this.#replyLimit)
       const message = `the reply from ${this.where} has ${error.bytes} bytes, which exceeds the limit of ${limit}`
       return new ZkopsError('server.reply-too-large', message, {
         hint: `Raise the limit with ZKOPS_REPLY_LIMIT=${Math.ceil(error.bytes / 2 ** 20)}MiB.`,
       })
     }
-    const why = this.#greeted ? error.message : 'not a ZooKeeper packet'
+    const why = this.#hasHandshakeReply ? error.message : 'not a ZooKeeper packet'
     return new ZkopsError('server.answer', `invalid response from ${this.where}: ${why}`, {
       hint: 'Check that this is the client port of a ZooKeeper server.',
       cause: error,
@@ -169,17 +169,17 @@ export class Connection {
   }
 
   #dispatch(frame: Buffer): void {
-    if (this.#greeted && frame.length >= REPLY_HEADER_BYTES && frame.readInt32BE(0) === XID.notification) {
+    if (this.#hasHandshakeReply && frame.length >= REPLY_HEADER_BYTES && frame.readInt32BE(0) === XID.notification) {
       const event = readEvent(juteReader(frame, REPLY_HEADER_BYTES))
       if (event !== null) this.onEvent?.(event)
       return
     }
-    this.#greeted = true
+    this.#hasHandshakeReply = true
     this.#splitter.limit = this.#replyLimit
-    const pending = this.#pendingReply
+    const pendingReply = this.#pendingReply
     this.#pendingReply = undefined
-    if (pending === undefined) this.listener?.reply(frame)
-    else pending.resolve(frame)
+    if (pendingReply === undefined) this.listener?.reply(frame)
+    else pendingReply.resolve(frame)
   }
 }
 

@@ -66,9 +66,10 @@ export async function performHandshake(
   })
   routeLog?.attempted(connection.fault)
 
+  const isNewSession = request.sessionId === NEW_SESSION.sessionId
   const abandon = (): void => {
     // The server may still grant the session, which would then remain open until it expires.
-    if (request.sessionId === 0n) connection.send(CLOSE_FRAME)
+    if (isNewSession) connection.send(CLOSE_FRAME)
     connection.end(new ZkopsError('server.timeout', `${connection.where} did not answer`))
   }
   onAbort(signal, abandon)
@@ -83,13 +84,14 @@ export async function performHandshake(
     }
     const granted = readConnectReply(frame)
     // ClickHouse Keeper cannot resume a session, and grants a new one instead.
-    const replaced = request.sessionId !== 0n && granted.sessionId !== request.sessionId && !granted.readOnly
-    if (granted.timeoutMs > 0 && !replaced) {
+    const isReplaced = !isNewSession && granted.sessionId !== request.sessionId && !granted.readOnly
+    const isGranted = granted.timeoutMs > 0
+    if (isGranted && !isReplaced) {
       routeLog?.accepted(connection.fault)
       return { connection, granted }
     }
-    if (granted.timeoutMs > 0) connection.send(CLOSE_FRAME)
-    if (request.sessionId === 0n) throw new ZkopsError('server.closed', `${connection.where} did not grant a session`)
+    if (isGranted) connection.send(CLOSE_FRAME)
+    if (isNewSession) throw new ZkopsError('server.closed', `${connection.where} did not grant a session`)
     throw new ZkopsError('server.session-expired', `the session expired before ${connection.where} could resume it`, {
       hint: 'Check the network and the ensemble, and retry.',
     })
@@ -172,10 +174,10 @@ function firstToGrant(
   attempt: (address: Address, signal: AbortSignal) => Promise<GrantedSession>,
 ): Promise<GrantedSession | readonly ZkopsError[]> {
   const controller = new AbortController()
-  const combined = AbortSignal.any([signal, controller.signal])
+  const roundSignal = AbortSignal.any([signal, controller.signal])
   const errors: ZkopsError[] = []
-  let started = 0
-  let hedge: NodeJS.Timeout | undefined
+  let startedCount = 0
+  let hedgeTimer: NodeJS.Timeout | undefined
   let graceTimer: NodeJS.Timeout | undefined
   return new Promise<GrantedSession | readonly ZkopsError[]>((resolve, reject) => {
     const onSuccess = (handshake: GrantedSession): void => {
@@ -183,26 +185,27 @@ function firstToGrant(
       controller.abort()
       resolve(handshake)
     }
-    const failed = (error: unknown): void => {
+    const onFailure = (error: unknown): void => {
       if (!isKind(error, 'server')) return reject(error)
       errors.push(error)
       if (errors.length === addresses.length || signal.aborted) return resolve(errors)
       // That server may be about to serve again, so it must be retried even while another has not responded.
-      if (isCode(error, 'server.connection-loss') && !combined.aborted) {
+      if (isCode(error, 'server.connection-loss') && !roundSignal.aborted) {
         graceTimer ??= setTimeout(resolve, timeoutMs / 2, errors)
       }
-      next()
+      startNextAttempt()
     }
-    const next = (): void => {
-      clearTimeout(hedge)
-      if (combined.aborted || started === addresses.length) return
-      attempt(addresses[started++]!, combined).then(onSuccess, failed)
-      hedge = setTimeout(next, Math.min(HEDGE_MS, timeoutMs / (2 * addresses.length)))
+    const startNextAttempt = (): void => {
+      clearTimeout(hedgeTimer)
+      if (roundSignal.aborted || startedCount === addresses.length) return
+      attempt(addresses[startedCount++]!, roundSignal).then(onSuccess, onFailure)
+      // All attempts start within the first half of the timeout.
+      hedgeTimer = setTimeout(startNextAttempt, Math.min(HEDGE_MS, timeoutMs / (2 * addresses.length)))
     }
     if (signal.aborted) resolve(errors)
-    next()
+    startNextAttempt()
   }).finally(() => {
-    clearTimeout(hedge)
+    clearTimeout(hedgeTimer)
     clearTimeout(graceTimer)
     controller.abort()
   })

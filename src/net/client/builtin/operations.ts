@@ -24,9 +24,9 @@ import { Client } from './client.ts'
 import type { RequestQueue } from './queue.ts'
 
 const NO_NODE = -101
-const ABSENT: readonly ErrorCode[] = ['server.no-node', 'server.no-auth']
+const ZNODE_STATE_ERRORS: readonly ErrorCode[] = ['server.no-node', 'server.no-auth']
 /** Matches relative paths and those with an empty or relative segment. Servers check this only for some requests. */
-const MALFORMED = /^(?!\/)|\/\/|.\/$|\/\.\.?(?:\/|$)|\0/s
+const MALFORMED_PATH = /^(?!\/)|\/\/|.\/$|\/\.\.?(?:\/|$)|\0/s
 const VERBS = { create: 'create', setData: 'set', delete: 'delete', check: 'check' } as const
 
 /** Throws as withSession does. */
@@ -38,17 +38,23 @@ export async function openBuiltin(options: SessionOptions): Promise<OpenSession>
 function operationsOf(client: Client): Session {
   const { queue, watches } = client
   const send = <T>(what: string, path: string, request: wire.Request<T>, onReply?: (error: number) => void) =>
-    MALFORMED.test(path)
+    MALFORMED_PATH.test(path)
       ? Promise.reject(serverError(BAD_ARGUMENTS, what, path))
       : queue.submit({ request, what, path, onReply })
   const batches = new Batches()
   /** `missing` is the kind of watch that the server sets if the znode does not exist. */
-  const watchRegistrar = (path: string, onEvent: OnEvent | undefined, kind: wire.WatchKind, missing?: wire.WatchKind) =>
-    onEvent &&
-    ((error: number): void => {
+  const watchRegistrar = (
+    path: string,
+    onEvent: OnEvent | undefined,
+    kind: wire.WatchKind,
+    missing?: wire.WatchKind,
+  ) => {
+    if (onEvent === undefined) return undefined
+    return (error: number): void => {
       if (error === 0) watches.add(kind, path, onEvent)
       else if (error === NO_NODE && missing !== undefined) watches.add(missing, path, onEvent)
-    })
+    }
+  }
 
   const session: Session = {
     client: 'builtin',
@@ -123,7 +129,7 @@ async function readInBatches(
   ops: readonly ReadOp[],
 ): Promise<readonly ReadResult[]> {
   if (ops.length === 0) return []
-  const malformed = ops.find(({ path }) => MALFORMED.test(path))
+  const malformed = ops.find(({ path }) => MALFORMED_PATH.test(path))
   if (malformed !== undefined) throw serverError(BAD_ARGUMENTS, 'read', malformed.path)
   if (queue.lacks(MULTI_READ)) return readSingly(session, ops)
   return batches.read<ReadOp, ReadResult>(ops, {
@@ -132,7 +138,7 @@ async function readInBatches(
       return results.map((result) => (result.type === 'failure' ? errorResult(result) : result))
     },
     singly: (part) => readSingly(session, part),
-    isFailure: (result) => result.type === 'error' && !ABSENT.includes(result.code),
+    isFailure: (result) => result.type === 'error' && !ZNODE_STATE_ERRORS.includes(result.code),
   })
 }
 
@@ -148,7 +154,7 @@ async function statInBatches(
       return results.map((result) => (typeof result === 'number' ? errorCodeOf(result) : result))
     },
     singly: (part) => statSingly(session, part),
-    isFailure: (result) => typeof result === 'string' && !ABSENT.includes(result),
+    isFailure: (result) => typeof result === 'string' && !ZNODE_STATE_ERRORS.includes(result),
   })
 }
 
@@ -162,13 +168,13 @@ function subjectOf(first: string, count: number): string {
 
 /** The name of a sequential znode may be empty, because the server appends the number. */
 function isValidCreate(path: string, mode: CreateMode, ttlMs: number | undefined): boolean {
-  if (MALFORMED.test(mode.endsWith('sequential') ? `${path}0` : path)) return false
+  if (MALFORMED_PATH.test(mode.endsWith('sequential') ? `${path}0` : path)) return false
   if (ttlMs === undefined) return true
   return Number.isSafeInteger(ttlMs) && (mode === 'persistent' || mode === 'sequential')
 }
 
 function checkOp(op: MultiOp, index: number): void {
-  const valid =
-    op.type === 'create' ? isValidCreate(op.path, op.mode ?? 'persistent', op.ttlMs) : !MALFORMED.test(op.path)
-  if (!valid) throw new MultiError(index, serverError(BAD_ARGUMENTS, VERBS[op.type], op.path))
+  const isValid =
+    op.type === 'create' ? isValidCreate(op.path, op.mode ?? 'persistent', op.ttlMs) : !MALFORMED_PATH.test(op.path)
+  if (!isValid) throw new MultiError(index, serverError(BAD_ARGUMENTS, VERBS[op.type], op.path))
 }

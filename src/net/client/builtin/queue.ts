@@ -42,20 +42,22 @@ export class RequestQueue {
   /** Whether a request has timed out since the last reply. */
   stalled = false
   readonly #options: SessionOptions
-  readonly #sent = new Map<number, Call>()
+  readonly #sentCalls = new Map<number, Call>()
   readonly #window = new Window(() => this.flushSoon())
-  #waiting: Call[] = []
-  #next = 0
+  #waitingCalls: Call[] = []
+  /** The calls before this index in `#waitingCalls` are already handled. */
+  #nextIndex = 0
   #xid = 0
   #connection: Connection | undefined
   #lastLoss: ZkopsError | undefined
   #ended: { readonly error: unknown } | undefined
   /** Optional request types that the current server supports, that any server has supported, and that one rejected. */
-  readonly #supported = new Set<number>()
-  readonly #everSupported = new Set<number>()
-  readonly #unsupported = new Set<number>()
-  #probing = false
-  #flushing = false
+  readonly #supportedTypes = new Set<number>()
+  readonly #everSupportedTypes = new Set<number>()
+  readonly #unsupportedTypes = new Set<number>()
+  /** Whether the request in flight tests if the server supports its type. No other is sent meanwhile. */
+  #isProbing = false
+  #isFlushScheduled = false
   #progressAt = 0
   #partialBytes = 0
   #timer: NodeJS.Timeout | undefined
@@ -81,7 +83,7 @@ export class RequestQueue {
         losses: 0,
         window: 0,
       }
-      this.#waiting.push(call)
+      this.#waitingCalls.push(call)
       if (this.#timer === undefined) this.#expireIn(this.#options.timeoutMs)
       this.flushSoon()
     }) as Promise<T>
@@ -89,7 +91,7 @@ export class RequestQueue {
 
   /** Whether a server of this session has rejected this type of request as unknown. */
   lacks({ type }: Request<unknown>): boolean {
-    return this.#unsupported.has(type)
+    return this.#unsupportedTypes.has(type)
   }
 
   attach(connection: Connection): void {
@@ -100,10 +102,10 @@ export class RequestQueue {
 
   /** Requests that are submitted in one turn of the event loop share a system call. */
   flushSoon(): void {
-    if (this.#flushing) return
-    this.#flushing = true
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     process.nextTick(() => {
-      this.#flushing = false
+      this.#isFlushScheduled = false
       while (this.#connection?.congested === false) {
         if (!this.#sendSome(this.#connection)) break
       }
@@ -112,20 +114,20 @@ export class RequestQueue {
 
   received(bytes: number): void {
     this.#partialBytes += bytes
-    if (this.#partialBytes >= PROGRESS_BYTES) this.#progress()
+    if (this.#partialBytes >= PROGRESS_BYTES) this.#noteProgress()
   }
 
   /** Settles the request that a reply belongs to. Throws FormatError if there is none, or if the reply is malformed. */
   answer({ xid, zxid, error }: ReplyHeader, reply: Buffer): void {
-    const call = this.#sent.get(xid)
+    const call = this.#sentCalls.get(xid)
     if (call === undefined) throw new FormatError('value', `unexpected xid ${xid}`, 0)
     const { request } = call
     const value = error === 0 ? request.read(juteReader(reply, REPLY_HEADER_BYTES)) : undefined
-    this.#sent.delete(xid)
-    this.#progress()
-    this.#probing = false
+    this.#sentCalls.delete(xid)
+    this.#noteProgress()
+    this.#isProbing = false
     this.flushSoon()
-    if (error === THROTTLED) return this.#throttled(call)
+    if (error === THROTTLED) return this.#handleThrottled(call)
     this.#window.served()
     if (!call.expired) call.onReply?.(error)
     if (error === 0) {
@@ -137,92 +139,94 @@ export class RequestQueue {
     }
     // A request that is disabled by configuration gets the same error, but with a zxid, and the connection stays open.
     if (error === UNIMPLEMENTED && zxid < 0n) {
-      this.#unsupported.add(request.type)
+      this.#unsupportedTypes.add(request.type)
       // Records that this request caused the disconnect.
-      this.#probing = true
+      this.#isProbing = true
       this.#connection?.end(this.#connection.lost('the server does not support a request'))
     } else if (isOptional(request)) {
-      this.#supported.add(request.type)
-      this.#everSupported.add(request.type)
+      this.#supportedTypes.add(request.type)
+      this.#everSupportedTypes.add(request.type)
     }
   }
 
-  #throttled(call: Call): void {
+  #handleThrottled(call: Call): void {
     const { request, what, path } = call
     const { timeoutMs } = this.#options
     this.#window.shrink(call)
     if (isWrite(request)) call.reject(serverError(THROTTLED, what, path))
     else if (call.batch) call.reject(new BatchRefused(serverError(THROTTLED, what, path)))
-    else if (this.#window.admits(call, timeoutMs)) this.#waiting.splice(this.#next, 0, call)
+    else if (this.#window.admits(call, timeoutMs)) this.#waitingCalls.splice(this.#nextIndex, 0, call)
     else call.reject(stillThrottled(what, path, timeoutMs))
   }
 
   /** The connection has ended. Reads wait for the next one. Returns whether a request is the likely cause. */
   detach(error: ZkopsError): boolean {
-    const sent = [...this.#sent.values()]
-    const waiting = this.#waiting.slice(this.#next)
-    const isOutcomeUnknown = sent.some(({ request }) => isWrite(request))
-    const [first] = sent
-    const lost = isCode(error, 'server.connection-loss')
-    if (first !== undefined) first.losses++
-    const losses = first?.losses ?? 0
+    const sentCalls = [...this.#sentCalls.values()]
+    const waitingCalls = this.#waitingCalls.slice(this.#nextIndex)
+    const isOutcomeUnknown = sentCalls.some(({ request }) => isWrite(request))
+    const [oldestCall] = sentCalls
+    const isConnectionLoss = isCode(error, 'server.connection-loss')
+    if (oldestCall !== undefined) oldestCall.losses++
+    const losses = oldestCall?.losses ?? 0
 
-    const isUnconfirmedType = this.#probing && (first === undefined || !this.#everSupported.has(first.request.type))
+    const isUnconfirmedType =
+      this.#isProbing && (oldestCall === undefined || !this.#everSupportedTypes.has(oldestCall.request.type))
     // ClickHouse Keeper closes the connection without a reply if it does not know a request.
-    const isUnsupported = isUnconfirmedType && lost && losses >= MAX_LOSSES_WITH_FALLBACK && !isOutcomeUnknown
-    if (isUnsupported) this.#unsupported.add(first!.request.type)
-    const maxLosses = first?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES
-    const isExhausted = !isUnsupported && (!lost || losses >= maxLosses)
+    const isUnsupported =
+      isUnconfirmedType && isConnectionLoss && losses >= MAX_LOSSES_WITH_FALLBACK && !isOutcomeUnknown
+    if (isUnsupported) this.#unsupportedTypes.add(oldestCall!.request.type)
+    const maxLosses = oldestCall?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES
+    const isExhausted = !isUnsupported && (!isConnectionLoss || losses >= maxLosses)
 
     this.#connection = undefined
     this.#lastLoss = error
-    this.#probing = false
-    this.#supported.clear()
-    this.#sent.clear()
-    this.#waiting = []
-    this.#next = 0
+    this.#isProbing = false
+    this.#supportedTypes.clear()
+    this.#sentCalls.clear()
+    this.#waitingCalls = []
+    this.#nextIndex = 0
 
-    this.#requeueSent(sent, isExhausted ? first : undefined, error)
-    this.#requeueWaiting(waiting, isOutcomeUnknown, error)
+    this.#requeueSent(sentCalls, isExhausted ? oldestCall : undefined, error)
+    this.#requeueWaiting(waitingCalls, isOutcomeUnknown, error)
     return isUnconfirmedType || isCode(error, 'server.reply-too-large')
   }
 
   /** Reads are sent again, except for `exhausted`, which has probably caused the disconnects. */
-  #requeueSent(sent: readonly Call[], exhausted: Call | undefined, error: ZkopsError): void {
-    for (const call of sent) {
+  #requeueSent(sentCalls: readonly Call[], exhausted: Call | undefined, error: ZkopsError): void {
+    for (const call of sentCalls) {
       if (isWrite(call.request)) call.reject(outcomeUnknown(failedTo(call.what, call.path, error)))
-      else if (call !== exhausted) this.#waiting.push(call)
+      else if (call !== exhausted) this.#waitingCalls.push(call)
       else if (call.batch) call.reject(new BatchRefused(error))
       else call.reject(failedTo(call.what, call.path, error))
     }
   }
 
-  #requeueWaiting(waiting: readonly Call[], isOutcomeUnknown: boolean, error: ZkopsError): void {
-    for (const call of waiting) {
+  #requeueWaiting(waitingCalls: readonly Call[], isOutcomeUnknown: boolean, error: ZkopsError): void {
+    for (const call of waitingCalls) {
       // A later write may depend on the one whose outcome is unknown.
       if (isOutcomeUnknown && isWrite(call.request)) call.reject(failedTo(call.what, call.path, error))
-      else this.#waiting.push(call)
+      else this.#waitingCalls.push(call)
     }
   }
 
   /** Fails all requests, including later ones. With `certain`, writes in flight are not reported as unknown. */
-  end(error: unknown, certain: boolean): void {
+  end(error: unknown, { certain }: { readonly certain: boolean }): void {
     this.#ended ??= { error }
     clearTimeout(this.#timer)
     this.#window.end()
-    for (const { request, what, path, reject } of this.#sent.values()) {
+    for (const { request, what, path, reject } of this.#sentCalls.values()) {
       const isOutcomeUnknown = !certain && isWrite(request) && error instanceof ZkopsError
       reject(isOutcomeUnknown ? outcomeUnknown(failedTo(what, path, error)) : error)
     }
-    for (const { reject } of this.#waiting.slice(this.#next)) reject(error)
-    this.#sent.clear()
-    this.#waiting = []
-    this.#next = 0
+    for (const { reject } of this.#waitingCalls.slice(this.#nextIndex)) reject(error)
+    this.#sentCalls.clear()
+    this.#waitingCalls = []
+    this.#nextIndex = 0
   }
 
   /** The error for a reply that ends the session. It names the request if there is one. */
   errorOf({ xid, error }: ReplyHeader): ZkopsError {
-    const call = this.#sent.get(xid)
+    const call = this.#sentCalls.get(xid)
     return serverError(error, call?.what ?? 'keep a session with', call?.path ?? this.#options.connect)
   }
 
@@ -230,23 +234,24 @@ export class RequestQueue {
     const frames: Buffer[] = []
     let bytes = 0
     const window = this.#window.size
-    while (this.#next < this.#waiting.length && bytes < WRITE_BYTES && this.#sent.size < window) {
-      const call = this.#waiting[this.#next]!
+    while (this.#nextIndex < this.#waitingCalls.length && bytes < WRITE_BYTES && this.#sentCalls.size < window) {
+      const call = this.#waitingCalls[this.#nextIndex]!
       const { request } = call
       if (this.lacks(request)) {
         call.reject(serverError(UNIMPLEMENTED, call.what, call.path))
       } else if (!call.expired) {
         // The first request of an optional type is sent alone, because an old server drops the connection for it.
-        const probe = isOptional(request) && !this.#supported.has(request.type)
-        if (this.#probing || (probe && this.#sent.size > 0)) break
-        this.#probing = probe
+        const isProbe = isOptional(request) && !this.#supportedTypes.has(request.type)
+        if (this.#isProbing || (isProbe && this.#sentCalls.size > 0)) break
+        this.#isProbing = isProbe
+        // The xids wrap around to 1 before they reach the one that is reserved for closing.
         this.#xid = (this.#xid % (CLOSE_XID - 1)) + 1
         call.window = window
-        this.#sent.set(this.#xid, call)
+        this.#sentCalls.set(this.#xid, call)
         frames.push(requestFrame(this.#xid, request))
         bytes += frames.at(-1)!.length
       }
-      this.#next++
+      this.#nextIndex++
     }
     this.#compactWaiting()
     if (bytes > 0) connection.send(frames.length === 1 ? frames[0]! : Buffer.concat(frames, bytes))
@@ -255,13 +260,13 @@ export class RequestQueue {
 
   /** Handled requests are removed only when they are half of the list, which keeps the cost per request constant. */
   #compactWaiting(): void {
-    if (this.#next * 2 >= this.#waiting.length) {
-      this.#waiting.splice(0, this.#next)
-      this.#next = 0
+    if (this.#nextIndex * 2 >= this.#waitingCalls.length) {
+      this.#waitingCalls.splice(0, this.#nextIndex)
+      this.#nextIndex = 0
     }
   }
 
-  #progress(): void {
+  #noteProgress(): void {
     this.stalled = false
     this.#partialBytes = 0
     this.#progressAt = performance.now()
@@ -271,7 +276,7 @@ export class RequestQueue {
   #expireIn(ms: number): void {
     const dueAt = performance.now() + ms
     this.#timer = setTimeout(() => {
-      if (performance.now() - dueAt > PAUSE_MS) this.#progress()
+      if (performance.now() - dueAt > PAUSE_MS) this.#noteProgress()
       setImmediate(() => this.#expire())
     }, ms)
   }
@@ -279,7 +284,7 @@ export class RequestQueue {
   #expire(): void {
     this.#timer = undefined
     const now = performance.now()
-    for (const [i, call] of [...this.#sent.values(), ...this.#waiting.slice(this.#next)].entries()) {
+    for (const [i, call] of [...this.#sentCalls.values(), ...this.#waitingCalls.slice(this.#nextIndex)].entries()) {
       if (call.expired) continue
       const leftMs = Math.max(call.submittedAt, this.#progressAt) + this.#options.timeoutMs - now
       if (leftMs > 0) return this.#expireIn(leftMs)
@@ -288,7 +293,8 @@ export class RequestQueue {
       const { what, path, request } = call
       const error =
         this.#lastLoss === undefined ? noAnswer(what, path, this.#options) : failedTo(what, path, this.#lastLoss)
-      call.reject(i < this.#sent.size && isWrite(request) ? outcomeUnknown(error) : error)
+      const wasSent = i < this.#sentCalls.size
+      call.reject(wasSent && isWrite(request) ? outcomeUnknown(error) : error)
     }
   }
 }

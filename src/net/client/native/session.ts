@@ -89,10 +89,12 @@ async function detectRefusal(
     () => probeConnectFailure(addresses, timeoutMs),
     () => undefined,
   )
-  if (why === undefined) {
-    return (await missingTls(addresses, { timeoutMs, routes: null }, signal).catch(() => null)) ?? new Promise(() => {})
-  }
-  return refused(connect, why)
+  if (why !== undefined) return refused(connect, why)
+
+  const tlsError = await missingTls(addresses, { timeoutMs, routes: null }, signal).catch(() => null)
+  if (tlsError !== null) return tlsError
+  // Without a refusal this never settles, so that the connection or its timeout wins the race.
+  return new Promise(() => {})
 }
 
 /** Resolves with the cause if the session ends without being closed by the caller. */
@@ -126,11 +128,11 @@ async function waitUntilConnected(
 /** Tracks concurrent operations, so that a lost session or an abort rejects all that are pending. */
 function runner(client: NativeClient, lost: Promise<ZkopsError>, options: SessionOptions) {
   const { timeoutMs, signal } = options
-  const running = new Set<(error: unknown) => void>()
+  const pendingOperations = new Set<(error: unknown) => void>()
   let ended: { readonly error: unknown } | undefined
   const endAll = (error: unknown) => {
     ended ??= { error }
-    for (const stop of running) stop(error)
+    for (const stop of pendingOperations) stop(error)
   }
   const abort = () => endAll(signal!.reason)
   lost.then(endAll)
@@ -141,11 +143,11 @@ function runner(client: NativeClient, lost: Promise<ZkopsError>, options: Sessio
       const timer = setTimeout(() => stop(noAnswer(what, path, options)), timeoutMs)
       const settle = <T>(finish: (outcome: T) => void, outcome: T): void => {
         clearTimeout(timer)
-        running.delete(stop)
+        pendingOperations.delete(stop)
         finish(outcome)
       }
       const stop = (error: unknown): void => settle(reject, error)
-      running.add(stop)
+      pendingOperations.add(stop)
       operation(client).then(
         (value) => settle(resolve, value),
         (thrown) => {

@@ -29,19 +29,19 @@ export function digestMd5(
 }
 
 function digestExchange(login: DigestLogin, host: string, cnonce: string): SaslExchange {
-  let started = false
-  let expected: string | undefined
+  let hasStarted = false
+  let expectedServerProof: string | undefined
   const exchange = {
     complete: false,
     async step(challenge: Buffer | null): Promise<Buffer | null> {
-      if (!started) {
-        started = true
+      if (!hasStarted) {
+        hasStarted = true
         return Buffer.alloc(0)
       }
-      if (expected === undefined && !challenge?.length) throw saslDisabled(NAME, host)
+      if (expectedServerProof === undefined && !challenge?.length) throw saslDisabled(NAME, host)
       const fields = directives(challenge)
-      if (expected !== undefined) {
-        if (fields.get('rspauth') !== expected) {
+      if (expectedServerProof !== undefined) {
+        if (fields.get('rspauth') !== expectedServerProof) {
           const hint = 'Check that this address belongs to the ensemble.'
           throw loginFailed(NAME, host, 'the server did not prove that it knows the password', hint)
         }
@@ -56,7 +56,7 @@ function digestExchange(login: DigestLogin, host: string, cnonce: string): SaslE
         throw loginFailed(NAME, host, 'the server sent an invalid challenge', hint)
       }
       const proof = proofOf(login, realm, nonce, cnonce)
-      expected = proof('')
+      expectedServerProof = proof('')
       return Buffer.from(
         `charset=utf-8,username=${quote(login.user)},realm=${quote(realm)},nonce=${quote(nonce)},nc=${NONCE_COUNT},` +
           `cnonce=${quote(cnonce)},digest-uri="${DIGEST_URI}",response=${proof('AUTHENTICATE')},qop=auth`,

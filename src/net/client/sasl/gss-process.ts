@@ -71,40 +71,42 @@ interface Message extends GssReply {
 
 /** Starts the process on first use and keeps it, so that tickets are reused. Calls throw GssError or ZkopsError. */
 export function gssProcess(options: GssOptions): (request: GssRequest) => Promise<GssReply> {
-  const pending = new Map<number, (result: GssReply | Error) => void>()
+  const pendingCalls = new Map<number, (result: GssReply | Error) => void>()
   let child: ChildProcess | undefined
   let lastId = 0
-  const stop = (stopped: ChildProcess, error: Error): void => {
-    if (child !== stopped) return
+  const stop = (failedChild: ChildProcess, error: Error): void => {
+    if (child !== failedChild) return
     child = undefined
-    stopped.kill('SIGKILL')
-    for (const settle of pending.values()) settle(error)
+    failedChild.kill('SIGKILL')
+    for (const settle of pendingCalls.values()) settle(error)
   }
   const start = (): ChildProcess => {
-    const started = spawnProgram(options)
-    started.on('message', (message: Message) => {
-      if (message.unavailable !== undefined) return stop(started, unavailable(message.unavailable, message.code))
-      pending.get(message.id)?.(message.error === undefined ? message : new GssError(message.error))
+    const newChild = spawnProgram(options)
+    newChild.on('message', (message: Message) => {
+      if (message.unavailable !== undefined) return stop(newChild, unavailable(message.unavailable, message.code))
+      pendingCalls.get(message.id)?.(message.error === undefined ? message : new GssError(message.error))
     })
-    started.on('error', (error) => stop(started, new GssError(error.message)))
-    started.on('exit', (code, signal) => stop(started, new GssError(`the Kerberos process ended (${signal ?? code})`)))
-    started.unref()
-    started.channel?.unref()
-    return started
+    newChild.on('error', (error) => stop(newChild, new GssError(error.message)))
+    newChild.on('exit', (code, signal) =>
+      stop(newChild, new GssError(`the Kerberos process ended (${signal ?? code})`)),
+    )
+    newChild.unref()
+    newChild.channel?.unref()
+    return newChild
   }
   return (request) =>
     new Promise((resolve, reject) => {
       child ??= start()
       const id = ++lastId
-      const current = child
-      const timer = setTimeout(() => stop(current, new GssError(GSS_TIMEOUT)), options.timeoutMs)
-      pending.set(id, (result) => {
+      const recipient = child
+      const timer = setTimeout(() => stop(recipient, new GssError(GSS_TIMEOUT)), options.timeoutMs)
+      pendingCalls.set(id, (result) => {
         clearTimeout(timer)
-        pending.delete(id)
+        pendingCalls.delete(id)
         if (result instanceof Error) reject(result)
         else resolve(result)
       })
-      current.send({ id, ...request })
+      recipient.send({ id, ...request })
     })
 }
 
@@ -114,6 +116,7 @@ function spawnProgram({ environment, overrides }: GssOptions): ChildProcess {
   if (overrides === '') return spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
   const descriptor = unlinkedFile(overrides)
   try {
+    // The position of the overrides in `stdio` makes them descriptor 4 of the child.
     return spawn(process.execPath, args, {
       env: { ...env, KRB5_CONFIG: `/dev/fd/4:${env.KRB5_CONFIG ?? '/etc/krb5.conf'}` },
       stdio: ['ignore', 'ignore', 'ignore', 'ipc', descriptor],

@@ -33,46 +33,49 @@ type Gss = (request: GssRequest) => Promise<GssReply>
 /** `timeoutMs` limits each request to the KDC. */
 export function gssapi(login: KerberosLogin, timeoutMs: number): SaslMechanism {
   const gss = gssProcess({ environment: environmentOf(login), overrides: overridesOf(login), timeoutMs })
-  let previous: Promise<unknown> = Promise.resolve()
+  let previousLogin: Promise<unknown> = Promise.resolve()
   return {
     name: NAME,
     async start(host, address) {
       const begin = (): Promise<GssReply> =>
         firstToken(gss, login, serviceHosts(login, unbracketed(host), address, timeoutMs))
-      // Concurrent logins would reinitialize the ticket cache while others read it.
-      const first = previous.then(begin)
-      previous = first
-      first.catch(() => {
-        if (previous === first) previous = Promise.resolve()
+      // Logins run in sequence, because one would reinitialize the ticket cache while others read it. Those that are
+      // waiting share a failure, and later ones start afresh.
+      const firstReply = previousLogin.then(begin)
+      previousLogin = firstReply
+      firstReply.catch(() => {
+        if (previousLogin === firstReply) previousLogin = Promise.resolve()
       })
-      return gssExchange(gss, await first, host)
+      return gssExchange(gss, await firstReply, host)
     },
   }
 }
 
 function environmentOf({ keytab, ticketCache, krb5Config }: KerberosLogin): Record<string, string> {
-  return {
-    LC_ALL: 'C',
-    ...(krb5Config === null ? {} : { KRB5_CONFIG: krb5Config }),
-    ...(ticketCache === null ? {} : { KRB5CCNAME: ticketCache }),
-    ...(keytab === null ? {} : { KRB5_CLIENT_KTNAME: `FILE:${keytab}`, KRB5CCNAME: 'MEMORY:zkops' }),
+  const environment: Record<string, string> = { LC_ALL: 'C' }
+  if (krb5Config !== null) environment.KRB5_CONFIG = krb5Config
+  if (ticketCache !== null) environment.KRB5CCNAME = ticketCache
+  if (keytab !== null) {
+    environment.KRB5_CLIENT_KTNAME = `FILE:${keytab}`
+    environment.KRB5CCNAME = 'MEMORY:zkops'
   }
+  return environment
 }
 
 /** The package accepts only host-based service names, which the library would otherwise rewrite with DNS. */
 function overridesOf({ serviceHost, serviceRealm, canonicalize }: KerberosLogin): string {
-  const literal = serviceHost !== null || !canonicalize
-  const names = literal ? '[libdefaults]\ndns_canonicalize_hostname = false\nqualify_shortname = ""\n' : ''
-  const mapped = serviceHost !== null && serviceRealm !== null
-  return mapped ? `${names}[domain_realm]\n${serviceHost.toLowerCase()} = ${serviceRealm}\n` : names
+  const isLiteralHost = serviceHost !== null || !canonicalize
+  const names = isLiteralHost ? '[libdefaults]\ndns_canonicalize_hostname = false\nqualify_shortname = ""\n' : ''
+  const hasRealmMapping = serviceHost !== null && serviceRealm !== null
+  return hasRealmMapping ? `${names}[domain_realm]\n${serviceHost.toLowerCase()} = ${serviceRealm}\n` : names
 }
 
 async function firstToken(gss: Gss, login: KerberosLogin, names: AsyncIterable<string>): Promise<GssReply> {
-  const tried: string[] = []
+  const triedPrincipals: string[] = []
   let failure: GssError | undefined
   for await (const name of names) {
-    if (tried.includes(`${login.service}/${name}`)) continue
-    tried.push(`${login.service}/${name}`)
+    if (triedPrincipals.includes(`${login.service}/${name}`)) continue
+    triedPrincipals.push(`${login.service}/${name}`)
     try {
       return await gss({ call: 'start', service: `${login.service}@${name}`, principal: login.principal })
     } catch (error) {
@@ -81,7 +84,7 @@ async function firstToken(gss: Gss, login: KerberosLogin, names: AsyncIterable<s
       if (!isUnknownService(error.message)) break
     }
   }
-  throw kerberosError(failure!.message, login, tried)
+  throw kerberosError(failure!.message, login, triedPrincipals)
 }
 
 /** Like the Java client (SaslServerPrincipal), this resolves the address of the connection to its canonical host name. */
@@ -106,8 +109,8 @@ async function canonicalName(host: string): Promise<string> {
   return hostname
 }
 
-function gssExchange(gss: Gss, first: GssReply, host: string): SaslExchange {
-  const { context } = first
+function gssExchange(gss: Gss, firstReply: GssReply, host: string): SaslExchange {
+  const { context } = firstReply
   let state: 'new' | 'requested' | 'established' | 'finished' = 'new'
 
   async function advance(token: string): Promise<GssReply> {
@@ -118,7 +121,7 @@ function gssExchange(gss: Gss, first: GssReply, host: string): SaslExchange {
       state = 'finished'
       return reply
     }
-    const reply = state === 'new' ? first : await send('step')
+    const reply = state === 'new' ? firstReply : await send('step')
     state = reply.established ? 'established' : 'requested'
     return reply
   }

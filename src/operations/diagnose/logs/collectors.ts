@@ -1,5 +1,6 @@
 /* The logs that journald and container platforms keep. Each read continues at the last cursor or timestamp. */
-import { type Container, logsCommand } from '../../../net/platform/container.ts'
+import type { Container } from '../../../net/platform/container.ts'
+import { logsCommand } from '../../../net/platform/container-logs.ts'
 import type { Executor } from '../../../net/remote/command.ts'
 import { outputStream } from '../../../net/remote/output-stream.ts'
 import { lastLines, runCommand } from '../../../net/remote/run.ts'

@@ -1,0 +1,71 @@
+/* The fields of Kubernetes objects that zkops reads. */
+
+export interface Cause {
+  readonly reason?: string
+  readonly message?: string
+}
+
+export type Termination = Cause & { readonly exitCode?: number }
+
+export interface ContainerStatus {
+  readonly name: string
+  readonly ready?: boolean
+  readonly restartCount?: number
+  readonly state?: {
+    readonly running?: { readonly startedAt?: string }
+    readonly waiting?: Cause
+    readonly terminated?: Termination
+  }
+  readonly lastState?: { readonly terminated?: Termination }
+}
+
+export interface Metadata {
+  readonly name?: string
+  readonly namespace?: string
+  readonly deletionTimestamp?: string
+  readonly annotations?: Readonly<Record<string, string>>
+  readonly labels?: Readonly<Record<string, string>>
+  readonly generation?: number
+  readonly managedFields?: readonly { readonly manager?: string }[]
+  readonly ownerReferences?: readonly { readonly apiVersion?: string; readonly kind: string; readonly name: string }[]
+}
+
+export interface PodContainer {
+  readonly name: string
+  readonly command?: readonly string[]
+  readonly env?: readonly { readonly name: string; readonly value?: string }[]
+  readonly readinessProbe?: object
+  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[]
+}
+
+export interface Pod {
+  readonly metadata?: Metadata
+  readonly spec?: {
+    readonly nodeName?: string
+    readonly containers?: readonly PodContainer[]
+    readonly volumes?: readonly { readonly name: string }[]
+  }
+  readonly status?: Cause & {
+    readonly phase?: string
+    readonly conditions?: readonly (Cause & { readonly type: string; readonly status: string })[]
+    readonly containerStatuses?: readonly ContainerStatus[]
+    readonly initContainerStatuses?: readonly ContainerStatus[]
+  }
+}
+
+export interface StatefulSet {
+  readonly metadata?: Metadata
+  readonly spec?: {
+    readonly replicas?: number
+    readonly ordinals?: { readonly start?: number }
+    readonly podManagementPolicy?: string
+    readonly updateStrategy?: { readonly type?: string }
+    readonly template?: Pod
+  }
+  readonly status?: { readonly observedGeneration?: number; readonly updateRevision?: string }
+}
+
+/** The output of `kubectl config view --minify`. */
+export interface KubeConfig {
+  readonly contexts?: readonly { readonly name?: string; readonly context?: { readonly namespace?: string } }[]
+}
