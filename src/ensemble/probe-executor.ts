@@ -13,9 +13,14 @@ export interface Probe {
 }
 
 /** Finds out, without changing anything, whether an `exec` works and which member it reaches. */
-export async function probeExecutor(exec: string, values: CommandValues, signal: AbortSignal): Promise<Probe> {
+export async function probeExecutor(
+  exec: string,
+  values: CommandValues,
+  signal: AbortSignal,
+  clientPort: number | null = null,
+): Promise<Probe> {
   try {
-    return await identify({ ...values, exec }, signal)
+    return await identify({ ...values, exec }, clientPort, signal)
   } catch (error) {
     if (isCode(error, 'stopped.command')) return { state: 'unreachable', detail: error.message }
     if (isCode(error, 'refused.executor')) return { state: 'broken', detail: `${error.message}. ${error.hint}` }
@@ -23,15 +28,16 @@ export async function probeExecutor(exec: string, values: CommandValues, signal:
   }
 }
 
-async function identify(executor: Executor, signal: AbortSignal): Promise<Probe> {
+async function identify(executor: Executor, port: number | null, signal: AbortSignal): Promise<Probe> {
   const { id, host: address, config, dataDir, exec } = executor
   const host = memberHost(exec, executor, signal)
   const configured = await configuredDirectories(host, config)
   const directories = [...new Set([dataDir, configured.dataDir])].filter((directory) => directory !== null)
-  if (directories.length === 0 && config !== null) {
-    // A relative dataDir is resolved against the server's working directory, which the survey determines.
-    const { survey, failure } = await surveyHost(executor, { signal })
-    if (failure !== undefined) return { state: 'unknown', detail: failure.message }
+  if (directories.length === 0 && (config !== null || port !== null)) {
+    // The survey resolves a relative dataDir. Without a configuration, it finds the server by its client port.
+    const { survey, failure } = await surveyHost(executor, { port, signal })
+    // If no configuration was read, exec has not been tried yet, and the query of the host name reports its failure.
+    if (failure !== undefined && config !== null) return { state: 'unknown', detail: failure.message }
     if (survey?.dataDir !== undefined) directories.push(survey.dataDir.path)
   }
 

@@ -90,7 +90,7 @@ function execRoute(
     subject: `the exec command of server ${member.id}`,
     required: runsDerivedCommand || runsWrittenCommand,
     plausible: overridden || namesHost || namesOwnPod(exec, values),
-    probe: () => probeExecutor(exec, values, signal),
+    probe: () => probeExecutor(exec, values, signal, member.clientPort),
   }
 }
 
