@@ -183,10 +183,13 @@ class RejoinJudge {
     const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
     const network =
       polledMember?.state === 'looking' || polledMember?.unreached ? `, and ${networkCheck(this.work)}` : ''
-    return `${boot}Check the log of ${name}${logs}${network}.`
+    const classPath = !this.reboots && polledMember?.answer === null ? CLASS_HINT : ''
+    return `${boot}Check the log of ${name}${logs}${network}.${classPath}`
   }
 }
 
+const CLASS_HINT =
+  " If it is empty, check the class path: that of Debian's package lacks a logger, and the parts of Netty that TLS needs."
 const BOOT_HINT = 'If the host reboots, make sure that ZooKeeper starts at boot, and allow a slow boot with --wait. '
 
 const CHECK_COMMAND = 'Check that the restart command acts on the intended member.'

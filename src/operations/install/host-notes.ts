@@ -32,6 +32,7 @@ function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewH
     ...host.keptFiles.map((path) => `keeps the existing ${path} on ${name}, in place of the member's`),
     ...host.closedDirectories.map((path) => `makes ${user} the owner of ${path} on ${name}; its group stays`),
   )
+  if (host.data !== undefined) notes.push(`moves the earlier data in ${host.data} on ${name} to zkops-undo`)
   if (host.runsSample) notes.push(`stops the standalone server of ${unit} on ${name}, which no client has used`)
   return notes
 }

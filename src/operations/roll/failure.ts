@@ -17,8 +17,6 @@ import type { Attempt } from './step.ts'
 import { hasUndoCommand } from './undo.ts'
 import type { ReplacedFile, Reversal, Rollback, RollPhase, RollWork } from './work.ts'
 
-const CLASS_HINT = " If they name a class, check the class path: that of Debian's package lacks parts of Netty."
-
 interface Failure {
   readonly result: { readonly stopped: Stopped; readonly rollback?: Rollback }
   /** The member was rolled back, and works as it did before. */
@@ -147,8 +145,7 @@ async function rollBack(
     return { result: { stopped: stoppedBy(error, attempt, hint), rollback } }
   }
 
-  const classHint = cause === '' ? CLASS_HINT : ''
-  const hint = `${cause}Rolled back: ${member.name} is serving again with ${reversal.subject}. Correct the settings and run the command again.${classHint}`
+  const hint = `${cause}Rolled back: ${member.name} is serving again with ${reversal.subject}. Correct the settings and run the command again.`
   return { result: { stopped: stoppedBy(error, attempt, hint), rollback }, isUndone: true }
 }
 
