@@ -16,20 +16,20 @@ import { isIntactSnapshot, snapshotEndFindings } from '../../formats/snapshot/en
 import { nodeIndex, pathAt } from '../../formats/snapshot/node.ts'
 import { type MisplacedNode, NodeChecks } from '../../formats/snapshot/node-checks.ts'
 import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
-import { type ServerVerdict, serverVerdict } from '../../formats/snapshot/server.ts'
+import { serverVerdict } from '../../formats/snapshot/server.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { DIGEST_VERSION } from '../../formats/txnlog/ops.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Compression } from '../../io/decompress.ts'
-import { ASK_DOCTOR } from '../../support/advice.ts'
-import { hex64, maxOf } from '../../support/bigint.ts'
-import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
+import { maxOf } from '../../support/bigint.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { SnapshotFile } from '../data-files.ts'
 import type { TreeProof } from './open-tree.ts'
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from './read-snapshot.ts'
+import { digestFindings, nameFindings, serverFindings } from './snapshot-findings.ts'
 
 export interface VerifySnapshotResult {
   readonly verdict: 'valid' | 'damaged'
@@ -110,8 +110,9 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
   const orphans = await trueOrphans(checks.strays, snapshot, options)
   const block = trailer?.digest ?? null
   const fuzzy = fuzzySpan(done, nameZxid)
+  const isFuzzy = fuzzy !== null
   const hasDigest = block !== null && block.zxid > 0n
-  const digest = hasDigest ? digestOf(done, nameZxid, fuzzy !== null, options.digest ?? false) : null
+  const digest = hasDigest ? digestOf(done, nameZxid, { isFuzzy, isRequested: options.digest ?? false }) : null
 
   const server = serverVerdict({
     ...done,
@@ -123,10 +124,10 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
     orphans: orphans.length,
     rootQuota: checks.rootQuota,
   })
-  const context = { file, nameZxid, lastPath: checks.lastPath, broken: broken && reasonOf(broken) }
+  const context = { file, nameZxid, lastPath: checks.lastPath, broken: broken === null ? null : reasonOf(broken) }
   const findings = [
     ...snapshotEndFindings(end, context),
-    ...checks.findings(file, orphans, fuzzy !== null),
+    ...checks.findings(file, orphans, isFuzzy),
     ...digestFindings(file, digest, end.summary.digest, options.staleDigest ?? false),
     ...nameFindings(snapshot, compression),
   ]
@@ -159,6 +160,9 @@ function formatOf({ trailer }: SnapshotEnd): VerifySnapshotResult['format'] {
   return trailer?.digest ? '3.6' : '3.4'
 }
 
+/** The offset of a parent that has not been found, which sorts after every node. */
+const NOT_SEEN = Number.POSITIVE_INFINITY
+
 /** Returns the out-of-order nodes whose parent is nowhere earlier in the file. */
 export async function trueOrphans(
   strays: readonly MisplacedNode[],
@@ -167,16 +171,15 @@ export async function trueOrphans(
 ): Promise<readonly MisplacedNode[]> {
   // Standard input cannot be read twice.
   if (strays.length === 0 || snapshot.file === '-') return strays
-  const parents = new Map(strays.map(({ parent }) => [parent, Number.POSITIVE_INFINITY]))
+  const parentOffsets = new Map(strays.map(({ parent }) => [parent, NOT_SEEN]))
   for await (const part of readSnapshot(snapshot, { ...options, digest: false, progress: noProgress })) {
     if (part.kind !== 'nodes') continue
     for (let row = 0; row < part.count; row++) {
       const path = textOf(pathAt(part, row))
-      const known = parents.get(path)
-      if (known === Number.POSITIVE_INFINITY) parents.set(path, nodeIndex(part, row) + part.base)
+      if (parentOffsets.get(path) === NOT_SEEN) parentOffsets.set(path, nodeIndex(part, row) + part.base)
     }
   }
-  return strays.filter(({ parent, offset }) => parents.get(parent)! >= offset)
+  return strays.filter(({ parent, offset }) => parentOffsets.get(parent)! >= offset)
 }
 
 export function fuzzySpan(
@@ -191,8 +194,7 @@ export function fuzzySpan(
 function digestOf(
   { end }: SnapshotDone,
   nameZxid: bigint | null,
-  fuzzy: boolean,
-  isRequested: boolean,
+  { isFuzzy, isRequested }: { readonly isFuzzy: boolean; readonly isRequested: boolean },
 ): VerifiedDigest {
   const { value: stored, version, zxid } = end.trailer!.digest!
   const { digest, asciiDigest } = end.summary
@@ -201,63 +203,9 @@ function digestOf(
   const isEqual = stored === digest || stored === asciiDigest
   if (isKnownVersion && isEqual) return { stored, computed: stored, version, zxid, match: true }
 
-  const describesWholeTree = nameZxid !== 0n && zxid === nameZxid && !fuzzy
+  const describesWholeTree = nameZxid !== 0n && zxid === nameZxid && !isFuzzy
   const mustMatch = isKnownVersion && describesWholeTree
   return { stored, computed: digest, version, zxid, match: mustMatch ? false : null }
-}
-
-function digestFindings(file: string, digest: VerifiedDigest | null, utf8Digest: bigint, stale: boolean): Finding[] {
-  if (digest === null) return []
-  const { stored, computed, zxid, match } = digest
-  if (match === false && stale) {
-    const message = 'the stored digest is outdated, as after a cleanup of expired sessions; the logs verify the tree'
-    return [{ code: 'snapshot.digest-mismatch', severity: 'info', message, file, zxid }]
-  }
-  if (match === false) {
-    const message = `the tree digest does not match the stored digest: computed ${hex64(computed!)}, stored ${hex64(stored)}`
-    const remedy =
-      'Verify the whole directory: the logs may show that znodes were only deleted at startup. Otherwise run zkops data compare on the directories of all members before you resync any of them.'
-    return [makeFinding('snapshot.digest-mismatch', 'error', message, { file, zxid, remedy })]
-  }
-  if (match !== true || computed === utf8Digest) return []
-  const message = 'the digest matches only if non-ASCII characters in paths are read as "?"'
-  const remedy =
-    'Start all servers with -Dfile.encoding=UTF-8. Servers with different encodings report a digest mismatch for this tree.'
-  return [makeFinding('snapshot.digest-charset', 'info', message, { file, zxid, remedy })]
-}
-
-function nameFindings({ file, namedForm, stray }: SnapshotFile, compression: Compression): Finding[] {
-  const findings: Finding[] = []
-  if (namedForm !== null && namedForm !== compression) {
-    const actualFormat = compression === 'none' ? 'not compressed' : compression
-    const message = `the file is ${actualFormat}, but its extension does not match: servers silently skip it`
-    const remedy = `The extensions .gz and .snappy are for compressed snapshots only. ${ASK_DOCTOR}`
-    findings.push(makeFinding('snapshot.name-form', 'warning', message, { file, remedy }))
-  }
-  if (stray) {
-    const message = 'ZooKeeper 3.6 and later reads this copy as a separate snapshot'
-    findings.push(makeFinding('snapshot.stray-copy', 'warning', message, { file, remedy: ASK_DOCTOR }))
-  }
-  return findings
-}
-
-const OUTCOME_MESSAGES = {
-  skips: 'a server silently skips this snapshot and uses an older one, if any exists',
-  fails: 'a server fails on this snapshot and uses an older one, but may keep ephemeral state from this one',
-  refuses: 'a server refuses to start with this snapshot, even if others exist',
-} as const
-
-function serverFindings(file: string, verdict: 'valid' | 'damaged', { accepts, how, why }: ServerVerdict): Finding[] {
-  if (accepts && verdict === 'valid') return []
-  if (accepts) {
-    const message = 'a server loads this snapshot without a warning, despite the damage'
-    return [makeFinding('snapshot.damage-accepted', 'warning', message, { file, remedy: ASK_DOCTOR })]
-  }
-  const message = `${OUTCOME_MESSAGES[how!]}: ${why}`
-  const remedy = `Do not start the server yet. ${ASK_DOCTOR}`
-  const evidence = { server: how }
-  const severity = verdict === 'valid' ? 'warning' : 'info'
-  return [makeFinding('snapshot.not-loaded', severity, message, { file, evidence, remedy })]
 }
 
 /** A pipe is not opened again, because that would block. */

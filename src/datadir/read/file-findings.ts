@@ -88,15 +88,15 @@ export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
 }
 
 function dbIdFinding(file: string, dbId: bigint, majorityId: bigint): Finding {
-  const foreign = dbId !== majorityId
-  const message = foreign
+  const isForeign = dbId !== majorityId
+  const message = isForeign
     ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(majorityId)}: servers replay the log anyway`
     : `the database id is ${hex64(dbId)}; all servers write 0 and ignore this field`
-  const remedy = foreign
+  const remedy = isForeign
     ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, run zkops data doctor.'
     : 'None needed if all logs have the same origin.'
-  const evidence = { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] }
-  const severity = foreign ? 'error' : 'warning'
+  const evidence = { dbId, others: isForeign ? majorityId : null, servers: SERVERS['header-field'] }
+  const severity = isForeign ? 'error' : 'warning'
   return makeFinding('log.foreign-dbid', severity, message, { file, offset: HEADER_FIELD.dbId, evidence, remedy })
 }
 

@@ -35,15 +35,18 @@ interface Coverage {
 async function resolvePointInTime(pointInTime: PointInTime, source: PointInTimeSource): Promise<ResolvedPointInTime> {
   const { zxid, beforeZxid, localMs, hexReading } = pointInTime
   if (localMs === undefined && hexReading === undefined) return { pointInTime }
-  const wanted = [zxid, beforeZxid, hexReading].filter((candidate) => candidate !== undefined)
-  const { span, zxids } = await logCoverage(source, { zxids: wanted, sessions: [] })
-  const known = new Set([...zxids, ...(await snapshotZxids(source.location))])
-  return disambiguate(pointInTime, { exists: (candidate) => known.has(candidate), spans: span === null ? [] : [span] })
+  const candidateZxids = [zxid, beforeZxid, hexReading].filter((candidate) => candidate !== undefined)
+  const { span, zxids } = await logCoverage(source, { zxids: candidateZxids, sessions: [] })
+  const existingZxids = new Set([...zxids, ...(await snapshotZxids(source.location))])
+  return disambiguate(pointInTime, {
+    exists: (candidate) => existingZxids.has(candidate),
+    spans: span === null ? [] : [span],
+  })
 }
 
 /** Resolves an ambiguous value of --at, for files and for backups. Throws `usage.ambiguous-id`. */
-export function disambiguate(given: PointInTime, { exists, spans }: Coverage): ResolvedPointInTime {
-  const { localMs, hexReading, unixMs, ...pointInTime } = given
+export function disambiguate(requestedPoint: PointInTime, { exists, spans }: Coverage): ResolvedPointInTime {
+  const { localMs, hexReading, unixMs, ...pointInTime } = requestedPoint
   const { timeMs } = pointInTime
   const spanOf = (ms: number): LogSpan | undefined => spans.find((span) => coversTime(span, ms))
   if (localMs !== undefined) {
@@ -53,17 +56,24 @@ export function disambiguate(given: PointInTime, { exists, spans }: Coverage): R
     return { pointInTime, refusal: zoneRefusal(timeMs!, localMs, span) }
   }
   if (hexReading === undefined) return { pointInTime }
-  const value = pointInTime.zxid ?? pointInTime.beforeZxid
-  if (value === undefined) {
+
+  const decimalZxid = pointInTime.zxid ?? pointInTime.beforeZxid
+  if (decimalZxid === undefined) {
+    // The input was read as an age.
     if (exists(hexReading)) checkAge(timeMs!, hexReading, spans)
-  } else if (unixMs === undefined || [value, hexReading].some(exists)) {
-    checkAmbiguousId({ value, hexReading }, 'zxid', exists)
-  } else if (spanOf(unixMs) !== undefined) {
-    warn(`${value} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
-    return { pointInTime: { timeMs: unixMs } }
-  } else {
-    warn(`${value} was read as a decimal zxid (${hex64(value)}). Pass @${value} if it is a Unix time.`)
+    return { pointInTime }
   }
+
+  // A number is read as a Unix time only if the data has neither of its readings as a zxid.
+  if (unixMs === undefined || exists(decimalZxid) || exists(hexReading)) {
+    checkAmbiguousId({ value: decimalZxid, hexReading }, 'zxid', exists)
+    return { pointInTime }
+  }
+  if (spanOf(unixMs) !== undefined) {
+    warn(`${decimalZxid} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
+    return { pointInTime: { timeMs: unixMs } }
+  }
+  warn(`${decimalZxid} was read as a decimal zxid (${hex64(decimalZxid)}). Pass @${decimalZxid} if it is a Unix time.`)
   return { pointInTime }
 }
 
@@ -102,8 +112,11 @@ export interface FoundPointInTime {
 }
 
 /** Throws `input.*`, and `usage` for an invalid path or an ambiguous zxid. */
-export async function findPointInTime(given: PointInTime, source: PointInTimeSource): Promise<FoundPointInTime> {
-  const { pointInTime, ...verdict } = await resolvePointInTime(given, source)
+export async function findPointInTime(
+  requestedPoint: PointInTime,
+  source: PointInTimeSource,
+): Promise<FoundPointInTime> {
+  const { pointInTime, ...verdict } = await resolvePointInTime(requestedPoint, source)
   return { ...(await restorePoint(pointInTime, source)), ...verdict }
 }
 
@@ -111,7 +124,7 @@ async function restorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Pr
   const { zxid, timeMs, beforeZxid, beforeDelete } = pointInTime
   if (beforeDelete !== undefined) return beforeDeletion(deletionPaths(pointInTime), logs)
   if (beforeZxid !== undefined) {
-    return { until: before(beforeZxid), text: `just before ${hex64(beforeZxid)}`, findings: [] }
+    return { until: pointBefore(beforeZxid), text: `just before ${hex64(beforeZxid)}`, findings: [] }
   }
   if (zxid !== undefined) {
     return { until: { zxid: BigInt.asIntN(64, zxid) }, text: `after ${hex64(zxid)}`, findings: [] }
@@ -120,7 +133,7 @@ async function restorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Pr
   return { until: {}, text: 'the end of the logs', findings: [] }
 }
 
-function before(zxid: bigint): RestorePoint {
+function pointBefore(zxid: bigint): RestorePoint {
   return { zxid: BigInt.asIntN(64, zxid) - 1n }
 }
 
@@ -134,7 +147,7 @@ async function beforeDeletion(paths: readonly string[], logs: ReadLogsOptions): 
   let notFound: FoundPointInTime | undefined
   for (const path of paths) {
     const { deletion, findings } = await lastDeletion(path, logs)
-    if (deletion !== undefined) return { until: before(deletion.zxid), text: deletion.text, findings }
+    if (deletion !== undefined) return { until: pointBefore(deletion.zxid), text: deletion.text, findings }
     notFound ??= { until: undefined, text: `before ${path} is deleted`, findings }
   }
   return notFound!

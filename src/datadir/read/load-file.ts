@@ -23,8 +23,8 @@ export async function loadFile(tree: Tree, file: string, signal: AbortSignal): P
     }
     return await loadSnapshot(tree, source.read, 0)
   } catch (error) {
-    const broken = error instanceof FormatError || isCode(error, 'input.compression')
-    if (broken) return error
+    const isDamaged = error instanceof FormatError || isCode(error, 'input.compression')
+    if (isDamaged) return error
     throw error
   } finally {
     await source.close()
@@ -62,7 +62,10 @@ export async function loadFocus(
 ): Promise<LoadedSnapshot | undefined> {
   if (focus === undefined) return undefined
   const minBytes = focus.minBytes ?? (snapshot.namedForm === 'none' ? MIN_PLAIN_BYTES : MIN_COMPRESSED_BYTES)
-  if (((await rereadableSize(snapshot.file)) ?? -1) < minBytes || !(await isFinal())) return undefined
+  const sizeBytes = await rereadableSize(snapshot.file)
+  if (sizeBytes === undefined || sizeBytes < minBytes) return undefined
+  if (!(await isFinal())) return undefined
+
   const { loadPartial } = await import('./partial-tree.ts')
   const loaded = await loadPartial(tree, snapshot, focus, { juteMaxbuffer, signal })
   if (loaded === undefined) tree.kernel.reset()
@@ -72,6 +75,6 @@ export async function loadFocus(
 /** The size of a file that can be read more than once. Undefined for a pipe, and for a file that cannot be opened. */
 export async function rereadableSize(file: string): Promise<number | undefined> {
   const resolvedFile = resolveStdinPath(file)
-  const found = resolvedFile === '-' ? undefined : await stat(resolvedFile).catch(() => undefined)
-  return found?.isFile() ? found.size : undefined
+  const stats = resolvedFile === '-' ? undefined : await stat(resolvedFile).catch(() => undefined)
+  return stats?.isFile() ? stats.size : undefined
 }

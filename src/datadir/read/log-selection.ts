@@ -35,8 +35,8 @@ export async function resolveSelection(flags: SelectionFlags, logs: ReadLogsOpti
   return {
     fromZxid: from?.value,
     toZxid: to?.value,
-    since: since && new Date(since.timeMs),
-    until: until && new Date(endOfDayMs ?? until.timeMs),
+    since: since === undefined ? undefined : new Date(since.timeMs),
+    until: until === undefined ? undefined : new Date(endOfDayMs ?? until.timeMs),
     session: session?.value,
   }
 }

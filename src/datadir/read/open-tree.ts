@@ -7,13 +7,11 @@
  */
 
 import { ANY_JUTE_MAXBUFFER, DEFAULT_JUTE_MAXBUFFER, payloadLimit } from '../../formats/txnlog/scan.ts'
-import { follows } from '../../formats/zxid.ts'
 import { spoolStdin } from '../../io/stdin-copy.ts'
 import { asksForLimit } from '../../support/advice.ts'
-import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { type Finding, makeFinding } from '../../support/finding.ts'
+import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
@@ -24,9 +22,7 @@ import type { DataInput } from '../resolve/input.ts'
 import { findPointInTime } from './find-point-in-time.ts'
 import { loadFile, loadFocus, type TreeFocus } from './load-file.ts'
 import { restoreVerified } from './proved-restore.ts'
-import type { Rejected, Restored } from './restore.ts'
-import type { RestorePoint } from './restore-point.ts'
-import { treeFinding } from './tree-findings.ts'
+import { digestMismatchFindings, gapAfterSnapshot, gapAtPoint, skippedSnapshots } from './restore-findings.ts'
 import { REACHED, type TreeReach, treeReach, treeTimeMs } from './tree-reach.ts'
 
 export interface OpenTreeOptions extends DataInput {
@@ -73,25 +69,26 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
   }
   const restored = await restoreVerified({ ...options, snapshots: [inputPath], until })
   const { tree, snapshot, proof, sources } = restored
-  const used = restored.used.map(({ file }) => file)
+  const usedLogs = restored.used.map(({ file }) => file)
+  const hasSnapshotDigest = snapshot !== null && snapshot.digest !== null
   const reach = treeReach(restored, until, proof.toZxid, options)
   return {
     tree,
     snapshot,
-    logs: used,
+    logs: usedLogs,
     sources,
     zxid: proof.toZxid,
     timeMs: treeTimeMs(restored),
     reach,
     replay: proof,
     refusal: options.refusal ?? refusal,
-    digests: (snapshot?.digest ?? null) !== null || proof.checked > 0,
+    digests: hasSnapshotDigest || proof.checked > 0,
     findings: [
       ...(options.findings ?? []),
       ...findings,
       ...reach.findings,
       ...skippedSnapshots(restored),
-      ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, used[0]),
+      ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, usedLogs[0]),
       ...restored.findings,
       ...(restored.stopped ? gapAtPoint(until, restored) : []),
       ...digestMismatchFindings(proof, sources),
@@ -101,13 +98,19 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
 
 /** For commands that only read. If the default limit is too low for a record, a second pass accepts any size. */
 export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
-  const again = (): Promise<OpenTree> => openTree({ ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER })
   if (options.juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) return openTree(options)
-  return openTree(options).then(
-    (opened) =>
-      opened.findings.some(({ message, remedy }) => [message, remedy].some(asksForLimit)) ? again() : opened,
-    (error) => (asksForLimit(error.message) ? again().catch(() => Promise.reject(error)) : Promise.reject(error)),
-  )
+  const unlimitedOptions = { ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER }
+
+  let openedTree: OpenTree
+  try {
+    openedTree = await openTree(options)
+  } catch (error) {
+    if (!(error instanceof Error) || !asksForLimit(error.message)) throw error
+    // If the larger limit does not help, the original error is reported.
+    return openTree(unlimitedOptions).catch(() => Promise.reject(error))
+  }
+  const exceedsLimit = openedTree.findings.some(({ message, remedy }) => asksForLimit(message) || asksForLimit(remedy))
+  return exceedsLimit ? openTree(unlimitedOptions) : openedTree
 }
 
 /** Loads a single snapshot without replaying logs. */
@@ -133,67 +136,6 @@ async function openFile(inputPath: string, options: OpenTreeOptions): Promise<Op
     digests: loaded.digest !== null,
     findings: digestMismatchFindings(replay, [inputPath]),
   }
-}
-
-/** Reports each damaged snapshot separately, and all snapshots that are too new in a single finding. */
-export function skippedSnapshots({ rejected }: { readonly rejected: readonly Rejected[] }): readonly Finding[] {
-  const newer = rejected.filter(({ damaged }) => !damaged)
-  if (newer.length < 2) return rejected.map(skippedSnapshotFinding)
-  const message = `${newer.length} snapshots are newer than the requested point in time, so an older snapshot is used`
-  const summary = {
-    ...skippedSnapshotFinding(newer.at(-1)!),
-    message,
-    evidence: { files: newer.map(({ file }) => file) },
-  }
-  return [...rejected.filter(({ damaged }) => damaged).map(skippedSnapshotFinding), summary]
-}
-
-function skippedSnapshotFinding({ file, reason, offset, damaged }: Rejected): Finding {
-  const message = `this snapshot ${damaged ? 'cannot be read' : 'is too new'}, so an older snapshot is used: ${reason}`
-  return makeFinding('snapshot.passed-over', damaged ? 'warning' : 'info', message, {
-    file,
-    offset: offset ?? undefined,
-    ...(damaged ? { remedy: `For details, run: zkops snapshot verify ${file}` } : {}),
-  })
-}
-
-/** Reports transactions that are missing between the snapshot and the first replayed one. */
-function gapAfterSnapshot(snapshot: bigint | null, { fromZxid }: ReplayProof, log: string | undefined): Finding[] {
-  if (fromZxid === null || follows(snapshot, fromZxid)) return []
-  const message = `the logs continue at ${hex64(fromZxid)}: the transactions between ${hex64(snapshot ?? 0n)} and that zxid are missing`
-  const remedy = 'Find the log that contains these transactions, or use another snapshot.'
-  return [treeFinding('tree.hole', 'error', message, { file: log, zxid: fromZxid, remedy })]
-}
-
-/** Reports a point in time that falls into a gap in the logs, as after a SNAP sync. */
-function gapAtPoint({ zxid }: RestorePoint, { proof: { toZxid }, nextZxid, logs }: Restored): Finding[] {
-  if (zxid === toZxid || follows(toZxid, nextZxid!)) return []
-  const message = `transactions between ${hex64(toZxid)} and ${hex64(nextZxid!)} are missing: this is the tree at ${hex64(toZxid)}, not at the requested point`
-  const remedy = 'Use the files of a member that has these transactions, or pass its log directory with --log-dir.'
-  return [treeFinding('tree.hole', 'error', message, { file: logs[0]!.file, zxid: toZxid, remedy })]
-}
-
-/** Reports a tree whose digest differs from the one that the servers recorded. */
-function digestMismatchFindings({ firstMismatch, snapshotDigest }: ReplayProof, sources: readonly string[]): Finding[] {
-  if (firstMismatch !== null) {
-    const { zxid, path, source, offset, suspected, matchesAgainAt, expected, actual } = firstMismatch
-    const message = `the tree differs from what the servers had, starting at ${hex64(zxid)}: the digests do not match`
-    const remedy = "Start from an older snapshot, or use another member's files."
-    return [
-      treeFinding('tree.digest', 'error', message, {
-        file: sources[source]!,
-        offset,
-        zxid,
-        path: path === '' ? '/' : (path ?? undefined),
-        evidence: { expected, actual, suspected, matchesAgainAt },
-        remedy,
-      }),
-    ]
-  }
-  if (snapshotDigest !== 'wrong') return []
-  const message = 'the tree differs from the one that the snapshot was taken of: the digest does not match'
-  const remedy = "Use an older snapshot and the logs that follow it, or another member's files."
-  return [treeFinding('tree.digest', 'error', message, { file: sources[0]!, remedy })]
 }
 
 export function damagedSnapshot(file: string, why: string, offset: number | undefined): ZkopsError {

@@ -39,27 +39,35 @@ export async function loadPartial(
     if (part.kind === 'acls' && !addAcls(tree, part.acls)) break
     if (part.kind === 'nodes' && !loader.add(part)) break
     if (part.kind !== 'end' || part.broken !== null || !isIntact(part.end)) continue
-    const { bytes, header, trailer, summary } = part.end
-    const { digest, lastZxid } = trailer!
     if (hasWrongDigest(part.end, snapshot.nameZxid)) break
-    return {
-      bytes,
-      dbId: header!.dbId,
-      // The digest is verified, but a replay compares it again, with the znodes that were loaded.
-      digest: digest && { ...digest, value: tree.digest() },
-      lastZxid,
-      highestZxid: maxOf(summary.maxZxid ?? 0n, 0n),
-      highestTimeMs: maxOf(summary.maxTimeMs ?? 0n, 0n),
-      childCounts: loader.childCounts,
-    }
+    return loadedSnapshot(part.end, tree, loader)
   }
   return undefined
+}
+
+function loadedSnapshot(
+  { bytes, header, trailer, summary }: SnapshotEnd,
+  tree: Tree,
+  loader: FocusLoader,
+): LoadedSnapshot {
+  const { digest, lastZxid } = trailer!
+  return {
+    bytes,
+    dbId: header!.dbId,
+    // The stored digest is already verified. A replay compares it again, so it is replaced by the partial tree's.
+    digest: digest === null ? null : { ...digest, value: tree.digest() },
+    lastZxid,
+    highestZxid: maxOf(summary.maxZxid ?? 0n, 0n),
+    highestTimeMs: maxOf(summary.maxTimeMs ?? 0n, 0n),
+    childCounts: loader.childCounts,
+  }
 }
 
 /** If nothing is replayed, a digest stored for a different zxid is not compared. */
 function hasWrongDigest({ trailer, summary }: SnapshotEnd, nameZxid: bigint | null): boolean {
   const { digest } = trailer!
-  const isCompared = digest?.version === DIGEST_VERSION && digest.zxid > 0n && digest.zxid === (nameZxid ?? digest.zxid)
+  if (digest?.version !== DIGEST_VERSION || digest.zxid <= 0n) return false
+  const isCompared = nameZxid === null || digest.zxid === nameZxid
   return isCompared && digest.value !== summary.digest && digest.value !== summary.asciiDigest
 }
 
@@ -84,49 +92,54 @@ class FocusLoader {
   readonly childCounts = new Map<number, number>()
   private readonly tree: Tree
   /** The paths from the root down to the focus. The index is the depth. */
-  private readonly chain: readonly Buffer[]
+  private readonly focusPaths: readonly Buffer[]
   /** The greatest depth at which znodes are loaded. */
   private readonly maxDepth: number
   private readonly siblings = new Siblings()
   /** The tree rows of the loaded ancestors of the next znode, by depth, and how many children each has so far. */
-  private readonly open: { readonly row: number; children: number }[] = []
-  private loaded = 0
+  private readonly ancestors: { readonly row: number; children: number }[] = []
+  private loadedCount = 0
 
   constructor(tree: Tree, { path, children }: TreeFocus) {
     const names = path === '/' ? [''] : path.split('/')
     this.tree = tree
-    this.chain = names.map((_, depth) => Buffer.from(names.slice(0, depth + 1).join('/')))
+    this.focusPaths = names.map((_, depth) => Buffer.from(names.slice(0, depth + 1).join('/')))
     this.maxDepth = names.length - (children ? 0 : 1)
   }
 
   /** Returns false if the batch has a znode that is out of order, too large or a duplicate. */
   add(batch: NodeBatch): boolean {
     const { table, count } = batch
-    const { open, maxDepth } = this
+    const { ancestors, maxDepth } = this
     if (this.siblings.size > MAX_SIBLINGS) this.siblings.clear()
-    if (this.siblings.addRows(table, 0, count) < count) return false
+    const hasDuplicate = this.siblings.addRows(table, 0, count) < count
+    if (hasDuplicate) return false
     for (let row = 0; row < count; row++) {
-      const skipped = skipRows(table, row, count, open.length, open.length > maxDepth)
+      const countsChildren = ancestors.length > maxDepth
+      const skipped = skipRows(table, row, count, ancestors.length, countsChildren)
       row = skipped.next
-      if (skipped.children > 0) open.at(-1)!.children += skipped.children
+      if (skipped.children > 0) ancestors.at(-1)!.children += skipped.children
       if (row === count) break
       const flags = table[row * ROW_WORDS + ROW.flags]!
       if ((flags & IRREGULAR) !== 0) return false
       this.visit(batch, row, flags >>> DEPTH_SHIFT)
     }
-    for (const ancestor of open) this.count(ancestor)
-    return this.loaded === this.tree.counts().nodes
+    for (const ancestor of ancestors) this.storeChildCount(ancestor)
+    // The tree has fewer znodes than were loaded if a path occurred twice.
+    return this.loadedCount === this.tree.counts().nodes
   }
 
   /** Counts the znode as a child of its parent, and loads it if it is part of the focus. */
   private visit(batch: NodeBatch, row: number, depth: number): void {
-    const { open, chain, maxDepth } = this
-    while (open.length > depth) this.count(open.pop()!)
-    if (depth > 0) open[depth - 1]!.children++
-    if (depth <= maxDepth && (depth === chain.length || isPath(batch, row, chain[depth]!))) this.load(batch, row)
+    const { ancestors, focusPaths, maxDepth } = this
+    while (ancestors.length > depth) this.storeChildCount(ancestors.pop()!)
+    if (depth > 0) ancestors[depth - 1]!.children++
+    if (depth > maxDepth) return
+    const isChildOfFocus = depth === focusPaths.length
+    if (isChildOfFocus || isPath(batch, row, focusPaths[depth]!)) this.load(batch, row)
   }
 
-  private count({ row, children }: FocusLoader['open'][number]): void {
+  private storeChildCount({ row, children }: FocusLoader['ancestors'][number]): void {
     if (children > 0) this.childCounts.set(row, children)
   }
 
@@ -136,13 +149,13 @@ class FocusLoader {
     const to = batch.table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
     kernel.log.bytes().set(batch.bytes.subarray(from, to), FIRST_FREE)
     kernel.loadNodes(FIRST_FREE, FIRST_FREE + to - from, limit, batch.base + from - FIRST_FREE, 0)
-    this.open.push({ row: kernel.find(pathAt(batch, row)), children: 0 })
-    this.loaded++
+    this.ancestors.push({ row: kernel.find(pathAt(batch, row)), children: 0 })
+    this.loadedCount++
   }
 }
 
 /**
- * The hot loop for nearly all znodes. Skips the regular rows deeper than `depth`. If `counts` is set, it also skips
+ * The hot loop for nearly all znodes. Skips the regular rows deeper than `depth`. If `countsChildren` is set, it also skips
  * and counts those at `depth`.
  */
 function skipRows(
@@ -150,12 +163,13 @@ function skipRows(
   from: number,
   to: number,
   depth: number,
-  counts: boolean,
+  countsChildren: boolean,
 ): { next: number; children: number } {
+  // Local copies keep the loop from loading module bindings for each row.
   const words = ROW_WORDS
   const irregular = IRREGULAR
   const depthShift = DEPTH_SHIFT
-  const minDepth = counts ? depth : depth + 1
+  const minDepth = countsChildren ? depth : depth + 1
   let children = 0
   let next = from
   for (let at = from * words + ROW.flags; next < to; next++, at += words) {

@@ -41,13 +41,25 @@ async function replayFromOlderSnapshot(
   if (options.logs.length === 0) return null
   const olderOptions = { ...options, tree: {}, until: { zxid }, below: zxid, trustEmpty: false }
   const olderRestore = await restore(olderOptions).catch(ignoreCodes('input.no-snapshots'))
-  if (olderRestore?.proof.firstMismatch !== null || olderRestore.proof.checked === 0) return null
-  const { kernel } = olderRestore.tree
-  if (digest!.zxid === zxid && digest!.value !== kernel.digest()) return null
-  const expected = tree.kernel.digestIn(kernel.charset(), false)
-  const cause = expected === kernel.digest() ? null : explainMismatch(kernel, expected, zxid)
-  if (cause === undefined) return null
-  tree.kernel.digestIn(kernel.charset(), true)
-  const explained = cause === null ? olderRestore.proof.explained : [...olderRestore.proof.explained, { cause, zxid }]
-  return { ...olderRestore.proof, explained }
+  if (olderRestore === undefined) return null
+  const { proof } = olderRestore
+  const isReplayVerified = proof.firstMismatch === null && proof.checked > 0
+  if (!isReplayVerified) return null
+
+  // Even a stale digest must be that of the last transaction.
+  const olderKernel = olderRestore.tree.kernel
+  if (digest!.zxid === zxid && digest!.value !== olderKernel.digest()) return null
+
+  // The two trees may differ only by what a start deletes without a transaction.
+  const loadedDigest = tree.kernel.digestIn(olderKernel.charset(), false)
+  const explained = [...proof.explained]
+  if (loadedDigest !== olderKernel.digest()) {
+    const cause = explainMismatch(olderKernel, loadedDigest, zxid)
+    if (cause === undefined) return null
+    explained.push({ cause, zxid })
+  }
+
+  // Unlike the call above, this one makes the tree keep the charset that the replay has detected.
+  tree.kernel.digestIn(olderKernel.charset(), true)
+  return { ...proof, explained }
 }

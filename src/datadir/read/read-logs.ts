@@ -17,9 +17,10 @@ import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
 import { isOpenElsewhere, isRecentlyModified } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { TaskContext } from '../../support/progress.ts'
+import type { Progress, TaskContext } from '../../support/progress.ts'
 import { type FoundLogs, findLogs, type LogFile } from '../data-files.ts'
-import { decompressedBytes, startReading } from './decompressed.ts'
+import { type DecompressedSource, decompressedBytes, startReading } from './decompressed.ts'
+import { payloadLength, recordIndex } from './record-table.ts'
 
 /** The options of every command that reads logs or snapshots. */
 export interface ReadOptions extends TaskContext {
@@ -40,8 +41,8 @@ export interface LogBatch extends RecordBatch {
 
 /** Copies one record into a batch that stays valid while reading continues. */
 export function copyRecord(batch: LogBatch, row: number): LogBatch {
-  const at = batch.table[2 * row]!
-  const length = batch.table[2 * row + 1]!
+  const at = recordIndex(batch.table, row)
+  const length = payloadLength(batch.table, row)
   const bytes = batch.bytes.slice(at, at + length + RECORD_OVERHEAD)
   // The copy is outside the kernel's memory, so the kernel cannot format it.
   const lines = undefined
@@ -85,14 +86,14 @@ const MIN_CHUNK_BYTES = 1 << 16
 
 /** Finds the logs, which are read in constant memory. Throws `input.*` if a path is missing or has no logs. */
 export async function openLogs(options: ReadLogsOptions): Promise<OpenLogs> {
-  const found = await findLogs(options.logPaths)
+  const listing = await findLogs(options.logPaths)
   const kernel = createKernel()
   const readOne = (i: number, pass: PassOptions = {}) =>
-    readLog(kernel, found.logs[i]!, i === found.logs.length - 1, pass, options)
+    readLog(kernel, listing.logs[i]!, i === listing.logs.length - 1, pass, options)
   return {
-    ...found,
+    ...listing,
     readOne,
-    read: (pass = {}) => readLogFiles(kernel, found.logs, pass, options),
+    read: (pass = {}) => readLogFiles(kernel, listing.logs, pass, options),
   }
 }
 
@@ -119,33 +120,24 @@ export async function* readLog(
   pass: PassOptions,
   { juteMaxbuffer, signal, progress }: ReadOptions,
 ): AsyncGenerator<LogBatch | LogDone> {
-  const opened = deferredFiles.get(log.file)?.arriving() ?? (await openSource(log.file, signal))
-  let source: Pick<ByteSource, 'read' | 'close'> = opened
+  const source = deferredFiles.get(log.file)?.arriving() ?? (await openSource(log.file, signal))
+  const input = new LogInput(log, source, progress)
   try {
-    const plain = opened.compression === 'none' && opened.sizeBytes !== undefined
-    startReading(progress, log.file, opened)
-    const { read, broken, movedTo } = decompressedBytes({ read: (into) => source.read(into) }, progress)
-    // An oversized buffer has a cost, because it triggers garbage collection in V8.
-    const chunkBytes = plain ? Math.min(CHUNK_BYTES, opened.sizeBytes + MIN_CHUNK_BYTES) : undefined
-    const skip = (batch: RecordBatch): number | undefined => {
-      const offset = source === opened && opened.seek ? pass.skip?.({ kind: 'records', log, ...batch }) : undefined
-      if (offset === undefined) return undefined
-      opened.seek?.(offset)
-      movedTo(offset)
-      return offset
-    }
+    startReading(progress, log.file, source)
+    const scanOptions = input.scanOptions(pass, juteMaxbuffer)
     let lastZxid: bigint | null = null
     let from: ScanPosition | undefined
-    let closed = false
+    let hasWriterClosed = false
     for (let attempt = 1; ; attempt++) {
       let records = 0
-      const batches = scanLog(kernel, read, { limit: payloadLimit(juteMaxbuffer), ...pass, from, chunkBytes, skip })
+      const batches = scanLog(kernel, input.bytes.read, { ...scanOptions, from })
       let next = await batches.next()
       for (; !next.done; next = await batches.next()) {
         lastZxid = zxidAt(next.value, next.value.count - 1)
         records += next.value.count
         yield { kind: 'records', log, ...next.value }
       }
+
       const end = next.value
       const done = { kind: 'end', log, end, lastZxid } as const
       const wasRecordCompleted = attempt > 1 && records > 0
@@ -153,28 +145,75 @@ export async function* readLog(
         yield { ...done, tail: 'padding', findings: [] }
         return
       }
-      const problem = broken()
+      const problem = input.bytes.broken()
       if (problem !== null) {
         yield { ...done, tail: 'damaged', findings: [decompressionFinding(log.file, problem, end)] }
         return
       }
+
       const tail = tailOf(end)
-      const canReread = plain && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS
-      const shouldReread = !isCleanTail(tail) && canReread && mayBeWriteInProgress(end)
-      if (!shouldReread || closed || !(await isRecentlyModified(log.file))) {
+      const canReread = input.isPlainFile && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS
+      const mayBeIncomplete = !isCleanTail(tail) && canReread && mayBeWriteInProgress(end)
+      const mayStillGrow = mayBeIncomplete && !hasWriterClosed && (await isRecentlyModified(log.file))
+      if (!mayStillGrow) {
         const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
         yield { ...done, tail, findings }
         return
       }
+
       // The writer may have finished since this read, so read once more even if the file is closed.
-      closed = isOpenElsewhere(log.file) === false
-      if (!closed) await sleep(PAUSE_MS, undefined, { signal })
+      hasWriterClosed = isOpenElsewhere(log.file) === false
+      if (!hasWriterClosed) await sleep(PAUSE_MS, undefined, { signal })
       if (end.kind === 'records') from = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
-      const reopened = await openAt(log.file, from?.offset ?? 0, signal)
-      await source.close()
-      source = reopened
+      await input.reopenAt(from?.offset ?? 0, signal)
     }
   } finally {
-    await source.close()
+    await input.close()
+  }
+}
+
+/** The bytes of one log. An uncompressed file can skip ahead, and can be opened again at an offset. */
+class LogInput {
+  readonly bytes: DecompressedSource
+  readonly isPlainFile: boolean
+  private readonly log: LogFile
+  private readonly firstSource: ByteSource
+  private source: Pick<ByteSource, 'read' | 'close'>
+
+  constructor(log: LogFile, source: ByteSource, progress: Progress) {
+    this.log = log
+    this.firstSource = source
+    this.source = source
+    this.isPlainFile = source.compression === 'none' && source.sizeBytes !== undefined
+    this.bytes = decompressedBytes({ read: (into) => this.source.read(into) }, progress)
+  }
+
+  scanOptions(pass: PassOptions, juteMaxbuffer: number): ScanOptions {
+    // A small file gets a small buffer, because a large one triggers garbage collection in V8.
+    const chunkBytes = this.isPlainFile
+      ? Math.min(CHUNK_BYTES, this.firstSource.sizeBytes! + MIN_CHUNK_BYTES)
+      : undefined
+    return { limit: payloadLimit(juteMaxbuffer), ...pass, chunkBytes, skip: (batch) => this.skipAfter(batch, pass) }
+  }
+
+  async reopenAt(offset: number, signal: AbortSignal): Promise<void> {
+    const reopenedSource = await openAt(this.log.file, offset, signal)
+    await this.source.close()
+    this.source = reopenedSource
+  }
+
+  async close(): Promise<void> {
+    await this.source.close()
+  }
+
+  /** Seeks to the offset that the caller asks for, if any, and returns it. A reopened source cannot seek. */
+  private skipAfter(batch: RecordBatch, pass: PassOptions): number | undefined {
+    const { firstSource, log } = this
+    if (this.source !== firstSource || firstSource.seek === undefined) return undefined
+    const offset = pass.skip?.({ kind: 'records', log, ...batch })
+    if (offset === undefined) return undefined
+    firstSource.seek(offset)
+    this.bytes.movedTo(offset)
+    return offset
   }
 }

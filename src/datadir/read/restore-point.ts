@@ -1,4 +1,5 @@
 /* The point in the logs at which a restore ends. */
+
 import type { Kernel } from '../../formats/kernel/kernel.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
@@ -6,6 +7,7 @@ import { noProgress } from '../../support/progress.ts'
 import { type LogFile, logsFrom } from '../data-files.ts'
 import { rereadableSize } from './load-file.ts'
 import { readLogFiles } from './read-logs.ts'
+import { recordIndex } from './record-table.ts'
 
 /** The last point at which transactions are applied. Every condition that is set must hold. */
 export interface RestorePoint {
@@ -23,7 +25,7 @@ export function recordsUpTo({ zxid, timeMs, before }: RestorePoint): (batch: Rec
   return (batch) => {
     const { view, table, count } = batch
     for (let i = 0; i < count; i++) {
-      const at = table[2 * i]!
+      const at = recordIndex(table, i)
       if (zxid !== undefined && view.getBigInt64(at + FIELD.zxid) > zxid) return i
       if (timeMs !== undefined && Number(view.getBigInt64(at + FIELD.timeMs)) > timeMs) return i
       if (before?.(batch, i)) return i
@@ -36,10 +38,10 @@ export function recordsUpTo({ zxid, timeMs, before }: RestorePoint): (batch: Rec
 export async function hasLaterTxns(
   kernel: Kernel,
   zxid: bigint,
-  all: readonly LogFile[],
+  allLogs: readonly LogFile[],
   options: { readonly until?: RestorePoint; readonly juteMaxbuffer: number; readonly signal: AbortSignal },
 ): Promise<boolean> {
-  const logs = logsFrom(all, zxid + 1n)
+  const logs = logsFrom(allLogs, zxid + 1n)
   for (const { file } of logs) if ((await rereadableSize(file)) === undefined) return true
   const countIncluded = recordsUpTo(options.until ?? {})
   for await (const part of readLogFiles(kernel, logs, {}, { ...options, progress: noProgress })) {

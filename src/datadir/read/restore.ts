@@ -100,30 +100,31 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     rejected.push(rejection)
     tree.kernel.reset()
   }
-  const listed = await candidates(tree, options, reject)
-  const found = below === undefined ? listed : listed.filter(({ zxid }) => zxid < below)
-  const oldEnough = found.filter(({ zxid }) => until.zxid === undefined || zxid <= until.zxid)
+  const allSnapshots = await listSnapshots(tree, options, reject)
+  const eligibleSnapshots = below === undefined ? allSnapshots : allSnapshots.filter(({ zxid }) => zxid < below)
+  const oldEnough = eligibleSnapshots.filter(({ zxid }) => until.zxid === undefined || zxid <= until.zxid)
 
   for (const candidate of oldEnough) {
     const snapshot = await loadCandidate(tree, candidate, logs, options)
-    if ('reason' in snapshot) {
+    if (isRejected(snapshot)) {
       reject(snapshot)
       continue
     }
     const outcome = await replay(tree, snapshot, logs, options)
     const { startsBeyond: _, ...replayed } = outcome
+    const isPartialTree = snapshot.childCounts !== undefined
     // A running server has logged a transaction in the meantime, and replaying it requires the complete tree.
-    if (snapshot.childCounts !== undefined && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
+    if (isPartialTree && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
     const rejection = rejectionAfterReplay(snapshot, outcome, options)
     if (rejection === undefined) return { tree, snapshot, rejected, ...replayed }
     reject(rejection)
   }
 
-  const trusted = rejected.length === 0 && options.trustEmpty
-  if (logs.length > 0 && (trusted || isInitialZxid(logs[0]!.nameZxid ?? -1n))) {
+  const trustsEmptyTree = rejected.length === 0 && options.trustEmpty
+  if (logs.length > 0 && (trustsEmptyTree || isInitialZxid(logs[0]!.nameZxid ?? -1n))) {
     return restoreFromLogs(tree, logs, rejected, options)
   }
-  throw new ZkopsError('input.no-snapshots', noSnapshotMessage(found, rejected, until), {
+  throw new ZkopsError('input.no-snapshots', noSnapshotMessage(eligibleSnapshots, rejected, until), {
     file: rejected.find(({ damaged }) => damaged)?.file,
     hint: 'Pass a later point in time, or a directory with older snapshots.',
   })
@@ -165,6 +166,10 @@ function rejectionAfterReplay(
   )
 }
 
+function isRejected(snapshot: LoadedSnapshot | Rejected): snapshot is Rejected {
+  return 'reason' in snapshot
+}
+
 function asDamaged(file: string, reason: string, offset: number | null = null): Rejected {
   return { file, reason, offset, damaged: true }
 }
@@ -190,27 +195,27 @@ async function restoreFromLogs(
  * Lists all snapshots, newest first. The zxid in the name decides where a replay continues. An explicitly named file
  * may have any name, and is then loaded to read the zxid from its trailer. Throws `input.no-zxid` if it has none.
  */
-async function candidates(
+async function listSnapshots(
   tree: Tree,
   { snapshots, signal }: RestoreOptions,
   reject: (rejection: Rejected) => void,
 ): Promise<readonly DatedSnapshot[]> {
-  const found: DatedSnapshot[] = []
+  const datedSnapshots: DatedSnapshot[] = []
   await spoolStdin(snapshots, signal)
   for (const snapshotPath of snapshots) {
     const files = await findSnapshots(snapshotPath).catch(ignoreCodes('input.no-snapshots'))
     for (const file of files ?? []) {
       if (file.nameZxid !== null) {
-        found.push({ ...file, zxid: file.nameZxid })
+        datedSnapshots.push({ ...file, zxid: file.nameZxid })
         continue
       }
       const loaded = await loadFile(tree, file.file, signal)
       if (loaded instanceof ZkopsError) reject(asDamaged(file.file, loaded.message, loaded.offset))
-      else found.push({ ...file, zxid: snapshotZxid({ ...file, ...loaded }) })
+      else datedSnapshots.push({ ...file, zxid: snapshotZxid({ ...file, ...loaded }) })
       tree.kernel.reset()
     }
   }
-  return found.sort((a, b) => ascending(b.zxid, a.zxid))
+  return datedSnapshots.sort((a, b) => ascending(b.zxid, a.zxid))
 }
 
 /** The highest zxid that a snapshot may reflect. A fuzzy one has changes from after the zxid in its name. */
@@ -230,34 +235,37 @@ interface Replayed extends Pick<Restored, 'logs' | 'used' | 'sources' | 'proof' 
 async function replay(
   tree: Tree,
   snapshot: (DatedSnapshot & LoadedSnapshot) | null,
-  all: readonly LogFile[],
+  allLogs: readonly LogFile[],
   options: RestoreOptions,
 ): Promise<Replayed> {
   const zxid = snapshot?.zxid ?? 0n
-  const logs = logsFrom(all, zxid + 1n)
+  const logs = logsFrom(allLogs, zxid + 1n)
   const run = startReplay(tree, zxid, snapshot?.digest ?? null)
   const findings: Finding[] = []
   const countIncluded = recordsUpTo(options.until ?? {})
   const order = orderCheck([zxid])
   // Gaps that the snapshot covers are not worth reporting.
   const orderFindings = () => order.endOfFile().filter(({ severity }) => severity !== 'info')
-  const used = new Set<LogFile>()
-  let applied = 0
+  const usedLogs = new Set<LogFile>()
+  let appliedTxns = 0
   /** Applies the records up to the restore point, and returns the zxid of the next one if the batch has it. */
   const applyBatch = (part: LogBatch): bigint | null => {
     const end = countIncluded(part)
     // Check the batch before applying it, because a growing tree moves the memory that holds the batch.
     if (end > 0) order.batch({ ...part, count: end })
     const excludedZxid = end < part.count ? zxidAt(part, end) : null
-    run.apply(part, 1 + logs.indexOf(part.log), 0, end)
+    // The snapshot is source 0.
+    const sourceNumber = 1 + logs.indexOf(part.log)
+    run.apply(part, sourceNumber, 0, end)
     const state = tree.kernel.state()
-    if (state.applied > applied) used.add(part.log)
-    applied = state.applied
+    if (state.applied > appliedTxns) usedLogs.add(part.log)
+    appliedTxns = state.applied
     return excludedZxid
   }
 
   let nextZxid: bigint | null = null
-  for await (const part of options.read?.(tree.kernel.log, logs) ?? readLogFiles(tree.kernel.log, logs, {}, options)) {
+  const parts = options.read?.(tree.kernel.log, logs) ?? readLogFiles(tree.kernel.log, logs, {}, options)
+  for await (const part of parts) {
     if (part.kind === 'end') {
       const done = await judgedInChain(part, logs, { ...options, isInSnapshot: (last) => last <= zxid })
       findings.push(...orderFindings(), ...done.findings)
@@ -271,15 +279,15 @@ async function replay(
   const sources = [snapshot?.file ?? '', ...logs.map(({ file }) => file)]
   const stopped = nextZxid !== null
   const startsBeyond = nextZxid !== null && nextZxid <= zxid
-  return { logs, used: [...used], sources, proof: run.proof(), findings, stopped, nextZxid, startsBeyond }
+  return { logs, used: [...usedLogs], sources, proof: run.proof(), findings, stopped, nextZxid, startsBeyond }
 }
 
 function noSnapshotMessage(
-  found: readonly DatedSnapshot[],
+  snapshots: readonly DatedSnapshot[],
   rejected: readonly Rejected[],
   { zxid }: RestorePoint,
 ): string {
   if (rejected.length > 0) return `no usable snapshot; ${rejected[0]!.file}: ${rejected[0]!.reason}`
-  if (found.length === 0) return 'no snapshot found'
+  if (snapshots.length === 0) return 'no snapshot found'
   return `all snapshots are newer than ${hex64(zxid ?? 0n)}`
 }

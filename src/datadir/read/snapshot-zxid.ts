@@ -11,8 +11,9 @@ interface ZxidSources {
 
 /** Takes the zxid from the name, or else from the blocks after the nodes. Throws `input.no-zxid` without either. */
 export function snapshotZxid({ file, nameZxid, digest, lastZxid }: ZxidSources): bigint {
-  const zxid = nameZxid ?? (digest !== null && digest.zxid > 0n ? digest.zxid : lastZxid)
-  if (zxid !== null) return zxid
+  if (nameZxid !== null) return nameZxid
+  if (digest !== null && digest.zxid > 0n) return digest.zxid
+  if (lastZxid !== null) return lastZxid
   throw new ZkopsError('input.no-zxid', `cannot determine the zxid of ${file} from its name or content`, {
     file,
     hint: 'Restore the original file name: snapshot.<zxid>.',

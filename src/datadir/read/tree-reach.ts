@@ -39,33 +39,41 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
   if (point?.behind !== undefined) {
     return { answer: 'unknown', why: point.behind, timeMs: point.timeMs, findings: [], loses }
   }
+
   const hasNoLogs = logs?.length === 0 && (kind === 'directory' || logDir !== undefined)
   const isRestored = layout !== undefined && logDir === undefined && isFreshRestore(layout)
-  const unknownLogs = isRestored
+  const logDirRefusal = isRestored
     ? undefined
     : unknownRefusal(layout?.unknowns.filter(({ fact }) => fact === 'dataLogDir'))
   const reach = reachesPoint(until, {
     zxid,
     timeMs: treeTimeMs(restored),
     continues: restored.stopped,
-    laterZxid: restored.rejected
-      .map(({ file }) => snapshotFile(file).nameZxid ?? 0n)
-      .find((named) => named > zxid && counterOf(named) > 0n),
-    lacksLogs: (hasNoLogs && !isRestored) || unknownLogs !== undefined,
+    laterZxid: laterSnapshotZxid(restored, zxid),
+    lacksLogs: (hasNoLogs && !isRestored) || logDirRefusal !== undefined,
   })
-  const findings = hasNoLogs ? [noLogs(input, zxid)] : []
+
+  const findings = hasNoLogs ? [noLogsFinding(input, zxid)] : []
   if (reach.answer === 'yes') return { ...reach, findings }
   const { timeMs } = until
-  if (!hasNoLogs || (until.zxid ?? timeMs) !== undefined) {
+  const hasRequestedPoint = until.zxid !== undefined || timeMs !== undefined
+  const isAlreadyReported = hasNoLogs && !hasRequestedPoint
+  if (!isAlreadyReported) {
     const message = `${reach.why}: this is the tree at ${hex64(zxid)}`
     findings.push(treeFinding('tree.short', 'warning', message, { zxid }))
   }
-  const refused = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : unknownLogs
+  const refused = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : logDirRefusal
   return { ...reach, timeMs, findings, refusal: refused, loses }
 }
 
+/** Finds a rejected snapshot that proves transactions after `zxid`. One from the start of an epoch proves none. */
+function laterSnapshotZxid({ rejected }: Restored, zxid: bigint): bigint | undefined {
+  const nameZxids = rejected.map(({ file }) => snapshotFile(file).nameZxid).filter((nameZxid) => nameZxid !== null)
+  return nameZxids.find((nameZxid) => nameZxid > zxid && counterOf(nameZxid) > 0n)
+}
+
 /** Missing logs are normal for an archived or built snapshot. With a separate log directory, the tree is outdated. */
-function noLogs({ location, logDir }: ReachInput, reached: bigint): Finding {
+function noLogsFinding({ location, logDir }: ReachInput, reached: bigint): Finding {
   const where = logDir === undefined ? 'next to the snapshots' : 'in the configured directory'
   const message = `no logs found ${where}: this is the tree at ${hex64(reached)}, without any later transactions`
   return treeFinding('tree.no-logs', logDir === undefined ? 'info' : 'warning', message, {

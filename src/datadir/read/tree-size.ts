@@ -29,9 +29,9 @@ function bytesOfRows({ bytes, table, count }: NodeBatch): number {
   for (let row = 0; row < count; row++) {
     const start = table[row * ROW_WORDS + ROW.at]! + INT_BYTES
     const end = table[row * ROW_WORDS + ROW.dataAt]!
-    let name = end
-    while (name > start && bytes[name - 1] !== SLASH) name--
-    sum += rowBytes(end - name)
+    let nameStart = end
+    while (nameStart > start && bytes[nameStart - 1] !== SLASH) nameStart--
+    sum += rowBytes(end - nameStart)
   }
   return sum
 }

@@ -35,7 +35,7 @@ export async function usableSnapshot(input: DataInput): Promise<UsableSnapshot> 
     sources,
     sessions: tree.sessions(),
     zxid: zxid!,
-    blocks: { digest: digests, lastZxid: (snapshot?.lastZxid ?? null) !== null },
+    blocks: { digest: digests, lastZxid: snapshot !== null && snapshot.lastZxid !== null },
   }
   const { treeBytes } = await import('../write/tree-bytes.ts')
   const open = (signal: AbortSignal) => chunkSource(treeBytes(content, signal))

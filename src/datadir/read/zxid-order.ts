@@ -1,7 +1,7 @@
 /* Checks the order of zxids across logs, and reports gaps and overlaps. */
 
 import { dirname } from 'node:path'
-import { zxidAt } from '../../formats/txnlog/scan.ts'
+import { recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import { SERVERS } from '../../formats/txnlog/servers.ts'
 import { beginsEpoch, counterOf, epochOf } from '../../formats/zxid.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -10,7 +10,7 @@ import type { LogBatch } from './read-logs.ts'
 
 type OrderFinding = Pick<Finding, 'code' | 'severity' | 'message' | 'evidence' | 'remedy'>
 
-/** The finding codes that `missing` returns. */
+/** The finding codes that `missingTxnsFinding` returns. */
 export const GAP_CODES: ReadonlySet<string> = new Set(['log.gap', 'log.epoch-step'])
 
 const MISSING_LOG_REMEDY =
@@ -23,14 +23,14 @@ const SEPARATE_SNAPSHOTS_HINT =
  * or above the last missing zxid covers the gap, as after a SNAP sync.
  */
 function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly bigint[]): OrderFinding {
-  const bridged = snapshots.some((snapshot) => snapshot >= before - 1n)
+  const isBridged = snapshots.some((snapshot) => snapshot >= before - 1n)
   const epoch = epochOf(before)
-  const newEpoch = epoch > epochOf(after)
-  const what = newEpoch
+  const isNewEpoch = epoch > epochOf(after)
+  const what = isNewEpoch
     ? `epoch ${epoch} starts at ${hex64(before)}: the transactions between ${hex64(after)} and that zxid are missing`
     : `transactions between ${hex64(after)} and ${hex64(before)} are missing`
-  const code = newEpoch ? 'log.epoch-step' : 'log.gap'
-  if (bridged) {
+  const code = isNewEpoch ? 'log.epoch-step' : 'log.gap'
+  if (isBridged) {
     return makeFinding(code, 'info', `${what}; a snapshot covers them`, {
       evidence: { servers: SERVERS['gap.bridged'] },
     })
@@ -38,7 +38,7 @@ function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly b
 
   const afterSnapshot = snapshots.some((snapshot) => snapshot >= after)
   const withinEpoch = afterSnapshot ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
-  const servers = newEpoch ? SERVERS['epoch-step'] : withinEpoch
+  const servers = isNewEpoch ? SERVERS['epoch-step'] : withinEpoch
   const hint = snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''
   return makeFinding(code, 'error', what, { evidence: { servers }, remedy: `${hint}${MISSING_LOG_REMEDY}` })
 }
@@ -55,29 +55,30 @@ export function gapWarning(finding: Finding): Finding[] {
 }
 
 /** Reports an overlap with a log in another directory, such as another member's or a copy. */
-function overlapAcrossDirectories(before: bigint, zxid: bigint): OrderFinding {
-  const message = `the log starts at ${hex64(zxid)}, and a log in another directory ends at ${hex64(before)}: no server reads both, and a gap in one is not reported if the other covers it`
+function overlapAcrossDirectories(previousZxid: bigint, zxid: bigint): OrderFinding {
+  const message = `the log starts at ${hex64(zxid)}, and a log in another directory ends at ${hex64(previousZxid)}: no server reads both, and a gap in one is not reported if the other covers it`
   const remedy = 'Verify each directory separately to find its gaps, and compare them with zkops log diff.'
   return makeFinding('log.overlap', 'info', message, { remedy })
 }
 
 /** Reports a log that begins at or below the last zxid of the previous one. */
-function overlap(before: bigint, zxid: bigint, stray: boolean): OrderFinding {
-  const message = `the log starts at ${hex64(zxid)}, but the previous log ends at ${hex64(before)}: servers apply these records again`
+function overlapFinding(previousZxid: bigint, zxid: bigint, stray: boolean): OrderFinding {
+  const message = `the log starts at ${hex64(zxid)}, but the previous log ends at ${hex64(previousZxid)}: servers apply these records again`
   const remedy =
     'Check that both logs contain the same records (zkops log diff). If they do not, run zkops data doctor.'
   const evidence = { servers: stray ? SERVERS['stray-copy'] : SERVERS.replayed }
   return makeFinding('log.overlap', stray ? 'warning' : 'error', message, { evidence, remedy })
 }
 
-function duplicate(zxid: bigint): OrderFinding {
+function duplicateFinding(zxid: bigint): OrderFinding {
   const message = `zxid ${hex64(zxid)} appears twice`
   return makeFinding('log.duplicate', 'info', message, { evidence: { servers: SERVERS.replayed } })
 }
 
-function outOfOrder(before: bigint, zxid: bigint): OrderFinding {
-  const epochs = epochOf(zxid) < epochOf(before) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(before)}` : ''
-  const message = `${hex64(zxid)} comes after ${hex64(before)}${epochs}: servers apply it anyway`
+function outOfOrder(previousZxid: bigint, zxid: bigint): OrderFinding {
+  const epochs =
+    epochOf(zxid) < epochOf(previousZxid) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(previousZxid)}` : ''
+  const message = `${hex64(zxid)} comes after ${hex64(previousZxid)}${epochs}: servers apply it anyway`
   const remedy = 'Do not start a server from this file: it mixes two histories.'
   return makeFinding('log.out-of-order', 'error', message, { evidence: { servers: SERVERS.replayed }, remedy })
 }
@@ -104,43 +105,43 @@ interface LoggedZxid {
 export function orderCheck(snapshots: readonly bigint[]) {
   const gaps: Gap[] = []
   let gapsOmitted = 0
-  let found: Finding[] = []
-  let suppressed = 0
+  let fileFindings: Finding[] = []
+  let suppressedCount = 0
   let overlapReported = false
   let previous: LoggedZxid | undefined
   /** The highest zxid seen before the zxids decreased. */
-  let highest: bigint | undefined
+  let highestZxid: bigint | undefined
 
-  const step = (before: LoggedZxid, zxid: bigint, batch: LogBatch, i: number): void => {
-    const finding = zxid > before.zxid ? stepForward(before, zxid) : stepBack(before, zxid, batch)
+  const step = (predecessor: LoggedZxid, zxid: bigint, batch: LogBatch, i: number): void => {
+    const finding = zxid > predecessor.zxid ? stepForward(predecessor, zxid) : stepBack(predecessor, zxid, batch)
     if (finding === undefined) return
-    const at = { file: batch.log.file, offset: batch.table[2 * i]! + batch.base, zxid }
-    const evidence = { previous: before.zxid, previousFile: before.file, ...finding.evidence }
-    if (found.length < MAX_PER_FILE) found.push({ ...finding, ...at, evidence })
-    else suppressed++
+    const at = { file: batch.log.file, offset: recordOffset(batch, i), zxid }
+    const evidence = { previous: predecessor.zxid, previousFile: predecessor.file, ...finding.evidence }
+    if (fileFindings.length < MAX_PER_FILE) fileFindings.push({ ...finding, ...at, evidence })
+    else suppressedCount++
   }
 
-  const stepForward = (before: LoggedZxid, zxid: bigint): OrderFinding | undefined => {
-    const expectedNormal = beginsEpoch(before.zxid, zxid)
+  const stepForward = (predecessor: LoggedZxid, zxid: bigint): OrderFinding | undefined => {
+    const expectedNormal = beginsEpoch(predecessor.zxid, zxid)
     // After a decrease, only zxids above the highest one so far are new.
-    const last = highest !== undefined && highest > before.zxid ? highest : before.zxid
-    const isContiguous = zxid <= last + 1n
+    const reachedZxid = highestZxid !== undefined && highestZxid > predecessor.zxid ? highestZxid : predecessor.zxid
+    const isContiguous = zxid <= reachedZxid + 1n
     if (isContiguous && !expectedNormal) return undefined
-    if (gaps.length < MAX_GAPS) gaps.push({ after: before.zxid, before: zxid, expectedNormal })
+    if (gaps.length < MAX_GAPS) gaps.push({ after: predecessor.zxid, before: zxid, expectedNormal })
     else gapsOmitted++
-    return expectedNormal ? undefined : missingTxnsFinding(last, zxid, snapshots)
+    return expectedNormal ? undefined : missingTxnsFinding(reachedZxid, zxid, snapshots)
   }
 
-  const stepBack = (before: LoggedZxid, zxid: bigint, { log }: LogBatch): OrderFinding | undefined => {
-    if (highest === undefined || before.zxid > highest) highest = before.zxid
-    if (dirname(before.file) !== dirname(log.file)) {
+  const stepBack = (predecessor: LoggedZxid, zxid: bigint, { log }: LogBatch): OrderFinding | undefined => {
+    if (highestZxid === undefined || predecessor.zxid > highestZxid) highestZxid = predecessor.zxid
+    if (dirname(predecessor.file) !== dirname(log.file)) {
       // Report this once, because it would apply to every log of a second member.
       const isFirst = !overlapReported
       overlapReported = true
-      return isFirst ? overlapAcrossDirectories(before.zxid, zxid) : undefined
+      return isFirst ? overlapAcrossDirectories(predecessor.zxid, zxid) : undefined
     }
-    if (before.file !== log.file) return overlap(before.zxid, zxid, log.stray !== false)
-    return zxid === before.zxid ? duplicate(zxid) : outOfOrder(before.zxid, zxid)
+    if (predecessor.file !== log.file) return overlapFinding(predecessor.zxid, zxid, log.stray !== false)
+    return zxid === predecessor.zxid ? duplicateFinding(zxid) : outOfOrder(predecessor.zxid, zxid)
   }
 
   return {
@@ -162,13 +163,16 @@ export function orderCheck(snapshots: readonly bigint[]) {
       previous = { zxid, file: previous!.file }
     },
     endOfFile(): Finding[] {
-      const last = found.at(-1)
-      if (last !== undefined && suppressed > 0) {
-        found[found.length - 1] = { ...last, evidence: { ...last.evidence, moreOfTheSame: suppressed } }
+      const lastFinding = fileFindings.at(-1)
+      if (lastFinding !== undefined && suppressedCount > 0) {
+        fileFindings[fileFindings.length - 1] = {
+          ...lastFinding,
+          evidence: { ...lastFinding.evidence, moreOfTheSame: suppressedCount },
+        }
       }
-      const result = found
-      found = []
-      suppressed = 0
+      const result = fileFindings
+      fileFindings = []
+      suppressedCount = 0
       return result
     },
   }

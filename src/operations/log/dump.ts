@@ -11,8 +11,8 @@
 
 import type { LogFile } from '../../datadir/data-files.ts'
 import type { HistoryWindow } from '../../datadir/history/read-history.ts'
+import { coverageTracker } from '../../datadir/read/coverage-tracker.ts'
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
-import { coverageTracker } from '../../datadir/read/log-coverage.ts'
 import {
   isReadable,
   type LogBatch,
@@ -20,6 +20,7 @@ import {
   openLogs,
   type ReadLogsOptions,
 } from '../../datadir/read/read-logs.ts'
+import { copyRow, recordIndex, WORDS_PER_RECORD } from '../../datadir/read/record-table.ts'
 import { checksumFinding } from '../../formats/txnlog/end-findings.ts'
 import { recordFilter, type TxnFilter } from '../../formats/txnlog/filter.ts'
 import { FIELD, isRecordType, OP } from '../../formats/txnlog/ops.ts'
@@ -56,7 +57,7 @@ export async function* dumpLogs(options: DumpLogOptions): AsyncGenerator<DumpBat
   if (logDirectory !== undefined) {
     throw new ZkopsError('input.unreadable', `${logDirectory} is a directory`, { file: logDirectory })
   }
-  if ((options.limit ?? 1) <= 0) return
+  if (options.limit !== undefined && options.limit <= 0) return
   const parts = read({ passUnknown: true, passFlawed: options.passFlawed ?? false })
   const { track, noMatch } = coverageTracker(options.filter, snapshots)
   let isEmpty = true
@@ -75,25 +76,26 @@ export async function* selectRecords(
   { filter, limit }: Pick<DumpLogOptions, 'filter' | 'limit'>,
 ): AsyncGenerator<LogBatch | DumpEnd> {
   const select = recordSelector(filter)
-  let left = limit ?? Number.POSITIVE_INFINITY
-  const unknown = new Set<number>()
+  let remainingRecords = limit ?? Number.POSITIVE_INFINITY
+  const unknownTypes = new Set<number>()
   let flaws: Finding[] = []
   for await (const part of parts) {
     if (part.kind === 'end') {
       const { log, end, findings } = part
-      const passed = [...flaws, ...unknownTypes(log, unknown)]
-      const readable = passed.length === 0 && isReadable(part, log === last)
-      yield { kind: 'end', log, end, findings: [...findings, ...passed], readable }
-      unknown.clear()
+      const recordFindings = [...flaws, ...unknownTypeFindings(log, unknownTypes)]
+      const readable = recordFindings.length === 0 && isReadable(part, log === last)
+      yield { kind: 'end', log, end, findings: [...findings, ...recordFindings], readable }
+      unknownTypes.clear()
       flaws = []
       continue
     }
-    if (part.count === 1) noteUnknown(part, unknown)
-    if (part.flaw?.endMark === false && flaws.length < MAX_FLAWS) flaws.push(flawFinding(part))
-    const count = select(part, left)
-    left -= count
+    if (part.count === 1) noteUnknown(part, unknownTypes)
+    const hasBadChecksum = part.flaw?.endMark === false
+    if (hasBadChecksum && flaws.length < MAX_FLAWS) flaws.push(flawFinding(part))
+    const count = select(part, remainingRecords)
+    remainingRecords -= count
     if (count > 0) yield { ...part, count }
-    if (left <= 0) return
+    if (remainingRecords <= 0) return
   }
 }
 
@@ -108,8 +110,7 @@ export function recordSelector(filter: TxnFilter): (batch: LogBatch, maxRows: nu
     let kept = 0
     for (let i = 0; i < batch.count && kept < maxRows; i++) {
       if (!passes(batch, i)) continue
-      table[2 * kept] = table[2 * i]!
-      table[2 * kept + 1] = table[2 * i + 1]!
+      copyRow(table, i, kept)
       kept++
     }
     return kept
@@ -125,23 +126,24 @@ export async function* withDecoder(
   if (!decode) {
     yield batch
   } else if (decode === true) {
-    yield { ...batch, decode: (await import('../../formats/payload/decode.ts')).decodePayload }
+    const { decodePayload } = await import('../../formats/payload/decode.ts')
+    yield { ...batch, decode: decodePayload }
   } else {
     const { programDecoder } = await import('../../datadir/read/decode-payloads.ts')
     for (let row = 0; row < batch.count; row++) {
-      const record = { ...batch, table: batch.table.subarray(2 * row), count: 1 }
+      const record = { ...batch, table: batch.table.subarray(WORDS_PER_RECORD * row), count: 1 }
       yield { ...record, decode: await programDecoder(record, 0, { ...decode, signal }) }
     }
   }
 }
 
 /** Records of unknown types come in batches of one. */
-function noteUnknown({ view, table }: LogBatch, unknown: Set<number>): void {
-  const type = view.getInt32(table[0]! + FIELD.type)
-  if (!isRecordType(type)) unknown.add(type)
+function noteUnknown({ view, table }: LogBatch, unknownTypes: Set<number>): void {
+  const type = view.getInt32(recordIndex(table, 0) + FIELD.type)
+  if (!isRecordType(type)) unknownTypes.add(type)
 }
 
-function unknownTypes({ file }: LogFile, types: ReadonlySet<number>): Finding[] {
+function unknownTypeFindings({ file }: LogFile, types: ReadonlySet<number>): Finding[] {
   return [...types].map((type) => {
     const message = `record type ${type} is unknown to releases up to 3.10: those servers refuse to start`
     const remedy = 'Start the newer ZooKeeper version that wrote these records.'
@@ -152,7 +154,11 @@ function unknownTypes({ file }: LogFile, types: ReadonlySet<number>): Finding[] 
 const MAX_FLAWS = 20
 
 function flawFinding(batch: LogBatch): Finding {
-  return checksumFinding({ file: batch.log.file, offset: batch.table[0]! + batch.base, zxid: zxidAt(batch, 0) })
+  return checksumFinding({
+    file: batch.log.file,
+    offset: recordIndex(batch.table, 0) + batch.base,
+    zxid: zxidAt(batch, 0),
+  })
 }
 
 /** The filter flags of the command line. */
@@ -166,14 +172,15 @@ export function dumpFilter(selection: DumpSelection): TxnFilter {
   const { fromZxid, toZxid, since, until, path, type, session, errors, minBytes } = selection
   const range = { fromZxid, toZxid, sinceMs: since?.getTime(), untilMs: until?.getTime() }
   const glob = path === undefined ? undefined : pathGlob(path)
-  const types = type && new Set(type.map(opCode))
+  const types = type === undefined ? undefined : new Set(type.map(opCode))
   return { ...range, path: glob, types, session, errors: errors || undefined, minBytes }
 }
 
+/** Returns null for "unknown", which in a filter matches every type that no release defines. */
 function opCode(name: string): number | null {
   if (name.toLowerCase() === 'unknown') return null
-  const known = Object.entries(OP).find(([op]) => op.toLowerCase() === name.toLowerCase())
-  if (known !== undefined) return known[1]
+  const entry = Object.entries(OP).find(([op]) => op.toLowerCase() === name.toLowerCase())
+  if (entry !== undefined) return entry[1]
   const nearest = didYouMean(name, Object.keys(OP))
   throw new ZkopsError('usage', `unknown transaction type "${name}"`, {
     hint: nearest === undefined ? `Types: ${Object.keys(OP).join(', ')}, unknown.` : `Did you mean ${nearest}?`,

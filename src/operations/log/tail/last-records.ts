@@ -1,4 +1,4 @@
-import { coverageTracker } from '../../../datadir/read/log-coverage.ts'
+import { coverageTracker } from '../../../datadir/read/coverage-tracker.ts'
 import { copyRecord, type LogBatch, type OpenLogs } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-order.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
@@ -28,17 +28,17 @@ export interface LastRecords {
 
 /** Returns the last `maxRecords` matching records. Logs are read once each, newest first, and only as far back as needed. */
 export async function lastRecords(
-  open: OpenLogs,
+  logReader: OpenLogs,
   maxRecords: number,
   { filter }: Pick<DumpLogOptions, 'filter'>,
 ): Promise<LastRecords> {
   let records: LogBatch[] = []
   const ends: DumpEnd[] = []
-  const { track, noMatch } = coverageTracker(filter, open.snapshots)
-  for (let i = open.logs.length - 1; i >= 0 && records.length < maxRecords; i--) {
+  const { track, noMatch } = coverageTracker(filter, logReader.snapshots)
+  for (let i = logReader.logs.length - 1; i >= 0 && records.length < maxRecords; i--) {
     const buffer = createRecordBuffer(maxRecords - records.length)
-    const parts = track(open.readOne(i, { passUnknown: true }))
-    for await (const part of selectRecords(parts, open.logs.at(-1), { filter })) {
+    const parts = track(logReader.readOne(i, { passUnknown: true }))
+    for await (const part of selectRecords(parts, logReader.logs.at(-1), { filter })) {
       if (part.kind === 'end') ends.unshift(part)
       else buffer.add(part)
     }

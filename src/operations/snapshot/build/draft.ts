@@ -5,10 +5,10 @@
  */
 
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
+import { skippedSnapshots } from '../../../datadir/read/restore-findings.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { type ReachInput, type TreeReach, treeReach, treeTimeMs } from '../../../datadir/read/tree-reach.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
