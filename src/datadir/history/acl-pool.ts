@@ -9,9 +9,9 @@ export function aclPool(): (acl: AclList) => AclList {
     if (acl === null) return null
     const copy = copyAcls(acl)
     const key = JSON.stringify(copy.map(({ perms, scheme, id }) => [perms, scheme && textOf(scheme), id && textOf(id)]))
-    const known = pool.get(key)
-    if (known === undefined && pool.size < MAX_ACLS) pool.set(key, copy)
-    return known ?? copy
+    const pooledAcl = pool.get(key)
+    if (pooledAcl === undefined && pool.size < MAX_ACLS) pool.set(key, copy)
+    return pooledAcl ?? copy
   }
 }
 

@@ -28,13 +28,13 @@ export interface AuditInfo {
   readonly ambiguous: boolean
 }
 
-type AuditJoin = (event: ZnodeEvent) => AuditInfo
+export type AuditJoin = (event: ZnodeEvent) => AuditInfo
 
 type Actor = Pick<AuditRecord, 'user' | 'ip' | 'timeMs'>
 
 const NO_MATCH: AuditInfo = { user: null, ip: null, match: 'none', ambiguous: false }
 const EPHEMERAL_END = 'ephemeralZNodeDeletionOnSessionCloseOrExpire'
-const MAX_PER_SESSION = 16
+const MAX_ACTORS_PER_SESSION = 16
 /** The names of the operations that have their own audit line. */
 const OPERATIONS: Readonly<Record<number, string>> = {
   [OP.create]: 'create',
@@ -51,49 +51,51 @@ const OPERATIONS: Readonly<Record<number, string>> = {
 /** Throws `input.missing`, `input.unreadable`, and `input.no-audit` for a file without any audit line. */
 export async function readAudit(
   files: readonly string[],
-  watched: (znode: string) => boolean,
+  isWatched: (znode: string) => boolean,
   signal: AbortSignal,
 ): Promise<AuditJoin> {
   const operations = new Map<string, Actor[]>()
   const sessions = new Map<bigint, Actor[]>()
-  const index = (record: AuditRecord): void => {
+  const indexRecord = (record: AuditRecord): void => {
     // This line names the server's own user, not the client.
     if (record.operation === EPHEMERAL_END) return
     const { user, ip, timeMs, znode } = record
-    const known = getOrInsert(sessions, record.session, () => [])
-    if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record))) {
-      known.push({ user, ip, timeMs })
+    const sessionActors = getOrInsert(sessions, record.session, () => [])
+    if (sessionActors.length < MAX_ACTORS_PER_SESSION && sessionActors.every((actor) => differs(actor, record))) {
+      sessionActors.push({ user, ip, timeMs })
     }
-    if (record.success && znode !== null && watched(znode)) {
+    if (record.success && znode !== null && isWatched(znode)) {
       const lines = getOrInsert(operations, keyOf(record.session, record.operation, znode), () => [])
       addToRun(lines, { user, ip, timeMs })
     }
   }
 
-  for (const file of files) {
-    let found = 0
-    for await (const line of readLines(file, signal)) {
-      const record = parseAuditLine(line)
-      if (record === null) continue
-      found++
-      index(record)
-    }
-    if (found === 0) {
-      throw new ZkopsError('input.no-audit', `${file} contains no audit log entries`, {
-        file,
-        hint: 'Pass a log with session=0x… and operation=… entries. ZooKeeper 3.6 and later writes them if audit.enable=true and an audit logger is configured.',
-      })
-    }
-  }
+  for (const file of files) await forEachRecord(file, signal, indexRecord)
+
   return (event) => {
     // Session 0 marks a change made by the server.
     if (event.session === 0n) return NO_MATCH
     const operation = OPERATIONS[event.type]
     const lines = operation === undefined ? undefined : operations.get(keyOf(event.session, operation, event.path))
-    if (lines !== undefined) return pick(lines, event, 'operation')
-    const others = sessions.get(event.session)
-    return others === undefined ? NO_MATCH : pick(others, event, 'session')
+    if (lines !== undefined) return nearestActor(lines, event, 'operation')
+    const sessionActors = sessions.get(event.session)
+    return sessionActors === undefined ? NO_MATCH : nearestActor(sessionActors, event, 'session')
   }
+}
+
+async function forEachRecord(file: string, signal: AbortSignal, visit: (record: AuditRecord) => void): Promise<void> {
+  let hasRecords = false
+  for await (const line of readLines(file, signal)) {
+    const record = parseAuditLine(line)
+    if (record === null) continue
+    hasRecords = true
+    visit(record)
+  }
+  if (hasRecords) return
+  throw new ZkopsError('input.no-audit', `${file} contains no audit log entries`, {
+    file,
+    hint: 'Pass a log with session=0x… and operation=… entries. ZooKeeper 3.6 and later writes them if audit.enable=true and an audit logger is configured.',
+  })
 }
 
 /** Keeps only the first and the last of consecutive lines with the same user and address. */
@@ -104,7 +106,7 @@ function addToRun(lines: Actor[], actor: Actor): void {
   else lines.push(actor)
 }
 
-function pick(lines: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation' | 'session'): AuditInfo {
+function nearestActor(lines: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation' | 'session'): AuditInfo {
   const distance = (actor: Actor) =>
     actor.timeMs === null ? Number.POSITIVE_INFINITY : clockDistance(actor.timeMs, Number(timeMs))
   let nearest = lines[0]!
@@ -113,12 +115,12 @@ function pick(lines: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation
   return { user, ip, match, ambiguous: lines.some((actor) => differs(actor, nearest)) }
 }
 
-const QUARTER_MS = 15 * 60_000
+const QUARTER_HOUR_MS = 15 * 60_000
 
 /** The distance between two times, ignoring any time zone offset. */
 function clockDistance(a: number, b: number): number {
-  const remainderMs = Math.abs(a - b) % QUARTER_MS
-  return Math.min(remainderMs, QUARTER_MS - remainderMs)
+  const remainderMs = Math.abs(a - b) % QUARTER_HOUR_MS
+  return Math.min(remainderMs, QUARTER_HOUR_MS - remainderMs)
 }
 
 function keyOf(session: bigint, operation: string, znode: string): string {

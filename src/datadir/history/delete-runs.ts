@@ -37,9 +37,9 @@ export class DeleteRuns {
   private readonly root: string
   private readonly bySession = new Map<bigint, DeleteRun>()
   /** The creation zxids of the persistent znodes that were created while a run was open. */
-  private readonly created = new Map<string, bigint>()
+  private readonly creationZxids = new Map<string, bigint>()
   /** The latest runs that ended because other sessions refilled the subtree, merged into one. */
-  private refilled: DeleteRun | undefined
+  private refilledRun: DeleteRun | undefined
 
   constructor(root: string) {
     this.root = root
@@ -48,13 +48,14 @@ export class DeleteRuns {
   add(event: ZnodeEvent): void {
     if (event.change === 'created') {
       this.addCreate(event)
-    } else if (event.change !== 'deleted') {
       return
-    } else if (event.path === this.root) {
+    }
+    if (event.change !== 'deleted') return
+    if (event.path === this.root) {
       this.finish(event)
     } else {
       if (isByClient(event)) this.addDelete(event)
-      this.created.delete(event.path)
+      this.creationZxids.delete(event.path)
     }
   }
 
@@ -62,7 +63,7 @@ export class DeleteRuns {
     if (kind === 'ephemeral') return
     // A session that creates znodes is still using the subtree, so its earlier deletes were not a recursive delete.
     this.bySession.delete(session)
-    if (this.bySession.size > 0) this.created.set(path, zxid)
+    if (this.bySession.size > 0) this.creationZxids.set(path, zxid)
   }
 
   private addDelete({ session, path, zxid, kind, timeMs }: ZnodeEvent): void {
@@ -70,8 +71,8 @@ export class DeleteRuns {
     const next: DeleteRun = { firstZxid: zxid, firstMs: lastMs, lastMs, count: 1, isEphemeral: kind === 'ephemeral' }
     let run = this.bySession.get(session)
     // This znode was created after the run began, so no single point in time has every znode that the run deleted.
-    if (run !== undefined && (this.created.get(path) ?? 0n) > run.firstZxid) {
-      if (!run.isEphemeral) this.refilled = mergeRuns(this.refilled, run)
+    if (run !== undefined && (this.creationZxids.get(path) ?? 0n) > run.firstZxid) {
+      if (!run.isEphemeral) this.refilledRun = mergeRuns(this.refilledRun, run)
       run = undefined
     }
     this.bySession.set(session, mergeRuns(run, next))
@@ -84,20 +85,32 @@ export class DeleteRuns {
       sessionRun !== undefined && sessionRun.firstZxid < event.zxid && timeMs - sessionRun.lastMs <= MAX_PAUSE_MS
     const run = continuesRun ? sessionRun : undefined
 
-    const startZxid = run?.firstZxid ?? event.zxid
-    let startMs = run?.firstMs ?? timeMs - (isByClient(event) ? 0 : CONTAINER_CHECK_MS)
-    let earlier: DeleteRun | undefined
-    const others = [...this.bySession.values(), ...(this.refilled === undefined ? [] : [this.refilled])]
-    for (const other of others.sort((a, b) => b.lastMs - a.lastMs)) {
-      if (startMs - other.lastMs > MAX_PAUSE_MS) break
-      if (other.isEphemeral || other.firstZxid >= (earlier?.firstZxid ?? startZxid)) continue
-      earlier = other
-      startMs = Math.min(startMs, other.firstMs)
-    }
-    this.last = { event, run, earlier }
+    this.last = { event, run, earlier: this.earliestPrecedingRun(event, run) }
     this.bySession.clear()
-    this.created.clear()
-    this.refilled = undefined
+    this.creationZxids.clear()
+    this.refilledRun = undefined
+  }
+
+  /** Walks back from the start of the deletion through the other runs, until a pause separates them. */
+  private earliestPrecedingRun(event: ZnodeEvent, run: DeleteRun | undefined): DeleteRun | undefined {
+    const startZxid = run?.firstZxid ?? event.zxid
+    // A server deletes a container only at the next check after its last child is gone.
+    const cleanupDelayMs = isByClient(event) ? 0 : CONTAINER_CHECK_MS
+    let startMs = run?.firstMs ?? Number(event.timeMs) - cleanupDelayMs
+
+    const candidates = [...this.bySession.values()]
+    if (this.refilledRun !== undefined) candidates.push(this.refilledRun)
+    candidates.sort((a, b) => b.lastMs - a.lastMs)
+
+    let earliestRun: DeleteRun | undefined
+    for (const candidate of candidates) {
+      if (startMs - candidate.lastMs > MAX_PAUSE_MS) break
+      const beginsEarlier = candidate.firstZxid < (earliestRun?.firstZxid ?? startZxid)
+      if (candidate.isEphemeral || !beginsEarlier) continue
+      earliestRun = candidate
+      startMs = Math.min(startMs, candidate.firstMs)
+    }
+    return earliestRun
   }
 }
 

@@ -24,19 +24,19 @@ export interface TxnPoint {
 export function trackEphemerals(session: bigint, maxListed: number) {
   const liveEphemerals = new Map<string, Ephemeral>()
   const removedEphemerals: Ephemeral[] = []
-  let removed = 0
+  let removedCount = 0
 
   const remove = (path: string, { header }: Txn, cause: 'explicit' | 'multi' | SessionEnd) => {
     const { zxid, timeMs, session: txnSession } = header
     const ephemeral = liveEphemerals.get(path) ?? { path, created: null }
     liveEphemerals.delete(path)
-    removed++
+    removedCount++
     if (removedEphemerals.length < maxListed) {
       removedEphemerals.push({ ...ephemeral, removed: { zxid, timeMs, cause, session: txnSession } })
     }
   }
 
-  const operation = ({ body }: AppliedOp, txn: Txn) => {
+  const applyOperation = ({ body }: AppliedOp, txn: Txn) => {
     const { zxid, timeMs, type, session: txnSession } = txn.header
     const isOwnEphemeral = body.kind === 'create' && body.ephemeral && txnSession === session
     if (isOwnEphemeral && body.path !== null) {
@@ -53,17 +53,17 @@ export function trackEphemerals(session: bigint, maxListed: number) {
       const { type, session: txnSession, cxid } = txn.header
       if (txn.body.kind === 'closeSession') {
         if (txnSession !== session) return
-        const listed = (txn.body.paths ?? []).flatMap((path) => (path === null ? [] : [textOf(path)]))
-        for (const path of new Set([...listed, ...liveEphemerals.keys()])) remove(path, txn, sessionEnd(cxid))
+        const listedPaths = (txn.body.paths ?? []).filter((path) => path !== null).map((path) => textOf(path))
+        for (const path of new Set([...listedPaths, ...liveEphemerals.keys()])) remove(path, txn, sessionEnd(cxid))
         return
       }
-      for (const op of appliedOps(type, txn.body)) operation(op, txn)
+      for (const op of appliedOps(type, txn.body)) applyOperation(op, txn)
     },
     living: liveEphemerals as ReadonlyMap<string, Ephemeral>,
     /** Lists ephemerals up to the limit, the removed ones in order and then the live ones, and counts the rest. */
     result(): { readonly ephemerals: readonly Ephemeral[]; readonly omitted: number } {
       const ephemerals = [...removedEphemerals, ...liveEphemerals.values()].slice(0, maxListed)
-      return { ephemerals, omitted: removed + liveEphemerals.size - ephemerals.length }
+      return { ephemerals, omitted: removedCount + liveEphemerals.size - ephemerals.length }
     },
   }
 }

@@ -1,4 +1,5 @@
 /* Finds the point in time of `--at 'before delete PATH'`. A recursive delete counts as one event. */
+
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
@@ -9,6 +10,7 @@ import { plural } from '../../support/plural.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { ReadLogsOptions } from '../read/read-logs.ts'
+import { recordIndex } from '../read/record-table.ts'
 import { DeleteRuns, isByClient, MAX_PAUSE_MS, type SubtreeDeletion } from './delete-runs.ts'
 import { DELETION_FINDINGS } from './findings.ts'
 import { logHistory } from './log-history.ts'
@@ -47,6 +49,7 @@ export async function lastDeletion(path: string, logs: ReadLogsOptions): Promise
   const firstMs = (earlier ?? run)?.firstMs ?? Number(event.timeMs)
   const action = run === undefined ? 'deletes' : 'starts the recursive delete of'
   const text = `just before ${hex64(zxid)}, which ${action} ${path}`
+  // The margin before covers one pause between deletes, and the equally long delay of a container cleanup.
   const period = { fromMs: firstMs - 2 * MAX_PAUSE_MS, toMs: lastMs + MAX_PAUSE_MS }
   return { deletion: { zxid, text, period }, findings: [...findings, ...runFindings(runs.last, ancestor)] }
 }
@@ -88,16 +91,17 @@ async function enclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOp
   if (ancestors.length === 0 || !isByClient(event)) return { ancestor: undefined, lastMs: Number(event.timeMs) }
 
   // These ancestors had already lost a part of their subtree when the deletion began.
-  const incomplete = new Set<string>()
-  const isIncomplete = (path: string): boolean => incomplete.has(path)
+  const incompleteAncestors = new Set<string>()
+  const isIncomplete = (path: string): boolean => incompleteAncestors.has(path)
   let ancestor: string | undefined
   let lastMs = 0
   for await (const { zxid, timeMs, paths } of deletesOf(event.session, ancestors.at(-1)!, logs)) {
     const followsPause = timeMs - lastMs > MAX_PAUSE_MS
+    // A pause separates recursive deletes: neither the deletes after it nor those before it are part of this one.
     if (followsPause && zxid > event.zxid) break
-    if (followsPause && zxid <= startZxid) incomplete.clear()
+    if (followsPause && zxid <= startZxid) incompleteAncestors.clear()
     lastMs = timeMs
-    if (zxid < startZxid) markIncomplete(incomplete, ancestors, paths)
+    if (zxid < startZxid) markIncomplete(incompleteAncestors, ancestors, paths)
     else ancestor = paths.findLast(isIncomplete) ?? ancestor
   }
   return { ancestor, lastMs }
@@ -110,10 +114,14 @@ function ancestorsBelowRoot(znode: string): readonly string[] {
   return ancestors
 }
 
-function markIncomplete(incomplete: Set<string>, ancestors: readonly string[], deleted: readonly string[]): void {
+function markIncomplete(
+  incompleteAncestors: Set<string>,
+  ancestors: readonly string[],
+  deleted: readonly string[],
+): void {
   for (const path of deleted) {
     for (const ancestor of ancestors) {
-      if (isWithin(path, ancestor)) incomplete.add(ancestor)
+      if (isWithin(path, ancestor)) incompleteAncestors.add(ancestor)
     }
   }
 }
@@ -130,7 +138,7 @@ async function* deletesOf(session: bigint, root: string, logs: ReadLogsOptions):
     if (part.kind === 'end') continue
     const { view, table, count } = part
     for (let row = 0; row < count; row++) {
-      const at = table[2 * row]!
+      const at = recordIndex(table, row)
       const type = view.getInt32(at + FIELD.type)
       if ((type !== OP.delete && type !== OP.multi) || view.getBigInt64(at + FIELD.session) !== session) continue
       const txn = txnAt(part, row)

@@ -8,16 +8,17 @@
  * 4. With audit logs, each event is joined with a user and an address (audit.ts).
  */
 
-import { DIGEST_BYTES, txnAt } from '../../formats/txnlog/decode.ts'
-import { DIGEST_VERSION, FIELD, OP, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
+import { recordOffset } from '../../formats/txnlog/scan.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { checkStoredPath, childPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
-import type { LogBatch, ReadLogsOptions } from '../read/read-logs.ts'
-import type { AuditInfo } from './audit.ts'
+import type { ReadLogsOptions } from '../read/read-logs.ts'
+import type { AuditInfo, AuditJoin } from './audit.ts'
 import { pathRows } from './path-rows.ts'
 import {
   emptyResultFinding,
+  type HistoryBatch,
   type HistoryLogEnd,
   type HistoryRange,
   type HistoryWindow,
@@ -25,6 +26,7 @@ import {
   omittedFinding,
   readLogHistory,
 } from './read-history.ts'
+import { WatchedRows } from './watched-rows.ts'
 import { type WatchedZnodes, watchZnodes } from './watched-znodes.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
@@ -65,118 +67,117 @@ export interface HistoryDone extends HistoryRange {
 const EVENTS_PER_BATCH = 256
 
 /** Throws `usage` for an invalid path, and `input.*` if a log path or an audit log is missing. */
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every matching record, and a nested generator would add a step to each event.
 export async function* logHistory(
   options: LogHistoryOptions,
 ): AsyncGenerator<HistoryEvents | HistoryLogEnd | HistoryDone> {
-  const { path, recursive, window, audit, signal, limit = Number.POSITIVE_INFINITY } = options
+  const { path, recursive, window } = options
   checkStoredPath(path)
   const prefix = childPath(path, '')
-  const watched = (name: string): boolean => name === path || (recursive && name.startsWith(prefix))
-  const znodes = watchZnodes({ ...options, watched })
-  const join = audit.length === 0 ? undefined : await (await import('./audit.ts')).readAudit(audit, watched, signal)
-  // The decoder is imported on demand, because it needs zlib.
-  const decoder = options.decode ? { decode: (await import('../../formats/payload/decode.ts')).decodePayload } : {}
-  const findPathRows = pathRows(path, recursive)
-  const isInWindow = inWindow(window)
-  const sessions = createSessionTracker()
+  const isWatched = (znode: string): boolean => znode === path || (recursive && znode.startsWith(prefix))
+  const scan = new HistoryScan(options, isWatched, await loadAudit(options, isWatched))
+  const decoder = await loadDecoder(options)
+
   const history = readLogHistory(options, window)
-  let count = 0
   let next = await history.next()
   for (; !next.done; next = await history.next()) {
-    if (next.value.kind === 'end') {
-      yield next.value
-      continue
+    const part = next.value
+    if (part.kind === 'end') {
+      yield part
+    } else {
+      for (const events of scan.eventsIn(part)) yield { kind: 'events', events, ...decoder }
     }
-    const batch = next.value
-    const gapRows = [...batch.gapRows]
+  }
+  yield scan.finish(next.value)
+}
+
+async function loadAudit(
+  { audit, signal }: LogHistoryOptions,
+  isWatched: (znode: string) => boolean,
+): Promise<AuditJoin | undefined> {
+  if (audit.length === 0) return undefined
+  const { readAudit } = await import('./audit.ts')
+  return readAudit(audit, isWatched, signal)
+}
+
+/** The decoder is imported on demand, because it needs zlib. */
+async function loadDecoder(options: LogHistoryOptions): Promise<Pick<HistoryEvents, 'decode'>> {
+  if (!options.decode) return {}
+  const { decodePayload } = await import('../../formats/payload/decode.ts')
+  return { decode: decodePayload }
+}
+
+/** Turns batches of records into events. */
+class HistoryScan {
+  private readonly options: LogHistoryOptions
+  private readonly limit: number
+  private readonly joinAudit: AuditJoin | undefined
+  private readonly znodes: WatchedZnodes
+  private readonly rows: WatchedRows
+  private readonly isInWindow: (zxid: bigint, timeMs: bigint) => boolean
+  /** Counts the events in the window, including those beyond the limit. */
+  private eventCount = 0
+
+  constructor(options: LogHistoryOptions, isWatched: (znode: string) => boolean, joinAudit: AuditJoin | undefined) {
+    this.options = options
+    this.limit = options.limit ?? Number.POSITIVE_INFINITY
+    this.joinAudit = joinAudit
+    this.znodes = watchZnodes({ ...options, watched: isWatched })
+    this.rows = new WatchedRows(pathRows(options.path, options.recursive), this.znodes)
+    this.isInWindow = inWindow(options.window)
+  }
+
+  /** Yields the events in groups of about `EVENTS_PER_BATCH`. */
+  *eventsIn(batch: HistoryBatch): Generator<HistoryEvent[]> {
+    const pendingGapRows = [...batch.gapRows]
     let events: HistoryEvent[] = []
-    for (const row of rowsToRead(batch, findPathRows(batch), sessions, znodes)) {
-      const at = batch.table[2 * row]!
-      const txn = txnAt(batch, row)
-      while (gapRows.length > 0 && gapRows[0]! <= row) {
-        znodes.recordGap()
-        gapRows.shift()
+    for (const row of this.rows.rowsIn(batch)) {
+      // A gap invalidates the known states, so it is recorded before any later record is applied.
+      while (pendingGapRows.length > 0 && pendingGapRows[0]! <= row) {
+        this.znodes.recordGap()
+        pendingGapRows.shift()
       }
-      for (const event of znodes.apply(txn, { file: batch.log.file, offset: at + batch.base })) {
-        if (!isInWindow(event.zxid, event.timeMs)) continue
-        count++
-        if (count > limit) continue
-        events.push(join === undefined ? event : { ...event, audited: join(event) })
+      this.appendEvents(events, batch, row)
+      if (events.length >= EVENTS_PER_BATCH) {
+        yield events
+        events = []
       }
-      if (events.length < EVENTS_PER_BATCH) continue
-      yield { kind: 'events', events, ...decoder }
-      events = []
     }
-    if (events.length > 0) yield { kind: 'events', events, ...decoder }
-    if (gapRows.length > 0) znodes.recordGap()
+    if (events.length > 0) yield events
+    if (pendingGapRows.length > 0) this.znodes.recordGap()
   }
-  const omitted = Math.max(0, count - limit)
-  const findings = endFindings(options, next.value, { events: count, unlisted: sessions.unlisted(), znodes })
-  yield { kind: 'done', ...next.value, omitted, findings: [...findings, ...omittedFinding(omitted, 'changes')] }
-}
 
-/** Yields, in order, the rows that may contain the path, and closeSession rows for sessions that own watched znodes. */
-function* rowsToRead(
-  { view, table, count }: LogBatch,
-  matchingRows: readonly number[],
-  sessions: SessionTracker,
-  znodes: WatchedZnodes,
-): Generator<number> {
-  let next = 0
-  for (let row = 0; row < count; row++) {
-    const at = table[2 * row]!
-    const matchesPath = row === matchingRows[next]
-    if (matchesPath) next++
-    const type = view.getInt32(at + FIELD.type)
-    if (type === OP.createSession) {
-      sessions.opened(view.getBigInt64(at + FIELD.session))
-    } else if (type === OP.closeSession) {
-      const session = view.getBigInt64(at + FIELD.session)
-      sessions.closed(session, !lacksPathList(view, at, table[2 * row + 1]!), znodes.mayHoldUnknown())
-      if (matchesPath || znodes.owns(session)) yield row
-    } else if (matchesPath) {
-      yield row
+  finish(range: HistoryRange): HistoryDone {
+    const { path, recursive } = this.options
+    const omitted = Math.max(0, this.eventCount - this.limit)
+    const findings: Finding[] = []
+    if (this.eventCount === 0) {
+      const scope = recursive ? `${path} or below` : path
+      findings.push({ ...emptyResultFinding(`no matching change to ${scope}`, range), path })
+    }
+    findings.push(...completenessFindings(path, this.rows.unlistedSessions, this.znodes))
+    findings.push(...omittedFinding(omitted, 'changes'))
+    return { kind: 'done', ...range, omitted, findings }
+  }
+
+  /** Applies one record, and appends those of its events that are within the window and the limit. */
+  private appendEvents(events: HistoryEvent[], batch: HistoryBatch, row: number): void {
+    const location = { file: batch.log.file, offset: recordOffset(batch, row) }
+    for (const event of this.znodes.apply(txnAt(batch, row), location)) {
+      if (!this.isInWindow(event.zxid, event.timeMs)) continue
+      this.eventCount++
+      if (this.eventCount > this.limit) continue
+      events.push(this.joinAudit === undefined ? event : { ...event, audited: this.joinAudit(event) })
     }
   }
 }
 
-/** Whether a closeSession has no path list: its header is followed by nothing, or only a digest (decode.ts). */
-function lacksPathList(view: DataView, at: number, length: number): boolean {
-  if (length === TXN_HEADER_BYTES) return true
-  return length === TXN_HEADER_BYTES + DIGEST_BYTES && view.getInt32(at + FIELD.body) === DIGEST_VERSION
-}
-
-type SessionTracker = ReturnType<typeof createSessionTracker>
-
-/** Counts the sessions that began before these logs and ended without a list of their ephemerals. */
-function createSessionTracker() {
-  const createdInLogs = new Set<bigint>()
-  let unlisted = 0
-  return {
-    opened: (session: bigint) => void createdInLogs.add(session),
-    closed(session: bigint, listed: boolean, mayOwnZnodes: boolean) {
-      if (!createdInLogs.delete(session) && !listed && mayOwnZnodes) unlisted++
-    },
-    unlisted: () => unlisted,
-  }
-}
-
-function endFindings(
-  { path, recursive }: LogHistoryOptions,
-  range: HistoryRange,
-  { events, unlisted, znodes }: { readonly events: number; readonly unlisted: number; readonly znodes: WatchedZnodes },
-): Finding[] {
+function completenessFindings(path: string, unlistedSessions: number, znodes: WatchedZnodes): Finding[] {
   const findings: Finding[] = []
-  if (events === 0) {
-    findings.push({
-      ...emptyResultFinding(`no matching change to ${path}${recursive ? ' or below' : ''}`, range),
-      path,
-    })
-  }
-  if (unlisted > 0) {
-    const message = `${unlisted} sessions that started before these logs ended without a list of their ephemeral znodes: deletions of znodes that they created earlier are not shown`
-    findings.push(makeFinding('story.unlisted-ephemerals', 'info', message, { path, evidence: { sessions: unlisted } }))
+  if (unlistedSessions > 0) {
+    const message = `${unlistedSessions} sessions that started before these logs ended without a list of their ephemeral znodes: deletions of znodes that they created earlier are not shown`
+    findings.push(
+      makeFinding('story.unlisted-ephemerals', 'info', message, { path, evidence: { sessions: unlistedSessions } }),
+    )
   }
   const regression = znodes.versionRegression()
   if (regression !== null) {

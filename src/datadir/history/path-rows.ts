@@ -7,6 +7,7 @@ import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { juteWriter } from '../../formats/jute/writer.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
+import { payloadLength, recordIndex } from '../read/record-table.ts'
 
 /** Returns rows in ascending order. False positives are possible, because the bytes may occur in another field. */
 export type PathRows = (batch: RecordBatch) => readonly number[]
@@ -22,7 +23,7 @@ export function pathRows(path: string, recursive: boolean): PathRows {
     const end = endOfRow(table, count - 1)
     const rows: number[] = []
     let row = 0
-    for (let hit = find(table[0]!, end, needle); hit < end; hit = find(endOfRow(table, row), end, needle)) {
+    for (let hit = find(recordIndex(table, 0), end, needle); hit < end; hit = find(endOfRow(table, row), end, needle)) {
       row = rowAt(table, row, count, hit)
       rows.push(row)
     }
@@ -31,7 +32,7 @@ export function pathRows(path: string, recursive: boolean): PathRows {
 }
 
 function endOfRow(table: Uint32Array, row: number): number {
-  return table[2 * row]! + table[2 * row + 1]! + RECORD_OVERHEAD
+  return recordIndex(table, row) + payloadLength(table, row) + RECORD_OVERHEAD
 }
 
 /** Finds the row in [from, to) that contains the byte at `index`. Rows are contiguous. */
@@ -40,7 +41,7 @@ function rowAt(table: Uint32Array, from: number, to: number, index: number): num
   let high = to - 1
   while (low < high) {
     const middle = (low + high + 1) >> 1
-    if (table[2 * middle]! <= index) low = middle
+    if (recordIndex(table, middle) <= index) low = middle
     else high = middle - 1
   }
   return low

@@ -5,10 +5,12 @@
  * Records whose zxids were already read (logs of several members, copies) are skipped and reported. Gaps are reported
  * too, because the history after a gap may lack changes made in it.
  */
+
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { isReadable, type LogBatch, openLogs, type ReadLogsOptions } from '../read/read-logs.ts'
+import { WORDS_PER_RECORD } from '../read/record-table.ts'
 import { type Gap, gapWarning, orderCheck } from '../read/zxid-order.ts'
 
 /** The range to show, with inclusive bounds. Earlier records still update the state. */
@@ -48,12 +50,12 @@ export async function* readLogHistory(
   const { logs, snapshots, read } = await openLogs(options)
   const order = orderCheck(snapshots)
   let fromZxid: bigint | null = null
-  let highest: bigint | null = null
+  let highestZxid: bigint | null = null
   let highestZxidFile = ''
-  let repeated = 0
+  let repeatedRecords = 0
   const takeFindings = (file: string): Finding[] => {
-    const repeatFindings = repeated === 0 ? [] : [repeatedFinding(file, repeated)]
-    repeated = 0
+    const repeatFindings = repeatedRecords === 0 ? [] : [repeatedFinding(file, repeatedRecords)]
+    repeatedRecords = 0
     return [...order.endOfFile().flatMap(gapWarning), ...repeatFindings]
   }
   for await (const part of read()) {
@@ -67,31 +69,34 @@ export async function* readLogHistory(
       yield { kind: 'end', findings: takeFindings(file), readable: true }
       break
     }
-    const first = highest === null ? 0 : firstAbove(part, highest, file === highestZxidFile)
-    repeated += first
-    if (first === part.count) continue
+    const isSameLog = file === highestZxidFile
+    const skippedRows = highestZxid === null ? 0 : firstNewRow(part, highestZxid, isSameLog)
+    repeatedRecords += skippedRows
+    if (skippedRows === part.count) continue
     // Move the remaining rows to the front, because the output writer counts rows from there.
-    part.table.copyWithin(0, 2 * first, 2 * part.count)
-    const batch = { ...part, count: part.count - first }
-    const gaps = order.gaps.length
+    part.table.copyWithin(0, WORDS_PER_RECORD * skippedRows, WORDS_PER_RECORD * part.count)
+    const batch = { ...part, count: part.count - skippedRows }
+    const earlierGapCount = order.gaps.length
     order.batch(batch)
-    const gapRows = rowsAfterGaps(order.gaps.slice(gaps), batch)
+    const gapRows = rowsAfterGaps(order.gaps.slice(earlierGapCount), batch)
     fromZxid ??= zxidAt(batch, 0)
-    highest = zxidAt(batch, batch.count - 1)
+    highestZxid = zxidAt(batch, batch.count - 1)
     highestZxidFile = file
     yield { ...batch, gapRows }
   }
-  return { fromZxid, toZxid: highest }
+  return { fromZxid, toZxid: highestZxid }
 }
 
-/** If records are out of order, an earlier row may have the zxid after a gap. Rows in between count as unknown too. */
+/** Finds the first row with the zxid that ends each gap. The regular start of an epoch is not counted as a gap. */
 function rowsAfterGaps(gaps: readonly Gap[], batch: LogBatch): readonly number[] {
-  let row = -1
-  return gaps.flatMap(({ before, expectedNormal }) => {
-    do row++
-    while (zxidAt(batch, row) !== before)
-    return expectedNormal ? [] : [row]
-  })
+  const gapRows: number[] = []
+  let row = 0
+  for (const { before, expectedNormal } of gaps) {
+    while (zxidAt(batch, row) !== before) row++
+    if (!expectedNormal) gapRows.push(row)
+    row++
+  }
+  return gapRows
 }
 
 export function inWindow({ fromZxid, toZxid, since, until }: HistoryWindow): (zxid: bigint, timeMs: bigint) => boolean {
@@ -119,9 +124,10 @@ export function omittedFinding(omitted: number, what: string): Finding[] {
 }
 
 /** A zxid may occur twice in one log: a request that could not be written gets an error record with the same zxid. */
-function firstAbove(batch: LogBatch, highest: bigint, sameLog: boolean): number {
+function firstNewRow(batch: LogBatch, highestZxid: bigint, isSameLog: boolean): number {
+  const lowestNewZxid = isSameLog ? highestZxid : highestZxid + 1n
   let row = 0
-  while (row < batch.count && (sameLog ? zxidAt(batch, row) < highest : zxidAt(batch, row) <= highest)) row++
+  while (row < batch.count && zxidAt(batch, row) < lowestNewZxid) row++
   return row
 }
 

@@ -2,6 +2,7 @@
  * Visits the operations of a record without allocating objects. The kernel has validated the body of every record
  * passed here, but not the operations inside a multi.
  */
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { bodyStopAt } from '../../formats/kernel/body.ts'
 import { afterAcl, afterSized } from '../../formats/txnlog/body-extent.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
@@ -16,24 +17,27 @@ function walkOps(view: DataView, type: number, at: number, end: number, visit: V
     return true
   }
   // A multi is a count, followed by the type, the length and the body of each operation.
-  let next = at + 4
-  for (let left = view.getInt32(at); left > 0; left--) {
+  let next = at + INT_BYTES
+  for (let remainingOps = view.getInt32(at); remainingOps > 0; remainingOps--) {
     const op = view.getInt32(next)
-    const body = next + 8
-    next = body + Math.max(0, view.getInt32(next + 4))
+    const lengthAt = next + INT_BYTES
+    const body = lengthAt + INT_BYTES
+    // A null body has the length -1.
+    next = body + Math.max(0, view.getInt32(lengthAt))
     if (op === OP.error) return false
-    if (bodyStopAt(view, op, body, next, end - at) === undefined) visit(op, body)
+    const isDecodable = bodyStopAt(view, op, body, next, end - at) === undefined
+    if (isDecodable) visit(op, body)
   }
   return true
 }
 
 /** How many ephemerals a record creates; undefined for a multi that failed. */
 export function ephemeralCreates(view: DataView, type: number, at: number, end: number): number | undefined {
-  let created = 0
-  const applied = walkOps(view, type, at, end, (op, body) => {
-    if ((op === OP.create || op === OP.create2) && createsEphemeral(view, body, end)) created++
+  let ephemeralCount = 0
+  const hasSucceeded = walkOps(view, type, at, end, (op, body) => {
+    if ((op === OP.create || op === OP.create2) && createsEphemeral(view, body, end)) ephemeralCount++
   })
-  return applied ? created : undefined
+  return hasSucceeded ? ephemeralCount : undefined
 }
 
 /** Whether a record may delete a znode whose path is one of `paths`. */
@@ -45,13 +49,13 @@ export function mayDelete(
   end: number,
   paths: { has(path: string): boolean },
 ): boolean {
-  let found = false
+  let deletesPath = false
   walkOps(view, type, at, end, (op, body) => {
-    if (found || (op !== OP.delete && op !== OP.deleteContainer)) return
+    if (deletesPath || (op !== OP.delete && op !== OP.deleteContainer)) return
     const length = Math.max(0, view.getInt32(body))
-    found = paths.has(Buffer.from(bytes.buffer, bytes.byteOffset + body + 4, length).toString())
+    deletesPath = paths.has(Buffer.from(bytes.buffer, bytes.byteOffset + body + INT_BYTES, length).toString())
   })
-  return found
+  return deletesPath
 }
 
 /** The body begins with: path, data, acl, ephemeral (boolean). */

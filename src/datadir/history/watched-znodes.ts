@@ -12,7 +12,6 @@
  * the least recently set values are evicted and counted.
  */
 
-import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { type AppliedOp, appliedOps, OP } from '../../formats/txnlog/ops.ts'
 import type { AclList, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
@@ -36,6 +35,8 @@ export interface RecordLocation {
 }
 
 const KEPT_BYTES = 64 << 20
+/** The version that every reconfig logs. */
+const RECONFIG_VERSION = -1
 
 /** A data version that did not increase, which means that the logs contain changes that the servers discarded. */
 export interface VersionRegression {
@@ -45,128 +46,143 @@ export interface VersionRegression {
   readonly to: number
 }
 
-export type WatchedZnodes = ReturnType<typeof watchZnodes>
+export function watchZnodes(options: WatchOptions): WatchedZnodes {
+  return new WatchedZnodes(options)
+}
 
-export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }: WatchOptions) {
-  const states = new ZnodeStates(keptBytes)
-  const acls = aclPool()
-  let isStateKnown = false
-  let versionRegression: VersionRegression | null = null
+export class WatchedZnodes {
+  private readonly options: WatchOptions
+  private readonly states: ZnodeStates
+  private readonly internAcl = aclPool()
+  private hasSeenCreateOrDelete = false
+  private firstRegression: VersionRegression | null = null
 
-  const nameOf = (text: Text): string | undefined => {
-    const name = text === null ? undefined : textOf(text)
-    return name !== undefined && watched(name) ? name : undefined
+  constructor(options: WatchOptions) {
+    this.options = options
+    this.states = new ZnodeStates(options.keptBytes ?? KEPT_BYTES)
   }
 
-  const valueParts = (bytes: Uint8Array | null): Pick<ZnodeState, 'data' | 'dataBytes'> => {
-    const dataBytes = bytes?.length ?? null
-    if (!data) return { dataBytes }
-    // Copy the data, because the batch's buffer is reused.
-    return { data: bytes === null ? null : bytes.slice(), dataBytes }
-  }
-
-  const create = (
-    name: string,
-    body: TxnBody & { readonly acl: AclList; readonly data: Uint8Array | null },
-    sessionId: bigint,
-  ): Change => {
-    isStateKnown = true
-    const unrecordedEnd = states.has(name)
-    const kind = kindOf(body)
-    const state = { ...valueParts(body.data), version: 0, acl: acls(body.acl), aversion: 0 }
-    const traits = {
-      kind,
-      ...(kind === 'ephemeral' ? { owner: sessionId } : {}),
-      ...(body.kind === 'createTTL' ? { ttlMs: body.ttlMs } : {}),
-      version: 0,
+  /** Applies a transaction and returns its changes in order. */
+  apply(txn: Txn, location: RecordLocation): ZnodeEvent[] {
+    const { zxid, timeMs, session, cxid, type } = txn.header
+    const head = { zxid, timeMs, session, cxid, ...location }
+    if (type === OP.closeSession) {
+      return this.closeSession(txn).map((change) => ({ ...head, type, inMulti: false, ...change }))
     }
-    states.put(name, { ...state, ...traits })
-    const change = { path: name, change: 'created', ...traits, before: null, after: state } as const
-    return unrecordedEnd ? { ...change, unrecordedEnd } : change
-  }
-
-  const remove = (name: string, cause: (node: KnownZnode) => Cause): Change => {
-    isStateKnown = true
-    const node = states.drop(name)
-    const { kind, owner, ttlMs, ...before } = node
-    return { path: name, change: 'deleted', cause: cause(node), ...traitsOf(node), before, after: null }
-  }
-
-  /** Applies a setData or setACL. `part` contains only the changed fields. */
-  const set = (name: string, change: 'data' | 'acl', part: ZnodeState, zxid: bigint): Change => {
-    const known = states.current(name)
-    if (known.version !== undefined && part.version !== undefined && part.version !== -1) {
-      const { version } = part
-      if (version <= known.version) versionRegression ??= { path: name, zxid, from: known.version, to: version }
+    const inMulti = type === OP.multi
+    const ops = appliedOps(type, txn.body)
+    const events: ZnodeEvent[] = []
+    let pathsDeletedByMulti: ReadonlySet<string> | undefined
+    for (const op of ops) {
+      const change = this.applyOperation(op, txn.header)
+      if (change === undefined) continue
+      if (change.cause === 'multi') pathsDeletedByMulti ??= deletedPaths(ops)
+      const withParent = change.cause === 'multi' && pathsDeletedByMulti!.has(parentPath(change.path))
+      const event = { ...head, type: op.type, inMulti, ...change }
+      events.push(withParent ? { ...event, withParent } : event)
     }
-    const isNext = follows(known.version, part.version) && follows(known.aversion, part.aversion)
-    const node = isNext ? known : immutableFields(known)
-    const next = { ...node, ...part }
-    states.put(name, next)
-    return { path: name, change, ...traitsOf(next), before: fieldsOf(node, part), after: part }
+    return events
   }
 
-  const operation = (
-    type: number,
-    body: TxnBody,
-    { session: sessionId, zxid }: TxnHeader,
-    inMulti: boolean,
-  ): Change | undefined => {
-    const name = 'path' in body ? nameOf(body.path) : undefined
-    if (name === undefined) return undefined
+  /** The first version that did not increase. */
+  versionRegression(): VersionRegression | null {
+    return this.firstRegression
+  }
+
+  /** Records a gap in the logs at the current position. */
+  recordGap(): void {
+    this.states.recordGap()
+  }
+
+  owns(session: bigint): boolean {
+    return this.states.ownedBy(session) !== undefined
+  }
+
+  /** Whether any znode below the path may be an ephemeral that was created before these logs. */
+  mayHoldUnknown(): boolean {
+    return this.options.recursive || !this.hasSeenCreateOrDelete
+  }
+
+  evictedCount(): number {
+    return this.states.evictedCount
+  }
+
+  private applyOperation({ type, body }: AppliedOp, header: TxnHeader): Change | undefined {
+    const path = 'path' in body ? this.watchedPath(body.path) : undefined
+    if (path === undefined) return undefined
     switch (body.kind) {
       case 'create':
       case 'createContainer':
       case 'createTTL':
-        return create(name, body, sessionId)
+        return this.create(path, body, header.session)
       case 'setData':
-        return set(name, 'data', { ...valueParts(body.data), version: body.version }, zxid)
+        return this.update(path, 'data', { ...this.dataFields(body.data), version: body.version }, header.zxid)
       case 'setACL':
-        return set(name, 'acl', { acl: acls(body.acl), aversion: body.version }, zxid)
+        return this.update(path, 'acl', { acl: this.internAcl(body.acl), aversion: body.version }, header.zxid)
       case 'delete':
-        if (type === OP.deleteContainer) return remove(name, cleanupCause)
-        return remove(name, () => (inMulti ? 'multi' : 'explicit'))
+        if (type === OP.deleteContainer) return this.remove(path, cleanupCause)
+        return this.remove(path, () => (header.type === OP.multi ? 'multi' : 'explicit'))
       default:
         return undefined
     }
   }
 
-  const closeSession = ({ header, body }: Txn): Change[] => {
-    const listed = body.kind === 'closeSession' ? (body.paths ?? []).map(nameOf) : []
-    const names = new Set([...listed.filter((name) => name !== undefined), ...(states.ownedBy(header.session) ?? [])])
+  private closeSession({ header, body }: Txn): Change[] {
+    const loggedPaths = body.kind === 'closeSession' ? (body.paths ?? []) : []
+    const watchedPaths = loggedPaths.map((path) => this.watchedPath(path)).filter((path) => path !== undefined)
+    const ownedPaths = this.states.ownedBy(header.session) ?? []
     const cause = sessionEnd(header.cxid)
-    return [...names].map((name) => remove(name, () => cause))
+    return [...new Set([...watchedPaths, ...ownedPaths])].map((path) => this.remove(path, () => cause))
   }
 
-  return {
-    /** Applies a transaction and returns its changes in order. */
-    apply(txn: Txn, location: RecordLocation): ZnodeEvent[] {
-      const { zxid, timeMs, session, cxid, type } = txn.header
-      const head = { zxid, timeMs, session, cxid, ...location }
-      if (type === OP.closeSession) {
-        return closeSession(txn).map((change) => ({ ...head, type, inMulti: false, ...change }))
-      }
-      const inMulti = type === OP.multi
-      const ops = appliedOps(type, txn.body)
-      const events: ZnodeEvent[] = []
-      let deleted: ReadonlySet<string> | undefined
-      for (const op of ops) {
-        const change = operation(op.type, op.body, txn.header, inMulti)
-        if (change === undefined) continue
-        if (change.cause === 'multi') deleted ??= deletedPaths(ops)
-        const withParent = change.cause === 'multi' && deleted!.has(parentPath(change.path))
-        events.push({ ...head, type: op.type, inMulti, ...change, ...(withParent ? { withParent } : {}) })
-      }
-      return events
-    },
-    /** The first version that did not increase. */
-    versionRegression: (): VersionRegression | null => versionRegression,
-    /** Records a gap in the logs at the current position. */
-    recordGap: (): void => states.recordGap(),
-    owns: (session: bigint): boolean => states.ownedBy(session) !== undefined,
-    /** Whether any znode below the path may be an ephemeral that was created before these logs. */
-    mayHoldUnknown: (): boolean => recursive || !isStateKnown,
-    evictedCount: (): number => states.evictedCount,
+  private create(path: string, body: CreateBody, session: bigint): Change {
+    this.hasSeenCreateOrDelete = true
+    const unrecordedEnd = this.states.has(path)
+    const state = { ...this.dataFields(body.data), version: 0, acl: this.internAcl(body.acl), aversion: 0 }
+    const traits = initialTraits(body, session)
+    this.states.put(path, { ...state, ...traits })
+    const change = { path, change: 'created', ...traits, before: null, after: state } as const
+    return unrecordedEnd ? { ...change, unrecordedEnd } : change
+  }
+
+  private remove(path: string, causeOf: (node: KnownZnode) => Cause): Change {
+    this.hasSeenCreateOrDelete = true
+    const node = this.states.drop(path)
+    // The event has the traits at its top level, so they are left out of the previous state.
+    const { kind, owner, ttlMs, ...before } = node
+    return { path, change: 'deleted', cause: causeOf(node), ...traitsOf(node), before, after: null }
+  }
+
+  private update(path: string, change: 'data' | 'acl', changedFields: ZnodeState, zxid: bigint): Change {
+    const storedNode = this.states.current(path)
+    this.noteRegression(path, zxid, storedNode.version, changedFields.version)
+
+    const isConsecutive =
+      isNextVersion(storedNode.version, changedFields.version) &&
+      isNextVersion(storedNode.aversion, changedFields.aversion)
+    const oldNode = isConsecutive ? storedNode : immutableFields(storedNode)
+    const newNode = { ...oldNode, ...changedFields }
+    this.states.put(path, newNode)
+    return { path, change, ...traitsOf(newNode), before: fieldsOf(oldNode, changedFields), after: changedFields }
+  }
+
+  private noteRegression(path: string, zxid: bigint, from: number | undefined, to: number | undefined): void {
+    if (from === undefined || to === undefined || to === RECONFIG_VERSION) return
+    if (to <= from) this.firstRegression ??= { path, zxid, from, to }
+  }
+
+  /** Decodes a path. Returns undefined if it is not watched. */
+  private watchedPath(text: Text): string | undefined {
+    if (text === null) return undefined
+    const path = textOf(text)
+    return this.options.watched(path) ? path : undefined
+  }
+
+  private dataFields(bytes: Uint8Array | null): Pick<ZnodeState, 'data' | 'dataBytes'> {
+    const dataBytes = bytes?.length ?? null
+    if (!this.options.data) return { dataBytes }
+    // Copy the data, because the batch's buffer is reused.
+    return { data: bytes === null ? null : bytes.slice(), dataBytes }
   }
 }
 
@@ -175,19 +191,22 @@ type Change = Pick<
   'path' | 'change' | 'cause' | 'unrecordedEnd' | 'kind' | 'owner' | 'ttlMs' | 'version' | 'before' | 'after'
 >
 
-function kindOf(body: TxnBody): NodeKind {
-  if (body.kind === 'createContainer') return 'container'
-  if (body.kind === 'createTTL') return 'ttl'
-  return body.kind === 'create' && body.ephemeral ? 'ephemeral' : 'persistent'
+type CreateBody = TxnBody & { readonly acl: AclList; readonly data: Uint8Array | null }
+
+function initialTraits(body: TxnBody, session: bigint): ReturnType<typeof traitsOf> {
+  if (body.kind === 'createContainer') return { kind: 'container', version: 0 }
+  if (body.kind === 'createTTL') return { kind: 'ttl', ttlMs: body.ttlMs, version: 0 }
+  if (body.kind === 'create' && body.ephemeral) return { kind: 'ephemeral', owner: session, version: 0 }
+  return { kind: 'persistent', version: 0 }
 }
 
 function cleanupCause({ kind }: KnownZnode): Cause {
   return kind === 'container' || kind === 'ttl' ? kind : 'container-or-ttl'
 }
 
-/** Whether `after` can be the next version. A reconfig always has -1. */
-function follows(before: number | undefined, after: number | undefined): boolean {
-  return before === undefined || after === undefined || after === -1 || after === ((before + 1) | 0)
+/** Whether `after` can be the next version. Versions overflow like a Java int. */
+function isNextVersion(before: number | undefined, after: number | undefined): boolean {
+  return before === undefined || after === undefined || after === RECONFIG_VERSION || after === ((before + 1) | 0)
 }
 
 /** Picks the fields of `node` that `part` also has. */
