@@ -11,16 +11,16 @@ import type { Account } from './permissions.ts'
 import { accountFromId, credentialsOf, type UserEvidence } from './server-user.ts'
 import { toolOutput } from './tool-output.ts'
 
-/** `given` is a name or uid. Throws `usage` for an unknown name. */
+/** `userFlag` is a name or uid. Throws `usage` for an unknown name. */
 export function localUserEvidence(
   dataDir: string,
-  given: string | undefined,
+  userFlag: string | undefined,
 ): Omit<UserEvidence, 'directories' | 'inodeOf'> & { readonly pid: number | undefined } {
   const pidAmong = (servers: readonly ServerListing[]) => servers.find(({ config }) => configures(config, dataDir))?.pid
-  if (given !== undefined) {
-    const account = accountOf(given)
+  if (userFlag !== undefined) {
+    const account = accountOf(userFlag)
     if (account !== undefined) return { pid: pidAmong(localServers()), given: account }
-    throw new ZkopsError('usage', `invalid --user "${given}": expected a uid, or the name of a user of this machine`)
+    throw new ZkopsError('usage', `invalid --user "${userFlag}": expected a uid, or the name of a user of this machine`)
   }
   const { servers, services, problem } = localInstallations()
   const pid = pidAmong(servers)
@@ -33,29 +33,35 @@ export function localUserEvidence(
   }
 }
 
-/** A service that also runs another program may start the server as another user than its own. */
+/** The answer is unknown for a service that also runs another program, which may change the user. */
 function startsServerOf({ config, isDedicated }: Service, dataDir: string): boolean | undefined {
   const hasSameData = configures(config, dataDir)
   return hasSameData && !isDedicated ? undefined : hasSameData
 }
 
+/** Whether the configuration has this dataDir. Undefined if it is unknown or unreadable. */
 function configures(config: string | undefined, dataDir: string): boolean | undefined {
   const paths = config === undefined ? undefined : attemptUnless(ZkopsError, () => configuredPaths(config))
-  return paths && isSamePath(paths.dataDir, dataDir)
+  return paths === undefined ? undefined : isSamePath(paths.dataDir, dataDir)
 }
 
 /** A number is a uid, whether or not it has an entry. Only the system can look up a name in a directory such as LDAP. */
 function accountOf(user: string): Account | undefined {
-  const entriesOf = (file: string): readonly string[][] =>
-    textOrEmptySync(file)
-      .split('\n')
-      .map((line) => line.split(':'))
-  const isNumber = /^\d{1,10}$/.test(user)
-  const [name, , uid, gid] =
-    entriesOf('/etc/passwd').find((entry) => user !== '' && entry[isNumber ? 2 : 0] === user) ?? []
-  if (name === undefined) {
-    return isNumber ? { uid: Number(user), groups: [] } : accountFromId(toolOutput('id', ['--', user]) ?? '')
+  const isUid = /^\d{1,10}$/.test(user)
+  const users = readTable('/etc/passwd').map(([name, _password, uid, gid]) => ({ name: name!, uid, gid }))
+  const entry = users.find(({ name, uid }) => user !== '' && user === (isUid ? uid : name))
+  if (entry === undefined) {
+    return isUid ? { uid: Number(user), groups: [] } : accountFromId(toolOutput('id', ['--', user]) ?? '')
   }
-  const others = entriesOf('/etc/group').filter(([, , , members = '']) => members.split(',').includes(name))
-  return { uid: Number(uid), groups: [gid, ...others.map(([, , id]) => id)].map(Number) }
+
+  const groups = [Number(entry.gid)]
+  for (const [_name, _password, gid, members = ''] of readTable('/etc/group')) {
+    if (members.split(',').includes(entry.name)) groups.push(Number(gid))
+  }
+  return { uid: Number(entry.uid), groups }
+}
+
+function readTable(file: string): readonly string[][] {
+  const lines = textOrEmptySync(file).split('\n')
+  return lines.map((line) => line.split(':'))
 }

@@ -51,45 +51,75 @@ const GROUP_WRITE = 0o020
 const ACL_MARK_COLUMN = 'drwxrwxrwx'.length
 const OPEN_DIRECTORY: Inode = { uid: 0, gid: 0, mode: 0o755, hasAcl: false }
 /** The magic numbers of SquashFS, ISO 9660 and EROFS. An image has no free space, whatever disk it was copied from. */
-const IMAGES: ReadonlySet<number> = new Set([0x73717368, 0x9660, 0xe0f5e1e2])
+const IMAGE_TYPES: ReadonlySet<number> = new Set([0x73717368, 0x9660, 0xe0f5e1e2])
 
 /** Throws `usage` for an unknown user. */
-export function localAccess({ snapshots, logs, user: given, isInPlace, assumeWritable }: LocalOptions): LocalAccess {
+export function localAccess(options: LocalOptions): LocalAccess {
+  const { snapshots, logs } = options
   const directories = [...new Set([snapshots, logs].map(rootOf))]
-  const { pid, ...evidence } = localUserEvidence(directories[0]!, given)
+  const { pid, ...evidence } = localUserEvidence(directories[0]!, options.user)
   const user = serverUserOf({ ...evidence, directories, inodeOf })
-  // A sidecar has its own read-only mounts of the server's volumes.
-  const isCallersMount = (path: string): boolean =>
-    isReadOnlyView(path) && (pid === undefined || !mountOf(path, pid)?.options.startsWith('ro'))
-  const views = [snapshots, logs].map(nearestExisting).filter((path) => isReadOnly(path) && isCallersMount(path))
-  const isReadOnlyForServer = (path: string): boolean => isReadOnly(path) && !(views.length > 0 && isCallersMount(path))
-  const isAbove = (path: string): boolean =>
-    directories.some((root) => resolve(root).startsWith(`${resolve(path)}/`)) &&
-    !directories.some((root) => resolve(root) === resolve(path))
-  const view: FileSystemView = {
-    inodeOf: (path) => (!isInPlace && isAbove(path) ? OPEN_DIRECTORY : inodeOf(path)),
-    readOnlyMountOf: (path) =>
-      isInPlace && !assumeWritable && isReadOnlyForServer(path) ? (mountOf(path)?.point ?? path) : undefined,
+
+  const sidecarPaths = [snapshots, logs]
+    .map(nearestExisting)
+    .filter((path) => isReadOnly(path) && isCallersMount(path, pid))
+  const isSidecarMount = (path: string): boolean => sidecarPaths.length > 0 && isCallersMount(path, pid)
+  const view = serverView(options, directories, isSidecarMount)
+  const permission = (path: string, rights: number): Permission => permissionOf(user, view, path, rights, inodeOf(path))
+
+  const describe = (path: string): DataDirectory => describeDirectory(path, { user, permission }, sidecarPaths)
+  const snapshotDirectory = describe(snapshots)
+  const logDirectory = logs === snapshots ? snapshotDirectory : describe(logs)
+  return { user, snapshots: snapshotDirectory, logs: logDirectory, permission }
+}
+
+/** Whether a mount is read-only for zkops alone. A sidecar has its own read-only mounts of the server's volumes. */
+function isCallersMount(path: string, serverPid: number | undefined): boolean {
+  if (!isReadOnlyView(path)) return false
+  return serverPid === undefined || !mountOf(path, serverPid)?.options.startsWith('ro')
+}
+
+/** The local file system, without the ancestors and mounts that do not apply to the server. */
+function serverView(
+  { isInPlace, assumeWritable }: LocalOptions,
+  roots: readonly string[],
+  isSidecarMount: (path: string) => boolean,
+): FileSystemView {
+  return {
+    inodeOf: (path) => (!isInPlace && isAboveRoots(path, roots) ? OPEN_DIRECTORY : inodeOf(path)),
+    readOnlyMountOf(path) {
+      if (!isInPlace || assumeWritable) return undefined
+      if (!isReadOnly(path) || isSidecarMount(path)) return undefined
+      return mountOf(path)?.point ?? path
+    },
     hasAcl,
-    caller: process.getuid && { uid: process.getuid(), groups: process.getgroups!() },
+    caller: process.getuid === undefined ? undefined : { uid: process.getuid(), groups: process.getgroups!() },
     isGranted,
   }
-  const permission = (path: string, rights: number): Permission => permissionOf(user, view, path, rights, inodeOf(path))
-  const describe = (path: string): DataDirectory => {
-    const existing = nearestExisting(path)
-    const isMissing = existing !== path && isGranted(existing, SEARCH) !== false
-    const names = isMissing ? [] : listDirectory(path).names
-    const writable = permission(isMissing ? existing : path, WRITE | SEARCH)
-    return {
-      path: rootOf(path),
-      store: isMissing ? { path, isMissing, writable } : { path, writable, listable: permission(path, READ) },
-      dataFiles: names?.map((name) => dataFile(path, name, permission)),
-      disk: diskOf(existing, user),
-      isReadOnlyView: views.includes(existing),
-    }
+}
+
+function isAboveRoots(path: string, roots: readonly string[]): boolean {
+  const isAncestor = roots.some((root) => resolve(root).startsWith(`${resolve(path)}/`))
+  return isAncestor && roots.every((root) => resolve(root) !== resolve(path))
+}
+
+function describeDirectory(
+  path: string,
+  { user, permission }: Pick<LocalAccess, 'user' | 'permission'>,
+  sidecarPaths: readonly string[],
+): DataDirectory {
+  const existingPath = nearestExisting(path)
+  // Below a directory that zkops may not enter, the path may exist unseen.
+  const isMissing = existingPath !== path && isGranted(existingPath, SEARCH) !== false
+  const names = isMissing ? [] : listDirectory(path).names
+  const writable = permission(isMissing ? existingPath : path, WRITE | SEARCH)
+  return {
+    path: rootOf(path),
+    store: isMissing ? { path, isMissing, writable } : { path, writable, listable: permission(path, READ) },
+    dataFiles: names?.map((name) => dataFile(path, name, permission)),
+    disk: diskOf(existingPath, user),
+    isReadOnlyView: sidecarPaths.includes(existingPath),
   }
-  const forSnapshots = describe(snapshots)
-  return { user, snapshots: forSnapshots, logs: logs === snapshots ? forSnapshots : describe(logs), permission }
 }
 
 /** Reads the logs only if the verdict depends on whether the start overwrites the newest snapshot. */
@@ -100,9 +130,9 @@ export async function judgeLocalStart(
   signal: AbortSignal,
 ): Promise<AccessVerdict> {
   const evidence = { release, role, snapshots, logs }
-  const isForeign = (directory: DataDirectory, kind: 'log' | 'snapshot'): boolean =>
+  const isNewestUnwritable = (directory: DataDirectory, kind: 'log' | 'snapshot'): boolean =>
     filesOf(directory, kind)[0]?.file.writable.answer === 'no'
-  if (!isForeign(snapshots, 'snapshot') && !isForeign(logs, 'log')) return judgeStart(evidence)
+  if (!isNewestUnwritable(snapshots, 'snapshot') && !isNewestUnwritable(logs, 'log')) return judgeStart(evidence)
   const location = { directory: snapshots.path, snapshots: snapshots.store.path, logs: logs.store.path }
   const options = { depth: 'quick', juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress } as const
   const reach = await reachOf(location, options).catch(ignoreKinds('input'))
@@ -131,10 +161,13 @@ function dataFile(directory: string, name: string, permission: LocalAccess['perm
 
 function inodeOf(path: string): Inode | undefined {
   const stat = statOf(path)
-  return stat && { uid: stat.uid, gid: stat.gid, mode: stat.mode & 0o7777, hasAcl: undefined }
+  return stat === undefined ? undefined : { uid: stat.uid, gid: stat.gid, mode: stat.mode & 0o7777, hasAcl: undefined }
 }
 
-/** Node cannot read ACLs, and not every ls marks them. One that lets a user write shows as write permission for the group. */
+/**
+ * Asks ls, because Node cannot read ACLs. Not every ls marks them, so the answer is unknown if the directory is
+ * group-writable, which is how an ACL that grants write access shows in the mode.
+ */
 function hasAcl(path: string): boolean | undefined {
   const stat = statOf(path)
   const directory = stat?.isDirectory() ? stat : statOf(dirname(path))
@@ -156,7 +189,7 @@ function diskOf(path: string, user: Pick<ServerUser, 'uid'> | undefined): DiskSp
   try {
     const figures = fileSystemOf(path)
     const { type, blocks, freeBytes, files, ffree } = figures
-    if (blocks === 0 || IMAGES.has(type)) return undefined
+    if (blocks === 0 || IMAGE_TYPES.has(type)) return undefined
     return {
       device: statOf(path)?.dev,
       freeBytes,

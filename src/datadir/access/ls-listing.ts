@@ -1,6 +1,6 @@
 /* Describes data directories from the output of "ls -l", which is all that a bundle of zkops 0.3 has of them. Pure. */
-import type { DataDirectory } from './obstacles.ts'
-import { type FileSystemView, type Inode, permissionOf, READ, SEARCH, WRITE } from './permissions.ts'
+import type { DataDirectory, DataFile } from './obstacles.ts'
+import { type FileSystemView, type Inode, type Permission, permissionOf, READ, SEARCH, WRITE } from './permissions.ts'
 import { type ServerUser, serverUserOf } from './server-user.ts'
 
 export interface ListedDirectories {
@@ -9,33 +9,50 @@ export interface ListedDirectories {
   readonly dataLogDir: DataDirectory | undefined
 }
 
-interface Described {
+interface HostFacts {
   readonly directories?: readonly { readonly path: string; readonly owner: string | null }[]
   readonly disks: readonly { readonly directory: string; readonly freeBytes: number }[]
 }
 
-/** A plus sign after the mode marks an ACL. */
+/** Captures the mode, its mark ("+" for an ACL), the user, the group, the size and the name. */
 const ENTRY = /^[-d]([-rwxsStT]{9})([.+]?) +\d+ (\S+) +(\S+) +(\d+) .* (\S+)$/
+const STORE_SUFFIX = '/version-2'
+/** ls shows times too coarsely to compare them, and every comparison with this value is false. */
+const UNKNOWN_TIME = Number.NaN
 const MAX_LINE_LENGTH = 400
 
-export function parseListing(listing: string, { directories = [], disks }: Described): ListedDirectories {
-  // A name stands for an unknown id, so it gets a negative one. ls prints a number for an id without a name.
-  const names = ['root']
-  const idOf = (name: string): number => {
+type PermissionCheck = (path: string, rights: number) => Permission
+
+/** Permissions are judged by id, but ls prints names. Each name gets a negative id, which no real owner has. */
+class OwnerIds {
+  /** The name at index N has the id -N. */
+  private readonly names = ['root']
+
+  idOf(name: string): number {
+    // ls prints a number for an id without a name.
     if (/^\d+$/.test(name)) return Number(name)
     if (name === 'root') return 0
-    if (!names.includes(name)) names.push(name)
-    return -names.indexOf(name)
+    if (!this.names.includes(name)) this.names.push(name)
+    return -this.names.indexOf(name)
   }
 
-  const inodes = parseInodes(listing, idOf)
-  const stores = [...inodes.keys()].flatMap((path) => /^(.*)\/version-2$/.exec(path)?.[1] ?? [])
+  nameOf(id: number): string | undefined {
+    return id < 0 ? this.names[-id] : undefined
+  }
+}
+
+export function parseListing(listing: string, { directories = [], disks }: HostFacts): ListedDirectories {
+  const ids = new OwnerIds()
+  const inodes = parseInodes(listing, ids)
+  const rootsWithStore = [...inodes.keys()]
+    .filter((path) => path.endsWith(STORE_SUFFIX))
+    .map((path) => path.slice(0, -STORE_SUFFIX.length))
   const roots = [
-    ...new Set([...directories.map(({ path }) => path), ...disks.map((disk) => disk.directory), ...stores]),
+    ...new Set([...directories.map(({ path }) => path), ...disks.map((disk) => disk.directory), ...rootsWithStore]),
   ]
   for (const { path, owner } of directories) {
     if (owner !== null && owner !== 'UNKNOWN') {
-      inodes.set(path, { uid: idOf(owner), gid: idOf(owner), mode: 0o755, hasAcl: false, bytes: 0 })
+      inodes.set(path, { uid: ids.idOf(owner), gid: ids.idOf(owner), mode: 0o755, hasAcl: false, bytes: 0 })
     }
   }
 
@@ -44,29 +61,36 @@ export function parseListing(listing: string, { directories = [], disks }: Descr
     readOnlyMountOf: () => undefined,
     isGranted: () => undefined,
   }
-  const found = serverUserOf({ directories: roots, inodeOf: view.inodeOf })
-  const user = found && { ...found, name: found.uid < 0 ? names[-found.uid] : undefined }
+  const owner = serverUserOf({ directories: roots, inodeOf: view.inodeOf })
+  const user = owner === undefined ? undefined : { ...owner, name: ids.nameOf(owner.uid) }
+  const permission: PermissionCheck = (path, rights) => permissionOf(user, view, path, rights)
   const [dataDir, dataLogDir = dataDir] = roots.map((root): DataDirectory => {
-    const path = `${root}/version-2`
-    const dataFiles = [...inodes].flatMap(([file, { bytes }]) => {
-      if (!file.startsWith(`${path}/`)) return []
-      const readable = permissionOf(user, view, file, READ)
-      const writable = permissionOf(user, view, file, WRITE)
-      // ls shows times too coarsely to compare them.
-      const modifiedMs = Number.NaN
-      return [{ name: file.slice(path.length + 1), bytes, modifiedMs, readable, writable }]
-    })
-    const freeBytes = disks.find((disk) => disk.directory === root)?.freeBytes
+    const path = `${root}${STORE_SUFFIX}`
+    const dataFiles = filesIn(path, inodes, permission)
+    const freeBytes = disks.find(({ directory }) => directory === root)?.freeBytes
     const disk = freeBytes === undefined ? undefined : { freeBytes, freeInodes: undefined }
-    return { path: root, store: { path, writable: permissionOf(user, view, path, WRITE | SEARCH) }, dataFiles, disk }
+    return { path: root, store: { path, writable: permission(path, WRITE | SEARCH) }, dataFiles, disk }
   })
   return { user, dataDir, dataLogDir }
+}
+
+function filesIn(directory: string, inodes: ReadonlyMap<string, ListedInode>, permission: PermissionCheck): DataFile[] {
+  const prefix = `${directory}/`
+  return [...inodes]
+    .filter(([file]) => file.startsWith(prefix))
+    .map(([file, { bytes }]) => ({
+      name: file.slice(prefix.length),
+      bytes,
+      modifiedMs: UNKNOWN_TIME,
+      readable: permission(file, READ),
+      writable: permission(file, WRITE),
+    }))
 }
 
 type ListedInode = Inode & { readonly bytes: number }
 
 /** The entries of each directory follow a line with its path and a colon. */
-function parseInodes(listing: string, idOf: (name: string) => number): Map<string, ListedInode> {
+function parseInodes(listing: string, ids: OwnerIds): Map<string, ListedInode> {
   const inodes = new Map<string, ListedInode>()
   let directory = ''
   for (const line of listing.split('\n')) {
@@ -75,7 +99,7 @@ function parseInodes(listing: string, idOf: (name: string) => number): Map<strin
     if (bits === undefined) continue
     // Every letter is a set bit, except S and T, which stand for a special bit without the right to execute.
     const mode = Number.parseInt(bits.replace(/[^-ST]/g, '1').replace(/[-ST]/g, '0'), 2)
-    const inode = { uid: idOf(user!), gid: idOf(group!), mode, user, hasAcl: mark === '+', bytes: Number(size) }
+    const inode = { uid: ids.idOf(user!), gid: ids.idOf(group!), mode, user, hasAcl: mark === '+', bytes: Number(size) }
     inodes.set(`${directory}/${name}`, inode)
   }
   return inodes

@@ -89,66 +89,74 @@ const LOG_BYTES = 32 * 1024
 const BLOCK_BYTES = 4096
 const EPOCH_FILES = ['acceptedEpoch', 'currentEpoch']
 
+/** An access that a start needs, with the obstacle that results if it is denied. */
 type Need = Omit<Obstacle, 'problem' | 'denial'> & { readonly action: string; readonly permission: Permission }
 
 export function judgeWrites(evidence: StartEvidence): AccessVerdict {
   const { release, role, snapshots, logs, lastZxid } = evidence
-  const directories = distinct([logs, snapshots])
+  const directories = distinctDirectories([logs, snapshots])
   const needs = directories.map(({ store: { path, isMissing, writable } }): Need => {
     if (isMissing) return { code: 'data.missing', path, effect: 'refuses', action: 'create', permission: writable }
     const effect = hasBehavior(release, 'checksWritable') ? 'refuses' : 'fails'
     return { code: 'data.not-writable', path, effect, action: 'write to', permission: writable }
   })
-  const overwrite = (directory: DataDirectory, file: DataFile | undefined, effect: Need['effect']): void => {
+  const needOverwrite = (directory: DataDirectory, file: DataFile | undefined, effect: Need['effect']): void => {
     if (file === undefined) return
     const path = posix.join(directory.store.path, file.name)
     needs.push({ code: 'data.not-writable', path, effect, action: 'overwrite', permission: file.writable })
   }
-  const named = ({ dataFiles }: DataDirectory, name: string) => dataFiles?.find((file) => file.name === name)
-  for (const name of role === 'quorum' ? EPOCH_FILES : []) {
-    overwrite(snapshots, named(snapshots, `${name}.tmp`), 'refuses')
+  const fileNamed = ({ dataFiles }: DataDirectory, name: string) => dataFiles?.find((file) => file.name === name)
+  if (role === 'quorum') {
+    for (const name of EPOCH_FILES) needOverwrite(snapshots, fileNamed(snapshots, `${name}.tmp`), 'refuses')
   }
-  overwrite(snapshots, rewrittenSnapshot(evidence), lastZxid === undefined ? 'risk' : snapshotEffect(role))
-  if (lastZxid !== undefined) overwrite(logs, named(logs, makeLogName(lastZxid + 1n)), 'fails')
+  needOverwrite(snapshots, rewrittenSnapshot(evidence), lastZxid === undefined ? 'risk' : snapshotEffect(role))
+  if (lastZxid !== undefined) needOverwrite(logs, fileNamed(logs, makeLogName(lastZxid + 1n)), 'fails')
+
   const { obstacles, unknowns } = verdictOf(needs, directories)
-  return {
-    obstacles: [...obstacles, ...spaceObstacles(evidence)],
-    unknowns: [
-      ...unknowns,
-      ...directories.flatMap(({ store: { path }, disk }) =>
-        disk === undefined ? [{ path, fact: 'space' } as const] : [],
-      ),
-    ],
-  }
+  const unknownSpace = directories
+    .filter(({ disk }) => disk === undefined)
+    .map(({ store }) => ({ path: store.path, fact: 'space' }) as const)
+  return { obstacles: [...obstacles, ...spaceObstacles(evidence)], unknowns: [...unknowns, ...unknownSpace] }
 }
 
 /** A server skips the snapshots that it cannot open, and replays from the last log that starts before the loaded one. */
 export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidence): AccessVerdict {
-  const directories = distinct([logs, snapshots])
-  const read = ({ store }: DataDirectory, { name, readable }: DataFile, effect: Need['effect']): Need => {
-    return { code: 'data.unreadable', path: posix.join(store.path, name), effect, action: 'read', permission: readable }
-  }
+  const directories = distinctDirectories([logs, snapshots])
+  const needs = directories.flatMap(listNeeds)
+
   const candidates = filesOf(snapshots, 'snapshot')
-  const loaded = candidates.findIndex(
-    ({ file, zxid }) => zxid <= (snapshotZxid ?? zxid) && file.readable.answer !== 'no',
+  const loadedSnapshot = candidates.find(
+    ({ file, zxid }) => (snapshotZxid === undefined || zxid <= snapshotZxid) && file.readable.answer !== 'no',
   )
-  const tried = loaded === -1 ? candidates : candidates.slice(0, loaded + 1)
-  const allLogs = filesOf(logs, 'log')
-  const oldest = allLogs.findIndex(({ zxid }) => zxid <= (candidates[Math.max(0, loaded)]?.zxid ?? 0n))
-  const neededLogs = oldest === -1 ? allLogs : allLogs.slice(0, oldest + 1)
-  const replayed = snapshots.dataFiles === undefined ? [] : neededLogs
-  // A member writes an epoch file that it cannot read again, with the epoch of its data.
+  for (const candidate of candidates) {
+    const hasFallback = loadedSnapshot !== undefined && candidate !== loadedSnapshot
+    needs.push(readNeed(snapshots, candidate.file, hasFallback ? 'risk' : 'refuses'))
+    if (candidate === loadedSnapshot) break
+  }
+
+  // Without a list of the snapshots, the files that the start reads are unknown.
+  if (snapshots.dataFiles === undefined) return verdictOf(needs, directories)
+
+  const startSnapshot = loadedSnapshot ?? candidates[0]
+  for (const { file, zxid } of filesOf(logs, 'log')) {
+    needs.push(readNeed(logs, file, 'refuses'))
+    if (zxid <= (startSnapshot?.zxid ?? 0n)) break
+  }
+
+  // An unreadable epoch file is only a risk, because a member writes it again with the epoch of its data.
   const epochNames = role === 'quorum' ? [...EPOCH_FILES, 'currentEpoch.tmp'] : []
-  const epochs = (snapshots.dataFiles ?? []).filter(({ name }) => epochNames.includes(name))
-  const needs = [
-    ...directories.flatMap(({ store: { path, listable: permission } }): Need[] =>
-      permission === undefined ? [] : [{ code: 'data.unlistable', path, effect: 'fails', action: 'list', permission }],
-    ),
-    ...tried.map(({ file }, i) => read(snapshots, file, i < loaded ? 'risk' : 'refuses')),
-    ...replayed.map(({ file }) => read(logs, file, 'refuses')),
-    ...epochs.map((file) => read(snapshots, file, 'risk')),
-  ]
+  const epochFiles = snapshots.dataFiles.filter(({ name }) => epochNames.includes(name))
+  needs.push(...epochFiles.map((file) => readNeed(snapshots, file, 'risk')))
   return verdictOf(needs, directories)
+}
+
+function listNeeds({ store: { path, listable } }: DataDirectory): Need[] {
+  if (listable === undefined) return []
+  return [{ code: 'data.unlistable', path, effect: 'fails', action: 'list', permission: listable }]
+}
+
+function readNeed({ store }: DataDirectory, { name, readable }: DataFile, effect: Need['effect']): Need {
+  return { code: 'data.unreadable', path: posix.join(store.path, name), effect, action: 'read', permission: readable }
 }
 
 export function judgeStart(evidence: StartEvidence): AccessVerdict {
@@ -158,21 +166,19 @@ export function judgeStart(evidence: StartEvidence): AccessVerdict {
 }
 
 function verdictOf(needs: readonly Need[], directories: readonly DataDirectory[]): AccessVerdict {
-  const unlisted = directories.filter(({ dataFiles }) => dataFiles === undefined)
-  return {
-    obstacles: needs.flatMap(({ action, permission, ...need }) => {
-      if (permission.answer !== 'no') return []
-      // The permission to create a directory is that of its nearest ancestor.
-      const why = action === 'create' ? (permission.whyWithPath ?? permission.why) : permission.why
-      return [{ ...need, problem: `cannot ${action} ${need.path}: ${why}`, denial: permission }]
-    }),
-    unknowns: [
-      ...needs.flatMap(({ path, permission }) =>
-        permission.answer === 'unknown' ? [{ path, fact: 'permission' } as const] : [],
-      ),
-      ...unlisted.map(({ store: { path } }) => ({ path, fact: 'files' }) as const),
-    ],
+  const obstacles: Obstacle[] = []
+  const unknowns: AccessVerdict['unknowns'][number][] = []
+  for (const { action, permission, ...need } of needs) {
+    if (permission.answer === 'unknown') unknowns.push({ path: need.path, fact: 'permission' })
+    if (permission.answer !== 'no') continue
+    // The permission to create a directory is that of its nearest ancestor, so the message must name that path.
+    const why = action === 'create' ? (permission.whyWithPath ?? permission.why) : permission.why
+    obstacles.push({ ...need, problem: `cannot ${action} ${need.path}: ${why}`, denial: permission })
   }
+  for (const { store, dataFiles } of directories) {
+    if (dataFiles === undefined) unknowns.push({ path: store.path, fact: 'files' })
+  }
+  return { obstacles, unknowns }
 }
 
 /** What a start writes to one file system. */
@@ -187,11 +193,11 @@ interface SpaceDemand {
 
 function spaceObstacles(evidence: StartEvidence): readonly Obstacle[] {
   const { snapshots, logs } = evidence
-  const isShared = snapshots.disk?.device !== undefined && snapshots.disk.device === logs.disk?.device
-  return distinct(isShared ? [snapshots] : [snapshots, logs]).flatMap((directory) => {
+  const sharesDevice = snapshots.disk?.device !== undefined && snapshots.disk.device === logs.disk?.device
+  return distinctDirectories(sharesDevice ? [snapshots] : [snapshots, logs]).flatMap((directory) => {
     const { disk, store } = directory
     if (disk === undefined) return []
-    const hasLog = isShared || store.path === logs.store.path
+    const hasLog = sharesDevice || store.path === logs.store.path
     return diskFullObstacle(store.path, disk, spaceDemand(evidence, directory, hasLog), evidence.role) ?? []
   })
 }
@@ -203,12 +209,13 @@ function spaceDemand(evidence: StartEvidence, directory: DataDirectory, hasLog: 
     return { snapshotBytes: undefined, growthBytes: 0, newFiles: 1, hasEpochFiles }
   }
 
-  // The newest snapshot may have been cut off by the full disk.
-  const recent = filesOf(snapshots, 'snapshot').slice(0, 2)
-  const snapshotBytes = evidence.snapshotBytes ?? Math.max(0, ...recent.map(({ file }) => file.bytes))
-  const rewritten = rewrittenSnapshot(evidence)
-  const growthBytes = Math.max(0, snapshotBytes - (rewritten?.bytes ?? 0))
-  const newFiles = hasLog && rewritten === undefined ? 2 : 1
+  // The newest snapshot may have been cut off by the full disk, so the one before it is measured too.
+  const recentSnapshots = filesOf(snapshots, 'snapshot').slice(0, 2)
+  const snapshotBytes = evidence.snapshotBytes ?? Math.max(0, ...recentSnapshots.map(({ file }) => file.bytes))
+  const replacedSnapshot = rewrittenSnapshot(evidence)
+  const growthBytes = Math.max(0, snapshotBytes - (replacedSnapshot?.bytes ?? 0))
+  const createsSnapshotAndLog = hasLog && replacedSnapshot === undefined
+  const newFiles = createsSnapshotAndLog ? 2 : 1
   return { snapshotBytes, growthBytes, newFiles, hasEpochFiles }
 }
 
@@ -246,11 +253,13 @@ const snapshotEffect = (role: Role): Obstacle['effect'] => (role === 'standalone
 /** Without the last zxid, a snapshot that is newer than every log is taken to have it. */
 function rewrittenSnapshot(evidence: StartEvidence): DataFile | undefined {
   const { snapshots, logs, lastZxid } = evidence
-  const all = writesSnapshot(evidence) ? filesOf(snapshots, 'snapshot') : []
-  if (lastZxid !== undefined) return all.find(({ zxid }) => zxid === lastZxid)?.file
-  const newest = all[0]?.file
-  const log = filesOf(logs, 'log')[0]?.file
-  return newest !== undefined && newest.modifiedMs >= (log?.modifiedMs ?? 0) ? newest : undefined
+  const snapshotFiles = writesSnapshot(evidence) ? filesOf(snapshots, 'snapshot') : []
+  if (lastZxid !== undefined) return snapshotFiles.find(({ zxid }) => zxid === lastZxid)?.file
+  const newestSnapshot = snapshotFiles[0]?.file
+  const newestLog = filesOf(logs, 'log')[0]?.file
+  return newestSnapshot !== undefined && newestSnapshot.modifiedMs >= (newestLog?.modifiedMs ?? 0)
+    ? newestSnapshot
+    : undefined
 }
 
 /** Newest first. */
@@ -258,12 +267,12 @@ export function filesOf(
   directory: DataDirectory,
   kind: 'log' | 'snapshot',
 ): readonly { file: DataFile; zxid: bigint }[] {
-  const named = (directory.dataFiles ?? []).flatMap((file) => {
+  const files = (directory.dataFiles ?? []).flatMap((file) => {
     const zxid = zxidFromName(file.name, kind)
     return zxid === undefined ? [] : [{ file, zxid }]
   })
-  return named.sort((a, b) => (a.zxid < b.zxid ? 1 : -1))
+  return files.sort((a, b) => (a.zxid < b.zxid ? 1 : -1))
 }
 
-const distinct = (directories: readonly DataDirectory[]): readonly DataDirectory[] =>
+const distinctDirectories = (directories: readonly DataDirectory[]): readonly DataDirectory[] =>
   directories.filter(({ store }, i) => directories.findIndex((other) => other.store.path === store.path) === i)

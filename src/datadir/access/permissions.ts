@@ -81,23 +81,32 @@ export function permissionOf(
   if (user === undefined) return UNKNOWN
   const mount = rights & WRITE ? view.readOnlyMountOf(path) : undefined
   if (mount !== undefined) return { answer: 'no', why: `${mount} is mounted read-only for the server` }
-  const allowed = user.doubt === undefined ? ALLOWED : UNKNOWN
+  const bestAnswer = user.doubt === undefined ? ALLOWED : UNKNOWN
   const isGranted = kernelAnswer(user, view, path, rights)
-  if (isGranted) return allowed
-  const ancestors = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index))
-  const steps = [
-    ...ancestors.map((ancestor) =>
-      kernelAnswer(user, view, ancestor, SEARCH)
-        ? ALLOWED
-        : permits(user, view, ancestor, ancestor, view.inodeOf(ancestor), SEARCH),
-    ),
-    permits(user, view, 'it', path, inode, rights),
-  ]
+  if (isGranted) return bestAnswer
+
+  const steps = ancestorsOf(path).map((ancestor) => searchPermission(user, view, ancestor))
+  steps.push(permissionByMode(user, view, 'it', path, inode, rights))
   const denial = steps.find(({ answer }) => answer === 'no')
   if (denial !== undefined) return denial
-  if (isGranted === undefined || inode === undefined) return steps.every((step) => step === ALLOWED) ? allowed : UNKNOWN
+  if (isGranted === undefined || inode === undefined) {
+    return steps.every((step) => step === ALLOWED) ? bestAnswer : UNKNOWN
+  }
+
+  // The kernel has denied access for a reason that the modes do not show.
   const why = `the kernel denies uid ${user.uid} access; check its groups, getfacl and lsattr`
   return { ...denialOf(user, 'it', path, inode, rights), why, whyWithPath: why }
+}
+
+/** Lists the ancestors from the top down, without the root directory. */
+function ancestorsOf(path: string): string[] {
+  const slashIndices = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => index)
+  return slashIndices.map((index) => path.slice(0, index))
+}
+
+function searchPermission(user: Credentials, view: FileSystemView, directory: string): Permission {
+  if (kernelAnswer(user, view, directory, SEARCH)) return ALLOWED
+  return permissionByMode(user, view, directory, directory, view.inodeOf(directory), SEARCH)
 }
 
 /** The caller's answer holds for a server with the same uid, unless their capabilities or groups explain it. */
@@ -111,39 +120,43 @@ function kernelAnswer(user: Credentials, view: FileSystemView, path: string, rig
   return answer === false && (isPrivileged || hasMoreGroups) ? undefined : answer
 }
 
-function permits(
+/** Judges one inode by its owner and mode. `subject` is what a denial calls it: its path, or "it". */
+function permissionByMode(
   user: Credentials,
   view: FileSystemView,
-  name: string,
+  subject: string,
   path: string,
   inode: Inode | undefined,
   rights: number,
 ): Permission {
   if (inode === undefined) return UNKNOWN
   const { uid, gid, mode, hasAcl } = inode
-  const owner = modeGrants(mode, 'owner', rights)
-  const group = modeGrants(mode, 'group', rights)
-  const others = modeGrants(mode, 'others', rights)
-  const decided = (isAllowed: boolean): Permission => (isAllowed ? ALLOWED : denialOf(user, name, path, inode, rights))
+  const ownerMay = modeGrants(mode, 'owner', rights)
+  const groupMay = modeGrants(mode, 'group', rights)
+  const othersMay = modeGrants(mode, 'others', rights)
+  const deny = (): Denial => denialOf(user, subject, path, inode, rights)
+  const allowIf = (isAllowed: boolean): Permission => (isAllowed ? ALLOWED : deny())
+
   if ((user.overrides & rights) === rights) return ALLOWED
-  if (user.uid === uid) return decided(owner)
+  if (user.uid === uid) return allowIf(ownerMay)
   // The group bits of a file with an ACL are its mask, which limits every entry.
-  if (!group && !others) return decided(false)
+  if (!groupMay && !othersMay) return deny()
   if (hasAcl) return UNKNOWN
-  if (user.groups.includes(gid)) return decided(group)
-  if (others) return ALLOWED
-  // A user whose own files do not have the group root is not in that group.
+  if (user.groups.includes(gid)) return allowIf(groupMay)
+  if (othersMay) return ALLOWED
+  // The user may be in the file's group unnoticed. Membership of the group root would show on the user's own files.
   if (!user.hasAllGroups && gid !== 0) return UNKNOWN
-  return (hasAcl ?? view.hasAcl?.(path)) === false ? decided(false) : UNKNOWN
+  const isWithoutAcl = (hasAcl ?? view.hasAcl?.(path)) === false
+  return isWithoutAcl ? deny() : UNKNOWN
 }
 
-function denialOf(user: Credentials, name: string, path: string, inode: Inode, rights: number): Denial {
+function denialOf(user: Credentials, subject: string, path: string, inode: Inode, rights: number): Denial {
   const { uid, mode } = inode
   const owner = inode.user ?? (uid === 0 ? 'root' : `uid ${uid}`)
   const facts = `belongs to ${owner} with mode ${mode.toString(8)}, and the server runs as ${user.name ?? `uid ${user.uid}`}`
   return {
     answer: 'no',
-    why: `${name} ${facts}`,
+    why: `${subject} ${facts}`,
     whyWithPath: `${path} ${facts}`,
     blocker: { path, uid, mode, rights },
   }

@@ -31,18 +31,21 @@ export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, ro
   const fixes = obstacles.flatMap(({ code, path, denial }): PathFix[] => {
     if (denial?.blocker === undefined) return []
     const { blocker } = denial
-    const isAbove = blocker.path !== path && !roots.includes(blocker.path) && posix.dirname(path) !== blocker.path
+    const isAboveDataDir =
+      blocker.path !== path && !roots.includes(blocker.path) && posix.dirname(path) !== blocker.path
     // The directories above the server's own are shared with others, so they keep their owners.
-    if (isAbove && blocker.rights === SEARCH) return [{ command: 'chmod a+x', path: blocker.path, needsRoot: true }]
-    if (isAbove && code === 'data.missing') {
+    if (isAboveDataDir && blocker.rights === SEARCH) {
+      return [{ command: 'chmod a+x', path: blocker.path, needsRoot: true }]
+    }
+    if (isAboveDataDir && code === 'data.missing') {
       return [{ command: `install -d -o ${owner}`, path: posix.dirname(path), needsRoot: true }]
     }
     return ownerFixes(blocker, blocker.uid === user.uid ? undefined : owner)
   })
   const prefix = user.commandPrefix === undefined ? [] : [user.commandPrefix]
-  return [...groupBy(fixes, ({ command }) => command)].map(([command, own]) => ({
-    command: [...prefix, command, ...new Set(own.map(({ path }) => quoted(path)))].join(' '),
-    needsRoot: own[0]!.needsRoot && prefix.length === 0,
+  return [...groupBy(fixes, ({ command }) => command)].map(([command, commandFixes]) => ({
+    command: [...prefix, command, ...new Set(commandFixes.map(({ path }) => quoted(path)))].join(' '),
+    needsRoot: commandFixes[0]!.needsRoot && prefix.length === 0,
   }))
 }
 
@@ -82,10 +85,10 @@ export function obstacleFindings(
 ): readonly Finding[] {
   const groups = groupBy(obstacles, ({ code, path, space }) => (space === undefined ? code : path))
   return [...groups.values()].map((group) => {
-    const worst = group.find(({ effect }) => effect !== 'risk')
-    const { code, path: file, problem, space: evidence } = worst ?? group[0]!
+    const firstFailure = group.find(({ effect }) => effect !== 'risk')
+    const { code, path: file, problem, space: evidence } = firstFailure ?? group[0]!
     const more = group.length === 1 ? '' : ` (and ${group.length - 1} more)`
     const details = { file, evidence, remedy: remedyOf(group) }
-    return dataFinding(code, worst === undefined ? 'warning' : 'error', `${subject} ${problem}${more}`, details)
+    return dataFinding(code, firstFailure === undefined ? 'warning' : 'error', `${subject} ${problem}${more}`, details)
   })
 }

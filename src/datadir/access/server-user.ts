@@ -41,42 +41,57 @@ export const isAssumedRoot = (user: ServerUser): boolean => user.uid === 0 && us
 
 /** Undefined if there is no evidence, not even a directory. */
 export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
-  const { given, process, servicesProblem, container, directories, inodeOf, groupsOf } = evidence
+  const { given, process, servicesProblem, container, groupsOf } = evidence
   const services = (evidence.services ?? []).filter(({ hasDynamicUser }) => !hasDynamicUser)
-  const userOf = ({ uid, groups }: Account, origin: ServerUser['origin'], source: string): ServerUser => {
-    const inodes = directories.flatMap((root) => [root, storeOf(root)]).flatMap((path) => inodeOf(path) ?? [])
-    const gids = inodes.filter((inode) => inode.uid === uid).map(({ gid }) => gid)
-    const overrides = uid === 0 ? ALL_RIGHTS : 0
-    return { uid, groups: [...groups, ...gids], hasAllGroups: false, overrides, origin, source }
-  }
-  if (given !== undefined) return userOf(given, 'given', '--user')
+  if (given !== undefined) return userOf(evidence, given, 'given', '--user')
+
   const service = services.find(({ isOwn, account }) => isOwn && account !== undefined)
   // A server that was started manually as root is started by its service the next time.
-  const isManualRoot = process?.uid === 0 && Boolean(service?.account?.uid)
+  const isManualRoot = process?.uid === 0 && isNonRootUid(service?.account?.uid)
   if (process !== undefined && !isManualRoot) return { ...process, origin: 'process', source: 'the running server' }
   if (service !== undefined) {
     const source = service.user === '0' ? `the user of ${service.file}` : `User= in ${service.file}`
     const rivals = services.filter(({ isOwn, user }) => isOwn && user !== undefined)
-    return withDoubt(userOf(service.account!, 'service', source), rivals)
+    return withDoubt(userOf(evidence, service.account!, 'service', source), rivals)
   }
+
   // The entry point of a container that starts as root may change the user.
-  if (container !== undefined && container.uid !== 0) return userOf(container, 'container', 'the user of the container')
+  if (container !== undefined && container.uid !== 0) {
+    return userOf(evidence, container, 'container', 'the user of the container')
+  }
+
   const owner = likelyOwner(evidence)
   if (owner === undefined) return undefined
   const account = { uid: owner.uid, groups: groupsOf?.(owner.uid) ?? [] }
-  const guessed = userOf(account, 'directory-owner', `the owner of ${owner.path}`)
-  if (servicesProblem === undefined || !isAssumedRoot(guessed)) return withDoubt(guessed, services)
-  return { ...guessed, doubt: `a service may start the server as another user: ${servicesProblem}` }
+  const guessedUser = userOf(evidence, account, 'directory-owner', `the owner of ${owner.path}`)
+  if (servicesProblem === undefined || !isAssumedRoot(guessedUser)) return withDoubt(guessedUser, services)
+  return { ...guessedUser, doubt: `a service may start the server as another user: ${servicesProblem}` }
 }
+
+/** The groups of the directories that the account owns are taken to be its groups too. */
+function userOf(
+  { directories, inodeOf }: UserEvidence,
+  { uid, groups }: Account,
+  origin: ServerUser['origin'],
+  source: string,
+): ServerUser {
+  const paths = directories.flatMap((root) => [root, storeOf(root)])
+  const inodes = paths.map((path) => inodeOf(path)).filter((inode) => inode !== undefined)
+  const gids = inodes.filter((inode) => inode.uid === uid).map(({ gid }) => gid)
+  const overrides = uid === 0 ? ALL_RIGHTS : 0
+  return { uid, groups: [...groups, ...gids], hasAllGroups: false, overrides, origin, source }
+}
+
+const isNonRootUid = (uid: number | undefined): boolean => Boolean(uid)
 
 const storeOf = (root: string): string => posix.join(root, 'version-2')
 
 function likelyOwner({ directories, inodeOf }: UserEvidence): { path: string; uid: number } | undefined {
   const owners = directories.flatMap((root) => {
-    const outer = inodeOf(root)
+    const rootInode = inodeOf(root)
     // A server creates version-2. If its owner could not have done so, it is a copy from elsewhere.
-    const isOpenToOthers = outer === undefined || outer.uid === 0 || (outer.mode & SHARED_WRITE) !== 0
-    const path = isOpenToOthers && inodeOf(storeOf(root))?.uid ? storeOf(root) : root
+    const isOpenToOthers = rootInode === undefined || rootInode.uid === 0 || (rootInode.mode & SHARED_WRITE) !== 0
+    const path = isOpenToOthers && isNonRootUid(inodeOf(storeOf(root))?.uid) ? storeOf(root) : root
     const uid = inodeOf(path)?.uid
     return uid === undefined ? [] : [{ path, uid }]
   })
@@ -85,14 +100,14 @@ function likelyOwner({ directories, inodeOf }: UserEvidence): { path: string; ui
 }
 
 /** Marks a user as a mere assumption if a service may start the server as another, who may have less access. */
-function withDoubt(assumed: ServerUser, services: readonly ServiceEvidence[]): ServerUser {
+function withDoubt(assumedUser: ServerUser, services: readonly ServiceEvidence[]): ServerUser {
   const rival = services.find(({ isOwn, user, account }) => {
-    const hasAsMuchAccess = account?.uid === assumed.uid || account?.uid === 0
+    const hasAsMuchAccess = account?.uid === assumedUser.uid || account?.uid === 0
     if (isOwn === false || hasAsMuchAccess) return false
-    return user !== undefined || assumed.uid === 0
+    return user !== undefined || assumedUser.uid === 0
   })
-  if (rival === undefined) return assumed
-  return { ...assumed, doubt: `${rival.file} may start the server as ${userText(rival)}` }
+  if (rival === undefined) return assumedUser
+  return { ...assumedUser, doubt: `${rival.file} may start the server as ${userText(rival)}` }
 }
 
 function userText({ user, account }: ServiceEvidence): string {
@@ -108,14 +123,16 @@ export function credentialsOf(status: string): Credentials | undefined {
   const uid = numbers('Uid')[3]
   const gid = numbers('Gid')[3]
   if (uid === undefined || gid === undefined) return undefined
+  // Both capabilities are in the last hexadecimal digit of the mask.
   const capabilities = Number.parseInt(/^CapEff:\s*\w*(\w)$/m.exec(status)?.[1] ?? '0', 16)
   const readsAll = capabilities & CAP_DAC_READ_SEARCH ? READ | SEARCH : 0
   const overrides = capabilities & CAP_DAC_OVERRIDE ? ALL_RIGHTS : readsAll
   return { uid, groups: [gid, ...numbers('Groups')], hasAllGroups: true, overrides }
 }
 
-/** Parses the output of id. */
+/** Parses the output of id, such as "uid=999(zk) gid=999(zk) groups=999(zk),4(adm)". */
 export function accountFromId(output: string): Account | undefined {
-  const [uid, ...groups] = output.replaceAll(/\(.*?\)| context=.*/g, '').match(/(?<=[=,])\d+/g) ?? []
+  const withoutNames = output.replaceAll(/\(.*?\)| context=.*/g, '')
+  const [uid, ...groups] = withoutNames.match(/(?<=[=,])\d+/g) ?? []
   return uid === undefined ? undefined : { uid: Number(uid), groups: groups.map(Number) }
 }
