@@ -17,8 +17,16 @@ export interface ConfiguredPaths {
 const CONFIG_NAMES: readonly string[] = ['zoo.cfg', 'zookeeper.properties', 'zookeeper.conf']
 /** These are relative to a volume, an installation or the root of a file system. */
 const CONFIG_DIRECTORIES: readonly string[] = [
-  ...['.', 'conf', 'config', 'etc/zookeeper', 'etc/zookeeper/conf', 'etc/zookeeper/conf_example', 'etc/kafka'],
-  ...['opt/zookeeper/conf', 'opt/bitnami/zookeeper/conf', 'opt/kafka/config'],
+  '.',
+  'conf',
+  'config',
+  'etc/zookeeper',
+  'etc/zookeeper/conf',
+  'etc/zookeeper/conf_example',
+  'etc/kafka',
+  'opt/zookeeper/conf',
+  'opt/bitnami/zookeeper/conf',
+  'opt/kafka/config',
 ]
 const MAX_LEVELS = 5
 const MAX_LINKS = 8
@@ -37,9 +45,14 @@ export function configuredPaths(file: string): ConfiguredPaths {
     })
   }
   // A relative path starts at the server's working directory, which for Pulsar and NiFi is the parent of conf.
-  const bases = [dirname(file), ...rootsOf(file)]
-  const base = bases.find((directory) => existsSync(resolve(directory, dataDir))) ?? dirname(file)
-  return { file, dataDir: resolve(base, dataDir), dataLogDir: dataLogDir ? resolve(base, dataLogDir) : undefined }
+  const workingDirectories = [dirname(file), ...rootsOf(file)]
+  const workingDirectory =
+    workingDirectories.find((directory) => existsSync(resolve(directory, dataDir))) ?? dirname(file)
+  return {
+    file,
+    dataDir: resolve(workingDirectory, dataDir),
+    dataLogDir: dataLogDir ? resolve(workingDirectory, dataLogDir) : undefined,
+  }
 }
 
 /**
@@ -47,25 +60,25 @@ export function configuredPaths(file: string): ConfiguredPaths {
  * must be a suffix of the configured path.
  */
 export function findConfig(directory: string, key: 'dataDir' | 'dataLogDir'): ConfiguredPaths | undefined {
-  let relocated: ConfiguredPaths | undefined
+  let relocatedConfig: ConfiguredPaths | undefined
   for (const root of new Set([...ancestors(directory, MAX_LEVELS), '/'])) {
     for (const paths of configsIn(root)) {
-      const configured = paths[key]
-      if (configured === undefined) continue
-      if (isSamePath(configured, directory)) return paths
-      if (matchesRelocated(configured, root, directory)) relocated ??= paths
+      const configuredPath = paths[key]
+      if (configuredPath === undefined) continue
+      if (isSamePath(configuredPath, directory)) return paths
+      if (matchesRelocated(configuredPath, root, directory)) relocatedConfig ??= paths
     }
   }
-  return relocated
+  return relocatedConfig
 }
 
 /** Whether `directory` may be the configured path, in a volume that is now mounted at `root`. */
-function matchesRelocated(configured: string, root: string, directory: string): boolean {
+function matchesRelocated(configuredPath: string, root: string, directory: string): boolean {
   if (root === '/') return false
-  const namesOtherDirectory = configured.startsWith(`${root}/`) && existsSync(configured)
+  const namesOtherDirectory = configuredPath.startsWith(`${root}/`) && existsSync(configuredPath)
   if (namesOtherDirectory) return false
-  const inside = relative(root, directory)
-  return inside === '' || configured.endsWith(`/${inside}`)
+  const pathInVolume = relative(root, directory)
+  return pathInVolume === '' || configuredPath.endsWith(`/${pathInVolume}`)
 }
 
 /** Finds a configuration whose `key` is this directory at its current path. */
@@ -76,8 +89,8 @@ export function configReferencing(directory: string, key: 'dataDir' | 'dataLogDi
 
 /** Whether a file is the configuration that is found for its dataDir, and not a copy or a draft. */
 export function isInstalledConfig(file: string, dataDir: string): boolean {
-  const found = configReferencing(dataDir, 'dataDir')
-  return found !== undefined && isSamePath(found.file, file)
+  const config = configReferencing(dataDir, 'dataDir')
+  return config !== undefined && isSamePath(config.file, file)
 }
 
 export function configIn(directory: string): string | undefined {
@@ -92,19 +105,27 @@ export function configDirectory(directory: string): ConfiguredPaths | undefined 
   const config = configuredPaths(file)
   if (isSamePath(config.dataDir, directory)) return undefined
   // If the myid files differ, this is an emptied volume, and the configured dataDir belongs to another local member.
-  const [own, other] = [directory, config.dataDir]
-    .map(myidFile)
-    .map((myid) => statOf(myid)?.isFile() && readBounded(myid, LIMITS.myid).toString().trim())
-  return own === undefined || own === other ? config : undefined
+  const directoryMyid = myidText(directory)
+  const configuredMyid = myidText(config.dataDir)
+  return directoryMyid === undefined || directoryMyid === configuredMyid ? config : undefined
+}
+
+/** Undefined if there is no myid, and null if it is not a regular file. */
+function myidText(dataDir: string): string | null | undefined {
+  const file = myidFile(dataDir)
+  const stats = statOf(file)
+  if (stats === undefined) return undefined
+  return stats.isFile() ? readBounded(file, LIMITS.myid).toString().trim() : null
 }
 
 /** Finds the configured dataDir inside the volume that contains the configuration. */
 export function dataDirNear({ file, dataDir }: ConfiguredPaths): string | undefined {
   const parts = dataDir.split('/')
   const roots = rootsOf(file).filter((root) => root !== '/')
-  return parts
-    .flatMap((_, i) => roots.map((root) => join(root, ...parts.slice(i + 1))))
-    .find((path) => storeAt(path).isVersioned)
+  // The mount point hides an unknown part of the path, so each suffix is tried, longest first.
+  const suffixes = parts.map((_, i) => parts.slice(i + 1))
+  const candidates = suffixes.flatMap((suffix) => roots.map((root) => join(root, ...suffix)))
+  return candidates.find((path) => storeAt(path).isVersioned)
 }
 
 /** Translates `path` by applying the same relocation that moved the directory `from` to `to`. */
@@ -129,18 +150,23 @@ function rootsOf(file: string): readonly string[] {
 }
 
 function configsIn(root: string): readonly ConfiguredPaths[] {
-  return CONFIG_DIRECTORIES.filter((path) => existsSync(join(root, dirname(path))))
+  const locations = CONFIG_DIRECTORIES.filter((path) => existsSync(join(root, dirname(path))))
+  // A link is followed inside the volume first, and on this machine otherwise.
+  const directories = locations
     .map((path) => [resolveInRoot(root, path), join(root, path)].find(existsSync))
-    .flatMap((directory) => (directory === undefined ? [] : CONFIG_NAMES.map((name) => join(directory, name))))
+    .filter((directory) => directory !== undefined)
+  const files = directories
+    .flatMap((directory) => CONFIG_NAMES.map((name) => join(directory, name)))
     .filter((file) => existsSync(file) && statOf(file)?.isFile())
-    .flatMap((file) => unlessError('input', () => configuredPaths(file)) ?? [])
+  return files.map((file) => unlessError('input', () => configuredPaths(file))).filter((paths) => paths !== undefined)
 }
 
 /** Follows symbolic links as if `root` were the root of the file system. */
 function resolveInRoot(root: string, path: string): string {
   const parts = path.split('/')
   let current = root
-  for (let links = 0; parts.length > 0; ) {
+  let links = 0
+  while (parts.length > 0) {
     const next = join(current, parts.shift()!)
     const target = links < MAX_LINKS ? linkTarget(next) : undefined
     if (target === undefined) {

@@ -24,31 +24,31 @@ export function locateDataDir(
   config: ConfiguredPaths | undefined,
   logDir: string | undefined,
 ): Located {
-  const own = storeAt(directory)
-  const asGiven: Located = { data: own, log: undefined, candidates: [], dataDir: given(own.root, ARGUMENT) }
-  if (logDir !== undefined && isSamePath(storeAt(logDir).root, own.root)) return asGiven
+  const store = storeAt(directory)
+  const asGiven: Located = { data: store, log: undefined, candidates: [], dataDir: given(store.root, ARGUMENT) }
+  if (logDir !== undefined && isSamePath(storeAt(logDir).root, store.root)) return asGiven
 
-  const configured = config ?? configIfInDoubt(own)
-  if (configured !== undefined && isSamePath(configured.dataDir, own.root)) {
-    const pair = pairOf(own)
-    return pair.data === own ? { ...asGiven, ...pair } : asGiven
+  const effectiveConfig = config ?? configIfInDoubt(store)
+  if (effectiveConfig !== undefined && isSamePath(effectiveConfig.dataDir, store.root)) {
+    const pair = pairOf(store)
+    return pair.data === store ? { ...asGiven, ...pair } : asGiven
   }
 
-  const found = isDataDirectory(own) ? undefined : searchVolume(own, logDir)
-  if (found !== undefined) return found
+  const serverInVolume = isDataDirectory(store) ? undefined : searchVolume(store, logDir)
+  if (serverInVolume !== undefined) return serverInVolume
   if (logDir !== undefined) return asGiven
 
-  const pair = configuredPair(own, config) ?? pairOf(own)
-  if (pair.data !== own) {
+  const pair = configuredPair(store, config) ?? pairOf(store)
+  if (pair.data !== store) {
     return {
       ...pair,
       isFromLog: true,
-      dataDir: inferred(pair.data.root, `${own.root} is its transaction log directory`),
+      dataDir: inferred(pair.data.root, `${store.root} is its transaction log directory`),
     }
   }
 
-  const doubt = whyConfiguredAsLogDir(own, config) ?? whyLikelyLogDir(pair, configured)
-  if (doubt !== undefined) return { ...pair, dataDir: unknown(own.root, doubt) }
+  const doubt = whyConfiguredAsLogDir(store, config) ?? whyLikelyLogDir(pair, effectiveConfig)
+  if (doubt !== undefined) return { ...pair, dataDir: unknown(store.root, doubt) }
   return { ...asGiven, ...pair }
 }
 
@@ -58,8 +58,8 @@ function configIfInDoubt(store: Store): ConfiguredPaths | undefined {
   return looksLikeDataDir ? undefined : findConfig(store.root, 'dataDir')
 }
 
-function whyConfiguredAsLogDir({ root }: Store, named: ConfiguredPaths | undefined): string | undefined {
-  const config = named ?? configReferencing(root, 'dataLogDir')
+function whyConfiguredAsLogDir({ root }: Store, explicitConfig: ConfiguredPaths | undefined): string | undefined {
+  const config = explicitConfig ?? configReferencing(root, 'dataLogDir')
   if (config === undefined) return undefined
   const isOnlyLogDir = isSamePath(config.dataLogDir ?? config.dataDir, root) && !isSamePath(config.dataDir, root)
   return isOnlyLogDir ? `${config.file} names ${root} as dataLogDir, not as dataDir` : undefined
@@ -81,8 +81,9 @@ function isDataDirectory(store: Store): boolean {
 }
 
 /** Returns the pair for a directory that a configuration names as dataLogDir. */
-function configuredPair(log: Store, named: ConfiguredPaths | undefined): Pair | undefined {
-  const config = isSeparateLogDir(log) ? (named ?? findConfig(log.root, 'dataLogDir')) : undefined
+function configuredPair(log: Store, explicitConfig: ConfiguredPaths | undefined): Pair | undefined {
+  if (!isSeparateLogDir(log)) return undefined
+  const config = explicitConfig ?? findConfig(log.root, 'dataLogDir')
   if (config?.dataLogDir === undefined || config.dataLogDir === config.dataDir) return undefined
   const { dataDir, dataLogDir } = config
   const data = storeAt(isSamePath(dataLogDir, log.root) ? dataDir : relocate(dataDir, dataLogDir, log.root))
@@ -93,8 +94,8 @@ function configuredPair(log: Store, named: ConfiguredPaths | undefined): Pair | 
 function searchVolume(volume: Store, logDir: string | undefined): Located | undefined {
   const { stores, isComplete } = storesBelow(volume.root)
   const logRoot = logDir === undefined ? undefined : storeAt(logDir).root
-  const others = stores.filter(({ root }) => logRoot === undefined || !isSamePath(root, logRoot))
-  const pairs = findServerPairs(others)
+  const candidateStores = stores.filter(({ root }) => logRoot === undefined || !isSamePath(root, logRoot))
+  const pairs = findServerPairs(candidateStores)
   const undecided = (why: string): Located => {
     const candidates = pairs.map(({ data }) => data)
     return { data: volume, log: undefined, candidates, dataDir: unknown(volume.root, why) }
@@ -102,13 +103,13 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
   if (pairs.length > 1) return undecided(`${volume.root} contains ${pairs.length} data directories`)
   if (!isComplete) return undecided(`${volume.root} has too many subdirectories to search`)
   const [pair] = pairs
-  const unreadable = [volume, ...stores].find(({ error }) => error !== undefined)
+  const unreadableStore = [volume, ...stores].find(({ error }) => error !== undefined)
   if (pair !== undefined) {
-    const qualifier = unreadable === undefined ? 'only' : 'only readable'
+    const qualifier = unreadableStore === undefined ? 'only' : 'only readable'
     return locateOnlyServer(pair, logDir, `the ${qualifier} data directory in ${volume.root}`)
   }
 
-  if (unreadable !== undefined) throw unreadable.error
+  if (unreadableStore !== undefined) throw unreadableStore.error
   rejectForeignData([volume, ...stores])
   const isNew = volume.names.every((name) => SETUP_FILE.test(name) || isMemberFile(name) || isConfigName(name))
   if (isNew || logDir !== undefined) return undefined
@@ -119,6 +120,7 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
 function locateOnlyServer(pair: Pair, logDir: string | undefined, source: string): Located {
   if (pair.log === undefined && isSeparateLogDir(pair.data)) {
     const fromLogDir = locateDataDir(pair.data.root, undefined, logDir)
+    // The status 'given' means that the search found nothing better than the directory itself.
     if (fromLogDir.dataDir.status !== 'given') return fromLogDir
   }
   return { ...pair, dataDir: inferred(pair.data.root, source) }
@@ -133,10 +135,12 @@ function rejectForeignData(stores: readonly Store[]): void {
 
 /** Directories that a server can use take precedence over loose copies of their files. */
 function findServerPairs(stores: readonly Store[]): readonly Pair[] {
-  const usable = stores.filter((store) => store.isVersioned || store.hasMyid || !hasData(store))
-  const pairs = pairStores(usable)
+  const usableStores = stores.filter((store) => store.isVersioned || store.hasMyid || !hasData(store))
+  const pairs = pairStores(usableStores)
   if (pairs.length > 0) return pairs
   // A myid next to a zoo.cfg is part of a configuration directory.
-  const empty = usable.filter((store) => isDataDirectory(store) && !store.names.some(isConfigName))
-  return empty.length > 0 ? empty.map((data) => ({ data, log: undefined, candidates: [] })) : pairStores(stores)
+  const emptyStores = usableStores.filter((store) => isDataDirectory(store) && !store.names.some(isConfigName))
+  return emptyStores.length > 0
+    ? emptyStores.map((data) => ({ data, log: undefined, candidates: [] }))
+    : pairStores(stores)
 }

@@ -14,7 +14,6 @@ import { groupBy } from '../../support/group.ts'
 import {
   canonical,
   hasData,
-  isUnusedRestore,
   looksRestored,
   type Store,
   statOf,
@@ -22,6 +21,7 @@ import {
   subdirectories,
   VERSION_DIR,
 } from './stores.ts'
+import { isUnusedRestore } from './unused-restore.ts'
 
 /** The directories of one server. */
 export interface Pair {
@@ -33,34 +33,37 @@ export interface Pair {
 
 const LOG_WORDS = /logs?|transactions?|txn?s?|wal|journal/gi
 const NEUTRAL_WORDS = /zookeeper|zk|data|snap(shot)?s?|dir|[-_./ ]/gi
+const LOG_DIR_NAME = /(data|txn?)[-_]?log/i
 const STICKY_BIT = 0o1000
 
 /** Groups the directories found in a volume by server. */
 export function pairStores(stores: readonly Store[]): readonly Pair[] {
-  const relevant = stores.filter(isRelevant)
-  const named = pairByName(relevant)
-  const rest = unpaired(relevant, named).filter(isInUse)
-  const byContent = named.length === 0 ? pairByContent(rest) : undefined
+  const relevantStores = stores.filter(isRelevant)
+  const pairsByName = pairByName(relevantStores)
+  const unpairedStores = unpaired(relevantStores, pairsByName).filter(isInUse)
+  const byContent = pairsByName.length === 0 ? pairByContent(unpairedStores) : undefined
   if (byContent !== undefined) return [byContent]
-  const singles = rest.map((store) => unpairedResult(store, rest))
-  const otherLogCandidates = rest.flatMap((store) => likelierLogDirs(store, rest))
-  return [...named, ...singles.filter(({ data }) => !otherLogCandidates.includes(data))]
+  const singles = unpairedStores.map((store) => unpairedResult(store, unpairedStores))
+  const otherLogCandidates = unpairedStores.flatMap((store) => likelierLogDirs(store, unpairedStores))
+  return [...pairsByName, ...singles.filter(({ data }) => !otherLogCandidates.includes(data))]
 }
 
 /** Finds the matching dataDir or dataLogDir among a directory's children, its siblings and its parent's siblings. */
-export function pairOf(own: Store): Pair {
-  const stores = [own, ...neighbours(own)]
-  const parent = resolve(own.root, '..')
-  const near = stores.filter(({ root }) => `${resolve(root)}/`.startsWith(join(parent, '/')))
-  const named = pairByName(stores)
-  const found = [...pairByName(near), ...named].find(({ data, log }) => data === own || log === own)
-  if (found !== undefined) return found
-  const rest = unpaired(stores, named).filter(isInUse)
-  const pairable = rest.filter((store) => isSeparateDataDir(store) || isSeparateLogDir(store))
-  const pair = pairable.includes(own) ? pairByContent(pairable) : undefined
+export function pairOf(origin: Store): Pair {
+  const stores = [origin, ...neighbours(origin)]
+  const parent = resolve(origin.root, '..')
+  const nearbyStores = stores.filter(({ root }) => `${resolve(root)}/`.startsWith(join(parent, '/')))
+  const pairsByName = pairByName(stores)
+  const matchingPair = [...pairByName(nearbyStores), ...pairsByName].find(
+    ({ data, log }) => data === origin || log === origin,
+  )
+  if (matchingPair !== undefined) return matchingPair
+  const unpairedStores = unpaired(stores, pairsByName).filter(isInUse)
+  const pairableStores = unpairedStores.filter((store) => isSeparateDataDir(store) || isSeparateLogDir(store))
+  const pair = pairableStores.includes(origin) ? pairByContent(pairableStores) : undefined
   // The user passed only one of the two directories, so their names must also match.
   const isSupported = pair !== undefined && (hasDataName(pair.data) || hasLogName(pair.log!))
-  return isSupported && !looksRestored(pair.data) ? pair : unpairedResult(own, rest)
+  return isSupported && !looksRestored(pair.data) ? pair : unpairedResult(origin, unpairedStores)
 }
 
 /** Whether a directory contains logs but no snapshots, epoch files or myid. */
@@ -76,7 +79,9 @@ function hasDataDirFiles({ snapshots, hasEpochs, hasMyid }: Store): boolean {
 export function hasLogName({ root }: Store): boolean {
   // Docker keeps the contents of a named volume in NAME/_data.
   const name = basename(resolve(root).replace(/\/_data$/, ''))
-  return /(data|txn?)[-_]?log/i.test(name) || (logWordCount(name) > 0 && /^\d*$/.test(stem(name)))
+  if (LOG_DIR_NAME.test(name)) return true
+  // Accept a name such as zk-logs2, but not one with other words, such as kafka-logs.
+  return logWordCount(name) > 0 && /^\d*$/.test(stem(name))
 }
 
 function hasDataName({ root }: Store): boolean {
@@ -112,20 +117,20 @@ function pairByName(stores: readonly Store[]): readonly Pair[] {
   })
 }
 
-/** Lists directories whose names make them a likelier dataLogDir than `own`. 3.4.11 swaps dataDir and dataLogDir. */
-function likelierLogDirs(own: Store, others: readonly Store[]): readonly Store[] {
-  if (own.logs.length === 0) return []
+/** Lists directories whose names make them a likelier dataLogDir than `origin`. 3.4.11 swaps dataDir and dataLogDir. */
+function likelierLogDirs(origin: Store, others: readonly Store[]): readonly Store[] {
+  if (origin.logs.length === 0) return []
   const mayBeSwapped = (other: Store): boolean =>
-    own.snapshots.length === 0 && isSeparateDataDir(other) && hasData(other)
+    origin.snapshots.length === 0 && isSeparateDataDir(other) && hasData(other)
   return others
     .filter((other) => other.isVersioned && (isSeparateLogDir(other) || mayBeSwapped(other)))
-    .filter((other) => stemOf(other) === stemOf(own) && logRank(other) > logRank(own))
+    .filter((other) => stemOf(other) === stemOf(origin) && logRank(other) > logRank(origin))
 }
 
 /** Directories with data take precedence over empty ones. */
 function onlyOne(stores: readonly Store[]): Store | undefined {
-  const best = stores.some(hasData) ? stores.filter(hasData) : stores
-  return best.length === 1 ? best[0] : undefined
+  const preferredStores = stores.some(hasData) ? stores.filter(hasData) : stores
+  return preferredStores.length === 1 ? preferredStores[0] : undefined
 }
 
 function pairByContent(stores: readonly Store[]): Pair | undefined {
@@ -138,40 +143,45 @@ function pairByContent(stores: readonly Store[]): Pair | undefined {
   return digitsOf(data) === digitsOf(log) ? { data, log, candidates: [] } : undefined
 }
 
-function unpairedResult(own: Store, others: readonly Store[]): Pair {
+function unpairedResult(origin: Store, others: readonly Store[]): Pair {
   const candidates = others.filter((other) => {
-    if (isSeparateDataDir(own)) return isSeparateLogDir(other) && !isUnusedRestore(own, other)
-    return isSeparateLogDir(own) && isSeparateDataDir(other) && !looksRestored(other)
+    if (isSeparateDataDir(origin)) return isSeparateLogDir(other) && !isUnusedRestore(origin, other)
+    return isSeparateLogDir(origin) && isSeparateDataDir(other) && !looksRestored(other)
   })
-  return { data: own, log: undefined, candidates: [...new Set([...likelierLogDirs(own, others), ...candidates])] }
+  return { data: origin, log: undefined, candidates: [...new Set([...likelierLogDirs(origin, others), ...candidates])] }
 }
 
 function unpaired(stores: readonly Store[], pairs: readonly Pair[]): readonly Store[] {
-  const taken = new Set(pairs.flatMap(({ data, log }) => [data, log]))
-  return stores.filter((store) => !taken.has(store))
+  const pairedStores = new Set(pairs.flatMap(({ data, log }) => [data, log]))
+  return stores.filter((store) => !pairedStores.has(store))
 }
 
-function neighbours(own: Store): readonly Store[] {
-  const parent = join(own.root, '..')
-  const ownStem = stemOf(own)
+function neighbours(origin: Store): readonly Store[] {
+  const parent = join(origin.root, '..')
+  const ownStem = stemOf(origin)
   const hasSameStem = (path: string): boolean => stem(resolve(path)) === ownStem
-  const isComplete = own.logs.length > 0 && !isSeparateLogDir(own)
+  const isSelfContained = origin.logs.length > 0 && !isSeparateLogDir(origin)
   // Entries of a shared directory such as /tmp are paired only if their names match.
   const isShared = ((statOf(parent)?.mode ?? 0) & STICKY_BIT) !== 0
-  const mayBeCounterpart = (path: string): boolean => !isComplete && existsSync(join(path, VERSION_DIR))
+  const mayBeCounterpart = (path: string): boolean => !isSelfContained && existsSync(join(path, VERSION_DIR))
   const mayBeSibling = (path: string): boolean => hasSameStem(path) || (!isShared && mayBeCounterpart(path))
-  const namesakeIn = (path: string): string => join(path, basename(resolve(own.root)))
-  const paths = [
-    ...subdirectories(own.root, true, (path) => hasSameStem(path) || mayBeCounterpart(path)),
-    ...[parent].filter(mayBeSibling),
-    ...subdirectories(parent, true, mayBeSibling),
-    ...subdirectories(join(parent, '..'), true, (path) => hasSameStem(namesakeIn(path))).map(namesakeIn),
-  ].filter((path) => statOf(path)?.isDirectory())
-  const distinct = new Map(paths.toReversed().map((path) => [canonical(path), path]))
-  distinct.delete(canonical(own.root))
-  return [...distinct.values()].sort().map(storeAt).filter(isRelevant)
+  const namesakeIn = (path: string): string => join(path, basename(resolve(origin.root)))
+  const directoriesIn = (path: string, isWanted: (path: string) => boolean) =>
+    subdirectories(path, { followLinks: true, isWanted })
+
+  const children = directoriesIn(origin.root, (path) => hasSameStem(path) || mayBeCounterpart(path))
+  const parents = mayBeSibling(parent) ? [parent] : []
+  const siblings = directoriesIn(parent, mayBeSibling)
+  const cousins = directoriesIn(join(parent, '..'), (path) => hasSameStem(namesakeIn(path))).map(namesakeIn)
+  const paths = [...children, ...parents, ...siblings, ...cousins].filter((path) => statOf(path)?.isDirectory())
+
+  // Later entries overwrite earlier ones, so the reversal keeps the first path that leads to each directory.
+  const pathsByRealPath = new Map(paths.toReversed().map((path) => [canonical(path), path]))
+  pathsByRealPath.delete(canonical(origin.root))
+  return [...pathsByRealPath.values()].sort().map(storeAt).filter(isRelevant)
 }
 
+/** What identifies the server in a path: "1" for both /zk1/data and /zk1/txlog. */
 function stem(path: string): string {
   return path.replace(LOG_WORDS, '').replace(NEUTRAL_WORDS, '')
 }
@@ -180,6 +190,7 @@ function stemOf({ root }: Store): string {
   return stem(resolve(root))
 }
 
+/** Among directories with the same stem, a higher rank suggests the dataLogDir. */
 function logRank({ root }: Store): number {
   return logWordCount(resolve(root))
 }

@@ -16,7 +16,7 @@ import { LONG_BYTES } from '../../formats/jute/reader.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../../formats/snapshot/trailer.ts'
 import { DIGEST_BYTES, decodeTxn } from '../../formats/txnlog/decode.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
-import { FIELD, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
+import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { isKind } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
@@ -26,14 +26,15 @@ import type { Layout } from './layout.ts'
 
 type ReleaseLines = readonly ReleaseLine[]
 
-const ALL: ReleaseLines = RELEASE_LINES.toReversed()
-const since = (line: ReleaseLine): ReleaseLines => ALL.slice(0, ALL.indexOf(line) + 1)
+const ALL_LINES: ReleaseLines = RELEASE_LINES.toReversed()
+const since = (line: ReleaseLine): ReleaseLines => ALL_LINES.slice(0, ALL_LINES.indexOf(line) + 1)
 const WITH_DIGESTS: ReleaseLines = since('3.6')
 const WITH_LAST_ZXID: ReleaseLines = since('3.9')
 const DIGESTS_ONLY: ReleaseLines = WITH_DIGESTS.slice(WITH_LAST_ZXID.length)
 const CHUNK_BYTES = 1 << 20
 /** The serialised path "/", which ends the znodes and every checksum. */
 const END_MARK = Buffer.from('000000012f', 'hex')
+/** The path with its length prefix. */
 const CONFIG_ZNODE = Buffer.from('\0\0\0\x11/zookeeper/config')
 const LAST_ZXID_BLOCK_BYTES = LONG_BYTES + SNAPSHOT_CHECKSUM_BYTES
 const DIGEST_BLOCK_BYTES = LONG_BYTES + DIGEST_BYTES + SNAPSHOT_CHECKSUM_BYTES
@@ -47,22 +48,28 @@ export async function inferReleases(
   const isDisabled = (name: string): boolean => !isTrue(properties.get(`zookeeper.${name}.enabled`) ?? 'true')
   // Misplaced files are evidence too.
   const listings = [...new Set([layout.snapshots, layout.logs])].map(listDirectory)
-  const snapshot = await firstEvidence(listings.flatMap(snapshotFilesIn), releasesFromSnapshot, signal)
-  const log = await firstEvidence(
+  const snapshotEvidence = await firstEvidence(listings.flatMap(snapshotFilesIn), releasesFromSnapshot, signal)
+  const logEvidence = await firstEvidence(
     listings.flatMap((listing) => logsIn(listing, true)).reverse(),
     releasesFromLog,
     signal,
   )
   // After an upgrade, the newest log can be in a newer format than the newest snapshot.
-  const isUpgraded = log?.value === WITH_DIGESTS && !snapshot?.value.some((line) => WITH_DIGESTS.includes(line))
-  const found = isUpgraded ? log : (snapshot ?? log)
-  if (found === undefined) return unknown(ALL, 'no readable snapshot or transaction')
-  const hasDigests = WITH_DIGESTS.includes(found.value[0]!)
+  const isUpgraded =
+    logEvidence?.value === WITH_DIGESTS && !snapshotEvidence?.value.some((line) => WITH_DIGESTS.includes(line))
+  const evidence = isUpgraded ? logEvidence : (snapshotEvidence ?? logEvidence)
+  if (evidence === undefined) return unknown(ALL_LINES, 'no readable snapshot or transaction')
+
+  // A newer release writes the older format if its own is disabled.
+  const hasDigests = WITH_DIGESTS.includes(evidence.value[0]!)
   const withFormatsDisabled: ReleaseLine[] = []
   if (!hasDigests && isDisabled('digest')) withFormatsDisabled.push(...DIGESTS_ONLY)
   const maySupportDigests = hasDigests || isDisabled('digest')
   if (maySupportDigests && isDisabled('serializeLastProcessedZxid')) withFormatsDisabled.push(...WITH_LAST_ZXID)
-  return { ...found, value: ALL.filter((line) => found.value.includes(line) || withFormatsDisabled.includes(line)) }
+  return {
+    ...evidence,
+    value: ALL_LINES.filter((line) => evidence.value.includes(line) || withFormatsDisabled.includes(line)),
+  }
 }
 
 /** Selects the default release line if it is possible, or else the newest possible one. */
@@ -103,20 +110,26 @@ async function firstEvidence(
 }
 
 async function releasesFromSnapshot(source: ByteSource): Promise<ReleaseLines | undefined> {
-  const end = await source.readAt?.(Math.max(0, source.sizeBytes! - TRAILER_BYTES), TRAILER_BYTES)
-  const scanned = end === undefined ? await scan(source) : undefined
-  const tail = scanned?.tail ?? Buffer.from(end!)
+  const tail = await readTail(source)
+  // Each block ends with a mark, so the distance to the previous mark identifies the last block.
   const hasMark = (distanceFromEnd: number): boolean =>
     tail.subarray(-distanceFromEnd - END_MARK.length, tail.length - distanceFromEnd).equals(END_MARK)
   if (!hasMark(0)) return undefined
   if (hasMark(LAST_ZXID_BLOCK_BYTES)) return WITH_LAST_ZXID
   if (hasMark(DIGEST_BLOCK_BYTES)) return DIGESTS_ONLY
   if (!hasMark(SNAPSHOT_CHECKSUM_BYTES)) return undefined
+  // Compressed snapshots came with 3.6.
   if (source.compression !== 'none') return DIGESTS_ONLY
-  return (await scan(source)).hasConfig ? ['3.5'] : ['3.4']
+  return (await scanToEnd(source)).hasConfig ? ['3.5'] : ['3.4']
 }
 
-async function scan(source: ByteSource): Promise<{ readonly tail: Buffer; readonly hasConfig: boolean }> {
+async function readTail(source: ByteSource): Promise<Buffer> {
+  const tail = await source.readAt?.(Math.max(0, source.sizeBytes! - TRAILER_BYTES), TRAILER_BYTES)
+  return tail === undefined ? (await scanToEnd(source)).tail : Buffer.from(tail)
+}
+
+/** The last bytes of each chunk stay at the front of the buffer, so that a path is also found across chunks. */
+async function scanToEnd(source: ByteSource): Promise<{ readonly tail: Buffer; readonly hasConfig: boolean }> {
   const buffer = Buffer.alloc(TRAILER_BYTES + CHUNK_BYTES)
   let hasConfig = false
   for (;;) {
@@ -133,11 +146,12 @@ async function releasesFromLog(source: ByteSource): Promise<ReleaseLines | undef
   let lines: ReleaseLines | undefined
   for (let at = LOG_HEADER_BYTES; at + FIELD.body <= bytes.length; ) {
     const from = at + RECORD_HEAD_BYTES
-    const to = from + bytes.readUInt32BE(at + FIELD.length)
+    const payloadBytes = bytes.readUInt32BE(at + FIELD.length)
+    const to = from + payloadBytes
     if (to > bytes.length || Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, from, to)) break
     if (decodeTxn(bytes, from, to).digest !== null) return WITH_DIGESTS
     lines = ['3.5', '3.4']
-    at = to + 1
+    at += RECORD_OVERHEAD + payloadBytes
   }
   return lines
 }

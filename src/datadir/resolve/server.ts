@@ -40,18 +40,18 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
   const { server, jvmFlags = [], signal } = options
   const config = loadConfig(layout)
   const properties = systemProperties({ config, layout }, jvmFlags, releaseOf(NEWEST_RELEASE_LINE)!)
-  const found: ServerFacts['releases'] =
+  const possibleReleases: ServerFacts['releases'] =
     server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--zookeeper')
   // 3.9 writes the same files as 3.10, but rejects a TLS address in a server entry.
   const hasTlsEntry = [...(config?.member.ensemble.servers.values() ?? [])].some((line) => line.secureClient)
-  const is310 = server === undefined && hasTlsEntry && found.value.includes('3.10')
+  const is310 = server === undefined && hasTlsEntry && possibleReleases.value.includes('3.10')
   return {
     dataDir: layout.dataDir,
     dataLogDir: layout.dataLogDir,
     config: layout.config,
     myid: resolveMyid(layout),
     role: resolveRole(layout, config, options.role),
-    releases: is310 ? inferred(['3.10'], 'the TLS address in a server entry') : found,
+    releases: is310 ? inferred(['3.10'], 'the TLS address in a server entry') : possibleReleases,
     jvmFlags: resolveJvmFlags(config?.member.jvm ?? layout.jvm ?? null, jvmFlags),
   }
 }
@@ -60,13 +60,14 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
 export function loadConfig({ config, dataDir, relocatedFrom, root, jvm }: Layout): LoadedMember | null {
   if (config.value === null) return null
   const { settings } = loadMember(config.value).member
-  const relocated = new Map([[`${settings.get('dataDir')?.value}/myid`, myidFile(dataDir.value)]])
-  const dynamic = settings.get('dynamicConfigFile')?.value
-  if (relocatedFrom !== undefined && dynamic !== undefined && isAbsolute(dynamic)) {
-    relocated.set(dynamic, relocate(dynamic, relocatedFrom, dataDir.value))
+  const relocatedFiles = new Map([[`${settings.get('dataDir')?.value}/myid`, myidFile(dataDir.value)]])
+  const dynamicFile = settings.get('dynamicConfigFile')?.value
+  if (relocatedFrom !== undefined && dynamicFile !== undefined && isAbsolute(dynamicFile)) {
+    relocatedFiles.set(dynamicFile, relocate(dynamicFile, relocatedFrom, dataDir.value))
   }
-  if (root !== undefined) return onOtherHost(loadMember(config.value, undefined, relocated, jvm))
-  const loaded = loadMember(config.value, undefined, new Map([...relocated].filter(([, file]) => existsSync(file))))
+  if (root !== undefined) return onOtherHost(loadMember(config.value, undefined, relocatedFiles, jvm))
+  const existingFiles = new Map([...relocatedFiles].filter(([, file]) => existsSync(file)))
+  const loaded = loadMember(config.value, undefined, existingFiles)
   return config.status === 'given' ? requireReadable(loaded) : loaded
 }
 
@@ -92,9 +93,9 @@ export function resolveRole(layout: Layout, config: LoadedMember | null, flag: R
 /** Container images write a myid for standalone servers too, so that file alone does not imply an ensemble. */
 function roleFromData(layout: Layout): Fact<Role> {
   const data = storeAt(layout.snapshots)
-  const both = [data, storeAt(layout.logs)]
-  if (both.some(({ hasEpochs }) => hasEpochs)) return inferred('quorum', 'the epoch files')
-  const zxids = both.flatMap(({ snapshots, logs }) => [...snapshots, ...logs])
+  const stores = [data, storeAt(layout.logs)]
+  if (stores.some(({ hasEpochs }) => hasEpochs)) return inferred('quorum', 'the epoch files')
+  const zxids = stores.flatMap(({ snapshots, logs }) => [...snapshots, ...logs])
   if (zxids.length === 0) return unknown(data.hasMyid ? 'quorum' : 'standalone', 'no data and no epoch files')
   if (zxids.every((zxid) => epochOf(zxid) <= 0)) return inferred('standalone', 'zxids of epoch 0 and no epoch files')
   return data.hasMyid
@@ -115,7 +116,9 @@ export function resolveMyid({ dataDir }: Layout): Fact<number | null> {
 }
 
 function resolveJvmFlags(jvm: JvmEnv | null, flags: readonly string[]): Fact<readonly string[]> {
-  const names = [...new Set([...(jvm?.properties.keys() ?? []), ...flags.map((flag) => parseProperty(flag)[0])])]
+  const launcherNames = jvm?.properties.keys() ?? []
+  const flagNames = flags.map(parseProperty).map(([name]) => name)
+  const names = [...new Set([...launcherNames, ...flagNames])]
   if (flags.length > 0) return given(names, jvm === null ? '--jvm-flag' : `--jvm-flag and ${jvm.file}`)
   if (jvm === null) return unknown(names, 'no launcher environment was found')
   return jvm.unknown.length === 0 ? inferred(names, jvm.file) : unknown(names, `${jvm.file} was only partly evaluated`)
@@ -128,7 +131,8 @@ export function systemProperties(
   release: Release,
 ): ReadonlyMap<string, string> {
   const properties = new Map<string, string>()
-  for (const [key, { value }] of (config?.member.jvm ?? layout.jvm)?.properties ?? []) properties.set(key, value)
+  const jvm = config?.member.jvm ?? layout.jvm
+  for (const [key, { value }] of jvm?.properties ?? []) properties.set(key, value)
   for (const flag of jvmFlags) properties.set(...parseProperty(flag))
   for (const { key, value } of config?.member.settings.values() ?? []) {
     if (consumedAs(key, release) === undefined) properties.set(`zookeeper.${key}`, value)

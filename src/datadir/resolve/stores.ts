@@ -1,6 +1,6 @@
 /* Finds directories that may be a dataDir or a dataLogDir. No snapshot or log is opened. */
 
-import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { type Dirent, existsSync, readdirSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { attempt, fileError, isCode, systemErrorCode, withFileErrors, ZkopsError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
@@ -32,18 +32,19 @@ export interface Search {
 
 export const VERSION_DIR = 'version-2'
 const MAX_DEPTH = 10
+const MAX_ANCESTORS = 255
 const MAX_DIRECTORIES = 20_000
 export const SKIPPED_DIRECTORY = /^(zkops-undo|lost\+found|node_modules|__MACOSX|\..*)$/
 const VIRTUAL_FILE_SYSTEMS: ReadonlySet<string> = new Set(['/proc', '/sys', '/dev'])
 
 /** Accepts a directory or its version-2. `names` is empty for a missing or unreadable directory. */
 export function storeAt(directory: string): Store {
-  const inside = join(directory, VERSION_DIR)
-  const isParent = existsSync(inside)
+  const versionPath = join(directory, VERSION_DIR)
+  const isParent = existsSync(versionPath)
   const isVersionDir = !isParent && basename(resolve(directory)) === VERSION_DIR
   const root = isVersionDir ? join(directory, '..') : directory
-  const path = isParent ? inside : directory
-  const { entries, error } = list(path)
+  const path = isParent ? versionPath : directory
+  const { entries, error } = listEntries(path)
   const names = entries.map(({ name }) => name)
   const zxids = (kind: 'log' | 'snapshot'): bigint[] => names.flatMap((name) => zxidFromName(name, kind) ?? [])
   return {
@@ -73,20 +74,24 @@ export function storesBelow(directory: string): Search {
   const stores: Store[] = []
   let level: readonly string[] = [directory]
   for (let depth = 0; depth < MAX_DEPTH; depth++) {
-    level = level.flatMap((parent) => subdirectories(parent, false))
+    level = level.flatMap((parent) => subdirectories(parent))
     if (stores.length + level.length > MAX_DIRECTORIES) return { stores, isComplete: false }
     stores.push(...level.map(storeAt))
   }
   return { stores, isComplete: true }
 }
 
+interface SubdirectoryOptions {
+  readonly followLinks?: boolean
+  readonly isWanted?: (path: string) => boolean
+}
+
 /** Lists subdirectories other than version-2, hidden directories, undo bundles and backup repositories. */
 export function subdirectories(
   parent: string,
-  followLinks: boolean,
-  isWanted: (path: string) => boolean = () => true,
+  { followLinks = false, isWanted = () => true }: SubdirectoryOptions = {},
 ): readonly string[] {
-  return list(parent)
+  return listEntries(parent)
     .entries.filter(({ name }) => name !== VERSION_DIR && !SKIPPED_DIRECTORY.test(name))
     .filter((entry) => entry.isDirectory() || (followLinks && entry.isSymbolicLink()))
     .map(({ name }) => join(parent, name))
@@ -96,9 +101,13 @@ export function subdirectories(
 
 /** Lists the directory itself and up to `count` of its ancestors as absolute paths, nearest first. */
 export function ancestors(directory: string, count: number): readonly string[] {
-  const found = [resolve(directory)]
-  while (found.length <= count && dirname(found.at(-1)!) !== found.at(-1)) found.push(dirname(found.at(-1)!))
-  return found
+  let path = resolve(directory)
+  const paths = [path]
+  while (paths.length <= count && dirname(path) !== path) {
+    path = dirname(path)
+    paths.push(path)
+  }
+  return paths
 }
 
 export function isSamePath(a: string, b: string): boolean {
@@ -109,7 +118,7 @@ export function canonical(path: string): string {
   return attempt(() => realpathSync.native(path)) ?? resolve(path)
 }
 
-function list(directory: string): { readonly entries: readonly Dirent[]; readonly error?: ZkopsError } {
+function listEntries(directory: string): { readonly entries: readonly Dirent[]; readonly error?: ZkopsError } {
   try {
     // Appending the dot also checks the permission to enter the directory.
     return { entries: readdirSync(`${directory}/.`, { withFileTypes: true }) }
@@ -117,7 +126,8 @@ function list(directory: string): { readonly entries: readonly Dirent[]; readonl
     const error = fileError(cause, directory)
     if (!isCode(error, 'input.unreadable')) return { entries: [] }
     if (systemErrorCode(cause) !== 'EACCES') return { entries: [], error }
-    const file = statOf(directory) === undefined ? ancestors(directory, 255).find(statOf)! : directory
+    // If the directory itself is hidden, the nearest visible ancestor is the one that denies access.
+    const file = statOf(directory) === undefined ? ancestors(directory, MAX_ANCESTORS).find(statOf)! : directory
     const hint = `Run the command as the owner of the directory (uid ${statOf(file)?.uid}), or as root.`
     const message = `${file} cannot be opened: permission denied`
     return { entries: [], error: new ZkopsError('input.unreadable', message, { file, hint }) }
@@ -139,31 +149,3 @@ export { statOf }
 
 /** Marks the output of `backup restore`, which needs no transaction logs until a server has run on it. */
 export const MARKER_NAME = 'zkops-restore.json'
-/** The maximum delay between writing the marker and writing the snapshot, in a restore or a copy of one. */
-const WRITE_MS = 1000
-
-/** `log` is a possible dataLogDir, which may show that a server has run. */
-export function isUnusedRestore(data: Store, log?: Store): boolean {
-  const [zxid, ...others] = data.snapshots
-  if (zxid === undefined || others.length > 0 || data.logs.length > 0) return false
-  const file = join(data.root, MARKER_NAME)
-  const marker = jsonIn(file) as { zxid?: unknown; acceptedEpoch?: unknown } | undefined
-  if (marker?.zxid !== `0x${zxid.toString(16)}`) return false
-  // A member accepts a new epoch before it logs anything.
-  if (data.hasEpochs) return jsonIn(join(data.path, 'acceptedEpoch')) === marker.acceptedEpoch
-  // A standalone server writes the snapshot again when it starts, and begins its first log after that zxid.
-  const restoredMs = statOf(file)?.mtimeMs ?? 0
-  if (modifiedMs(data, 'snapshot', zxid) > restoredMs + WRITE_MS) return false
-  const hasLoggedSince = log?.logs.every((first) => first > zxid) && modifiedMs(log, 'log', zxid + 1n) >= restoredMs
-  return !hasLoggedSince
-}
-
-function modifiedMs({ path, names }: Store, kind: 'log' | 'snapshot', zxid: bigint): number {
-  const name = names.find((entry) => zxidFromName(entry, kind) === zxid)
-  return (name === undefined ? undefined : statOf(join(path, name))?.mtimeMs) ?? -Infinity
-}
-
-/** Undefined for a file that is missing or damaged. */
-function jsonIn(file: string): unknown {
-  return statOf(file)?.isFile() ? attempt(() => JSON.parse(readFileSync(file, 'utf8'))) : undefined
-}

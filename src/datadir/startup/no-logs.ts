@@ -4,7 +4,8 @@ import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { rootOf } from '../data-files.ts'
-import { isUnusedRestore, storeAt } from '../resolve/stores.ts'
+import { storeAt } from '../resolve/stores.ts'
+import { isUnusedRestore } from '../resolve/unused-restore.ts'
 import { DATA_FINDINGS, dataFinding } from './findings.ts'
 import { snapshotFilesIn } from './listing.ts'
 import type { Loss } from './loss.ts'
@@ -28,32 +29,36 @@ export async function missingLogs(
   wereQuarantined: () => Promise<boolean>,
 ): Promise<MissingLogs> {
   const { path: file, state } = listings.logs
-  const zxid = picked?.snapshot?.nameZxid ?? -1n
+  const zxid = picked?.snapshot?.nameZxid
+  const startsFromSnapshotAlone = refusal === null && logs.length === 0 && zxid !== undefined && zxid >= 0n
+  if (!startsFromSnapshotAlone) return { findings: [], losses: [] }
+
   // A new server has no log until its first transaction, which normally comes before a second election.
   const elections = epochs?.outcome === 'serves' ? epochs.current : 0n
   const isNew = zxid === 0n && state === 'there' && elections <= 1n
-  const startsFromSnapshotAlone = refusal === null && zxid >= 0n && logs.length === 0
-  if (!startsFromSnapshotAlone || isNew) return { findings: [], losses: [] }
+  if (isNew) return { findings: [], losses: [] }
 
   if (isUnusedRestore(storeAt(serverPaths.dataDir))) {
     const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
     const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'
     return { findings: [{ ...dataFinding('data.no-logs', 'info', message, { file, zxid }), remedy }], losses: [] }
   }
+
   // Without a snapshot sync, the snapshot zxid advances only through logged transactions.
   const hasAdvanced = snapshotFilesIn(listings.snapshots).some(({ nameZxid }) => nameZxid < zxid)
   const isLost = hasAdvanced && !mayHaveSynced(serverPaths) && !(await wereQuarantined())
   // A server creates version-2 in its dataLogDir, so a missing one suggests a disk that is not mounted.
   const severity = isLost || state !== 'there' ? 'error' : 'warning'
-  const expected = hasAdvanced ? '' : '. That is expected for a snapshot that was built or restored'
-  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}${expected}`
+  const restoreNote = hasAdvanced ? '' : '. That is expected for a snapshot that was built or restored'
+  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}${restoreNote}`
+
   const why = `the server has logged transactions, but no log is left: any write after ${hex64(zxid)} is lost`
-  const unknown = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
-  const lost = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : DATA_FINDINGS['data.no-logs'].remedy
-  const remedy = hasAdvanced ? lost : `${IF_BUILT} For a server's own snapshot: ${lost}`
+  const unknownExtent = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
+  const lostLogsRemedy = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : DATA_FINDINGS['data.no-logs'].remedy
+  const remedy = hasAdvanced ? lostLogsRemedy : `${IF_BUILT} For a server's own snapshot: ${lostLogsRemedy}`
   return {
     findings: [dataFinding('data.no-logs', severity, message, { file, zxid, remedy })],
-    losses: isLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknown, silent: true, why }] : [],
+    losses: isLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknownExtent, silent: true, why }] : [],
   }
 }
 
