@@ -13,14 +13,18 @@ export interface IntactRecords {
 export function intactRecordsAfter(end: LogEnd): IntactRecords | null {
   if (end.kind === 'no-header') return null
   const { hidden, proof, endOfNonZero } = end.rest
-  const hasVerifiedRecord = proof !== null && end.kind === 'records'
-  if (hidden === null && !hasVerifiedRecord) return null
-  const first = hasVerifiedRecord ? proof.zxid : hidden!.firstZxid
+
+  // The record at which the server stops may itself be intact, with only its framing damaged.
+  if (proof !== null && end.kind === 'records') {
+    const last = hidden?.lastZxid ?? proof.zxid
+    return { first: proof.zxid, last, records: 1 + (hidden?.count ?? 0), offset: end.offset, end: endOfNonZero }
+  }
+  if (hidden === null) return null
   return {
-    first,
-    last: hidden?.lastZxid ?? first,
-    records: (hasVerifiedRecord ? 1 : 0) + (hidden?.count ?? 0),
-    offset: hasVerifiedRecord ? end.offset : hidden!.offset,
+    first: hidden.firstZxid,
+    last: hidden.lastZxid,
+    records: hidden.count,
+    offset: hidden.offset,
     end: endOfNonZero,
   }
 }

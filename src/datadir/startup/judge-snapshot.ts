@@ -4,6 +4,7 @@
  * leak into the next attempt.
  */
 
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, nodeKind, pathAt, STAT } from '../../formats/snapshot/node.ts'
 import { NodeChecks } from '../../formats/snapshot/node-checks.ts'
@@ -61,7 +62,7 @@ export interface JudgeOptions extends TaskContext {
 interface NodeScan {
   readonly ephemerals: OwnedZnode[]
   /** The first node with an owner that the server rejects. */
-  invalid: OwnedZnode | undefined
+  invalidOwnerNode: OwnedZnode | undefined
   /** The offset of the first node with an oversized path or value. */
   oversizedAt: number | undefined
   /** The length of the longest path or value. */
@@ -74,7 +75,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
   const readOptions = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
   const checks = new NodeChecks()
   const leak = emptyLeak()
-  const scan: NodeScan = { ephemerals: [], invalid: undefined, oversizedAt: undefined, longest: 0 }
+  const scan: NodeScan = { ephemerals: [], invalidOwnerNode: undefined, oversizedAt: undefined, longest: 0 }
   let done: SnapshotDone | undefined
   for await (const part of readSnapshot(snapshot, readOptions)) {
     if (part.kind === 'sessions') {
@@ -88,7 +89,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     }
   }
 
-  const { invalid, oversizedAt, longest } = scan
+  const { invalidOwnerNode, oversizedAt, longest } = scan
   const { end, compression, inputEnd } = done!
   // The file is compressed, but its last bytes pass the check for an uncompressed snapshot.
   if (snapshot.namedForm === 'none' && compression !== 'none') {
@@ -107,12 +108,12 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     reads: { digest: settings.digests, lastZxid: settings.lastZxidBlock, checksumTerminator: settings.longNames },
   }
   const verdict = serverVerdict(facts)
-  const requiredLength =
-    oversizedAt !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts ? longest : undefined
+  const failsOnlyOnSize = oversizedAt !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts
+  const requiredLength = failsOnlyOnSize ? longest : undefined
 
   const failsAt = firstFailureOffset(end, oversizedAt, orphans[0]?.offset)
-  if (verdict.how !== 'skips' && invalid !== undefined && invalid.offset < failsAt) {
-    const why = `Invalid ephemeralOwner. [${BigInt.asUintN(64, invalid.owner).toString(16)}]`
+  if (verdict.how !== 'skips' && invalidOwnerNode !== undefined && invalidOwnerNode.offset < failsAt) {
+    const why = `Invalid ephemeralOwner. [${BigInt.asUintN(64, invalidOwnerNode.owner).toString(16)}]`
     const exception = `java.lang.IllegalArgumentException: ${why}`
     return { accepts: false, how: 'refuses', why, exception, leak, nodes: end.nodes }
   }
@@ -122,13 +123,15 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
 
 function scanNodes(scan: NodeScan, batch: NodeBatch, settings: LoaderSettings): void {
   for (const node of ownedNodes(batch)) {
-    if (isInvalid(node.owner, settings)) scan.invalid ??= node
+    if (isInvalid(node.owner, settings)) scan.invalidOwnerNode ??= node
     else if (isEphemeral(node.owner, settings)) scan.ephemerals.push(node)
   }
   for (let row = 0; row < batch.count; row++) {
     const at = nodeIndex(batch, row)
     const dataAt = batch.table[row * ROW_WORDS + ROW.dataAt]!
-    scan.longest = Math.max(scan.longest, batch.view.getInt32(at), batch.view.getInt32(dataAt))
+    const pathLength = batch.view.getInt32(at)
+    const dataLength = batch.view.getInt32(dataAt)
+    scan.longest = Math.max(scan.longest, pathLength, dataLength)
     if (scan.longest > settings.limit) scan.oversizedAt ??= at + batch.base
   }
 }
@@ -158,7 +161,8 @@ function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {
   const { view, table, count, base } = batch
   for (let row = 0; row < count; row++) {
     const at = table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner
-    if (view.getUint32(at) === 0 && view.getUint32(at + 4) === 0) continue
+    // Most znodes have no owner, and testing both halves avoids a bigint for them.
+    if (view.getUint32(at) === 0 && view.getUint32(at + INT_BYTES) === 0) continue
     yield {
       offset: nodeIndex(batch, row) + base,
       owner: view.getBigInt64(at),

@@ -17,6 +17,7 @@ export function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
   const { kernel } = tree
   if (leak.paths.size === 0) return (batch, row, end, source) => kernel.replay(row, end, batch.base, source)
   const statAt = (path: string) => tree.lookup(path)?.stat
+  // Rows are applied one at a time, because each may change the leaked state.
   return (batch, row, _end, source) => {
     const { header, body } = txnAt(batch, row)
     const { session, zxid } = header
@@ -38,7 +39,8 @@ export function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
 /** Returns whether the znode existed. */
 export function deletePath({ kernel }: Tree, leak: Leak, path: string, zxid: bigint): boolean {
   const row = kernel.find(new Uint8Array(Buffer.from(path)))
-  if (row === 0) leak.touched = true
-  else kernel.deleteRow(row, zxid)
-  return row !== 0
+  const exists = row !== 0
+  if (exists) kernel.deleteRow(row, zxid)
+  else leak.touched = true
+  return exists
 }

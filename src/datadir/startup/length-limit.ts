@@ -1,11 +1,13 @@
 /* Faults that involve jute.maxbuffer: intact records above the limit, and values that the server cannot use. */
+
 import { integerProperty } from '../../config/java/values.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { mainPath, textOf } from '../../formats/txnlog/filter.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
-import type { LogEnd, RecordBatch } from '../../formats/txnlog/scan.ts'
+import { type LogEnd, type RecordBatch, recordOffset } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
+import { payloadLength } from '../read/record-table.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import type { NamedLog } from './listing.ts'
 import type { Start } from './predict.ts'
@@ -14,6 +16,10 @@ import { batchesOf } from './unread-logs.ts'
 
 const MAXBUFFER = 'jute.maxbuffer'
 const EXTRA_SIZE = 'zookeeper.jute.maxbuffer.extrasize'
+const MISSPELLED_PROPERTIES = [
+  [`zookeeper.${MAXBUFFER}`, MAXBUFFER],
+  [`${MAXBUFFER}.extrasize`, EXTRA_SIZE],
+] as const
 /** The largest value that can be doubled without overflow. */
 const MAX_SAFE_BYTES = 2 ** 30 - 1
 const MAX_LISTED = 20
@@ -54,6 +60,7 @@ export async function findOversized(
   return { records, longest }
 }
 
+/** The length of the intact record at which reading stopped because of the limit; 0 if it stopped for another reason. */
 function oversizedLength(end: LogEnd | null | undefined): number {
   return end?.kind === 'records' && end.rest.oversized ? end.rest.head!.length : 0
 }
@@ -71,13 +78,13 @@ async function findOversizedRecords(
   for (; !next.done; next = await batches.next()) {
     const batch = next.value
     for (let row = 0; row < batch.count; row++) {
-      if (batch.table[2 * row + 1]! > settings.limit) records.push(describe(batch, row, log.file))
+      if (payloadLength(batch.table, row) > settings.limit) records.push(describe(batch, row, log.file))
     }
   }
-  const longer = oversizedLength(next.value)
-  if (longer === 0) return records
+  const blockingLength = oversizedLength(next.value)
+  if (blockingLength === 0) return records
   // Doubling the limit keeps the number of passes low.
-  const raisedLimit = Math.max(longer, Math.min(2 * limit, MAX_SAFE_BYTES))
+  const raisedLimit = Math.max(blockingLength, Math.min(2 * limit, MAX_SAFE_BYTES))
   return findOversizedRecords(log, raisedLimit, options)
 }
 
@@ -86,9 +93,9 @@ function describe(batch: RecordBatch, row: number, file: string): OversizedRecor
   const path = mainPath(body)
   return {
     file,
-    offset: batch.base + batch.table[2 * row]!,
+    offset: recordOffset(batch, row),
     zxid: header.zxid,
-    bytes: batch.table[2 * row + 1]!,
+    bytes: payloadLength(batch.table, row),
     type: opName(header.type)!,
     session: header.session,
     path: path ? textOf(path) : undefined,
@@ -118,21 +125,18 @@ export function overflowFlag(properties: ReadonlyMap<string, string>): string {
 /** Reports limit properties that the server ignores, or that make it reject all data. */
 export function limitFindings(properties: ReadonlyMap<string, string>, settings: LoaderSettings): readonly Finding[] {
   const findings: Finding[] = []
-  const ignored = (key: string, why: string, remedy: string): void => {
+  const reportIgnored = (key: string, why: string, remedy: string): void => {
     const message = `the server ignores -D${key}=${properties.get(key)}: ${why}`
     findings.push({ code: 'data.property-ignored', severity: 'warning', message, key, remedy })
   }
   for (const key of [MAXBUFFER, EXTRA_SIZE]) {
     if (properties.has(key) && integerProperty(properties.get(key)) === undefined) {
-      ignored(key, 'the value is not a 32-bit integer', 'Specify the size in bytes, without a unit.')
+      reportIgnored(key, 'the value is not a 32-bit integer', 'Specify the size in bytes, without a unit.')
     }
   }
-  for (const [wrong, right] of [
-    [`zookeeper.${MAXBUFFER}`, MAXBUFFER],
-    [`${MAXBUFFER}.extrasize`, EXTRA_SIZE],
-  ] as const) {
-    if (properties.has(wrong) && !properties.has(right)) {
-      ignored(wrong, `the property is named ${right}`, `Set -D${right} in the JVM flags.`)
+  for (const [wrongName, rightName] of MISSPELLED_PROPERTIES) {
+    if (properties.has(wrongName) && !properties.has(rightName)) {
+      reportIgnored(wrongName, `the property is named ${rightName}`, `Set -D${rightName} in the JVM flags.`)
     }
   }
   if (settings.limitOverflows) {

@@ -3,63 +3,13 @@
  * to 3.5, and two or more since 3.6. As in a server, the directory order decides between equal zxids.
  */
 
-import { type Dirent, lstatSync, opendirSync, statSync } from 'node:fs'
+import { lstatSync, opendirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ascending } from '../../support/bigint.ts'
 import { attempt } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
-import { type LogFile, logFile, type NamedSnapshot, readEntries, snapshotFile } from '../data-files.ts'
-import { isStrayName, nameParts, zxidFromName } from '../names.ts'
-import type { DataLocation } from '../resolve/input.ts'
-import { EPOCH_FILES, EPOCH_LEFTOVERS } from './epoch/files.ts'
-
-export type EntryKind = 'log' | 'snapshot' | 'epoch' | 'leftover' | 'folder' | 'foreign'
-
-export interface DataEntry {
-  readonly file: string
-  readonly kind: EntryKind
-  /** The zxid in its name. */
-  readonly nameZxid: bigint | null
-  /** A log in the snapshot directory, or the reverse. A server then refuses to start or ignores the file. */
-  readonly misplaced: boolean
-  /** @description A copy with more than two parts in its name. Servers read it from 3.6 on. */
-  readonly stray: boolean
-}
-
-/** Sorted by kind and zxid: snapshots, logs, the rest. Throws `input.*`. */
-export async function dataEntries(location: DataLocation): Promise<readonly DataEntry[]> {
-  const hasSeparateLogDir = location.logs !== location.snapshots
-  const directories = hasSeparateLogDir ? [location.snapshots, location.logs] : [location.snapshots]
-  const found: DataEntry[] = []
-  for (const directory of directories) {
-    for (const entry of await readEntries(directory)) found.push(dataEntry(entry, directory, location))
-  }
-  return found.sort(byKind)
-}
-
-function dataEntry(entry: Dirent, directory: string, location: DataLocation): DataEntry {
-  const file = join(directory, entry.name)
-  const logZxid = zxidFromName(entry.name, 'log')
-  const nameZxid = entry.isDirectory() ? null : (logZxid ?? snapshotFile(entry.name).nameZxid)
-  if (nameZxid === null) return { file, kind: otherKindOf(entry), nameZxid, misplaced: false, stray: false }
-
-  const kind = logZxid === undefined ? 'snapshot' : 'log'
-  const expectedDirectory = kind === 'log' ? location.logs : location.snapshots
-  return { file, kind, nameZxid, misplaced: directory !== expectedDirectory, stray: isStrayName(entry.name) }
-}
-
-function otherKindOf(entry: Dirent): EntryKind {
-  if (entry.isDirectory()) return 'folder'
-  if (EPOCH_FILES.some((name) => name === entry.name)) return 'epoch'
-  return EPOCH_LEFTOVERS.includes(entry.name) ? 'leftover' : 'foreign'
-}
-
-const ORDER: readonly EntryKind[] = ['snapshot', 'log', 'epoch', 'leftover', 'folder', 'foreign']
-
-function byKind(a: DataEntry, b: DataEntry): number {
-  if (a.kind !== b.kind) return ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind)
-  return ascending(a.nameZxid ?? 0n, b.nameZxid ?? 0n) || (a.file < b.file ? -1 : 1)
-}
+import { type LogFile, logFile, type NamedSnapshot, snapshotFile } from '../data-files.ts'
+import { nameParts } from '../names.ts'
 
 /** A directory listing, read with the current user's permissions. */
 export interface DirectoryListing {
@@ -89,9 +39,9 @@ function namesIn(path: string): readonly string[] {
 
 /** Newest first. */
 export function snapshotsIn(listing: DirectoryListing, longNames: boolean): readonly NamedSnapshot[] {
-  const found = recognizedFiles(listing, longNames).map(snapshotFile)
-  const named = found.filter((file): file is NamedSnapshot => file.nameZxid !== null)
-  return named.sort((a, b) => ascending(b.nameZxid, a.nameZxid))
+  const files = recognizedFiles(listing, longNames).map(snapshotFile)
+  const namedSnapshots = files.filter((file): file is NamedSnapshot => file.nameZxid !== null)
+  return namedSnapshots.sort((a, b) => ascending(b.nameZxid, a.nameZxid))
 }
 
 /** Like `snapshotsIn`, but without directories, which contain no data whatever their name. */
@@ -106,9 +56,9 @@ export type NamedLog = LogFile & { readonly nameZxid: bigint }
 
 /** Lists the logs in reading order: by the zxid in the name, and in reverse directory order for equal zxids. */
 export function logsIn(listing: DirectoryListing, longNames: boolean): readonly NamedLog[] {
-  const found = recognizedFiles(listing, longNames).map(logFile)
-  const named = found.filter((log): log is NamedLog => log.nameZxid !== undefined && log.nameZxid >= 0n)
-  return named.reverse().sort((a, b) => ascending(a.nameZxid, b.nameZxid))
+  const files = recognizedFiles(listing, longNames).map(logFile)
+  const namedLogs = files.filter((log): log is NamedLog => log.nameZxid !== undefined && log.nameZxid >= 0n)
+  return namedLogs.reverse().sort((a, b) => ascending(a.nameZxid, b.nameZxid))
 }
 
 function recognizedFiles({ path, names }: DirectoryListing, longNames: boolean): readonly string[] {

@@ -54,6 +54,7 @@ export function unknownType(
   at: Pick<Refusal, 'file' | 'offset' | 'zxid'>,
   { release }: LoaderSettings,
 ): Refusal {
+  // Releases before 3.9 print the format specifier literally.
   const typeText = `${isSince(release, '3.9.0') ? '' : '%d'}${type ?? ''}`
   return { code: 'log.unknown-type', message: `java.io.IOException: Unsupported Txn with type=${typeText}`, ...at }
 }
@@ -88,6 +89,7 @@ export function endRefusal(
   switch (stop) {
     case STOP.badLength: {
       const length = rest.head?.length ?? 0
+      // Jute reads the length -1 as a null buffer.
       const what =
         length === -1 ? 'java.lang.NullPointerException' : `java.io.IOException: Unreasonable length = ${length}`
       return { code: 'log.length', message: what, ...at }

@@ -47,8 +47,8 @@ export async function memberFaults(location: DataLocation, options: ReadOptions)
   const { directory, snapshots, logs } = location
   const { start, settings } = await predictMember(location, options)
   const remedy = `Run: zkops data doctor ${quoted(directory)}${logs === snapshots ? '' : ` --log-dir ${quoted(logs)}`}`
-  const broken = riskFindings(start, settings).filter(({ code }) => code === 'data.acl-undefined')
-  const faults = broken.slice(0, 1).map((finding): Finding => ({ ...finding, remedy }))
+  const aclFindings = riskFindings(start, settings).filter(({ code }) => code === 'data.acl-undefined')
+  const faults = aclFindings.slice(0, 1).map((finding): Finding => ({ ...finding, remedy }))
   if (start.refusal === null) return { start: faults.length === 0 ? 'serves' : 'breaks-znodes', faults }
   const { code, file = directory, message } = start.refusal
   const text = `a server of ${settings.release.name} does not start: ${message}`
@@ -67,11 +67,11 @@ export function untrustedEpochReason(start: Start): Pick<Finding, 'code' | 'mess
   if (empty || replayed === null) {
     return { code: 'data.empty-start', message: 'there is no data from which to derive an epoch' }
   }
-  const damaged = replayed.logs.find(({ tail }) => tail === 'damaged')
-  if (damaged !== undefined) {
-    const { file } = damaged.log
+  const damagedLog = replayed.logs.find(({ tail }) => tail === 'damaged')
+  if (damagedLog !== undefined) {
+    const { file } = damagedLog.log
     return {
-      code: damaged.findings.at(-1)?.code ?? 'data.hole',
+      code: damagedLog.findings.at(-1)?.code ?? 'data.hole',
       message: `${file} is damaged: repair the data first`,
       file,
     }

@@ -2,12 +2,14 @@
  * Finds paths that make a replay throw: a quota on the root, and those in which DataTree.createNode and deleteNode search
  * in vain for the last slash.
  */
+
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
-import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
+import { type RecordBatch, recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import type { Text, TxnBody } from '../../formats/txnlog/types.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Tree } from '../../tree/tree.ts'
+import { recordIndex } from '../read/record-table.ts'
 import { dataFinding } from './findings.ts'
 import type { NamedLog } from './listing.ts'
 import type { Refusal } from './log-refusals.ts'
@@ -19,9 +21,9 @@ const SLASH = 0x2f
 /** Returns the refusal for the first such path in rows [row, end) of a batch. */
 export function pathRefusal(batch: RecordBatch, row: number, end: number, { file }: NamedLog): Refusal | undefined {
   for (let i = row; i < end; i++) {
-    const at = batch.table[2 * i]!
+    const at = recordIndex(batch.table, i)
     const { header, body } = txnAt(batch, i)
-    const exception = exceptionAt(body)
+    const exception = bodyException(body)
     if (exception === undefined) continue
     return {
       code: 'log.undecodable',
@@ -35,28 +37,28 @@ export function pathRefusal(batch: RecordBatch, row: number, end: number, { file
   return undefined
 }
 
-function exceptionAt(body: TxnBody): string | undefined {
+function bodyException(body: TxnBody): string | undefined {
   switch (body.kind) {
     case 'create':
     case 'createContainer':
     case 'createTTL':
     case 'delete':
-      return exceptionOf(body.path)
+      return pathException(body.path)
     case 'closeSession':
-      return body.paths?.map(exceptionOf).find((exception) => exception !== undefined)
+      return body.paths?.map(pathException).find((exception) => exception !== undefined)
     case 'multi': {
       if (body.ops === null || body.ops.some(({ type }) => type === OP.error)) return undefined
       // An undecodable operation ends the multi without an exception.
-      const broken = body.ops.findIndex((op) => op.body.kind === 'unknown')
-      const done = body.ops.slice(0, broken === -1 ? undefined : broken)
-      return done.map((op) => exceptionAt(op.body)).find((exception) => exception !== undefined)
+      const undecodableIndex = body.ops.findIndex((op) => op.body.kind === 'unknown')
+      const appliedOps = undecodableIndex === -1 ? body.ops : body.ops.slice(0, undecodableIndex)
+      return appliedOps.map((op) => bodyException(op.body)).find((exception) => exception !== undefined)
     }
     default:
       return undefined
   }
 }
 
-function exceptionOf(path: Text): string | undefined {
+function pathException(path: Text): string | undefined {
   if (path === null) return 'java.lang.NullPointerException'
   return path.includes(SLASH) ? undefined : 'java.lang.StringIndexOutOfBoundsException'
 }
@@ -71,7 +73,7 @@ export function rootQuotaRefusal(tree: Tree, batch: RecordBatch, from: bigint, {
   for (let row = 0; row < batch.count; row++) {
     if (zxidAt(batch, row) !== zxid) continue
     const message = 'java.lang.IllegalArgumentException: Invalid path'
-    const offset = batch.base + batch.table[2 * row]!
+    const offset = recordOffset(batch, row)
     return { code: 'data.root-quota', message, file, offset, zxid, after: zxid - 1n }
   }
   return null

@@ -89,11 +89,11 @@ export async function pickSnapshot(
 /** Returns undefined if the server tries to load the snapshot. */
 function skippedSnapshot(snapshot: NamedSnapshot, options: JudgeOptions): UnloadedSnapshot | undefined {
   const { file, nameZxid } = snapshot
-  const skipped = options.denied?.has(file) ? DENIED : snapshotSkipReason(snapshot)
-  if (skipped === undefined) return undefined
+  const reason = options.denied?.has(file) ? DENIED : snapshotSkipReason(snapshot)
+  if (reason === undefined) return undefined
   const loggedName = options.settings.longNames ? basename(file) : file
-  const message = skipped.isLogged ? `Invalid snapshot ${loggedName}` : null
-  return { file, nameZxid, how: skipped.how, why: skipped.why, isDenied: skipped === DENIED, nodes: 0, message }
+  const message = reason.isLogged ? `Invalid snapshot ${loggedName}` : null
+  return { file, nameZxid, how: reason.how, why: reason.why, isDenied: reason === DENIED, nodes: 0, message }
 }
 
 /** Loads the snapshot into the tree if the server would, and otherwise returns the verdict on it. */
@@ -126,7 +126,7 @@ function addLeak(leak: Leak, added: Leak): void {
   }
 }
 
-/** Returns undefined if the snapshot is not intact. */
+/** Returns undefined if the snapshot is not intact. `judged` is set once `judgeSnapshot` has accepted its flaws. */
 async function tryLoad(
   tree: Tree,
   { file, namedForm }: SnapshotFile,

@@ -10,21 +10,18 @@
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { longMapOrder, stringSetOrder } from '../../config/java/hash-order.ts'
 import { hasBehavior } from '../../config/patch-releases.ts'
 import { isSince } from '../../config/release.ts'
-import { nodeKind } from '../../formats/snapshot/node.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
 import { loadFresh } from '../../tree/fresh.ts'
 import { createTree, type Tree } from '../../tree/tree.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { NamedSnapshot } from '../data-files.ts'
 import { makeSnapshotName } from '../names.ts'
+import { endDeadSessions } from './dead-sessions.ts'
 import { directoryRefusal } from './directory-checks.ts'
 import { readEpochFiles } from './epoch/files.ts'
 import { type EpochStart, epochRulesOf, type RefusedEpoch, simulateEpochCheck } from './epoch/start.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
-import { deletePath } from './leaked-replay.ts'
 import { findOversized, type Oversized } from './length-limit.ts'
 import { type DirectoryListing, isDirectorySync, listDirectory, logsIn, type NamedLog, snapshotsIn } from './listing.ts'
 import type { Refusal } from './log-refusals.ts'
@@ -55,53 +52,61 @@ export interface Start {
   readonly risks: TreeRisks
 }
 
-type Loaded = Omit<Start, 'oversized' | 'risks'>
+type LoadOutcome = Omit<Start, 'oversized' | 'risks'>
 
 const NOTHING_DELETED = { ephemerals: 0, leaked: 0, ttls: 0 } as const
 const REFUSED = { lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
 
-/** `skipped` is a snapshot file to treat as absent. */
-export async function predictStart(serverPaths: ServerPaths, options: JudgeOptions, skipped?: string): Promise<Start> {
-  const loaded = await load(serverPaths, options, skipped)
+/** `skippedSnapshot` is a snapshot file to treat as absent. */
+export async function predictStart(
+  serverPaths: ServerPaths,
+  options: JudgeOptions,
+  skippedSnapshot?: string,
+): Promise<Start> {
+  const loaded = await load(serverPaths, options, skippedSnapshot)
   return { ...loaded, oversized: await findOversized(loaded, options), risks: await risksOf(loaded, options) }
 }
 
-async function risksOf({ refusal, tree, picked }: Loaded, options: JudgeOptions): Promise<TreeRisks> {
+async function risksOf({ refusal, tree, picked }: LoadOutcome, options: JudgeOptions): Promise<TreeRisks> {
   if (refusal === null) return treeRisks(tree, options.settings)
   if (refusal.code !== 'data.acl-missing' || !picked?.snapshot) return NO_RISKS
   // The replay may already have deleted the znode at which the server fails.
-  const original = createTree(options.settings)
-  await pickSnapshot(original, [picked.snapshot], options)
-  return { ...treeRisks(original, options.settings), largeSessions: [] }
+  const snapshotTree = createTree(options.settings)
+  await pickSnapshot(snapshotTree, [picked.snapshot], options)
+  return { ...treeRisks(snapshotTree, options.settings), largeSessions: [] }
 }
 
-async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: string | undefined): Promise<Loaded> {
+async function load(
+  serverPaths: ServerPaths,
+  options: JudgeOptions,
+  skippedSnapshot: string | undefined,
+): Promise<LoadOutcome> {
   const { settings } = options
   const tree = createTree({ rules: settings.rules, extendedTypes: settings.extendedTypes, limit: settings.limit })
   const listings = { snapshots: listingOf(serverPaths.snapshots, options), logs: listingOf(serverPaths.logs, options) }
-  const base = { tree, listings, logs: [], picked: null, replayed: null, epochs: null }
+  const initialState = { tree, listings, logs: [], picked: null, replayed: null, epochs: null }
   const directoryFailure = directoryRefusal(serverPaths, listings, settings)
-  if (directoryFailure !== null) return { ...base, ...REFUSED, refusal: directoryFailure }
+  if (directoryFailure !== null) return { ...initialState, ...REFUSED, refusal: directoryFailure }
 
   const logs = logsIn(listings.logs, settings.longNames)
-  const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skipped)
+  const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skippedSnapshot)
   const overflow = overflowRefusal(snapshots, logs, serverPaths, settings)
-  if (overflow !== null) return { ...base, logs, ...REFUSED, refusal: overflow }
+  if (overflow !== null) return { ...initialState, logs, ...REFUSED, refusal: overflow }
 
   const picked = await pickSnapshot(tree, snapshots, options)
-  const found = { ...base, logs, picked }
+  const state = { ...initialState, logs, picked }
   const snapshotFailure = snapshotRefusal(picked, serverPaths, settings)
-  if (snapshotFailure !== null) return { ...found, ...REFUSED, refusal: snapshotFailure }
+  if (snapshotFailure !== null) return { ...state, ...REFUSED, refusal: snapshotFailure }
 
   const { snapshot, leak } = picked
   if (snapshot === null) {
     loadFresh(tree)
-    if (!settings.trustEmpty || logs.length === 0) return withoutSnapshot(serverPaths, found, settings)
+    if (!settings.trustEmpty || logs.length === 0) return withoutSnapshot(serverPaths, state, settings)
   }
   const from = { zxid: snapshot?.nameZxid ?? 0n, digest: snapshot?.digest ?? null, leak }
   const replayed = await replayLogs(tree, logs, from, options)
-  if (replayed.refusal !== null) return { ...found, replayed, ...REFUSED, refusal: replayed.refusal }
-  return finish({ ...found, replayed }, replayed.lastZxid, serverPaths, settings, leak)
+  if (replayed.refusal !== null) return { ...state, replayed, ...REFUSED, refusal: replayed.refusal }
+  return finish({ ...state, replayed }, replayed.lastZxid, serverPaths, settings, leak)
 }
 
 /** A server with a negative length limit fails at the first snapshot or log that it reads. */
@@ -126,18 +131,23 @@ function listingOf(directory: string, { absent, denied }: JudgeOptions): Directo
   return { ...listing, names: listing.names.filter((name) => !absent.has(join(directory, name))) }
 }
 
-type Found = Omit<Loaded, 'refusal' | 'lastZxid' | 'digest' | 'empty' | 'deleted'>
+type PartialStart = Omit<LoadOutcome, 'refusal' | 'lastZxid' | 'digest' | 'empty' | 'deleted'>
 
 /** Handles a start without a snapshot, where the server does not replay onto an empty tree or has no logs. */
-async function withoutSnapshot(serverPaths: ServerPaths, found: Found, settings: LoaderSettings): Promise<Loaded> {
-  if (needsSnapshot(found.logs, settings)) {
+async function withoutSnapshot(
+  serverPaths: ServerPaths,
+  state: PartialStart,
+  settings: LoaderSettings,
+): Promise<LoadOutcome> {
+  if (needsSnapshot(state.logs, settings)) {
     const message = 'java.io.IOException: No snapshot found, but there are log entries. Something is broken!'
-    return { ...found, ...REFUSED, refusal: { code: 'data.no-snapshot', message, file: serverPaths.snapshots } }
+    return { ...state, ...REFUSED, refusal: { code: 'data.no-snapshot', message, file: serverPaths.snapshots } }
   }
-  const trusted =
+  const mayCreateDatabase =
     settings.createsDatabase ||
     (isSince(settings.release, '3.6.0') && existsSync(join(dirname(serverPaths.logs), 'initialize')))
-  const start = await finish(found, trusted ? 0n : -1n, serverPaths, settings, found.picked!.leak)
+  // A server that may not create a database reports the zxid -1.
+  const start = await finish(state, mayCreateDatabase ? 0n : -1n, serverPaths, settings, state.picked!.leak)
   return { ...start, empty: true }
 }
 
@@ -149,15 +159,15 @@ const EPOCH_CODES: Readonly<Record<RefusedEpoch, string>> = {
 }
 
 async function finish(
-  found: Found,
+  state: PartialStart,
   lastZxid: bigint,
   serverPaths: ServerPaths,
   settings: LoaderSettings,
   leak: Leak,
-): Promise<Loaded> {
-  if (settings.role === 'quorum') return checkEpochs(found, lastZxid, serverPaths, settings, leak)
+): Promise<LoadOutcome> {
+  if (settings.role === 'quorum') return checkEpochs(state, lastZxid, serverPaths, settings, leak)
 
-  const deleted = endDeadSessions(found.tree, leak, lastZxid)
+  const deleted = endDeadSessions(state.tree, leak, lastZxid)
   const snapshotPath = join(serverPaths.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
   if (isDirectorySync(snapshotPath)) {
     const refusal = {
@@ -165,28 +175,28 @@ async function finish(
       message: 'Severe unrecoverable error, exiting',
       file: snapshotPath,
     }
-    return { ...found, ...REFUSED, refusal }
+    return { ...state, ...REFUSED, refusal }
   }
-  return { ...found, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings), empty: false, deleted }
+  return { ...state, refusal: null, lastZxid, digest: digestOf(state.tree, leak, settings), empty: false, deleted }
 }
 
 /** The last step of a member's start (QuorumPeer.loadDataBase). */
 async function checkEpochs(
-  found: Found,
+  state: PartialStart,
   lastZxid: bigint,
   serverPaths: ServerPaths,
   settings: LoaderSettings,
   leak: Leak,
-): Promise<Loaded> {
+): Promise<LoadOutcome> {
   const epochs = simulateEpochCheck(
     await readEpochFiles(serverPaths.snapshots),
     lastZxid,
     epochRulesOf(settings.release),
     serverPaths.snapshots,
   )
-  const common = { ...found, epochs, empty: false, deleted: NOTHING_DELETED }
+  const checkedState = { ...state, epochs, empty: false, deleted: NOTHING_DELETED }
   if (epochs.outcome === 'serves') {
-    return { ...common, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings) }
+    return { ...checkedState, refusal: null, lastZxid, digest: digestOf(state.tree, leak, settings) }
   }
   const { why, message, file } = epochs
   const exception = why === 'hidden' ? 'FileNotFoundException' : 'IOException'
@@ -195,36 +205,11 @@ async function checkEpochs(
     message: `java.io.${exception}: ${epochMessage(message, settings)}`,
     file,
   }
-  return { ...common, refusal, lastZxid: null, digest: null }
+  return { ...checkedState, refusal, lastZxid: null, digest: null }
 }
 
 function digestOf(tree: Tree, leak: Leak, settings: LoaderSettings): bigint | null {
   return settings.digests && !leak.touched ? tree.digest() : null
-}
-
-/**
- * ZooKeeperServer.loadData: ends the sessions that own ephemerals but are not in the session table, without a
- * transaction. The order matters, because a znode whose parent is already deleted stays in the tree.
- */
-function endDeadSessions(tree: Tree, leak: Leak, lastZxid: bigint): Start['deleted'] {
-  const { kernel } = tree
-  const deadSessionPaths = new Map(
-    [...kernel.deadEphemerals()].map(
-      ([owner, rows]) => [owner, rows.map((row) => textOf(kernel.pathOf(row)))] as const,
-    ),
-  )
-  const alive = kernel.sessions()
-  const leakedSessions = [...leak.paths.keys()].filter((session) => !alive.has(session))
-  const deleted = { ephemerals: 0, leaked: 0, ttls: 0 }
-  for (const owner of longMapOrder([...deadSessionPaths.keys(), ...leakedSessions])) {
-    const paths = deadSessionPaths.get(owner) ?? []
-    const kind = nodeKind(owner) === 'ttl' ? 'ttls' : 'ephemerals'
-    const sessionPaths = new Set(paths)
-    for (const path of stringSetOrder([...paths, ...(leak.paths.get(owner) ?? [])])) {
-      if (deletePath(tree, leak, path, lastZxid)) deleted[sessionPaths.has(path) ? kind : 'leaked']++
-    }
-  }
-  return deleted
 }
 
 function snapshotRefusal(
@@ -239,6 +224,7 @@ function snapshotRefusal(
   }
   const { file, why, message } = unloaded.at(-1)!
   const hasNoMessage = message?.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')
+  // "Incorrent" is ZooKeeper's own misspelling, which later releases correct.
   const releaseMessage = hasBehavior(release, 'missingAclsSpelling')
     ? message?.replace('Incorrent', 'Incorrect')
     : message

@@ -7,6 +7,7 @@
  */
 
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch } from '../../formats/txnlog/scan.ts'
@@ -17,6 +18,7 @@ import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import { type LogFile, listLogs, logsFrom, type NamedSnapshot } from '../data-files.ts'
 import { logEnds } from '../log-ends.ts'
 import { type ReadOptions, readLog } from '../read/read-logs.ts'
+import { recordIndex } from '../read/record-table.ts'
 import type { DataLocation } from '../resolve/input.ts'
 import { listDirectory, snapshotsIn } from './listing.ts'
 import { judgedInChain } from './replaced-damage.ts'
@@ -42,64 +44,64 @@ const QUICK_BYTES = 16 << 20
 
 /** Throws `input.*` when a directory or a log cannot be opened. */
 export async function reachOf(location: DataLocation, options: ReachOptions): Promise<Reach> {
-  const { logs: all } = await listLogs(location.logs)
+  const { logs: allLogs } = await listLogs(location.logs)
   const snapshots = snapshotsIn(listDirectory(location.snapshots), true)
-  const findings: Finding[] = []
-  const snapshot = await snapshotOf(snapshots, options, findings)
-  const from = snapshot?.nameZxid ?? 0n
-  const logs = logsFrom(all, from + 1n)
-  const quick = options.depth === 'quick' && (await bytesOf(logs)) > QUICK_BYTES
+  const { snapshot, findings } = await snapshotOf(snapshots, options)
+  const snapshotZxid = snapshot?.nameZxid ?? 0n
+  const logs = logsFrom(allLogs, snapshotZxid + 1n)
+  const readsEndsOnly = options.depth === 'quick' && (await bytesOf(logs)) > QUICK_BYTES
   const kernel = createKernel()
-  const chain = { ...options, isInSnapshot: (zxid: bigint) => zxid <= from }
-  let lastZxid = from
+  const chainOptions = { ...options, isInSnapshot: (zxid: bigint) => zxid <= snapshotZxid }
+  let lastZxid = snapshotZxid
   for (const [i, log] of logs.entries()) {
-    const ends = quick ? await logEnds(log.file, payloadLimit(options.juteMaxbuffer)) : undefined
+    const ends = readsEndsOnly ? await logEnds(log.file, payloadLimit(options.juteMaxbuffer)) : undefined
     if (ends !== undefined) {
       lastZxid = maxOf(lastZxid, ends.lastZxid ?? 0n)
       continue
     }
     for await (const part of readLog(kernel, log, i === logs.length - 1, {}, options)) {
-      if (part.kind === 'end') findings.push(...(await judgedInChain(part, logs, chain)).findings)
+      if (part.kind === 'end') findings.push(...(await judgedInChain(part, logs, chainOptions)).findings)
       else lastZxid = maxOf(lastZxid, highestZxidIn(part))
     }
   }
-  return { snapshot, logs, lastZxid, findings, empty: snapshots.length + all.length === 0 }
+  return { snapshot, logs, lastZxid, findings, empty: snapshots.length + allLogs.length === 0 }
 }
 
 async function snapshotOf(
   snapshots: readonly NamedSnapshot[],
   { depth, juteMaxbuffer, signal, progress }: ReachOptions,
-  findings: Finding[],
-): Promise<NamedSnapshot | null> {
+): Promise<{ snapshot: NamedSnapshot | null; findings: Finding[] }> {
+  const findings: Finding[] = []
   const candidates = snapshots.filter((snapshot) => snapshotSkipReason(snapshot) === undefined)
-  if (depth === 'quick') return candidates[0] ?? null
+  if (depth === 'quick') return { snapshot: candidates[0] ?? null, findings }
+
   const { judgeSnapshot } = await import('./judge-snapshot.ts')
   const { loaderSettings } = await import('./settings.ts')
   const properties = new Map([['jute.maxbuffer', String(juteMaxbuffer)]])
   const settings = loaderSettings(releaseOf(DEFAULT_RELEASE_LINE)!, 'quorum', properties)
   for (const snapshot of candidates) {
     const { accepts, why } = await judgeSnapshot(snapshot, { settings, signal, progress })
-    if (accepts) return snapshot
+    if (accepts) return { snapshot, findings }
     const { file, nameZxid: zxid } = snapshot
     const message = `a server fails to load this snapshot: ${why}`
     findings.push(makeFinding('data.snapshot-failed', 'error', message, { file, zxid }))
   }
-  return null
+  return { snapshot: null, findings }
 }
 
-/** The highest zxid of a batch, compared as signed values like in the server. */
+/** The highest zxid of a batch, compared as signed values like in the server. Halves avoid a bigint per record. */
 function highestZxidIn({ view, table, count }: RecordBatch): bigint {
-  let high = -(2 ** 31)
-  let low = 0
+  let highestEpoch = -(2 ** 31)
+  let highestCounter = 0
   for (let i = 0; i < count; i++) {
-    const at = table[2 * i]! + FIELD.zxid
+    const at = recordIndex(table, i) + FIELD.zxid
     const epoch = view.getInt32(at)
-    const counter = view.getUint32(at + 4)
-    if (epoch < high || (epoch === high && counter <= low)) continue
-    high = epoch
-    low = counter
+    const counter = view.getUint32(at + INT_BYTES)
+    if (epoch < highestEpoch || (epoch === highestEpoch && counter <= highestCounter)) continue
+    highestEpoch = epoch
+    highestCounter = counter
   }
-  return (BigInt(high) << 32n) + BigInt(low)
+  return (BigInt(highestEpoch) << 32n) + BigInt(highestCounter)
 }
 
 async function bytesOf(logs: readonly LogFile[]): Promise<number> {

@@ -15,6 +15,7 @@ import { readAndClose } from '../../support/limits.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { LogFile } from '../data-files.ts'
 import { type LogBatch, type LogDone, type ReadLogsOptions, readLogFiles } from '../read/read-logs.ts'
+import { recordIndex } from '../read/record-table.ts'
 import { type IntactRecords, intactRecordsAfter } from './intact-records.ts'
 
 type Ending = Pick<LogDone, 'log' | 'end' | 'lastZxid'>
@@ -52,14 +53,15 @@ export async function isReplaced(
   options: ChainOptions,
 ): Promise<boolean> {
   if (end.kind !== 'records' || !SILENT_STOPS.has(end.stop)) return false
-  const skipped = intactRecordsAfter(end)
-  if (skipped !== null && options.isInSnapshot?.(skipped.last)) return true
-  const later = logs.slice(logs.indexOf(log) + 1).filter(({ stray }) => !stray)
-  if (lastZxid === null || later[0]?.nameZxid !== lastZxid + 1n) return false
+  const skippedRecords = intactRecordsAfter(end)
+  if (skippedRecords !== null && options.isInSnapshot?.(skippedRecords.last)) return true
+  const laterLogs = logs.slice(logs.indexOf(log) + 1).filter(({ stray }) => !stray)
+  if (lastZxid === null || laterLogs[0]?.nameZxid !== lastZxid + 1n) return false
   // Without an intact record to compare, only a leader's epoch shows that the zxid was not assigned again.
-  if (skipped === null && epochOf(lastZxid) === 0n) return false
-  if (skipped === null) return continuesAfter(lastZxid, later, options)
-  return repeatsRecords({ ...skipped, header: await headerOf(log.file, skipped) }, lastZxid, later, options)
+  if (skippedRecords === null && epochOf(lastZxid) === 0n) return false
+  if (skippedRecords === null) return continuesAfter(lastZxid, laterLogs, options)
+  const header = await headerOf(log.file, skippedRecords)
+  return repeatsRecords({ ...skippedRecords, header }, lastZxid, laterLogs, options)
 }
 
 async function* recordBatches(logs: readonly LogFile[], options: ChainOptions): AsyncGenerator<LogBatch> {
@@ -87,7 +89,7 @@ async function repeatsRecords(
     for (let row = 0; row < batch.count; row++) {
       const zxid = zxidAt(batch, row)
       if (!follows(previous, zxid)) return false
-      const at = batch.table[2 * row]!
+      const at = recordIndex(batch.table, row)
       if (zxid === first) isSame = header.equals(batch.bytes.subarray(at + FIELD.session, at + FIELD.body))
       if (zxid >= last) return isSame && zxid === last
       previous = zxid

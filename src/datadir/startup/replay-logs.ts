@@ -26,6 +26,7 @@ import type { Tree } from '../../tree/tree.ts'
 import { logsFrom } from '../data-files.ts'
 import { startReading } from '../read/decompressed.ts'
 import type { LogDone } from '../read/read-logs.ts'
+import { recordIndex } from '../read/record-table.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
 import { type ApplyRows, leakedReplay } from './leaked-replay.ts'
 import type { NamedLog } from './listing.ts'
@@ -76,27 +77,33 @@ export interface ReplayFrom {
 
 export async function replayLogs(
   tree: Tree,
-  all: readonly NamedLog[],
+  allLogs: readonly NamedLog[],
   from: ReplayFrom,
   options: JudgeOptions,
 ): Promise<Replayed> {
   const { settings, signal, progress } = options
   // The increment overflows like a Java long.
   const first = maxOf(0n, BigInt.asIntN(64, from.zxid + 1n))
-  const logs = logsFrom(all, first) as readonly NamedLog[]
+  const logs = logsFrom(allLogs, first) as readonly NamedLog[]
   const replay = new ServerReplay(tree, from, first, options)
-  const read: ReadLog[] = []
+  const readLogs: ReadLog[] = []
   for (const [i, log] of logs.entries()) {
-    const outcome = await replay.replayLog(log, 1 + i, i === logs.length - 1)
-    if (outcome !== undefined) read.push(outcome)
+    // The snapshot is source 0.
+    const sourceNumber = 1 + i
+    const outcome = await replay.replayLog(log, sourceNumber, i === logs.length - 1)
+    if (outcome !== undefined) readLogs.push(outcome)
     if (replay.refusal !== null) break
   }
   progress.finish()
 
-  const chain = { juteMaxbuffer: settings.juteMaxbuffer, signal, isInSnapshot: (zxid: bigint) => zxid <= from.zxid }
-  const opened = read.map(({ log }) => log)
-  for (const [i, log] of read.entries()) read[i] = await judgedInChain(log, opened, chain)
-  return { logs: read, ...replay.result() }
+  const chainOptions = {
+    juteMaxbuffer: settings.juteMaxbuffer,
+    signal,
+    isInSnapshot: (zxid: bigint) => zxid <= from.zxid,
+  }
+  const openedLogs = readLogs.map(({ log }) => log)
+  for (const [i, log] of readLogs.entries()) readLogs[i] = await judgedInChain(log, openedLogs, chainOptions)
+  return { logs: readLogs, ...replay.result() }
 }
 
 /** The state of a replay that carries over from one log to the next. */
@@ -110,7 +117,7 @@ class ServerReplay {
   private readonly apply: ApplyRows
   private readonly order: ZxidCheck
   /** The digest of a fuzzy snapshot, which is compared when the replay reaches its zxid. */
-  private readonly awaited: Pick<DigestBlock, 'zxid' | 'value'> | null
+  private readonly awaitedDigest: Pick<DigestBlock, 'zxid' | 'value'> | null
   /** Null until the snapshot's digest has been compared. */
   private snapshotMatches: boolean | null
   private firstMismatch: Replayed['digests']['firstMismatch'] = null
@@ -124,10 +131,10 @@ class ServerReplay {
 
     const hasDigest = digest !== null && digest.zxid > 0n && digest.version === DIGEST_VERSION
     const isCompared = options.settings.digests && hasDigest
-    this.awaited = isCompared && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
+    this.awaitedDigest = isCompared && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
     this.snapshotMatches = isCompared && digest.zxid === zxid ? this.matchesTree(digest.value) : null
 
-    tree.kernel.openReplay({ from: first, awaited: this.awaited })
+    tree.kernel.openReplay({ from: first, awaited: this.awaitedDigest })
     this.apply = leakedReplay(tree, leak)
     this.order = new ZxidCheck(zxid, options.settings)
   }
@@ -138,7 +145,7 @@ class ServerReplay {
     const source = denied?.has(log.file)
       ? deniedRefusal('data.unreadable', log.file)
       : await openSource(log.file, signal).catch((error) => openFailureRefusal(error, log))
-    if ('code' in source) {
+    if (isRefusal(source)) {
       this.refusal = source
       return undefined
     }
@@ -158,12 +165,13 @@ class ServerReplay {
     const { settings } = this.options
     const state = this.tree.kernel.state()
     const compared = settings.digests ? state.compared : 0
+    const isVerifiedByDigests = compared > 0 && state.mismatches === 0 && state.undigested === 0
     return {
       refusal: this.refusal,
       ...this.order.result(),
       lastZxid: maxOf(this.snapshotZxid, state.lastZxid),
       applied: state.applied,
-      hasUnexplainedFailures: state.ignored.noNode > 0 && (compared === 0 || state.mismatches + state.undigested > 0),
+      hasUnexplainedFailures: state.ignored.noNode > 0 && !isVerifiedByDigests,
       digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch: this.firstMismatch },
       snapshotDigest: this.judgeSnapshotDigest(state, compared),
     }
@@ -178,7 +186,7 @@ class ServerReplay {
   ): Promise<ReadLog> {
     const { settings } = this.options
     const { kernel } = this.tree
-    const before = kernel.state()
+    const initialState = kernel.state()
     let records = 0
     let firstZxid: bigint | null = null
     let lastZxid: bigint | null = null
@@ -194,7 +202,7 @@ class ServerReplay {
 
     const end = next.value
     const { undigested, compared } = kernel.state()
-    const dropsDigests = undigested > before.undigested && compared === before.compared && compared > 0
+    const dropsDigests = undigested > initialState.undigested && compared === initialState.compared && compared > 0
     const context = { file: log.file, isLast, lastZxid, juteMaxbuffer: settings.juteMaxbuffer }
     this.refusal ??= endRefusal(end, log, isLast, lastZxid, settings)
     return {
@@ -215,15 +223,16 @@ class ServerReplay {
     const { settings } = this.options
     const row = this.firstRowToApply(batch)
     const checked = this.order.batch(batch, row, log)
-    const unreadable = kernel.state().ignored.unreadable
+    const unreadableBefore = kernel.state().ignored.unreadable
     for (let at = row; at < checked.end; ) {
       at = this.apply(batch, at, checked.end, sourceNumber)
       this.checkDigest(batch, at - 1)
     }
 
+    // The rows that were applied precede the one that the zxid check refuses, so an invalid path takes precedence.
     let { refusal } = checked
     const { listMissingAt, ignored } = kernel.state()
-    if (ignored.unreadable > unreadable) refusal = pathRefusal(batch, row, checked.end, log) ?? refusal
+    if (ignored.unreadable > unreadableBefore) refusal = pathRefusal(batch, row, checked.end, log) ?? refusal
     if (!settings.ignoresRootQuota) refusal = rootQuotaRefusal(tree, batch, first, log) ?? refusal
     if (settings.looksUpAcls && listMissingAt !== null) refusal ??= aclRefusal(listMissingAt, log)
     return refusal
@@ -247,7 +256,7 @@ class ServerReplay {
       return
     }
     kernel.setMatching()
-    if (expected === this.awaited?.value) this.snapshotMatches = true
+    if (expected === this.awaitedDigest?.value) this.snapshotMatches = true
   }
 
   /** Switches the tree to another charset if that makes the digest match. */
@@ -258,10 +267,14 @@ class ServerReplay {
 
   private judgeSnapshotDigest(state: ReplayState, compared: number): Replayed['snapshotDigest'] {
     let matches = this.snapshotMatches
-    if (this.awaited !== null && state.snapshotDigest !== 'waiting') matches ??= state.snapshotDigest === 'right'
+    if (this.awaitedDigest !== null && state.snapshotDigest !== 'waiting') matches ??= state.snapshotDigest === 'right'
     if (matches === null) return null
     return matches ? 'right' : judgeSnapshotMismatch(compared - state.mismatches, state.mismatches > 0)
   }
+}
+
+function isRefusal(source: ByteSource | Refusal): source is Refusal {
+  return 'code' in source
 }
 
 /** Reads a log as it would be after the byte corrections of a planned repair, and reports the progress. */
@@ -280,7 +293,7 @@ function readerWithFixes(source: ByteSource, log: NamedLog, { fixes, progress }:
 
 function mismatchAt(batch: RecordBatch, row: number): Replayed['digests']['firstMismatch'] {
   const { session, cxid, zxid, timeMs, type } = readTxnHeader(
-    juteReader(batch.bytes, batch.table[2 * row]! + RECORD_HEAD_BYTES),
+    juteReader(batch.bytes, recordIndex(batch.table, row) + RECORD_HEAD_BYTES),
   )
   return { zxid, header: [session, cxid, zxid, timeMs, type].join() }
 }

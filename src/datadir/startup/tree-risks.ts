@@ -25,7 +25,7 @@ export function treeRisks({ kernel }: Tree, { closeLists, limit }: LoaderSetting
   const sizes = new SessionSizes(limit)
   const countsSessions = closeLists && kernel.counts().ephemerals > 0
   if (countsSessions) for (const session of kernel.sessions().keys()) sizes.register(session)
-  const dangling: number[] = []
+  const danglingRows: number[] = []
   let lastDefinedAclId = OPEN_ACL_REF
   const rows = kernel.rows()
   for (let i = 0; i < rows.length; i++) {
@@ -33,15 +33,15 @@ export function treeRisks({ kernel }: Tree, { closeLists, limit }: LoaderSetting
     const aclId = kernel.aclId(row)
     if (aclId !== lastDefinedAclId) {
       if (aclId === OPEN_ACL_REF || acls.has(aclId)) lastDefinedAclId = aclId
-      else dangling.push(row)
+      else danglingRows.push(row)
     }
     const owner = countsSessions ? kernel.ownerOf(row) : 0n
     if (owner !== 0n) sizes.add(owner, kernel.pathView(row))
   }
-  const listed = dangling.sort((a, b) => a - b).slice(0, MAX_LISTED)
+  const listedRows = danglingRows.sort((a, b) => a - b).slice(0, MAX_LISTED)
   return {
-    danglingAcls: listed.map((row) => ({ path: textOf(kernel.pathOf(row)) || '/', aclId: kernel.aclId(row) })),
-    danglingCount: dangling.length,
+    danglingAcls: listedRows.map((row) => ({ path: textOf(kernel.pathOf(row)) || '/', aclId: kernel.aclId(row) })),
+    danglingCount: danglingRows.length,
     largeSessions: sizes.large().slice(0, MAX_LISTED),
   }
 }

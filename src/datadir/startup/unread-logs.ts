@@ -2,9 +2,10 @@
 
 import { readSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { LOG_MAGIC } from '../../formats/txnlog/header.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
-import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
+import { type LogEnd, type RecordBatch, recordOffset, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { withQuietFile } from '../../io/quiet-open.ts'
 import { maxOf } from '../../support/bigint.ts'
@@ -13,6 +14,7 @@ import { noProgress } from '../../support/progress.ts'
 import { type LogFile, logFile } from '../data-files.ts'
 import { type LogEnds, logEnds } from '../log-ends.ts'
 import { decompressedBytes } from '../read/decompressed.ts'
+import { payloadLength } from '../read/record-table.ts'
 import { intactRecordsAfter } from './intact-records.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import { logsIn } from './listing.ts'
@@ -26,44 +28,47 @@ export async function unreadLogLosses(
   options: JudgeOptions,
 ): Promise<readonly Loss[]> {
   const { listings, replayed, picked } = start
-  const from = picked?.snapshot?.nameZxid ?? 0n
-  const opened = new Set((replayed?.logs ?? []).map(({ log }) => log.file))
+  const snapshotZxid = picked?.snapshot?.nameZxid ?? 0n
+  const openedFiles = new Set((replayed?.logs ?? []).map(({ log }) => log.file))
   const losses: Loss[] = []
-  const named = logsIn(listings.logs, true)
-  const known = new Set(named.map(({ file }) => basename(file)))
-  const others = (listings.logs.names ?? []).filter((name) => !known.has(name))
-  const misplaced: readonly LogFile[] =
+  const namedLogs = logsIn(listings.logs, true)
+  const logNames = new Set(namedLogs.map(({ file }) => basename(file)))
+  const otherNames = (listings.logs.names ?? []).filter((name) => !logNames.has(name))
+  const misplacedLogs: readonly LogFile[] =
     listings.snapshots.path === listings.logs.path ? [] : logsIn(listings.snapshots, true)
-  const unnamed = others.map((name) => logFile(join(listings.logs.path, name))).filter(isLog)
+  const unnamedLogs = otherNames.map((name) => logFile(join(listings.logs.path, name))).filter(isLog)
 
   const whyUnread = (log: LogFile, ends: LogEnds | undefined): string => {
-    if (misplaced.includes(log)) return 'the log is in the snapshot directory, where the server does not read logs'
+    if (misplacedLogs.includes(log)) return 'the log is in the snapshot directory, where the server does not read logs'
     if (start.empty && options.settings.ignoresLogs) {
       return 'with snapshot.trust.empty and no snapshot, 3.5.6 starts empty and does not read the logs (ZOOKEEPER-3644)'
     }
-    if (!known.has(basename(log.file))) return 'the file is not named like a transaction log, so no server opens it'
+    if (!logNames.has(basename(log.file))) return 'the file is not named like a transaction log, so no server opens it'
     if (ends?.firstZxid === log.nameZxid) {
       return 'a server opens only one of the logs named at or below its starting zxid, and picks a different one'
     }
     return 'a server does not open this log: its name is not the zxid of its first record'
   }
 
-  for (const log of [...named, ...misplaced, ...unnamed]) {
-    if (opened.has(log.file)) continue
+  for (const log of [...namedLogs, ...misplacedLogs, ...unnamedLogs]) {
+    if (openedFiles.has(log.file)) continue
     const ends = await logEnds(log.file, options.settings.limit).catch(() => undefined)
-    if (ends !== undefined && (ends.lastZxid ?? 0n) <= from) continue
-    const found = await recordsAbove(log, (zxid) => maxOf(from, reachedIn(zxid)), options)
-    if (found === null) continue
-    losses.push({ file: log.file, ...found, silent: true, why: whyUnread(log, ends) })
+    if (ends !== undefined && (ends.lastZxid ?? 0n) <= snapshotZxid) continue
+    const lostRecords = await recordsAbove(log, (zxid) => maxOf(snapshotZxid, reachedIn(zxid)), options)
+    if (lostRecords === null) continue
+    losses.push({ file: log.file, ...lostRecords, silent: true, why: whyUnread(log, ends) })
   }
   return losses
 }
 
 /** Whether the file begins with the magic number of a log. */
 export function isLog({ file }: LogFile): boolean {
-  const magic = Buffer.alloc(4)
+  const magic = Buffer.alloc(INT_BYTES)
   try {
-    return withQuietFile(file, (descriptor) => readSync(descriptor, magic)) === 4 && magic.readInt32BE() === LOG_MAGIC
+    return (
+      withQuietFile(file, (descriptor) => readSync(descriptor, magic)) === INT_BYTES &&
+      magic.readInt32BE() === LOG_MAGIC
+    )
   } catch (error) {
     if (systemErrorCode(error) === undefined) throw error
     return false
@@ -73,7 +78,9 @@ export function isLog({ file }: LogFile): boolean {
 /** The zxid of the last intact record in an unopened log, even after damage; null if it has none. */
 export async function lastIntactZxid(log: LogFile, options: UnreadLogOptions): Promise<bigint | null> {
   const ends = await logEnds(log.file, options.settings.limit).catch(() => undefined)
-  return ends === undefined ? ((await recordsAbove(log, () => 0n, options))?.lastZxid ?? null) : ends.lastZxid
+  if (ends !== undefined) return ends.lastZxid
+  const records = await recordsAbove(log, () => 0n, options)
+  return records?.lastZxid ?? null
 }
 
 type UnreadLogOptions = Pick<JudgeOptions, 'settings' | 'signal'>
@@ -94,21 +101,21 @@ async function recordsAbove(
     for (let i = 0; i < batch.count; i++) {
       const zxid = zxidAt(batch, i)
       if (zxid <= reachedIn(zxid)) continue
-      const offset = batch.base + batch.table[2 * i]!
+      const offset = recordOffset(batch, i)
       first ??= { zxid, offset }
       last = zxid
-      end = offset + RECORD_OVERHEAD + batch.table[2 * i + 1]!
+      end = offset + RECORD_OVERHEAD + payloadLength(batch.table, i)
       records++
     }
   }
-  const later = next.value === null ? null : intactRecordsAfter(next.value)
-  if (later !== null && later.last > reachedIn(later.last)) {
-    const next = reachedIn(later.last) + 1n
+  const intactRecords = next.value === null ? null : intactRecordsAfter(next.value)
+  if (intactRecords !== null && intactRecords.last > reachedIn(intactRecords.last)) {
+    const firstUnreachedZxid = reachedIn(intactRecords.last) + 1n
     // The count is unknown if the start already reached some of these records.
-    records = first === undefined && later.first < next ? null : records + later.records
-    first ??= { zxid: maxOf(later.first, next), offset: later.offset }
-    last = later.last
-    end = later.end
+    records = first === undefined && intactRecords.first < firstUnreachedZxid ? null : records + intactRecords.records
+    first ??= { zxid: maxOf(intactRecords.first, firstUnreachedZxid), offset: intactRecords.offset }
+    last = intactRecords.last
+    end = intactRecords.end
   }
   if (first === undefined) return null
   return { offset: first.offset, bytes: end - first.offset, records, firstZxid: first.zxid, lastZxid: last }

@@ -25,9 +25,9 @@ export class WriteAudit {
   private readonly tree: Tree
   private readonly sessions: ReadonlyMap<bigint, number>
   /** Writes that are newer than the znode in the tree. No later transaction can explain these. */
-  private readonly stale: LostWrite[] = []
+  private readonly staleWrites: LostWrite[] = []
   /** Writes to znodes that the tree lacks. A later deletion explains these. */
-  private readonly absent = new Map<string, LostWrite[]>()
+  private readonly absentWrites = new Map<string, LostWrite[]>()
   /** Absent znodes that may be ephemeral, and so may also have been removed when their session ended. */
   private readonly maybeEphemeral = new Set<string>()
   /** The last deletion of each path; needed only if transactions arrive out of order. */
@@ -53,7 +53,7 @@ export class WriteAudit {
     const ops = body.kind === 'multi' ? (body.ops ?? []) : [{ type: header.type, body }]
     if (ops.some(({ type }) => type === OP.error)) return
     for (const op of ops) {
-      if ('path' in op.body && op.body.kind !== 'check') this.write(op.body, header.session, origin)
+      if ('path' in op.body && op.body.kind !== 'check') this.addWrite(op.body, header.session, origin)
     }
   }
 
@@ -61,64 +61,68 @@ export class WriteAudit {
   addZnode(path: string, { czxid, mzxid }: Stat, file: string): void {
     if (isInternal(path)) return
     const stat = this.tree.lookup(path)?.stat
-    if (stat === undefined) this.missing({ path, zxid: czxid, file, offset: null })
-    else if (stat.mzxid < mzxid) this.stale.push({ path, zxid: mzxid, file, offset: null })
+    if (stat === undefined) this.addAbsentWrite({ path, zxid: czxid, file, offset: null })
+    else if (stat.mzxid < mzxid) this.staleWrites.push({ path, zxid: mzxid, file, offset: null })
   }
 
-  /** Unknown transactions may have deleted an absent znode, unless its nearest ancestor has not changed since. */
+  /**
+   * Records a gap in the logs. Its transactions may have deleted an absent znode, so only the writes after the last
+   * change to the children of its nearest ancestor (pzxid) still count as lost.
+   */
   gap(): void {
-    for (const [path, writes] of this.absent) {
+    for (const [path, writes] of this.absentWrites) {
       let ancestor = parentOf(path)
       while (ancestor !== '' && this.tree.lookup(ancestor) === undefined) ancestor = parentOf(ancestor)
-      this.forget(path, this.tree.lookup(ancestor)?.stat.pzxid ?? writes.at(-1)!.zxid)
+      this.forgetWrites(path, this.tree.lookup(ancestor)?.stat.pzxid ?? writes.at(-1)!.zxid)
     }
   }
 
   /** Sorted by zxid. Writes to absent znodes count only after `completeAfter`: all later deletions are known. */
   lost(completeAfter = -1n): readonly LostWrite[] {
-    const absent = [...this.absent.values()].flat().filter(({ zxid }) => zxid > completeAfter)
-    return [...this.stale, ...absent].sort((a, b) => Number(a.zxid - b.zxid))
+    const absent = [...this.absentWrites.values()].flat().filter(({ zxid }) => zxid > completeAfter)
+    return [...this.staleWrites, ...absent].sort((a, b) => Number(a.zxid - b.zxid))
   }
 
   /** A record without a list of paths may have deleted any ephemeral znode. */
   private closeSession(paths: readonly Text[] | null, zxid: bigint): void {
     if (paths === null) {
-      for (const path of this.maybeEphemeral) this.deleted(path, zxid)
+      for (const path of this.maybeEphemeral) this.addDeletion(path, zxid)
       return
     }
     for (const path of paths) {
-      if (path !== null) this.deleted(textOf(path), zxid)
+      if (path !== null) this.addDeletion(textOf(path), zxid)
     }
   }
 
-  private write(body: Write, session: bigint, origin: Origin): void {
+  private addWrite(body: Write, session: bigint, origin: Origin): void {
     const path = body.path === null ? '' : textOf(body.path)
     if (isInternal(path)) return
     const write = { path, ...origin }
     const stat = this.tree.lookup(path)?.stat
     if (stat !== undefined) {
-      if (isNewer(body, origin.zxid, stat)) this.stale.push(write)
+      if (isNewer(body, origin.zxid, stat)) this.staleWrites.push(write)
       return
     }
     const parent = parentOf(path)
-    if (this.infersZnodes && !this.absent.has(parent) && this.tree.lookup(parent) === undefined) {
-      this.missing({ ...origin, path: parent })
+    // Any write proves that the parent existed.
+    if (this.infersZnodes && !this.absentWrites.has(parent) && this.tree.lookup(parent) === undefined) {
+      this.addAbsentWrite({ ...origin, path: parent })
     }
     if (body.kind === 'delete') {
-      this.deleted(path, origin.zxid)
+      this.addDeletion(path, origin.zxid)
     } else if (body.kind === 'setData' || body.kind === 'setACL') {
-      this.updatedAbsent(write)
+      this.addAbsentUpdate(write)
     } else if (this.survivesStart(body, session)) {
-      this.missing(write)
+      this.addAbsentWrite(write)
     }
   }
 
-  private updatedAbsent(write: LostWrite): void {
-    if (!this.absent.has(write.path)) {
+  private addAbsentUpdate(write: LostWrite): void {
+    if (!this.absentWrites.has(write.path)) {
       if (!this.infersZnodes) return
       this.maybeEphemeral.add(write.path)
     }
-    this.missing(write)
+    this.addAbsentWrite(write)
   }
 
   /** A start deletes the ephemerals of dead sessions, and may delete TTL znodes, without a transaction. */
@@ -127,22 +131,27 @@ export class WriteAudit {
     return create.kind !== 'createTTL' || this.keepsTtls
   }
 
-  private missing(write: LostWrite): void {
-    if ((this.deletions?.get(write.path) ?? -1n) > write.zxid) return
-    getOrInsert(this.absent, write.path, () => []).push(write)
+  private addAbsentWrite(write: LostWrite): void {
+    if (this.lastDeletionOf(write.path) > write.zxid) return
+    getOrInsert(this.absentWrites, write.path, () => []).push(write)
   }
 
-  private deleted(path: string, zxid: bigint): void {
-    if (zxid > (this.deletions?.get(path) ?? -1n)) this.deletions?.set(path, zxid)
-    this.forget(path, zxid)
+  private addDeletion(path: string, zxid: bigint): void {
+    if (zxid > this.lastDeletionOf(path)) this.deletions?.set(path, zxid)
+    this.forgetWrites(path, zxid)
   }
 
-  private forget(path: string, upTo: bigint): void {
-    const later = this.absent.get(path)?.filter(({ zxid }) => zxid > upTo) ?? []
+  /** Returns a value below every zxid if no deletion is recorded. */
+  private lastDeletionOf(path: string): bigint {
+    return this.deletions?.get(path) ?? -1n
+  }
+
+  private forgetWrites(path: string, upTo: bigint): void {
+    const later = this.absentWrites.get(path)?.filter(({ zxid }) => zxid > upTo) ?? []
     if (later.length > 0) {
-      this.absent.set(path, later)
+      this.absentWrites.set(path, later)
     } else {
-      this.absent.delete(path)
+      this.absentWrites.delete(path)
       this.maybeEphemeral.delete(path)
     }
   }

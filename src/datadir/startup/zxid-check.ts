@@ -2,8 +2,9 @@
 
 import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
-import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
+import { type RecordBatch, recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
+import { recordIndex } from '../read/record-table.ts'
 import type { NamedLog } from './listing.ts'
 import { type Refusal, unknownType } from './log-refusals.ts'
 import type { LoaderSettings } from './settings.ts'
@@ -48,7 +49,7 @@ export class ZxidCheck {
   private epoch: number
   private counter: number
   /** The highest counter of each epoch except the last. */
-  private readonly ends = new Map<number, number>()
+  private readonly epochEnds = new Map<number, number>()
 
   constructor(start: bigint, settings: LoaderSettings) {
     this.settings = settings
@@ -60,9 +61,9 @@ export class ZxidCheck {
   batch(batch: RecordBatch, row: number, log: NamedLog): { end: number; refusal: Refusal | null } {
     const { view, table, count } = batch
     const { settings } = this
-    const known = settings.newTypes ? count : knownRows(batch)
-    for (let i = row; i < known; i++) {
-      const record = table[2 * i]!
+    const supportedRows = settings.newTypes ? count : countSupportedRows(batch)
+    for (let i = row; i < supportedRows; i++) {
+      const record = recordIndex(table, i)
       const epoch = view.getUint32(record + FIELD.zxid)
       const counter = view.getUint32(record + FIELD.zxid + INT_BYTES)
       if (epoch === this.epoch && counter === this.counter + 1) {
@@ -75,14 +76,17 @@ export class ZxidCheck {
       }
       this.hasReplayed = true
     }
-    return { end: known, refusal: known === count ? null : unknownAt(batch, known, log, settings) }
+    return {
+      end: supportedRows,
+      refusal: supportedRows === count ? null : unsupportedTypeRefusal(batch, supportedRows, log, settings),
+    }
   }
 
   result(): ZxidSequence {
     const { gaps, gapsOmitted, repeated } = this
     const reachedIn = (zxid: bigint): bigint => {
       const epoch = Number(BigInt.asUintN(64, zxid) >> 32n)
-      return zxidFrom(epoch, epoch === this.epoch ? this.counter : (this.ends.get(epoch) ?? 0))
+      return zxidFrom(epoch, epoch === this.epoch ? this.counter : (this.epochEnds.get(epoch) ?? 0))
     }
     return { gaps, gapsOmitted, repeated, reachedIn }
   }
@@ -97,10 +101,10 @@ export class ZxidCheck {
     if (this.gaps.length > 0) this.removeFromGaps(zxidAt(batch, row))
     if (epoch === this.epoch) return
 
-    const end = this.ends.get(epoch)
+    const end = this.epochEnds.get(epoch)
     // A misordered log continues an older epoch, but not from where that epoch ended.
     if (end !== undefined && counter > end + 1) this.addGap(zxidFrom(epoch, end + 1), locationOf(batch, row, log))
-    this.ends.set(epoch, Math.max(end ?? 0, counter))
+    this.epochEnds.set(epoch, Math.max(end ?? 0, counter))
   }
 
   /** Handles a record that begins a new epoch, or follows a gap in the current one. */
@@ -115,7 +119,7 @@ export class ZxidCheck {
       this.addGap(before + 1n, at)
     } else {
       if (counter > 1) this.addGap(zxidFrom(epoch, 1), at)
-      this.ends.set(this.epoch, this.counter)
+      this.epochEnds.set(this.epoch, this.counter)
     }
     this.epoch = epoch
     this.counter = counter
@@ -149,16 +153,16 @@ function zxidFrom(epoch: number, counter: number): bigint {
 }
 
 function locationOf(batch: RecordBatch, row: number, { file }: NamedLog): RecordLocation {
-  return { file, offset: batch.base + batch.table[2 * row]!, zxid: zxidAt(batch, row) }
+  return { file, offset: recordOffset(batch, row), zxid: zxidAt(batch, row) }
 }
 
 /** Counts the rows before the first transaction type that 3.4 does not support. */
-function knownRows({ view, table, count }: RecordBatch): number {
-  for (let i = 0; i < count; i++) if (NEW_TYPES.includes(view.getInt32(table[2 * i]! + FIELD.type))) return i
+function countSupportedRows({ view, table, count }: RecordBatch): number {
+  for (let i = 0; i < count; i++) if (NEW_TYPES.includes(view.getInt32(recordIndex(table, i) + FIELD.type))) return i
   return count
 }
 
-function unknownAt(batch: RecordBatch, row: number, log: NamedLog, settings: LoaderSettings): Refusal {
-  const type = batch.view.getInt32(batch.table[2 * row]! + FIELD.type)
+function unsupportedTypeRefusal(batch: RecordBatch, row: number, log: NamedLog, settings: LoaderSettings): Refusal {
+  const type = batch.view.getInt32(recordIndex(batch.table, row) + FIELD.type)
   return unknownType(type, locationOf(batch, row, log), settings)
 }
