@@ -40,12 +40,12 @@ const MAX_ACCEPTED_EPOCH = 0x7fff_fffen
  * that epoch, both sides would have transactions with the same zxids, and that member would keep its own on rejoining.
  */
 export function raisedEpoch(
-  known: bigint,
-  given: number | undefined,
+  knownEpoch: bigint,
+  requestedEpoch: number | undefined,
 ): { readonly accepted: bigint; readonly refused: Refusal | null } {
-  const accepted = given === undefined ? known + EPOCH_INCREMENT : BigInt(given)
-  const isValid = accepted > known && accepted <= MAX_ACCEPTED_EPOCH
+  const accepted = requestedEpoch === undefined ? knownEpoch + EPOCH_INCREMENT : BigInt(requestedEpoch)
+  const isValid = accepted > knownEpoch && accepted <= MAX_ACCEPTED_EPOCH
   if (isValid) return { accepted, refused: null }
-  const why = `invalid acceptedEpoch ${accepted}: expected a value above ${known}, the highest known epoch, and at most ${MAX_ACCEPTED_EPOCH}. Pass another --epoch`
-  return { accepted, refused: { code: 'refused.epoch', why, counterexample: { known, accepted } } }
+  const why = `invalid acceptedEpoch ${accepted}: expected a value above ${knownEpoch}, the highest known epoch, and at most ${MAX_ACCEPTED_EPOCH}. Pass another --epoch`
+  return { accepted, refused: { code: 'refused.epoch', why, counterexample: { known: knownEpoch, accepted } } }
 }

@@ -1,74 +1,15 @@
 /* Writes a Parquet export file. It is renamed to its final name only when it is complete and synced. */
 
 import { rmSync } from 'node:fs'
-import { type FileHandle, open, rename, stat } from 'node:fs/promises'
+import { open, rename, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { groupEncoder, StreamWriter } from '../../formats/parquet/encoder.ts'
-import { MAGIC, parquetFooter } from '../../formats/parquet/footer.ts'
-import type { GroupMetadata, ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
-import { writeFully } from '../../io/pieces.ts'
-import { backgroundSyncs, syncDirectory, writeError } from '../../io/replace-file.ts'
+import type { ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
+import { syncDirectory, writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { readAndClose } from '../../support/limits.ts'
-import { coreCount } from '../../support/thread.ts'
 import { resolveRealPath } from '../target-checks.ts'
-import { type EncoderThread, startEncoderThread } from './parquet-thread.ts'
-
-interface OpenParquetOutput extends ParquetOutput {
-  /** Resolves when all written data is on disk. */
-  sync(): Promise<void>
-  /** Must be awaited before the file is closed. */
-  stop(): Promise<void>
-}
-
-/** The library copies each page several times, so pages above this size leave no memory for a second thread. */
-const LARGE_PAGE_BYTES = 2 << 20
-
-/** The returned methods throw file system errors unchanged. */
-async function parquetOutput(handle: FileHandle, createdBy: string): Promise<OpenParquetOutput> {
-  const write = (bytes: Uint8Array): void => writeFully(handle.fd, bytes)
-  const encode = await groupEncoder(write)
-  const syncs = backgroundSyncs(handle)
-  let footer: ReturnType<typeof parquetFooter> | undefined
-  let thread: EncoderThread | undefined
-  let offset = MAGIC.length
-  write(MAGIC)
-
-  const record = (metadata: GroupMetadata | undefined): void => {
-    if (metadata === undefined) return
-    footer!.add(metadata)
-    offset += Number(metadata.total_compressed_size)
-  }
-  const writeGroup = (group: RowGroup): void => {
-    footer ??= parquetFooter(group.schema, createdBy)
-    record(thread?.collect())
-    if (group.rows === 0) return
-    if (hasLargePage(group)) void thread?.stop()
-    if (thread?.isReady()) thread.send(group, offset)
-    else record(encode(group, offset))
-  }
-  return {
-    add(group) {
-      if (coreCount() > 1 && !hasLargePage(group)) thread ??= startEncoderThread(handle.fd)
-      writeGroup(group)
-      syncs.wrote()
-    },
-    finish(group) {
-      writeGroup(group)
-      record(thread?.collect())
-      const output = new StreamWriter(write)
-      footer!.write(output)
-      output.finish()
-    },
-    sync: syncs.finish,
-    stop: async () => thread?.stop(),
-  }
-}
-
-function hasLargePage({ chunks }: RowGroup): boolean {
-  return chunks.some(({ pages }) => pages.some(({ values }) => values.byteLength > LARGE_PAGE_BYTES))
-}
+import { type OpenParquetOutput, parquetOutput } from './parquet-output.ts'
 
 export interface ParquetFileOptions {
   readonly file: string
@@ -101,7 +42,7 @@ export async function writeParquetFile<T>(
   const discard = (): void => rmSync(temporary, { force: true })
   const handle = await open(temporary, 'wx', isPrivate ? 0o600 : 0o666).catch(fail)
   process.once('exit', discard)
-  const guarded = (write: (group: RowGroup) => void) => (group: RowGroup) => {
+  const withWriteErrors = (write: (group: RowGroup) => void) => (group: RowGroup) => {
     try {
       write(group)
     } catch (error) {
@@ -111,7 +52,7 @@ export async function writeParquetFile<T>(
   let output: OpenParquetOutput | undefined
   try {
     output = await parquetOutput(handle, `${CREATED_BY}${version}`).catch(fail)
-    const result = await fill({ add: guarded(output.add), finish: guarded(output.finish) })
+    const result = await fill({ add: withWriteErrors(output.add), finish: withWriteErrors(output.finish) })
     await output.sync().catch(fail)
     await rename(temporary, target).catch(fail)
     await syncDirectory(dirname(target)).catch(fail)
@@ -131,11 +72,11 @@ async function checkTarget(file: string, target: string): Promise<void> {
       hint: 'Specify a file in another directory.',
     })
   }
-  const found = await stat(target).catch((error) => {
+  const stats = await stat(target).catch((error) => {
     if (systemErrorCode(error) !== 'ENOENT') throw error
   })
-  if (!found) return
-  const isReplaceable = found.isFile() && (found.size === 0 || (await isExport(target, found.size)))
+  if (!stats) return
+  const isReplaceable = stats.isFile() && (stats.size === 0 || (await isExport(target, stats.size)))
   if (isReplaceable) return
   throw new ZkopsError('refused.target-exists', `${file} already exists and is not a Parquet file written by zkops`, {
     file,

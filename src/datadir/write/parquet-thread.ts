@@ -37,21 +37,24 @@ type Reply = { readonly buffer: ArrayBuffer } & (
   | { readonly error: Error; readonly code: string | undefined }
 )
 
+/** A typed array must start at a multiple of its element size. */
+const ALIGNMENT_BYTES = 8
 const STATE = { starting: 0, idle: 1, busy: 2 } as const
 
 /** The thread appends to `fd`, which must stay open until `stop` has resolved. */
 export function startEncoderThread(fd: number): EncoderThread {
   const { port1: port, port2 } = new MessageChannel()
-  const state = new Int32Array(new SharedArrayBuffer(4))
+  const state = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   const worker = startWorker({ fd, port: port2, state })
   let buffer = new ArrayBuffer(0)
   let isSent = false
-  let stopped: Promise<unknown> | undefined
+  let termination: Promise<unknown> | undefined
   return {
-    isReady: () => stopped === undefined && Atomics.load(state, 0) !== STATE.starting,
+    isReady: () => termination === undefined && Atomics.load(state, 0) !== STATE.starting,
     send(group, offset) {
-      const needed = pagesBytes(group)
-      if (needed > buffer.byteLength) buffer = new ArrayBuffer(2 * needed)
+      const neededBytes = pagesBytes(group)
+      // The spare space saves an allocation for each slightly larger group.
+      if (neededBytes > buffer.byteLength) buffer = new ArrayBuffer(2 * neededBytes)
       Atomics.store(state, 0, STATE.busy)
       port.postMessage({ group: copyInto(buffer, group), offset, buffer } satisfies Request, [buffer])
       isSent = true
@@ -66,10 +69,10 @@ export function startEncoderThread(fd: number): EncoderThread {
       return reply.metadata
     },
     async stop() {
-      stopped ??= Promise.resolve(worker?.terminate())
+      termination ??= Promise.resolve(worker?.terminate())
       buffer = new ArrayBuffer(0)
       port.close()
-      await stopped
+      await termination
     },
   }
 }
@@ -80,28 +83,28 @@ function startWorker(setup: Setup): Worker | undefined {
   return attempt(() => new Worker(new URL(import.meta.url), options).on('error', () => {}))
 }
 
-function aligned(array: ArrayBufferView | undefined): number {
-  return Math.ceil((array?.byteLength ?? 0) / 8) * 8
+function alignedBytes(array: ArrayBufferView | undefined): number {
+  return Math.ceil((array?.byteLength ?? 0) / ALIGNMENT_BYTES) * ALIGNMENT_BYTES
 }
 
 function pagesBytes({ chunks }: RowGroup): number {
   const arrays = chunks.flatMap(({ pages }) => pages.flatMap((page) => Object.values(page)))
-  return arrays.reduce((sum: number, array: ArrayBufferView) => sum + aligned(array), 0)
+  return arrays.reduce((sum: number, array: ArrayBufferView) => sum + alignedBytes(array), 0)
 }
 
 function copyInto(buffer: ArrayBuffer, group: RowGroup): RowGroup {
   let at = 0
   const copy = <T extends Page['values']>(array: T): T => {
-    const target = new (array instanceof Int32Array ? Int32Array : Uint8Array)(buffer, at, array.length)
+    const ArrayType = array instanceof Int32Array ? Int32Array : Uint8Array
+    const target = new ArrayType(buffer, at, array.length)
     target.set(array)
-    at += aligned(array)
+    at += alignedBytes(array)
     return target as T
   }
-  const copyPage = ({ values, definitionLevels, repetitionLevels }: Page): Page => ({
-    values: copy(values),
-    definitionLevels: copy(definitionLevels),
-    ...(repetitionLevels && { repetitionLevels: copy(repetitionLevels) }),
-  })
+  const copyPage = ({ values, definitionLevels, repetitionLevels }: Page): Page => {
+    const page = { values: copy(values), definitionLevels: copy(definitionLevels) }
+    return repetitionLevels === undefined ? page : { ...page, repetitionLevels: copy(repetitionLevels) }
+  }
   return { ...group, chunks: group.chunks.map((chunk) => ({ ...chunk, pages: chunk.pages.map(copyPage) })) }
 }
 

@@ -1,6 +1,6 @@
 /* Writes restored data directories atomically, and verifies them before they are renamed into place. */
 import { createReadStream } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { SESSION_BYTES } from '../../formats/snapshot/sessions.ts'
 import type { Compression } from '../../io/decompress.ts'
 import { sameBytes } from '../../io/same-bytes.ts'
@@ -57,18 +57,9 @@ export async function writeRestored(
 ): Promise<readonly Check[]> {
   const { signal } = options
   return fillDirectory(options, accessOf(options.accessFrom ?? content.sources), async (output) => {
-    const [first, ...others] = directories.map(({ subdirectory }) => join(subdirectory, 'version-2', name))
-    const checks = await writeSnapshot(output, first!, content, options)
-    const original = join(output.temporary, first!)
-    for (const copy of others) {
-      await output.write(copy, async (write) => {
-        for await (const piece of createReadStream(original, { highWaterMark: 1 << 20, signal })) await write(piece)
-      })
-      if (sameBytes(original, join(output.temporary, copy))) continue
-      throw new ZkopsError('stopped.verify', `a copy of ${name} differs from the original and was removed`, {
-        hint: 'Check the storage device, then run the command again.',
-      })
-    }
+    const [snapshotPath, ...copyPaths] = directories.map(({ subdirectory }) => join(subdirectory, 'version-2', name))
+    const checks = await writeSnapshot(output, snapshotPath!, content, options)
+    for (const copy of copyPaths) await copySnapshot(output, snapshotPath!, copy, signal)
     for (const { subdirectory, files } of directories) {
       for (const file of files) {
         const { bytes, mode } = 'text' in file ? { bytes: Buffer.from(file.text), mode: undefined } : file
@@ -76,6 +67,22 @@ export async function writeRestored(
       }
     }
     return checks
+  })
+}
+
+const COPY_CHUNK_BYTES = 1 << 20
+
+/** Copies a snapshot within the output, and compares the copy with it. */
+async function copySnapshot(directory: NewDirectory, from: string, to: string, signal: AbortSignal): Promise<void> {
+  const original = join(directory.temporary, from)
+  await directory.write(to, async (write) => {
+    for await (const piece of createReadStream(original, { highWaterMark: COPY_CHUNK_BYTES, signal })) {
+      await write(piece)
+    }
+  })
+  if (sameBytes(original, join(directory.temporary, to))) return
+  throw new ZkopsError('stopped.verify', `a copy of ${basename(from)} differs from the original and was removed`, {
+    hint: 'Check the storage device, then run the command again.',
   })
 }
 
@@ -100,12 +107,12 @@ async function writeSnapshot(
     }
   })
   progress.finish()
-  const isAsPlanned = (found: VerifySnapshotResult, treeDigest: bigint) => {
+  const isAsPlanned = (result: VerifySnapshotResult, treeDigest: bigint) => {
     if (isChecked && BigInt.asIntN(64, treeDigest) !== tree.digest()) return false
-    const countsMatch = found.nodes === rows.length && found.nameZxid === zxid
-    const hasExpectedDigest = found.digest !== null || !blocks.digest || zxid === 0n
+    const countsMatch = result.nodes === rows.length && result.nameZxid === zxid
+    const hasExpectedDigest = result.digest !== null || !blocks.digest || zxid === 0n
     // With a Latin-1 JVM, the digest of the servers cannot be recomputed from the file alone.
-    const isDigestAcceptable = found.digest?.match !== false || tree.kernel.charset() === 'latin1'
+    const isDigestAcceptable = result.digest?.match !== false || tree.kernel.charset() === 'latin1'
     return countsMatch && hasExpectedDigest && isDigestAcceptable
   }
   return verifyWritten(join(directory.temporary, name), isAsPlanned, options)

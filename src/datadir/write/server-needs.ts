@@ -20,12 +20,15 @@ export interface RequiredProperty {
 
 export const NO_REQUIREMENTS: TreeRequirements = { ttls: 0, largest: 0 }
 
+/** The first byte of a TTL znode's owner. Testing it avoids a bigint for all other znodes. */
+const EXTENDED_TYPE_MARK = 0xff
 const MIB = 1 << 20
 /** A request or response also contains the path and the stat. */
 const HEADROOM_BYTES = 64 << 10
 
 export function treeRequirements({ kernel }: Tree): TreeRequirements {
   const { ttls, valueBytes } = kernel.counts()
+  // No value can exceed the limit unless their sum does, so a small tree is not searched.
   return { ttls, largest: valueBytes > DEFAULT_JUTE_MAXBUFFER ? kernel.largestValue() : 0 }
 }
 
@@ -35,10 +38,10 @@ export function addRowRequirements(
   { view, table }: NodeRows,
   count: number,
 ): TreeRequirements {
-  for (let words = 0; words < count * ROW_WORDS; words += ROW_WORDS) {
-    const owner = table[words + ROW.aclAt]! + STAT.ephemeralOwner
-    if (view.getUint8(owner) === 0xff && nodeKind(view.getBigInt64(owner)) === 'ttl') ttls++
-    largest = Math.max(largest, view.getInt32(table[words + ROW.dataAt]!))
+  for (let rowStart = 0; rowStart < count * ROW_WORDS; rowStart += ROW_WORDS) {
+    const ownerAt = table[rowStart + ROW.aclAt]! + STAT.ephemeralOwner
+    if (view.getUint8(ownerAt) === EXTENDED_TYPE_MARK && nodeKind(view.getBigInt64(ownerAt)) === 'ttl') ttls++
+    largest = Math.max(largest, view.getInt32(table[rowStart + ROW.dataAt]!))
   }
   return { ttls, largest }
 }

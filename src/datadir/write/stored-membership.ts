@@ -16,10 +16,13 @@ export async function withMembership<T extends SnapshotContent>(
 ): Promise<T> {
   const { tree, sources } = content
   const row = tree.kernel.find(Buffer.from('/zookeeper/config'))
-  if (row === 0) return content
+  const hasConfigZnode = row !== 0
+  if (!hasConfigZnode) return content
   const text = entries.length === 0 ? '' : [...entries, 'version=0'].join('\n')
   const file = join(directory, 'membership')
   await writeFile(file, text, { mode: 0o600 }).catch((error) => Promise.reject(temporaryError(error)))
+
+  // A tree stores only where its values are, so the file becomes another source and the znode is pointed at it.
   const location = { source: sources.length, offset: 0, length: Buffer.byteLength(text) }
   const kernel = { ...tree.kernel, value: (other: number) => (other === row ? location : tree.kernel.value(other)) }
   return { ...content, tree: { ...tree, kernel }, sources: [...sources, file] }

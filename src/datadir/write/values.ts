@@ -70,17 +70,21 @@ export class ValueBatch {
     signal: AbortSignal,
     thread?: ValueThread,
   ): Promise<void> {
-    const files = new Map(
-      [...isPlain].filter(([, plain]) => plain).map(([number]) => [number, resolveStdinPath(names[number]!)]),
-    )
+    const files = new Map<number, string>()
+    for (const [source, plain] of isPlain) {
+      if (plain) files.set(source, resolveStdinPath(names[source]!))
+    }
+
     let job: ValueResult = { ...this.#arrays, count: this.#count, files }
     const usesThread = thread !== undefined && thread.load < JOBS_PER_THREAD
     if (usesThread) job = await thread.run(job)
     // An error loses its code when it is cloned from the worker, so the read is repeated on this thread.
     const { failure: _, ...freshJob } = job
     if (!usesThread || job.failure !== undefined) job = readValues(freshJob)
+    // The transfer to the thread detaches the original arrays, so the returned ones replace them.
     this.#arrays = freshJob
     this.#count = 0
+
     if (job.failure !== undefined) {
       const { source, offset, error } = job.failure
       throw offset === undefined ? fileError(error, names[source]!) : inputChangedError(names[source]!, offset)

@@ -25,5 +25,6 @@ export async function writeHtmlReport(
   const { refuseForeignOverwrite } = await import('../overwrite-guard.ts')
   const { putOwnFile } = await import('../../io/replace-file.ts')
   await refuseForeignOverwrite(file, PAGE_START, 'zkops HTML report').catch(throwFileError(file))
-  await putOwnFile(file, Buffer.from(withArchivePaths(await page({ version, at: new Date() }), 'html')), 0o644)
+  const html = await page({ version, at: new Date() })
+  await putOwnFile(file, Buffer.from(withArchivePaths(html, 'html')), 0o644)
 }

@@ -5,7 +5,7 @@
 
 import type { SnapshotFile } from '../../../datadir/data-files.ts'
 import { openSalvage } from '../../../datadir/salvage-source.ts'
-import { nodePieces } from '../../../datadir/write/tree-bytes.ts'
+import { nodePieces } from '../../../datadir/write/node-pieces.ts'
 import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'
