@@ -17,7 +17,7 @@ function readRecord(): HostInstallations {
   return parseHostInstallations(text ?? 'host problem the processes and services of this machine cannot be listed')
 }
 
-let last: { readonly pids: string; readonly record: HostInstallations } | undefined
+let cache: { readonly pids: string; readonly record: HostInstallations } | undefined
 
 /**
  * Lists the running and the stopped installations. It queries systemd, and evaluates the launchers of stopped services.
@@ -27,6 +27,6 @@ export function localInstallations(): HostInstallations {
   const pids = localServers()
     .map(({ pid }) => pid)
     .join()
-  if (last?.pids !== pids) last = { pids, record: readRecord() }
-  return last.record
+  if (cache?.pids !== pids) cache = { pids, record: readRecord() }
+  return cache.record
 }

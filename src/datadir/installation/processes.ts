@@ -19,19 +19,22 @@ const hasOneThread = (pid: number): boolean =>
 
 /** Every command without a target calls this, so it starts no shell. */
 export function localServers(): readonly LocalProcess[] {
-  // Counting threads takes half as long as reading a command line. This process has several, unless /proc is emulated.
+  // A JVM has many threads, and counting them takes half as long as reading a command line. This process has several
+  // too, so if it appears to have one, /proc is emulated and the count cannot be used.
   const candidates = hasOneThread(process.pid) ? processIds() : processIds().filter((pid) => !hasOneThread(pid))
-  return candidates.flatMap((pid) => serverProcess(pid) ?? [])
+  return candidates.map(serverProcess).filter((server) => server !== undefined)
 }
 
 function serverProcess(pid: number): LocalProcess | undefined {
   const words = textOrEmptySync(`/proc/${pid}/cmdline`).split('\0')
-  const main = words.findIndex((word) => MAIN_CLASS.test(word))
-  const named = main === -1 ? undefined : words[main + 1]
-  if (!named) return undefined
+  const mainClassIndex = words.findIndex((word) => MAIN_CLASS.test(word))
+  if (mainClassIndex === -1) return undefined
+  const configArgument = words[mainClassIndex + 1]
+  if (!configArgument) return undefined
   // Wrappers such as sudo and tini repeat the arguments.
   const isJava = /java[^/]*$/.test(words[0]!) || textOrEmptySync(`/proc/${pid}/comm`) === 'java\n'
   if (!isJava) return undefined
   const cwd = attempt(() => readlinkSync(`/proc/${pid}/cwd`))
-  return { pid, words, cwd, config: named.startsWith('/') ? named : cwd && `${cwd}/${named}` }
+  if (configArgument.startsWith('/')) return { pid, words, cwd, config: configArgument }
+  return { pid, words, cwd, config: cwd === undefined ? undefined : `${cwd}/${configArgument}` }
 }
