@@ -19,33 +19,37 @@ export interface SkipReason {
 export const DENIED: SkipReason = { how: 'unreadable', why: 'permission denied', isLogged: false }
 const MIN_SNAPSHOT_BYTES = 10
 /** The path "/" that ends every uncompressed snapshot. */
-const END_MARKER_HEX = '000000012f'
-const MAGICS = { gzip: '1f8b', snappy: '82534e4150505900' } as const
+const END_MARKER = Buffer.from('000000012f', 'hex')
+const MAGICS = { gzip: Buffer.from('1f8b', 'hex'), snappy: Buffer.from('82534e4150505900', 'hex') } as const
 
 /** Returns undefined if a server would read the snapshot. */
 export function snapshotSkipReason({ file, namedForm }: SnapshotFile): SkipReason | undefined {
   try {
-    return withQuietFile(file, (descriptor) => {
-      const stat = fstatSync(descriptor)
-      const skipped = (why: string, isLogged = false): SkipReason => ({ how: 'skips', why, isLogged })
-      if (stat.isDirectory()) return skipped('the path is a directory')
-      const hasBytes = (hex: string, position: number) => {
-        const into = Buffer.alloc(hex.length / 2)
-        const count = readSync(descriptor, into, 0, into.length, position)
-        return into.toString('hex', 0, count) === hex
-      }
-      if (namedForm === 'gzip' || namedForm === 'snappy') {
-        return hasBytes(MAGICS[namedForm], 0) ? undefined : skipped(`the file is not in ${namedForm} format`)
-      }
-      if (stat.size >= MIN_SNAPSHOT_BYTES && hasBytes(END_MARKER_HEX, stat.size - END_MARKER_HEX.length / 2)) {
-        return undefined
-      }
-      return skipped(`the file does not end in 00 00 00 01 2f (${stat.size} bytes)`, stat.size >= MIN_SNAPSHOT_BYTES)
-    })
+    return withQuietFile(file, (descriptor) => checkContent(descriptor, namedForm))
   } catch (error) {
     const code = systemErrorCode(error)
     if (code === undefined) throw error
     if (code === 'EACCES') return DENIED
     return { how: 'unreadable', why: `cannot open the file (${code})`, isLogged: false }
   }
+}
+
+function checkContent(descriptor: number, namedForm: SnapshotFile['namedForm']): SkipReason | undefined {
+  const stat = fstatSync(descriptor)
+  if (stat.isDirectory()) return { how: 'skips', why: 'the path is a directory', isLogged: false }
+
+  if (namedForm === 'gzip' || namedForm === 'snappy') {
+    if (hasBytesAt(descriptor, MAGICS[namedForm], 0)) return undefined
+    return { how: 'skips', why: `the file is not in ${namedForm} format`, isLogged: false }
+  }
+
+  const isLongEnough = stat.size >= MIN_SNAPSHOT_BYTES
+  if (isLongEnough && hasBytesAt(descriptor, END_MARKER, stat.size - END_MARKER.length)) return undefined
+  return { how: 'skips', why: `the file does not end in 00 00 00 01 2f (${stat.size} bytes)`, isLogged: isLongEnough }
+}
+
+function hasBytesAt(descriptor: number, expectedBytes: Buffer, position: number): boolean {
+  const buffer = Buffer.alloc(expectedBytes.length)
+  const count = readSync(descriptor, buffer, 0, buffer.length, position)
+  return buffer.subarray(0, count).equals(expectedBytes)
 }

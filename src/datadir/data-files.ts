@@ -49,24 +49,27 @@ export async function findLogs(inputPaths: readonly string[]): Promise<FoundLogs
       else if (!isMemberFile(path)) logs.push(logFile(path))
       continue
     }
-    const found = await listLogs(await versionDirectoryIn(path))
+    const listing = await listLogs(await versionDirectoryIn(path))
     // With a separate dataLogDir, the user may pass both directories, so snapshots alone are not an error.
-    if (found.logs.length + found.logNamedDirectories.length + found.snapshots.length === 0) throw noLogs(path)
-    logs.push(...found.logs)
-    snapshots.push(...found.snapshots)
-    logNamedDirectories.push(...found.logNamedDirectories)
+    if (listing.logs.length + listing.logNamedDirectories.length + listing.snapshots.length === 0) throw noLogs(path)
+    logs.push(...listing.logs)
+    snapshots.push(...listing.snapshots)
+    logNamedDirectories.push(...listing.logNamedDirectories)
   }
   if (inputPaths.length > 0 && logs.length + logNamedDirectories.length === 0) throw noLogs(inputPaths[0]!)
 
-  return { logs: sorted(logs, await firstZxidsOfUnnamed(logs)), snapshots, logNamedDirectories }
+  return { logs: sortedByZxid(logs, await firstZxidsOfUnnamed(logs)), snapshots, logNamedDirectories }
 }
+
+/** Sorts before every zxid that a server assigns. */
+const UNKNOWN_ZXID = -1n
 
 /** A log without a zxid in its name is ordered by its first record. A single log needs no order, so it is not read. */
 async function firstZxidsOfUnnamed(logs: readonly LogFile[]): Promise<ReadonlyMap<LogFile, bigint>> {
   const firstZxids = new Map<LogFile, bigint>()
   if (logs.length <= 1) return firstZxids
   for (const log of logs) {
-    if (log.nameZxid === undefined) firstZxids.set(log, (await firstZxidIn(log.file)) ?? -1n)
+    if (log.nameZxid === undefined) firstZxids.set(log, (await firstZxidIn(log.file)) ?? UNKNOWN_ZXID)
   }
   return firstZxids
 }
@@ -87,37 +90,41 @@ function noLogs(path: string): ZkopsError {
 /** Lists the logs and snapshots in one directory, which may have none. Throws `input.*` if it cannot be read. */
 export async function listLogs(directory: string): Promise<FoundLogs> {
   const entries = await readEntries(directory)
-  const named = entries.filter(({ name }) => zxidFromName(name, 'log') !== undefined)
-  const logPaths = (directories: boolean) =>
-    named.filter((entry) => entry.isDirectory() === directories).map(({ name }) => join(directory, name))
+  const logEntries = entries.filter(({ name }) => zxidFromName(name, 'log') !== undefined)
+  const pathOf = ({ name }: Dirent): string => join(directory, name)
+  const logPaths = logEntries.filter((entry) => !entry.isDirectory()).map(pathOf)
   return {
-    logs: sorted(logPaths(false).map(logFile)),
+    logs: sortedByZxid(logPaths.map(logFile)),
     snapshots: entries.map(({ name }) => zxidFromName(name, 'snapshot')).filter((zxid) => zxid !== undefined),
-    logNamedDirectories: logPaths(true),
+    logNamedDirectories: logEntries.filter((entry) => entry.isDirectory()).map(pathOf),
   }
 }
 
-function sorted(logs: readonly LogFile[], firstZxids: ReadonlyMap<LogFile, bigint> = new Map()): readonly LogFile[] {
-  const zxidOf = (log: LogFile) => log.nameZxid ?? firstZxids.get(log) ?? -1n
+function sortedByZxid(
+  logs: readonly LogFile[],
+  firstZxids: ReadonlyMap<LogFile, bigint> = new Map(),
+): readonly LogFile[] {
+  const zxidOf = (log: LogFile) => log.nameZxid ?? firstZxids.get(log) ?? UNKNOWN_ZXID
   // The sort is stable, so logs with equal zxids keep their order.
   return [...logs].sort((a, b) => ascending(zxidOf(a), zxidOf(b)))
 }
 
 /** Reads only regular files, which can be read again. Returns undefined if the first record is unreadable. */
 async function firstZxidIn(file: string): Promise<bigint | undefined> {
-  const found = file === '-' ? undefined : await stat(file).catch(() => undefined)
-  if (!found?.isFile()) return undefined
+  const stats = file === '-' ? undefined : await stat(file).catch(() => undefined)
+  if (!stats?.isFile()) return undefined
   const head = Buffer.alloc(LOG_HEADER_BYTES + FIELD.zxid + LONG_BYTES)
   const source = await openSource(file).catch(() => undefined)
+  if (source === undefined) return undefined
   try {
-    const filled = source && (await readFully(source.read, head))
+    const filled = await readFully(source.read, head)
     const isLog = filled === head.length && readLogHeader(head).magic === LOG_MAGIC
     return isLog ? head.readBigInt64BE(LOG_HEADER_BYTES + FIELD.zxid) : undefined
   } catch {
     // The error is reported when the log is read.
     return undefined
   } finally {
-    await source?.close()
+    await source.close()
   }
 }
 
@@ -132,9 +139,9 @@ export async function isDirectory(path: string): Promise<boolean> {
 
 /** Returns the version-2 of a data directory, or the directory itself if it has none. */
 export async function versionDirectoryIn(path: string): Promise<string> {
-  const inside = join(path, 'version-2')
+  const versionDirectory = join(path, 'version-2')
   try {
-    return (await stat(inside)).isDirectory() ? inside : path
+    return (await stat(versionDirectory)).isDirectory() ? versionDirectory : path
   } catch (error) {
     if (systemErrorCode(error) === 'EACCES') throw fileError(error, path)
     return path
@@ -219,6 +226,6 @@ function compressionFromName(name: string): Compression {
  * below it, and all named at or above it. A file without a zxid in its name is always kept.
  */
 export function logsFrom(logs: readonly LogFile[], next: bigint): readonly LogFile[] {
-  const below = logs.filter(({ nameZxid }) => nameZxid !== undefined && nameZxid < next).at(-1)
-  return logs.filter((log) => log === below || log.nameZxid === undefined || log.nameZxid >= next)
+  const precedingLog = logs.filter(({ nameZxid }) => nameZxid !== undefined && nameZxid < next).at(-1)
+  return logs.filter((log) => log === precedingLog || log.nameZxid === undefined || log.nameZxid >= next)
 }

@@ -23,13 +23,17 @@ export async function directoryChange(
 ): Promise<Change> {
   const target = await resolveRealPath(output)
   const leftovers = leftoversOf(target)
+  // Only the directory and the sizes matter to the check, so the names are placeholders.
   const files = sizes.map((bytes, i) => ({ path: join(target, `file-${i}`), bytes }))
-  const uncompressed = outputRefusal(files, sizeOf(leftovers))
-  const refused = isCompressed ? outputRefusal([{ ...files[0]!, bytes: 0 }], sizeOf(leftovers)) : uncompressed
-  if (refused !== null) return refusedPreview(plan, refused, findings)
+  const fullSizeRefusal = outputRefusal(files, sizeOf(leftovers))
+  // The compressed size is unknown, so for compressed output only the creation of one empty file is checked.
+  const refusal = isCompressed ? outputRefusal([{ ...files[0]!, bytes: 0 }], sizeOf(leftovers)) : fullSizeRefusal
+  if (refusal !== null) return refusedPreview(plan, refusal, findings)
 
   const notes: string[] = []
-  if (uncompressed !== null) notes.push(`free space is not checked: the output fits into ${output} only if compressed`)
+  if (fullSizeRefusal !== null) {
+    notes.push(`free space is not checked: the output fits into ${output} only if compressed`)
+  }
   if (leftovers.length > 0) notes.push(`an interrupted run left these, which are removed: ${leftovers.join(', ')}`)
   return outputChange(withNotes(plan, notes), findings, write)
 }

@@ -11,6 +11,7 @@ const FOREIGN_NAMES: readonly (readonly [name: RegExp, product: string])[] = [
   [/^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)$/, 'etcd'],
   [/^[0-9a-f]{11,}\.txn$/, 'BookKeeper'],
 ]
+const ZOOKEEPER_MAGICS = ['ZKLG', 'ZKSN']
 const UNSUPPORTED_ARCHIVE = /\.(tar\.(xz|bz2|zst|lz4)|txz|tbz2?|7z|rar)$/i
 
 /** Returns the product that uses this file name, for products whose files are easily mistaken for ZooKeeper's. */
@@ -30,7 +31,7 @@ export function rejectForeignFile(file: string): void {
   const name = basename(file)
   if (file === '-' || isServerFileName(name)) return
   const head = readHead(file)
-  if (head === undefined || ['ZKLG', 'ZKSN'].includes(head.toString('latin1', 0, 4))) return
+  if (head === undefined || ZOOKEEPER_MAGICS.some((magic) => head.toString('latin1', 0, magic.length) === magic)) return
   const product = foreignProduct(name)
   if (product !== undefined) throw foreignError(file, product)
   if (UNSUPPORTED_ARCHIVE.test(name) || archiveFormat(file) !== undefined) {
@@ -51,7 +52,7 @@ export function rejectEmptyFile(file: string): void {
 
 /** Whether a server would read a file of this name as a log or a snapshot. */
 export function isServerFileName(name: string): boolean {
-  return (zxidFromName(name, 'log') ?? zxidFromName(name, 'snapshot')) !== undefined
+  return zxidFromName(name, 'log') !== undefined || zxidFromName(name, 'snapshot') !== undefined
 }
 
 /** Two of the three entries are enough: a repository may be damaged, and another program may use one of the names. */

@@ -15,11 +15,13 @@ export interface LocalServer {
 /** `path` is the server's dataDir, its version-2 or its zoo.cfg. */
 export function localServerOf(path: string): LocalServer | undefined {
   const root = rootOf(resolve(path))
-  for (const { pid, config: written } of localServers()) {
-    if (written === undefined) continue
-    const config = resolve(written)
+  for (const { pid, config: configArgument } of localServers()) {
+    if (configArgument === undefined) continue
+    const config = resolve(configArgument)
     const dataDir = attemptUnless(ZkopsError, () => configuredPaths(config).dataDir)
-    if (dataDir !== undefined && [config, dataDir].some((named) => isSamePath(named, root))) return { pid, config }
+    if (dataDir !== undefined && [config, dataDir].some((serverPath) => isSamePath(serverPath, root))) {
+      return { pid, config }
+    }
   }
   return undefined
 }

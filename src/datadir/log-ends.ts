@@ -39,7 +39,7 @@ export async function logEnds(file: string, limit: number): Promise<LogEnds | un
     const tail = end < size ? 'padding' : 'end-of-file'
     if (end <= LOG_HEADER_BYTES) return { firstZxid: null, lastZxid: null, usedBytes: LOG_HEADER_BYTES, tail }
     if (end < LOG_HEADER_BYTES + MIN_RECORD_BYTES) return undefined
-    const lastZxid = await lastRecord(handle, end, limit)
+    const lastZxid = await lastRecordZxid(handle, end, limit)
     if (lastZxid === undefined) return undefined
     return { firstZxid: head.readBigInt64BE(LOG_HEADER_BYTES + FIELD.zxid), lastZxid, usedBytes: end, tail }
   } catch (error) {
@@ -63,7 +63,7 @@ async function endOfNonZero(handle: FileHandle, size: number): Promise<number> {
   return 0
 }
 
-async function lastRecord(handle: FileHandle, end: number, limit: number): Promise<bigint | undefined> {
+async function lastRecordZxid(handle: FileHandle, end: number, limit: number): Promise<bigint | undefined> {
   // Try a small window first, because most records are short.
   for (const windowSize of [FIRST_WINDOW_BYTES, limit + MIN_RECORD_BYTES]) {
     const from = Math.max(LOG_HEADER_BYTES, end - windowSize)
@@ -72,6 +72,7 @@ async function lastRecord(handle: FileHandle, end: number, limit: number): Promi
     for (let at = bytes.length - MIN_RECORD_BYTES; at >= 0; at--) {
       const length = bytes.length - at - RECORD_OVERHEAD
       const payloadAt = at + RECORD_HEAD_BYTES
+      // A record that starts here must have the length that makes it end at `end`.
       if (bytes.readInt32BE(at + FIELD.length) !== length) continue
       if (Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, payloadAt, payloadAt + length)) continue
       return bytes.readBigInt64BE(at + FIELD.zxid)

@@ -49,81 +49,118 @@ export function accessOf(files: readonly string[]): Access {
   const sources = files.filter((file) => file !== '')
   if (sources.length === 0) return { file: 0o600, directory: 0o700 }
   const statOf = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false })
-  const common = (paths: readonly string[], mode: number): number =>
+  const commonMode = (paths: readonly string[], mode: number): number =>
     paths.reduce((bits, path) => bits & (statOf(path)?.mode ?? 0), mode)
   // Servers write world-readable files and rely on the mode of dataDir.
   const directories = [...new Set(sources.map((file) => dirname(file)))].flatMap((dirPath) => [
     dirPath,
     rootOf(dirPath),
   ])
-  return { file: common(sources, 0o666) | 0o600, directory: common(directories, 0o777) | 0o700 }
+  return { file: commonMode(sources, 0o666) | 0o600, directory: commonMode(directories, 0o777) | 0o700 }
 }
 
 /** Returns the owner that new files in an existing output get: root writes for the user whose directory it is. */
 export function inheritedOwner(directory: string): Pick<Stats, 'uid' | 'gid'> | undefined {
-  const found = process.geteuid?.() === 0 ? statSync(directory, { throwIfNoEntry: false }) : undefined
-  return found?.uid === 0 ? undefined : found
+  if (process.geteuid?.() !== 0) return undefined
+  const stats = statSync(directory, { throwIfNoEntry: false })
+  return stats?.uid === 0 ? undefined : stats
 }
 
 /** Throws `refused.*` if the directory may no longer be created, and `stopped.*` if it cannot be written. */
 export async function newDirectory(directory: string, access?: Access): Promise<NewDirectory> {
-  const blocked = await obstacle(directory)
-  if (blocked !== undefined) throw new ZkopsError(blocked.code, blocked.why, { file: directory })
+  const targetObstacle = await obstacle(directory)
+  if (targetObstacle !== undefined) throw new ZkopsError(targetObstacle.code, targetObstacle.why, { file: directory })
   const target = await resolveRealPath(directory)
-  const temporary = newStagingPath(target)
-  const parent = dirname(temporary)
-  const isInside = parent === target
-  const owner = isInside ? inheritedOwner(target) : undefined
-  // An existing directory keeps its mode, so the files themselves must exclude those who cannot enter the sources.
-  const mask = isInside && access !== undefined ? (access.directory & 0o111) * 0o7 : 0o777
-  await withOutputErrors(target, () => createStaging(temporary, target, access))
+  const stagedDirectory = new StagedDirectory(directory, target, access)
+  await withOutputErrors(target, () => createStaging(stagedDirectory.temporary, target, access))
+  return stagedDirectory
+}
 
-  const directories = new Set([temporary])
-  // A recursive mkdir would recreate a staging directory that another process has discarded, without its files.
-  const createDirectory = async (path: string): Promise<void> => {
-    if (directories.has(path)) return
-    await createDirectory(dirname(path))
-    await mkdir(path, access?.directory)
-    directories.add(path)
-    if (owner !== undefined) await lchown(path, owner.uid, owner.gid).catch(warnOfOwner)
-  }
-  const warnOfOwner = (): void => warn(`cannot give the files in ${directory} to its owner, uid ${owner?.uid}.`)
+class StagedDirectory implements NewDirectory {
+  readonly temporary: string
+  /** The output as messages name it. `target` is its real path. */
+  private readonly directory: string
+  private readonly target: string
+  private readonly access: Access | undefined
+  private readonly owner: Pick<Stats, 'uid' | 'gid'> | undefined
+  private readonly fileModeMask: number
+  private readonly createdDirectories: Set<string>
   /** A sync takes as long as the write, so it overlaps with writing the next file or reading one back. */
-  const syncing: Promise<void>[] = []
-  let committed = false
-  return {
-    temporary,
-    write: (name, fill, mode) =>
-      withOutputErrors(join(directory, name), async () => {
-        const file = join(temporary, name)
-        await createDirectory(dirname(file))
-        const handle = await open(file, 'wx', (mode ?? access?.file ?? 0o666) & mask)
-        if (owner !== undefined) await handle.chown(owner.uid, owner.gid).catch(warnOfOwner)
-        const syncs = backgroundSyncs(handle, SYNC_EVERY_BYTES)
-        await fillFile(handle, file, fill, syncs)
-        const synced = syncs.finish().finally(() => handle.close())
-        // The error is handled where the promise is awaited.
-        synced.catch(() => {})
-        syncing.push(synced)
-        if (syncing.length > MAX_SYNCING) await syncing.shift()
-      }),
-    commit: (signal) =>
-      withOutputErrors(target, async () => {
-        await Promise.all(syncing)
-        for (const dirPath of directories) await syncDirectory(dirPath)
-        signal.throwIfAborted()
-        if (!(await publish(temporary, target))) {
-          throw new ZkopsError('refused.target-exists', `${directory} already exists`, { file: directory })
-        }
-        committed = true
-        await syncParent(parent, directory)
-      }),
-    dispose: async () => {
-      await Promise.allSettled(syncing)
-      // An error here would hide the outcome of the work, and the next run removes what is left.
-      await (committed ? rm(temporary, { recursive: true, force: true }) : discardStaging(temporary)).catch(() => {})
-    },
+  private readonly pendingSyncs: Promise<void>[] = []
+  private isCommitted = false
+
+  constructor(directory: string, target: string, access: Access | undefined) {
+    this.directory = directory
+    this.target = target
+    this.access = access
+    this.temporary = newStagingPath(target)
+    this.createdDirectories = new Set([this.temporary])
+
+    const targetExists = dirname(this.temporary) === target
+    this.owner = targetExists ? inheritedOwner(target) : undefined
+    // An existing directory keeps its mode, so the files themselves must exclude those who cannot enter the sources.
+    this.fileModeMask = targetExists && access !== undefined ? maskOfSearchers(access.directory) : 0o777
   }
+
+  write(name: string, fill: FillFile, mode = this.access?.file ?? 0o666): Promise<void> {
+    const { owner, pendingSyncs } = this
+    return withOutputErrors(join(this.directory, name), async () => {
+      const file = join(this.temporary, name)
+      await this.createDirectory(dirname(file))
+      const handle = await open(file, 'wx', mode & this.fileModeMask)
+      if (owner !== undefined) await handle.chown(owner.uid, owner.gid).catch(() => this.warnOfOwner())
+      const syncs = backgroundSyncs(handle, SYNC_EVERY_BYTES)
+      await fillFile(handle, file, fill, syncs)
+
+      const finalSync = syncs.finish().finally(() => handle.close())
+      // The error is handled where the promise is awaited.
+      finalSync.catch(() => {})
+      pendingSyncs.push(finalSync)
+      if (pendingSyncs.length > MAX_SYNCING) await pendingSyncs.shift()
+    })
+  }
+
+  commit(signal: AbortSignal): Promise<void> {
+    const { directory, target, temporary } = this
+    return withOutputErrors(target, async () => {
+      await Promise.all(this.pendingSyncs)
+      for (const path of this.createdDirectories) await syncDirectory(path)
+      signal.throwIfAborted()
+      if (!(await publish(temporary, target))) {
+        throw new ZkopsError('refused.target-exists', `${directory} already exists`, { file: directory })
+      }
+      this.isCommitted = true
+      await syncParent(dirname(temporary), directory)
+    })
+  }
+
+  async dispose(): Promise<void> {
+    await Promise.allSettled(this.pendingSyncs)
+    try {
+      if (this.isCommitted) await rm(this.temporary, { recursive: true, force: true })
+      else await discardStaging(this.temporary)
+    } catch {
+      // An error here would hide the outcome of the work, and the next run removes what is left.
+    }
+  }
+
+  /** A recursive mkdir would recreate a staging directory that another process has discarded, without its files. */
+  private async createDirectory(path: string): Promise<void> {
+    if (this.createdDirectories.has(path)) return
+    await this.createDirectory(dirname(path))
+    await mkdir(path, this.access?.directory)
+    this.createdDirectories.add(path)
+    if (this.owner !== undefined) await lchown(path, this.owner.uid, this.owner.gid).catch(() => this.warnOfOwner())
+  }
+
+  private warnOfOwner(): void {
+    warn(`cannot give the files in ${this.directory} to its owner, uid ${this.owner?.uid}.`)
+  }
+}
+
+/** Widens each search bit of a directory's mode to rwx: 0o750 becomes 0o770. */
+function maskOfSearchers(directoryMode: number): number {
+  return (directoryMode & 0o111) * 0o7
 }
 
 async function createStaging(staging: string, target: string, access: Access | undefined): Promise<void> {

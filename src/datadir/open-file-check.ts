@@ -8,17 +8,18 @@ const RESCAN_MS = 1000
  * host, so its result is reused for a second.
  */
 export function openFileCheck(): (file: string) => boolean {
-  const open = new Set<string>()
+  const openFiles = new Set<string>()
   let scannedMs = Number.NEGATIVE_INFINITY
   return (file) => {
     if (clock.now() - scannedMs >= RESCAN_MS) {
-      open.clear()
+      openFiles.clear()
       findOpenFile((openFile) => {
-        open.add(openFile.file)
+        openFiles.add(openFile.file)
+        // Matching no file makes the search visit all of them.
         return false
       })
       scannedMs = clock.now()
     }
-    return open.has(file)
+    return openFiles.has(file)
   }
 }

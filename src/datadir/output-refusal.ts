@@ -34,8 +34,8 @@ interface Space {
  * has no other location to suggest.
  */
 export function outputRefusal(files: readonly PlannedFile[], reclaimedBytes = 0, isInPlace = false): Refusal | null {
-  const located = files.map(({ path, bytes }) => ({ ...destinationOf(resolve(path)), bytes }))
-  return judgeOutput(located, reclaimedBytes, isInPlace)
+  const destinations = files.map(({ path, bytes }) => ({ ...destinationOf(resolve(path)), bytes }))
+  return judgeOutput(destinations, reclaimedBytes, isInPlace)
 }
 
 /** The decision of `outputRefusal`, as a pure function. */
@@ -45,10 +45,10 @@ export function judgeOutput(
   isInPlace = false,
 ): Refusal | null {
   const alternative = isInPlace ? '' : ', or choose another location'
-  const blocked = files.find(({ error }) => error !== undefined)
-  if (blocked !== undefined) {
-    const remedy = blocked.error === 'EACCES' ? 'Run the command as its owner or as root' : 'Make it writable'
-    const why = `cannot write to ${blocked.directory}: ${writeFailure(blocked.error!)}. ${remedy}${alternative}`
+  const unwritableFile = files.find(({ error }) => error !== undefined)
+  if (unwritableFile !== undefined) {
+    const remedy = unwritableFile.error === 'EACCES' ? 'Run the command as its owner or as root' : 'Make it writable'
+    const why = `cannot write to ${unwritableFile.directory}: ${writeFailure(unwritableFile.error!)}. ${remedy}${alternative}`
     return refusal('output', why)
   }
   for (const sameDevice of groupBy(files, ({ space }) => space?.device).values()) {

@@ -34,17 +34,18 @@ export interface RunningServer {
 export async function runningServer(directory: string): Promise<RunningServer | undefined> {
   // The pid file and the ports in a member's copy are those of another host.
   if (hasTemporaryPath(directory)) return undefined
-  const named = resolve(directory)
-  const directoryPath = await realPath(named)
+  const absolutePath = resolve(directory)
+  const directoryPath = await realPath(absolutePath)
   // A version-2 may be a link to a directory of any name, and a data directory may be a link to a version-2.
-  const roots = new Set([
-    basename(directoryPath) === 'version-2' ? dirname(directoryPath) : directoryPath,
-    ...(basename(named) === 'version-2' ? [await realPath(dirname(named))] : []),
-  ])
+  const roots = new Set([basename(directoryPath) === 'version-2' ? dirname(directoryPath) : directoryPath])
+  if (basename(absolutePath) === 'version-2') roots.add(await realPath(dirname(absolutePath)))
   for (const root of roots) {
-    const realDirectories = [directoryPath, await realPath(join(root, 'version-2'))]
+    const versionDirectory = await realPath(join(root, 'version-2'))
     const server =
-      (await byPidFile(root)) ?? byOpenFiles(realDirectories) ?? (await byProcess(root)) ?? (await byPort(root))
+      (await byPidFile(root)) ??
+      byOpenFiles(directoryPath, versionDirectory) ??
+      (await byProcess(root)) ??
+      (await byPort(root))
     if (server !== undefined) return server
   }
   return undefined
@@ -57,7 +58,7 @@ function realPath(directoryPath: string): Promise<string> {
 async function byPidFile(root: string): Promise<RunningServer | undefined> {
   const file = join(root, 'zookeeper_server.pid')
   const pid = Number.parseInt((await textOrEmpty(file)).trim(), 10)
-  if (!(pid > 0) || pid === process.pid || !isAlive(pid)) return undefined
+  if (Number.isNaN(pid) || pid <= 0 || pid === process.pid || !isAlive(pid)) return undefined
   return { evidence: 'pid-file', pid, why: `process ${pid} from ${file} is running` }
 }
 
@@ -69,7 +70,7 @@ function isAlive(pid: number): boolean {
 const ACCESS_MODE = constants.O_RDONLY | constants.O_WRONLY | constants.O_RDWR
 
 /** Any file in version-2 counts, whatever its real path. Elsewhere, only files named like logs or snapshots do. */
-function byOpenFiles([directoryPath, versionDirectory]: readonly string[]): RunningServer | undefined {
+function byOpenFiles(directoryPath: string, versionDirectory: string): RunningServer | undefined {
   const isInside = (file: string) =>
     file.startsWith(versionDirectory + sep) ||
     (dirname(file) === directoryPath && /^(log|snapshot)\./.test(basename(file)))
@@ -87,19 +88,22 @@ function couldBeServer({ pid, descriptor }: OpenFile): boolean {
   return maps === '' || maps.includes('/libjvm.so')
 }
 
+/** The part of an argument such as -Dconfig=FILE that precedes its value. */
+const OPTION_PREFIX = /^-[^=]*=/
+
 async function byProcess(root: string): Promise<RunningServer | undefined> {
-  const own = await identity(root)
-  if (own === undefined) return undefined
+  const rootId = await directoryId(root)
+  if (rootId === undefined) return undefined
 
   for (const pid of processIds()) {
     const argv = await serverCommand(pid)
-    if (argv === undefined || !(await directoriesIn(pid, argv)).includes(own)) continue
+    if (argv === undefined || !(await directoriesIn(pid, argv)).includes(rootId)) continue
     return { evidence: 'process', pid, why: `process ${pid} is a ZooKeeper server started with ${argv.at(-1)}` }
   }
   for (const { pid, words: argv } of await embeddedCandidates()) {
-    for (const path of argv.slice(1).map((arg) => arg.replace(/^-[^=]*=/, ''))) {
+    for (const path of argv.slice(1).map((arg) => arg.replace(OPTION_PREFIX, ''))) {
       // A program may name a directory such as "." for any purpose, so only configuration files count.
-      if (!(await configuredDirectories(pid, path)).includes(own)) continue
+      if (!(await configuredDirectories(pid, path)).includes(rootId)) continue
       return { evidence: 'process', pid, why: `Java process ${pid} listens on a port and was started with ${path}` }
     }
   }
@@ -108,53 +112,75 @@ async function byProcess(root: string): Promise<RunningServer | undefined> {
 
 /** Usual zoo.cfg locations: relative to the data directory, or where packages and `config generate` put it. */
 export const CONFIGS_NEARBY = [
-  ...['zoo.cfg', 'conf/zoo.cfg', '../zoo.cfg', '../conf/zoo.cfg'],
-  ...['/etc/zookeeper/zoo.cfg', '/etc/zookeeper/conf/zoo.cfg'],
+  'zoo.cfg',
+  'conf/zoo.cfg',
+  '../zoo.cfg',
+  '../conf/zoo.cfg',
+  '/etc/zookeeper/zoo.cfg',
+  '/etc/zookeeper/conf/zoo.cfg',
 ]
 
 async function byPort(root: string): Promise<RunningServer | undefined> {
   for (const location of CONFIGS_NEARBY) {
     const file = resolve(root, location)
-    const settings = properties(await textOrEmpty(file))
+    const settings = parseSettings(await textOrEmpty(file))
     const directories = [settings.get('dataDir'), settings.get('dataLogDir')]
-    const named = directories.some((directory) => directory !== undefined && resolve(dirname(file), directory) === root)
-    if (!named) continue
+    const namesRoot = directories.some(
+      (directory) => directory !== undefined && resolve(dirname(file), directory) === root,
+    )
+    if (!namesRoot) continue
     const ports = await clientPorts(file, root)
-    const listening = await listeningSockets()
-    const port = ports.find((clientPort) => listening.has(clientPort))
-    if (port !== undefined && !(await isAnotherServer(listening.get(port)!, root))) {
+    const socketsByPort = await listeningSockets()
+    const port = ports.find((clientPort) => socketsByPort.has(clientPort))
+    if (port !== undefined && !(await isAnotherServer(socketsByPort.get(port)!, root))) {
       return { evidence: 'port', pid: null, why: `client port ${port} of ${file} is in use` }
     }
   }
   return undefined
 }
 
+/** The end of a server entry: ";PORT" or ";HOST:PORT". */
+const ENTRY_CLIENT_PORT = /;(?:.*:)?(\d+)$/
+const MAX_PORT = 65_535
+
 /** Reads the client ports of the member whose data directory is `root` from its configuration. */
 export async function clientPorts(file: string, root: string): Promise<readonly number[]> {
-  const settings = properties(await textOrEmpty(file))
-  const dynamic = settings.get('dynamicConfigFile')
-  const members = dynamic === undefined ? settings : properties(await textOrEmpty(resolve(dirname(file), dynamic)))
+  const settings = parseSettings(await textOrEmpty(file))
+  const dynamicFile = settings.get('dynamicConfigFile')
+  const members =
+    dynamicFile === undefined ? settings : parseSettings(await textOrEmpty(resolve(dirname(file), dynamicFile)))
   const dataDir = resolve(dirname(file), settings.get('dataDir') ?? root)
   const myid = ((await textOrEmpty(join(dataDir, 'myid'))) || (await textOrEmpty(join(root, 'myid')))).trim()
   // Use only this member's entry, because other members may run on the same host.
-  const own = /;(?:.*:)?(\d+)$/.exec(members.get(`server.${myid}`) ?? '')?.[1]
-  const ports = [settings.get('clientPort'), settings.get('secureClientPort'), own].map(Number)
-  return ports.filter((port) => Number.isInteger(port) && port > 0 && port < 65_536)
+  const entryPort = ENTRY_CLIENT_PORT.exec(members.get(`server.${myid}`) ?? '')?.[1]
+  const ports = [settings.get('clientPort'), settings.get('secureClientPort'), entryPort].map(Number)
+  return ports.filter((port) => Number.isInteger(port) && port > 0 && port <= MAX_PORT)
 }
 
-function properties(config: string): Map<string, string> {
-  const lines = config.split('\n').map((line) => /^([^#!=:\s]+)(?:\s*[=:]\s*|\s+)(.*)$/s.exec(line.trim()))
-  return new Map(lines.flatMap((line) => (line === null ? [] : [[line[1]!, line[2]!] as const])))
+/** A key and a value, separated by "=", ":" or spaces. Comments begin with "#" or "!". */
+const PROPERTY_LINE = /^([^#!=:\s]+)(?:\s*[=:]\s*|\s+)(.*)$/s
+
+function parseSettings(config: string): Map<string, string> {
+  const settings = new Map<string, string>()
+  for (const line of config.split('\n')) {
+    const match = PROPERTY_LINE.exec(line.trim())
+    if (match !== null) settings.set(match[1]!, match[2]!)
+  }
+  return settings
 }
 
 /** Whether the socket's process is visible and is a server that was started with other directories. */
 export async function isAnotherServer(socket: string, root: string): Promise<boolean> {
   const pid = socketOwnerPid(socket)
-  const argv = pid === undefined ? undefined : await serverCommand(pid)
+  if (pid === undefined) return false
+  const argv = await serverCommand(pid)
   if (argv === undefined) return false
-  const named = await directoriesIn(pid!, argv)
-  const own = await identity(root)
-  return named.length > 0 && named.every((directory) => directory !== undefined && directory !== own)
+  const serverDirectoryIds = await directoriesIn(pid, argv)
+  const rootId = await directoryId(root)
+  return (
+    serverDirectoryIds.length > 0 &&
+    serverDirectoryIds.every((directory) => directory !== undefined && directory !== rootId)
+  )
 }
 
 /** Identifies the configured directories from the server process's point of view, since it may run in a container. */
@@ -163,15 +189,17 @@ async function directoriesIn(pid: number, command: readonly string[]): Promise<r
   const [, dataDir] = command.slice(command.findIndex(isServerMain) + 1)
   return dataDir === undefined
     ? configuredDirectories(pid, command.at(-1)!)
-    : [await identity(pathForProcess(pid, dataDir))]
+    : [await directoryId(pathForProcess(pid, dataDir))]
 }
 
 async function configuredDirectories(pid: number, config: string): Promise<readonly (string | undefined)[]> {
-  const found = await stat(pathForProcess(pid, config)).catch(() => undefined)
-  if (!found?.isFile() || found.size > MAX_CONFIG_BYTES) return []
-  const settings = properties(await textOrEmpty(pathForProcess(pid, config)))
-  const named = [settings.get('dataDir'), settings.get('dataLogDir')].filter((directory) => directory !== undefined)
-  return Promise.all(named.map((directory) => identity(pathForProcess(pid, directory))))
+  const stats = await stat(pathForProcess(pid, config)).catch(() => undefined)
+  if (!stats?.isFile() || stats.size > MAX_CONFIG_BYTES) return []
+  const settings = parseSettings(await textOrEmpty(pathForProcess(pid, config)))
+  const directories = [settings.get('dataDir'), settings.get('dataLogDir')].filter(
+    (directory) => directory !== undefined,
+  )
+  return Promise.all(directories.map((directory) => directoryId(pathForProcess(pid, directory))))
 }
 
 /** Larger files on a command line, such as jars, are not read as configuration. */
@@ -183,7 +211,7 @@ function pathForProcess(pid: number, path: string): string {
 }
 
 /** Returns device and inode, which are equal for all paths of a directory; undefined if it is inaccessible. */
-async function identity(directory: string): Promise<string | undefined> {
-  const found = await stat(directory).catch(() => undefined)
-  return found && `${found.dev}:${found.ino}`
+async function directoryId(directory: string): Promise<string | undefined> {
+  const stats = await stat(directory).catch(() => undefined)
+  return stats === undefined ? undefined : `${stats.dev}:${stats.ino}`
 }

@@ -35,35 +35,39 @@ const SNAPSHOT_START = Buffer.from('ZKSN')
 /** The header as servers write it. None of its fields affects the data. */
 const GZIP_HEADER = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0)
 
-/** `named` is the compression that the name implies, used if the first bytes are damaged. Throws `input.*`. */
+/** `namedCompression` is the compression that the name implies, used if the first bytes are damaged. Throws `input.*`. */
 export async function openSalvage(
   file: string,
-  named: Compression | null,
+  namedCompression: Compression | null,
   signal: AbortSignal,
 ): Promise<SalvageSource> {
   const source = await openSource(file, signal)
   const { sizeBytes } = source
-  const found: Damages = { breaks: [], damages: [] }
-  const common = { ...found, sizeBytes }
+  const losses: Damages = { breaks: [], damages: [] }
+  const commonFields = { ...losses, sizeBytes }
   const hasMagic = source.compression !== 'none'
-  const hasPlainName = named === null || named === 'none'
+  const hasPlainName = namedCompression === null || namedCompression === 'none'
   if (!hasMagic && (hasPlainName || (await isSnapshot(source.read)))) {
+    // The check may have consumed the first bytes, so the file is opened again.
     await source.close()
-    return { ...(await openSource(file, signal)), ...common }
+    return { ...(await openSource(file, signal)), ...commonFields }
   }
-  const compression = hasMagic ? source.compression : named!
+
+  const compression = hasMagic ? source.compression : namedCompression!
   if (hasMagic && compression === 'gzip') {
-    const read = readUntilDamage(source.read, found, sizeBytes ?? 0)
-    return { ...common, compression, read, close: () => source.close() }
+    const read = readUntilDamage(source.read, losses, sizeBytes ?? 0)
+    return { ...commonFields, compression, read, close: () => source.close() }
   }
+
+  // Snappy, and gzip with a damaged header, are decompressed here from the raw bytes.
   await source.close()
   const compressedSource = await openAt(file, 0, signal)
   const pieces = readChunks(compressedSource.read, CHUNK_BYTES)
-  const decompressedChunks =
-    compression === 'gzip' ? gunzipUntilError(pieces, GZIP_HEADER) : decompressSnappy(pieces, found)
-  const read = fromChunks(decompressedChunks)
-  const readDecompressed = compression === 'gzip' ? readUntilDamage(read, found, sizeBytes ?? 0) : read
-  return { ...common, compression, read: readDecompressed, close: () => compressedSource.close() }
+  const read =
+    compression === 'gzip'
+      ? readUntilDamage(fromChunks(gunzipUntilError(pieces, GZIP_HEADER)), losses, sizeBytes ?? 0)
+      : fromChunks(decompressSnappy(pieces, losses))
+  return { ...commonFields, compression, read, close: () => compressedSource.close() }
 }
 
 async function isSnapshot(read: Read): Promise<boolean> {
@@ -78,13 +82,19 @@ function readUntilDamage(read: Read, { damages }: Damages, size: number): Read {
     try {
       return await read(into)
     } catch (error) {
-      const cause = isCode(error, 'input.compression') ? error.cause : error
-      if (!(cause instanceof Error) || (cause === error && !(error instanceof FormatError))) throw error
+      const cause = decompressionFailure(error)
+      if (cause === undefined) throw error
       const at = cause instanceof FormatError ? Math.min(cause.offset, size) : size
       damages.push({ from: at, to: size, why: cause.message })
       return 0
     }
   }
+}
+
+/** Returns the decompressor's own error, or undefined if the read failed for another reason. */
+function decompressionFailure(error: unknown): Error | undefined {
+  if (isCode(error, 'input.compression')) return error.cause instanceof Error ? error.cause : undefined
+  return error instanceof FormatError ? error : undefined
 }
 
 async function* decompressSnappy(

@@ -44,8 +44,8 @@ export async function openResources(
 ): Promise<{ readonly files: readonly string[]; readonly ports: readonly number[] }> {
   const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => [])
   const files = await Promise.all(descriptors.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')))
-  const own = (await socketTable(`/proc/${pid}`))?.filter(({ inode }) => files.includes(`socket:[${inode}]`))
-  return { files, ports: own?.map(({ port }) => port) ?? [] }
+  const processSockets = (await socketTable(`/proc/${pid}`))?.filter(({ inode }) => files.includes(`socket:[${inode}]`))
+  return { files, ports: processSockets?.map(({ port }) => port) ?? [] }
 }
 
 export function isServerMain(argument: string): boolean {

@@ -59,6 +59,7 @@ export function foreignEntries(target: string, ignored: readonly string[] = left
 
 /** Moves the entries of a staging directory into its parent. */
 export async function moveUp(staging: string): Promise<void> {
+  // All other names have the index -1, so they come first.
   const names = readdirSync(staging).sort((a, b) => MOVED_LAST.indexOf(a) - MOVED_LAST.indexOf(b))
   const record = await open(join(staging, RECORD), 'wx', 0o600)
   try {
@@ -74,12 +75,13 @@ export async function moveUp(staging: string): Promise<void> {
 /** Removes a staging directory, and the entries that were moved out of it. It is safe to interrupt. */
 export async function discardStaging(staging: string): Promise<void> {
   // A process in another container looks as if it had ended. The rename makes all its further writes fail.
-  const discarded = `${staging}x`
-  await rename(staging, discarded)
-  for (const name of movedEntries(discarded).toReversed()) {
-    await rename(join(dirname(staging), name), join(discarded, name))
+  // Any suffix will do: the name keeps its prefix, so a later run still finds it if this one is interrupted.
+  const discardedPath = `${staging}x`
+  await rename(staging, discardedPath)
+  for (const name of movedEntries(discardedPath).toReversed()) {
+    await rename(join(dirname(staging), name), join(discardedPath, name))
   }
-  await rm(discarded, { recursive: true, force: true })
+  await rm(discardedPath, { recursive: true, force: true })
 }
 
 /** The total size of the files at or below the paths, as far as they can be read. */
@@ -91,9 +93,9 @@ function movedEntries(staging: string): readonly string[] {
   const parent = dirname(staging)
   try {
     const record = new Map(JSON.parse(readFileSync(join(staging, RECORD), 'utf8')) as [string, string][])
-    const present = namesIn(parent)
+    const parentEntries = namesIn(parent)
     return [...record.keys()].filter(
-      (name) => present.includes(name) && fingerprint(join(parent, name)) === record.get(name),
+      (name) => parentEntries.includes(name) && fingerprint(join(parent, name)) === record.get(name),
     )
   } catch {
     // Nothing is moved before the record is complete.
@@ -106,9 +108,9 @@ function fingerprint(path: string): string {
 }
 
 function filesBelow(path: string, name = ''): readonly { name: string; size: number; mtimeMs: number }[] {
-  const found = lstatSync(join(path, name), { throwIfNoEntry: false })
-  if (found === undefined) return []
-  if (!found.isDirectory()) return [{ name, size: found.size, mtimeMs: found.mtimeMs }]
+  const stats = lstatSync(join(path, name), { throwIfNoEntry: false })
+  if (stats === undefined) return []
+  if (!stats.isDirectory()) return [{ name, size: stats.size, mtimeMs: stats.mtimeMs }]
   return namesIn(join(path, name)).flatMap((entry) => filesBelow(path, join(name, entry)))
 }
 

@@ -20,15 +20,15 @@ export async function obstacle(directory: string): Promise<Obstacle | undefined>
   const path = await resolveRealPath(directory)
   const entries = await entriesOf(path)
   if (entries === 'file') return { code: 'refused.target-exists', why: `${directory} already exists` }
-  const [foreign] = foreignEntries(path)
-  if (foreign !== undefined) {
-    const why = `${directory} already exists and contains ${foreign}: pass a new or empty directory`
+  const [foreignEntry] = foreignEntries(path)
+  if (foreignEntry !== undefined) {
+    const why = `${directory} already exists and contains ${foreignEntry}: pass a new or empty directory`
     return { code: 'refused.target-exists', why }
   }
-  // These entries are from an interrupted run, and would be removed.
-  const user = entries?.some((entry) => SERVER_ENTRIES.has(entry)) ? await runningServer(path) : undefined
-  if (user !== undefined) {
-    return { code: 'refused.running-server', why: `a running server is using ${directory}: ${user.why}` }
+  // Any remaining entries are from an interrupted run and would be removed, so no server may be using them.
+  const server = entries?.some((entry) => SERVER_ENTRIES.has(entry)) ? await runningServer(path) : undefined
+  if (server !== undefined) {
+    return { code: 'refused.running-server', why: `a running server is using ${directory}: ${server.why}` }
   }
   return ancestorObstacle(directory, path)
 }
@@ -74,6 +74,7 @@ export async function resolveRealPath(directory: string): Promise<string> {
   }
 }
 
+/** Returns 'file' if something other than a directory has this path, and undefined if nothing has. */
 async function entriesOf(path: string): Promise<readonly string[] | 'file' | undefined> {
   try {
     if (!(await stat(path)).isDirectory()) return 'file'
@@ -81,7 +82,10 @@ async function entriesOf(path: string): Promise<readonly string[] | 'file' | und
   } catch (error) {
     const code = systemErrorCode(error)
     // A dangling link still occupies the name.
-    if (code === 'ENOENT') return (await lstat(path).catch(() => undefined)) === undefined ? undefined : 'file'
+    if (code === 'ENOENT') {
+      const link = await lstat(path).catch(() => undefined)
+      return link === undefined ? undefined : 'file'
+    }
     if (code === 'ENOTDIR') return undefined
     // A directory that cannot be listed cannot be checked. Creating a file in it will report the error.
     if (code === 'EACCES') return []
@@ -91,6 +95,6 @@ async function entriesOf(path: string): Promise<readonly string[] | 'file' | und
 
 /** The obstacle as the refusal of a plan. */
 export async function targetRefusal(directory: string): Promise<Refusal | undefined> {
-  const blocked = await obstacle(directory)
-  return blocked && { ...blocked, counterexample: null }
+  const targetObstacle = await obstacle(directory)
+  return targetObstacle === undefined ? undefined : { ...targetObstacle, counterexample: null }
 }
