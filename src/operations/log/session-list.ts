@@ -16,7 +16,10 @@ import { NUMBER, SessionTable, WORD } from '../../datadir/history/session-table.
 import { ephemeralCreates } from '../../datadir/history/walk-ops.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import { payloadLength, recordIndex } from '../../datadir/read/record-table.ts'
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { FIELD, OP, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
+import { zxidAt } from '../../formats/txnlog/scan.ts'
 import type { Finding } from '../../support/finding.ts'
 
 export interface ListedSession {
@@ -65,13 +68,13 @@ export async function listSessions(
     }
   }
   if (table.count === 0) findings.push(emptyResultFinding('no sessions', next.value))
-  const shown = Math.min(table.count, maxSessions)
-  const omitted = table.count - shown
+  const listedCount = Math.min(table.count, maxSessions)
+  const omitted = table.count - listedCount
   findings.push(...omittedFinding(omitted, 'sessions'))
-  return { sessions: rows(table, shown), omitted, ...next.value, findings, readable }
+  return { sessions: listedSessions(table, listedCount), omitted, ...next.value, findings, readable }
 }
 
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every record, and keeps 64-bit fields as local halves to avoid allocations.
+/** The loop runs for every record, so it reads 64-bit fields as two halves, which allocates nothing. */
 function countRecords(
   table: SessionTable,
   batch: LogBatch,
@@ -79,28 +82,25 @@ function countRecords(
 ): void {
   const { view } = batch
   for (let i = 0; i < batch.count; i++) {
-    const at = batch.table[2 * i]!
-    if (
-      isInWindow !== undefined &&
-      !isInWindow(view.getBigInt64(at + FIELD.zxid), view.getBigInt64(at + FIELD.timeMs))
-    ) {
-      continue
-    }
-    const high = view.getUint32(at + FIELD.session)
-    const low = view.getUint32(at + FIELD.session + 4)
+    const at = recordIndex(batch.table, i)
+    if (isInWindow !== undefined && !isInWindow(zxidAt(batch, i), view.getBigInt64(at + FIELD.timeMs))) continue
+
+    const sessionHigh = view.getUint32(at + FIELD.session)
+    const sessionLow = view.getUint32(at + FIELD.session + INT_BYTES)
     // Session 0 marks transactions that the servers issue themselves.
-    if (high === 0 && low === 0) continue
-    const row = table.rowOf(high, low)
+    if (sessionHigh === 0 && sessionLow === 0) continue
+    const row = table.rowOf(sessionHigh, sessionLow)
     const zxidHigh = view.getUint32(at + FIELD.zxid)
-    const zxidLow = view.getUint32(at + FIELD.zxid + 4)
-    const timeMs = view.getInt32(at + FIELD.timeMs) * 2 ** 32 + view.getUint32(at + FIELD.timeMs + 4)
+    const zxidLow = view.getUint32(at + FIELD.zxid + INT_BYTES)
+    const timeMs = view.getInt32(at + FIELD.timeMs) * 2 ** 32 + view.getUint32(at + FIELD.timeMs + INT_BYTES)
     if (table.get(row, NUMBER.txns) === 0) {
       table.setWords(row, WORD.firstZxid, zxidHigh, zxidLow)
       table.set(row, NUMBER.firstAt, timeMs)
     }
-    table.set(row, NUMBER.txns, table.get(row, NUMBER.txns) + 1)
+    table.add(row, NUMBER.txns, 1)
     table.setWords(row, WORD.lastZxid, zxidHigh, zxidLow)
     table.set(row, NUMBER.lastAt, timeMs)
+
     const type = view.getInt32(at + FIELD.type)
     if (type === OP.createSession) {
       table.setWords(row, WORD.createdZxid, zxidHigh, zxidLow)
@@ -111,29 +111,37 @@ function countRecords(
       table.set(row, NUMBER.endedAt, timeMs)
       table.set(row, NUMBER.end, ENDS.indexOf(sessionEnd(view.getInt32(at + FIELD.cxid))))
     } else {
-      const created =
-        type === OP.error
-          ? undefined
-          : ephemeralCreates(view, type, at + FIELD.body, at + RECORD_HEAD_BYTES + batch.table[2 * i + 1]!)
-      if (created === undefined) table.set(row, NUMBER.errors, table.get(row, NUMBER.errors) + 1)
-      else if (created > 0) table.set(row, NUMBER.ephemerals, table.get(row, NUMBER.ephemerals) + created)
+      countRequest(table, row, batch, i)
     }
   }
 }
 
+/** Counts a request as an error, or adds the ephemerals that it creates. */
+function countRequest(sessions: SessionTable, sessionRow: number, { view, table }: LogBatch, row: number): void {
+  const at = recordIndex(table, row)
+  const type = view.getInt32(at + FIELD.type)
+  const end = at + RECORD_HEAD_BYTES + payloadLength(table, row)
+  const ephemerals = type === OP.error ? undefined : ephemeralCreates(view, type, at + FIELD.body, end)
+  const hasFailed = ephemerals === undefined
+  if (hasFailed) sessions.add(sessionRow, NUMBER.errors, 1)
+  else sessions.add(sessionRow, NUMBER.ephemerals, ephemerals)
+}
+
+/** `NUMBER.end` stores an index into this list. */
 const ENDS = [null, 'session-closed', 'session-expired'] as const
 
-function* rows(table: SessionTable, count: number): Generator<ListedSession> {
+function* listedSessions(table: SessionTable, count: number): Generator<ListedSession> {
   for (let row = 0; row < count; row++) {
     const pointAt = (zxid: number, time: number): TxnPoint => ({
       zxid: table.long(row, zxid),
       timeMs: BigInt(Math.trunc(table.get(row, time))),
     })
     const created = pointAt(WORD.createdZxid, NUMBER.createdAt)
+    const beganInLogs = created.zxid !== 0n
     const how = ENDS[table.get(row, NUMBER.end)]!
     yield {
       session: table.long(row, WORD.session),
-      created: created.zxid === 0n ? null : { ...created, timeoutMs: table.get(row, NUMBER.timeoutMs) },
+      created: beganInLogs ? { ...created, timeoutMs: table.get(row, NUMBER.timeoutMs) } : null,
       ended: how === null ? null : { ...pointAt(WORD.endedZxid, NUMBER.endedAt), how },
       txns: table.get(row, NUMBER.txns),
       errors: table.get(row, NUMBER.errors),

@@ -22,6 +22,8 @@ import { mayDelete } from '../../datadir/history/walk-ops.ts'
 import type { RecordLocation } from '../../datadir/history/watched-znodes.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import { copyRow, payloadLength, recordIndex } from '../../datadir/read/record-table.ts'
+import { INT_BYTES } from '../../formats/jute/reader.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD, isFailedMulti, OP, opName, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
@@ -97,18 +99,19 @@ function selectSessionRows(
   isInWindow: (zxid: bigint, timeMs: bigint) => boolean,
 ): number {
   const { view, table } = batch
-  const high = Number(id >> 32n)
-  const low = Number(BigInt.asUintN(32, id))
+  // Comparing the halves of the id avoids a bigint per record.
+  const idHigh = Number(id >> 32n)
+  const idLow = Number(BigInt.asUintN(32, id))
   let kept = 0
   for (let row = 0; row < batch.count; row++) {
-    const at = table[2 * row]!
-    const isOwn = view.getUint32(at + FIELD.session + 4) === low && view.getInt32(at + FIELD.session) === high
+    const at = recordIndex(table, row)
+    const isOwn =
+      view.getUint32(at + FIELD.session + INT_BYTES) === idLow && view.getInt32(at + FIELD.session) === idHigh
     if (!isOwn && !mayDeleteEphemeral(batch, row, tracker)) continue
     const txn = txnAt(batch, row)
     tracker.apply(txn, { file: batch.log.file, offset: at + batch.base }, isOwn)
     if (!isOwn || !isInWindow(txn.header.zxid, txn.header.timeMs)) continue
-    table[2 * kept + 1] = table[2 * row + 1]!
-    table[2 * kept] = at
+    copyRow(table, row, kept)
     kept++
   }
   return kept
@@ -117,36 +120,36 @@ function selectSessionRows(
 /** Whether another session's record may delete an ephemeral of this one. */
 function mayDeleteEphemeral({ bytes, view, table }: LogBatch, row: number, { ephemerals }: SessionTracker): boolean {
   if (ephemerals.size === 0) return false
-  const at = table[2 * row]!
+  const at = recordIndex(table, row)
   const type = view.getInt32(at + FIELD.type)
   if (!DELETES.has(type)) return false
-  return mayDelete(bytes, view, type, at + FIELD.body, at + RECORD_HEAD_BYTES + table[2 * row + 1]!, ephemerals)
+  return mayDelete(bytes, view, type, at + FIELD.body, at + RECORD_HEAD_BYTES + payloadLength(table, row), ephemerals)
 }
 
 const DELETES: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
 
 function trackSession(session: bigint) {
   const ephemerals = trackEphemerals(session, MAX_LISTED)
-  const types = new Map<number, number>()
+  const countsByType = new Map<number, number>()
   let created: SessionSummary['created'] = null
   let ended: SessionSummary['ended'] = null
   let first: TxnPoint | null = null
   let last: TxnPoint | null = null
   let txns = 0
   let errors = 0
-  let unlisted = false
+  let lacksEphemeralList = false
 
   const countOwn = ({ header, body }: Txn, location: RecordLocation) => {
     const { zxid, timeMs, cxid, type } = header
     txns++
-    types.set(type, (types.get(type) ?? 0) + 1)
+    countsByType.set(type, (countsByType.get(type) ?? 0) + 1)
     if (type === OP.error || isFailedMulti(body)) errors++
     first ??= { zxid, timeMs }
     last = { zxid, timeMs }
     if (body.kind === 'createSession') created = { zxid, timeMs, ...location, timeoutMs: body.timeoutMs }
     if (body.kind === 'closeSession') {
       ended = { zxid, timeMs, ...location, cxid, how: sessionEnd(cxid) }
-      unlisted = body.paths === null && created === null
+      lacksEphemeralList = body.paths === null && created === null
     }
   }
 
@@ -159,10 +162,10 @@ function trackSession(session: bigint) {
     },
     result(range: HistoryRange, recordsOmitted: number): SessionSummary {
       const { ephemerals: listed, omitted } = ephemerals.result()
-      const byCount = [...types].sort((a, b) => b[1] - a[1] || a[0] - b[0])
+      const byCount = [...countsByType].sort(([typeA, countA], [typeB, countB]) => countB - countA || typeA - typeB)
       const findings: Finding[] = []
       if (txns === 0) findings.push(emptyResultFinding(`no transactions of session ${hex64(session)}`, range))
-      if (unlisted) findings.push(unlistedFinding(session))
+      if (lacksEphemeralList) findings.push(unlistedFinding(session))
       return {
         kind: 'life',
         session,

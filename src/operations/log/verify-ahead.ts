@@ -3,8 +3,10 @@
  * reports only runs of records that cause no finding. The main thread skips such a run when it reaches the run's first
  * record, so it still checks every irregular record itself.
  */
+
 import type { LogFile } from '../../datadir/data-files.ts'
 import type { LogBatch } from '../../datadir/read/read-logs.ts'
+import { recordIndex } from '../../datadir/read/record-table.ts'
 import { CHUNK_BYTES, FIRST_FREE, TABLE_AT, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
 import { WASM_BASE64 } from '../../formats/kernel/wasm.ts'
 import { compile } from '../../formats/kernel/webassembly.ts'
@@ -42,10 +44,13 @@ const LAYOUT = { FIRST_FREE, TABLE_AT, TABLE_ROWS, CHUNK_BYTES, ZXID: FIELD.zxid
 function runFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun {
   const { FIRST_FREE, TABLE_AT, TABLE_ROWS, CHUNK_BYTES, ZXID } = layout
   const { readSync } = process.getBuiltinModule('node:fs')
-  const kernel = new (Reflect.get(globalThis, 'WebAssembly').Instance)(module).exports
+  const { Instance } = Reflect.get(globalThis, 'WebAssembly')
+  const kernel = new Instance(module).exports
   kernel.reserve(FIRST_FREE + CHUNK_BYTES)
   const view = new DataView(kernel.memory.buffer)
-  const recordAt = (row: number): number => view.getUint32(TABLE_AT + 8 * row, true)
+  // A row of the kernel's table has two little-endian words, of which the first is the position of the record.
+  const TABLE_ROW_BYTES = 8
+  const recordAt = (row: number): number => view.getUint32(TABLE_AT + TABLE_ROW_BYTES * row, true)
 
   /** A range can start inside a record. Frames the chunk from its first valid record, and returns the count. */
   const frameFromFirstRecord = (end: number): number => {
@@ -72,11 +77,12 @@ function runFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun
       const count = isFirstChunk
         ? frameFromFirstRecord(end)
         : kernel.frame(FIRST_FREE, end, limit, TABLE_AT, TABLE_ROWS)
-      const regular = regularRows(count, to - offset)
-      if (regular < 2) return run
+      const regularCount = regularRows(count, to - offset)
+      // With fewer than two records, the next chunk would not start any further on.
+      if (regularCount < 2) return run
       if (isFirstChunk) run.firstOffset = offset + recordAt(0) - FIRST_FREE
-      run.lastOffset = offset + recordAt(regular - 1) - FIRST_FREE
-      run.lastZxid = view.getBigInt64(recordAt(regular - 1) + ZXID)
+      run.lastOffset = offset + recordAt(regularCount - 1) - FIRST_FREE
+      run.lastZxid = view.getBigInt64(recordAt(regularCount - 1) + ZXID)
     }
   }
 }
@@ -88,6 +94,7 @@ export class VerifyAhead {
   readonly #thread: Thread<Range, CleanRun>
   /** The runs of each log, in descending offset order. */
   readonly #runs = new Map<LogFile, CleanRun[]>()
+  /** The main thread's position: the index of a log, and an offset in it. */
   #reader = { log: 0, offset: 0 }
 
   /** Returns undefined if a thread is not worth starting. `limit` is the longest payload that causes no finding. */
@@ -99,7 +106,9 @@ export class VerifyAhead {
     const sizes = logs.map(({ file }) => plainSize(file))
     if (sizes.reduce((sum, size) => sum + size, 0) < leastBytes || coreCount() < 2) return undefined
     const module = compile(WASM_BASE64)
-    return module && new VerifyAhead(logs, sizes, rangeBytes, { module, limit, layout: LAYOUT })
+    return module === undefined
+      ? undefined
+      : new VerifyAhead(logs, sizes, rangeBytes, { module, limit, layout: LAYOUT })
   }
 
   private constructor(logs: readonly LogFile[], sizes: readonly number[], rangeBytes: number, setup: Setup) {
@@ -111,20 +120,25 @@ export class VerifyAhead {
 
   /** Returns the run that starts in this batch and extends past its last record, if any. */
   runAfter({ log, table, count, base }: LogBatch): CleanRun | undefined {
-    const offset = base + table[2 * (count - 1)]!
+    const offset = base + recordIndex(table, count - 1)
     this.#reader = { log: this.#logs.indexOf(log, this.#reader.log), offset }
     const runs = this.#runs.get(log) ?? []
     let run: CleanRun | undefined
     while (runs.length > 0 && runs.at(-1)!.firstOffset <= offset) run = runs.pop()
     if (run === undefined || run.lastOffset <= offset) return undefined
-    // Bytes inside a value can look like records.
-    for (let row = 0; row < count; row++) if (base + table[2 * row]! === run.firstOffset) return run
+    // Bytes inside a value can look like records, so the run counts only if it starts at a real one.
+    for (let row = 0; row < count; row++) if (base + recordIndex(table, row) === run.firstOffset) return run
     return undefined
   }
 
   async close(): Promise<void> {
     await this.#thread.close()
     await this.done
+  }
+
+  #hasReaderPassed(logIndex: number, offset: number): boolean {
+    const reader = this.#reader
+    return logIndex === reader.log ? offset < reader.offset : logIndex < reader.log
   }
 
   async #work(sizes: readonly number[], rangeBytes: number): Promise<void> {
@@ -137,7 +151,7 @@ export class VerifyAhead {
       try {
         for (let to = sizes[index]!; to > 0; to -= rangeBytes) {
           const from = Math.max(0, to - rangeBytes)
-          if (index < this.#reader.log || (index === this.#reader.log && from < this.#reader.offset)) return
+          if (this.#hasReaderPassed(index, from)) return
           const run = await this.#thread.run({ fd: handle.fd, from, to })
           if (run.lastOffset > run.firstOffset) runs.push(run)
         }

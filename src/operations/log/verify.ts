@@ -11,6 +11,7 @@
 import type { LogFile } from '../../datadir/data-files.ts'
 import { headerFindings, logDirectoryFindings, nameFindings, strayFindings } from '../../datadir/read/file-findings.ts'
 import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import { payloadLength, recordIndex } from '../../datadir/read/record-table.ts'
 import { type Gap, orderCheck } from '../../datadir/read/zxid-order.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { type ChainOptions, judgedInChain } from '../../datadir/startup/replaced-damage.ts'
@@ -51,6 +52,16 @@ type StartAhead = (
   limit: number,
 ) => Promise<VerifyAhead | undefined> | VerifyAhead | undefined
 
+/** What has been seen of the log that is being read. */
+interface LogTally {
+  records: number
+  firstZxid: bigint | null
+  /** Only the first long record of a log is reported. */
+  longRecordFinding: Finding | undefined
+}
+
+const emptyTally = (): LogTally => ({ records: 0, firstZxid: null, longRecordFinding: undefined })
+
 /** Throws `input.*` only if a file cannot be opened or decompressed. */
 export async function verifyLogs(
   options: ReadLogsOptions & ChainOptions & Pick<DataInput, 'findings'>,
@@ -61,47 +72,49 @@ export async function verifyLogs(
   const headers: { file: string; header: LogHeader }[] = []
   const findings = [...(options.findings ?? [])]
   const order = orderCheck(snapshots)
-  let records = 0
-  let firstZxid: bigint | null = null
-  /** The finding for the first long record of the current file. */
-  let longRecordFinding: Finding | undefined
+  let tally = emptyTally()
+
   const ahead = await startAhead(logs, oldPayloadLimit(options.juteMaxbuffer))
   const skip = (batch: LogBatch): number | undefined => {
     const run = ahead?.runAfter(batch)
     if (run === undefined) return undefined
-    records += Number(run.lastZxid - 1n - zxidAt(batch, batch.count - 1))
+    // Reading resumes at the last record of the run. The zxids before it are consecutive, so they give the count.
+    tally.records += Number(run.lastZxid - 1n - zxidAt(batch, batch.count - 1))
     order.skipTo(run.lastZxid - 1n)
     return run.lastOffset
   }
+
   try {
     for await (const part of read({ skip })) {
       if (part.kind === 'records') {
-        firstZxid ??= zxidAt(part, 0)
-        records += part.count
+        tally.firstZxid ??= zxidAt(part, 0)
+        tally.records += part.count
         order.batch(part)
-        longRecordFinding ??= longRecord(part, oldPayloadLimit(options.juteMaxbuffer))
+        tally.longRecordFinding ??= longRecord(part, oldPayloadLimit(options.juteMaxbuffer))
         continue
       }
-      files.push(toVerifiedLog(part, records, firstZxid))
+      files.push(toVerifiedLog(part, tally))
       if (part.end.kind === 'records') headers.push({ file: part.log.file, header: part.end.header })
       const judged = await judgedInChain(part, logs, options)
-      findings.push(...nameFindings(part.log, firstZxid), ...order.endOfFile(), ...judged.findings)
-      if (longRecordFinding !== undefined) findings.push(longRecordFinding)
-      longRecordFinding = undefined
-      records = 0
-      firstZxid = null
+      findings.push(...nameFindings(part.log, tally.firstZxid), ...order.endOfFile(), ...judged.findings)
+      if (tally.longRecordFinding !== undefined) findings.push(tally.longRecordFinding)
+      tally = emptyTally()
     }
   } finally {
     await ahead?.close()
   }
-  for (const { file } of logs.filter((log) => deferredFiles.get(log.file)?.isPurged())) {
-    const message = 'the log was deleted on the member before it could be verified'
-    findings.push({ code: 'data.logs-skipped', severity: 'warning', message, file })
-  }
+
+  findings.push(...purgedLogFindings(logs))
   findings.push(...headerFindings(headers), ...strayFindings(logs), ...logDirectoryFindings(directories))
   const verdict = verdictOf(files, findings)
   const omitted = order.gapsOmitted()
   return { verdict, files, gaps: order.gaps, ...(omitted === 0 ? {} : { gapsOmitted: omitted }), findings }
+}
+
+function purgedLogFindings(logs: readonly LogFile[]): Finding[] {
+  const message = 'the log was deleted on the member before it could be verified'
+  const purgedLogs = logs.filter(({ file }) => deferredFiles.get(file)?.isPurged())
+  return purgedLogs.map(({ file }) => ({ code: 'data.logs-skipped', severity: 'warning', message, file }))
 }
 
 function verdictOf(files: readonly VerifiedLog[], findings: readonly Finding[]): VerifyLogResult['verdict'] {
@@ -113,16 +126,17 @@ function verdictOf(files: readonly VerifiedLog[], findings: readonly Finding[]):
 /** Finds a record whose length newer releases accept and older ones reject. */
 function longRecord(batch: LogBatch, limit: number): Finding | undefined {
   const { table, count, base, log } = batch
-  const last = 2 * (count - 1)
+  const lastRow = count - 1
+  const batchBytes = recordIndex(table, lastRow) + payloadLength(table, lastRow) - recordIndex(table, 0)
   // Most batches are shorter than the limit, so their rows need no check.
-  if (table[last]! + table[last + 1]! - table[0]! <= limit) return undefined
+  if (batchBytes <= limit) return undefined
   for (let i = 0; i < count; i++) {
-    const payloadBytes = table[2 * i + 1]!
+    const payloadBytes = payloadLength(table, i)
     if (payloadBytes <= limit) continue
     const message = `the record is ${payloadBytes} bytes long: ZooKeeper 3.4 to 3.5.6 accepts at most ${limit} and refuses to start (Unreasonable length)`
     return makeFinding('log.length', 'info', message, {
       file: log.file,
-      offset: table[2 * i]! + base,
+      offset: recordIndex(table, i) + base,
       zxid: zxidAt(batch, i),
       evidence: { payloadBytes, servers: refusedByOlder(withLaterReleases({ '3.4-3.9': 'serves' })) },
       remedy: 'None needed for newer releases. For older releases, raise jute.maxbuffer.',
@@ -131,7 +145,7 @@ function longRecord(batch: LogBatch, limit: number): Finding | undefined {
   return undefined
 }
 
-function toVerifiedLog({ log, end, tail, lastZxid }: LogDone, records: number, firstZxid: bigint | null): VerifiedLog {
+function toVerifiedLog({ log, end, tail, lastZxid }: LogDone, { records, firstZxid }: LogTally): VerifiedLog {
   const usedBytes = end.kind === 'records' ? end.offset : 0
   const dbId = end.kind === 'records' ? end.header.dbId : null
   return { file: log.file, bytes: end.bytes, usedBytes, records, firstZxid, lastZxid, dbId, tail }

@@ -3,7 +3,7 @@
  *
  * 1. Both sides are read in parallel, as a server would read them (read-logs.ts). Padding, file boundaries and headers
  *    are ignored, and unreadable data is reported.
- * 2. Records are paired by zxid (ledger.ts). If their bytes differ, the transactions are compared
+ * 2. Records are paired by zxid (pair-logs.ts). If their bytes differ, the transactions are compared
  *    (formats/txnlog/same-txn.ts).
  * 3. Records that only one side has are classified by the neighbouring records of the other side (ledger.ts).
  *
@@ -23,7 +23,8 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { diffFindings } from './diff-findings.ts'
-import { type DifferentTxn, type DiffSummary, diffAccumulator, type OneSidedRun, pairLogs } from './ledger.ts'
+import { type DifferentTxn, type DiffSummary, diffAccumulator, type OneSidedRun } from './ledger.ts'
+import { pairLogs } from './pair-logs.ts'
 import { type ComparedInput, type RecordAt, Side } from './side.ts'
 
 export interface ComparedSide {

@@ -50,12 +50,12 @@ const FORMS: Readonly<Record<TxnForm, string>> = {
 }
 
 function differentFinding({ zxid, path, field, how, a, b }: DifferentTxn, records: number): Finding {
-  const digest = field === 'digest'
+  const isDigestOnly = field === 'digest'
   const more = records > 1 ? `; ${records} zxids differ in total` : ''
-  const message = digest
+  const message = isDigestOnly
     ? `the same transaction has different digests (${how}): the data trees already differed before it${more}`
     : `the same zxid has two different transactions (${how})${more}: the histories diverged`
-  return makeFinding(digest ? 'diff.digest-differs' : 'diff.different-txn', 'error', message, {
+  return makeFinding(isDigestOnly ? 'diff.digest-differs' : 'diff.different-txn', 'error', message, {
     file: a.file,
     offset: a.offset,
     zxid,

@@ -1,91 +1,15 @@
-/* Pairs the records of two logs by zxid, and records their differences. */
+/* Records and classifies the differences that pair-logs.ts finds between two logs. */
 
 import { decodeTxn } from '../../../formats/txnlog/decode.ts'
 import { mainPath, textOf } from '../../../formats/txnlog/filter.ts'
 import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
-import { compareTxns, type TxnComparison, type TxnForm } from '../../../formats/txnlog/same-txn.ts'
+import type { TxnComparison, TxnForm } from '../../../formats/txnlog/same-txn.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { gapBetween } from '../repair/chain.ts'
+import type { PairSink } from './pair-logs.ts'
 import type { RecordAt, Side } from './side.ts'
-
-/** Receives the events in order. During a call, the sides are positioned at the first record of the event. */
-interface PairSink {
-  /** The next `rows` records of both sides are identical. */
-  same(rows: number, bytes: number): void
-  /** The current records have the same zxid but different bytes. */
-  other(comparison: TxnComparison): void
-  /** The next `rows` records of `side` have zxids that the other side lacks. */
-  only(side: Side, rows: number): void
-}
-
-/**
- * Merges two logs in zxid order. Reports runs of identical records (many are compared at once, as raw memory), pairs
- * with the same zxid but different bytes, and records that only one side has. Walks both sides to their ends.
- */
-export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> {
-  // The number of records compared at once. It is halved to locate a difference and doubled after a match.
-  let stride = Number.POSITIVE_INFINITY
-  for (;;) {
-    // Checking `hasNext` first avoids a promise per record.
-    const hasA = a.hasNext || (await a.fill())
-    const hasB = b.hasNext || (await b.fill())
-    if (!hasA && !hasB) return
-
-    const rows = hasA && hasB ? sameRows(a, b, stride) : 0
-    if (rows > 0) {
-      sink.same(rows, spanOf(a, rows))
-      a.pass(rows)
-      b.pass(rows)
-      stride = rows * 2
-    } else {
-      passDifference(a, b, sink)
-      stride = 1
-    }
-  }
-}
-
-/** Reports and consumes the next records, which are not identical. At most one side has ended. */
-function passDifference(a: Side, b: Side, sink: PairSink): void {
-  const left = a.nextZxid
-  const right = b.nextZxid
-  if (left === right) {
-    sink.other(compareTxns(a.payload(), b.payload()))
-    a.pass(1)
-    b.pass(1)
-  } else if (right === null || (left !== null && left < right)) {
-    const rows = a.rowsBelow(right)
-    sink.only(a, rows)
-    a.pass(rows)
-  } else {
-    const rows = b.rowsBelow(left)
-    sink.only(b, rows)
-    b.pass(rows)
-  }
-}
-
-/** The size in bytes of the next `rows` records, which are contiguous. */
-function spanOf({ batch, row }: Side, rows: number): number {
-  const { table } = batch!
-  const last = row + rows - 1
-  return table[2 * last]! + table[2 * last + 1]! + RECORD_OVERHEAD - table[2 * row]!
-}
-
-/** Returns a number of leading records, up to `maxRows`, that are identical on both sides. */
-function sameRows(a: Side, b: Side, maxRows: number): number {
-  let rows = Math.min(a.batch!.count - a.row, b.batch!.count - b.row, maxRows)
-  while (rows > 0 && !isSame(a, b, rows)) rows >>= 1
-  return rows
-}
-
-function isSame(a: Side, b: Side, rows: number): boolean {
-  const span = spanOf(a, rows)
-  if (span !== spanOf(b, rows)) return false
-  const from = a.batch!.table[2 * a.row]!
-  const to = b.batch!.table[2 * b.row]!
-  return Buffer.compare(a.batch!.bytes.subarray(from, from + span), b.batch!.bytes.subarray(to, to + span)) === 0
-}
 
 /**
  * Why records exist on only one side. The other side starts later (`before`), ends earlier (`behind`), received a
@@ -163,26 +87,26 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
   const only: OneSidedRun[] = []
   const kinds = new Set<OneSidedKind>()
   let onlyOmitted = 0
-  let open: OpenRun | undefined
+  let openRun: OpenRun | undefined
 
-  const close = () => {
-    if (open === undefined) return
-    const { kind, dead } = kindOf(open)
+  const closeRun = () => {
+    if (openRun === undefined) return
+    const { kind, dead } = kindOf(openRun)
     kinds.add(kind)
-    const { side, other, ...run } = open
+    const { side, other, ...run } = openRun
     if (only.length < MAX_RUNS) only.push({ where: side.where, ...run, before: other.nextZxid, kind, dead })
     else onlyOmitted++
-    open = undefined
+    openRun = undefined
   }
 
   return {
     same(rows, span) {
-      close()
+      closeRun()
       common = extendRange(common, a.nextZxid!, zxidAt(a.batch!, a.row + rows - 1), rows)
       bytes += span
     },
     other(comparison) {
-      close()
+      closeRun()
       const zxid = a.nextZxid!
       common = extendRange(common, zxid, zxid, 1)
       bytes += a.payload().length + RECORD_OVERHEAD
@@ -198,20 +122,20 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
       const repeatedRows = side.highestZxid === null ? 0 : Math.min(rows, side.rowsBelow(side.highestZxid + 1n))
       side.repeated += repeatedRows
       if (repeatedRows === rows) return
-      if (open?.side !== side) close()
+      if (openRun?.side !== side) closeRun()
       const records = rows - repeatedRows
       const fromZxid = zxidAt(side.batch!, side.row + repeatedRows)
       const toZxid = zxidAt(side.batch!, side.row + rows - 1)
-      if (open === undefined) {
+      if (openRun === undefined) {
         const path = firstPath(side.payload(repeatedRows))
         const at = side.at(repeatedRows)
-        open = { side, other, fromZxid, toZxid, records, after: other.lastZxid, path, at }
+        openRun = { side, other, fromZxid, toZxid, records, after: other.lastZxid, path, at }
       } else {
-        open = { ...open, toZxid, records: open.records + records }
+        openRun = { ...openRun, toZxid, records: openRun.records + records }
       }
     },
     end() {
-      close()
+      closeRun()
       return { common, bytes, different, firstDifferent, forms, only, onlyOmitted, kinds }
     },
   }

@@ -6,7 +6,9 @@ import {
   openLogs,
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
+import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
 import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'
@@ -45,6 +47,7 @@ export class Side {
   readonly logs: number
   /** The zxids of this side's snapshots. */
   private readonly snapshots: readonly bigint[]
+  /** See `ComparedInput`. It is below every zxid if the trees are not known to be equal anywhere. */
   readonly sameAt: bigint
   private readonly parts: AsyncGenerator<LogBatch | LogDone>
   private readonly order: ReturnType<typeof orderCheck>
@@ -62,21 +65,21 @@ export class Side {
   repeated = 0
   readonly findings: Finding[] = []
 
-  private constructor(where: string, open: OpenLogs, snapshots: readonly bigint[], sameAt: bigint) {
+  private constructor(where: string, logReader: OpenLogs, snapshots: readonly bigint[], sameAt: bigint) {
     this.sameAt = sameAt
     this.where = where
-    this.logs = open.logs.length
+    this.logs = logReader.logs.length
     this.snapshots = snapshots
-    this.parts = open.read({ passUnknown: true })
+    this.parts = logReader.read({ passUnknown: true })
     this.order = orderCheck(snapshots)
   }
 
   /** Throws `input.*`. */
   static async open({ where, data, opened, sameAt = -1n }: ComparedInput, options: ReadOptions): Promise<Side> {
     const input = await openInput({ ...options, fallback: undefined, opened, logPaths: [where] }, 'logs')
-    const open = await openLogs(input)
+    const logReader = await openLogs(input)
     const separateSnapshots = data === undefined ? [] : (await listLogs(await versionDirectoryIn(data))).snapshots
-    const side = new Side(where, open, [...open.snapshots, ...separateSnapshots], sameAt)
+    const side = new Side(where, logReader, [...logReader.snapshots, ...separateSnapshots], sameAt)
     side.findings.push(...input.findings)
     return side
   }
@@ -136,13 +139,14 @@ export class Side {
     const { view, table, count } = this.batch!
     if (zxid === null) return count - this.row
     // Comparing the halves allocates no bigint per record.
-    const high = Number(epochOf(zxid))
-    const low = Number(counterOf(zxid))
+    const epoch = Number(epochOf(zxid))
+    const counter = Number(counterOf(zxid))
     let row = this.row
     for (; row < count; row++) {
-      const at = table[2 * row]! + FIELD.zxid
-      const rowHigh = view.getInt32(at)
-      if (rowHigh > high || (rowHigh === high && view.getUint32(at + 4) >= low)) break
+      const at = recordIndex(table, row) + FIELD.zxid
+      const rowEpoch = view.getInt32(at)
+      const rowCounter = view.getUint32(at + INT_BYTES)
+      if (rowEpoch > epoch || (rowEpoch === epoch && rowCounter >= counter)) break
     }
     return row - this.row
   }
@@ -151,22 +155,26 @@ export class Side {
   payload(ahead = 0): Uint8Array {
     const { bytes, table } = this.batch!
     const row = this.row + ahead
-    const at = table[2 * row]! + RECORD_HEAD_BYTES
-    return bytes.subarray(at, at + table[2 * row + 1]!)
+    const at = recordIndex(table, row) + RECORD_HEAD_BYTES
+    return bytes.subarray(at, at + payloadLength(table, row))
   }
 
   at(ahead = 0): RecordAt {
     const { log, table, base } = this.batch!
     const row = this.row + ahead
-    return { file: log.file, offset: table[2 * row]! + base, bytes: table[2 * row + 1]! + RECORD_OVERHEAD }
+    return {
+      file: log.file,
+      offset: recordIndex(table, row) + base,
+      bytes: payloadLength(table, row) + RECORD_OVERHEAD,
+    }
   }
 
   /** Finds a snapshot received between `after` and the next logged zxid, `before`, which is null if the logs end. */
   syncSnapshot(after: bigint, before: bigint | null): bigint | undefined {
     if (before === null) return this.snapshots.find((zxid) => zxid > after)
     // Older snapshots suggest a lost log instead of a sync, but are ignored if the trees are known to be equal.
-    const newest = this.snapshots.filter((zxid) => zxid < before).reduce(maxOf, -1n)
-    return syncSnapshot(newest <= this.sameAt ? [newest] : this.snapshots, after, before)
+    const newestSnapshot = this.snapshots.filter((zxid) => zxid < before).reduce(maxOf, -1n)
+    return syncSnapshot(newestSnapshot <= this.sameAt ? [newestSnapshot] : this.snapshots, after, before)
   }
 
   async close(): Promise<void> {

@@ -15,15 +15,19 @@ export function gapBetween(after: bigint, before: bigint): ZxidGap | undefined {
   return { after, before, txns: epochOf(after) === epochOf(before) ? before - after - 1n : null }
 }
 
+/** A snapshot this far before the last logged zxid still counts as taken at the start of the jump. */
+const SNAPSHOT_LAG_TXNS = 2n
+
 /**
  * Finds the SNAP sync snapshot that explains a zxid jump. It must end immediately before `before`, and there must be no
  * snapshot near the start of the jump, where a server that kept running would have taken one.
  */
 export function syncSnapshot(snapshots: readonly bigint[], after: bigint, before: bigint): bigint | undefined {
   // A directory may have been specified twice.
-  const inside = [...new Set(snapshots.filter((zxid) => zxid >= after - 2n && zxid < before))]
-  const [only] = inside
-  return inside.length === 1 && only! > after && gapBetween(only!, before) === undefined ? only : undefined
+  const snapshotsInJump = [...new Set(snapshots.filter((zxid) => zxid >= after - SNAPSHOT_LAG_TXNS && zxid < before))]
+  if (snapshotsInJump.length !== 1) return undefined
+  const snapshot = snapshotsInJump[0]!
+  return snapshot > after && follows(snapshot, before) ? snapshot : undefined
 }
 
 /** How far back to search for a run's predecessor. This bounds the time spent on a heavily fragmented log. */
@@ -36,22 +40,33 @@ const MAX_LOOKBACK = 2000
 export function ascendingChain(runs: readonly Run[]): readonly Run[] {
   if (runs.every((run, i) => i === 0 || runs[i - 1]!.lastZxid < run.firstZxid)) return runs
 
-  // For each run: the records of the best chain that ends with it, and the index of its predecessor in that chain.
-  const chainRecords: number[] = []
-  const predecessors: number[] = []
-  let last = -1
-  for (const [i, run] of runs.entries()) {
-    let predecessor = -1
-    for (let j = Math.max(0, i - MAX_LOOKBACK); j < i; j++) {
-      if (runs[j]!.lastZxid < run.firstZxid && (predecessor < 0 || chainRecords[j]! > chainRecords[predecessor]!)) {
-        predecessor = j
-      }
-    }
-    chainRecords.push(run.records + (predecessor < 0 ? 0 : chainRecords[predecessor]!))
-    predecessors.push(predecessor)
-    if (last < 0 || chainRecords[i]! > chainRecords[last]!) last = i
+  const links: ChainLink[] = []
+  let bestEnd: ChainLink | undefined
+  for (const run of runs) {
+    const previous = bestPredecessor(links, run)
+    const link = { run, previous, records: run.records + (previous?.records ?? 0) }
+    links.push(link)
+    if (bestEnd === undefined || link.records > bestEnd.records) bestEnd = link
   }
+
   const chain: Run[] = []
-  for (let i = last; i >= 0; i = predecessors[i]!) chain.push(runs[i]!)
+  for (let link = bestEnd; link !== undefined; link = link.previous) chain.push(link.run)
   return chain.reverse()
+}
+
+/** The best chain that ends with `run`, and the number of records in it. */
+interface ChainLink {
+  readonly run: Run
+  readonly previous: ChainLink | undefined
+  readonly records: number
+}
+
+function bestPredecessor(links: readonly ChainLink[], run: Run): ChainLink | undefined {
+  let bestLink: ChainLink | undefined
+  for (let i = Math.max(0, links.length - MAX_LOOKBACK); i < links.length; i++) {
+    const link = links[i]!
+    if (link.run.lastZxid >= run.firstZxid) continue
+    if (bestLink === undefined || link.records > bestLink.records) bestLink = link
+  }
+  return bestLink
 }

@@ -46,8 +46,8 @@ export async function planChop(options: ChopOptions): Promise<Change> {
 
   const { drafts } = scan
   const findings = [...scan.findings, ...headerFindings(scan.headers), ...newerSnapshotFindings(snapshots, toZxid)]
-  const blocked = await targetRefusal(output)
-  const refused = scan.refusal() ?? blocked
+  const outputRefusal = await targetRefusal(output)
+  const refused = scan.refusal() ?? outputRefusal
   const loses = scan.dropped.loss()
   const plan = makePlan({
     kind: 'log chop',
@@ -93,13 +93,13 @@ class ChopScan {
   }
 
   endLog(done: LogDone): void {
-    const misplaced = this.order.endOfFile().filter(({ severity }) => severity === 'error')
-    this.findings.push(...misplaced, ...done.findings)
+    const orderErrors = this.order.endOfFile().filter(({ severity }) => severity === 'error')
+    this.findings.push(...orderErrors, ...done.findings)
     // A gap does not block the plan: it is reported and preserved in the copy.
-    const mixed = misplaced.find(({ code }) => !GAP_CODES.has(code))
-    if (mixed !== undefined) this.firstRefusal ??= mixedHistoryRefusal(done, mixed)
+    const mixedHistory = orderErrors.find(({ code }) => !GAP_CODES.has(code))
+    if (mixedHistory !== undefined) this.firstRefusal ??= mixedHistoryRefusal(done, mixedHistory)
 
-    if (this.hasFoundZxid) this.dropped.hidden(done)
+    if (this.hasFoundZxid) this.dropped.addHidden(done)
     else if (this.nearest.above === null) this.firstRefusal ??= damageBefore(done)
 
     if (this.kept !== undefined) this.addDraft(done, this.kept)
@@ -171,7 +171,7 @@ function droppedTxns() {
       lastZxid = zxidAt(batch, batch.count - 1)
     },
     /** Counts the valid records after damage, which normal readers cannot reach. */
-    hidden({ end }: LogDone) {
+    addHidden({ end }: LogDone) {
       if (end.kind !== 'records') return
       bytes += end.rest.endOfNonZero - end.offset
       if (end.rest.hidden === null) return

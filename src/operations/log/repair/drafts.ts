@@ -45,11 +45,13 @@ export function draftBytes({ pieces }: FileDraft): number {
 export function draftsChange(
   { plan, findings }: { readonly plan: Plan; readonly findings: readonly Finding[] },
   logs: readonly LogDraft[],
-  others: readonly FileDraft[],
+  otherFiles: readonly FileDraft[],
   options: WriteOptions,
 ): Promise<Change> {
-  const sizes = [...logs, ...others].map(draftBytes)
-  return directoryChange(plan, findings, { output: options.output, sizes }, () => writeDrafts(logs, others, options))
+  const sizes = [...logs, ...otherFiles].map(draftBytes)
+  return directoryChange(plan, findings, { output: options.output, sizes }, () =>
+    writeDrafts(logs, otherFiles, options),
+  )
 }
 
 /**
@@ -58,15 +60,14 @@ export function draftsChange(
  */
 export async function writeDrafts(
   logs: readonly LogDraft[],
-  others: readonly FileDraft[],
+  otherFiles: readonly FileDraft[],
   options: WriteOptions,
 ): Promise<readonly Check[]> {
-  const sources = [...logs, ...others].flatMap(({ pieces }) =>
-    pieces.flatMap((piece) => ('file' in piece ? piece.file : [])),
-  )
+  const pieces = [...logs, ...otherFiles].flatMap((draft) => draft.pieces)
+  const sources = pieces.filter((piece) => piece.kind === 'range').map(({ file }) => file)
   return fillDirectory(options, accessOf([...new Set(sources)]), async (directory) => {
     await writePieces(logs, directory, options.signal)
-    await writePieces(others, directory, options.signal)
+    await writePieces(otherFiles, directory, options.signal)
     return [await verifyDrafts(logs, directory.temporary, options)]
   })
 }
@@ -79,16 +80,20 @@ export async function writePieces(
 ): Promise<void> {
   const readers = new Map<string, RangeReader>()
   const readerOf = async (file: string): Promise<RangeReader> => {
-    const known = readers.get(file) ?? (await openRanges(file, signal))
-    readers.set(file, known)
-    return known
+    const reader = readers.get(file) ?? (await openRanges(file, signal))
+    readers.set(file, reader)
+    return reader
   }
   try {
     for (const { name, pieces } of drafts) {
       await directory.write(name, async (write) => {
         for (const piece of pieces) {
-          if (piece.kind === 'bytes') await write(piece.bytes)
-          else await (await readerOf(piece.file)).copy(piece.from, piece.to, write)
+          if (piece.kind === 'bytes') {
+            await write(piece.bytes)
+          } else {
+            const reader = await readerOf(piece.file)
+            await reader.copy(piece.from, piece.to, write)
+          }
         }
       })
     }
@@ -112,9 +117,9 @@ async function verifyDrafts(logs: readonly LogDraft[], outputDirectory: string, 
       file.lastZxid === log.lastZxid
     )
   }
-  const mismatched = logs.find((log) => !matchesPlan(log))
-  if (unexpectedError !== undefined || mismatched !== undefined) {
-    const problem = unexpectedError?.message ?? `${mismatched!.name} does not match the plan`
+  const mismatchedLog = logs.find((log) => !matchesPlan(log))
+  if (unexpectedError !== undefined || mismatchedLog !== undefined) {
+    const problem = unexpectedError?.message ?? `${mismatchedLog!.name} does not match the plan`
     throw new ZkopsError('stopped.verify', `the output failed verification and was removed: ${problem}`, {
       hint: 'Check that the input is not being modified, then run the command again.',
     })

@@ -21,16 +21,16 @@ export interface LocatedGap extends ZxidGap {
 /** Lists the gaps within and between the logs, in zxid order. */
 export function findGaps(salvaged: readonly SalvagedLog[]): LocatedGap[] {
   const gaps: LocatedGap[] = []
-  let before: { file: string; run: Run } | undefined
+  let previous: { file: string; run: Run } | undefined
   for (const { survey, chain } of salvaged) {
     for (const run of chain) {
       const { file } = survey.log
-      const gap = before === undefined ? undefined : gapBetween(before.run.lastZxid, run.firstZxid)
-      if (before !== undefined && gap !== undefined) {
-        const left = { file: before.file, record: before.run.last }
+      const gap = previous === undefined ? undefined : gapBetween(previous.run.lastZxid, run.firstZxid)
+      if (previous !== undefined && gap !== undefined) {
+        const left = { file: previous.file, record: previous.run.last }
         gaps.push({ ...gap, left, right: { file, record: run.first } })
       }
-      before = { file, run }
+      previous = { file, run }
     }
   }
   return gaps
@@ -44,11 +44,11 @@ export function isLost(
 ): boolean {
   if (syncSnapshot(snapshots, after, before) === undefined) return true
   const logIndex = (file: string) => salvaged.findIndex(({ survey }) => survey.log.file === file)
-  const first = logIndex(left.file)
-  const last = logIndex(right.file)
-  return salvaged.slice(first, last + 1).some(({ rejected }, i) => {
+  const firstIndex = logIndex(left.file)
+  const lastIndex = logIndex(right.file)
+  return salvaged.slice(firstIndex, lastIndex + 1).some(({ rejected }, i) => {
     const from = i === 0 ? left.record.offset : 0
-    const to = first + i === last ? right.record.offset : Number.POSITIVE_INFINITY
+    const to = firstIndex + i === lastIndex ? right.record.offset : Number.POSITIVE_INFINITY
     return rejected.some((range) => range.from >= from && range.from < to)
   })
 }
@@ -63,26 +63,27 @@ export interface LostStart extends Omit<LocatedGap, 'left'> {
  * records. Returns undefined if there is no such damage.
  */
 export function lostStart(salvaged: readonly SalvagedLog[]): LostStart | undefined {
-  const first = salvaged.find(({ chain }) => chain.length > 0)
-  const run = first?.chain[0]
+  const firstValidLog = salvaged.find(({ chain }) => chain.length > 0)
+  const run = firstValidLog?.chain[0]
   const [damagedStartLog] = salvaged
     .filter(isFirstRecordDamaged)
     .sort((a, b) => (a.survey.log.nameZxid! < b.survey.log.nameZxid! ? -1 : 1))
-  if (first === undefined || run === undefined || damagedStartLog === undefined) return undefined
+  if (firstValidLog === undefined || run === undefined || damagedStartLog === undefined) return undefined
   const { file, nameZxid } = damagedStartLog.survey.log
   const gap = gapBetween(nameZxid! - 1n, run.firstZxid)
   if (gap === undefined) return undefined
   const { from, to } = damagedStartLog.rejected.find((range) => range.to > LOG_HEADER_BYTES)!
   const damaged = { file, from: Math.max(from, LOG_HEADER_BYTES), to }
-  return { ...gap, right: { file: first.survey.log.file, record: run.first }, damaged }
+  return { ...gap, right: { file: firstValidLog.survey.log.file, record: run.first }, damaged }
 }
 
 /** Whether the first record, whose zxid is in the file name, is damaged. */
 export function isFirstRecordDamaged({ survey: { log }, chain, rejected }: SalvagedLog): boolean {
   if (log.nameZxid === undefined || log.stray !== false) return false
   const [run] = chain
-  const isBefore = run === undefined || log.nameZxid < run.firstZxid
-  return isBefore && rejected.some(({ from, to }) => to > LOG_HEADER_BYTES && (run === undefined || from < run.from))
+  const damagedRanges = rejected.filter(({ to }) => to > LOG_HEADER_BYTES)
+  if (run === undefined) return damagedRanges.length > 0
+  return log.nameZxid < run.firstZxid && damagedRanges.some(({ from }) => from < run.from)
 }
 
 /** With a damaged tail, the last lost zxid is unknown. */
@@ -91,12 +92,12 @@ export function lossOf(gaps: readonly ZxidGap[], salvaged: readonly SalvagedLog[
     .flatMap(({ rejected }) => rejected)
     .reduce((sum, { from, to, zero }) => sum + (zero ? 0 : to - from), 0)
   const txns = Number(gaps.reduce((sum, gap) => sum + (gap.txns ?? 0n), 0n))
-  const first = gaps[0] ?? tail
-  const last = tail === undefined ? gaps.at(-1) : undefined
+  const firstGap = gaps[0] ?? tail
+  const lastGap = tail === undefined ? gaps.at(-1) : undefined
   return {
     txns,
-    firstZxid: first === undefined ? null : first.after + 1n,
-    lastZxid: last === undefined ? null : last.before - 1n,
+    firstZxid: firstGap === undefined ? null : firstGap.after + 1n,
+    lastZxid: lastGap === undefined ? null : lastGap.before - 1n,
     znodes: [],
     bytes,
   }
@@ -130,9 +131,9 @@ export async function findDamagedTail(
   for (const range of [...rangesAfterRun(log, run), ...laterInvalidLogs(salvaged, run.lastZxid)]) {
     if (await mayHaveLostTxns(range, options)) damaged.push(range)
   }
-  const [first] = damaged
-  if (first === undefined) return undefined
-  const { file, from, to, more } = first
+  const [firstRange] = damaged
+  if (firstRange === undefined) return undefined
+  const { file, from, to, more } = firstRange
   const last = { file: log.survey.log.file, record: run.last }
   return { last, after: run.lastZxid, file, from, to, more: more || damaged.length > 1 }
 }
@@ -159,7 +160,10 @@ export async function mayHaveLostTxns(
   { file, from, to, more }: TrailingRange,
   { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
 ): Promise<boolean> {
-  return more || (from < to && !(await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)))
+  if (more) return true
+  if (from >= to) return false
+  const isTorn = await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)
+  return !isTorn
 }
 
 export function lostEndFinding({ file, after, from, to }: DamagedTail): Finding {
@@ -180,10 +184,9 @@ export async function isTornRecord(
   limit: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const head = Buffer.concat(
-    [await readRange(file, from, Math.min(RECORD_HEAD_BYTES, to - from), signal)],
-    RECORD_HEAD_BYTES,
-  )
+  const storedHead = await readRange(file, from, Math.min(RECORD_HEAD_BYTES, to - from), signal)
+  // A shorter head is padded with zeros.
+  const head = Buffer.concat([storedHead], RECORD_HEAD_BYTES)
   const length = head.readUInt32BE(FIELD.length)
   // The upper half of a checksum is always zero.
   if (head.readUInt32BE(0) !== 0) return false

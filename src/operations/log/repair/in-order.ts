@@ -24,27 +24,27 @@ export interface OrderedLogs {
 }
 
 /** Throws `input.*`. */
-export async function orderLogs(all: readonly SalvagedLog[], options: ReadOptions): Promise<OrderedLogs> {
+export async function orderLogs(allLogs: readonly SalvagedLog[], options: ReadOptions): Promise<OrderedLogs> {
   const salvaged: SalvagedLog[] = []
   const findings: Finding[] = []
   let skippedAny = false
-  for (const candidate of [...all].sort(byFirstZxid)) {
+  for (const candidate of [...allLogs].sort(byFirstZxid)) {
     const { log } = candidate.survey
-    const others = salvaged.filter((other) => overlaps(other, candidate))
-    if (others.length === 0) {
+    const overlappingLogs = salvaged.filter((other) => overlaps(other, candidate))
+    if (overlappingLogs.length === 0) {
       salvaged.push(candidate)
       continue
     }
-    for (const other of others) {
+    for (const other of overlappingLogs) {
       const refused = await divergenceRefusal(other.survey.log.file, log.file, options)
-      if (refused !== undefined) return { salvaged: all, skippedAny, findings, refused }
+      if (refused !== undefined) return { salvaged: allLogs, skippedAny, findings, refused }
     }
-    const isCovered = others.some((other) => lastZxidOf(other) >= lastZxidOf(candidate))
+    const isCovered = overlappingLogs.some((other) => lastZxidOf(other) >= lastZxidOf(candidate))
     if (!isCovered && log.stray === false) {
-      return { salvaged: all, skippedAny, findings, refused: overlapRefusal(others[0]!, candidate) }
+      return { salvaged: allLogs, skippedAny, findings, refused: overlapRefusal(overlappingLogs[0]!, candidate) }
     }
     skippedAny ||= log.stray === false
-    findings.push(skippedLogFinding(others[0]!, candidate))
+    findings.push(skippedLogFinding(overlappingLogs[0]!, candidate))
   }
   return { salvaged, skippedAny, findings, refused: undefined }
 }
@@ -67,9 +67,9 @@ function overlaps(a: SalvagedLog, b: SalvagedLog): boolean {
 }
 
 async function divergenceRefusal(a: string, b: string, options: ReadOptions): Promise<Refusal | undefined> {
-  const compared = await compareLogs([{ where: a }, { where: b }], { ...options, progress: noProgress })
-  if (compared.compared.different === 0) return undefined
-  const { zxid } = compared.firstDifference!
+  const comparison = await compareLogs([{ where: a }, { where: b }], { ...options, progress: noProgress })
+  if (comparison.compared.different === 0) return undefined
+  const { zxid } = comparison.firstDifference!
   const why = `${a} and ${b} have different transactions at zxid ${hex64(zxid)}: the histories diverged; pass the logs of one history only`
   return refusal('diverged', why, { zxid, files: [a, b] })
 }

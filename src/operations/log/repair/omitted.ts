@@ -28,28 +28,30 @@ export async function omittedRecords(
   let bytes = 0
   for (const { survey, chain } of all) {
     for (const run of chain) {
-      const counted = runs.at(-1)?.lastZxid ?? cut
-      if (run.lastZxid <= counted) continue
+      const countedZxid = runs.at(-1)?.lastZxid ?? cut
+      if (run.lastZxid <= countedZxid) continue
       runs.push(run)
       bytes += run.to - run.from
-      const needsRecords = znodes.size < MAX_LOSS_ZNODES || run.firstZxid <= counted
-      if (needsRecords) bytes -= await collectPaths(readRun(survey.log.file, run, options), counted, znodes)
+      const needsRecords = znodes.size < MAX_LOSS_ZNODES || run.firstZxid <= countedZxid
+      if (!needsRecords) continue
+      const alreadyCountedBytes = await collectPaths(readRun(survey.log.file, run, options), countedZxid, znodes)
+      bytes -= alreadyCountedBytes
     }
   }
   baseOptions.progress.finish()
   return { runs, znodes: [...znodes], bytes }
 }
 
-/** Adds the paths that are written after the zxid `counted`, and returns the size of the records up to it. */
+/** Adds the paths that are written after the zxid `countedZxid`, and returns the size of the records up to it. */
 async function collectPaths(
   batches: AsyncIterable<RecordBatch>,
-  counted: bigint,
+  countedZxid: bigint,
   znodes: Set<string>,
 ): Promise<number> {
   let countedBytes = 0
   for await (const batch of batches) {
     for (let row = 0; row < batch.count; row++) {
-      if (zxidAt(batch, row) <= counted) countedBytes += recordBytes(batch, row)
+      if (zxidAt(batch, row) <= countedZxid) countedBytes += recordBytes(batch, row)
       else addWrittenPaths(znodes, batch, row)
     }
     if (znodes.size >= MAX_LOSS_ZNODES) break
@@ -69,18 +71,20 @@ export function addWrittenPaths(znodes: Set<string>, batch: RecordBatch, row: nu
  * Counts the transactions after `cut`. Counters are consecutive, so each known zxid implies the earlier ones of its
  * epoch.
  */
-export function lossAfter(cut: bigint, known: readonly bigint[]): Loss {
-  const ends = new Map<bigint, bigint>()
-  for (const zxid of known) {
-    if (zxid > cut && counterOf(zxid) > 0n) ends.set(epochOf(zxid), maxOf(zxid, ends.get(epochOf(zxid)) ?? 0n))
+export function lossAfter(cut: bigint, knownZxids: readonly bigint[]): Loss {
+  const epochEnds = new Map<bigint, bigint>()
+  for (const zxid of knownZxids) {
+    if (zxid > cut && counterOf(zxid) > 0n) {
+      epochEnds.set(epochOf(zxid), maxOf(zxid, epochEnds.get(epochOf(zxid)) ?? 0n))
+    }
   }
-  if (ends.size === 0) return LOSES_NOTHING
+  if (epochEnds.size === 0) return LOSES_NOTHING
   const startOf = (epoch: bigint): bigint => maxOf(cut, epoch << 32n)
   return {
     ...LOSES_NOTHING,
-    txns: [...ends].reduce((sum, [epoch, end]) => sum + Number(end - startOf(epoch)), 0),
-    firstZxid: startOf([...ends.keys()].reduce(minOf)) + 1n,
-    lastZxid: [...ends.values()].reduce(maxOf),
+    txns: [...epochEnds].reduce((sum, [epoch, end]) => sum + Number(end - startOf(epoch)), 0),
+    firstZxid: startOf([...epochEnds.keys()].reduce(minOf)) + 1n,
+    lastZxid: [...epochEnds.values()].reduce(maxOf),
   }
 }
 

@@ -57,23 +57,24 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
 
   const hasFill = fills.size > 0 || startFill !== undefined || end?.fill !== undefined
   const drafts = draftsOf(salvaged, fills, { start: startFill, end: end?.fill })
-  const others = hasFill ? quarantineDrafts(salvaged) : []
+  const quarantineFiles = hasFill ? quarantineDrafts(salvaged) : []
   const plan = makePlan({
     kind: 'log patch',
     base: { logs: logs.map(({ file }) => file), peers: options.peers },
-    steps: hasFill ? stepsOf(drafts, others, options.output) : [],
-    loses: lossOf(missing, salvaged, end?.open),
+    steps: hasFill ? stepsOf(drafts, quarantineFiles, options.output) : [],
+    loses: lossOf(missing, salvaged, end?.unfilledTail),
     undo: `The input logs are not changed; ${removalOf(options.output)}.`,
   })
 
-  const refused = ordered.refused ?? (hasFill ? await targetRefusal(options.output) : unfilledRefusal(patch))
+  if (ordered.refused !== undefined) return refusedChange(plan, ordered.refused, findings)
+  const refused = hasFill ? await targetRefusal(options.output) : unfilledRefusal(patch)
   if (refused !== undefined) return refusedChange(plan, refused, findings)
   if (!hasFill && all.every(({ chain }) => chain.length === 0)) {
     throw new ZkopsError('input.no-logs', `${baseOptions.logPaths.join(', ')} contains no valid transaction`, {
       hint: 'Pass the logs before and after the missing transactions, or their directory.',
     })
   }
-  return draftsChange({ plan, findings }, drafts, others, options)
+  return draftsChange({ plan, findings }, drafts, quarantineFiles, options)
 }
 
 /** What is missing from the logs, and which part of it the peers have. */
@@ -106,21 +107,21 @@ function patchFindings({ fills, start, startFill, end, missing }: Patch): Findin
   if (startFill !== undefined) findings.push(damagedFinding(start!.damaged.file, start!.damaged.from, startFill))
   for (const [gap, fill] of fills) findings.push(filledFinding(gap, fill))
   if (end?.fill !== undefined) findings.push(damagedFinding(end.damaged.file, end.damaged.from, end.fill))
-  if (end?.open !== undefined) findings.push(lostEndFinding(end.open))
+  if (end?.unfilledTail !== undefined) findings.push(lostEndFinding(end.unfilledTail))
   return findings
 }
 
 /** Returns undefined if nothing is missing. */
 function unfilledRefusal({ missing, end, refusals }: Patch): Refusal | undefined {
-  if (missing[0] !== undefined) return noFill(missing[0], refusals)
-  if (end?.open !== undefined) return noFill({ after: end.open.after, before: null }, refusals)
+  if (missing[0] !== undefined) return noFillRefusal(missing[0], refusals)
+  if (end?.unfilledTail !== undefined) return noFillRefusal({ after: end.unfilledTail.after, before: null }, refusals)
   return undefined
 }
 
 interface TailRepair {
   readonly damaged: DamagedTail
   /** The part that remains unknown, if any. */
-  readonly open: DamagedTail | undefined
+  readonly unfilledTail: DamagedTail | undefined
   readonly fill: PeerFill | undefined
 }
 
@@ -133,9 +134,9 @@ async function repairTail(salvaged: readonly SalvagedLog[], options: PatchOption
     const fill = await matchPeerRecords(peer, { ...damaged, last }, options)
     if (fill === undefined) continue
     const rest = { ...damaged, after: fill.lastZxid, from: fill.to }
-    return { damaged, fill, open: (await mayHaveLostTxns(rest, options)) ? rest : undefined }
+    return { damaged, fill, unfilledTail: (await mayHaveLostTxns(rest, options)) ? rest : undefined }
   }
-  return { damaged, open: damaged, fill: undefined }
+  return { damaged, unfilledTail: damaged, fill: undefined }
 }
 
 /** Finds a peer that has matching copies of all records that are missing before the first valid one. */
@@ -153,7 +154,10 @@ function damagedFinding(file: string, offset: number, { peer, records, firstZxid
 }
 
 /** The refusal for the first range that no peer could fill. */
-function noFill({ after, before }: { after: bigint; before: bigint | null }, refusals: readonly NoMatch[]): Refusal {
+function noFillRefusal(
+  { after, before }: { after: bigint; before: bigint | null },
+  refusals: readonly NoMatch[],
+): Refusal {
   const diverged = refusals.find(({ kind }) => kind === 'diverged')
   const first = diverged ?? refusals[0]
   const why = first ? `${first.peer}: ${first.why}` : 'no peer has matching records around the missing range'

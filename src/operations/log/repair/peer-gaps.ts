@@ -1,6 +1,7 @@
 /* Finds the records of a gap in other members' logs. The records on both sides of the gap must be identical there. */
 
 import { type LogBatch, openLogs, type ReadOptions } from '../../../datadir/read/read-logs.ts'
+import { recordIndex } from '../../../datadir/read/record-table.ts'
 import { OP, RECORD_HEAD_BYTES, TXN_HEADER_BYTES, TXN_TYPE_AT } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
@@ -28,9 +29,9 @@ export async function fillGaps(
   const fills = new Map<LocatedGap, GapFill>()
   const refusals: NoMatch[] = []
   for (const peer of peers) {
-    const open = gaps.filter((gap) => !fills.has(gap))
-    if (open.length === 0) break
-    for (const [gap, match] of await findPeerMatches(peer, open, options)) {
+    const unfilledGaps = gaps.filter((gap) => !fills.has(gap))
+    if (unfilledGaps.length === 0) break
+    for (const [gap, match] of await findPeerMatches(peer, unfilledGaps, options)) {
       if (match.kind === 'fill') fills.set(gap, match)
       else refusals.push(match)
     }
@@ -65,7 +66,7 @@ async function findPeerMatches(
 function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) {
   const pieces: RangePiece[] = []
   let records = 0
-  let previous: bigint | undefined
+  let previousZxid: bigint | undefined
   let firstZxid = gap.before
   let outcome: PeerMatch | undefined
   const noMatch = (why: string): NoMatch => ({ kind: 'none', peer, why })
@@ -73,22 +74,24 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
   /** Takes a record in or next to the gap. Returns undefined while the outcome is open. */
   function follow(batch: LogBatch, row: number, zxid: bigint): PeerMatch | undefined {
     if (zxid === gap.after) {
-      previous = zxid
+      previousZxid = zxid
       return borderMismatch(peer, batch, row, left)
     }
-    if (previous === undefined) return noMatch(`the logs do not contain ${hex64(gap.after)}, the record before the gap`)
-    if (gapBetween(previous, zxid) !== undefined || zxid < previous) {
-      return noMatch(`the logs also have a gap after ${hex64(previous)}`)
+    if (previousZxid === undefined) {
+      return noMatch(`the logs do not contain ${hex64(gap.after)}, the record before the gap`)
+    }
+    if (gapBetween(previousZxid, zxid) !== undefined || zxid < previousZxid) {
+      return noMatch(`the logs also have a gap after ${hex64(previousZxid)}`)
     }
     if (zxid === gap.before) {
-      const fill: GapFill = { kind: 'fill', peer, pieces, records, firstZxid, lastZxid: previous }
+      const fill: GapFill = { kind: 'fill', peer, pieces, records, firstZxid, lastZxid: previousZxid }
       return borderMismatch(peer, batch, row, right) ?? fill
     }
 
     addRecord(pieces, batch, row)
     if (records === 0) firstZxid = zxid
     records++
-    previous = zxid
+    previousZxid = zxid
     return undefined
   }
 
@@ -107,7 +110,7 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
 function borderMismatch(peer: string, batch: LogBatch, row: number, payload: Buffer): NoMatch | undefined {
   if (isSamePayload(batch, row, payload)) return undefined
   const zxid = zxidAt(batch, row)
-  const at = batch.table[2 * row]! + RECORD_HEAD_BYTES
+  const at = recordIndex(batch.table, row) + RECORD_HEAD_BYTES
   const sameHeader = payload.subarray(0, TXN_HEADER_BYTES).equals(batch.bytes.subarray(at, at + TXN_HEADER_BYTES))
   // Members may encode a failed multi differently, because its operations can lose their types.
   if (sameHeader && payload.readInt32BE(TXN_TYPE_AT) === OP.multi) {

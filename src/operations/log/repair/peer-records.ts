@@ -1,6 +1,7 @@
 /* Records that are copied from another member's logs. */
 
 import { type LogBatch, openLogs, type ReadOptions } from '../../../datadir/read/read-logs.ts'
+import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
 import { RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { recordBytes, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
@@ -22,16 +23,16 @@ export interface RangePiece {
 
 /** Appends row `i` of a batch, extending the last piece if it is adjacent. */
 export function addRecord(pieces: RangePiece[], { table, base, log }: LogBatch, i: number): void {
-  const from = table[2 * i]! + base
-  const to = from + table[2 * i + 1]! + RECORD_OVERHEAD
+  const from = recordIndex(table, i) + base
+  const to = from + payloadLength(table, i) + RECORD_OVERHEAD
   const last = pieces.at(-1)
   if (last?.file === log.file && last.to === from) last.to = to
   else pieces.push({ kind: 'range', file: log.file, from, to })
 }
 
 export function isSamePayload({ bytes, table }: LogBatch, i: number, payload: Buffer): boolean {
-  const at = table[2 * i]! + RECORD_HEAD_BYTES
-  return payload.equals(bytes.subarray(at, at + table[2 * i + 1]!))
+  const at = recordIndex(table, i) + RECORD_HEAD_BYTES
+  return payload.equals(bytes.subarray(at, at + payloadLength(table, i)))
 }
 
 /** Reads a payload without its checksum, length and end marker. */
@@ -70,15 +71,15 @@ interface DamagedRange extends Pick<DamagedTail, 'file' | 'from' | 'to' | 'after
  */
 export async function matchPeerRecords(
   peer: string,
-  damaged: DamagedRange,
+  damagedRange: DamagedRange,
   options: ReadOptions,
 ): Promise<PeerFill | undefined> {
-  const reader = await openRanges(damaged.file, options.signal)
+  const reader = await openRanges(damagedRange.file, options.signal)
   try {
-    const matcher = damagedRecordMatcher(peer, damaged, reader)
+    const matcher = damagedRecordMatcher(peer, damagedRange, reader)
     const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
     for await (const part of read()) {
-      if (part.kind !== 'records' || zxidAt(part, part.count - 1) < damaged.after) continue
+      if (part.kind !== 'records' || zxidAt(part, part.count - 1) < damagedRange.after) continue
       if (!(await matcher.scanBatch(part))) break
     }
     return matcher.fill()
@@ -88,20 +89,20 @@ export async function matchPeerRecords(
 }
 
 /** Follows a peer's records through a damaged range, which `reader` reads. */
-function damagedRecordMatcher(peer: string, damaged: DamagedRange, reader: RangeReader) {
-  const { after, last } = damaged
+function damagedRecordMatcher(peer: string, damagedRange: DamagedRange, reader: RangeReader) {
+  const { after, last } = damagedRange
   const fromZxid = last === null ? after + 1n : after
   const pieces: RangePiece[] = []
   let records = 0
-  let to = damaged.from
+  let to = damagedRange.from
   /** Undefined until the peer's copy of `last` has been compared. */
-  let previous = last === null ? after : undefined
+  let previousZxid = last === null ? after : undefined
   let firstZxid = after
 
   async function matchRecord(batch: LogBatch, row: number, zxid: bigint): Promise<boolean> {
-    if (previous === undefined) return zxid === after && isSamePayload(batch, row, last!)
-    const follows = zxid > previous && gapBetween(previous, zxid) === undefined
-    if (!follows || !(await hasHead(reader, batch, row, to, damaged.to))) return false
+    if (previousZxid === undefined) return zxid === after && isSamePayload(batch, row, last!)
+    const follows = zxid > previousZxid && gapBetween(previousZxid, zxid) === undefined
+    if (!follows || !(await hasHead(reader, batch, row, to, damagedRange.to))) return false
 
     addRecord(pieces, batch, row)
     if (records === 0) firstZxid = zxid
@@ -117,19 +118,19 @@ function damagedRecordMatcher(peer: string, damaged: DamagedRange, reader: Range
         const zxid = zxidAt(batch, row)
         if (zxid < fromZxid) continue
         if (!(await matchRecord(batch, row, zxid))) return false
-        previous = zxid
+        previousZxid = zxid
       }
       return true
     },
     fill(): PeerFill | undefined {
-      return records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previous!, to }
+      return records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previousZxid!, to }
     },
   }
 }
 
 /** Whether the damaged log has the checksum and length of row `i` at offset `at`. */
-async function hasHead(damaged: RangeReader, part: LogBatch, i: number, at: number, to: number): Promise<boolean> {
+async function hasHead(reader: RangeReader, part: LogBatch, i: number, at: number, to: number): Promise<boolean> {
   if (at + RECORD_HEAD_BYTES > to) return false
-  const from = part.table[2 * i]!
-  return (await bytesAt(damaged, at, RECORD_HEAD_BYTES)).equals(part.bytes.subarray(from, from + RECORD_HEAD_BYTES))
+  const from = recordIndex(part.table, i)
+  return (await bytesAt(reader, at, RECORD_HEAD_BYTES)).equals(part.bytes.subarray(from, from + RECORD_HEAD_BYTES))
 }

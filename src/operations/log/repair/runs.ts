@@ -6,6 +6,8 @@
 import type { LogFile } from '../../../datadir/data-files.ts'
 import { decompressedBytes, startReading } from '../../../datadir/read/decompressed.ts'
 import type { ReadLogsOptions, ReadOptions } from '../../../datadir/read/read-logs.ts'
+import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { HEADER_VERSION, type LogHeader, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
@@ -79,7 +81,7 @@ export async function surveyFile(
 /** Each run is an object, so this bounds the memory for a heavily fragmented log. */
 const MAX_RUNS = 1_000_000
 
-function tooManyPieces(file: string): ZkopsError {
+function tooManyRunsError(file: string): ZkopsError {
   return new ZkopsError('input.too-damaged', `cannot salvage ${file}: it has more than ${MAX_RUNS} fragments`, {
     file,
     hint: 'Run zkops data doctor, or restore a backup. This file has no continuous sequence of transactions.',
@@ -90,51 +92,52 @@ type OpenRun = { -readonly [K in keyof Run]: Run[K] } & { repairs: FramingRepair
 
 function runBuilder(file: string) {
   const runs: Run[] = []
-  let open: OpenRun | undefined
+  let openRun: OpenRun | undefined
   /** The last zxid as two halves, to avoid allocating a BigInt per record. */
   let epoch = 0
   let counter = 0
 
-  const start = (first: RecordLocation, zxid: bigint) => {
-    if (runs.length === MAX_RUNS) throw tooManyPieces(file)
+  const startRun = (first: RecordLocation, zxid: bigint) => {
+    if (runs.length === MAX_RUNS) throw tooManyRunsError(file)
     const from = first.offset
-    open = { from, to: from, records: 0, first, last: first, firstZxid: zxid, lastZxid: zxid, repairs: [] }
-    runs.push(open)
+    openRun = { from, to: from, records: 0, first, last: first, firstZxid: zxid, lastZxid: zxid, repairs: [] }
+    runs.push(openRun)
   }
-  /** Closes the open run at the record before row `i`. */
-  const close = ({ table, base }: RecordBatch, i: number, zxid: bigint) => {
-    if (open === undefined) return
-    open.lastZxid = zxid
-    if (i > 0) open.last = { offset: table[2 * i - 2]! + base, payloadBytes: table[2 * i - 1]! }
+  /** Extends the open run to the record before row `i`. For row 0, the previous batch has set its location. */
+  const setLastRecord = ({ table, base }: RecordBatch, i: number, zxid: bigint) => {
+    if (openRun === undefined) return
+    openRun.lastZxid = zxid
+    if (i > 0) openRun.last = { offset: recordIndex(table, i - 1) + base, payloadBytes: payloadLength(table, i - 1) }
   }
 
   return {
-    add(part: RecordBatch & { kind: 'records' | 'mended' }) {
+    add(part: (RecordBatch & { kind: 'records' }) | RepairedRecord) {
       const { view, table, count, base } = part
       for (let i = 0; i < count; i++) {
-        const at = table[2 * i]!
+        const at = recordIndex(table, i)
         const nextEpoch = view.getInt32(at + FIELD.zxid)
-        const nextCounter = view.getUint32(at + FIELD.zxid + 4)
+        const nextCounter = view.getUint32(at + FIELD.zxid + INT_BYTES)
+        // A zxid may be logged twice, so the same counter also continues the run.
         const continuesEpoch = nextEpoch === epoch && (nextCounter === counter + 1 || nextCounter === counter)
         const follows = continuesEpoch || (nextEpoch > epoch && nextCounter === 1)
-        if (open === undefined || !follows) {
-          close(part, i, (BigInt(epoch) << 32n) | BigInt(counter))
-          start({ offset: at + base, payloadBytes: table[2 * i + 1]! }, zxidAt(part, i))
+        if (openRun === undefined || !follows) {
+          setLastRecord(part, i, (BigInt(epoch) << 32n) | BigInt(counter))
+          startRun({ offset: at + base, payloadBytes: payloadLength(table, i) }, zxidAt(part, i))
         }
-        open!.records++
-        open!.to = at + base + table[2 * i + 1]! + RECORD_OVERHEAD
+        openRun!.records++
+        openRun!.to = at + base + payloadLength(table, i) + RECORD_OVERHEAD
         epoch = nextEpoch
         counter = nextCounter
       }
-      close(part, count, zxidAt(part, count - 1))
+      setLastRecord(part, count, zxidAt(part, count - 1))
       if (part.kind === 'mended') {
-        const { offset, storedBytes, head, payloadBytes, wrong } = part as RepairedRecord
-        open!.to = offset + storedBytes
-        open!.repairs.push({ offset, storedBytes, head, payloadBytes, wrong, zxid: open!.lastZxid })
+        const { offset, storedBytes, head, payloadBytes, wrong } = part
+        openRun!.to = offset + storedBytes
+        openRun!.repairs.push({ offset, storedBytes, head, payloadBytes, wrong, zxid: openRun!.lastZxid })
       }
     },
     cut() {
-      open = undefined
+      openRun = undefined
     },
     end: () => runs,
   }
@@ -180,6 +183,7 @@ export async function* readRun(
   const source = await openSource(file, signal)
   try {
     let at = 0
+    // A compressed source cannot seek, so the bytes before the run are read and discarded.
     const read = async (into: Uint8Array): Promise<number> => {
       while (at < run.from) {
         const skipped = await source.read(into.subarray(0, Math.min(into.length, run.from - at)))

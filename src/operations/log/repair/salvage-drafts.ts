@@ -81,13 +81,15 @@ export function draftsOf(
   fills: ReadonlyMap<LocatedGap, Fill> = new Map(),
   { start, end }: { readonly start?: Fill | undefined; readonly end?: Fill | undefined } = {},
 ): LogDraft[] {
-  const byRight = new Map([...fills].map(([{ right }, fill]) => [`${right.file}:${right.record.offset}`, fill]))
+  const fillsByNextRecord = new Map(
+    [...fills].map(([{ right }, fill]) => [`${right.file}:${right.record.offset}`, fill]),
+  )
   const logs: Fill[][] = []
   for (const { survey, chain } of salvaged) {
     const { file } = survey.log
     const parts: Fill[] = []
     for (const run of chain) {
-      const fill = byRight.get(`${file}:${run.from}`)
+      const fill = fillsByNextRecord.get(`${file}:${run.from}`)
       if (fill !== undefined && parts.length === 0) logs.push([fill])
       else if (fill !== undefined) parts.push(fill)
       parts.push({ ...run, pieces: piecesOf(file, run) })
@@ -112,10 +114,10 @@ export function quarantineDrafts(salvaged: readonly SalvagedLog[]): FileDraft[] 
     const { file } = survey.log
     for (const { from, to, zero } of rejected) {
       if (zero) continue
-      const plain = `${file === '-' ? 'stdin' : basename(file)}.bytes-${from}-${to}`
+      const baseName = `${file === '-' ? 'stdin' : basename(file)}.bytes-${from}-${to}`
       // Logs from different directories may have the same name.
-      let name = plain
-      for (let n = 2; names.has(name); n++) name = `${plain}.${n}`
+      let name = baseName
+      for (let n = 2; names.has(name); n++) name = `${baseName}.${n}`
       names.add(name)
       drafts.push({ name: join('quarantine', name), pieces: [{ kind: 'range', file, from, to }] })
     }

@@ -42,34 +42,37 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   const history = ordered.refused === undefined ? salvaged : []
   const lostGaps = findGaps(history).filter((gap) => isLost(gap, history, snapshots))
   const start = lostStart(history)
-  const missing = start === undefined ? lostGaps : [start, ...lostGaps]
+  const missingRanges = start === undefined ? lostGaps : [start, ...lostGaps]
   // If the first record was lost, a file name with a lower zxid than the first valid record is still correct.
-  const misnamed = salvaged
+  const nameMismatches = salvaged
     .filter((log) => !isFirstRecordDamaged(log))
     .flatMap(({ survey, chain }) => nameFindings(survey.log, chain[0]?.firstZxid ?? null))
   const end = await findDamagedTail(history, options)
   const findings = [
     ...oversized,
-    ...misnamed,
+    ...nameMismatches,
     ...ordered.findings,
     ...salvaged.flatMap(salvageFindings),
-    ...missing.map(lostGapFinding),
+    ...missingRanges.map(lostGapFinding),
   ]
   if (end !== undefined) findings.push(lostEndFinding(end))
+
   const logDrafts = draftsOf(salvaged)
-  const others = quarantineDrafts(salvaged)
-  const damaged = salvaged.some(({ survey, rejected }) => !isIntactLog(survey) || rejected.length > 0)
-  const needed = damaged || misnamed.length > 0 || ordered.skippedAny
-  const blocked = await targetRefusal(options.output)
-  const unwritable = logDrafts.length === 0 ? refusal('nothing-valid', 'the input contains no valid records') : blocked
-  const refused = ordered.refused ?? (needed ? unwritable : undefined)
+  const quarantineFiles = quarantineDrafts(salvaged)
+  const isDamaged = salvaged.some(({ survey, rejected }) => !isIntactLog(survey) || rejected.length > 0)
+  const needsRewrite = isDamaged || nameMismatches.length > 0 || ordered.skippedAny
+  const outputRefusal = await targetRefusal(options.output)
+  const writeRefusal =
+    logDrafts.length === 0 ? refusal('nothing-valid', 'the input contains no valid records') : outputRefusal
+
   const plan = makePlan({
     kind: 'log salvage',
     base: { logs: logs.map(({ file }) => file) },
-    steps: needed && ordered.refused === undefined ? stepsOf(logDrafts, others, options.output) : [],
-    loses: lossOf(missing, salvaged, end),
+    steps: needsRewrite && ordered.refused === undefined ? stepsOf(logDrafts, quarantineFiles, options.output) : [],
+    loses: lossOf(missingRanges, salvaged, end),
     undo: `The input logs are not changed; ${removalOf(options.output)}.`,
   })
-  if (refused !== undefined) return refusedChange(plan, refused, findings)
-  return draftsChange({ plan, findings }, logDrafts, others, options)
+  if (ordered.refused !== undefined) return refusedChange(plan, ordered.refused, findings)
+  if (needsRewrite && writeRefusal !== undefined) return refusedChange(plan, writeRefusal, findings)
+  return draftsChange({ plan, findings }, logDrafts, quarantineFiles, options)
 }

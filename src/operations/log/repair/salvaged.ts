@@ -43,19 +43,20 @@ export async function salvageWithRaisedLimit<T extends ReadOptions>(
   logs: readonly LogFile[],
   baseOptions: T,
 ): Promise<{ readonly all: readonly SalvagedLog[]; readonly options: T; readonly findings: readonly Finding[] }> {
-  for (let options = baseOptions; ; ) {
+  let options = baseOptions
+  for (;;) {
     const all = await salvageAll(logs, options)
-    const longest = all
+    const longestOversized = all
       .flatMap(({ survey }) => survey.damages)
       .reduce((max, { oversized = 0 }) => Math.max(max, oversized), 0)
-    if (longest === 0) {
-      return { all, options, findings: options === baseOptions ? [] : [oversized(options.juteMaxbuffer)] }
+    if (longestOversized === 0) {
+      return { all, options, findings: options === baseOptions ? [] : [oversizedFinding(options.juteMaxbuffer)] }
     }
-    options = { ...options, juteMaxbuffer: longest }
+    options = { ...options, juteMaxbuffer: longestOversized }
   }
 }
 
-function oversized(bytes: number): Finding {
+function oversizedFinding(bytes: number): Finding {
   const message = `intact records of up to ${bytes} bytes exceed the size limit; they are kept`
   const remedy = `To read them, run servers with -Djute.maxbuffer=${bytes} and pass --jute-maxbuffer ${bytes} to zkops.`
   return makeFinding('log.length', 'warning', message, { evidence: { payloadBytes: bytes }, remedy })
@@ -64,12 +65,12 @@ function oversized(bytes: number): Finding {
 /** Merges adjacent damage and unselected runs. Zeros after the last selected record are padding. */
 function rejectedBytes(survey: Survey, chain: readonly Run[]): RejectedRange[] {
   const end = chain.at(-1)?.to ?? 0
-  const taken = new Set(chain)
+  const selectedRuns = new Set(chain)
   const ranges = [
     ...survey.damages
       .filter(({ zero, offset }) => !zero || offset < end)
       .map((damage) => ({ ...damage, from: damage.offset, to: damage.end })),
-    ...survey.runs.filter((run) => !taken.has(run)).map((run) => ({ from: run.from, to: run.to, zero: false })),
+    ...survey.runs.filter((run) => !selectedRuns.has(run)).map((run) => ({ from: run.from, to: run.to, zero: false })),
   ].sort((a, b) => a.from - b.from)
   const merged: RejectedRange[] = []
   for (const { from, to, zero } of ranges) {

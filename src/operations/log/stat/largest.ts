@@ -1,5 +1,7 @@
 /* Finds the largest records for `log stat`. Only those that may enter the list are decoded. */
+
 import type { LogBatch } from '../../../datadir/read/read-logs.ts'
+import { payloadLength } from '../../../datadir/read/record-table.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { mainPath, textOf } from '../../../formats/txnlog/filter.ts'
 import { isRecordType, opName, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
@@ -23,21 +25,21 @@ const TRIM_SLACK = 64
 
 /** Tracks the `limit` largest records, up to MAX_LARGEST. Earlier records win ties. */
 export function largestRecords(limit: number): { add(batch: LogBatch): void; result(): readonly LargeRecord[] } {
-  const wanted = Math.min(limit, MAX_LARGEST)
+  const listSize = Math.min(limit, MAX_LARGEST)
   let records: LargeRecord[] = []
   let minBytes = 0
   const trim = () => {
     // The sort is stable, so earlier records stay first.
-    records = records.sort((a, b) => b.bytes - a.bytes).slice(0, wanted)
-    minBytes = records[wanted - 1]?.bytes ?? 0
+    records = records.sort((a, b) => b.bytes - a.bytes).slice(0, listSize)
+    minBytes = records[listSize - 1]?.bytes ?? 0
   }
   return {
     add(batch) {
       const { table, count } = batch
       for (let row = 0; row < count; row++) {
-        if (table[2 * row + 1]! + RECORD_OVERHEAD <= minBytes) continue
+        if (payloadLength(table, row) + RECORD_OVERHEAD <= minBytes) continue
         records.push(largeRecord(batch, row))
-        if (records.length >= 2 * wanted + TRIM_SLACK) trim()
+        if (records.length >= 2 * listSize + TRIM_SLACK) trim()
       }
     },
     result() {

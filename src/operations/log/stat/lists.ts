@@ -22,7 +22,7 @@ type Lists = Pick<
 export function listsOf(tally: TallyResult | undefined, top: number): Lists {
   const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } =
     tally ?? plainTally({ bounds: null, depth: 1 }).result()
-  const known = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
+  const distinctCount = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
   return {
     bytes: types.reduce((sum, { bytes }) => sum + bytes, 0),
     dataBytes,
@@ -39,14 +39,15 @@ export function listsOf(tally: TallyResult | undefined, top: number): Lists {
     sessions: topKeys(sessions, top).map((row) => ({ session: longOf(row.key), ...estimated(row) })),
     errors: errorCounts(errors),
     failedOps: errorCounts(failedOps),
-    distinct: { paths: known(paths), prefixes: known(prefixes), sessions: known(sessions) },
+    distinct: { paths: distinctCount(paths), prefixes: distinctCount(prefixes), sessions: distinctCount(sessions) },
     maxMissed: { paths: paths.missed, prefixes: prefixes.missed, sessions: sessions.missed },
     exact: [paths, prefixes, sessions, errors, failedOps].every(({ missed }) => missed === 0),
   }
 }
 
 function nameOf(type: TypeCount['type']): string {
-  return (type === null ? undefined : opName(type)) ?? 'unknown'
+  if (type === null) return 'unknown'
+  return opName(type) ?? 'unknown'
 }
 
 function byCount(a: { type: string; count: number }, b: { type: string; count: number }): number {

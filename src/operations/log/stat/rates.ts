@@ -6,6 +6,8 @@
  * resolution. Outliers are excluded from the series and counted separately.
  */
 
+import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
 import type { Count, IsoTime, NonNegative } from '../../../support/json-types.ts'
@@ -56,7 +58,9 @@ const WIDTHS = [1, 10, 60, 600, 3600, 21_600, 86_400]
 const DISPLAY_WIDTHS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400]
 /** The largest timestamp that a Date can represent. */
 const MAX_DATE_MS = 8_640_000_000_000_000
-const DAY = 86_400
+const LOW_QUANTILE = 0.01
+const HIGH_QUANTILE = 0.99
+const DAY_SECONDS = 86_400
 
 /** Formats ISO 8601 with milliseconds. Returns null for 0 and for values outside the range of a Date. */
 export function isoTime(ms: number): string | null {
@@ -69,144 +73,158 @@ interface Counts {
 }
 
 export function rateMeter(): RateMeter {
-  let step = 0
+  let widthIndex = 0
   let buckets = new Map<number, Counts>()
-  let untimed = 0
+  let untimedTxns = 0
   const seconds = peakMeter(1)
   const minutes = peakMeter(60)
-  // The second that is being counted.
-  let current = Number.NaN
+  // The second that is being counted. No time falls into NaN, so the first record starts a new one.
+  let currentSecond = Number.NaN
   let txns = 0
   let bytes = 0
 
-  const put = (into: Map<number, Counts>, key: number, counts: Counts) => {
-    const found = into.get(key)
-    if (found === undefined) {
+  const addToBucket = (into: Map<number, Counts>, key: number, counts: Counts) => {
+    const bucket = into.get(key)
+    if (bucket === undefined) {
       into.set(key, counts)
     } else {
-      found.txns += counts.txns
-      found.bytes += counts.bytes
+      bucket.txns += counts.txns
+      bucket.bytes += counts.bytes
     }
   }
   const endSecond = () => {
     if (txns === 0) return
-    seconds.add(current, txns)
-    minutes.add(Math.floor(current / 60), txns)
-    put(buckets, Math.floor(current / widthOf(step)), { txns, bytes })
+    seconds.add(currentSecond, txns)
+    minutes.add(Math.floor(currentSecond / 60), txns)
+    addToBucket(buckets, Math.floor(currentSecond / widthOf(widthIndex)), { txns, bytes })
     txns = 0
     bytes = 0
     while (buckets.size > MAX_BUCKETS) {
-      const factor = widthOf(step + 1) / widthOf(step)
+      const factor = widthOf(widthIndex + 1) / widthOf(widthIndex)
       const wider = new Map<number, Counts>()
-      for (const [key, counts] of buckets) put(wider, Math.floor(key / factor), counts)
+      for (const [key, counts] of buckets) addToBucket(wider, Math.floor(key / factor), counts)
       buckets = wider
-      step++
+      widthIndex++
     }
   }
 
   return {
     add({ view, table, count }) {
-      let begin = current * 1000
+      let secondStartMs = currentSecond * 1000
       for (let row = 0; row < count; row++) {
-        const at = table[2 * row]! + FIELD.timeMs
-        const ms = view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)
-        if (!(ms >= begin && ms < begin + 1000)) {
+        const at = recordIndex(table, row) + FIELD.timeMs
+        // Reading the two halves avoids a bigint per record.
+        const ms = view.getInt32(at) * 2 ** 32 + view.getUint32(at + INT_BYTES)
+        const isSameSecond = ms >= secondStartMs && ms < secondStartMs + 1000
+        if (!isSameSecond) {
           if (ms === 0 || Math.abs(ms) > MAX_DATE_MS) {
-            untimed++
+            untimedTxns++
             continue
           }
           endSecond()
-          current = Math.floor(ms / 1000)
-          begin = current * 1000
+          currentSecond = Math.floor(ms / 1000)
+          secondStartMs = currentSecond * 1000
         }
         txns++
-        bytes += table[2 * row + 1]! + RECORD_OVERHEAD
+        bytes += payloadLength(table, row) + RECORD_OVERHEAD
       }
     },
     result() {
       endSecond()
-      const { mean, ...rest } = series(buckets, widthOf(step), untimed)
+      const { mean, ...rest } = series(buckets, widthOf(widthIndex), untimedTxns)
       return { mean, peakSecond: seconds.peak(), peakMinute: minutes.peak(), ...rest }
     },
   }
 }
 
-function widthOf(step: number): number {
-  return WIDTHS[step] ?? DAY * 10 ** (step - WIDTHS.length + 1)
+function widthOf(widthIndex: number): number {
+  if (widthIndex < WIDTHS.length) return WIDTHS[widthIndex]!
+  // Beyond one day, each width is ten times the previous one.
+  return DAY_SECONDS * 10 ** (widthIndex - WIDTHS.length + 1)
 }
 
 /** Exact unless the clock goes back by more than PEAK_SLOTS units. */
 function peakMeter(unitSeconds: number): { add(unit: number, txns: number): void; peak(): Peak | null } {
   const units = new Float64Array(PEAK_SLOTS).fill(Number.NaN)
   const counts = new Float64Array(PEAK_SLOTS)
-  let best = 0
-  let bestUnit = 0
+  let peakTxns = 0
+  let peakUnit = 0
   return {
     add(unit, txns) {
+      // The slots form a ring of recent units. The second modulo handles times before 1970.
       const slot = ((unit % PEAK_SLOTS) + PEAK_SLOTS) % PEAK_SLOTS
       counts[slot] = (units[slot] === unit ? counts[slot]! : 0) + txns
       units[slot] = unit
-      if (counts[slot]! > best) {
-        best = counts[slot]!
-        bestUnit = unit
+      if (counts[slot]! > peakTxns) {
+        peakTxns = counts[slot]!
+        peakUnit = unit
       }
     },
-    peak: () => (best === 0 ? null : { time: secondText(bestUnit * unitSeconds), txns: best }),
+    peak: () => (peakTxns === 0 ? null : { time: secondText(peakUnit * unitSeconds), txns: peakTxns }),
   }
 }
 
-function series(buckets: ReadonlyMap<number, Counts>, width: number, untimed: number): Omit<Rates, `peak${string}`> {
-  const sorted = [...buckets].sort(([a], [b]) => a - b)
-  const totalTxns = sorted.reduce((sum, [, { txns }]) => sum + txns, 0)
-  if (totalTxns === 0) return { mean: null, bucketSeconds: 1, buckets: [], outside: untimed }
-  const inside = withoutOutliers(sorted, totalTxns)
-  const first = inside[0]![0] * width
-  const end = (inside.at(-1)![0] + 1) * width
+function series(
+  buckets: ReadonlyMap<number, Counts>,
+  width: number,
+  untimedTxns: number,
+): Omit<Rates, `peak${string}`> {
+  const sortedBuckets = [...buckets].sort(([a], [b]) => a - b)
+  const totalTxns = sortedBuckets.reduce((sum, [, { txns }]) => sum + txns, 0)
+  if (totalTxns === 0) return { mean: null, bucketSeconds: 1, buckets: [], outside: untimedTxns }
+  const keptBuckets = withoutOutliers(sortedBuckets, totalTxns)
+  const [firstKey] = keptBuckets[0]!
+  const [lastKey] = keptBuckets.at(-1)!
+  const first = firstKey * width
+  const end = (lastKey + 1) * width
   const displayWidth = widthFor(first, end, width)
   const start = Math.floor(first / displayWidth)
-  const shown = Array.from({ length: Math.ceil(end / displayWidth) - start }, (_, i) => ({
+  const shownBuckets = Array.from({ length: Math.ceil(end / displayWidth) - start }, (_, i) => ({
     time: secondText((start + i) * displayWidth),
     txns: 0,
     bytes: 0,
   }))
   let displayedTxns = 0
-  for (const [key, { txns, bytes }] of inside) {
-    const bucket = shown[Math.floor((key * width) / displayWidth) - start]!
+  for (const [key, { txns, bytes }] of keptBuckets) {
+    const bucket = shownBuckets[Math.floor((key * width) / displayWidth) - start]!
     bucket.txns += txns
     bucket.bytes += bytes
     displayedTxns += txns
   }
   const mean = Math.round((displayedTxns / (end - first)) * 1000) / 1000
-  const outside = untimed + totalTxns - displayedTxns
-  return { mean, bucketSeconds: displayWidth, buckets: shown, outside }
+  const outside = untimedTxns + totalTxns - displayedTxns
+  return { mean, bucketSeconds: displayWidth, buckets: shownBuckets, outside }
 }
 
 /** Keeps the buckets of the middle 98% of the records, plus a margin of the same span on each side. */
 function withoutOutliers(
-  sorted: readonly (readonly [number, Counts])[],
+  sortedBuckets: readonly (readonly [number, Counts])[],
   totalTxns: number,
 ): readonly (readonly [number, Counts])[] {
-  const low = quantile(sorted, totalTxns * 0.01)
-  const high = quantile(sorted, totalTxns * 0.99)
+  const low = quantile(sortedBuckets, totalTxns * LOW_QUANTILE)
+  const high = quantile(sortedBuckets, totalTxns * HIGH_QUANTILE)
   const margin = Math.max(high - low, MAX_SHOWN)
-  return sorted.filter(([key]) => key >= low - margin && key <= high + margin)
+  return sortedBuckets.filter(([key]) => key >= low - margin && key <= high + margin)
 }
 
-function quantile(sorted: readonly (readonly [number, Counts])[], rank: number): number {
+function quantile(sortedBuckets: readonly (readonly [number, Counts])[], rank: number): number {
   let sum = 0
-  for (const [key, { txns }] of sorted) {
+  for (const [key, { txns }] of sortedBuckets) {
     sum += txns
     if (sum >= rank) return key
   }
-  return sorted.at(-1)![0]
+  return sortedBuckets.at(-1)![0]
 }
 
 /** The smallest display width that is a multiple of `width` and needs at most MAX_SHOWN buckets. */
 function widthFor(first: number, end: number, width: number): number {
-  const fits = (shown: number) => shown % width === 0 && Math.ceil(end / shown) - Math.floor(first / shown) <= MAX_SHOWN
-  const found = DISPLAY_WIDTHS.find(fits)
-  if (found !== undefined) return found
-  for (let shown = Math.max(DAY, width); ; shown *= 2) if (fits(shown)) return shown
+  const fits = (candidate: number) =>
+    candidate % width === 0 && Math.ceil(end / candidate) - Math.floor(first / candidate) <= MAX_SHOWN
+  const standardWidth = DISPLAY_WIDTHS.find(fits)
+  if (standardWidth !== undefined) return standardWidth
+  let displayWidth = Math.max(DAY_SECONDS, width)
+  while (!fits(displayWidth)) displayWidth *= 2
+  return displayWidth
 }
 
 /** Clamps the time to the range of a Date. */

@@ -100,10 +100,10 @@ async function statFile({ log: { file }, end }: DumpEnd, txns: number): Promise<
 
 /** Considers only files whose allocated size is known. */
 function allocatedPerUsed(files: readonly StatFile[]): number | null {
-  const known = files.filter(({ allocatedBytes }) => allocatedBytes !== null)
+  const measuredFiles = files.filter(({ allocatedBytes }) => allocatedBytes !== null)
   return quotient(
-    sum(known, ({ allocatedBytes }) => allocatedBytes!),
-    sum(known, ({ usedBytes }) => usedBytes),
+    sum(measuredFiles, ({ allocatedBytes }) => allocatedBytes!),
+    sum(measuredFiles, ({ usedBytes }) => usedBytes),
   )
 }
 

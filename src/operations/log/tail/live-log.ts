@@ -9,6 +9,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { LogFile } from '../../../datadir/data-files.ts'
 import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
+import { recordIndex } from '../../../datadir/read/record-table.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS, Window } from '../../../formats/kernel/kernel.ts'
 import { STOP, type StopKind } from '../../../formats/kernel/stop.ts'
 import { endFindings } from '../../../formats/txnlog/end-findings.ts'
@@ -34,8 +35,9 @@ export interface LiveLogOptions {
 export type FileState = 'same' | 'cut' | 'rewritten' | 'removed'
 
 /** Most polls find few records or none. */
-const FIRST_READ = 64 << 10
-const MAX_READ = 4 << 20
+const FIRST_READ_BYTES = 64 << 10
+/** Reads grow beyond this size only for a record that does not fit. */
+const PREFERRED_READ_BYTES = 4 << 20
 /** The framing and the header up to the timestamp, which are enough to identify a record. */
 const MARK_BYTES = FIELD.type
 
@@ -65,16 +67,19 @@ export class LiveLog {
   async *read(): AsyncGenerator<LogBatch> {
     const { signal } = this.options
     if (this.header === undefined && !this.readHeader()) return
-    let bytes = FIRST_READ
+    let bytes = FIRST_READ_BYTES
     for (;;) {
+      // Reads are synchronous, so the event loop needs a turn to deliver a signal.
       await setImmediate()
       if (signal.aborted) throw interrupted()
       const count = this.readAhead(bytes)
       const { rows, end } = this.frame(count)
+      const isFullRead = count === bytes
+      const needsLargerRead = this.stop === STOP.needMore && isFullRead
       if (rows > 0) yield this.consume(rows, end)
-      else if (this.stop !== STOP.needMore || count < bytes) return
+      else if (!needsLargerRead) return
       // A length field is untrusted, so the read size grows only after a full read.
-      if (count === bytes && (rows === 0 || bytes < MAX_READ)) bytes *= 2
+      if (isFullRead && (rows === 0 || bytes < PREFERRED_READ_BYTES)) bytes *= 2
     }
   }
 
@@ -104,8 +109,8 @@ export class LiveLog {
   private consume(count: number, end: number): LogBatch {
     const { kernel } = this.options
     const batch = batchOf({ kernel, base: this.offset - FIRST_FREE }, this.header!, count)
-    const last = batch.table[2 * count - 2]!
-    this.mark = { at: last + batch.base, bytes: batch.bytes.slice(last, last + MARK_BYTES) }
+    const lastRecordAt = recordIndex(batch.table, count - 1)
+    this.mark = { at: lastRecordAt + batch.base, bytes: batch.bytes.slice(lastRecordAt, lastRecordAt + MARK_BYTES) }
     this.offset += end - FIRST_FREE
     this.lastZxid = zxidAt(batch, count - 1)
     return { kind: 'records', log: this.log, ...batch }
@@ -144,9 +149,9 @@ export class LiveLog {
       return 'same'
     }
     if (this.file.size() < this.offset) return pathState === 'replaced' ? 'rewritten' : 'cut'
-    const now = new Uint8Array(MARK_BYTES)
-    this.file.read(now, this.mark.at)
-    return Buffer.compare(now, this.mark.bytes) === 0 ? 'same' : 'rewritten'
+    const currentBytes = new Uint8Array(MARK_BYTES)
+    this.file.read(currentBytes, this.mark.at)
+    return Buffer.compare(currentBytes, this.mark.bytes) === 0 ? 'same' : 'rewritten'
   }
 
   /** Classifies the end, assuming that nothing more is appended. Reads to the end of the file. */
@@ -166,7 +171,7 @@ export class LiveLog {
       at += count
       return count
     }
-    const window = new Window(kernel, read, MAX_READ)
+    const window = new Window(kernel, read, PREFERRED_READ_BYTES)
     window.base = at - FIRST_FREE
     const { header, stop, offset } = this
     const bytes = () => window.base + window.fill

@@ -6,7 +6,7 @@ import { type LogBatch, openLogs } from '../../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { openSource } from '../../../io/byte-source.ts'
-import { ignoreCodes, unlessError, ZkopsError } from '../../../support/errors.ts'
+import { isCode, unlessError, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type DumpBatch, type DumpLogOptions, recordSelector, withDecoder } from '../dump.ts'
 import { createRecordBuffer, lastRecords } from './last-records.ts'
@@ -18,6 +18,34 @@ const FIRST_PAUSE_MS = 50
 const MAX_PAUSE_MS = 200
 /** How long an invalid end is assumed to be a write in progress. */
 const STUCK_MS = 3000
+
+export interface TailLogOptions
+  extends Pick<DumpLogOptions, 'filter' | 'decode' | 'juteMaxbuffer' | 'signal' | 'progress'> {
+  /** A log file, a log directory or a data directory. */
+  readonly location: string
+  /** The number of trailing records to print. */
+  readonly lines: number
+  /** Keeps printing new records until the signal aborts. */
+  readonly follow: boolean
+}
+
+/** Findings that are reported between records. */
+interface TailNote {
+  readonly kind: 'note'
+  readonly findings: readonly Finding[]
+  /** False if a log is damaged. The exit code is then 3. */
+  readonly readable: boolean
+}
+
+/** Throws `input.*` if the path is missing, or if it has no logs and `follow` is off. */
+export async function* tailLogs(options: TailLogOptions): AsyncGenerator<DumpBatch | TailNote> {
+  if (options.follow) return yield* followLogs(options)
+  const logReader = await openLogs({ ...options, logPaths: [options.location] })
+  const { records, ends, unmatched } = await lastRecords(logReader, options.lines, options)
+  for (const record of records) yield* withDecoder(record, options)
+  for (const { findings, readable } of ends) yield note(findings, readable)
+  if (unmatched.length > 0) yield note(unmatched)
+}
 
 /**
  * log tail -f:
@@ -57,17 +85,17 @@ async function* followLogs(options: TailLogOptions): AsyncGenerator<DumpBatch | 
 class Follower {
   private readonly location: LogLocation
   private readonly options: TailLogOptions
-  private readonly live: LiveLogOptions
+  private readonly liveOptions: LiveLogOptions
   private readonly select: (batch: LogBatch, maxRecords: number) => number
   private order: ReturnType<typeof orderCheck>
   /** The log being read. Undefined until one exists. */
   private current: LiveLog | undefined
-  private stuck: { readonly offset: number; readonly since: number } | undefined
+  private stuck: { readonly offset: number; readonly since: number; isReported: boolean } | undefined
 
   constructor(location: LogLocation, options: TailLogOptions) {
     this.location = location
     this.options = options
-    this.live = { kernel: createKernel(), juteMaxbuffer: options.juteMaxbuffer, signal: options.signal }
+    this.liveOptions = { kernel: createKernel(), juteMaxbuffer: options.juteMaxbuffer, signal: options.signal }
     this.select = recordSelector(options.filter)
     this.order = orderCheck(location.snapshots)
   }
@@ -76,23 +104,26 @@ class Follower {
   async *start(): AsyncGenerator<DumpBatch | TailNote> {
     const { location, options } = this
     const logs = await location.list()
-    location.keep(logs)
-    const newest = location.single ? logs[0] : logs.at(-1)
-    if (newest === undefined) return yield note([waitingFinding(options.location)])
-    this.current = new LiveLog(newest, this.live)
-    const last = createRecordBuffer(options.lines)
+    location.remember(logs)
+    const newest = location.isSingleLog ? logs[0] : logs.at(-1)
+    if (newest === undefined) {
+      yield note([waitingFinding(options.location)])
+      return
+    }
+    this.current = new LiveLog(newest, this.liveOptions)
+    const recordBuffer = createRecordBuffer(options.lines)
     for await (const batch of this.current.read()) {
       this.order.batch(batch)
       // Ordering problems in existing records are not reported.
       this.order.endOfFile()
       const count = this.select(batch, Number.POSITIVE_INFINITY)
-      if (count > 0) last.add({ ...batch, count })
+      if (count > 0) recordBuffer.add({ ...batch, count })
     }
-    const older = location.single ? [] : logs.slice(0, -1)
-    for (const record of await readLastRecords(older, options.lines - last.records.length, options)) {
+    const olderLogs = location.isSingleLog ? [] : logs.slice(0, -1)
+    for (const record of await readLastRecords(olderLogs, options.lines - recordBuffer.records.length, options)) {
       yield* withDecoder(record, options)
     }
-    for (const record of last.records) yield* withDecoder(record, options)
+    for (const record of recordBuffer.records) yield* withDecoder(record, options)
   }
 
   /** Yields the records and changes since the previous poll. */
@@ -103,8 +134,9 @@ class Follower {
       yield* this.records()
       const next = logs.find((log) => this.current === undefined || isNewer(log, this.current.log))
       if (next !== undefined) yield* this.switchToLog(next)
-      this.location.keep(logs)
-      if (next !== undefined && this.current?.log === next) continue
+      this.location.remember(logs)
+      const hasSwitched = next !== undefined && this.current?.log === next
+      if (hasSwitched) continue
       yield* this.stuckEnd()
       return
     }
@@ -112,14 +144,16 @@ class Follower {
 
   /** Handles truncation, removal and rewriting of the current log. */
   private async *changes(logs: readonly LogFile[]): AsyncGenerator<TailNote> {
-    const before = this.current
-    if (before === undefined) return
-    const fileState = before.refreshState()
-    if (fileState === 'same' || (fileState === 'removed' && (await this.isPurged(before, logs)))) return
-    before.close()
-    this.current = await this.reopened(before, fileState)
+    const previousLog = this.current
+    if (previousLog === undefined) return
+    const fileState = previousLog.refreshState()
+    if (fileState === 'same' || (fileState === 'removed' && (await this.isPurged(previousLog, logs)))) return
+    previousLog.close()
+    this.current = await this.reopened(previousLog, fileState)
     this.order = orderCheck(this.location.snapshots)
-    if (before.lastZxid !== null) yield note([changeFinding(before, fileState, this.current?.lastZxid ?? null)])
+    if (previousLog.lastZxid !== null) {
+      yield note([changeFinding(previousLog, fileState, this.current?.lastZxid ?? null)])
+    }
   }
 
   /** A purge removes only logs that have a successor. The open file is still read to its end. */
@@ -130,9 +164,9 @@ class Follower {
   }
 
   /** A rewritten log is read from its start. After a truncation or removal, reading resumes at the end. */
-  private async reopened(before: LiveLog, fileState: FileState): Promise<LiveLog | undefined> {
-    const remainingLog = fileState === 'removed' ? this.location.known().at(-1) : before.log
-    const log = remainingLog === undefined ? undefined : openLive(remainingLog, this.live)
+  private async reopened(previousLog: LiveLog, fileState: FileState): Promise<LiveLog | undefined> {
+    const remainingLog = fileState === 'removed' ? this.location.survivingLogs().at(-1) : previousLog.log
+    const log = remainingLog === undefined ? undefined : openLive(remainingLog, this.liveOptions)
     if (fileState !== 'rewritten') {
       for await (const _ of log?.read() ?? []) {
         // Reading moves the offset past the records that remain.
@@ -152,14 +186,14 @@ class Follower {
   }
 
   private async *switchToLog(log: LogFile): AsyncGenerator<TailNote> {
-    const next = openLive(log, this.live)
+    const next = openLive(log, this.liveOptions)
     if (next === undefined) return
-    const before = this.current
+    const previousLog = this.current
     this.current = next
     this.stuck = undefined
-    if (before === undefined) return
-    yield* endNotes(before, false)
-    before.close()
+    if (previousLog === undefined) return
+    yield* endNotes(previousLog, { isLast: false })
+    previousLog.close()
   }
 
   /** Reports invalid data after the last record if it does not become a complete record in time. */
@@ -168,11 +202,10 @@ class Follower {
     if (!current?.isStuck) {
       this.stuck = undefined
     } else if (stuck?.offset !== current.offset) {
-      this.stuck = { offset: current.offset, since: performance.now() }
-    } else if (performance.now() - stuck.since > STUCK_MS) {
-      // Infinity ensures that it is reported only once.
-      this.stuck = { offset: current.offset, since: Number.POSITIVE_INFINITY }
-      yield* endNotes(current, true)
+      this.stuck = { offset: current.offset, since: performance.now(), isReported: false }
+    } else if (!stuck.isReported && performance.now() - stuck.since > STUCK_MS) {
+      stuck.isReported = true
+      yield* endNotes(current, { isLast: true })
     }
   }
 
@@ -202,45 +235,22 @@ async function readLastRecords(
   options: TailLogOptions,
 ): Promise<readonly LogBatch[]> {
   if (logs.length === 0 || maxRecords <= 0) return []
-  const opened = openLogs({ ...options, logPaths: logs.map(({ file }) => file) })
-  // A log may have been purged after the listing.
-  const last = await opened.then((open) => lastRecords(open, maxRecords, options)).catch(ignoreCodes('input.missing'))
-  return last?.records ?? []
+  try {
+    const logReader = await openLogs({ ...options, logPaths: logs.map(({ file }) => file) })
+    const { records } = await lastRecords(logReader, maxRecords, options)
+    return records
+  } catch (error) {
+    // A log may have been purged after the listing.
+    if (isCode(error, 'input.missing')) return []
+    throw error
+  }
 }
 
-async function* endNotes(log: LiveLog, isLast: boolean): AsyncGenerator<TailNote> {
+async function* endNotes(log: LiveLog, { isLast }: { readonly isLast: boolean }): AsyncGenerator<TailNote> {
   const { findings, tail } = await log.end(isLast)
   if (findings.length > 0) yield note(findings, tail !== 'damaged')
 }
 
 function note(findings: readonly Finding[], readable = true): TailNote {
   return { kind: 'note', findings, readable }
-}
-
-export interface TailLogOptions
-  extends Pick<DumpLogOptions, 'filter' | 'decode' | 'juteMaxbuffer' | 'signal' | 'progress'> {
-  /** A log file, a log directory or a data directory. */
-  readonly location: string
-  /** The number of trailing records to print. */
-  readonly lines: number
-  /** Keeps printing new records until the signal aborts. */
-  readonly follow: boolean
-}
-
-/** Findings that are reported between records. */
-interface TailNote {
-  readonly kind: 'note'
-  readonly findings: readonly Finding[]
-  /** False if a log is damaged. The exit code is then 3. */
-  readonly readable: boolean
-}
-
-/** Throws `input.*` if the path is missing, or if it has no logs and `follow` is off. */
-export async function* tailLogs(options: TailLogOptions): AsyncGenerator<DumpBatch | TailNote> {
-  if (options.follow) return yield* followLogs(options)
-  const open = await openLogs({ ...options, logPaths: [options.location] })
-  const { records, ends, unmatched } = await lastRecords(open, options.lines, options)
-  for (const record of records) yield* withDecoder(record, options)
-  for (const { findings, readable } of ends) yield note(findings, readable)
-  if (unmatched.length > 0) yield note(unmatched)
 }
