@@ -1,7 +1,6 @@
 /* Findings for unresponsive members, based on the state of their hosts. */
 
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { collectFinding } from './collect/findings.ts'
 import type { CollectedMember } from './collect/result.ts'
 import type { Draft } from './draft.ts'
@@ -13,31 +12,41 @@ const STALE_PID_REMEDY =
   'Start the server with zkops data repair, which removes that file. "zkServer.sh stop" would kill the other program.'
 
 export function absences({ members }: Present, hosts: readonly CollectedMember[]): readonly DiagnosisFinding[] {
-  const byCondition = groupBy(members, ({ condition }) => condition)
-  const notRunning = ({ id, host }: PresentMember): readonly Finding[] => {
-    const { process, platform, stalePidFile } = hosts.find((member) => member.id === id) ?? {}
-    const why = platform?.state === 'down' ? platform.reason : `there is no server process on ${host}`
-    const blocked =
-      stalePidFile === undefined ? '' : `, and ${stalePidFile} names another program, which blocks a start`
-    const details = { member: String(id), remedy: stalePidFile === undefined ? platform?.remedy : STALE_PID_REMEDY }
-    const message = `server ${id} is not running: ${why}${blocked}`
-    return process === 'absent' ? [collectFinding('diagnose.not-running', 'error', message, details)] : []
-  }
+  const membersThatAre = (wanted: PresentMember['condition']) => members.filter(({ condition }) => condition === wanted)
   return [
-    ...(byCondition.get('down') ?? []).flatMap(notRunning),
-    ...(byCondition.get('suspended') ?? []).map(({ id, host }) => {
-      const message = `the process of server ${id} on ${host} is suspended`
-      const remedy = 'Resume it with "kill -CONT PID".'
-      return collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })
-    }),
-    ...unreachableHosts(byCondition.get('dark') ?? [], members.length),
-    ...(byCondition.get('unreachable') ?? []).map(({ id, host }) => {
-      const message = `server ${id} is running, but its client port on ${host} does not answer this machine`
-      // This machine may intentionally have access to the AdminServer only.
-      const severity = hosts.some((collected) => collected.id === id && !collected.answered) ? 'error' : 'warning'
-      return collectFinding('diagnose.client-port', severity, message, { member: String(id) })
-    }),
+    ...membersThatAre('down').flatMap((member) => missingProcess(member, hosts)),
+    ...membersThatAre('suspended').map(suspendedProcess),
+    ...unreachableHosts(membersThatAre('dark'), members.length),
+    ...membersThatAre('unreachable').map((member) => silentClientPort(member, hosts)),
   ].map((finding) => ({ ...finding, source: 'host' }))
+}
+
+function missingProcess({ id, host }: PresentMember, hosts: readonly CollectedMember[]): readonly Finding[] {
+  const hostState = hosts.find((member) => member.id === id)
+  if (hostState?.process !== 'absent') return []
+
+  const { platform, stalePidFile } = hostState
+  const why = platform?.state === 'down' ? platform.reason : `there is no server process on ${host}`
+  let message = `server ${id} is not running: ${why}`
+  let remedy = platform?.remedy
+  if (stalePidFile !== undefined) {
+    message += `, and ${stalePidFile} names another program, which blocks a start`
+    remedy = STALE_PID_REMEDY
+  }
+  return [collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })]
+}
+
+function suspendedProcess({ id, host }: PresentMember): Finding {
+  const message = `the process of server ${id} on ${host} is suspended`
+  const remedy = 'Resume it with "kill -CONT PID".'
+  return collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })
+}
+
+function silentClientPort({ id, host }: PresentMember, hosts: readonly CollectedMember[]): Finding {
+  const message = `server ${id} is running, but its client port on ${host} does not answer this machine`
+  // If the member answered in another way, this machine may intentionally have access to the AdminServer only.
+  const severity = hosts.some((member) => member.id === id && !member.answered) ? 'error' : 'warning'
+  return collectFinding('diagnose.client-port', severity, message, { member: String(id) })
 }
 
 /** If nothing explains why a server is not running, the finding says where no cause was found. */
@@ -45,15 +54,24 @@ export function withSearchedPlaces(finding: Draft, hosts: readonly CollectedMemb
   const { code, consequenceOf, member, message } = finding
   const host = hosts.find(({ id, process }) => String(id) === member && process === 'absent')
   if (code !== 'diagnose.not-running' || consequenceOf !== undefined || host === undefined) return finding
-  const { logs, files, directories = [] } = host
+
+  const places = searchedPlaces(host)
+  const clauses = [message]
+  if (places.length > 0) clauses.push(`no further cause was found in ${listText(places, 'or')}`)
+  if (host.logs.length === 0) clauses.push('no log was read')
+  return { ...finding, message: clauses.join('; ') }
+}
+
+function searchedPlaces({ logs, files, directories = [] }: CollectedMember): readonly string[] {
   const sources = logs.map(({ source }) => source)
-  const places = [
-    ...(sources.length > MAX_NAMED_LOGS ? [sources[0]!, `${sources.length - 1} more logs`] : sources),
-    ...files.flatMap(({ kind, status, source }) => (kind === 'config' && status === 'read' ? source : [])),
-    ...directories.flatMap(({ status, setting }) => (status === 'present' ? `the listing of ${setting}` : [])),
+  const logNames = sources.length > MAX_NAMED_LOGS ? [sources[0]!, `${sources.length - 1} more logs`] : sources
+  const configs = files.filter(({ kind, status }) => kind === 'config' && status === 'read')
+  const listings = directories.filter(({ status }) => status === 'present')
+  return [
+    ...logNames,
+    ...configs.map(({ source }) => source),
+    ...listings.map(({ setting }) => `the listing of ${setting}`),
   ]
-  const searched = places.length === 0 ? '' : `; no further cause was found in ${listText(places, 'or')}`
-  return { ...finding, message: `${message}${searched}${logs.length === 0 ? '; no log was read' : ''}` }
 }
 
 function unreachableHosts(unreachable: readonly PresentMember[], total: number): readonly Finding[] {

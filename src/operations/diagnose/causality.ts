@@ -1,6 +1,7 @@
-/* A problem is a consequence of another if the other's kind can cause it and the two overlap in time. */
-import type { MemberEvent } from '../../serverlog/members.ts'
-import { lastTime, type Problem } from './problem.ts'
+/* Which kinds of problems can cause which others. Their times are compared in coincidence.ts. */
+
+import { isAtOnset, mayPrecede } from './coincidence.ts'
+import type { Problem } from './problem.ts'
 
 const EFFECTS_OF_DUPLICATE_ID =
   /bind-failed|port-in-use|fatal-error|lists-differ|isolated|peer-un|election-loop|no-leader/
@@ -34,6 +35,11 @@ const LEVELS: readonly (readonly string[])[] = [
 /** Indexes into LEVELS. The faults of the connection level may concern either clients or peers. */
 const LEVEL = { resources: 0, start: 1, connection: 5 }
 
+const HALF_LEVEL = 0.5
+const FIRST_CLIENT_LEVEL = LEVELS.length
+/** The levels of client faults, from causes to symptoms. A fault without a category is a cause. */
+const CLIENT_CATEGORIES = [undefined, 'transient', 'result', 'ordinary']
+
 const CLIENT_TLS = /^client\.tls|wrong-protocol/
 const CLIENT_LOGIN = /^client\.sasl|no-auth|invalid-acl/
 const CLIENT_REFUSED = /^client\.(?:refused|status)/
@@ -54,13 +60,6 @@ const CAUSES_OF_CLIENTS: readonly (readonly [effect: RegExp, cause: RegExp])[] =
   [CLIENT_DISCONNECTED, ANY_DISRUPTION],
 ]
 const STALLS = /disk-full|out-of-memory|jvm-pause|slow-fsync/
-/** A stall is logged when it ends, so a cause can be logged after its consequence. */
-const COINCIDENCE_MS = 60_000
-/** The members log one event at slightly different times. */
-const LOGGING_DELAY_MS = 2000
-/** A stall shorter than the default tickTime cannot make a member lose its role. */
-const LONG_STALL_MS = 2000
-const ONSET_MS = 15_000
 const QUORUM_TRAFFIC =
   /leader|learner|channel to|election|challenge|quorum|server addr|handling connection|while connecting|while listening/i
 
@@ -72,12 +71,15 @@ function levelOf({ code }: Problem): number {
 /** A problem can cause only problems of a greater depth. The faults of clients follow those of all servers. */
 export function depthOf(problem: Problem): number {
   const { clientFault, kind } = problem.shown
-  if (clientFault !== undefined) {
-    return LEVELS.length + [undefined, 'transient', 'result', 'ordinary'].indexOf(clientFault.category)
+  if (clientFault !== undefined) return FIRST_CLIENT_LEVEL + CLIENT_CATEGORIES.indexOf(clientFault.category)
+
+  if (isRejection(problem)) {
+    // Only the side that rejects a certificate logs the reason, so the rejected side comes just after it.
+    const levelOfReason = affectsQuorum(problem) ? levelOf(problem) : FIRST_CLIENT_LEVEL
+    return levelOfReason + HALF_LEVEL
   }
-  // The side that rejects a certificate logs the reason.
-  if (isRejection(problem)) return (affectsQuorum(problem) ? levelOf(problem) : LEVELS.length) + 0.5
-  return problem.stopsStart || kind === 'bind-failed' ? Math.min(LEVEL.start, levelOf(problem)) : levelOf(problem)
+  const isStartFailure = problem.stopsStart || kind === 'bind-failed'
+  return isStartFailure ? Math.min(LEVEL.start, levelOf(problem)) : levelOf(problem)
 }
 
 function isRejection({ shown }: Problem): boolean {
@@ -131,7 +133,7 @@ function canAffectRunningServer(cause: Problem, effect: Problem, isSameMember: b
     case 'data.snapshot-failed':
       return isSameMember && CAUSES_OF_DAMAGE.test(cause.code)
     case 'diagnose.sync-timeout':
-      if (cause.code === 'diagnose.fatal-error') return !(cause.events[0]!.time > effect.shown.time + LOGGING_DELAY_MS)
+      if (cause.code === 'diagnose.fatal-error') return mayPrecede(cause.events[0]!.time, effect.shown.time)
       return STALLS.test(cause.code) || cause.code === 'diagnose.isolated'
     case 'diagnose.syncing':
       return CAUSES_OF_SYNC.test(cause.code)
@@ -160,54 +162,4 @@ function canAffectClient(cause: Problem, effect: Problem, isSameMember: boolean)
   }
   const name = `${cause.stopsStart ? 'start ' : ''}${cause.code}`
   return CAUSES_OF_CLIENTS.some(([effects, causes]) => effects.test(effect.code) && causes.test(name))
-}
-
-/** An unexplained error counts as a cause only if it first appears at the start of the incident. */
-function isAtOnset(cause: Problem, effect: Problem): boolean {
-  return cause.variant !== 'remainder' && !(Math.abs(cause.events[0]!.time - effect.events[0]!.time) > ONSET_MS)
-}
-
-/** A fault that has ended explains neither an ongoing problem nor one that began afterwards, and vice versa. */
-function overlaps(cause: Problem, effect: Problem): boolean {
-  const causeStart = cause.events[0]!
-  const effectStart = effect.events[0]!
-  // Sessions expire, and clients time out, some time after the fault.
-  const isDelayedEffect = effect.code === 'diagnose.session-expiry' || effectStart.member.isClient
-  if (cause.recovery !== undefined && !isDelayedEffect) {
-    if (isOngoing(effect) || effectStart.time > cause.recovery.time + LOGGING_DELAY_MS) return false
-  }
-  return !(onsetOf(causeStart) > (effect.recovery?.time ?? Number.NaN) + LOGGING_DELAY_MS)
-}
-
-/** A stall or a lack of memory begins some time before it is logged. */
-function onsetOf(event: MemberEvent): number {
-  if (isStall(event)) return event.time - event.value
-  return event.kind === 'out-of-memory' ? event.time - COINCIDENCE_MS : event.time
-}
-
-export function isLongStall({ shown }: Problem): boolean {
-  return isStall(shown) && shown.value >= LONG_STALL_MS
-}
-
-function isStall({ kind }: MemberEvent): boolean {
-  return kind === 'slow-fsync' || kind === 'jvm-pause'
-}
-
-export function isOngoing({ recovery, severity, peer }: Problem): boolean {
-  if (recovery !== undefined) return false
-  return severity === 'error' || (severity === 'warning' && peer !== undefined)
-}
-
-export function coincides(cause: Problem, effect: Problem): boolean {
-  if (!overlaps(cause, effect)) return false
-  const start = effect.events[0]!.time
-  const end = lastTime(effect.events)
-  const persists = cause.severity === 'error' || (cause.stopsStart === true && effect.peer !== undefined)
-  if (persists && !(cause.events[0]!.time > end + COINCIDENCE_MS) && cause.recovery === undefined) return true
-  return [start, effect.shown.time].some((at) =>
-    cause.events.some((event) => {
-      const stall = isStall(event) ? event.value : 0
-      return !(at < event.time - stall - COINCIDENCE_MS || at > event.until + COINCIDENCE_MS)
-    }),
-  )
 }

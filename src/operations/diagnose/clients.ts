@@ -4,11 +4,14 @@ import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
 import { listText, type Problem, recoveredAt, seriesOf } from './problem.ts'
+import { mayBeAtLeast, mayBeAtMost, mayBeBetween } from './unknown-times.ts'
 
 const REPEATED_EXPIRY = { times: 3, gapMs: 4000, clients: 3 }
 /** A client reconnects within this time while a server restarts or a leader is elected. */
 const RECONNECT_MS = 30_000
 const CONNECTION_FAULT = /^client\.(?!broker|sasl|not-)/
+const AUTH_FAILURE_WITHOUT_REASON = /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/
+const PORT_OF_SINGLE_ADDRESS = /^[^,]*:(\d+)$/
 const MAX_ADDRESSES = 3
 
 /** Findings from client logs, correlated with the server logs. */
@@ -39,15 +42,16 @@ function clientProblem(
 ): Problem {
   const shown = events.at(-1)!
   const isAboutConnection = fault.category !== undefined || CONNECTION_FAULT.test(fault.code)
-  const end = isAboutConnection && fault.category !== 'ordinary' ? reconnectionAfter(shown, log) : undefined
+  const reconnection = isAboutConnection && fault.category !== 'ordinary' ? reconnectionAfter(shown, log) : undefined
   const isBrief =
-    end !== undefined && events.every((event) => !(reconnectionAfter(event, log)!.time - event.time > RECONNECT_MS))
-  const isOpen = end === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
-  const severity = isOpen && fault.code !== 'client.not-whitelisted' ? 'error' : 'warning'
+    reconnection !== undefined &&
+    events.every((event) => mayBeAtMost(reconnectionAfter(event, log)!.time - event.time, RECONNECT_MS))
+  const isUnresolved = reconnection === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
+  const severity = isUnresolved && fault.code !== 'client.not-whitelisted' ? 'error' : 'warning'
 
   const addresses = [...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-MAX_ADDRESSES)
   const decoded = shown.decoded === undefined ? '' : `: its length field is ${shown.decoded}`
-  const port = isOpen ? portNote(shown.subject, members) : ''
+  const port = isUnresolved ? portNote(shown.subject, members) : ''
   return {
     code: fault.code,
     variant: fault.variant,
@@ -56,12 +60,14 @@ function clientProblem(
     remedy: fault.remedy,
     events,
     shown,
-    recovery: end && recoveredAt('connected', end.time),
+    recovery: reconnection && recoveredAt('connected', reconnection.time),
   }
 }
 
 function reconnectionAfter(event: MemberEvent, { connections }: ClientLog): MemberEvent | undefined {
-  return connections.find(({ order, until }) => (order > event.order && !(until < event.until)) || until > event.until)
+  return connections.find(
+    ({ order, until }) => (order > event.order && mayBeAtLeast(until, event.until)) || until > event.until,
+  )
 }
 
 function isHarmless(fault: ClientFault, events: readonly MemberEvent[], log: ClientLog, isBrief: boolean): boolean {
@@ -71,20 +77,20 @@ function isHarmless(fault: ClientFault, events: readonly MemberEvent[], log: Cli
 }
 
 /** Whether a record merely repeats another fault with a more generic message. */
-function isEcho({ clientFault, text, time }: MemberEvent, all: readonly MemberEvent[]): boolean {
+function isEcho({ clientFault, text, time }: MemberEvent, clientEvents: readonly MemberEvent[]): boolean {
   const isNear = (other: MemberEvent): boolean =>
-    !(time < other.time - RECONNECT_MS || time > other.until + RECONNECT_MS)
+    mayBeBetween(time, other.time - RECONNECT_MS, other.until + RECONNECT_MS)
   if (clientFault?.code === 'server.node-exists') {
-    return all.some((other) => other.code === 'client.broker-registered' && isNear(other))
+    return clientEvents.some((other) => other.code === 'client.broker-registered' && isNear(other))
   }
   // Kafka and Curator report an authentication failure even if the client just has no JAAS section.
-  const isBare = clientFault?.code === 'client.sasl' && /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/.test(text)
-  return isBare && all.some((other) => other.clientFault?.variant === 'no-login' && isNear(other))
+  const lacksReason = clientFault?.code === 'client.sasl' && AUTH_FAILURE_WITHOUT_REASON.test(text)
+  return lacksReason && clientEvents.some((other) => other.clientFault?.variant === 'no-login' && isNear(other))
 }
 
 /** Compares the port that a client dialed with those on which the servers listen. */
 function portNote(address: string | undefined, members: readonly Member[]): string {
-  const port = /^[^,]*:(\d+)$/.exec(address ?? '')?.[1]
+  const port = PORT_OF_SINGLE_ADDRESS.exec(address ?? '')?.[1]
   const ports = [...new Set(members.flatMap(({ clientPorts }) => clientPorts ?? []))]
   if (port === undefined || ports.includes(Number(port))) return ''
   const elector = members.find(({ electionAddress }) => electionAddress?.endsWith(`:${port}`))
@@ -98,25 +104,29 @@ function portNote(address: string | undefined, members: readonly Member[]): stri
 export function expiringClients({ events }: History): readonly Problem[] {
   const returns = events.filter(({ kind, subject }) => kind === 'session-invalid' && subject !== undefined)
   return [...groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
-    .flatMap(([client, own]): Problem[] => {
-      const times = seriesOf(own, REPEATED_EXPIRY.gapMs).length
-      if (times < REPEATED_EXPIRY.times) return []
-      const shown = own.at(-1)!
-      const expiry = events.findLast(({ kind, time }) => kind === 'session-expired' && time <= shown.time)
-      const timeout = /timeout of (\d+)ms/.exec(expiry?.text ?? '')?.[1]
-      const message = `${client} returned ${times} times with an expired session${timeout ? ` (last timeout: ${timeout} ms)` : ''}: check that client for pauses and network loss`
-      return [
-        {
-          code: 'diagnose.session-expiry',
-          variant: 'one-client',
-          severity: 'info',
-          message,
-          events: own,
-          shown,
-          recurs: true,
-        },
-      ]
-    })
+    .flatMap(([client, clientReturns]) => repeatedExpiry(client, clientReturns, events))
     .sort((a, b) => b.events.length - a.events.length)
     .slice(0, REPEATED_EXPIRY.clients)
+}
+
+function repeatedExpiry(client: string, returns: readonly MemberEvent[], allEvents: readonly MemberEvent[]): Problem[] {
+  const times = seriesOf(returns, REPEATED_EXPIRY.gapMs).length
+  if (times < REPEATED_EXPIRY.times) return []
+
+  const shown = returns.at(-1)!
+  const expiry = allEvents.findLast(({ kind, time }) => kind === 'session-expired' && time <= shown.time)
+  const timeout = /timeout of (\d+)ms/.exec(expiry?.text ?? '')?.[1]
+  const timeoutNote = timeout ? ` (last timeout: ${timeout} ms)` : ''
+  const message = `${client} returned ${times} times with an expired session${timeoutNote}: check that client for pauses and network loss`
+  return [
+    {
+      code: 'diagnose.session-expiry',
+      variant: 'one-client',
+      severity: 'info',
+      message,
+      events: returns,
+      shown,
+      recurs: true,
+    },
+  ]
 }

@@ -1,4 +1,5 @@
 /* Merges the findings of the logs, the hosts, the doctor, lint and the health check. */
+
 import { type Finding, forbidsStop } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { ExaminedDirectory } from './directories.ts'
@@ -21,15 +22,15 @@ export interface Parts {
 
 export function compose(parts: Parts): readonly Draft[] {
   const { logs, hosts, directories, lint, configs, health, notes, present } = parts
-  const confirmed = new Set<Finding>()
+  const mergedFindings = new Set<Finding>()
   const fromLogs = logs.map((log) => {
     const examined = directories.find(({ member }) => member === log.member)
-    return examined === undefined ? log : { ...log, finding: confirmWithDoctor(log, examined, confirmed) }
+    return examined === undefined ? log : { ...log, finding: confirmWithDoctor(log, examined, mergedFindings) }
   })
   const next = ['zkops config lint', ...configs.map(quoted)].join(' ')
   const others: readonly Draft[] = [
     ...hosts,
-    ...directories.flatMap((examined) => doctorFindings(examined, confirmed)),
+    ...directories.flatMap((examined) => doctorFindings(examined, mergedFindings)),
     ...lint.map((finding): Draft => ({ ...finding, source: 'lint', next })),
     ...health.map(healthFinding),
     ...notes,
@@ -44,44 +45,44 @@ function healthFinding(finding: Finding): Draft {
   return { ...finding, source: 'health', severity: ADVICE.has(finding.code) ? 'info' : finding.severity }
 }
 
-/** Checks a data finding against the files, which determine which of several possible codes applies. */
+/** Takes the code of a logged fault from the doctor's matching finding, and adds that one to `mergedFindings`. */
 function confirmWithDoctor(
   { finding, stopsStart }: LogFinding,
   { result, directory, command }: ExaminedDirectory,
-  confirmed: Set<Finding>,
+  mergedFindings: Set<Finding>,
 ): Draft {
   if (finding.recovered || !isDataFault(finding.code)) return finding
-  const { inquiry: _inquiry, ...local } = finding
+  const { inquiry: _inquiry, ...withoutInquiry } = finding
   const { reason, outcome } = result.prediction
   const codes = [finding.code, ...(finding.alternatives ?? [])]
   const isUnknown = finding.code === 'diagnose.start-failed'
-  const matching = result.findings.filter(({ code }) => codes.includes(code) || (isUnknown && code === reason))
-  const same = matching.find(({ code }) => code === reason) ?? matching[0]
-  if (same === undefined) {
+  const candidates = result.findings.filter(({ code }) => codes.includes(code) || (isUnknown && code === reason))
+  const confirmation = candidates.find(({ code }) => code === reason) ?? candidates[0]
+  if (confirmation === undefined) {
     const isFixed = outcome === 'serves' && stopsStart
     return {
-      ...local,
+      ...withoutInquiry,
       message: isFixed ? `${finding.message}; the files in ${directory} do not show this fault` : finding.message,
       next: command,
     }
   }
-  confirmed.add(same)
-  const { alternatives: _, ...settled } = local
+  mergedFindings.add(confirmation)
+  const { alternatives: _, ...withoutAlternatives } = withoutInquiry
   return {
-    ...settled,
-    code: same.code,
-    message: `${finding.message}; confirmed in ${same.file ?? directory}: ${same.message}`,
-    ...(same.remedy === undefined ? {} : { remedy: same.remedy }),
+    ...withoutAlternatives,
+    code: confirmation.code,
+    message: `${finding.message}; confirmed in ${confirmation.file ?? directory}: ${confirmation.message}`,
+    ...(confirmation.remedy === undefined ? {} : { remedy: confirmation.remedy }),
     next: repairCommand(result) ?? command,
   }
 }
 
 function doctorFindings(
   { result, isHealthy, server, command }: ExaminedDirectory,
-  confirmed: ReadonlySet<Finding>,
+  mergedFindings: ReadonlySet<Finding>,
 ): readonly Draft[] {
   const { reason } = result.prediction
-  const findings = result.findings.filter((finding) => !confirmed.has(finding))
+  const findings = result.findings.filter((finding) => !mergedFindings.has(finding))
   // The doctor can exit with 1 on findings that are only informational, such as an unknown release.
   const isDoubtful = !isHealthy && result.findings.every(({ severity }) => severity === 'info')
   return findings

@@ -1,4 +1,5 @@
 /* Findings for the members that left a serving quorum and did not return. */
+
 import { LEFT_LEADER } from '../../serverlog/departures.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
@@ -8,34 +9,49 @@ import { ELECTION_MS, RESTART_MS } from './waits.ts'
 const REMEDY =
   'Check that the server is running, and run zkops diagnose on its log. A stopped or killed server logs nothing.'
 
-export function departedMembers({ members, departures, end }: History): readonly Problem[] {
-  const open = departures.filter((event) => end - event.time >= RESTART_MS && isFinalDeparture(event, members))
-  const hasLeader = members.some((member) => transitionsOf(member).at(-2)?.kind === 'leading')
-  return [...groupBy(open, ({ peer }) => peer)].flatMap(([peer, all]): Problem[] => {
-    const confirmed = all.find(({ value }) => value === LEFT_LEADER)
-    if (confirmed === undefined && hasLeader) return []
-    const events = all.toSorted((a, b) => a.time - b.time)
-    const shown = confirmed ?? events[0]!
-    const message = confirmed
-      ? `server ${peer} left the quorum${atTime(shown.time)} and has not returned in ${secondsText(end - shown.time)}`
-      : `${namesOf(events)} lost the connection to server ${peer}${atTime(shown.time)}; only the log of the leader shows whether it left the quorum`
-    const severity = confirmed ? 'warning' : 'info'
-    const suspect = members.find(({ id }) => id === peer)
-    return [{ code: shown.code!, variant: 'left', severity, message, remedy: REMEDY, events, shown, peer, suspect }]
-  })
+export function departedMembers(history: History): readonly Problem[] {
+  const { members, departures, end } = history
+  const finalDepartures = departures.filter(
+    (event) => end - event.time >= RESTART_MS && isFinalDeparture(event, members),
+  )
+  // If the leader's log is available, a departure counts only if the leader has seen it.
+  const hasLeaderLog = members.some(isServingLeader)
+  return [...groupBy(finalDepartures, ({ peer }) => peer).values()]
+    .filter((reports) => !hasLeaderLog || reports.some(isSeenByLeader))
+    .map((reports) => departureProblem(reports, history))
+}
+
+const isSeenByLeader = ({ value }: MemberEvent): boolean => value === LEFT_LEADER
+
+/** A serving member's last transition is `serving`, and the one before that is its role. */
+const isServingLeader = (member: Member): boolean => transitionsOf(member).at(-2)?.kind === 'leading'
+
+/** All `reports` are about the same peer. */
+function departureProblem(reports: readonly MemberEvent[], { members, end }: History): Problem {
+  const leaderReport = reports.find(isSeenByLeader)
+  const events = reports.toSorted((a, b) => a.time - b.time)
+  const shown = leaderReport ?? events[0]!
+  const { peer } = shown
+  const message = leaderReport
+    ? `server ${peer} left the quorum${atTime(shown.time)} and has not returned in ${secondsText(end - shown.time)}`
+    : `${namesOf(events)} lost the connection to server ${peer}${atTime(shown.time)}; only the log of the leader shows whether it left the quorum`
+  const severity = leaderReport ? 'warning' : 'info'
+  const suspect = members.find(({ id }) => id === peer)
+  return { code: shown.code!, variant: 'left', severity, message, remedy: REMEDY, events, shown, peer, suspect }
 }
 
 /** Every rotated file shows again that its server is serving. That is a transition only after another state. */
 function transitionsOf({ states }: Member): readonly MemberEvent[] {
-  return states.filter(({ kind }, i) => kind !== 'serving' || (states[i - 1]?.kind ?? kind) !== kind)
+  return states.filter(({ kind }, i) => kind !== 'serving' || (i > 0 && states[i - 1]!.kind !== 'serving'))
 }
 
-/** After an election, the members' connection errors show which peer is missing. */
+/** Whether the peer showed no later sign of life. If an election followed, `missingPeers` reports it instead. */
 function isFinalDeparture({ member, peer, time }: MemberEvent, members: readonly Member[]): boolean {
   const state = transitionsOf(member).at(-1)
-  if (state !== undefined && !(state.kind === 'serving' && state.time < time)) return false
+  const keptServing = state === undefined || (state.kind === 'serving' && state.time < time)
+  if (!keptServing) return false
   return members.every(({ id, votes, lastTime, states }) => {
-    if (id === peer) return lastTime < time + ELECTION_MS && states.every((own) => own.time <= time)
+    if (id === peer) return lastTime < time + ELECTION_MS && states.every((peerState) => peerState.time <= time)
     const hasLaterVote = votes.get(peer!)! >= time
     return !hasLaterVote
   })

@@ -5,22 +5,20 @@
  */
 
 import { targetFlags } from '../../config/inventory/target.ts'
-import { assumeRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
 import { findTarget, type Target } from '../../ensemble/inventory/target.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { absences, withSearchedPlaces } from './absences.ts'
 import type { BundleEvidence } from './collect/evidence.ts'
 import type { CollectedMember } from './collect/result.ts'
 import { compose } from './compose.ts'
 import type { ExaminedDirectories, ExaminedDirectory } from './directories.ts'
-import { findInputs, type Inputs, incomplete } from './inputs.ts'
+import { incomplete } from './inputs.ts'
 import { checkLive, collectHint, type LiveTarget } from './live.ts'
 import { type LogFinding, logFindings } from './log-findings.ts'
-import { type LogOptions, type ReadLogs, readServerLogs } from './logs.ts'
+import type { LogOptions, ReadLogs } from './logs.ts'
 import { withLocalCommands } from './next.ts'
 import { isCause, isSymptom } from './order.ts'
 import { type LiveState, presentOf, resultOf, withLoggedConditions } from './present.ts'
@@ -30,6 +28,7 @@ import { overruledMembers } from './recovery/overruled.ts'
 import { planRecovery } from './recovery/plan.ts'
 import type { DiagnosedDirectory, DiagnoseResult, DiagnosisFinding } from './result.ts'
 import { describeServers } from './servers.ts'
+import { readSources, type Sources } from './sources.ts'
 import { describeLogs } from './timeline.ts'
 
 export interface DiagnoseOptions extends LogOptions {
@@ -42,17 +41,16 @@ export interface DiagnoseOptions extends LogOptions {
   readonly withWriteRates: boolean
 }
 
-const MAX_NAMED_PATHS = 3
 const RAISE_LEVEL =
   "Set the root logger to INFO in logback.xml or log4j.properties (in Bitnami's chart, logLevel), or pass the complete logs."
 
 /** Throws `usage` if there is no input, and `input.unrecognized` if none of it is recognized as ZooKeeper data. */
 export async function diagnoseIncident(options: DiagnoseOptions): Promise<DiagnoseResult> {
   const sources = await readSources(options)
-  const { inputs, bundles, read } = sources
-  const { history } = read
+  const { inputs, bundles, serverLogs } = sources
+  const { history } = serverLogs
   const { members } = history
-  const periods = leaderlessPeriods(history, read.completeSince)
+  const periods = leaderlessPeriods(history, serverLogs.completeSince)
   const state = await currentState(bundles, options)
   const { health, hosts } = state
 
@@ -61,7 +59,7 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
   const { examined, findings: unexamined } = await examineData(sources, fromLogs, options)
   const lint = await lintFindings(inputs.configs, members, options.signal)
   const bundleLint = bundles?.lint(members)
-  const composed = compose({
+  const drafts = compose({
     present,
     logs: fromLogs,
     hosts: [...(bundles?.hostFindings ?? []), ...(present === undefined ? [] : absences(present, hosts))],
@@ -82,8 +80,8 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     listed: bundleLint?.listed,
     ...(await commandTargets(bundles, options)),
   }
-  const completed = composed.map((finding) => withLocalCommands(withSearchedPlaces(finding, hosts), evidence))
-  const { findings, recovery } = planRecovery([...completed, ...logLevelNotes(composed, read.muted)], evidence)
+  const localDrafts = drafts.map((finding) => withLocalCommands(withSearchedPlaces(finding, hosts), evidence))
+  const { findings, recovery } = planRecovery([...localDrafts, ...logLevelNotes(drafts, serverLogs.muted)], evidence)
   const cause = likelyCause(findings)
   const hint = bundles === undefined ? await collectHint(options.live, cause, members.length) : undefined
 
@@ -93,7 +91,7 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     recovery,
     ...(present && { present: resultOf(present) }),
     servers,
-    ...describeLogs(read, periods),
+    ...describeLogs(serverLogs, periods),
     directories: examined.map(describeDirectory),
     configs: [...inputs.configs, ...(bundleLint?.configs ?? [])],
     health: health === undefined ? null : { ensemble: health.ensemble, status: health.status },
@@ -101,38 +99,6 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     ...(bundles && { collections: bundles.collections }),
     ...(hint !== undefined && { hint }),
   }
-}
-
-interface Sources {
-  readonly inputs: Inputs
-  readonly bundles: BundleEvidence | undefined
-  readonly read: ReadLogs
-  /** What was skipped or assumed while reading. */
-  readonly notes: readonly DiagnosisFinding[]
-}
-
-async function readSources(options: DiagnoseOptions): Promise<Sources> {
-  const { paths, live } = options
-  if (paths.length === 0 && live === undefined) {
-    throw new ZkopsError(
-      'usage',
-      'nothing to diagnose: pass server logs, configuration files, data directories or archives',
-      {
-        hint: 'Pass - to read a log from standard input, --connect HOST:PORT to check a running ensemble, or --collect to read the members in zkops.yaml.',
-      },
-    )
-  }
-
-  const inputs = findInputs(paths)
-  const bundles =
-    inputs.bundles.length === 0 ? undefined : (await import('./collect/evidence.ts')).openBundles(inputs.bundles)
-  const read = await readServerLogs(inputs, options, bundles?.origins)
-  const { members, clients } = read.history
-  const notes = [...inputs.findings, ...(bundles?.notes(read.logs) ?? []), ...read.findings, ...newerReleases(members)]
-
-  const recognized = [members, clients, inputs.configs, inputs.dataDirectories, inputs.bundles]
-  if (recognized.every(({ length }) => length === 0) && live === undefined) throw unrecognized(paths, notes)
-  return { inputs, bundles, read, notes }
 }
 
 interface CurrentState {
@@ -148,7 +114,7 @@ async function currentState(
   { live, signal }: DiagnoseOptions,
 ): Promise<CurrentState> {
   if (live !== undefined) {
-    const health = await checkLive(live, false, signal)
+    const health = await checkLive(live, { usesExec: false }, signal)
     return { health, observed: presentOf(health), hosts: [], hostFacts: [] }
   }
   return {
@@ -161,7 +127,7 @@ async function currentState(
 
 /** Runs the doctor on the directories that were passed, and on those of members that logged a fault in their data. */
 async function examineData(
-  { inputs, bundles, read }: Sources,
+  { inputs, bundles, serverLogs }: Sources,
   fromLogs: readonly LogFinding[],
   { signal, progress }: DiagnoseOptions,
 ): Promise<ExaminedDirectories> {
@@ -175,7 +141,7 @@ async function examineData(
   }
 
   const { examineDirectories } = await import('./directories.ts')
-  return examineDirectories(inputs, { members: read.history.members, suspects, signal, progress })
+  return examineDirectories(inputs, { members: serverLogs.history.members, suspects, signal, progress })
 }
 
 function unknownHealthNotes(health: CurrentState['health']): readonly DiagnosisFinding[] {
@@ -189,11 +155,10 @@ async function commandTargets(
   bundles: BundleEvidence | undefined,
   { collected, inventory, live }: DiagnoseOptions,
 ): Promise<Pick<Evidence, 'bundleFlags' | 'collected' | 'target'>> {
-  return {
-    bundleFlags: bundles && targetFlags(collected?.selector ?? { inventory, ensemble: bundles.health.ensemble }),
-    collected,
-    target: collected ?? (live && (await findTarget(live)).target),
-  }
+  const bundleFlags = bundles && targetFlags(collected?.selector ?? { inventory, ensemble: bundles.health.ensemble })
+  if (collected !== undefined || live === undefined) return { bundleFlags, collected, target: collected }
+  const { target } = await findTarget(live)
+  return { bundleFlags, collected, target }
 }
 
 function likelyCause([first]: readonly DiagnosisFinding[]): DiagnosisFinding | undefined {
@@ -214,20 +179,6 @@ async function writeRatesDuring(
   return writeRates(examined, start, end, { signal, progress })
 }
 
-function unrecognized(paths: readonly string[], notes: readonly DiagnosisFinding[]): ZkopsError {
-  const names = paths.map((path) => (path === '-' ? 'standard input' : path))
-  const where = names.length > MAX_NAMED_PATHS ? `the ${names.length} paths` : names.join(', ')
-  const obstacle = notes.find(({ variant }) => variant !== 'other-log')
-  const hint = obstacle
-    ? `${obstacle.file ?? where}: ${obstacle.message}. ${obstacle.remedy}`
-    : 'Pass the log of a ZooKeeper server, such as zookeeper.log or zookeeper-*.out. For a single message, use zkops explain.'
-  return new ZkopsError(
-    'input.unrecognized',
-    `no log of a ZooKeeper server or client, configuration or data directory was recognized in ${where}`,
-    { hint },
-  )
-}
-
 /** Members log their roles at INFO level. That matters if there is no cause, or if one may have ended. */
 function logLevelNotes(findings: readonly DiagnosisFinding[], muted: ReadLogs['muted']): readonly DiagnosisFinding[] {
   if (findings.some(isCause) && !findings.some(isSymptom)) return []
@@ -235,12 +186,6 @@ function logLevelNotes(findings: readonly DiagnosisFinding[], muted: ReadLogs['m
     const message = `${namesOf(members.map((member) => ({ member })))} logged ${content}, so the logs cannot show elections or recoveries`
     return { ...incomplete('info', message, undefined, RAISE_LEVEL), variant: 'log-level' }
   })
-}
-
-function newerReleases(members: readonly Member[]): readonly DiagnosisFinding[] {
-  return [...new Set(members.map(({ version }) => version))]
-    .flatMap((version) => assumeRelease(version).findings)
-    .map((finding) => ({ ...finding, source: 'input' }))
 }
 
 async function lintFindings(

@@ -1,4 +1,5 @@
 /* Runs the doctor on each data directory, using the release, role and directories found in its member's log. */
+
 import { isAbsolute, resolve } from 'node:path'
 import { nearestRelease } from '../../config/release.ts'
 import { configuredPaths, relocate } from '../../datadir/resolve/configs.ts'
@@ -50,29 +51,23 @@ export async function examineDirectories(
 ): Promise<ExaminedDirectories> {
   const examined: ExaminedDirectory[] = []
   const findings: DiagnosisFinding[] = []
-  const covered = new Set<string>()
-  // Examine each dataDir first, because that also covers its log directory.
-  const stores = [...inputs.dataDirectories].sort((a, b) => Number(isLogsOnly(a)) - Number(isLogsOnly(b)))
-  const candidates: Candidate[] = [
-    ...stores.map(
-      (directory): Candidate => ({ directory, config: configOf(directory, inputs.configs), foundIn: 'arguments' }),
-    ),
-    ...inputs.configs.flatMap(candidatesFromConfig),
-    ...suspects.flatMap(namedInLog),
-  ]
+  const coveredPaths = new Set<string>()
+  const candidates = candidatesOf(inputs, suspects)
+  const stores = inputs.dataDirectories
   const isExamined = ({ directory, member }: Candidate): boolean =>
-    covered.has(canonical(directory)) || (member !== undefined && examined.some((other) => other.member === member))
-  const passed = { members, stores, dataDirCount: stores.filter((store) => !isLogsOnly(store)).length }
+    coveredPaths.has(canonical(directory)) ||
+    (member !== undefined && examined.some((other) => other.member === member))
+  const argumentContents = { members, stores, dataDirCount: stores.filter((store) => !isLogsOnly(store)).length }
 
   for (const candidate of candidates) {
     if (isExamined(candidate)) continue
     const { directory } = candidate
     try {
-      const located = locate(candidate, passed)
-      if (located === undefined || covered.has(canonical(located.layout.dataDir.value))) continue
-      const { dataDir, dataLogDir } = located.layout
-      for (const path of [directory, dataDir.value, dataLogDir.value]) covered.add(canonical(path))
-      examined.push(await runDoctor(candidate, located, context))
+      const location = locate(candidate, argumentContents)
+      if (location === undefined || coveredPaths.has(canonical(location.layout.dataDir.value))) continue
+      const { dataDir, dataLogDir } = location.layout
+      for (const path of [directory, dataDir.value, dataLogDir.value]) coveredPaths.add(canonical(path))
+      examined.push(await runDoctor(candidate, location, context))
     } catch (error) {
       if (!isKind(error, 'input')) throw error
       findings.push(
@@ -83,14 +78,22 @@ export async function examineDirectories(
   return { examined, findings }
 }
 
+function candidatesOf({ dataDirectories, configs }: Inputs, suspects: readonly Member[]): readonly Candidate[] {
+  // Each dataDir comes first, because its examination also covers its log directory.
+  const fromArguments = dataDirectories
+    .toSorted((a, b) => Number(isLogsOnly(a)) - Number(isLogsOnly(b)))
+    .map((directory): Candidate => ({ directory, config: configOf(directory, configs), foundIn: 'arguments' }))
+  return [...fromArguments, ...configs.flatMap(candidatesFromConfig), ...suspects.flatMap(namedInLog)]
+}
+
 /** What the arguments of the diagnosis contain. */
-interface Passed {
+interface ArgumentContents {
   readonly members: readonly Member[]
   readonly stores: readonly string[]
   readonly dataDirCount: number
 }
 
-interface Located {
+interface DirectoryLocation {
   readonly myid: number | null
   readonly member: Member | undefined
   readonly logDir: string | undefined
@@ -99,28 +102,28 @@ interface Located {
 
 /** Finds the member and the log directory. Undefined if a path from a log belongs to another member on this machine. */
 function locate(
-  { directory, config, member: named }: Candidate,
-  { members, stores, dataDirCount }: Passed,
-): Located | undefined {
-  const found = resolveLayout({ directory, config })
-  const myid = resolveMyid(found).value
-  const acceptsAnyId = named === undefined || (named.id === null && named.role === 'standalone')
-  if (!acceptsAnyId && myid !== named.id) return undefined
+  { directory, config, member: loggedMember }: Candidate,
+  { members, stores, dataDirCount }: ArgumentContents,
+): DirectoryLocation | undefined {
+  const defaultLayout = resolveLayout({ directory, config })
+  const myid = resolveMyid(defaultLayout).value
+  const acceptsAnyId = loggedMember === undefined || (loggedMember.id === null && loggedMember.role === 'standalone')
+  if (!acceptsAnyId && myid !== loggedMember.id) return undefined
 
-  const member = named ?? memberOf(found, myid, members, dataDirCount <= 1)
-  const logDir = logDirOf(found, member, dataDirCount === 1 ? stores.filter(isLogsOnly) : [])
-  const layout = logDir === undefined ? found : resolveLayout({ directory, config, logDir })
+  const member = loggedMember ?? memberOf(defaultLayout, myid, members, dataDirCount <= 1)
+  const logDir = logDirOf(defaultLayout, member, dataDirCount === 1 ? stores.filter(isLogsOnly) : [])
+  const layout = logDir === undefined ? defaultLayout : resolveLayout({ directory, config, logDir })
   return { myid, member, logDir, layout }
 }
 
 async function runDoctor(
   { directory, config, foundIn }: Candidate,
-  { myid, member, logDir, layout }: Located,
+  { myid, member, logDir, layout }: DirectoryLocation,
   context: TaskContext,
 ): Promise<ExaminedDirectory> {
   const server = nearestRelease(member?.version ?? '')?.name
-  const given = { dir: directory, config, logDir, server, role: member?.role, jvmFlags: [] }
-  const result = await diagnose({ ...context, ...given, peers: [] })
+  const doctorOptions = { dir: directory, config, logDir, server, role: member?.role, jvmFlags: [] }
+  const result = await diagnose({ ...context, ...doctorOptions, peers: [] })
   const { outcome, server: release } = result.prediction
   return {
     directory,
@@ -132,7 +135,7 @@ async function runDoctor(
     result,
     isHealthy: isHealthyResult(result),
     logs: layout.logs,
-    command: doctorCommand(given),
+    command: doctorCommand(doctorOptions),
   }
 }
 
@@ -157,40 +160,42 @@ function candidatesFromConfig(config: string): readonly Candidate[] {
 
 function namedInLog(member: Member): readonly Candidate[] {
   const { config, dataDir } = member
-  const local = config !== undefined && isAbsolute(config) && statOf(config)?.isFile() ? dataDirOf(config) : undefined
-  const directory = dataDir ?? local
+  const hasLocalConfig = config !== undefined && isAbsolute(config) && statOf(config)?.isFile()
+  const configuredDataDir = hasLocalConfig ? dataDirOf(config) : undefined
+  const directory = dataDir ?? configuredDataDir
   if (directory === undefined || !isAbsolute(directory) || !storeAt(directory).isVersioned) return []
-  const isConfigured = local !== undefined && isSamePath(local, directory)
+  const isConfigured = configuredDataDir !== undefined && isSamePath(configuredDataDir, directory)
   return [{ directory, config: isConfigured ? config : undefined, foundIn: 'log', member }]
 }
 
+/** Matches a directory to a log by its id, by its path, or because there is only one of each. */
 function memberOf(
   { dataDir }: Layout,
   id: number | null,
   members: readonly Member[],
-  isOnly: boolean,
+  isOnlyDataDir: boolean,
 ): Member | undefined {
   const byId = members.find((member) => id !== null && member.id === id)
-  const possible = members.filter((member) => id === null || member.id === null)
-  const byPath = possible.filter(
+  const compatibleMembers = members.filter((member) => id === null || member.id === null)
+  const byPath = compatibleMembers.filter(
     (member) => member.dataDir !== undefined && resolve(dataDir.value).endsWith(member.dataDir),
   )
   if (byId !== undefined) return byId
   if (byPath.length === 1) return byPath[0]
-  return isOnly && members.length === 1 ? possible[0] : undefined
+  return isOnlyDataDir && members.length === 1 ? compatibleMembers[0] : undefined
 }
 
 /** The dataLogDir from the log, relocated like the dataDir, or else the only transaction log directory passed. */
 function logDirOf(
   { dataDir, dataLogDir, config }: Layout,
   member: Member | undefined,
-  passed: readonly string[],
+  passedLogDirs: readonly string[],
 ): string | undefined {
   if (config.status === 'given' || dataDir.status === 'unknown') return undefined
   if (member?.dataDir !== undefined && member.dataLogDir !== undefined) {
-    const moved = relocate(member.dataLogDir, member.dataDir, dataDir.value)
-    const isOriginal = isSamePath(moved, member.dataLogDir) && !isSamePath(dataDir.value, member.dataDir)
-    if (storeAt(moved).logs.length > 0 && !isOriginal) return moved
+    const relocatedLogDir = relocate(member.dataLogDir, member.dataDir, dataDir.value)
+    const isOriginal = isSamePath(relocatedLogDir, member.dataLogDir) && !isSamePath(dataDir.value, member.dataDir)
+    if (storeAt(relocatedLogDir).logs.length > 0 && !isOriginal) return relocatedLogDir
   }
-  return dataLogDir.status === 'unknown' && passed.length === 1 ? passed[0] : undefined
+  return dataLogDir.status === 'unknown' && passedLogDirs.length === 1 ? passedLogDirs[0] : undefined
 }

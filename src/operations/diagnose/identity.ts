@@ -3,7 +3,9 @@
 import { LOOPBACK } from '../../serverlog/address.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
-import { lastTime, listText, namesOf, occurrences, type Problem, restartAfter, servingAfter } from './problem.ts'
+import { restartAfter, servingAfter } from './later-states.ts'
+import { lastTime, listText, namesOf, occurrences, type Problem } from './problem.ts'
+import { mayBeAtLeast, mayBeAtMost } from './unknown-times.ts'
 
 /** A host name that resolves to an address such as 127.0.1.1. */
 const NAMED_LOOPBACK = /^(?!localhost|127\.)[^/]+\/127\.(?!0\.0\.)/
@@ -14,7 +16,7 @@ const DIALING_MS = 10_000
 /** A log that ends sooner after the start of an election may lack its connection errors. */
 const FIRST_DIAL_MS = 100
 const DUPLICATE_ID = 'diagnose.duplicate-id'
-const REPEATED = 3
+const MIN_LASTING_ERRORS = 3
 const LISTS_DIFFER = {
   code: 'diagnose.server-lists-differ',
   severity: 'warning',
@@ -24,8 +26,8 @@ const LISTS_DIFFER = {
 
 export function duplicateIds({ members }: History): readonly Problem[] {
   return [...groupBy(members, ({ id, name }) => id ?? name).values()].flatMap((duplicates): Problem[] => {
-    const all = duplicates.flatMap(({ events }) => events).sort((a, b) => a.order - b.order)
-    const claims = all.filter(({ kind }) => kind === 'duplicate-id')
+    const mergedEvents = duplicates.flatMap(({ events }) => events).sort((a, b) => a.order - b.order)
+    const claims = mergedEvents.filter(({ kind }) => kind === 'duplicate-id')
     return duplicates.length === 1 ? claimedId(duplicates[0]!, claims) : sharedId(duplicates, claims)
   })
 }
@@ -57,27 +59,41 @@ function sharedId(duplicates: readonly Member[], claims: readonly MemberEvent[])
 /** Each election dials every listed voter, so a member that never reports an absent peer does not list that peer. */
 export function unsharedPeers({ members, events }: History): readonly Problem[] {
   const peerErrors = events.filter(({ kind, peer }) => kind.startsWith('peer-') && peer !== undefined)
-  const unshared = [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, all]) => {
-    if (members.some(({ id, votes }) => id === peer || votes.has(peer))) return []
-    const dialing = new Set(all.map(({ member }) => member))
-    const hasElected = ({ kind, time, run }: MemberEvent): boolean =>
-      kind === 'looking' && !(time > lastTime(all) + DIALING_MS) && !(run.lastTime - time < FIRST_DIAL_MS)
-    const others = members.filter(
-      (member) => !dialing.has(member) && member.votes.size > 0 && member.states.some(hasElected) && isVoter(member),
-    )
-    return others.length === 0 ? [] : [{ peer, all, others }]
-  })
-  return [...groupBy(unshared, ({ all }) => namesOf(all))].map(([names, group]): Problem => {
-    const own = group.flatMap(({ all }) => all).sort((a, b) => a.order - b.order)
-    const peers = group.map(({ peer }) => String(peer)).sort()
-    const others = [...new Set(group.flatMap((entry) => entry.others))].map(({ name }) => name)
-    return {
-      ...LISTS_DIFFER,
-      message: `the server lists differ: ${names} dialed server${peers.length > 1 ? 's' : ''} ${listText(peers)}, which ${listText(others)} never dialed`,
-      events: own,
-      shown: own.at(-1)!,
-    }
-  })
+  const isAbsent = (peer: number): boolean => !members.some(({ id, votes }) => id === peer || votes.has(peer))
+  const disputedPeers = [...groupBy(peerErrors, ({ peer }) => peer)]
+    .filter(([peer]) => isAbsent(peer))
+    .map(([peer, errors]): DisputedPeer => ({ peer, errors, nonDialers: votersWithout(errors, members) }))
+    .filter(({ nonDialers }) => nonDialers.length > 0)
+  const byDialers = groupBy(disputedPeers, ({ errors }) => namesOf(errors))
+  return [...byDialers].map(([dialerNames, peers]) => differingLists(dialerNames, peers))
+}
+
+/** An absent server that some members have dialed, and others have not. */
+interface DisputedPeer {
+  readonly peer: number
+  readonly errors: readonly MemberEvent[]
+  readonly nonDialers: readonly Member[]
+}
+
+/** The voters that logged none of these errors, although they had been in an election by then. */
+function votersWithout(errors: readonly MemberEvent[], members: readonly Member[]): readonly Member[] {
+  const dialers = new Set(errors.map(({ member }) => member))
+  const wouldShowError = ({ kind, time, run }: MemberEvent): boolean =>
+    kind === 'looking' &&
+    mayBeAtMost(time, lastTime(errors) + DIALING_MS) &&
+    mayBeAtLeast(run.lastTime - time, FIRST_DIAL_MS)
+  return members.filter(
+    (member) => !dialers.has(member) && member.votes.size > 0 && member.states.some(wouldShowError) && isVoter(member),
+  )
+}
+
+function differingLists(dialerNames: string, peers: readonly DisputedPeer[]): Problem {
+  const events = peers.flatMap(({ errors }) => errors).sort((a, b) => a.order - b.order)
+  const ids = peers.map(({ peer }) => String(peer)).sort()
+  const noun = ids.length > 1 ? 'servers' : 'server'
+  const otherNames = [...new Set(peers.flatMap(({ nonDialers }) => nonDialers))].map(({ name }) => name)
+  const message = `the server lists differ: ${dialerNames} dialed ${noun} ${listText(ids)}, which ${listText(otherNames)} never dialed`
+  return { ...LISTS_DIFFER, message, events, shown: events.at(-1)! }
 }
 
 function isVoter({ states }: Member): boolean {
@@ -87,36 +103,38 @@ function isVoter({ states }: Member): boolean {
 /** Members also briefly log errors about a server that joins or leaves in a membership change. */
 export function unlistedPeers({ members, events }: History): readonly Problem[] {
   const peerErrors = events.filter(({ kind }) => kind === 'unlisted-peer')
-  return [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, all]): Problem[] => {
-    const shown = all.at(-1)!
+  return [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, errors]): Problem[] => {
+    const shown = errors.at(-1)!
     const hasJoined = members.some(
       ({ id, states }) => id === peer && states.some(({ kind, order }) => kind === 'serving' && order > shown.order),
     )
-    const isTransient = occurrences(all) < REPEATED && shown.member.states.length > 0
+    const isTransient = occurrences(errors) < MIN_LASTING_ERRORS && shown.member.states.length > 0
     if (hasJoined || isTransient || servingAfter(shown) !== undefined) return []
-    const message = `the server lists differ: server ${peer} takes part in elections, but is not a voter in the list of ${namesOf(all)}`
-    return [{ ...LISTS_DIFFER, message, events: all, shown }]
+    const message = `the server lists differ: server ${peer} takes part in elections, but is not a voter in the list of ${namesOf(errors)}`
+    return [{ ...LISTS_DIFFER, message, events: errors, shown }]
   })
 }
 
 /** A single-host ensemble may use loopback addresses, so this requires evidence of other hosts as well as a symptom. */
 export function loopbackBinds({ members, events }: History, symptoms: readonly Problem[]): readonly Problem[] {
-  const dialed = events.flatMap(({ kind, subject }) => (FAILED_DIAL.test(kind) && subject) || [])
+  const dialedAddresses = events.filter(({ kind }) => FAILED_DIAL.test(kind)).flatMap(({ subject }) => subject || [])
   return members.flatMap((member): Problem[] => {
-    const { id, name, electionAddress: address } = member
+    const { name, electionAddress: address } = member
     if (address === undefined || !LOOPBACK.test(address)) return []
-    const addresses = [...dialed, ...members.flatMap(({ electionAddress }) => electionAddress ?? [])]
+    const addresses = [...dialedAddresses, ...members.flatMap(({ electionAddress }) => electionAddress ?? [])]
     const isNamed = NAMED_LOOPBACK.test(address)
     if (!isNamed && addresses.every((other) => LOOPBACK.test(other))) return []
 
-    const related = symptoms.filter(({ severity, recovery, peer, events, code }) => {
-      if (severity === 'info' || recovery !== undefined) return false
-      if (peer !== undefined) return peer === id
-      return code === 'diagnose.election-loop' || events.some((event) => event.member === member)
-    })
+    const hasSymptom = symptoms.some((symptom) => isOngoingSymptomOf(member, symptom))
     const shown = member.events.findLast(({ kind }) => kind === 'listening')
-    if (related.length === 0 || shown === undefined) return []
+    if (!hasSymptom || shown === undefined) return []
     const message = `${name} listens for its peers on the loopback address ${address}, which other hosts cannot reach`
     return [{ code: 'diagnose.loopback-bind', severity: 'error', message, events: [shown], shown }]
   })
+}
+
+function isOngoingSymptomOf(member: Member, { severity, recovery, peer, events, code }: Problem): boolean {
+  if (severity === 'info' || recovery !== undefined) return false
+  if (peer !== undefined) return peer === member.id
+  return code === 'diagnose.election-loop' || events.some((event) => event.member === member)
 }

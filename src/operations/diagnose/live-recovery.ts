@@ -1,18 +1,9 @@
 /* Reassesses the problems in the logs by the present state of the ensemble. */
 
 import type { MemberEvent } from '../../serverlog/members.ts'
+import { recoveryOfAll, restartAfter, statesAfter } from './later-states.ts'
 import { areServing, type Ids, type LiveState, mayBe } from './present.ts'
-import {
-  asSecondInstance,
-  atTime,
-  isSecondInstance,
-  lastOfEachMember,
-  lastTime,
-  type Problem,
-  recoveryOfAll,
-  restartAfter,
-  statesAfter,
-} from './problem.ts'
+import { asSecondInstance, atTime, isSecondInstance, lastOfEachMember, lastTime, type Problem } from './problem.ts'
 import { QUIET_MS, RETRY_MS, rhythmOf } from './recency.ts'
 
 const WAIT_FOR_PEERS = /peer-un|no-leader/

@@ -22,7 +22,11 @@ export interface LiveCheck extends HealthResult {
 }
 
 /** `usesExec` allows the checks that run a command on the members. */
-export async function checkLive(live: LiveTarget, usesExec: boolean, signal: AbortSignal): Promise<LiveCheck> {
+export async function checkLive(
+  live: LiveTarget,
+  { usesExec }: { readonly usesExec: boolean },
+  signal: AbortSignal,
+): Promise<LiveCheck> {
   const [{ checkHealth }, { RULES }] = await Promise.all([
     import('../health/check.ts'),
     import('../health/rules/index.ts'),
@@ -41,6 +45,7 @@ export async function checkLive(live: LiveTarget, usesExec: boolean, signal: Abo
     omitsDiagnose: true,
     onObserved: (members) => observed.push(...members),
     server: undefined,
+    // Undefined allows host checks through exec, and false allows none.
     local: usesExec ? undefined : false,
     splayMs: 0,
     signal,
@@ -64,20 +69,21 @@ function failureOf({ answer, failures }: ObservedMember): ObservedState['failure
   return last.relayFailed ? 'relay' : last.connectFault
 }
 
-/** Undefined if a collection would add little. `logged` is the number of servers whose logs were passed. */
+/** Undefined if a collection would add little. `loggedServers` is the number of servers whose logs were passed. */
 export async function collectHint(
   live: LiveOptions | undefined,
   cause: DiagnosisFinding | undefined,
-  logged: number,
+  loggedServers: number,
 ): Promise<string | undefined> {
-  const isOpen = cause === undefined || isSymptom(cause) || SEEN_FROM_OUTSIDE.test(cause.code)
+  const isCauseUnknown = cause === undefined || isSymptom(cause) || SEEN_FROM_OUTSIDE.test(cause.code)
   if (live !== undefined) {
     const { servers, flags } = (await findTarget(live)).target
-    if (servers.some(({ exec }) => exec !== null) && (isOpen || logged < servers.length)) {
+    if (servers.some(({ exec }) => exec !== null) && (isCauseUnknown || loggedServers < servers.length)) {
       return `To add the logs and the state of every member's host, run: zkops diagnose${flags} --collect`
     }
   }
-  if (!isOpen) return undefined
-  const byHand = logged === 0 && cause !== undefined ? 'To find the cause, pass the server logs as arguments. ' : ''
+  if (!isCauseUnknown) return undefined
+  const byHand =
+    loggedServers === 0 && cause !== undefined ? 'To find the cause, pass the server logs as arguments. ' : ''
   return `${byHand}With exec in zkops.yaml, --collect adds the logs and the state of every member's host (zkops help collect).`
 }

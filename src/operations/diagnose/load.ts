@@ -1,5 +1,5 @@
 /* Which findings of the health check a stall or the connection limit explains. */
-import { isLongStall } from './causality.ts'
+import { isLongStall } from './coincidence.ts'
 import type { LogFinding } from './log-findings.ts'
 import { canBeStalled, conditionsOf, isShutOut, type LiveState, unavailableMembers } from './present.ts'
 import type { DiagnosisFinding } from './result.ts'

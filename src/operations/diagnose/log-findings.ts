@@ -1,29 +1,26 @@
 /* Turns the history into ranked findings, each with its evidence and the next command. */
 
-import { DATA_FINDINGS } from '../../datadir/startup/findings.ts'
-import { LOG_FINDINGS } from '../../formats/txnlog/findings.ts'
-import { CLIENT_LOG_FINDINGS } from '../../serverlog/client-findings.ts'
-import { SERVER_LOG_FINDINGS } from '../../serverlog/findings.ts'
 import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
-import type { FindingCatalogue } from '../../support/finding.ts'
-import { isLongStall } from './causality.ts'
 import { clientProblems, expiringClients } from './clients.ts'
+import { isLongStall } from './coincidence.ts'
 import { departedMembers } from './departures.ts'
 import type { Draft } from './draft.ts'
+import { exits } from './exits.ts'
 import { runtimeFaults } from './faults.ts'
 import { duplicateIds, loopbackBinds, unlistedPeers, unsharedPeers } from './identity.ts'
 import { withLiveRecovery } from './live-recovery.ts'
-import { isolatedMembers, withBlockedQuorumPorts } from './network.ts'
-import { clientInquiry, serverInquiry } from './next.ts'
+import { missingPeers } from './missing-peers.ts'
+import { isolatedMembers } from './network.ts'
 import { areServing, canBeStalled, type LiveState } from './present.ts'
-import { lastTime, occurrences, type Problem, secondsText } from './problem.ts'
-import { electionLoops, failedJoins, missingLeader, missingPeers, snapshotTransfers } from './quorum.ts'
+import { lastTime, type Problem, secondsText } from './problem.ts'
+import { findingOf } from './problem-finding.ts'
+import { electionLoops, failedJoins, missingLeader, snapshotTransfers } from './quorum.ts'
+import { withBlockedQuorumPorts } from './quorum-port.ts'
 import { type Ranked, rank } from './rank.ts'
 import { hasStopped, mayBeUnderWay, rhythmOf } from './recency.ts'
-import { isoOrNull } from './result.ts'
 import { startFailures } from './start-failures.ts'
-import { exits, unexplained } from './unexplained.ts'
+import { unexplained } from './unexplained.ts'
 
 export interface LogFinding extends Pick<Ranked, 'impact' | 'incident' | 'root'> {
   readonly finding: Draft
@@ -35,16 +32,6 @@ export interface LogFinding extends Pick<Ranked, 'impact' | 'incident' | 'root'>
   readonly isActive: boolean
 }
 
-const CATALOGUE: FindingCatalogue = {
-  ...LOG_FINDINGS,
-  ...DATA_FINDINGS,
-  ...SERVER_LOG_FINDINGS,
-  ...CLIENT_LOG_FINDINGS,
-}
-const AFTER_FULL_DISK =
-  'The failed write may have left a torn record, after which a start drops the rest of that log. Check the files with zkops data doctor.'
-const SHORT_LOG = ['log.empty', 'log.header-short']
-
 export function logFindings(
   history: History,
   periods: readonly LeaderlessPeriod[],
@@ -53,7 +40,7 @@ export function logFindings(
   const faults = ownFaults(history).map((fault) => reopenIfPresent(withLiveRecovery(fault, present), history, present))
   const lists = unsharedPeers(history)
   const symptoms = quorumSymptoms(history, periods, lists, present)
-  const known = [
+  const recognizedProblems = [
     ...faults,
     ...duplicateIds(history),
     ...lists,
@@ -64,8 +51,8 @@ export function logFindings(
     ...clientProblems(history),
     ...expiringClients(history),
   ]
-  const unknown = unexplained(history, new Set(known.map(({ shown }) => shown)))
-  const problems = [...known, ...unknown.map((problem) => withLiveRecovery(problem, present))]
+  const unexplainedProblems = unexplained(history, new Set(recognizedProblems.map(({ shown }) => shown)))
+  const problems = [...recognizedProblems, ...unexplainedProblems.map((problem) => withLiveRecovery(problem, present))]
   const ranking = rank(problems, (problem) => evidenceEnd(problem, history, present))
   return ranking.map((ranked) => logFinding(ranked, history, present))
 }
@@ -90,23 +77,25 @@ function quorumSymptoms(
   lists: readonly Problem[],
   present: LiveState | undefined,
 ): readonly Problem[] {
-  const isolated = isolatedMembers(history)
-  const explained = new Set([...lists, ...isolated].flatMap(({ events }) => events))
+  const isolations = isolatedMembers(history)
+  const explainedEvents = new Set([...lists, ...isolations].flatMap(({ events }) => events))
   const loops = withBlockedQuorumPorts(history, electionLoops(history))
-  const missing = missingPeers(history, periods, explained)
+  const absentPeers = missingPeers(history, periods, explainedEvents)
   const isReported = (peer: number | undefined): boolean =>
-    missing.some((problem) => problem.peer === peer && problem.recovery === undefined && problem.severity !== 'info')
+    absentPeers.some(
+      (problem) => problem.peer === peer && problem.recovery === undefined && problem.severity !== 'info',
+    )
   // The health check shows whether a peer is still a member.
   const isMember = (peer: number | undefined): boolean =>
     present === undefined || present.members.length < 2 || present.members.some(({ id }) => id === peer || id === null)
 
   return [
-    ...isolated,
+    ...isolations,
     ...loops,
     ...(loops.some(({ recovery }) => recovery === undefined) ? [] : failedJoins(history)),
-    ...missing,
+    ...absentPeers,
     ...departedMembers(history).filter(({ peer }) => !isReported(peer) && isMember(peer)),
-    ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explained.has(event))),
+    ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explainedEvents.has(event))),
   ].map((symptom) => withLiveRecovery(symptom, present))
 }
 
@@ -141,14 +130,13 @@ function logFinding(
   const finding = findingOf(problem, cause, incident === 'recurring' && problem.recurs === true)
   // A fault that stopped without consequences is only a note, except for session expiry, which is harmful in itself.
   const isNote = incident === 'stopped' && isAlone && problem.code !== 'diagnose.session-expiry'
+  const showsEnd = incident === 'stopped' && problem === root && problem.severity !== 'info'
   const quietMs = evidenceEnd(root, history, present) - lastTime(root.events)
-  const message = `${finding.message}; not logged in the last ${secondsText(quietMs)} of the evidence`
-  const stopped = incident === 'stopped' && problem === root && problem.severity !== 'info'
   const severity = isNote ? 'info' : finding.severity
   return {
     ...ranked,
-    ...(isNote && { impact: 'info' }),
-    finding: stopped ? { ...finding, severity, message, recovered: true, past: true } : finding,
+    impact: isNote ? 'info' : ranked.impact,
+    finding: showsEnd ? asStopped({ ...finding, severity }, quietMs) : finding,
     member: problem.shown.member,
     stopsStart: problem.stopsStart === true,
     memberIds: problem.peer === undefined ? idsOf(problem) : [problem.peer],
@@ -156,50 +144,11 @@ function logFinding(
   }
 }
 
+function asStopped(finding: Draft, quietMs: number): Draft {
+  const message = `${finding.message}; not logged in the last ${secondsText(quietMs)} of the evidence`
+  return { ...finding, message, recovered: true, past: true }
+}
+
 function idsOf({ events }: Problem): readonly (number | null)[] {
   return [...new Set(events.map(({ member }) => member.id))]
-}
-
-function findingOf(problem: Problem, cause: Problem | undefined, isRecurring: boolean): Draft {
-  const { code, severity, message, events, shown, recovery } = problem
-  const time = isoOrNull(events[0]!.time)
-  const until = isoOrNull(lastTime(events))
-  const alternatives = alternativesOf(problem)
-  const periodMs = isRecurring && severity !== 'info' && recovery === undefined ? rhythmOf(events)?.periodMs : undefined
-  const rhythm = periodMs ? `; it returns about every ${secondsText(periodMs)}, last at ${until!.slice(11, 16)}` : ''
-  const variant = problem.variant ?? shown.advice?.variant
-  return {
-    code,
-    ...(variant === undefined ? {} : { variant }),
-    severity,
-    message: `${message}${recovery === undefined ? rhythm : `; recovered: ${recovery.text}`}`,
-    source: 'log',
-    file: shown.run.stream.file,
-    line: shown.line,
-    excerpt: shown.text,
-    ...(shown.member.id === null ? {} : { member: String(shown.member.id) }),
-    ...(time === null || until === null ? {} : { time, until }),
-    count: shown.kind === 'session-expired' ? shown.value : occurrences(events),
-    ...(periodMs === undefined ? {} : { periodMs }),
-    recovered: recovery !== undefined,
-    ...(alternatives.length === 0 ? {} : { alternatives }),
-    ...(cause === undefined ? {} : { consequenceOf: cause.code }),
-    remedy: remedyOf(problem),
-    inquiry: shown.member.isClient ? clientInquiry(problem) : serverInquiry(problem),
-  }
-}
-
-function remedyOf({ code, recovery, remedy, shown }: Problem): string {
-  if (code === 'data.disk-full' && recovery) return AFTER_FULL_DISK
-  return remedy ?? shown.advice?.remedy ?? CATALOGUE[code]!.remedy
-}
-
-function alternativesOf({ code, shown }: Problem): readonly string[] {
-  if (SHORT_LOG.includes(code)) return SHORT_LOG.filter((other) => other !== code)
-  if (shown.advice?.variant === 'address-not-local') return ['data.other-id']
-  if (code !== 'data.no-valid-snapshot') return shown.rule.alternatives ?? []
-  return (
-    shown.member.events.findLast(({ run, code }) => run === shown.run && code === 'data.snapshot-failed')?.rule
-      .alternatives ?? []
-  )
 }

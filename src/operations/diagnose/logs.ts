@@ -47,7 +47,7 @@ const FRAGMENT_LINES = 20
 
 /** `origins` holds the collected logs, which are read in addition to the input files. */
 export async function readServerLogs(
-  { logs: files, named }: Inputs,
+  { logs: files, named: namedFiles }: Inputs,
   options: LogOptions,
   origins: ReadonlyMap<string, LogOrigin> = new Map(),
 ): Promise<ReadLogs> {
@@ -59,33 +59,44 @@ export async function readServerLogs(
 
   const streams = scanned.flatMap((log) => log.streams)
   const events = correctIds(store.all())
-  // A peer's reconnection is logged at INFO level.
-  for (const log of scanned) {
-    if (log.levels.has('INFO')) continue
-    for (const { departures } of log.streams) departures.clear()
-  }
-  identify(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
-  const history = historyOf(streams, events, (file) => named.has(file) || origins.has(file))
+  dropUnreliableDepartures(scanned)
+  assignCollectedIds(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
+  const history = historyOf(streams, events, (file) => namedFiles.has(file) || origins.has(file))
   markProbes(history, (member) => member.files.some((file) => origins.has(file)))
 
   const serverFiles = new Set(history.members.flatMap(({ files }) => files))
-  const recognized = new Set([...serverFiles, ...history.clients.flatMap(({ files }) => files)])
+  const recognizedFiles = new Set([...serverFiles, ...history.clients.flatMap(({ files }) => files)])
   const logs = scanned
-    .filter(({ file }) => recognized.has(file))
-    .map((log) => describe(log, options.timeZone?.name, origins.get(log.file)))
-  for (const { file } of scanned.filter(({ file, lines }) => named.has(file) && !recognized.has(file) && lines > 0)) {
-    const remedy = 'Pass the log of a server, or of an application that uses ZooKeeper.'
-    const note = incomplete('info', 'the file has no messages of a ZooKeeper server or client', file, remedy)
-    findings.push({ ...note, variant: 'other-log' })
-  }
+    .filter(({ file }) => recognizedFiles.has(file))
+    .map((log) => describeLog(log, options.timeZone?.name, origins.get(log.file)))
+  const foreignLogs = scanned.filter(
+    ({ file, lines }) => namedFiles.has(file) && !recognizedFiles.has(file) && lines > 0,
+  )
+  findings.push(...foreignLogs.map(foreignLogNote))
 
-  const routine = routineIn(streams.filter(({ file }) => recognized.has(file)))
+  const routine = routineIn(streams.filter(({ file }) => recognizedFiles.has(file)))
   const muted = groupBy(history.members, (member) => {
     // Console output without an id may belong to the server of any other log.
-    const own = scanned.filter(({ file }) => (member.id === null ? serverFiles.has(file) : member.files.includes(file)))
-    return mutedContent(member, own, origins)
+    const memberLogs = scanned.filter(({ file }) =>
+      member.id === null ? serverFiles.has(file) : member.files.includes(file),
+    )
+    return mutedContent(member, memberLogs, origins)
   })
   return { history, completeSince: store.droppedUntil, logs, findings, routine, muted }
+}
+
+/** A peer's reconnection is logged at INFO level. Without that level, every departure would look final. */
+function dropUnreliableDepartures(logs: readonly ScannedLog[]): void {
+  for (const log of logs) {
+    if (log.levels.has('INFO')) continue
+    for (const { departures } of log.streams) departures.clear()
+  }
+}
+
+function foreignLogNote({ file }: ScannedLog): DiagnosisFinding {
+  const remedy = 'Pass the log of a server, or of an application that uses ZooKeeper.'
+  const note = incomplete('info', 'the file has no messages of a ZooKeeper server or client', file, remedy)
+  return { ...note, variant: 'other-log' }
 }
 
 /** A log that cannot be read, or only in part, becomes a finding. */
@@ -142,13 +153,13 @@ function mutedContent(
   logs: readonly ScannedLog[],
   origins: ReadonlyMap<string, LogOrigin>,
 ): string | undefined {
-  const has = (level: string): boolean => logs.some(({ levels }) => levels.has(level))
-  if (has('INFO')) return undefined
-  if (has('WARN')) {
+  const hasLevel = (level: string): boolean => logs.some(({ levels }) => levels.has(level))
+  if (hasLevel('INFO')) return undefined
+  if (hasLevel('WARN')) {
     const isExcerpt = logs.every(({ file, lines }) => lines < FRAGMENT_LINES && !origins.has(file))
     return isExcerpt ? undefined : 'no INFO lines'
   }
-  if (has('ERROR')) return 'only errors'
+  if (hasLevel('ERROR')) return 'only errors'
   return events.length === 0 ? 'no server records' : undefined
 }
 
@@ -157,13 +168,13 @@ function hostZoneOf(origin: LogOrigin | undefined): TimeZone | undefined {
 }
 
 function routineIn(streams: readonly Stream[]): readonly RoutineRecords[] {
-  const all = streams.flatMap(({ file, routineCounts }) =>
+  const tallies = streams.flatMap(({ file, routineCounts }) =>
     [...routineCounts].map(([entry, records]) => ({ entry, file, ...records })),
   )
-  return [...groupBy(all, ({ entry }) => entry).values()]
-    .map((kind): RoutineRecords => {
-      const { text, file, line } = kind[0]!
-      return { count: kind.reduce((sum, { count }) => sum + count, 0), message: text, file, line }
+  return [...groupBy(tallies, ({ entry }) => entry).values()]
+    .map((group): RoutineRecords => {
+      const { text, file, line } = group[0]!
+      return { count: group.reduce((sum, { count }) => sum + count, 0), message: text, file, line }
     })
     .sort((a, b) => b.count - a.count)
 }
@@ -172,7 +183,7 @@ function routineIn(streams: readonly Stream[]): readonly RoutineRecords[] {
  * Attributes each collected log to its member, even if it shows no id (a failed start) or a wrong one (a wrong myid).
  * The member's faults then count as recovered once it serves again.
  */
-function identify(
+function assignCollectedIds(
   streams: readonly Stream[],
   events: readonly LogEvent[],
   origins: ReadonlyMap<string, LogOrigin>,
@@ -181,20 +192,22 @@ function identify(
   for (const { file, facts } of streams) {
     const id = origins.get(file)?.id
     if (id === undefined) continue
-    const all = [...facts.values()].sort((a, b) => (a.lastTime || 0) - (b.lastTime || 0))
-    const votes = new Map(all.flatMap((known) => [...known.votes]))
+    // The facts of all ids in this log are merged, and later ones override earlier ones.
+    const oldestFirst = [...facts.values()].sort((a, b) => (a.lastTime || 0) - (b.lastTime || 0))
+    const votes = new Map(oldestFirst.flatMap((factsOfId) => [...factsOfId.votes]))
     facts.clear()
-    facts.set(id, Object.assign({ lastTime: Number.NaN }, ...all, { votes }))
+    facts.set(id, Object.assign({ lastTime: Number.NaN }, ...oldestFirst, { votes }))
   }
 }
 
-function describe(
+function describeLog(
   { file, lines, offsets }: ScannedLog,
   zoneName: string | undefined,
   origin: LogOrigin | undefined,
 ): DiagnosedLog {
   if (offsets.length === 0) return { file, lines, timeZone: null, timeZoneStatus: null }
-  if (!offsets.some(Number.isNaN)) {
+  const statesAllOffsets = !offsets.some(Number.isNaN)
+  if (statesAllOffsets) {
     return { file, lines, timeZone: offsets.map(offsetName).join(', '), timeZoneStatus: 'inferred' }
   }
   if (zoneName === undefined && hostZoneOf(origin) !== undefined) {

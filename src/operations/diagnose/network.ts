@@ -1,25 +1,13 @@
-/* Findings about connectivity between running members: an isolated member and a blocked quorum port. */
-import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
-import { groupBy } from '../../support/group.ts'
-import {
-  lastTime,
-  listText,
-  namesOf,
-  nextLastingService,
-  type Problem,
-  recoveredAt,
-  recoveryOfAll,
-  secondsText,
-  servingAfter,
-} from './problem.ts'
-import { incidentsOf } from './recency.ts'
-import { ELECTION_MS, type Wait, waitsOf, wasRunning } from './waits.ts'
+/* Findings for a running member that cannot reach its peers. */
 
-/** A member finds an existing leader well within this time. */
-const JOINING_MS = 6000
+import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
+import { listText, type Problem, recoveredAt, secondsText } from './problem.ts'
+import { ELECTION_MS, JOINING_MS, type Wait, waitsOf, wasRunning } from './waits.ts'
+
+/** A peer that began to serve this long before the end of an election did not need that election. */
+const HEAD_START_MS = JOINING_MS / 2
 const MAX_WAITS = 100
 const UNLOGGED_MS = 15 * 60_000
-const RETRIES_EXHAUSTED = /Failed connect|exceeded|tries=[3-9]|timed out/
 
 interface Isolation {
   readonly member: Member
@@ -31,18 +19,21 @@ interface Isolation {
 }
 
 export function isolatedMembers({ members }: History): readonly Problem[] {
-  const found = members.flatMap((member) => {
-    const others = members.filter(({ id }) => id !== member.id)
-    if (others.length < members.length - 1) return []
-    const last = waitsOf(member)
-      .slice(-MAX_WAITS)
-      .map((wait) => isolationOf(member, wait, others))
-      .findLast((isolation) => isolation !== undefined)
-    return last ?? []
-  })
-  // If several members cannot reach any peer, the ports are blocked for all of them.
-  const open = found.filter(({ wait }) => wait.end === undefined)
-  return found.filter((isolation) => open.length < 2 || !open.includes(isolation)).map(isolationProblem)
+  const isolations = members.flatMap((member) => lastIsolation(member, members) ?? [])
+  const pastIsolations = isolations.filter(({ wait }) => wait.end !== undefined)
+  // If several members still cannot reach any peer, none is isolated: the ports are blocked for all of them.
+  const isGeneralOutage = isolations.length - pastIsolations.length > 1
+  return (isGeneralOutage ? pastIsolations : isolations).map(isolationProblem)
+}
+
+function lastIsolation(member: Member, members: readonly Member[]): Isolation | undefined {
+  const others = members.filter(({ id }) => id !== member.id)
+  const hasDuplicateId = others.length < members.length - 1
+  if (hasDuplicateId) return undefined
+  return waitsOf(member)
+    .slice(-MAX_WAITS)
+    .map((wait) => isolationOf(member, wait, others))
+    .findLast((isolation) => isolation !== undefined)
 }
 
 function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Isolation | undefined {
@@ -55,10 +46,10 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
   if (peerErrors.length + stalls.length === 0) return undefined
 
   // The time after the election is spent syncing with the leader.
-  const elected = next?.time ?? end?.time ?? member.lastTime
+  const electedAt = next?.time ?? end?.time ?? member.lastTime
   const isCompletedStart = end !== undefined && wait.hasServed === false
   const missedQuorum =
-    othersServed(member, start, elected, others) && elected - start.time >= JOINING_MS && !isCompletedStart
+    othersServed(member, start, electedAt, others) && electedAt - start.time >= JOINING_MS && !isCompletedStart
   const missedRunningPeer = missesAll && peerErrors.some((error) => wasPeerRunning(error, others))
   const isWitnessed = missedQuorum || missedRunningPeer
   const hasNoAnswer = missesAll && peerErrors.every(({ advice }) => advice?.variant === 'no-answer')
@@ -90,38 +81,43 @@ function failuresDuring(member: Member, { rounds, end }: Wait, others: readonly 
   const start = rounds.at(-1)!
   // If the log lacks the LOOKING line, the election began some time before the first line that indicates it.
   const since = start.time - (start.rule.kind === 'looking' ? 0 : UNLOGGED_MS)
-  const during = member.events.filter(({ time, order }) => time >= since && !(order > (end?.order ?? Number.NaN)))
-  const persistent = (wanted: string): readonly MemberEvent[] =>
-    during.filter(
+  const electionEvents = member.events.filter(
+    ({ time, order }) => time >= since && (end === undefined || order <= end.order),
+  )
+  const persistentErrors = (wanted: string): readonly MemberEvent[] =>
+    electionEvents.filter(
       ({ kind, peer, until: last }) => kind === wanted && peer !== undefined && last - start.time >= ELECTION_MS,
     )
 
   // Failed name resolution is the cause, unless it affects only one peer that is gone.
-  const unresolved = persistent('peer-unresolved')
+  const lookupErrors = persistentErrors('peer-unresolved')
   const isUnresolved =
-    persistent('peer-unreachable').length === 0 &&
-    unresolved.some((error) => error.peer !== unresolved[0]!.peer || wasPeerRunning(error, others))
+    persistentErrors('peer-unreachable').length === 0 &&
+    lookupErrors.some((error) => error.peer !== lookupErrors[0]!.peer || wasPeerRunning(error, others))
   const reason = isUnresolved ? 'peer-unresolved' : 'peer-unreachable'
 
-  const peerErrors = during.filter(({ kind, peer }) => kind === reason && peer !== undefined)
-  const stalls = during.filter(({ kind }) => kind === 'election-stalled')
-  const missed = new Set(persistent(reason).map(({ peer }) => peer))
-  const missesAll = missed.size >= 2 && others.every(({ id }) => id === null || missed.has(id))
+  const peerErrors = electionEvents.filter(({ kind, peer }) => kind === reason && peer !== undefined)
+  const stalls = electionEvents.filter(({ kind }) => kind === 'election-stalled')
+  const missedPeers = new Set(persistentErrors(reason).map(({ peer }) => peer))
+  const missesAll = missedPeers.size >= 2 && others.every(({ id }) => id === null || missedPeers.has(id))
   return { peerErrors, stalls, missesAll }
 }
 
-/** Whether another member was serving during the election that began with `start` and lasted until `elected`. */
-function othersServed(member: Member, start: MemberEvent, elected: number, others: readonly Member[]): boolean {
+/** Whether another member was serving during the election that began with `start` and lasted until `electedAt`. */
+function othersServed(member: Member, start: MemberEvent, electedAt: number, others: readonly Member[]): boolean {
   const terms = others.flatMap(({ states }) =>
     states.filter(({ kind, time }) => kind === 'leading' && time < start.time),
   )
   const role = member.states.findLast(({ kind, time }) => time <= start.time && !/looking|serving/.test(kind))
   const wasLastLeader = role?.kind === 'leading' && terms.every(({ time }) => time <= role.time)
   return others.some(({ states }) => {
-    const state = states.findLast(({ time }) => time <= elected - JOINING_MS / 2)
+    const state = states.findLast(({ time }) => time <= electedAt - HEAD_START_MS)
+    if (state?.kind !== 'serving') return false
     // A frozen follower seems to serve on, but it has no quorum if this member was its leader.
-    if (wasLastLeader && state !== undefined && state.time < start.time - JOINING_MS) return false
-    return state?.kind === 'serving' && state.run.lastTime > start.time + (state.time > start.time ? 0 : ELECTION_MS)
+    if (wasLastLeader && state.time < start.time - JOINING_MS) return false
+    // A member that was serving already must have outlived a normal election.
+    const marginMs = state.time > start.time ? 0 : ELECTION_MS
+    return state.run.lastTime > start.time + marginMs
   })
 }
 
@@ -130,13 +126,13 @@ function isolationProblem({ member, wait: { rounds, end }, peerErrors, stalls, i
   const isUnresolved = peerErrors[0]?.kind === 'peer-unresolved'
   const failure = isUnresolved ? unresolvedText(peerErrors) : unreachableText(peerErrors)
   const span = secondsText((end?.time ?? member.lastTime) - start.time)
-  const rest = isWitnessed
+  const circumstances = isWitnessed
     ? ', while other members were running'
     : '; its network failed, or the hosts of all peers are down'
   return {
     code: isUnresolved ? 'diagnose.peer-unresolved' : 'diagnose.isolated',
     severity: end === undefined ? 'error' : 'warning',
-    message: `${member.name} ${failure} and was out of the quorum for ${span}${rest}`,
+    message: `${member.name} ${failure} and was out of the quorum for ${span}${circumstances}`,
     events: [start, ...peerErrors, ...stalls].sort((a, b) => a.order - b.order),
     shown: peerErrors.at(-1) ?? stalls.at(-1) ?? start,
     recovery: end && recoveredAt('serving again', end.time),
@@ -152,59 +148,4 @@ function unreachableText(peerErrors: readonly MemberEvent[]): string {
   const peers = [...new Set(peerErrors.map(({ peer }) => String(peer)))].sort()
   if (peers.length < 2) return 'was isolated: it got no votes from its peers'
   return `was isolated: it could not reach the election ports of servers ${listText(peers)}`
-}
-
-/**
- * Finds followers that elect a leader but cannot connect to it. One failed attempt is normal if the leader has just
- * stopped. The resulting election loops become part of this problem, and the other loops are returned unchanged.
- */
-export function withBlockedQuorumPorts({ events }: History, loops: readonly Problem[]): readonly Problem[] {
-  const attempts = events
-    .filter(({ kind, subject }) => kind === 'join-failed' && subject)
-    .filter(({ text, member }) => RETRIES_EXHAUSTED.test(text) || member.states.length === 0)
-  const byOutcome = groupBy(attempts, (event) => nextLastingService(event) ?? event.member)
-  const failures = [...byOutcome].flatMap(([outcome, own]) => {
-    const elections = own[0]!.member.states.filter(
-      ({ kind, order }) => kind === 'looking' && order > own[0]!.order && order < own.at(-1)!.order,
-    )
-    const neverServedAgain = 'states' in outcome
-    return neverServedAgain || elections.length > 0 ? own : []
-  })
-  failures.sort((a, b) => a.order - b.order)
-
-  const others = new Set(loops)
-  const blocked = incidentsOf(failures, servingAfter).flatMap((own) => {
-    const isDuring = ({ events: [first], recovery }: Problem): boolean =>
-      !(first!.time > lastTime(own) + JOINING_MS) && !(own[0]!.time > (recovery?.time ?? Number.NaN))
-    const loop = [...others].findLast(isDuring)
-    const problem = blockedQuorumPort(own, loop)
-    if (problem.recovery !== undefined && loop !== undefined && loop.recovery === undefined) return []
-    others.delete(loop!)
-    return [problem]
-  })
-  return [...blocked, ...others]
-}
-
-function blockedQuorumPort(failures: readonly MemberEvent[], loop: Problem | undefined): Problem {
-  const shown = failures.at(-1)!
-  const recovery = recoveryOfAll(failures)
-  const addresses = [...new Set(failures.map(({ subject }) => subject!))].slice(-3)
-  const isRefused = failures.some(({ text }) => /refused/.test(text))
-  let reason = ''
-  if (isRefused) reason = ' (connection refused)'
-  else if (failures.some(({ text }) => /timed out/i.test(text))) reason = ' (timed out)'
-  const advice = isRefused
-    ? ', compare the server.N entries, and check in the log of the leader that it listens on this address'
-    : ' in the firewall or network policy'
-
-  return {
-    code: 'diagnose.election-loop',
-    variant: 'quorum-port',
-    severity: recovery ? 'warning' : 'error',
-    message: `${namesOf(failures)} could not connect to the quorum port of the leader at ${listText(addresses)}${reason}${loop ? `; ${loop.message}` : ''}`,
-    remedy: `Votes arrive, so the election port is open. Allow the quorum port between all members${advice}.`,
-    events: [...failures, ...(loop?.events ?? [])].sort((a, b) => a.order - b.order),
-    shown,
-    recovery,
-  }
 }

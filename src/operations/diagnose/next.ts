@@ -1,4 +1,5 @@
 /* The reading command that examines a finding further. Only the recovery names commands that change a member. */
+
 import { nearestRelease } from '../../config/release.ts'
 import type { Member } from '../../serverlog/members.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -7,6 +8,8 @@ import { isDataFault, type Problem } from './problem.ts'
 import { commandOn, type Evidence, isPod, PURGE_FLAGS } from './recovery/evidence.ts'
 
 const HANDSHAKE_FAULT = /tls|sasl|protocol/
+/** The middle of "host/10.0.0.1:2181", as Java prints an address. */
+const RESOLVED_ADDRESS = /\/.*(?=:\d+$)/
 const CONNECT_STRING = /^[\w.,:-]+:\d+$/
 const CONFIG_FAULT = /data\.config|duplicate-id|bind-failed|loopback-bind/
 /** No command shows more about these faults. */
@@ -14,7 +17,7 @@ const ONLY_IN_LOGS = /unknown-|log-flood|thread-limit|foreign|client-on|client-m
 
 /** Suggests a command that checks the server address from the client's host. */
 export function clientInquiry({ code, shown: { subject, clientFault, member } }: Problem): Inquiry | undefined {
-  const connect = subject?.replace(/\/.*(?=:\d+$)/, '') ?? ''
+  const connect = subject?.replace(RESOLVED_ADDRESS, '') ?? ''
   const isAboutAddress = clientFault !== undefined && !HANDSHAKE_FAULT.test(code)
   if (isAboutAddress && CONNECT_STRING.test(connect)) {
     return { command: 'health check', args: `--connect ${connect}`, host: member }
@@ -71,8 +74,8 @@ function ensembleInquiry({ code, recovery, variant }: Problem, host: Member): In
   if (code === 'diagnose.peer-unresolved') {
     return { command: 'config lint', args: `${quoted(config)} --resolve${releaseFlag(host)}`, host }
   }
-  const live = recovery === undefined && variant !== 'left' ? LIVE_COMMANDS[code] : undefined
-  return { command: live ?? 'health check', args: `--config ${quoted(config)}`, host }
+  const liveCommand = recovery === undefined && variant !== 'left' ? LIVE_COMMANDS[code] : undefined
+  return { command: liveCommand ?? 'health check', args: `--config ${quoted(config)}`, host }
 }
 
 const LIVE_COMMANDS: Readonly<Record<string, string>> = {
@@ -84,25 +87,39 @@ const LIVE_COMMANDS: Readonly<Record<string, string>> = {
   'diagnose.tls': 'health certs',
 }
 
-/** The catalogues of the offline commands, and stored bundles, have these commands only as text. */
+/** A command in the text of a remedy. Captures "data repair" and its --remedy flag, or else another command. */
 const FILE_COMMAND = /zkops (?:(data repair)( --remedy [\w.-]*\w)?|(data (?:seed|init|purge)|epoch repair))(?! --)/g
 
 /** Completes the commands of a finding for this machine. */
 export function withLocalCommands(finding: Draft, evidence: Evidence): Draft {
-  const { source, member, remedy, inquiry } = finding
-  const complete = (command: string, flags = ''): string | undefined =>
-    commandOn(Number(member ?? 0), command, evidence, command === 'data purge' ? PURGE_FLAGS : flags)
-  const doctor = complete('data doctor')
-  const isFromMember = source === 'log' || source === 'host'
-  let local = finding
-  if (isFromMember && remedy !== undefined && doctor !== undefined) {
-    const completed = remedy.replace(FILE_COMMAND, (_, repair, flags, other) => `"${complete(repair ?? other, flags)}"`)
-    local = { ...finding, remedy: completed.replaceAll('""', '"') }
-  }
+  const { inquiry } = finding
+  const doctorCommand = localCommand('data doctor', finding, evidence)
+  const canReachHost = doctorCommand !== undefined
+  const localFinding = canReachHost ? withLocalRemedy(finding, evidence) : finding
 
-  if (inquiry?.host === undefined || inquiry.host.isClient) return local
-  if (inquiry.command === 'data doctor' && doctor !== undefined) return { next: doctor, ...local }
-  return { ...local, inquiry: localInquiry(inquiry, finding.code, evidence) }
+  if (inquiry?.host === undefined || inquiry.host.isClient) return localFinding
+  // The spread comes last, so that a `next` from the doctor itself is kept.
+  if (inquiry.command === 'data doctor' && canReachHost) return { next: doctorCommand, ...localFinding }
+  return { ...localFinding, inquiry: localInquiry(inquiry, finding.code, evidence) }
+}
+
+/** A finding without a member is about a standalone server, which has the id 0. */
+function localCommand(command: string, { member }: Draft, evidence: Evidence, flags = ''): string | undefined {
+  return commandOn(Number(member ?? 0), command, evidence, command === 'data purge' ? PURGE_FLAGS : flags)
+}
+
+function withLocalRemedy(finding: Draft, evidence: Evidence): Draft {
+  const { source, remedy } = finding
+  const isFromMember = source === 'log' || source === 'host'
+  if (!isFromMember || remedy === undefined) return finding
+
+  const localRemedy = remedy.replace(
+    FILE_COMMAND,
+    (_, repair, repairFlags, otherCommand) =>
+      `"${localCommand(repair ?? otherCommand, finding, evidence, repairFlags)}"`,
+  )
+  // A command that was already in quotes now has them twice.
+  return { ...finding, remedy: localRemedy.replaceAll('""', '"') }
 }
 
 function localInquiry(inquiry: Inquiry, code: string, evidence: Evidence): Inquiry {
@@ -111,7 +128,8 @@ function localInquiry(inquiry: Inquiry, code: string, evidence: Evidence): Inqui
   if (command === 'health check' && present !== undefined) return explanationOf(code)
   const readsFiles = command === 'data doctor' || command === 'snapshot du'
   if (bundleFlags !== undefined && !readsFiles) {
-    return { command, args: (command !== 'config lint' && collected?.flags) || bundleFlags }
+    const liveFlags = command === 'config lint' ? undefined : collected?.flags
+    return { command, args: liveFlags || bundleFlags }
   }
   if (command === 'data doctor' && isPod(host!.id, evidence)) return { command: 'help', args: 'repair-a-pod' }
   return hosts.some(({ id, container }) => id === host!.id && container) ? explanationOf(code) : inquiry

@@ -1,4 +1,5 @@
 /* Orders all findings: current faults and their causes first, then past incidents, then advice. */
+
 import { forbidsStop, SEVERITIES } from '../../support/finding.ts'
 import type { Draft } from './draft.ts'
 import { explains, memberIdsOf, OUTAGE } from './load.ts'
@@ -23,6 +24,7 @@ const ABSENCES: ReadonlySet<string> = new Set(['diagnose.not-running', 'diagnose
 /** The health check codes for a stall, which explains slow and missing responses. */
 const STALL = /^health\.(?:fsync-|jvm-pause)/
 
+/** Findings are sorted by their tier, in this order. */
 const TIERS = [
   'do not stop',
   'duplicate id',
@@ -36,6 +38,8 @@ const TIERS = [
   'other warning',
   'advice',
 ] as const
+
+const OUTAGE_RANK = { stall: 0, member: 1, quorum: 2 }
 
 interface Entry {
   readonly finding: Draft
@@ -67,20 +71,21 @@ export function orderDiagnosisFindings(
   // A stall or the connection limit comes first only if it explains the worst that the health check has found.
   const faults = others.filter(isCause)
   const failures = faults.filter(({ code }) => OUTAGE.test(code) || code === 'health.no-session')
-  const reasons = new Set((failures.length > 0 ? failures : faults).map((effect) => loadBehind(effect)?.root))
+  const worstFaults = failures.length > 0 ? failures : faults
+  const reasons = new Set(worstFaults.map((effect) => loadBehind(effect)?.root))
 
   const context: Context = { present, unavailable, loadBehind, reasons }
   const entries = withoutRepeats([
     ...logs.map((log) => logEntry(log, context)),
     ...others.map((finding) => otherEntry(finding, context)),
   ])
-  const sorted = entries.toSorted(
+  const sortedEntries = entries.toSorted(
     (a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || rankInTier(a, context) - rankInTier(b, context),
   )
-  return sorted.map((entry, i) => {
-    const earlier = sorted.slice(0, i)
-    if (entry.tier !== 'outage in the health check') return linkToCause(entry, earlier)
-    return linkedOutage(entry, earlier, unavailable, loadBehind(entry.finding)?.finding.code)
+  return sortedEntries.map((entry, i) => {
+    const earlierEntries = sortedEntries.slice(0, i)
+    if (entry.tier !== 'outage in the health check') return linkToCause(entry, earlierEntries)
+    return linkedOutage(entry, earlierEntries, unavailable, loadBehind(entry.finding)?.finding.code)
   })
 }
 
@@ -147,22 +152,24 @@ function rankInTier({ tier, finding, memberIds }: Entry, context: Context): numb
   if (tier === 'advice') return SEVERITIES.indexOf(finding.severity)
   if (tier !== 'outage in the health check') return 0
   // A stall, and then any fault of an unavailable member, explains the state of the quorum.
-  if (STALL.test(finding.code) && mayExplain(memberIds, context)) return 0
-  return finding.code === 'health.no-session' || memberIds.some((id) => context.unavailable.includes(id)) ? 1 : 2
+  if (STALL.test(finding.code) && mayExplain(memberIds, context)) return OUTAGE_RANK.stall
+  const isAboutMember = finding.code === 'health.no-session' || memberIds.some((id) => context.unavailable.includes(id))
+  return isAboutMember ? OUTAGE_RANK.member : OUTAGE_RANK.quorum
 }
 
 /** For a wrong id, keeps the finding from the files, which is more precise. For any other fault, keeps the log finding. */
 function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
-  const inFiles = entries.flatMap(({ tier, finding }) => (tier === 'duplicate id' ? finding.code : []))
+  const wrongIdCodes = entries.flatMap(({ tier, finding }) => (tier === 'duplicate id' ? finding.code : []))
   const isLogged = ({ code, member }: Draft): boolean =>
     entries.some(
       ({ tier, finding }) =>
         tier === 'cause' && finding.source === 'log' && finding.code === code && finding.member === member,
     )
-  return entries.filter(
-    ({ tier, finding }) =>
-      tier === 'duplicate id' || (finding.source === 'host' ? !isLogged(finding) : !inFiles.includes(finding.code)),
-  )
+  return entries.filter(({ tier, finding }) => {
+    if (tier === 'duplicate id') return true
+    const isRepeat = finding.source === 'host' ? isLogged(finding) : wrongIdCodes.includes(finding.code)
+    return !isRepeat
+  })
 }
 
 /** A fault in the files takes effect at the next start, so it does not close the port of a running server. */
@@ -175,13 +182,13 @@ function canAffect({ tier, finding: cause }: Entry, { code }: Draft): boolean {
 }
 
 /** Links a member's absence, and the other members' log messages about it, to a current cause. */
-function linkToCause({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): Draft {
-  const wrongId = earlier.find((candidate) => candidate.tier === 'duplicate id')?.finding.code
+function linkToCause({ finding, tier, memberIds }: Entry, earlierEntries: readonly Entry[]): Draft {
+  const wrongId = earlierEntries.find((candidate) => candidate.tier === 'duplicate id')?.finding.code
   if (wrongId !== undefined && tier === 'cause' && EFFECTS_OF_WRONG_ID.test(finding.code)) {
     return { ...finding, consequenceOf: wrongId }
   }
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
-  const cause = earlier.find((candidate) => {
+  const cause = earlierEntries.find((candidate) => {
     if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false
     if (candidate.tier === 'do not stop') return false
     const isSameMember = candidate.memberIds.some((id) => memberIds.includes(id))
@@ -196,18 +203,18 @@ function linkToCause({ finding, tier, memberIds }: Entry, earlier: readonly Entr
 /** Links an outage in the health check to the first current finding about an unavailable member, or to `reason`. */
 function linkedOutage(
   { finding, memberIds }: Entry,
-  earlier: readonly Entry[],
+  earlierEntries: readonly Entry[],
   unavailable: Entry['memberIds'],
   reason: string | undefined,
 ): Draft {
   if (!OUTAGE.test(finding.code)) return finding
-  const affected = memberIds.length > 0 ? memberIds : unavailable
-  const cause = earlier.find(
+  const affectedIds = memberIds.length > 0 ? memberIds : unavailable
+  const cause = earlierEntries.find(
     (other) =>
       canAffect(other, finding) &&
       other.tier !== 'other fault' &&
       !other.finding.recovered &&
-      other.memberIds.some((id) => affected.includes(id) || affected.includes(null)),
+      other.memberIds.some((id) => affectedIds.includes(id) || affectedIds.includes(null)),
   )
   const consequenceOf = reason ?? cause?.finding.code
   return consequenceOf === undefined ? finding : { ...finding, consequenceOf }

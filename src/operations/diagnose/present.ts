@@ -47,17 +47,31 @@ export type Ids = readonly (number | null)[]
 /** `hosts` holds the data collected from the members at the time of the check. */
 export function presentOf(observation: Observation, hosts: readonly StoredMember[] = []): LiveState {
   const { at, hasQuorum, members } = observation
-  const described = members.map((member): LiveMemberState => {
-    const collected = hosts.find(({ id }) => id === member.id)
-    const condition = conditionOf(member, collected, observation)
-    const hasNoProcess = condition === 'down' && (collected?.process === 'absent' || member.failure === 'refused')
-    const isStopped = hasNoProcess || condition === 'suspended' || condition === 'dark'
-    const reportsServing = conditionOf({ ...member, isClientPortClosed: false }, collected, observation) === 'serving'
-    const obstacles = collected?.disks.length ? collected.access?.map(({ code }) => code) : undefined
-    const refusesConnections = member.failure === 'refused'
-    return { id: member.id, host: member.host, condition, isStopped, refusesConnections, reportsServing, obstacles }
+  const memberStates = members.map((member) => {
+    const host = hosts.find(({ id }) => id === member.id)
+    return liveMemberState(member, host, observation)
   })
-  return { at, hasQuorum, members: described, endsLogs: hosts.length > 0 }
+  return { at, hasQuorum, members: memberStates, endsLogs: hosts.length > 0 }
+}
+
+function liveMemberState(
+  member: ObservedState,
+  host: StoredMember | undefined,
+  observation: Observation,
+): LiveMemberState {
+  const condition = conditionOf(member, host, observation)
+  const refusesConnections = member.failure === 'refused'
+  const hasNoProcess = condition === 'down' && (host?.process === 'absent' || refusesConnections)
+  const wereDisksExamined = host !== undefined && host.disks.length > 0
+  return {
+    id: member.id,
+    host: member.host,
+    condition,
+    isStopped: hasNoProcess || condition === 'suspended' || condition === 'dark',
+    refusesConnections,
+    reportsServing: conditionOf({ ...member, isClientPortClosed: false }, host, observation) === 'serving',
+    obstacles: wereDisksExamined ? host.access?.map(({ code }) => code) : undefined,
+  }
 }
 
 function conditionOf(
@@ -105,29 +119,34 @@ export function withLoggedConditions(liveState: LiveState, logs: readonly LogFin
     if (!isAtLimit || isStopped || refusesConnections) return member
     return { ...member, condition: reportsServing ? 'serving' : 'unknown' }
   })
-  const isHidden = members.some((member, i) => member !== liveState.members[i] && member.condition === 'unknown')
-  return { ...liveState, members, hasQuorum: isHidden && !liveState.hasQuorum ? null : liveState.hasQuorum }
+  const limitHidesMember = members.some(
+    (member, i) => member !== liveState.members[i] && member.condition === 'unknown',
+  )
+  return { ...liveState, members, hasQuorum: limitHidesMember && !liveState.hasQuorum ? null : liveState.hasQuorum }
 }
 
-/** A standalone server has no id, and one that is not serving may report none. It can then have any id that is free. */
+/** Whether the member may have one of `ids`. If it reports no id, it may have any that no other member has. */
 export function mayBe({ id }: PresentMember, ids: Ids, { members }: Present): boolean {
   const isFree = (wanted: number | null): boolean => wanted === null || members.every((other) => other.id !== wanted)
-  return id === null ? ids.some(isFree) : ids.includes(id) || (members.length === 1 && ids.includes(null))
+  if (id === null) return ids.some(isFree)
+  return ids.includes(id) || (members.length === 1 && ids.includes(null))
 }
 
 /** The conditions of the members that may have these ids. */
 export function conditionsOf(present: Present | undefined, ids: Ids): readonly MemberCondition[] {
-  return present?.members.flatMap((member) => (mayBe(member, ids, present) ? member.condition : [])) ?? []
+  if (present === undefined) return []
+  return present.members.filter((member) => mayBe(member, ids, present)).map(({ condition }) => condition)
 }
 
 /** Whether a stall on these members could explain why the ensemble, or one of these members, is not serving. */
 export function canBeStalled(liveState: LiveState, ids: Ids): boolean {
   const { members, hasQuorum } = liveState
-  const running = members.filter(({ isStopped }) => !isStopped)
-  const stuck = running
+  const runningMembers = members.filter(({ isStopped }) => !isStopped)
+  const stuckMembers = runningMembers
     .filter(({ refusesConnections }) => !refusesConnections)
     .filter(({ reportsServing }) => hasQuorum === false || !reportsServing)
-  return 2 * running.length > members.length && stuck.some((member) => mayBe(member, ids, liveState))
+  const isMajorityRunning = runningMembers.length > members.length / 2
+  return isMajorityRunning && stuckMembers.some((member) => mayBe(member, ids, liveState))
 }
 
 /** Whether one of these members has no process or refuses connections, which no load on it explains. */
@@ -139,8 +158,10 @@ export function isShutOut(liveState: LiveState, ids: Ids): boolean {
 
 /** Whether the health check found all of these members serving. */
 export function areServing(present: Present, ids: Ids): boolean {
-  const named = present.members.filter(({ id }) => id !== null || present.members.length === 1)
-  return ids.every((id) => named.some((member) => member.condition === 'serving' && mayBe(member, [id], present)))
+  const identifiedMembers = present.members.filter(({ id }) => id !== null || present.members.length === 1)
+  return ids.every((id) =>
+    identifiedMembers.some((member) => member.condition === 'serving' && mayBe(member, [id], present)),
+  )
 }
 
 /** The members that are known not to serve their clients. */

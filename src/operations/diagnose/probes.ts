@@ -2,10 +2,12 @@
  * A connection that never got a session or a valid server id is a probe. Its rejected handshake, such as TLS on a
  * plaintext port, can look like a fault, but counts as one only if the attempts continue.
  */
+
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { PLAINTEXT_CLIENT } from '../../serverlog/rules/runtime.ts'
 import { groupBy } from '../../support/group.ts'
 import { lastTime, listText, occurrences, seriesOf } from './problem.ts'
+import { mayBeAtLeast, mayBeAtMost } from './unknown-times.ts'
 
 /** The kinds of events that a parse error can be classified as. */
 const MAY_BE_UNPARSABLE = /^(?:oversized|unlisted|unknown|sasl|client-mismatch)/
@@ -18,6 +20,8 @@ const RETRIES_IN_SCAN = { count: 10, ms: 5 * 60_000 }
 /** A log without role changes that ends this soon after a record may be an excerpt around that record. */
 const EXCERPT_MS = 10_000
 const FREQUENT_PROBES = 10
+const MAX_CALLERS = 3
+const SENDER_ADDRESS = /message from \/?(\S+):\d+ /
 
 const REJECTED_GREETING = /^(?:plaintext-port|plaintext-peer|protocol|no-certificate|no-common-cipher|aborted)$/
 /** Other protocols cause these errors, but so do real clients and members. They count as probes only during a scan. */
@@ -27,14 +31,14 @@ const IDENTIFIED = /(?:following|observing) the leader|session 0x[1-9a-f]/
 /** Reclassifies probe events as foreign-protocol events. `isComplete` returns false for a log that is an excerpt. */
 export function markProbes({ members }: History, isComplete: (member: Member) => boolean): void {
   for (const member of members) {
-    const foreign = member.events.filter(({ code }) => code === 'diagnose.foreign-protocol')
+    const knownProbes = member.events.filter(({ code }) => code === 'diagnose.foreign-protocol')
     const suspects = groupBy(member.events, (event) =>
       isGreeting(event) || isUnparsable(event) ? `${event.code} ${event.advice?.variant}` : undefined,
     )
     for (const series of [...suspects.values()].flatMap((events) => seriesOf(events, SERIES_GAP_MS))) {
       const mayBeExcerpt = member.states.length === 0 && !isComplete(member)
-      const isExcerpt = mayBeExcerpt && !(member.lastTime - lastTime(series) > EXCERPT_MS)
-      const isProbe = isDuringScan(series, foreign)
+      const isExcerpt = mayBeExcerpt && mayBeAtMost(member.lastTime - lastTime(series), EXCERPT_MS)
+      const isProbe = isDuringScan(series, knownProbes)
         ? !keepsRetrying(series, RETRIES_IN_SCAN)
         : series.every(isGreeting) && !isExcerpt && !keepsRetrying(series, RETRIES)
       if (!isProbe) continue
@@ -56,18 +60,18 @@ function isUnparsable({ kind, text }: MemberEvent): boolean {
 }
 
 function keepsRetrying(series: readonly MemberEvent[], { count, ms }: typeof RETRIES): boolean {
-  return occurrences(series) >= count && !(lastTime(series) - series[0]!.time < ms)
+  return occurrences(series) >= count && mayBeAtLeast(lastTime(series) - series[0]!.time, ms)
 }
 
 /** A scanner tries several protocols, whereas a monitor always uses the same one. */
-function isDuringScan(series: readonly MemberEvent[], foreign: readonly MemberEvent[]): boolean {
+function isDuringScan(series: readonly MemberEvent[], knownProbes: readonly MemberEvent[]): boolean {
   const from = series[0]!.time - SERIES_GAP_MS
   const to = lastTime(series) + SERIES_GAP_MS
-  const addresses = series.flatMap(({ text }) => /message from \/?(\S+):\d+ /.exec(text)?.[1] ?? [])
-  const near = foreign
-    .filter(({ time, until }) => !(time > to || until < from))
+  const addresses = series.flatMap(({ text }) => SENDER_ADDRESS.exec(text)?.[1] ?? [])
+  const nearbyProbes = knownProbes
+    .filter(({ time, until }) => mayBeAtMost(time, to) && mayBeAtLeast(until, from))
     .filter(({ subject }) => subject === undefined || addresses.every((address) => address === subject))
-  return new Set(near.map(({ decoded }) => decoded)).size > 1
+  return new Set(nearbyProbes.map(({ decoded }) => decoded)).size > 1
 }
 
 /** A few probes of one kind are not reported, unless the log is an excerpt that shows nothing else. */
@@ -84,13 +88,14 @@ export function isOccasionalProbe(events: readonly MemberEvent[]): boolean {
 
 /** Completes a sentence that starts with the members. */
 export function probeText(events: readonly MemberEvent[]): string {
-  const callers = listText([...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-3))
+  const callers = listText([...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-MAX_CALLERS))
+  const origin = (preposition: string): string => (callers === '' ? '' : ` ${preposition} ${callers}`)
   if (events[0]!.code === 'diagnose.client-on-election-port') {
-    return `had a ZooKeeper client${callers && ` at ${callers}`} connect to the election port instead of the client port`
+    return `had a ZooKeeper client${origin('at')} connect to the election port instead of the client port`
   }
   const [greeting, ...others] = new Set(events.map(({ decoded }) => decoded))
   let detail = ''
   if (others.length > 0) detail = ', as in a port scan'
   else if (greeting) detail = `: the request starts with ${greeting}`
-  return `closed connections${callers && ` from ${callers}`} that did not identify themselves as a client or member${detail}`
+  return `closed connections${origin('from')} that did not identify themselves as a client or member${detail}`
 }

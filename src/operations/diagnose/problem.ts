@@ -1,9 +1,5 @@
-/*
- * A problem in the logs, and the helpers that describe it and find its end.
- *
- * The times of a log without timestamps are NaN. Throughout the diagnosis, a negated comparison such as `!(a < b)` is
- * meant to hold for an unknown time too.
- */
+/* A problem in the logs, and the helpers that describe it. The times of a log without timestamps are NaN. */
+
 import { numberedName } from '../../serverlog/member-names.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
@@ -56,7 +52,7 @@ export function isStartOrExit(kind: MemberEvent['kind']): boolean {
 }
 
 export function lastOfEachMember(events: readonly MemberEvent[]): readonly MemberEvent[] {
-  return [...groupBy(events, ({ member }) => member).values()].map((own) => own.at(-1)!)
+  return [...groupBy(events, ({ member }) => member).values()].map((memberEvents) => memberEvents.at(-1)!)
 }
 
 export function occurrences(events: readonly MemberEvent[]): number {
@@ -65,7 +61,11 @@ export function occurrences(events: readonly MemberEvent[]): number {
 
 /** Returns NaN if the events have no timestamps. */
 export function lastTime(events: readonly MemberEvent[]): number {
-  return events.reduce((last, { until }) => (Number.isNaN(last) ? until : Math.max(last, until || last)), Number.NaN)
+  let latest = Number.NaN
+  for (const { until } of events) {
+    if (Number.isNaN(latest) || until > latest) latest = until
+  }
+  return latest
 }
 
 /** Returns ` at 2026-01-02 03:04:05`, or an empty string if the time is unknown. */
@@ -98,27 +98,6 @@ export function listText(items: readonly string[], conjunction = 'and'): string 
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
 }
 
-/** Returns the state changes of an event's member after the event's last occurrence. */
-export function statesAfter({ member, order, until }: MemberEvent): readonly MemberEvent[] {
-  return member.states.filter((state) => state.order > order && !(state.time < until))
-}
-
-const SHORT_SERVICE_MS = 1000
-
-/** A member can fail right after it joins, and a 3.4 follower counts as serving as soon as it starts to sync. */
-export function keepsRole(serving: MemberEvent, next: MemberEvent | undefined): boolean {
-  if (next !== undefined) return !(next.kind === 'looking' && next.time - serving.time < SHORT_SERVICE_MS)
-  const { states, lastTime } = serving.member
-  const earlier = states.at(-4)
-  const isFlapping = earlier?.kind === 'serving' && serving.time - earlier.time < SHORT_SERVICE_MS
-  return !isFlapping || lastTime - serving.time >= SHORT_SERVICE_MS
-}
-
-/** The state in which an event's member next served and kept its role. */
-export function nextLastingService(event: MemberEvent): MemberEvent | undefined {
-  return statesAfter(event).find((state, i, later) => state.kind === 'serving' && keepsRole(state, later[i + 1]))
-}
-
 /** Whether the last start in a log failed on a port. If the member serves anyway, an earlier process of it has the port. */
 export function isSecondInstance(event: MemberEvent): boolean {
   const lastStart = event.member.states.findLast(({ kind }) => kind === 'start')
@@ -135,40 +114,6 @@ export function asSecondInstance(problem: Problem): Problem {
     stopsStart: false,
     recurs: true,
   }
-}
-
-/** Describes when the member next finished loading its data. */
-export function restartAfter(event: MemberEvent): Recovery | undefined {
-  const later = statesAfter(event)
-  const since = later.findIndex(({ kind }) => kind === 'start')
-  // Without a new start, it is the process with the port that goes on logging.
-  const mayContinue = event.kind === 'start-failed' && !isSecondInstance(event)
-  if (since === -1 && !mayContinue) return undefined
-
-  const run = since === -1 ? later : later.slice(since)
-  const serving = run.find(({ kind }) => kind === 'serving')
-  if (serving !== undefined) return recoveredAt('restarted and serving', serving.time)
-  if (event.kind !== 'start-failed') return undefined
-
-  const last = run.at(-1)
-  // A standalone server of 3.4 logs nothing when it is ready.
-  const isSilent = last?.kind === 'start' && last.run.isStandalone && last.run.version?.startsWith('3.4.')
-  // A new process loads its data before it logs LOOKING, but a running one does so afterwards.
-  const hasLoaded = ({ kind }: MemberEvent): boolean => (kind === 'looking' ? since !== -1 : !isStartOrExit(kind))
-  const started = isSilent ? last : run.find(hasLoaded)
-  return started && recoveredAt('started without an error', started.time)
-}
-
-/** Describes when the member next served and kept its role. */
-export function servingAfter(event: MemberEvent): Recovery | undefined {
-  const serving = nextLastingService(event)
-  return serving && recoveredAt('serving again', serving.time)
-}
-
-/** The latest recovery among the members of these events, if all have recovered. */
-export function recoveryOfAll(events: readonly MemberEvent[], after = servingAfter): Recovery | undefined {
-  const ends = lastOfEachMember(events).map(after)
-  return ends.includes(undefined) ? undefined : ends.sort((a, b) => a!.time - b!.time).at(-1)
 }
 
 /** Splits time-ordered events into series at every gap longer than `gapMs`. */

@@ -4,9 +4,11 @@
  * A cause and its consequences form an incident. Ongoing incidents come first, and those that have stopped last. The
  * others are ordered by their most severe consequence, then latest first.
  */
+
 import { SEVERITIES, type Severity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import { canCause, coincides, depthOf, isOngoing } from './causality.ts'
+import { canCause, depthOf } from './causality.ts'
+import { coincides, isOngoing } from './coincidence.ts'
 import { lastTime, occurrences, type Problem } from './problem.ts'
 import { hasStopped } from './recency.ts'
 
@@ -42,47 +44,79 @@ export function rank(problems: readonly Problem[], endOf: (problem: Problem) => 
     roots.set(effect, root)
   }
 
-  const groups = [...groupBy(byDepth, (problem) => roots.get(problem)).values()].map((family) => ({
+  const families = [...groupBy(byDepth, (problem) => roots.get(problem)).values()]
+  const incidents = families.map((family) => incidentOf(family, endOf(family[0]!)))
+  assignRecency(incidents)
+  return incidents.sort(likeliestFirst).flatMap(({ family, severityIndex, state }) =>
+    family.map((problem) => ({
+      problem,
+      cause: causes.get(problem),
+      root: family[0]!,
+      impact: SEVERITIES[severityIndex]!,
+      incident: state,
+      isAlone: family.length === 1,
+    })),
+  )
+}
+
+interface Incident {
+  /** The root cause, followed by its consequences. */
+  readonly family: readonly Problem[]
+  readonly state: Ranked['incident']
+  /** The position of its worst severity in SEVERITIES. */
+  readonly severityIndex: number
+  /** An incident without timestamps counts as the oldest. */
+  readonly lastLoggedAt: number
+  readonly vagueness: number
+  /** The number of long gaps between this incident and the latest one. */
+  period: number
+  /** The time between this incident and the latest one, in steps of SAME_END_MS. */
+  age: number
+}
+
+function incidentOf(family: readonly Problem[], evidenceEnd: number): Incident {
+  return {
     family,
-    impact: Math.min(...family.map(({ severity }) => SEVERITIES.indexOf(severity))),
-    last: Math.max(...family.map(({ events }) => lastTime(events) || 0)),
+    state: stateOf(family, evidenceEnd),
+    severityIndex: Math.min(...family.map(({ severity }) => SEVERITIES.indexOf(severity))),
+    lastLoggedAt: Math.max(...family.map(({ events }) => lastTime(events) || 0)),
+    vagueness: vaguenessOf(family),
     period: 0,
     age: 0,
-    incident: stateOf(family, endOf(family[0]!)),
-    vagueness: vaguenessOf(family),
-  }))
-
-  // Incidents without a long gap between them share a period. Periods and ages count back from the latest incident.
-  const latestFirst = [...groups].sort((a, b) => b.last - a.last)
-  for (const [i, group] of latestFirst.entries()) {
-    const later = latestFirst[i - 1]
-    if (later !== undefined) group.period = later.last - group.last > INCIDENT_GAP_MS ? later.period + 1 : later.period
-    if (group.incident !== 'ongoing') group.age = Math.floor((latestFirst[0]!.last - group.last) / SAME_END_MS)
   }
+}
 
-  const frequency = ({ incident, family }: (typeof groups)[number]): number =>
-    incident === 'recurring' ? occurrences(family[0]!.events) : Number.MAX_SAFE_INTEGER
-  return groups
-    .sort(
-      (a, b) =>
-        Number(b.incident === 'ongoing') - Number(a.incident === 'ongoing') ||
-        Number(a.incident === 'stopped') - Number(b.incident === 'stopped') ||
-        a.impact - b.impact ||
-        a.period - b.period ||
-        a.vagueness - b.vagueness ||
-        a.age - b.age ||
-        frequency(b) - frequency(a),
-    )
-    .flatMap(({ family, impact, incident }) =>
-      family.map((problem) => ({
-        problem,
-        cause: causes.get(problem),
-        root: family[0]!,
-        impact: SEVERITIES[impact]!,
-        incident,
-        isAlone: family.length === 1,
-      })),
-    )
+/** Sets the period and the age of each incident. */
+function assignRecency(incidents: readonly Incident[]): void {
+  const [latest, ...earlierIncidents] = incidents.toSorted((a, b) => b.lastLoggedAt - a.lastLoggedAt)
+  if (latest === undefined) return
+
+  let successor = latest
+  for (const incident of earlierIncidents) {
+    const gapMs = successor.lastLoggedAt - incident.lastLoggedAt
+    incident.period = gapMs > INCIDENT_GAP_MS ? successor.period + 1 : successor.period
+    if (incident.state !== 'ongoing') {
+      incident.age = Math.floor((latest.lastLoggedAt - incident.lastLoggedAt) / SAME_END_MS)
+    }
+    successor = incident
+  }
+}
+
+function likeliestFirst(a: Incident, b: Incident): number {
+  return (
+    Number(b.state === 'ongoing') - Number(a.state === 'ongoing') ||
+    Number(a.state === 'stopped') - Number(b.state === 'stopped') ||
+    a.severityIndex - b.severityIndex ||
+    a.period - b.period ||
+    a.vagueness - b.vagueness ||
+    a.age - b.age ||
+    frequencyOf(b) - frequencyOf(a)
+  )
+}
+
+/** Only recurring incidents are ordered by frequency. The others come before them. */
+function frequencyOf({ state, family }: Incident): number {
+  return state === 'recurring' ? occurrences(family[0]!.events) : Number.MAX_SAFE_INTEGER
 }
 
 /** Known faults rank before unknown ones, and the count of remaining errors ranks last. */
@@ -96,8 +130,8 @@ function vaguenessOf(family: readonly Problem[]): number {
 function stateOf(family: readonly Problem[], end: number): Ranked['incident'] {
   if (family.some(isOngoing)) return 'ongoing'
   const root = family[0]!
-  const isOpen = root.recurs === true && root.recovery === undefined
-  if (isOpen && !root.hasCeased && !hasStopped(root.events, end)) return 'recurring'
+  const mayRecur = root.recurs === true && root.recovery === undefined
+  if (mayRecur && !root.hasCeased && !hasStopped(root.events, end)) return 'recurring'
   if (family.some(({ recovery }) => recovery !== undefined)) return 'recovered'
-  return isOpen ? 'stopped' : 'undecided'
+  return mayRecur ? 'stopped' : 'undecided'
 }

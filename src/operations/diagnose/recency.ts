@@ -1,7 +1,9 @@
 /* Splits the occurrences of a fault into incidents. One that logs no recovery is present until it misses its rhythm. */
+
 import type { MemberEvent } from '../../serverlog/members.ts'
 import { MIN_PAUSE_MS, type Pause } from '../../serverlog/pauses.ts'
 import { lastTime, type Problem, type Recovery } from './problem.ts'
+import { mayBeAtMost } from './unknown-times.ts'
 
 export const QUIET_MS = 5 * 60_000
 /** Bursts that are further apart belong to separate incidents, unless their intervals are alike. */
@@ -36,40 +38,54 @@ function cyclesOf(events: readonly MemberEvent[]): readonly Cycle[] {
   const spans = events.flatMap(spansOf).sort((a, b) => a.from - b.from)
   const firstTime = spans[0]?.from ?? 0
   const pauses: Pause[] = []
-  let reached = firstTime
+  let coveredUntil = firstTime
   for (const { from, to } of spans) {
-    if (from - reached > MIN_PAUSE_MS) pauses.push([reached, from])
-    reached = Math.max(reached, to)
+    if (from - coveredUntil > MIN_PAUSE_MS) pauses.push([coveredUntil, from])
+    coveredUntil = Math.max(coveredUntil, to)
   }
 
-  const recent = pauses.slice(-MAX_CYCLES)
-  return recent.map(([from, to], i) => {
+  const recentPauses = pauses.slice(-MAX_CYCLES)
+  return recentPauses.map(([from, to], i) => {
     const pauseMs = to - from
-    const pauseBeforeBurst = recent.slice(0, i).findLast(([start, end]) => 2 * (end - start) >= pauseMs)
+    const pauseBeforeBurst = recentPauses.slice(0, i).findLast(([start, end]) => 2 * (end - start) >= pauseMs)
     const burstStart = Math.max(pauseBeforeBurst?.[1] ?? firstTime, from - SCALE * pauseMs)
     return { ms: to - burstStart, pauseMs, end: to }
   })
 }
 
-/** The longest cycle that has occurred twice since the fault last stayed away for much longer, which was before `since`. */
+/** The longest interval at which the fault repeats, and the time since which it has kept to that. Undefined if none. */
 export function rhythmOf(events: readonly MemberEvent[]): { periodMs: number; since: number } | undefined {
   const cycles = cyclesOf(events)
-  const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= JITTER.ms + JITTER.share * Math.min(a, b)
-  const isAlike = (a: Cycle, b: Cycle): boolean =>
-    Math.max(a.pauseMs, b.pauseMs) <= MAX_PAUSE_MS || isNear(a.ms, b.ms) || isNear(a.pauseMs, b.pauseMs)
+  const periods = cycles.map((cycle, i) => repeatedPeriod(cycle, cycles.slice(i + 1))).filter((ms) => ms !== undefined)
+  if (periods.length === 0) return undefined
 
-  const repeated = cycles.flatMap((cycle, i) => {
-    const later = cycles.slice(i + 1)
-    const alike = later.filter((other) => isAlike(other, cycle))
-    const ms = Math.min(cycle.ms, Math.max(0, ...alike.map((other) => other.ms)))
-    // Among many long pauses, two are alike by chance.
-    const isUsual = ms <= MAX_PAUSE_MS || 2 * (alike.length + 1) * ms > cycles.at(-1)!.end - cycle.end + ms
-    return ms > 0 && isUsual && later.every(({ pauseMs }) => pauseMs < SCALE * ms) ? ms : []
-  })
-  if (repeated.length === 0) return undefined
-  const periodMs = Math.max(...repeated)
-  return { periodMs, since: cycles.findLast(({ pauseMs }) => pauseMs >= SCALE * periodMs)?.end ?? 0 }
+  const periodMs = Math.max(...periods)
+  const lastBreak = cycles.findLast((cycle) => breaksRhythm(cycle, periodMs))
+  return { periodMs, since: lastBreak?.end ?? 0 }
 }
+
+/** The period of a cycle, if a later cycle repeats it and none breaks its rhythm. */
+function repeatedPeriod(cycle: Cycle, laterCycles: readonly Cycle[]): number | undefined {
+  const repeats = laterCycles.filter((other) => areAlike(other, cycle))
+  if (repeats.length === 0) return undefined
+  const periodMs = Math.min(cycle.ms, Math.max(...repeats.map(({ ms }) => ms)))
+  if (laterCycles.some((other) => breaksRhythm(other, periodMs))) return undefined
+  if (periodMs <= MAX_PAUSE_MS) return periodMs
+
+  // Among many long pauses, two are alike by chance, so long cycles must fill more than half of the time.
+  const filledMs = (repeats.length + 1) * periodMs
+  const totalMs = laterCycles.at(-1)!.end - cycle.end + periodMs
+  return filledMs > totalMs / 2 ? periodMs : undefined
+}
+
+const breaksRhythm = ({ pauseMs }: Cycle, periodMs: number): boolean => pauseMs >= SCALE * periodMs
+
+function areAlike(a: Cycle, b: Cycle): boolean {
+  const areShort = Math.max(a.pauseMs, b.pauseMs) <= MAX_PAUSE_MS
+  return areShort || areWithinJitter(a.ms, b.ms) || areWithinJitter(a.pauseMs, b.pauseMs)
+}
+
+const areWithinJitter = (a: number, b: number): boolean => Math.abs(a - b) <= JITTER.ms + JITTER.share * Math.min(a, b)
 
 /** A periodic fault has stopped only after two missed bursts. Returns false if the events have no timestamps. */
 export function hasStopped(events: readonly MemberEvent[], end: number): boolean {
@@ -82,10 +98,10 @@ export function hasStopped(events: readonly MemberEvent[], end: number): boolean
  */
 export function mayBeUnderWay({ events, shown }: Problem, time: number): boolean {
   const quietMs = time - lastTime(events)
-  if (shown.kind === 'connection-limit') return !(quietMs > CLOCK_TOLERANCE_MS)
+  if (shown.kind === 'connection-limit') return mayBeAtMost(quietMs, CLOCK_TOLERANCE_MS)
   const periodMs = rhythmOf(events)?.periodMs
   const isDue = periodMs !== undefined && quietMs > periodMs / 2 && quietMs <= MAX_PAUSE_MS
-  return isDue || !(quietMs > RETRY_MS + shown.value)
+  return isDue || mayBeAtMost(quietMs, RETRY_MS + shown.value)
 }
 
 /** `events` are in time order. No incident begins after `unbrokenSince`. If there are more than five, the oldest merge. */
@@ -94,18 +110,18 @@ export function incidentsOf(
   recoveryAfter: (event: MemberEvent) => Recovery | undefined,
   unbrokenSince = Number.POSITIVE_INFINITY,
 ): readonly (readonly MemberEvent[])[] {
-  const starts = [0]
-  let latest = new Map<MemberEvent['member'], MemberEvent>()
+  const boundaries: number[] = []
+  let lastEventByMember = new Map<MemberEvent['member'], MemberEvent>()
   for (const [i, event] of events.entries()) {
     const hasEnded = (last: MemberEvent): boolean =>
       event.time - last.until > RELAPSE_MS && event.time - (recoveryAfter(last)?.time ?? Number.NaN) > RELAPSE_MS
-    if (latest.size > 0 && event.time <= unbrokenSince && [...latest.values()].every(hasEnded)) {
-      starts.push(i)
-      latest = new Map()
+    if (lastEventByMember.size > 0 && event.time <= unbrokenSince && [...lastEventByMember.values()].every(hasEnded)) {
+      boundaries.push(i)
+      lastEventByMember = new Map()
     }
-    latest.set(event.member, event)
+    lastEventByMember.set(event.member, event)
   }
 
-  const kept = [0, ...starts.slice(1).slice(1 - MAX_INCIDENTS)]
-  return events.length === 0 ? [] : kept.map((start, i) => events.slice(start, kept[i + 1]))
+  const startIndexes = [0, ...boundaries.slice(-(MAX_INCIDENTS - 1))]
+  return events.length === 0 ? [] : startIndexes.map((start, i) => events.slice(start, startIndexes[i + 1]))
 }

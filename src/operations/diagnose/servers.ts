@@ -22,26 +22,29 @@ export function describeServers(
 }
 
 export function describeClient({ name, events, files }: Member): DiagnosedClient {
-  const addresses = events.flatMap(({ kind, subject }) => (kind.startsWith('client-') && subject) || [])
+  const addresses = events.filter(({ kind }) => kind.startsWith('client-')).flatMap(({ subject }) => subject || [])
   return { name, addresses: [...new Set(addresses)], files }
 }
 
 /** What the log does not show is taken from the data directory. */
 function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefined): DiagnosedServer {
   const { id = examined?.server ?? null, version, role, states = [], lastTime = Number.NaN, files = [] } = member
+  // In an ensemble, this release uses each of the two directories in place of the other.
   const isSwapped = version === SWAPS_DIRECTORIES && role === 'quorum' && member.dataLogDir !== undefined
   const dataDir = isSwapped ? member.dataLogDir : member.dataDir
   const dataLogDir = isSwapped ? member.dataDir : member.dataLogDir
   const evidence = examined?.result.evidence
-  const known = <T>(fact: Fact<T> | undefined): T | null => (fact && fact.status !== 'unknown' ? fact.value : null)
+  const valueIfKnown = <T>(fact: Fact<T> | undefined): T | null =>
+    fact && fact.status !== 'unknown' ? fact.value : null
+  const defaultName = id === null ? `the server of ${examined?.directory}` : numberedName(id)
   return {
     id,
-    name: member.name ?? (id === null ? `the server of ${examined?.directory}` : numberedName(id)),
+    name: member.name ?? defaultName,
     version: version ?? null,
-    dataDir: dataDir ?? known(evidence?.dataDir),
-    dataLogDir: dataLogDir ?? known(evidence?.dataLogDir),
+    dataDir: dataDir ?? valueIfKnown(evidence?.dataDir),
+    dataLogDir: dataLogDir ?? valueIfKnown(evidence?.dataLogDir),
     config: member.config ?? null,
-    role: role ?? known(evidence?.role),
+    role: role ?? valueIfKnown(evidence?.role),
     state: lastState(states) ?? null,
     lastTime: isoOrNull(lastTime),
     files,

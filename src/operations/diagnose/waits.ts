@@ -1,9 +1,13 @@
 /* Determines when a member was running and when it was waiting for a leader. */
+
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
-import { isStartOrExit, keepsRole } from './problem.ts'
+import { keepsRole } from './later-states.ts'
+import { isStartOrExit } from './problem.ts'
 
 /** The upper bound on the duration of a normal election. */
 export const ELECTION_MS = 2500
+/** A member finds an existing leader well within this time. */
+export const JOINING_MS = 6000
 /** A peer that is missing for less than this when the logs end may be restarting. */
 export const RESTART_MS = 10_000
 
@@ -17,16 +21,16 @@ export interface Wait {
 
 export function waitsOf({ states, events }: Member): readonly Wait[] {
   const waits: Wait[] = []
-  const first = events.find(({ kind }) => kind !== 'listening')
+  const firstEvent = events.find(({ kind }) => kind !== 'listening')
   for (const [i, event] of states.entries()) {
-    const last = waits.at(-1)
-    const open = last?.end === undefined ? last : undefined
+    const lastWait = waits.at(-1)
+    const currentWait = lastWait?.end === undefined ? lastWait : undefined
     if (event.kind !== 'looking') {
-      if (open !== undefined && endsWait(event, states[i + 1])) open.end = event
-    } else if (open !== undefined) {
-      open.rounds.push(event)
+      if (currentWait !== undefined && endsWait(event, states[i + 1])) currentWait.end = event
+    } else if (currentWait !== undefined) {
+      currentWait.rounds.push(event)
     } else {
-      const hasServed = event === first ? undefined : states[i - 1]?.kind !== 'start'
+      const hasServed = event === firstEvent ? undefined : states[i - 1]?.kind !== 'start'
       waits.push({ rounds: [event], hasServed, end: undefined })
     }
   }

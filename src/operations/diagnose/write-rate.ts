@@ -1,4 +1,5 @@
 /* Counts the transactions of a member over the time that the server logs cover. */
+
 import { openLogs } from '../../datadir/read/read-logs.ts'
 import { storeAt } from '../../datadir/resolve/stores.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
@@ -16,13 +17,17 @@ export async function writeRates(
   to: number,
   context: TaskContext,
 ): Promise<readonly WriteRate[]> {
+  // Both times are NaN if the server logs have no timestamps.
+  const hasPeriod = to >= from
+  if (!hasPeriod) return []
+
   const rates: WriteRate[] = []
   const bucketMs = 1000 * Math.max(1, Math.ceil((to - from) / 1000 / MAX_BUCKETS))
-  for (const { directory, logs, server } of examined) {
-    if (!(to >= from) || storeAt(logs).logs.length === 0) continue
+  for (const { directory, logs: logDir, server } of examined) {
+    if (storeAt(logDir).logs.length === 0) continue
     const counts = new Array<number>(Math.floor((to - from) / bucketMs) + 1).fill(0)
     try {
-      await countTransactions(logs, { from, bucketMs, counts }, context)
+      await countTransactions(logDir, { from, bucketMs, counts }, context)
     } catch (error) {
       // The doctor has already reported what is wrong with these files.
       if (!isKind(error, 'input')) throw error
@@ -41,17 +46,21 @@ interface Histogram {
 
 /** Adds to `counts` in place, so that the transactions before a damaged record are kept. */
 async function countTransactions(
-  logs: string,
+  logDir: string,
   { from, bucketMs, counts }: Histogram,
   context: TaskContext,
 ): Promise<void> {
-  const opened = await openLogs({ logPaths: [logs], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, ...context })
-  for await (const batch of opened.read()) {
+  const reader = await openLogs({ logPaths: [logDir], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, ...context })
+  for await (const batch of reader.read()) {
     if (batch.kind !== 'records') continue
     for (let i = 0; i < batch.count; i++) {
-      const at = batch.table[2 * i]! + FIELD.timeMs
+      // The table has two entries for each record, of which the first is its offset.
+      const recordAt = batch.table[2 * i]!
+      const timeAt = recordAt + FIELD.timeMs
       // Reading the two halves avoids a BigInt for each record.
-      const time = batch.view.getInt32(at) * 2 ** 32 + batch.view.getUint32(at + 4)
+      const highWord = batch.view.getInt32(timeAt)
+      const lowWord = batch.view.getUint32(timeAt + Int32Array.BYTES_PER_ELEMENT)
+      const time = highWord * 2 ** 32 + lowWord
       const bucket = Math.floor((time - from) / bucketMs)
       if (bucket >= 0 && bucket < counts.length) counts[bucket]!++
     }

@@ -1,4 +1,5 @@
 /* The differences between the members' clocks, and the time zone in which each member logs. */
+
 import type { ClockReading } from '../../../ensemble/survey/model.ts'
 import { offsetName, timeZoneOf } from '../../../support/time.ts'
 
@@ -33,11 +34,16 @@ export function logZone(
   utcOffset: string,
   nowMs: number,
 ): string | null {
-  const names = (candidates: readonly (string | undefined)[]): readonly string[] =>
-    candidates
-      .map((text) => (text ?? '').replace(/^:|^.*zoneinfo\/(?:posix\/)?/g, ''))
-      .filter((name) => timeZoneOf(name))
-  const current = timeZoneOf(utcOffset)?.(nowMs)
-  const name = names(jvmZones)[0] ?? names(hostZones).find((zone) => timeZoneOf(zone)!(nowMs) === current)
-  return name?.replace(/^Etc\/UTC$/, 'UTC') ?? (current === undefined ? null : offsetName(current))
+  const currentOffset = timeZoneOf(utcOffset)?.(nowMs)
+  const hasCurrentOffset = (zone: string): boolean => timeZoneOf(zone)!(nowMs) === currentOffset
+  const name = validZoneNames(jvmZones)[0] ?? validZoneNames(hostZones).find(hasCurrentOffset)
+  if (name !== undefined) return name === 'Etc/UTC' ? 'UTC' : name
+  return currentOffset === undefined ? null : offsetName(currentOffset)
+}
+
+/** The colon that TZ may start with, or the directory of a zone file. */
+const ZONE_PREFIX = /^:|^.*zoneinfo\/(?:posix\/)?/g
+
+function validZoneNames(settings: readonly (string | undefined)[]): readonly string[] {
+  return settings.map((setting = '') => setting.replace(ZONE_PREFIX, '')).filter((name) => timeZoneOf(name))
 }

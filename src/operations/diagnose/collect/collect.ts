@@ -12,6 +12,7 @@ import { findTarget, type Target } from '../../../ensemble/inventory/target.ts'
 import { SUDO_EXEC } from '../../../ensemble/member-host.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
+import type { Limits } from '../../../net/remote/capture.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
@@ -24,7 +25,15 @@ import { BUNDLE_VERSION, type Manifest } from './bundle.ts'
 import { clockOffsets } from './clocks.ts'
 import { ON_ANOTHER_HOST } from './findings.ts'
 import { lastZxids } from './last-zxids.ts'
-import { canCollect, collectMember, rejectDuplicateServer, secretsOf, surveyMember } from './member.ts'
+import {
+  canCollect,
+  collectMember,
+  rejectDuplicateServer,
+  type SurveyedMember,
+  secretsOf,
+  surveyMember,
+} from './member.ts'
+import type { CollectedMember } from './result.ts'
 import { bundleWriter } from './writer.ts'
 
 export interface CollectOptions extends TaskContext {
@@ -58,7 +67,7 @@ export async function collectBundle({
   if (since > startedMs) {
     throw new ZkopsError('usage', `invalid --since: ${new Date(since).toISOString()} is in the future`)
   }
-  if (save !== undefined) checkTarget(save)
+  if (save !== undefined) checkArchivePath(save)
   const { target } = await findTarget(live)
   const ensemble = collectableName(target)
 
@@ -69,34 +78,28 @@ export async function collectBundle({
 
   const surveyLimits = { timeoutMs: live.timeoutMs ?? SURVEY_TIMEOUT_MS, signal }
   // Run the health check before reading the logs, so that the logs cover the time of the check.
-  const [health, ...all] = await Promise.all([
-    checkLive(live, true, signal),
-    ...target.servers.map((server) =>
-      target.source.kind === 'host' && !canCollect(server)
-        ? { server, survey: undefined, problem: ON_ANOTHER_HOST, hasAccess: false }
-        : surveyMember(server, surveyLimits),
-    ),
+  const [health, ...surveys] = await Promise.all([
+    checkLive(live, { usesExec: true }, signal),
+    ...target.servers.map((server) => surveyIfReached(server, target, surveyLimits)),
   ])
-  const surveyed = all.map((member) => rejectDuplicateServer(member, all))
-  const offsets = clockOffsets(surveyed.map(({ survey }) => survey?.clock))
+  const surveyedMembers = surveys.map((member) => rejectDuplicateServer(member, surveys))
+  const offsets = clockOffsets(surveyedMembers.map(({ survey }) => survey?.clock))
 
   const timeoutMs = live.timeoutMs ?? LOGS_TIMEOUT_MS
-  const writer = bundleWriter(directory, all.flatMap(secretsOf))
+  const writer = bundleWriter(directory, surveys.flatMap(secretsOf))
   const request = { writer, sinceMs: since, logBytes: LOG_BYTES, timeoutMs, signal }
-  let done = 0
+  let doneCount = 0
   const members = await Promise.all(
-    surveyed.map(async (surveyedMember, i) => {
+    surveyedMembers.map(async (surveyedMember, i) => {
       const member = await collectMember(surveyedMember, request)
-      progress.update(++done)
-      const { state = 'unknown', platform } = checkedMember(surveyedMember.server, health) ?? {}
-      const process = state === 'down' && platform?.state === 'down' ? 'absent' : member.process
-      const answered = state !== 'down' && state !== 'unknown'
-      return { ...member, process, platform, answered, clockOffsetMs: offsets[i] ?? null }
+      progress.update(++doneCount)
+      const checkResult = checkedMember(surveyedMember.server, health)
+      return { ...member, ...livenessOf(member.process, checkResult), clockOffsetMs: offsets[i] ?? null }
     }),
   )
 
-  const observed = surveyed.map(({ server }) => observedState(server, health))
-  const ids = surveyed.flatMap(({ server, problem }) => (problem === undefined ? [server.id] : []))
+  const observed = surveyedMembers.map(({ server }) => observedState(server, health))
+  const ids = surveyedMembers.flatMap(({ server, problem }) => (problem === undefined ? [server.id] : []))
   const zxids = await lastZxids({ live, observed, ids, timeoutMs, signal, progress })
   const manifest: Manifest = {
     zkopsBundle: BUNDLE_VERSION,
@@ -117,6 +120,24 @@ export async function collectBundle({
   if (save !== undefined) await saveBundle(directory, save)
   progress.finish()
   return { directory, target }
+}
+
+/** A command that was pointed at one host knows the peers, but does not try to reach theirs. */
+async function surveyIfReached(server: TargetServer, target: Target, limits: Limits): Promise<SurveyedMember> {
+  if (target.source.kind === 'host' && !canCollect(server)) {
+    return { server, survey: undefined, problem: ON_ANOTHER_HOST, hasAccess: false }
+  }
+  return surveyMember(server, limits)
+}
+
+/** A stopped container cannot be surveyed, but its platform shows that there is no process. */
+function livenessOf(
+  surveyedProcess: CollectedMember['process'],
+  checkResult: LiveCheck['members'][number] | undefined,
+): Pick<CollectedMember, 'process' | 'platform' | 'answered'> {
+  const { state = 'unknown', platform } = checkResult ?? {}
+  const process = state === 'down' && platform?.state === 'down' ? 'absent' : surveyedProcess
+  return { process, platform, answered: state !== 'down' && state !== 'unknown' }
 }
 
 function collectableName({ ensemble, servers }: Target): string {
@@ -145,7 +166,7 @@ function observedState(server: TargetServer, health: LiveCheck): ObservedState {
   return { id: server.id, host: server.host, state, isClientPortClosed, failure, outsider, emptyTree }
 }
 
-function checkTarget(file: string): void {
+function checkArchivePath(file: string): void {
   if (!/\.(?:tar\.gz|tgz)$/i.test(file)) {
     throw new ZkopsError('usage', `invalid --save "${file}": expected a file name that ends in .tar.gz or .tgz`)
   }
@@ -162,6 +183,7 @@ async function saveBundle(directory: string, file: string): Promise<void> {
   const { create } = await import('tar/create')
   const entries = [BUNDLE_MANIFEST, ...readdirSync(directory).filter((name) => name !== BUNDLE_MANIFEST)]
   const bytes = await create({ cwd: directory, gzip: true, portable: true }, entries).concat()
-  checkTarget(file)
+  // The file may have appeared during the collection.
+  checkArchivePath(file)
   await putOwnFile(file, bytes, 0o600)
 }

@@ -13,6 +13,7 @@ import { type BundleLint, lintBundle } from './lint.ts'
 import { collectionNotes } from './notes.ts'
 import type { CollectedMember, Collection } from './result.ts'
 
+/** The digits of a file's zxid, without the last eight, which are the counter. */
 const EPOCH_IN_FILE_NAME = /(?<=\b(?:log|snapshot)\.)[\da-f]+(?=[\da-f]{8}\b)/g
 const FILE_WITH_TRANSACTIONS = /\b(?:log|snapshot)\.[1-9a-f]/
 /** The program in a log source such as "kubectl logs". */
@@ -36,8 +37,8 @@ export interface BundleEvidence {
 /** Requires at least one directory. Throws `input.bundle`. */
 export function openBundles(directories: readonly string[]): BundleEvidence {
   const bundles = directories.map(readBundle).sort((a, b) => Date.parse(a.collectedAt) - Date.parse(b.collectedAt))
-  const latest = bundles.at(-1)!
-  const present = presentIn(latest)
+  const latestBundle = bundles.at(-1)!
+  const present = presentIn(latestBundle)
   return {
     collections: bundles.map(({ ensemble, collectedAt, since, members }) => ({
       ensemble,
@@ -47,11 +48,11 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
     })),
     origins: new Map(bundles.flatMap(originsOf)),
     notes: (logs) => bundles.flatMap((bundle) => collectionNotes(bundle, new Set(logs.map(({ file }) => file)))),
-    health: { ensemble: latest.ensemble, ...latest.health },
-    lint: (members) => lintBundle(latest, members),
+    health: { ensemble: latestBundle.ensemble, ...latestBundle.health },
+    lint: (members) => lintBundle(latestBundle, members),
     present,
-    hostFindings: hostFindings(latest, present),
-    hosts: latest.members.map((member) => hostFacts(latest, member)),
+    hostFindings: hostFindings(latestBundle, present),
+    hosts: latestBundle.members.map((member) => hostFacts(latestBundle, member)),
   }
 }
 
@@ -60,7 +61,7 @@ function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
   const epochs: readonly string[] = listing.match(EPOCH_IN_FILE_NAME) ?? []
   return {
     ...member,
-    container: member.logs.flatMap(({ source }) => CONTAINER_TOOL.exec(source) ?? [])[0],
+    container: member.logs.map(({ source }) => CONTAINER_TOOL.exec(source)?.[0]).find((tool) => tool !== undefined),
     epoch: Number.parseInt(contentOf(bundle, member, 'currentEpoch') ?? '', 10),
     dataEpoch: epochs.reduce((highest, hex) => Math.max(highest, Number.parseInt(hex, 16)), 0),
     lastZxid: member.lastZxid === undefined ? undefined : BigInt(member.lastZxid),
@@ -72,13 +73,13 @@ function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
 function presentIn({ collectedAt, health, members }: Bundle): LiveState {
   const hasFinding = (id: number): boolean =>
     health.findings.some(({ member, severity }) => member === String(id) && severity !== 'info')
-  const inferred = members.map(({ id, host, answered }): ObservedState => {
+  const inferredStates = members.map(({ id, host, answered }): ObservedState => {
     if (!answered) return { id, host, state: 'down' }
     const isDoubtful = health.status === 'critical' || hasFinding(id)
     return { id, host, state: isDoubtful ? undefined : 'serving' }
   })
   return presentOf(
-    { at: collectedAt, hasQuorum: health.hasQuorum ?? null, members: health.members ?? inferred },
+    { at: collectedAt, hasQuorum: health.hasQuorum ?? null, members: health.members ?? inferredStates },
     members,
   )
 }
@@ -87,11 +88,11 @@ function originsOf(bundle: Bundle): (readonly [string, LogOrigin])[] {
   const { directory, members, collectedAt } = bundle
   const year = new Date(collectedAt).getUTCFullYear()
   const myids = members.map((member) => myidOf(bundle, member))
-  return members.flatMap(({ id: listed, hostname, clockOffsetMs, logs }, i) =>
+  return members.flatMap(({ id: inventoryId, hostname, clockOffsetMs, logs }, i) =>
     logs.map(({ file, source, timeZone }) => {
       // Peers identify a member by its myid, unless another member has the same id.
       const isUnique = myids[i] !== null && myids.filter((myid) => myid === myids[i]).length === 1
-      const ownId = isUnique ? Number(myids[i]) : listed
+      const ownId = isUnique ? Number(myids[i]) : inventoryId
       const readers = members.filter(
         (other) => other.hostname === hostname && other.logs.some((log) => log.source === source),
       )

@@ -1,6 +1,7 @@
 /* Trims a member's logs to the requested period. */
+
 import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
-import { instantsAt, offsetName, timeZoneOf } from '../../../support/time.ts'
+import { instantsAt, offsetName, type TimeZone, timeZoneOf } from '../../../support/time.ts'
 import type { RawLog } from './read-logs.ts'
 
 export interface Excerpt extends Pick<RawLog, 'source' | 'name' | 'text' | 'isTruncated'> {
@@ -29,56 +30,77 @@ const SAME_END_MS = 60_000
 const BINARY = /^(?:ZKLG|ZKSN|\x1f\x8b|\x82SNAPPY|JAVA PROFILE|\x7fELF)/
 
 export function excerptsOf(logs: readonly RawLog[], period: Period): readonly Excerpt[] {
-  const all = logs.filter(({ text }) => text.trim() !== '' && !BINARY.test(text)).map((log) => cut(log, period))
-  const recent = all.filter(({ excerpt }) => excerpt.text.trim() !== '')
-  if (recent.length > 0 || !period.keepsLastLines) return recent.map(({ excerpt }) => excerpt)
-  const end = Math.max(...all.map(({ endMs }) => endMs))
-  return all
+  const trimmedLogs = logs
+    .filter(({ text }) => text.trim() !== '' && !BINARY.test(text))
+    .map((log) => trimToPeriod(log, period))
+  const recentLogs = trimmedLogs.filter(({ excerpt }) => excerpt.text.trim() !== '')
+  if (recentLogs.length > 0 || !period.keepsLastLines) return recentLogs.map(({ excerpt }) => excerpt)
+  const end = Math.max(...trimmedLogs.map(({ endMs }) => endMs))
+  return trimmedLogs
     .filter(({ endMs }) => endMs >= end - SAME_END_MS)
     .map(({ excerpt, lines }) => ({ ...excerpt, text: lines.slice(-LAST_LINES).join('\n'), isOlder: true }))
 }
 
-function cut(log: RawLog, period: Period): { excerpt: Excerpt; lines: readonly string[]; endMs: number } {
+interface TrimmedLog {
+  readonly excerpt: Excerpt
+  /** All lines, including those before the period. */
+  readonly lines: readonly string[]
+  readonly endMs: number
+}
+
+const hasTimestamp = ({ clock }: LogLine): boolean => !Number.isNaN(clock)
+const statesOffset = ({ offset }: LogLine): boolean => !Number.isNaN(offset)
+
+function trimToPeriod(log: RawLog, period: Period): TrimmedLog {
   const { source, name, modifiedMs } = log
   const lines = log.text.split('\n')
   const year = new Date(period.nowMs).getUTCFullYear()
   const parse = (line: string): LogLine => parseLine(line, () => year)
+  const isRecord = (line: string): boolean => hasTimestamp(parse(line))
 
-  const last = lines.findLastIndex((line) => !Number.isNaN(parse(line).clock))
-  const timeZone = zoneOf(last === -1 ? undefined : parse(lines[last]!), modifiedMs, period.timeZone)
+  const lastRecordIndex = lines.findLastIndex(isRecord)
+  const lastRecord = lastRecordIndex === -1 ? undefined : parse(lines[lastRecordIndex]!)
+  const timeZone = zoneOf(lastRecord, modifiedMs, period.timeZone)
   const zone = timeZoneOf(timeZone ?? 'UTC')!
+  const endMs = modifiedMs ?? endOfOutput(lastRecord, zone, period)
 
   const sinceClock = period.sinceMs + zone(period.sinceMs)
-  const first = lines.findIndex((line) => {
-    const { clock, offset } = parse(line)
-    return Number.isNaN(offset) ? clock >= sinceClock : clock - offset >= period.sinceMs
+  const firstInPeriod = lines.findIndex((line) => {
+    const record = parse(line)
+    return statesOffset(record) ? record.clock - record.offset >= period.sinceMs : record.clock >= sinceClock
   })
 
-  const { clock = Number.NaN, offset = Number.NaN } = last === -1 ? {} : parse(lines[last]!)
-  const lastRecordMs = (): number => clock - (Number.isNaN(offset) ? zone(clock) : offset)
-  const endMs = modifiedMs ?? (lastRecordMs() || period.nowMs)
+  // The JVM and the start script print errors without a timestamp, so lines before and after all records are kept.
+  let startIndex: number
+  if (firstInPeriod === -1) {
+    startIndex = endMs >= period.sinceMs ? lastRecordIndex + 1 : lines.length
+  } else {
+    const hasOlderRecord = lines.slice(0, firstInPeriod).some(isRecord)
+    startIndex = hasOlderRecord ? firstInPeriod : 0
+  }
 
-  // The JVM and the start script print their errors without a timestamp.
-  const undated = endMs >= period.sinceMs ? last + 1 : lines.length
-  let from = undated
-  if (first !== -1) {
-    const hasOlderRecord = lines.slice(0, first).some((line) => !Number.isNaN(parse(line).clock))
-    from = hasOlderRecord ? first : 0
-  }
-  const text = lines.slice(from).join('\n')
-  return {
-    excerpt: { source, name, text, isTruncated: log.isTruncated && from === 0, timeZone, isOlder: false },
-    lines,
-    endMs,
-  }
+  const text = lines.slice(startIndex).join('\n')
+  const isTruncated = log.isTruncated && startIndex === 0
+  return { excerpt: { source, name, text, isTruncated, timeZone, isOlder: false }, lines, endMs }
+}
+
+/** The output of a command has no modification time. Without a usable timestamp, it counts as current. */
+function endOfOutput(lastRecord: LogLine | undefined, zone: TimeZone, { nowMs }: Period): number {
+  const { clock = Number.NaN, offset = Number.NaN } = lastRecord ?? {}
+  const lastRecordMs = clock - (Number.isNaN(offset) ? zone(clock) : offset)
+  return lastRecordMs || nowMs
 }
 
 /** A JVM can have its own time zone, which is inferred from the last record and the file's modification time. */
-function zoneOf(last: LogLine | undefined, modifiedMs: number | undefined, expected: string | null): string | null {
-  if (last === undefined || modifiedMs === undefined || !Number.isNaN(last.offset)) return expected
-  const offset = Math.round((last.clock - modifiedMs) / ZONE_STEP_MS) * ZONE_STEP_MS
-  const timeMs = last.clock - offset
-  if (Math.abs(offset) > MAX_OFFSET_MS || Math.abs(timeMs - modifiedMs) > WRITE_DELAY_MS) return expected
-  const isExpected = expected !== null && instantsAt(last.clock, timeZoneOf(expected)!).includes(timeMs)
-  return isExpected ? expected : offsetName(offset)
+function zoneOf(
+  lastRecord: LogLine | undefined,
+  modifiedMs: number | undefined,
+  expectedZone: string | null,
+): string | null {
+  if (lastRecord === undefined || modifiedMs === undefined || statesOffset(lastRecord)) return expectedZone
+  const offset = Math.round((lastRecord.clock - modifiedMs) / ZONE_STEP_MS) * ZONE_STEP_MS
+  const timeMs = lastRecord.clock - offset
+  if (Math.abs(offset) > MAX_OFFSET_MS || Math.abs(timeMs - modifiedMs) > WRITE_DELAY_MS) return expectedZone
+  const isExpected = expectedZone !== null && instantsAt(lastRecord.clock, timeZoneOf(expectedZone)!).includes(timeMs)
+  return isExpected ? expectedZone : offsetName(offset)
 }

@@ -1,4 +1,5 @@
 /* Reads how far each member's files reach while there is no leader, because that decides the order of the starts. */
+
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { lastZxidOf, withoutForeignData } from '../../../ensemble/start-order.ts'
 import { hex64 } from '../../../support/bigint.ts'
@@ -18,14 +19,20 @@ export async function lastZxids(request: ZxidRequest): Promise<ReadonlyMap<numbe
   const { live, observed, ids, timeoutMs, signal, progress } = request
   const isOutage = observed.every(({ state }) => state === 'down' || state === 'looking' || state === 'read-only')
   if (!isOutage || ids.length < 2 || !observed.some(({ state }) => state === 'down')) return new Map()
+
   const { dataReader } = await import('../../data/stored-data.ts')
   const deadline = AbortSignal.timeout(timeoutMs)
   const read = dataReader(live, { signal: AbortSignal.any([signal, deadline]), progress })
-  const readings = await read(ids).catch((error) => (deadline.aborted && !signal.aborted ? [] : Promise.reject(error)))
-  return new Map(
-    withoutForeignData(readings).flatMap((reading) => {
-      const zxid = lastZxidOf(reading)
-      return zxid === undefined ? [] : [[reading.id, hex64(zxid)]]
-    }),
-  )
+  const readings = await read(ids).catch((error) => {
+    const hasTimedOut = deadline.aborted && !signal.aborted
+    if (hasTimedOut) return []
+    throw error
+  })
+
+  const zxids = new Map<number, string>()
+  for (const reading of withoutForeignData(readings)) {
+    const zxid = lastZxidOf(reading)
+    if (zxid !== undefined) zxids.set(reading.id, hex64(zxid))
+  }
+  return zxids
 }

@@ -10,6 +10,7 @@ import { DEFAULT_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '.
 import { predictVerdict, type Verdict } from '../../../config/verdict/verdict.ts'
 import type { Facts } from '../../../serverlog/events.ts'
 import { numberedName } from '../../../serverlog/member-names.ts'
+import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { ruleFindings } from '../../config/lint.ts'
 import type { Draft } from '../draft.ts'
@@ -30,36 +31,46 @@ const ANY_HOST = { address: '192.0.2.1' }
 
 /** `servers` are those in the logs. Findings that cannot explain an outage are downgraded to info. */
 export function lintBundle(bundle: Bundle, servers: readonly Pick<Facts, 'version'>[]): BundleLint {
-  const logged = new Set(servers.flatMap(({ version = '' }) => nearestRelease(version)?.name ?? []))
-  const release =
-    nearestRelease(logged.size === 1 ? [...logged][0]! : (bundle.zookeeper ?? '')) ?? releaseOf(DEFAULT_RELEASE_LINE)!
-  const judged = bundle.members.flatMap((collected) => judgeMember(bundle, collected, release))
-  const verdicts = new Map(judged.map(({ member, verdict }) => [member, verdict]))
+  const loggedReleases = new Set(servers.flatMap(({ version = '' }) => nearestRelease(version)?.name ?? []))
+  const version = loggedReleases.size === 1 ? [...loggedReleases][0] : bundle.zookeeper
+  const release = nearestRelease(version ?? '') ?? releaseOf(DEFAULT_RELEASE_LINE)!
+  const judgedMembers = bundle.members.flatMap((collected) => judgeMember(bundle, collected, release))
+  const verdicts = new Map(judgedMembers.map(({ member, verdict }) => [member, verdict]))
   const findings = ruleFindings(verdicts, release)
     .filter(({ key }) => !isSecretKey(key ?? ''))
-    .map((found): Draft => {
-      const { collected } = judged.find(({ member }) => found.file?.startsWith(join(member.file, '../'))) ?? judged[0]!
-      const { source } = collected.files.find(({ kind }) => kind === 'config')!
-      const { id } = collected
-      const inquiry = { command: 'config lint', args: quoted(source), host: { id, name: numberedName(id) } }
-      const finding: Draft = { ...found, member: String(id), source: 'lint', inquiry }
-      // A fault that may prevent a start is the best lead for a server that does not run.
-      const mayBeCause = isCause(collected.process === 'absent' ? { ...finding, severity: 'error' } : finding)
-      return mayBeCause || found.code === 'config.server-lists-differ' ? finding : { ...finding, severity: 'info' }
-    })
-  const listed = new Map(judged.map(({ collected, member }) => [collected.id, member.ensemble.servers.size]))
-  return { listed, configs: judged.map(({ member }) => member.file), findings }
+    .map((finding) => memberDraft(finding, ownerOf(finding, judgedMembers)))
+  const entryCounts = new Map(
+    judgedMembers.map(({ collected, member }) => [collected.id, member.ensemble.servers.size]),
+  )
+  return { listed: entryCounts, configs: judgedMembers.map(({ member }) => member.file), findings }
 }
 
-function judgeMember(
-  { directory }: Bundle,
-  collected: CollectedMember,
-  release: Release,
-): readonly { collected: CollectedMember; member: Member; verdict: Verdict }[] {
+interface JudgedMember {
+  readonly collected: CollectedMember
+  readonly member: Member
+  readonly verdict: Verdict
+}
+
+/** The member whose directory has the file of a finding. Other findings are attributed to the first member. */
+function ownerOf({ file }: Finding, members: readonly JudgedMember[]): CollectedMember {
+  const owner = members.find(({ member }) => file?.startsWith(join(member.file, '../'))) ?? members[0]!
+  return owner.collected
+}
+
+function memberDraft(finding: Finding, { id, files, process }: CollectedMember): Draft {
+  const { source } = files.find(({ kind }) => kind === 'config')!
+  const inquiry = { command: 'config lint', args: quoted(source), host: { id, name: numberedName(id) } }
+  const draft: Draft = { ...finding, member: String(id), source: 'lint', inquiry }
+  // For a server that does not run, even a warning about its start is a lead, so it is judged like an error.
+  const mayBeCause = isCause(process === 'absent' ? { ...draft, severity: 'error' } : draft)
+  return mayBeCause || finding.code === 'config.server-lists-differ' ? draft : { ...draft, severity: 'info' }
+}
+
+function judgeMember({ directory }: Bundle, collected: CollectedMember, release: Release): readonly JudgedMember[] {
   const statusOf = (wanted: MemberFile): string | undefined =>
     collected.files.find(({ kind }) => kind === wanted)?.status
-  const copy = (kind: MemberFile): string => join(directory, copyOf(collected.id, kind))
-  const bytes = readBytes(copy('config'))
+  const pathOfCopy = (kind: MemberFile): string => join(directory, copyOf(collected.id, kind))
+  const bytes = readBytes(pathOfCopy('config'))
   if (statusOf('config') !== 'read' || typeof bytes === 'string') return []
 
   const settings = keysOf(bytes)
@@ -67,12 +78,12 @@ function judgeMember(
   const isKnown = (kind: MemberFile): boolean => statusOf(kind) === 'read' || statusOf(kind) === 'missing'
   if (dynamicFile !== undefined && !isKnown('dynamic')) return []
 
-  const copies = new Map([[`${settings.get('dataDir')}/myid`, copy('myid')]])
-  if (dynamicFile !== undefined) copies.set(dynamicFile, copy('dynamic'))
+  const copies = new Map([[`${settings.get('dataDir')}/myid`, pathOfCopy('myid')]])
+  if (dynamicFile !== undefined) copies.set(dynamicFile, pathOfCopy('dynamic'))
   // The manifest stores each argument intact, whereas a shell would split a java.env argument that contains spaces.
   const javaEnv = join(directory, memberDirectory(collected.id), 'java.env')
   const jvm = collected.jvmFlags.length === 0 ? undefined : parseJvmFlags(javaEnv, collected.jvmFlags)
-  const loaded = loadMember(copy('config'), undefined, copies, jvm)
+  const loaded = loadMember(pathOfCopy('config'), undefined, copies, jvm)
 
   const hasMyid = isKnown('myid')
   const view = {
@@ -86,7 +97,7 @@ function judgeMember(
     {
       collected,
       member: { ...loaded.member, writable: true, myid },
-      verdict: predictVerdict(copy('config'), view, release),
+      verdict: predictVerdict(pathOfCopy('config'), view, release),
     },
   ]
 }

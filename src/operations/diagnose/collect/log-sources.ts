@@ -1,4 +1,5 @@
 /* Determines a member's possible log locations from its process, its logging configuration and its launcher. */
+
 import { posix } from 'node:path'
 import { expand, systemProperties } from '../../../ensemble/survey/flags.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
@@ -20,6 +21,8 @@ export const NOT_SERVER_LOGS = [
 ].join('|')
 
 const LOG_NAME = /\.(?:log|out|err)(?:$|[.-])/
+const ALL_LOGS = ['*.log*', '*.out*', '*.err*']
+const ZOOKEEPER_LOGS = ['*zookeeper*.log*', '*zookeeper*.out*']
 const USUAL_DIRECTORIES = [
   '/var/log/zookeeper*',
   '/opt/*zookeeper*/logs',
@@ -29,22 +32,36 @@ const USUAL_DIRECTORIES = [
 ]
 /** Other programs also write logs to these directories. */
 const SHARED_DIRECTORIES = ['/logs', '/var/log', '/var/log/kafka', '/var/log/supervisor', '/root', '/home/*']
-const APPENDER_FILE =
-  /<(?:file|fileNamePattern)>\s*([^<]{1,1024}?)\s*<|\b(?:fileName|filePattern)="([^"]{1,1024})"|^[ \t]*(?:log4j\.)?appender\.[\w.]+\.(?:file|fileName|filePattern|fileNamePattern)[ \t]*[=:][ \t]*(\S+)/gim
-const PROPERTY =
-  /<(?:property|variable)\s+name="([^"]+)"\s+value="([^"]*)"|<property\s+name="([^"]+)"\s*>([^<]*)<|^[ \t]*(?:property\.)?([\w.-]+)[ \t]*=[ \t]*(\S*)/gim
+const anyOf = (...patterns: readonly RegExp[]): RegExp =>
+  new RegExp(patterns.map(({ source }) => source).join('|'), 'gim')
+
+/** Captures the file of an appender from an XML element, an XML attribute or a properties file. */
+const APPENDER_FILE = anyOf(
+  /<(?:file|fileNamePattern)>\s*([^<]{1,1024}?)\s*</,
+  /\b(?:fileName|filePattern)="([^"]{1,1024})"/,
+  /^[ \t]*(?:log4j\.)?appender\.[\w.]+\.(?:file|fileName|filePattern|fileNamePattern)[ \t]*[=:][ \t]*(\S+)/,
+)
+/** Captures the name and the value of a variable from XML attributes, an XML element or a properties file. */
+const PROPERTY = anyOf(
+  /<(?:property|variable)\s+name="([^"]+)"\s+value="([^"]*)"/,
+  /<property\s+name="([^"]+)"\s*>([^<]*)</,
+  /^[ \t]*(?:property\.)?([\w.-]+)[ \t]*=[ \t]*(\S*)/,
+)
+const STDERR_DESCRIPTOR = 2
 const MAX_SOURCES = 100
 
 /** Returns shell patterns of absolute paths, and `journal:UNIT`. */
 export function logSources(survey: Survey): readonly string[] {
-  const { open, redirected } = outputsOf(survey)
-  const declared = logDirectories(survey).map(literal)
+  const { openLogs, redirections } = outputsOf(survey)
+  const declaredDirectories = logDirectories(survey).map(escapeGlob)
   const patterns = [
-    ...[...open, ...redirected].flatMap((path) => withRotations(literal(path))),
+    ...[...openLogs, ...redirections].flatMap((path) => withRotations(escapeGlob(path))),
     ...appenderFiles(survey).flatMap(withRotations),
-    ...declared.flatMap((directory) => logsIn(directory, !/kafka|confluent/.test(directory))),
+    ...declaredDirectories.flatMap((directory) =>
+      logsIn(directory, /kafka|confluent/.test(directory) ? ZOOKEEPER_LOGS : ALL_LOGS),
+    ),
     // The open files of a running server are reliable, whereas guesses could match another server's logs on the host.
-    ...(open.length > 0 ? [] : guesses(survey)),
+    ...(openLogs.length > 0 ? [] : guesses(survey)),
   ]
   const paths = patterns.filter((pattern) => pattern.startsWith('/') && !/[\0\n$]/.test(pattern))
   return [...new Set([...unitsOf(survey).map((unit) => `journal:${unit}`), ...paths])].slice(0, MAX_SOURCES)
@@ -52,18 +69,26 @@ export function logSources(survey: Survey): readonly string[] {
 
 /** The files and units that the server is known to write to. Any other source was found by its name alone. */
 export function certainSources(survey: Survey): ReadonlySet<string> {
-  const { open, redirected } = outputsOf(survey)
+  const { openLogs, redirections } = outputsOf(survey)
   // The journal of a unit that does not exist for the server, such as an agent's, has other content.
   const units = survey.installation?.units.map(({ name }) => name) ?? []
-  return new Set([...open, ...redirected, ...appenderFiles(survey), ...units.map((unit) => `journalctl -u ${unit}`)])
+  return new Set([
+    ...openLogs,
+    ...redirections,
+    ...appenderFiles(survey),
+    ...units.map((unit) => `journalctl -u ${unit}`),
+  ])
 }
 
-function outputsOf({ logging, launchers }: Survey): Record<'open' | 'redirected', readonly string[]> {
-  const open = logging.openFiles
-    .filter(({ descriptor, path }) => (descriptor <= 2 || LOG_NAME.test(path)) && !/^\/(dev|proc|sys)\//.test(path))
+function outputsOf({ logging, launchers }: Survey): Record<'openLogs' | 'redirections', readonly string[]> {
+  const openLogs = logging.openFiles
+    .filter(
+      ({ descriptor, path }) =>
+        (descriptor <= STDERR_DESCRIPTOR || LOG_NAME.test(path)) && !/^\/(dev|proc|sys)\//.test(path),
+    )
     .map(({ path }) => path.replace(/ \(deleted\)$/, ''))
-  const redirected = launchers.flatMap(({ content }) => utf8(content).match(UNIT_OUTPUT_FILE) ?? [])
-  return { open, redirected }
+  const redirections = launchers.flatMap(({ content }) => utf8(content).match(UNIT_OUTPUT_FILE) ?? [])
+  return { openLogs, redirections }
 }
 
 function unitsOf({ installation }: Survey): readonly string[] {
@@ -77,52 +102,73 @@ function logDirectories(survey: Survey): readonly string[] {
   const { variables, flags, process } = survey
   const properties = ['zookeeper.log.dir', 'kafka.logs.dir'].map((name) => systemProperties(flags).get(name))
   return [...properties, variables.get('ZOO_LOG_DIR'), variables.get('LOG_DIR')].flatMap((directory) =>
-    directory ? absolute(directory, process?.cwd) : [],
+    directory ? absolutePaths(directory, process?.cwd) : [],
   )
 }
 
 /** The files of log4j and logback appenders. Date and index patterns match all rotations. */
 function appenderFiles(survey: Survey): readonly string[] {
-  const [logDirectory] = logDirectories(survey)
   return survey.logging.configs.flatMap(({ content }) => {
-    const text = utf8(content).replace(XML_COMMENT, '')
-    const values = new Map(survey.variables)
-    for (const match of text.matchAll(PROPERTY)) {
-      const [name, value] = match.slice(1).filter((part) => part !== undefined)
-      values.set(name!, value!)
-    }
-    const declared = new Map(values)
-    // The start scripts pass their log directory, which overrides the default in the file.
-    if (logDirectory !== undefined) values.set('zookeeper.log.dir', logDirectory).set('kafka.logs.dir', logDirectory)
-    for (const [name, value] of systemProperties(survey.flags)) values.set(name, value)
-    return [...text.matchAll(APPENDER_FILE)].flatMap((match) => {
-      const template = match[1] ?? match[2] ?? match[3]!
-      // Kafka's logging configuration has additional appenders that only brokers use.
-      if (/kafka\.logs\.dir/.test(template)) return []
-      return [values, declared].flatMap((known) => {
-        const path = expand(expand(template, known).slice(0, MAX_PATH_LENGTH), known)
-        return absolute(path, survey.process?.cwd).map((file) => literal(file).replace(ROTATION_PLACEHOLDER, '*'))
-      })
-    })
+    const config = utf8(content).replace(XML_COMMENT, '')
+    const defaults = declaredVariables(config, survey)
+    const variableSets = [withLauncherVariables(defaults, survey), defaults]
+    // Kafka's logging configuration has additional appenders that only brokers use.
+    const templates = [...config.matchAll(APPENDER_FILE)]
+      .flatMap(capturesOf)
+      .filter((template) => !template.includes('kafka.logs.dir'))
+    return templates.flatMap((template) =>
+      variableSets.flatMap((variables) => filePatterns(template, variables, survey)),
+    )
   })
+}
+
+type Variables = ReadonlyMap<string, string>
+
+const capturesOf = (match: RegExpMatchArray): string[] => match.slice(1).filter((group) => group !== undefined)
+
+function declaredVariables(config: string, survey: Survey): Variables {
+  const variables = new Map(survey.variables)
+  for (const match of config.matchAll(PROPERTY)) {
+    const [name, value] = capturesOf(match)
+    variables.set(name!, value!)
+  }
+  return variables
+}
+
+/** The start scripts pass their log directory and system properties, which override the defaults in the file. */
+function withLauncherVariables(defaults: Variables, survey: Survey): Variables {
+  const variables = new Map(defaults)
+  const [logDirectory] = logDirectories(survey)
+  if (logDirectory !== undefined) variables.set('zookeeper.log.dir', logDirectory).set('kafka.logs.dir', logDirectory)
+  for (const [name, value] of systemProperties(survey.flags)) variables.set(name, value)
+  return variables
+}
+
+function filePatterns(template: string, variables: Variables, { process }: Survey): readonly string[] {
+  // The template is expanded twice, because a variable may refer to another.
+  const path = expand(expand(template, variables).slice(0, MAX_PATH_LENGTH), variables)
+  return absolutePaths(path, process?.cwd).map((file) => escapeGlob(file).replace(ROTATION_PLACEHOLDER, '*'))
 }
 
 function guesses({ files: { config }, process }: Survey): readonly string[] {
   const cwd = process?.cwd
-  const conf = config === undefined ? [] : [posix.dirname(config.path)]
-  const homes = conf.map((directory) => posix.dirname(directory))
-  const shared = [...conf, ...homes.flatMap((home) => [home, `${home}/bin`, `${home}/logs`]), ...(cwd ? [cwd] : [])]
+  const configDirectories = config === undefined ? [] : [posix.dirname(config.path)]
+  const homes = configDirectories.map((directory) => posix.dirname(directory))
+  const nearbyDirectories = [
+    ...configDirectories,
+    ...homes.flatMap((home) => [home, `${home}/bin`, `${home}/logs`]),
+    ...(cwd ? [cwd] : []),
+  ]
   return [
-    ...USUAL_DIRECTORIES.flatMap((directory) => logsIn(directory, true)),
-    ...[...shared.map((path) => literal(posix.normalize(path))), ...SHARED_DIRECTORIES].flatMap((directory) =>
-      logsIn(directory, false),
+    ...USUAL_DIRECTORIES.flatMap((directory) => logsIn(directory, ALL_LOGS)),
+    ...[...nearbyDirectories.map((path) => escapeGlob(posix.normalize(path))), ...SHARED_DIRECTORIES].flatMap(
+      (directory) => logsIn(directory, ZOOKEEPER_LOGS),
     ),
-    ...conf.map((directory) => `${literal(directory)}/server.log*`),
+    ...configDirectories.map((directory) => `${escapeGlob(directory)}/server.log*`),
   ]
 }
 
-function logsIn(directory: string, isOwn: boolean): readonly string[] {
-  const names = isOwn ? ['*.log*', '*.out*', '*.err*'] : ['*zookeeper*.log*', '*zookeeper*.out*']
+function logsIn(directory: string, names: readonly string[]): readonly string[] {
   return names.map((name) => `${directory.replace(/\/$/, '')}/${name}`)
 }
 
@@ -131,12 +177,12 @@ function withRotations(pattern: string): readonly string[] {
   return [pattern, `${pattern}[.-]*`, pattern.replace(/\.(log|out)$/, '[.-]20[0-9][0-9]*.$1*')]
 }
 
-function absolute(path: string, cwd: string | undefined): readonly string[] {
+function absolutePaths(path: string, cwd: string | undefined): readonly string[] {
   if (path.startsWith('/')) return [posix.normalize(path)]
   return cwd === undefined || path.startsWith('$') ? [] : [posix.join(cwd, path)]
 }
 
 /** A pattern that matches this path. */
-function literal(path: string): string {
+function escapeGlob(path: string): string {
   return path.replace(/[*?[]/g, '[$&]').replaceAll('\\', '?')
 }

@@ -7,11 +7,12 @@ import type { Survey } from '../../../ensemble/survey/model.ts'
 import { surveyHost } from '../../../ensemble/survey/survey.ts'
 import type { Limits } from '../../../net/remote/capture.ts'
 import { lastLines } from '../../../net/remote/run.ts'
-import { copyOf, MEMBER_FILES, memberDirectory } from './bundle.ts'
+import { copyOf, memberDirectory } from './bundle.ts'
 import { logZone } from './clocks.ts'
 import { type Excerpt, excerptsOf } from './excerpt.ts'
 import { deniedProblem, readProblem, surveyProblem } from './failures.ts'
 import { accessFindings } from './host-findings.ts'
+import { MEMBER_FILES } from './manifest-schema.ts'
 import { type CollectionProblem, type StoredMember, storedProblems } from './problems.ts'
 import { type LogRequest, NO_LOGS, type RawLogs, readLogs } from './read-logs.ts'
 import { commandSecrets, knownSecrets } from './redact.ts'
@@ -33,6 +34,8 @@ export interface MemberRequest extends LogRequest {
 
 const MAX_NUMBER_BYTES = 64
 const MAX_NAME_LENGTH = 100
+/** A special character, a leading dot or hyphen, or an empty name. */
+const UNSAFE_IN_NAME = /[^\w.-]|^\W|^$/g
 const NO_EXEC: CollectionProblem = { kind: 'no-exec', message: 'the inventory has no exec' }
 const NO_LOG: CollectionProblem = { kind: 'no-log', message: 'no log was found' }
 
@@ -53,14 +56,17 @@ export async function surveyMember(server: TargetServer, limits: Limits): Promis
 }
 
 /** Two inventory entries that point to the same server must not be mistaken for two servers with the same id. */
-export function rejectDuplicateServer(own: SurveyedMember, all: readonly SurveyedMember[]): SurveyedMember {
-  const sharing = all.filter(({ survey }) => survey !== undefined && survey.identity === own.survey?.identity)
-  const owner = sharing.find(({ server, survey }) => survey?.files.myid?.content.trim() === String(server.id))
-  const { server } = owner ?? sharing[0] ?? own
-  if (server === own.server) return own
+export function rejectDuplicateServer(member: SurveyedMember, members: readonly SurveyedMember[]): SurveyedMember {
+  const entriesOfServer = members.filter(
+    ({ survey }) => survey !== undefined && survey.identity === member.survey?.identity,
+  )
+  // The entry whose id matches the myid file is kept, or else the first one.
+  const owner = entriesOfServer.find(({ server, survey }) => survey?.files.myid?.content.trim() === String(server.id))
+  const { server } = owner ?? entriesOfServer[0] ?? member
+  if (server === member.server) return member
   const message = `exec and config lead to the same server as those of server ${server.id}`
   const problem: CollectionProblem = { kind: 'wrong-config', execFailed: true, message }
-  return { server: own.server, survey: undefined, problem, hasAccess: false }
+  return { server: member.server, survey: undefined, problem, hasAccess: false }
 }
 
 export function secretsOf({ server, survey }: SurveyedMember): readonly string[] {
@@ -75,20 +81,21 @@ export async function collectMember(
 ): Promise<Omit<StoredMember, 'answered' | 'clockOffsetMs'>> {
   const { id, host } = server
   const { writer } = request
-  const raw = hasAccess ? await readLogs(server, survey, request) : NO_LOGS
+  const rawLogs = hasAccess ? await readLogs(server, survey, request) : NO_LOGS
   const aheadMs = survey?.clock?.minMs ?? 0
   const nowMs = Date.now() + aheadMs
   const timeZone = survey === undefined ? null : zoneOf(survey, nowMs)
   const keepsLastLines = survey?.state !== 'running'
-  const excerpts = excerptsOf(raw.logs, { sinceMs: request.sinceMs + aheadMs, nowMs, timeZone, keepsLastLines })
+  const excerpts = excerptsOf(rawLogs.logs, { sinceMs: request.sinceMs + aheadMs, nowMs, timeZone, keepsLastLines })
 
   const jvmFlags = survey?.flags ?? []
   const listing = survey?.logging.listing
+  // The writer expects one character per byte.
   if (listing) writer.text(`${memberDirectory(id)}/data-files.txt`, Buffer.from(listing).toString('latin1'))
   if (jvmFlags.length > 0) writer.javaEnv(`${memberDirectory(id)}/java.env`, jvmFlags)
 
   const pidFile = survey?.installation?.pidFile
-  const problems = memberProblems(survey, problem, raw)
+  const problems = memberProblems(survey, problem, rawLogs)
   return {
     id,
     host,
@@ -146,11 +153,11 @@ function unreadFiles({ files }: Survey): readonly CollectionProblem[] {
   if (files.config.status === 'missing') {
     return [{ kind: 'wrong-config', message: `${files.config.path} does not exist` }]
   }
-  const wanted = MEMBER_FILES.flatMap((kind) => files[kind] ?? [])
-  const denied = wanted.filter(({ status }) => status === 'denied').map(({ path }) => path)
+  const memberFiles = MEMBER_FILES.flatMap((kind) => files[kind] ?? [])
+  const deniedPaths = memberFiles.filter(({ status }) => status === 'denied').map(({ path }) => path)
   return [
-    ...(denied.length === 0 ? [] : [deniedProblem(denied.join(', '))]),
-    ...wanted.flatMap(({ path, error }) => (error === undefined ? [] : [readProblem(path, lastLines(error))])),
+    ...(deniedPaths.length === 0 ? [] : [deniedProblem(deniedPaths.join(', '))]),
+    ...memberFiles.flatMap(({ path, error }) => (error === undefined ? [] : [readProblem(path, lastLines(error))])),
   ]
 }
 
@@ -165,13 +172,13 @@ function writeFiles(writer: BundleWriter, id: number, { files }: Survey): readon
 }
 
 function writeLogs(writer: BundleWriter, id: number, excerpts: readonly Excerpt[]): readonly CollectedLog[] {
-  const names = new Set<string>()
+  const usedNames = new Set<string>()
   return excerpts.map(({ source, name, text, timeZone, isTruncated, isOlder }) => {
-    const safe = name.slice(-MAX_NAME_LENGTH).replace(/[^\w.-]|^\W|^$/g, '_')
-    let unique = safe
-    for (let n = 2; names.has(unique.toLowerCase()); n++) unique = `${safe}-${n}`
-    names.add(unique.toLowerCase())
-    const file = `${memberDirectory(id)}/logs/${unique}`
+    const safeName = name.slice(-MAX_NAME_LENGTH).replace(UNSAFE_IN_NAME, '_')
+    let uniqueName = safeName
+    for (let n = 2; usedNames.has(uniqueName.toLowerCase()); n++) uniqueName = `${safeName}-${n}`
+    usedNames.add(uniqueName.toLowerCase())
+    const file = `${memberDirectory(id)}/logs/${uniqueName}`
     writer.text(file, text)
     return { file, source, timeZone, truncated: isTruncated, older: isOlder }
   })

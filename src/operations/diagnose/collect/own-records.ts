@@ -11,8 +11,19 @@ import type { CollectionProblem } from './problems.ts'
 import type { CollectedMember } from './result.ts'
 
 /** The console output of a server that dies before its first record, or that logs to another file. */
-const CONSOLE =
-  /^(?:Error: Could not create the Java|Error occurred during initialization of VM|Error: JAVA_HOME is not set|(?:Terminating due to )?java\.lang\.OutOfMemoryError|# (?:A fatal error has been detected by|There is insufficient memory for) the Java|nohup: .*java|\S*zk(?:Server|Env)\.sh: |\S+ ?: .* org\.apache\.zookeeper\.server\.\S*Main\b|Starting zookeeper \.\.\. )/
+const CONSOLE_MESSAGES = [
+  /Error: Could not create the Java/,
+  /Error occurred during initialization of VM/,
+  /Error: JAVA_HOME is not set/,
+  /(?:Terminating due to )?java\.lang\.OutOfMemoryError/,
+  /# (?:A fatal error has been detected by|There is insufficient memory for) the Java/,
+  /nohup: .*java/,
+  /\S*zk(?:Server|Env)\.sh: /,
+  /\S+ ?: .* org\.apache\.zookeeper\.server\.\S*Main\b/,
+  /Starting zookeeper \.\.\. /,
+]
+const CONSOLE = new RegExp(`^(?:${CONSOLE_MESSAGES.map(({ source }) => source).join('|')})`)
+const SERVER_UNIT = /zookeeper|\bzk[\w@.-]*\.service/i
 const SUPERVISOR = / systemd$/
 
 /** Only the presence of a timestamp matters here. */
@@ -27,19 +38,20 @@ function isOwnRecord(line: LogLine): boolean {
 
 /**
  * Keeps the lines of every program that logged a server or launcher record. A journal or syslog names the program on
- * each line. Any other log is kept or dropped as a whole. `own` has the programs of the log's earlier parts.
+ * each line. Any other log is kept or dropped as a whole.
+ * Such programs are added to `serverPrograms`, so that a log can be passed in several parts.
  */
-export function ownRecords(log: string, own: Set<string> = new Set()): string {
+export function ownRecords(log: string, serverPrograms: Set<string> = new Set()): string {
   const lines = log.split('\n')
   let program = ''
-  const programs = lines.map((raw) => {
-    const line = parseLine(raw, anyYear)
+  const programOfLine = lines.map((rawLine) => {
+    const line = parseLine(rawLine, anyYear)
     if (line.tag !== '') program = withoutPid(line.tag)
-    if (!own.has(program) && isOwnRecord(line)) own.add(program)
+    if (!serverPrograms.has(program) && isOwnRecord(line)) serverPrograms.add(program)
     return program
   })
   const isKept = (line: string, i: number): boolean =>
-    own.has(programs[i]!) || (SUPERVISOR.test(programs[i]!) && /zookeeper|\bzk[\w@.-]*\.service/i.test(line))
+    serverPrograms.has(programOfLine[i]!) || (SUPERVISOR.test(programOfLine[i]!) && SERVER_UNIT.test(line))
   return lines.filter(isKept).join('\n')
 }
 
@@ -53,8 +65,8 @@ export function unrecognizedLogs(
     recognized.has(file) ||
     readFileSync(file, 'latin1')
       .split('\n')
-      .some((raw) => {
-        const line = parseLine(raw, anyYear)
+      .some((rawLine) => {
+        const line = parseLine(rawLine, anyYear)
         return !Number.isNaN(line.clock) || isBanner(line)
       })
   const withoutRecords = logs.filter(({ file }) => !hasRecord(join(directory, file)))

@@ -22,6 +22,7 @@ import { cutOffProblem, deniedProblem, outputKind, readProblem } from './failure
 import { certainSources, logSources, NOT_SERVER_LOGS } from './log-sources.ts'
 import { ownRecords } from './own-records.ts'
 import type { CollectionProblem } from './problems.ts'
+import { unwritableLogs } from './unwritable-logs.ts'
 
 export interface RawLog {
   /** The path on the member, or the command that printed it. */
@@ -54,7 +55,11 @@ export interface LogRequest extends Limits {
 
 export const NO_LOGS: RawLogs = { logs: [], problems: [], isFound: false }
 
-export const CONTAINER = 'container'
+/** The limit for the whole output of the script, in multiples of the limit for one log. */
+const OUTPUT_LIMIT_FACTOR = 6
+/** LIMIT, then MODIFIED for a file, then PATH or UNIT. */
+const LOG_HEADER = /^(\d+) (?:(\d{1,11}) )?(.*)/
+const CONTAINER = 'container'
 /** The search includes home directories, which are rarely readable and rarely contain the logs. */
 const HOME = /^\/(?:root|home\/[^/]+)$/
 /** The default log file name. An empty or old file has no content by which it could be recognized. */
@@ -77,23 +82,38 @@ export async function readLogs(
   request: LogRequest,
 ): Promise<RawLogs> {
   const isUp = survey?.state === 'running'
-  const container = (server.logs?.includes(CONTAINER) ?? true) ? containerOf(server) : undefined
+  const container = loggingContainer(server)
   const sinceSeconds = Math.max(1, Math.ceil((Date.now() - request.sinceMs) / 1000))
   const onHost = survey === undefined ? [] : [readOnHost(server, survey, request)]
   const periodSeconds = isUp ? sinceSeconds : undefined
   const commands = container ? containerLogs(container, periodSeconds) : []
   const parts = await Promise.all([...onHost, ...commands.map((command) => readContainerLog(command, survey, request))])
 
-  // Between the starts of a crash loop, kubectl prints the same log with and without --previous.
-  const logs = parts
-    .flatMap((part) => part.logs)
-    .filter((log, i, all) => log.name !== 'container.log' || log.text !== all[i - 1]?.text)
+  const logs = withoutRepeatedOutput(parts.flatMap((part) => part.logs))
   // The search also covers paths that this server does not use. Skip their problems if it is up and has a current log.
   const isFound = parts.some((part) => part.isFound)
-  const isNeeded = !isUp || logs.length === 0 || server.logs != null
-  const reported = parts.flatMap(({ problems, hidden = [] }) => (isNeeded ? [...problems, ...hidden] : problems))
-  const distinct = new Map(reported.map((problem) => [problem.message, problem]))
-  return { logs, problems: [...distinct.values()], isFound }
+  const reportsHidden = !isUp || logs.length === 0 || server.logs != null
+  const allProblems = parts.flatMap(({ problems, hidden = [] }) =>
+    reportsHidden ? [...problems, ...hidden] : problems,
+  )
+  const byMessage = new Map(allProblems.map((problem) => [problem.message, problem]))
+  return { logs, problems: [...byMessage.values()], isFound }
+}
+
+/** The container whose output is a log of the server, unless the inventory lists only other sources. */
+export function loggingContainer(server: TargetServer): ReturnType<typeof containerOf> {
+  const isSelected = server.logs?.includes(CONTAINER) ?? true
+  return isSelected ? containerOf(server) : undefined
+}
+
+/** The file patterns and journals in the inventory, or else those that the survey suggests. */
+export function sourcesOnHost(server: TargetServer, survey: Survey): readonly string[] {
+  return server.logs?.filter((source) => source !== CONTAINER) ?? logSources(survey)
+}
+
+/** Between the starts of a crash loop, kubectl prints the same log with and without --previous. */
+function withoutRepeatedOutput(logs: readonly RawLog[]): readonly RawLog[] {
+  return logs.filter((log, i) => log.name !== 'container.log' || log.text !== logs[i - 1]?.text)
 }
 
 async function readContainerLog(
@@ -111,33 +131,32 @@ async function readContainerLog(
 }
 
 async function readOnHost(server: TargetServer, survey: Survey, request: LogRequest): Promise<RawLogs> {
-  const sources = server.logs?.filter((source) => source !== CONTAINER) ?? logSources(survey)
+  const sources = sourcesOnHost(server, survey)
   if (sources.length === 0) return NO_LOGS
   const since = Math.max(0, Math.floor((request.sinceMs + (survey.clock?.minMs ?? 0)) / 1000))
-  const latest = survey.state === 'running' ? 'no' : 'yes'
-  const args = [String(since), latest, String(request.logBytes), NOT_SERVER_LOGS, ...sources]
-  const options = { ...request, args, maxBytes: 6 * request.logBytes, name: 'exec' }
+  const includesLatestLog = survey.state === 'running' ? 'no' : 'yes'
+  const args = [String(since), includesLatestLog, String(request.logBytes), NOT_SERVER_LOGS, ...sources]
+  const options = { ...request, args, maxBytes: OUTPUT_LIMIT_FACTOR * request.logBytes, name: 'exec' }
   const { sections, failure } = await runScript(server, packagedScript('logs'), options)
 
-  const certain = certainSources(survey)
-  const read = sections
+  const serverSources = certainSources(survey)
+  const fetchedLogs = sections
     .flatMap(logOf)
-    .map((log) => (certain.has(log.source) ? log : { ...log, text: ownRecords(log.text) }))
-  const logs = read.filter(({ text }) => text !== '')
-  const wasRead = (source: string): boolean => read.some((log) => log.source.replace(/^journalctl -u /, '') === source)
-  const isOwn = (path: string): boolean =>
-    wasRead(path) ? logs.some(({ source }) => source === path) : certain.has(path) || STOCK_NAME.test(path)
+    .map((log) => (serverSources.has(log.source) ? log : { ...log, text: ownRecords(log.text) }))
+  const logs = fetchedLogs.filter(({ text }) => text !== '')
+  const wasRead = (source: string): boolean =>
+    fetchedLogs.some((log) => log.source.replace(/^journalctl -u /, '') === source)
+  const isServerLog = (path: string): boolean =>
+    wasRead(path) ? logs.some(({ source }) => source === path) : serverSources.has(path) || STOCK_NAME.test(path)
 
-  const unread = sections.flatMap(({ kind, detail }) => (Object.hasOwn(UNREAD, kind) ? UNREAD[kind]!(detail) : []))
-  const failed = sections.flatMap((section) =>
-    logOf(section).flatMap(({ source }) =>
-      section.error ? readProblem(`all of ${source}`, lastLines(section.error)) : [],
-    ),
+  const skippedFiles = sections.flatMap(({ kind, detail }) =>
+    Object.hasOwn(UNREAD, kind) ? UNREAD[kind]!(detail) : [],
   )
-  const cutShort = failure === undefined ? [] : [cutOffProblem(failure)]
+  const readFailures = sections.flatMap(readErrors)
+  const scriptFailures = failure === undefined ? [] : [cutOffProblem(failure)]
   return {
     logs,
-    problems: [...unread, ...failed, ...cutShort, ...unwritableLogs(sections, survey, isOwn)],
+    problems: [...skippedFiles, ...readFailures, ...scriptFailures, ...unwritableLogs(sections, survey, isServerLog)],
     hidden: sections.flatMap(hiddenSource),
     isFound: logs.length > 0 || sections.some(({ kind, detail }) => kind === 'exists' && !wasRead(detail)),
   }
@@ -152,8 +171,14 @@ function hiddenSource({ kind, detail, error = '' }: Section): readonly Collectio
   return NO_JOURNAL.test(error) ? [] : [readProblem(source, lastLines(error))]
 }
 
+function readErrors(section: Section): readonly CollectionProblem[] {
+  const { error } = section
+  if (!error) return []
+  return logOf(section).map(({ source }) => readProblem(`all of ${source}`, lastLines(error)))
+}
+
 function logOf({ kind, detail, body }: Section): readonly RawLog[] {
-  const [, limit, modified, path] = /^(\d+) (?:(\d{1,11}) )?(.*)/.exec(detail) ?? []
+  const [, limit, modified, path] = LOG_HEADER.exec(detail) ?? []
   if (path === undefined) return []
   if (kind === 'journal') return [rawLog(`journalctl -u ${path}`, 'journal.log', body, Number(limit), undefined)]
   const name = posix.basename(path).replace(/\.(?:gz|bz2|xz|zst|zip)$/, '')
@@ -164,44 +189,4 @@ function logOf({ kind, detail, body }: Section): readonly RawLog[] {
 function rawLog(source: string, name: string, text: string, limit: number, modifiedMs: number | undefined): RawLog {
   const isTruncated = text.length >= limit
   return { source, name, text: isTruncated ? text.replace(/^[^\n]*\n?/, '') : text, isTruncated, modifiedMs }
-}
-
-const FULL_KIB = 64
-const WRITABLE_BY_GROUP_OR_OTHERS = 0o022
-const ACCESS = /^(\d+) (\d+) (\d+) (\d+) (.*)/
-
-/** Logs that the server cannot write lack evidence. `isOwn` returns whether a file is a log of the server. */
-function unwritableLogs(
-  sections: readonly Section[],
-  survey: Survey,
-  isOwn: (path: string) => boolean,
-): readonly CollectionProblem[] {
-  const { process, launchers } = survey
-  const user = process?.uid ?? survey.user?.uid ?? 0
-  return sections.flatMap(({ kind, detail }): CollectionProblem[] => {
-    const [, uid, mode, modified, free, path] = (kind === 'access' && ACCESS.exec(detail)) || []
-    if (path === undefined || !isOwn(path)) return []
-    if (Number(free) < FULL_KIB) {
-      return [
-        {
-          kind: 'log-disk-full',
-          message: `the disk of ${posix.dirname(path)} is full, so the server cannot write its log`,
-        },
-      ]
-    }
-
-    const isShared = (Number.parseInt(mode!, 8) & WRITABLE_BY_GROUP_OR_OTHERS) !== 0
-    // A supervisor that runs as root may write the file on behalf of the server.
-    const isWritten =
-      1000 * Number(modified) >= (process?.startedAtMs ?? Number.POSITIVE_INFINITY) ||
-      launchers.some(({ content }) => content.includes(`:${path}`))
-    const mayWrite = user === 0 || Number(uid) === user || isShared
-    if (mayWrite || isWritten) return []
-    return [
-      {
-        kind: 'log-owner',
-        message: `${path} belongs to the user id ${uid}, so the server (user id ${user}) cannot write to it`,
-      },
-    ]
-  })
 }

@@ -1,4 +1,5 @@
 /* Removes secrets and znode data from the collected diagnostics. Line numbers are preserved. */
+
 import { isPublicProperty, isPublicSetting, REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
 import { lastEntries, parseProperties, splitEntry } from '../../../config/java/properties.ts'
 import { systemProperties } from '../../../ensemble/survey/flags.ts'
@@ -7,22 +8,29 @@ import { SECRET_PARAMETER, SECRET_WORD, SUSPECT_NAME } from '../../../support/se
 const SUSPECT_KEY = new RegExp(`${SUSPECT_NAME}$`, 'i')
 const QUOTED = String.raw`\\"[^"]*"|"(?:[^"\\]|\\.)*"|'[^']*'`
 const LOGGER_SUFFIX = String.raw` \(org\.apache\.[\w.$]+\)\r?$`
+/** Captures a secret's name, or the `user_NAME` of a JAAS file, together with the separator before its value. */
 const ASSIGNED = String.raw`((?:${SUSPECT_NAME}|\buser_[\w.@-]{1,64}(?= ?= ?\\?"))(?:\\?["'])?(?: *= *|: *| set to | is set to ))`
 /** An unquoted password can contain spaces, so it ends only at the next JVM flag or with the message. */
 const IN_TEXT = new RegExp(String.raw`${ASSIGNED}(?:${QUOTED}|.+?(?=,? -[DX]|${LOGGER_SUFFIX}|\r?$))`, 'gi')
+/** In a JSON record, an unquoted password ends with the string or at an escaped line feed. */
 const IN_JSON = new RegExp(String.raw`${ASSIGNED}(?:${QUOTED}|(?:[^"\\]|\\[^n])+)`, 'gi')
 
 /** A JVM argument in a message, such as "Picked up JAVA_TOOL_OPTIONS". */
 const FLAG = /(?<![^\s"'=,[])-(?:D|X|javaagent:|agent(?:lib|path):)(?:[^\s"'\\]|(?<==)(?:"[^"]*"|'[^']*'|\\"[^"]*"))+/g
 
 const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[] = [
+  // scheme://user:password@host
   [/(:\/\/[^\s/:@]{0,256}:)[^\s/]{1,256}@/g, `$1${REDACTED}@`],
+  // "addauth digest user:password" and "Authorization: Basic token"
   [/((?:\baddauth\b|\bAuthorization:) +\w+ +)[^\s"\\]+/gi, `$1${REDACTED}`],
+  // --password value
   [new RegExp(String.raw`((?:^|\s)--?[\w-]{0,40}${SECRET_WORD} +)[^\s"\\-][^\s"\\]*`, 'gi'), `$1${REDACTED}`],
+  // "sshpass -p password" and "curl -u user:password"
   [
     /(\bsshpass +(?:-\S+ +){0,4}-p *|\bcurl\b.{0,512} (?:-u|--user)[ =]*["']?[^\s:]{1,256}:)[^\s"'\\]+/g,
     `$1${REDACTED}`,
   ],
+  // A secret in the query of a URL.
   [new RegExp(String.raw`(${SECRET_PARAMETER}=)(?!\[redacted\])[^\s"'\\&;]+`, 'gi'), `$1${REDACTED}`],
   // The id of a digest ACL is an unsalted hash of the password.
   [/:[\w+/]{27,86}=(?![\w=])/g, `:${REDACTED}`],
@@ -30,11 +38,13 @@ const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[]
   [/(expected \[[^\]]{0,40}\], (?:found|read) \[).*\]/g, `$1${REDACTED}]`],
   // Jute prints buffers, such as znode data, as "#" and hexadecimal digits.
   [/(?<=,|s\{)#[0-9a-f]+/g, `#${REDACTED}`],
+  // Other dumps of buffers: a request, a number that is too long for a zxid, and a Java byte array.
   [/(request buffer[^:]{0,60}: *0x)\w+/gi, `$1${REDACTED}`],
   [/\b0x[0-9a-f]{17,}/g, `0x${REDACTED}`],
   [/(\bdata ?[=:] ?)\[-?\d[-\d, ]*\]?/g, `$1${REDACTED}`],
   // The first four bytes show the protocol.
   [/(not an SSL\/TLS record: [0-9a-f]{8})[0-9a-f]+/g, '$1'],
+  // A row of a Netty hex dump.
   [/(\|[0-9a-f]{8}\|)(?: [0-9a-f]{2})+ *\|.{0,16}\|/g, `$1 ${REDACTED}`],
 ]
 /** Most lines match none of the patterns above, and this test is much faster. */
@@ -48,26 +58,26 @@ export function isSecretKey(key: string): boolean {
   return SUSPECT_KEY.test(key)
 }
 
-/** `known` holds the strings returned by `knownSecrets`. */
-export function redactLog(text: string, known: readonly string[]): string {
-  const escaped = known
+/** `secrets` holds the strings returned by `knownSecrets`. */
+export function redactLog(text: string, secrets: readonly string[]): string {
+  const secretPatterns = secrets
     .filter((value) => value.length >= MIN_KNOWN_LENGTH)
     .sort((a, b) => b.length - a.length)
     .map((value) => value.replace(/\W/g, '\\$&'))
-  const redacted = text
+  const redactedText = text
     .split('\n')
     .map((line) => (SUSPECT.test(line) ? redactLine(line) : line))
     .join('\n')
   // A password such as "zookeeper" is not redacted inside class names and paths.
-  const literals = new RegExp(String.raw`(?<![\w./-])(?:${escaped.join('|')})(?![\w/-]|\.\w)`, 'g')
-  return escaped.length === 0 ? redacted : redacted.replace(literals, REDACTED)
+  const literals = new RegExp(String.raw`(?<![\w./-])(?:${secretPatterns.join('|')})(?![\w/-]|\.\w)`, 'g')
+  return secretPatterns.length === 0 ? redactedText : redactedText.replace(literals, REDACTED)
 }
 
 function redactLine(line: string): string {
-  const assigned = line.replace(line.startsWith('{') ? IN_JSON : IN_TEXT, (match, key: string) =>
+  const withoutAssignments = line.replace(line.startsWith('{') ? IN_JSON : IN_TEXT, (match, key: string) =>
     match[key.length] === '"' ? `${key}"${REDACTED}"` : `${key}${REDACTED}`,
   )
-  return redactPatterns(assigned.replace(FLAG, redactJvmFlag))
+  return redactPatterns(withoutAssignments.replace(FLAG, redactJvmFlag))
 }
 
 /** Redacts the secrets that can be recognized by pattern. */
@@ -77,15 +87,18 @@ function redactPatterns(line: string): string {
 
 /** Comments are blanked, because no rule could recognize a password in their prose. */
 export function redactProperties(text: string): string {
-  let continues: 'secret' | 'plain' | undefined
+  // The kind of the entry that the previous line has left unfinished, if any.
+  let continuedKind: 'secret' | 'plain' | undefined
   const redact = (line: string): string => {
     const start = line.search(/[^ \t\f]|$/)
-    if (continues === undefined && /[#!]/.test(line[start] ?? '')) return '#'
+    if (continuedKind === undefined && /[#!]/.test(line[start] ?? '')) return '#'
     const { keyEnd, valueStart } = splitEntry(line.slice(start))
-    const kind = continues ?? (isPublicSetting(line.slice(start, start + keyEnd)) ? 'plain' : 'secret')
-    const kept = continues === undefined ? withoutValue(line, start + valueStart) : ''
-    continues = continuesOnNextLine(line) ? kind : undefined
-    return kind === 'secret' ? kept : redactPatterns(line)
+    const key = line.slice(start, start + keyEnd)
+    const kindOfKey = isPublicSetting(key) ? 'plain' : 'secret'
+    const kind = continuedKind ?? kindOfKey
+    const redactedLine = continuedKind === undefined ? withoutValue(line, start + valueStart) : ''
+    continuedKind = continuesOnNextLine(line) ? kind : undefined
+    return kind === 'secret' ? redactedLine : redactPatterns(line)
   }
   return text.replace(/([^\r\n]*)(\r\n|\r|\n|$)/g, (_, line: string, end: string) => `${redact(line)}${end}`)
 }

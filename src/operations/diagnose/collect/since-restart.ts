@@ -31,7 +31,8 @@ export async function loggedCause(
   const { directory, remove } = await temporaryDirectory('zkops-logs-')
   try {
     const request = { ...limits, writer: bundleWriter(directory, secretsOf(surveyed)), sinceMs, logBytes: LOG_BYTES }
-    const logs = (await collectMember(surveyed, request)).logs.filter(({ older }) => !older)
+    const member = await collectMember(surveyed, request)
+    const logs = member.logs.filter(({ older }) => !older)
 
     const origin = { id: server.id, clockOffsetMs: 0, year: new Date().getUTCFullYear() }
     const origins = logs.map(({ file, timeZone }) => [join(directory, file), { ...origin, timeZone }] as const)
@@ -43,7 +44,11 @@ export async function loggedCause(
       .map(({ finding }) => finding)
       .filter(({ code, excerpt = '' }) => code !== 'diagnose.sasl' || hasQuorumSasl || START_FAILURE.test(excerpt))
       .find((finding) => isCause(finding) && !isSymptom(finding) && !finding.recovered)
-    return cause && { ...worded(cause), file: logs.find(({ file }) => join(directory, file) === cause.file)!.source }
+    if (cause === undefined) return undefined
+
+    // The copy is about to be deleted, so the finding names the original on the member.
+    const { source } = logs.find(({ file }) => join(directory, file) === cause.file)!
+    return { ...worded(cause), file: source }
   } finally {
     await remove()
   }

@@ -9,8 +9,10 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { JOURNAL_DENIED, NO_JOURNAL } from '../collect/read-logs.ts'
 import { LineBuffer, type LogSource } from './source.ts'
 
+const NANOSECONDS_PER_MS = 1_000_000n
+const NANOSECOND_DIGITS = 9
 const OUTPUT_WAIT_MS = 2000
-/** Compose prints the name of the service before the timestamp. */
+/** Captures a timestamp, and within it the time in seconds, the fraction and the zone. Compose adds "service | ". */
 const TIMESTAMP = /^(?:\S+ +\| )?((\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d+))?(Z|[+-]\d\d:\d\d))(?: |\r?\n)/
 
 /** Each line keeps its line feed. */
@@ -23,7 +25,26 @@ async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<readonly 
 
 export function journalSource(executor: Executor, unit: string, isCertain: boolean, signal: AbortSignal): LogSource {
   let continuation: readonly string[] = []
+  // By how many lines the output falls short of the window. If it fills the window, there may be earlier lines.
   let missingLines = 0
+
+  function journalOutput(args: string[]): AsyncIterable<Buffer> {
+    return outputStream(signal, async (stream) => {
+      const options = { ...stream, args, name: 'exec' }
+      const { failure, exitCode, stderr } = await runScript(executor, packagedScript('log-stream'), options)
+      if (failure !== undefined) throw failure
+      // A unit that was only guessed need not be readable.
+      if (!isCertain) return
+
+      const isDenied = JOURNAL_DENIED.test(stderr)
+      const hasFailed = exitCode !== 0 && stderr.trim() !== '' && !NO_JOURNAL.test(stderr)
+      if (isDenied || hasFailed) {
+        const reason = isDenied ? 'permission denied' : lastLines(stderr)
+        throw new ZkopsError('input.unreadable', `cannot read the journal of ${unit}: ${reason}`)
+      }
+    })
+  }
+
   return {
     name: `journalctl -u ${unit}`,
     isCertain,
@@ -31,7 +52,7 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
     async *read(window) {
       if (window !== undefined) {
         const { lines, sinceMs = 0 } = window
-        // With both flags, journalctl prints the first lines of the period.
+        // Only one flag is passed: with both, journalctl would print the first lines of the period instead of the last.
         continuation = [
           lines === undefined ? `--since=@${Math.max(1, Math.floor(sinceMs / 1000))}` : `--lines=${lines}`,
         ]
@@ -39,21 +60,7 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
       }
 
       const args = ['journal', '-u', unit, ...continuation]
-      const output = outputStream(signal, async (stream) => {
-        const { failure, exitCode, stderr } = await runScript(executor, packagedScript('log-stream'), {
-          ...stream,
-          args,
-          name: 'exec',
-        })
-        if (failure !== undefined) throw failure
-        const isDenied = JOURNAL_DENIED.test(stderr)
-        const hasFailed = exitCode !== 0 && stderr.trim() !== '' && !NO_JOURNAL.test(stderr)
-        if (!isCertain || !(isDenied || hasFailed)) return
-        throw new ZkopsError(
-          'input.unreadable',
-          `cannot read the journal of ${unit}: ${isDenied ? 'permission denied' : lastLines(stderr)}`,
-        )
-      })
+      const output = journalOutput(args)
       for await (const lines of linesOf(output)) {
         const cursor = lines.findLast((line) => line.startsWith('-- cursor: '))?.slice('-- cursor: '.length)
         if (cursor !== undefined) continuation = [`--after-cursor=${cursor.trim()}`]
@@ -85,11 +92,11 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
 
   /** The platforms repeat the lines at the start of a period, so those up to the mark are dropped. */
   async function* readAfterMark(flags: readonly string[], isFirstRead: boolean): AsyncGenerator<string> {
-    const start = mark
+    const startMark = mark
     // Compose 1 has no --since.
     const hasSince = container.tool !== 'docker-compose'
     const sinceFlag = isPod ? '--since-time' : '--since'
-    const since = hasSince && start.text !== undefined ? [`${sinceFlag}=${start.text}`] : []
+    const since = hasSince && startMark.text !== undefined ? [`${sinceFlag}=${startMark.text}`] : []
     // Docker forwards the container's standard error to its own.
     const command = { ...logsCommand(container, '--timestamps', ...since, ...flags), text: name, mergesOutput: !isPod }
     const output = outputStream(signal, async (stream) => {
@@ -99,20 +106,24 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
       throw new ZkopsError('stopped.command', `${name} failed: ${lastLines(printed) || `exit code ${exitCode}`}`)
     })
 
-    let repeated = start.count
-    const isNew = (line: string): boolean => {
+    let repeatsToSkip = startMark.count
+    const acceptIfNew = (line: string): boolean => {
       const [, text, seconds, fraction = '', zone] = TIMESTAMP.exec(line) ?? []
       const timeMs = Date.parse(`${seconds}${zone}`)
       // A line without a timestamp cannot be told from its repetition.
       if (Number.isNaN(timeMs)) return isFirstRead
-      const nanoseconds = BigInt(timeMs) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
-      if (nanoseconds < start.nanoseconds || (nanoseconds === start.nanoseconds && repeated-- > 0)) return false
+      const nanoseconds = BigInt(timeMs) * NANOSECONDS_PER_MS + BigInt(fraction.padEnd(NANOSECOND_DIGITS, '0'))
+      if (nanoseconds < startMark.nanoseconds) return false
+      if (nanoseconds === startMark.nanoseconds && repeatsToSkip > 0) {
+        repeatsToSkip--
+        return false
+      }
       mark = advanceMark(mark, text, nanoseconds)
       return true
     }
     for await (const lines of linesOf(output)) {
       missingLines -= lines.length
-      yield lines.filter(isNew).join('')
+      yield lines.filter(acceptIfNew).join('')
     }
   }
 

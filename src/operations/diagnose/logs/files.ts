@@ -19,6 +19,7 @@ interface LogFile {
   /** Infinite for a compressed file. */
   readonly size: number
   readonly modifiedMs: number
+  /** The first bytes, in hexadecimal. */
   readonly head: string
 }
 
@@ -40,6 +41,12 @@ export interface FileOptions {
 }
 
 const COMPRESSED = /\.(gz|bz2|xz|zst|zip)$/
+/** As in zookeeper-2026-01-02.log. */
+const DATE_BEFORE_EXTENSION = /[._-]20\d\d[\d._-]*(?=\.(log|out)[^/]*$)/
+/** As in zookeeper.log.1 and messages-20260102. */
+const ROTATION_SUFFIX = /(?<=\.(log|out|err))[._-][^/]*$|[._-]\d[\d._-]*$/
+/** The size, the modification time in seconds, "x" with the first bytes, and the path. */
+const FILE_HEADER = /^(\d+) (\d+) x(\w*) (.*)/
 /** The exit code of the script if a file was rotated after it was listed. */
 const ROTATED = 9
 const MAX_ATTEMPTS = 5
@@ -51,10 +58,7 @@ const RECENT_SECONDS = 60
 
 /** The name that a log and all its rotations have in common. */
 export function logNameOf(path: string): string {
-  return path
-    .replace(COMPRESSED, '')
-    .replace(/[._-]20\d\d[\d._-]*(?=\.(log|out)[^/]*$)/, '')
-    .replace(/(?<=\.(log|out|err))[._-][^/]*$|[._-]\d[\d._-]*$/, '')
+  return path.replace(COMPRESSED, '').replace(DATE_BEFORE_EXTENSION, '').replace(ROTATION_SUFFIX, '')
 }
 
 /** Returns a function that lists the files again, and gives one source for each log. It throws `ZkopsError`. */
@@ -65,8 +69,8 @@ export function fileSources(options: FileOptions): () => Promise<readonly LogSou
     const { now, files } = await listFiles(options, since)
     listedAt = now
     for (const log of logs.values()) log.files = []
-    for (const [name, own] of groupBy(files, ({ path }) => logNameOf(path))) {
-      getOrInsert(logs, name, () => new RotatedLog(name, options)).files = inOrder(own)
+    for (const [name, rotations] of groupBy(files, ({ path }) => logNameOf(path))) {
+      getOrInsert(logs, name, () => new RotatedLog(name, options)).files = oldestFirst(rotations)
     }
     return [...logs.values()]
   }
@@ -81,26 +85,33 @@ async function listFiles(
   const args = ['list', String(since), NOT_SERVER_LOGS, ...patterns]
   const { sections, failure } = await runScript(executor, packagedScript('log-stream'), { signal, args, name: 'exec' })
   if (failure !== undefined) throw failure
-  const files = sections.flatMap(({ kind, detail }): LogFile[] => {
+
+  const files: LogFile[] = []
+  for (const { kind, detail } of sections) {
     if (Object.hasOwn(UNREAD, kind)) onProblem(UNREAD[kind]!(detail).message)
-    const [, size, modified, head = '', path] = (kind === 'file' && /^(\d+) (\d+) x(\w*) (.*)/.exec(detail)) || []
-    if (path === undefined) return []
-    return [
-      {
-        path,
-        head,
-        size: COMPRESSED.test(path) ? Number.POSITIVE_INFINITY : Number(size),
-        modifiedMs: 1000 * Number(modified),
-      },
-    ]
-  })
+    const file = kind === 'file' ? parseFileHeader(detail) : undefined
+    if (file !== undefined) files.push(file)
+  }
+  // The script prints the member's time, and then the files, newest first.
   return { now: Number(sections[0]?.detail), files: files.reverse() }
 }
 
+function parseFileHeader(header: string): LogFile | undefined {
+  const [, bytes, modifiedSeconds, head = '', path] = FILE_HEADER.exec(header) ?? []
+  if (path === undefined) return undefined
+  const size = COMPRESSED.test(path) ? Number.POSITIVE_INFINITY : Number(bytes)
+  return { path, head, size, modifiedMs: 1000 * Number(modifiedSeconds) }
+}
+
+function isCompressed({ size }: LogFile): boolean {
+  return size === Number.POSITIVE_INFINITY
+}
+
 /** Copying or compressing a rotation can change its modification time, so its first timestamp decides if there is one. */
-function inOrder(files: readonly LogFile[]): readonly LogFile[] {
+function oldestFirst(files: readonly LogFile[]): readonly LogFile[] {
   const startOf = ({ path, head, modifiedMs }: LogFile): number => {
-    if (logNameOf(path) === path) return Number.MAX_SAFE_INTEGER
+    const isCurrentFile = logNameOf(path) === path
+    if (isCurrentFile) return Number.MAX_SAFE_INTEGER
     const lines = Buffer.from(head, 'hex').toString('latin1').split('\n')
     const clocks = lines.map((line) => parseLine(line, () => new Date(modifiedMs).getUTCFullYear()).clock)
     return clocks.find((clock) => !Number.isNaN(clock)) ?? modifiedMs
@@ -134,49 +145,49 @@ class RotatedLog implements LogSource {
   }
 
   async *read(window?: Window): AsyncGenerator<string> {
-    let pending = window === undefined ? this.#withPositions() : this.#seek(window)
+    let pendingReads = window === undefined ? this.#withPositions() : this.#seek(window)
     for (let attempt = 1; ; attempt++) {
       try {
-        for (const [file, position] of pending) yield* this.#readFile(file, position)
+        for (const [file, position] of pendingReads) yield* this.#readFile(file, position)
         return
       } catch (error) {
         if (!isCode(error, 'input.changed') || attempt === MAX_ATTEMPTS) throw error
         const { files } = await listFiles(this.#options, 0)
-        this.files = inOrder(files.filter(({ path }) => logNameOf(path) === this.name))
-        pending = this.#withPositions()
+        this.files = oldestFirst(files.filter(({ path }) => logNameOf(path) === this.name))
+        pendingReads = this.#withPositions()
       }
     }
   }
 
+  /** Spends the wanted bytes on the newest files first, and returns where to start in each file, oldest first. */
   #seek({ sinceMs = 0, lines = Number.POSITIVE_INFINITY }: Window): (readonly [LogFile, Position])[] {
     let wantedBytes = lines * TYPICAL_LINE_BYTES
     this.#hasEarlier = false
-    const pending = this.files
-      .filter(({ head }) => head !== '')
-      .reverse()
-      .map((file) => {
-        // The modification time is rounded down to a second.
-        const isOld = file.modifiedMs + 1000 < sinceMs
-        const isCompressed = !Number.isFinite(file.size)
-        let offset = isCompressed ? 0 : Math.max(0, file.size - wantedBytes)
-        if (isOld || wantedBytes <= 0) offset = file.size
-        this.#hasEarlier ||= offset > 0 && !isOld
-        wantedBytes -= isCompressed ? ASSUMED_UNCOMPRESSED_BYTES : file.size
-        return [file, { head: file.head, offset, lines: new LineBuffer(offset > 0 && offset < file.size) }] as const
-      })
-    this.#positions = pending.map(([, position]) => position)
-    return pending.reverse()
+    const pendingReads: [LogFile, Position][] = []
+    for (const file of this.files.filter(({ head }) => head !== '').reverse()) {
+      // The modification time is rounded down to a second.
+      const isOld = file.modifiedMs + 1000 < sinceMs
+      let offset = isCompressed(file) ? 0 : Math.max(0, file.size - wantedBytes)
+      if (isOld || wantedBytes <= 0) offset = file.size
+      this.#hasEarlier ||= offset > 0 && !isOld
+      wantedBytes -= isCompressed(file) ? ASSUMED_UNCOMPRESSED_BYTES : file.size
+
+      const startsInLine = offset > 0 && offset < file.size
+      pendingReads.push([file, { head: file.head, offset, lines: new LineBuffer(startsInLine) }])
+    }
+    this.#positions = pendingReads.map(([, position]) => position)
+    return pendingReads.reverse()
   }
 
   /** While a file is being copied or compressed, it exists twice, and the original is read. */
   #withPositions(): (readonly [LogFile, Position])[] {
-    const plainSize = ({ size }: LogFile): number => (Number.isFinite(size) ? size : 0)
+    const plainSize = (file: LogFile): number => (isCompressed(file) ? 0 : file.size)
     const copies = groupBy(
       this.files.filter(({ head }) => head !== ''),
       ({ head }) => head,
     )
-    return [...copies.values()].map((same) => {
-      const file = same.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best))
+    return [...copies.values()].map((twins) => {
+      const file = twins.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best))
       let position = this.#positions.find(({ head }) => file.head.startsWith(head))
       // A launcher overwrites its output at each start, which may begin with the same lines.
       if (position === undefined || position.offset > file.size) {
@@ -188,7 +199,8 @@ class RotatedLog implements LogSource {
     })
   }
 
-  async *#readFile({ path, size, head }: LogFile, position: Position): AsyncGenerator<string> {
+  async *#readFile(file: LogFile, position: Position): AsyncGenerator<string> {
+    const { path, size, head } = file
     if (position.offset >= size) return
     const { executor, signal, follow, onProblem } = this.#options
     const args = ['file', path, head, String(position.offset), String(size - position.offset)]
@@ -208,7 +220,8 @@ class RotatedLog implements LogSource {
       position.offset += bytes.length
       yield position.lines.add(bytes)
     }
-    if (!isExact || !Number.isFinite(size)) position.offset = size
+    // A terminal changes the line endings, so the bytes received are then no offset in the file.
+    if (!isExact || isCompressed(file)) position.offset = size
     if (!follow || path !== this.files.at(-1)?.path) yield position.lines.finish()
   }
 }

@@ -48,39 +48,42 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
   const year = new Date().getUTCFullYear()
   const yearOf = (): number => year
   const ownPrograms = new Set<string>()
-  let above: LogLine | undefined
+  let previousLine: LogLine | undefined
   let timeMs: number | undefined
   let level: Level = 'info'
 
   // Looking a named zone up takes far longer than parsing a line.
-  let known = { step: Number.NaN, offset: 0 }
+  let offsetCache = { step: Number.NaN, offset: 0 }
   const timeOf = ({ clock, offset }: LogLine): number => {
     if (!Number.isNaN(offset)) return clock - offset
     const step = Math.floor(clock / ZONE_STEP_MS)
-    if (step !== known.step) known = { step, offset: zone(clock - zone(clock)) }
-    return clock - known.offset
+    // `zone` expects an instant, which the inner call estimates from the local time.
+    if (step !== offsetCache.step) offsetCache = { step, offset: zone(clock - zone(clock)) }
+    return clock - offsetCache.offset
   }
   const beginRecord = (line: LogLine): void => {
     if (!Number.isNaN(line.clock)) timeMs = timeOf(line)
     // A line without any time is the rest of a message.
-    const unstated = Number.isNaN(line.clock) ? level : 'info'
-    level = levelOf(line.text) ?? (FAILURE.test(line.text) ? 'error' : unstated)
+    const defaultLevel = Number.isNaN(line.clock) ? level : 'info'
+    level = levelOf(line.text) ?? (FAILURE.test(line.text) ? 'error' : defaultLevel)
   }
 
   return (part) => {
-    const own = source.isCertain ? part.slice(0, -1) : ownRecords(part.slice(0, -1), ownPrograms)
-    if (own === '') return []
-    const lines = utf8(redactLog(own, secrets))
+    const withoutLastLineFeed = part.slice(0, -1)
+    const serverText = source.isCertain ? withoutLastLineFeed : ownRecords(withoutLastLineFeed, ownPrograms)
+    if (serverText === '') return []
+    const lines = utf8(redactLog(serverText, secrets))
       .replace(/\r$/gm, '')
       .split('\n')
       .map((raw) => parseLine(raw, yearOf))
-    const dated = timeMs === undefined ? lines.find(({ clock }) => !Number.isNaN(clock)) : undefined
-    if (dated !== undefined) timeMs = timeOf(dated)
+    // The lines before the first timestamp of the log get that timestamp.
+    const firstDatedLine = timeMs === undefined ? lines.find(({ clock }) => !Number.isNaN(clock)) : undefined
+    if (firstDatedLine !== undefined) timeMs = timeOf(firstDatedLine)
     return lines.map((line) => {
-      if (above === undefined || !isContinuation(line) || startsRecord(line, above)) {
+      if (previousLine === undefined || !isContinuation(line) || startsRecord(line, previousLine)) {
         beginRecord(line)
       }
-      above = line
+      previousLine = line
       return { member, source: source.name, timeMs: timeMs ?? source.modifiedMs ?? Date.now(), level, text: line.text }
     })
   }
@@ -94,27 +97,27 @@ interface Cursor {
 
 /** Each log keeps its own order. At equal times the current log continues, so that a stack trace stays together. */
 export async function* mergeByTime(logs: readonly Batches[]): AsyncGenerator<readonly ServerLine[]> {
-  const all = logs.map((log): Cursor => ({ batches: log[Symbol.asyncIterator](), lines: [], at: 0 }))
+  const cursors = logs.map((log): Cursor => ({ batches: log[Symbol.asyncIterator](), lines: [], at: 0 }))
   const timeAt = ({ lines, at }: Cursor): number => lines[at]!.timeMs
   try {
-    const hasLines = await Promise.all(all.map(refill))
-    const open = all.filter((_, i) => hasLines[i])
-    let current = open[0]
+    const hasLines = await Promise.all(cursors.map(refill))
+    const activeCursors = cursors.filter((_, i) => hasLines[i])
+    let current = activeCursors[0]
     while (current !== undefined) {
-      const merged: ServerLine[] = []
+      const batch: ServerLine[] = []
       do {
-        for (const other of open) {
+        for (const other of activeCursors) {
           if (timeAt(other) < timeAt(current)) current = other
         }
-        merged.push(current.lines[current.at++]!)
+        batch.push(current.lines[current.at++]!)
       } while (current.at < current.lines.length)
-      yield merged
+      yield batch
       if (await refill(current)) continue
-      open.splice(open.indexOf(current), 1)
-      current = open[0]
+      activeCursors.splice(activeCursors.indexOf(current), 1)
+      current = activeCursors[0]
     }
   } finally {
-    await Promise.allSettled(all.map(({ batches }) => batches.return?.()))
+    await Promise.allSettled(cursors.map(({ batches }) => batches.return?.()))
   }
 }
 
@@ -132,14 +135,16 @@ const REMEMBERED_LINES = 1000
 
 /** A server often writes each line both to its console and to a file. The returned test passes only the first copy. */
 export function firstCopies(): (line: ServerLine) => boolean {
-  let recent = new Map<string, ServerLine>()
-  let older = recent
+  // Two generations bound the memory, and always cover the last REMEMBERED_LINES lines.
+  let recentLines = new Map<string, ServerLine>()
+  let olderLines = recentLines
   return (line) => {
-    const twin = recent.get(line.text) ?? older.get(line.text)
+    const twin = recentLines.get(line.text) ?? olderLines.get(line.text)
     if (twin !== undefined && twin.timeMs === line.timeMs && twin.source !== line.source) return false
-    if (recent.set(line.text, line).size >= REMEMBERED_LINES) {
-      older = recent
-      recent = new Map()
+    recentLines.set(line.text, line)
+    if (recentLines.size >= REMEMBERED_LINES) {
+      olderLines = recentLines
+      recentLines = new Map()
     }
     return true
   }

@@ -1,4 +1,5 @@
 /* Prints and follows the server logs of an ensemble. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findServers, type LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
@@ -33,7 +34,7 @@ const MANY_LINES = 10_000
 export async function streamLogs(options: LogsOptions): Promise<void> {
   const members = await surveyMembers(options)
   const secrets = members.flatMap(secretsOf)
-  const problemOf =
+  const reporterFor =
     (id: number) =>
     (text: string): void =>
       options.onProblem(`server ${id}: ${redactLog(text, secrets)}`)
@@ -43,30 +44,21 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     const { server, survey, problem, hasAccess } = member
     // The platform has the log of a container that does not run.
     const isReadable = hasAccess && (survey !== undefined || containerOf(server) !== undefined)
-    if (isReadable) logs.set(server.id, memberLog(member, { ...options, secrets, onProblem: problemOf(server.id) }))
-    else problemOf(server.id)(problem?.message ?? 'the host was not reached')
+    if (isReadable) logs.set(server.id, memberLog(member, { ...options, secrets, onProblem: reporterFor(server.id) }))
+    else reporterFor(server.id)(problem?.message ?? 'the host was not reached')
   }
   if (logs.size === 0) throw new ZkopsError('server.refused', 'cannot reach the host of any member')
 
-  let count = 0
-  const print = async (batches: Batches): Promise<void> => {
-    for await (const lines of batches) {
-      if (count < MANY_LINES) {
-        count += lines.length
-        if (count >= MANY_LINES) limitHeapGrowth()
-      }
-      options.onLines(lines)
-    }
-  }
+  const print = linePrinter(options)
   await print(mergeByTime([...logs.values()].map((log) => log.past())))
-  if (!options.follow && [...logs.values()].every(({ found }) => found.size === 0)) {
+  if (!options.follow && [...logs.values()].every(({ sourceNames }) => sourceNames.size === 0)) {
     throw new ZkopsError('input.unreadable', 'no readable server log was found', {
       hint: 'If the log is in an unusual place, set "logs" in zkops.yaml (zkops help collect).',
     })
   }
-  for (const [id, { found }] of logs) {
-    if (found.size === 0) problemOf(id)('no log was found')
-    else options.onSources(id, [...found])
+  for (const [id, { sourceNames }] of logs) {
+    if (sourceNames.size === 0) reporterFor(id)('no log was found')
+    else options.onSources(id, [...sourceNames])
   }
   if (!options.follow) return
 
@@ -80,24 +72,38 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
   await Promise.all([...logs.values()].map(follow))
 }
 
+/** The returned function passes lines on, and limits the growth of the heap once there have been many. */
+function linePrinter(options: LogsOptions): (batches: Batches) => Promise<void> {
+  let count = 0
+  return async (batches) => {
+    for await (const lines of batches) {
+      if (count < MANY_LINES) {
+        count += lines.length
+        if (count >= MANY_LINES) limitHeapGrowth()
+      }
+      options.onLines(lines)
+    }
+  }
+}
+
 async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readonly SurveyedMember[]> {
   const { servers, source, connect } = await findServers(live)
-  const unknown = ids.find((id) => !servers.some((server) => server.id === id))
-  if (unknown !== undefined && servers.length > 0) {
+  const unknownId = ids.find((id) => !servers.some((server) => server.id === id))
+  if (unknownId !== undefined && servers.length > 0) {
     throw new ZkopsError(
       'usage',
-      `the ensemble has no server ${unknown}: its ids are ${servers.map(({ id }) => id).join(', ')}`,
+      `the ensemble has no server ${unknownId}: its ids are ${servers.map(({ id }) => id).join(', ')}`,
     )
   }
 
   // On a member, the peers are known but not reached.
-  const byDefault =
+  const defaultServers =
     source.kind === 'host' && source.ownId !== undefined
       ? servers.filter(({ id, exec }) => id === source.ownId || exec !== null)
       : servers
-  const wanted = ids.length === 0 ? byDefault : servers.filter(({ id }) => ids.includes(id))
-  if (!wanted.some(canCollect)) {
-    const host = wanted[0]?.host ?? connect?.[0]?.host ?? 'HOST'
+  const selectedServers = ids.length === 0 ? defaultServers : servers.filter(({ id }) => ids.includes(id))
+  if (!selectedServers.some(canCollect)) {
+    const host = selectedServers[0]?.host ?? connect?.[0]?.host ?? 'HOST'
     const address = isLocalHost(host) ? THIS_HOST : hostAddressText({ scheme: 'ssh', host })
     throw new ZkopsError(
       'usage',
@@ -108,8 +114,8 @@ async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readon
     )
   }
 
-  const surveyed = await Promise.all(
-    wanted.map((server) => surveyMember(server, { timeoutMs: scriptTimeoutMs(), signal })),
+  const members = await Promise.all(
+    selectedServers.map((server) => surveyMember(server, { timeoutMs: scriptTimeoutMs(), signal })),
   )
-  return surveyed.map((member) => rejectDuplicateServer(member, surveyed))
+  return members.map((member) => rejectDuplicateServer(member, members))
 }

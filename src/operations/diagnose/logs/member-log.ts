@@ -1,11 +1,11 @@
 /* All logs of one member, as one stream of lines. They are the logs that "diagnose --collect" reads. */
-import { containerOf } from '../../../net/platform/container.ts'
+
 import { ZkopsError } from '../../../support/errors.ts'
 import { getOrInsert } from '../../../support/group.ts'
 import { timeZoneOf } from '../../../support/time.ts'
-import { certainSources, logSources } from '../collect/log-sources.ts'
+import { certainSources } from '../collect/log-sources.ts'
 import { type SurveyedMember, zoneOf } from '../collect/member.ts'
-import { CONTAINER } from '../collect/read-logs.ts'
+import { loggingContainer, sourcesOnHost } from '../collect/read-logs.ts'
 import { containerSource, journalSource } from './collectors.ts'
 import { fileSources } from './files.ts'
 import { type Batches, firstCopies, LEVELS, type Level, lineParser, mergeByTime, type ServerLine } from './lines.ts'
@@ -29,7 +29,7 @@ export interface MemberLog {
   /** The lines since the last read. */
   added(): Batches
   /** The names of the sources that have had lines of the server. */
-  readonly found: ReadonlySet<string>
+  readonly sourceNames: ReadonlySet<string>
 }
 
 const JOURNAL = 'journal:'
@@ -40,11 +40,12 @@ const WINDOW_GROWTH = 16
 
 export function memberLog(member: SurveyedMember, options: MemberLogOptions): MemberLog {
   const { server, survey } = member
-  const { sinceMs, lines: wanted, secrets, signal, onProblem } = options
-  const context = { member: server.id, zone: timeZoneOf((survey && zoneOf(survey, Date.now())) ?? 'UTC')!, secrets }
+  const { sinceMs, lines: lineCount, secrets, signal, onProblem } = options
+  const zoneName = survey === undefined ? null : zoneOf(survey, Date.now())
+  const context = { member: server.id, zone: timeZoneOf(zoneName ?? 'UTC')!, secrets }
   const levels = LEVELS.slice(LEVELS.indexOf(options.level))
   const parsers = new Map<LogSource, ReturnType<typeof lineParser>>()
-  const found = new Set<string>()
+  const sourceNames = new Set<string>()
   const isFirstCopy = firstCopies()
   const report = (error: unknown): [] => {
     if (!(error instanceof ZkopsError) || signal.aborted) throw error
@@ -52,55 +53,63 @@ export function memberLog(member: SurveyedMember, options: MemberLogOptions): Me
     return []
   }
   const { collectors, listFiles } = sourcesOf(member, options)
-  /** A source that has never been reached must begin with the selection, and not with its whole past. */
-  const started = new Set<LogSource>()
+  /** The sources that have been read successfully, and so have a position to continue from. */
+  const startedSources = new Set<LogSource>()
 
   /** These sources have been read from before the period, so a larger window would add nothing. */
-  const covered = new Set<LogSource>()
+  const exhaustedSources = new Set<LogSource>()
 
   async function* read(source: LogSource, window?: Window): Batches {
     const parse = getOrInsert(parsers, source, () => lineParser(source, context))
     try {
       for await (const text of source.read(window)) {
         const lines = parse(text)
-        if (lines.length > 0) found.add(source.name)
-        if (lines.length > 0 && lines[0]!.timeMs < (sinceMs ?? 0)) covered.add(source)
+        if (lines.length > 0) sourceNames.add(source.name)
+        if (lines.length > 0 && lines[0]!.timeMs < (sinceMs ?? 0)) exhaustedSources.add(source)
         yield lines.filter(({ level, timeMs }) => levels.includes(level) && timeMs >= (sinceMs ?? 0))
       }
-      started.add(source)
+      startedSources.add(source)
     } catch (error) {
       report(error)
     }
   }
 
-  async function* selected(source: LogSource): Batches {
-    if (wanted === undefined) return yield* read(source, options)
-    for (let lines = wanted + CONTEXT_LINES; ; lines *= WINDOW_GROWTH) {
+  async function* readSelection(source: LogSource): Batches {
+    if (lineCount === undefined) return yield* read(source, options)
+    for (let lines = lineCount + CONTEXT_LINES; ; lines *= WINDOW_GROWTH) {
       parsers.delete(source)
-      const last = await lastOf(read(source, { sinceMs, lines }), wanted)
-      const mayHaveMore = started.has(source) && source.hasEarlier() && !covered.has(source)
-      if (last.length >= wanted || !mayHaveMore) return yield last
+      const lastLines = await lastOf(read(source, { sinceMs, lines }), lineCount)
+      const mayHaveMore = startedSources.has(source) && source.hasEarlier() && !exhaustedSources.has(source)
+      if (lastLines.length >= lineCount || !mayHaveMore) return yield lastLines
     }
   }
 
-  async function* merged(reader: (source: LogSource) => Batches): Batches {
-    const sources = [...(await listFiles().catch(report)), ...collectors]
-    for await (const lines of mergeByTime(sources.map(reader))) yield found.size > 1 ? lines.filter(isFirstCopy) : lines
+  /** A journal or container that was never reached begins with the selection, and not with its whole past. */
+  function readAdded(source: LogSource): Batches {
+    const needsFirstRead = collectors.includes(source) && !startedSources.has(source)
+    return needsFirstRead ? readSelection(source) : read(source)
+  }
+
+  async function* mergeSources(reader: (source: LogSource) => Batches): Batches {
+    const files = await listFiles().catch(report)
+    const sources = [...files, ...collectors]
+    for await (const lines of mergeByTime(sources.map(reader))) {
+      yield sourceNames.size > 1 ? lines.filter(isFirstCopy) : lines
+    }
   }
 
   return {
-    found,
+    sourceNames,
     async *past() {
-      if (wanted === undefined) yield* merged(selected)
-      else yield await lastOf(merged(selected), wanted)
-      // A quiet period must not look like a missing log.
-      if (found.size > 0 || sinceMs === undefined) return
+      if (lineCount === undefined) yield* mergeSources(readSelection)
+      else yield await lastOf(mergeSources(readSelection), lineCount)
+      // A quiet period must not look like a missing log, so the sources are searched again without the period.
+      if (sourceNames.size > 0 || sinceMs === undefined) return
       const probe = memberLog(member, { ...options, sinceMs: undefined, lines: 0 })
       await lastOf(probe.past(), 0)
-      for (const name of probe.found) found.add(name)
+      for (const name of probe.sourceNames) sourceNames.add(name)
     },
-    added: () =>
-      merged((source) => (started.has(source) || !collectors.includes(source) ? read(source) : selected(source))),
+    added: () => mergeSources(readAdded),
   }
 }
 
@@ -108,12 +117,11 @@ function sourcesOf(
   { server, survey }: SurveyedMember,
   { follow, signal, onProblem }: MemberLogOptions,
 ): { collectors: readonly LogSource[]; listFiles: () => Promise<readonly LogSource[]> } {
-  const container = (server.logs?.includes(CONTAINER) ?? true) ? containerOf(server) : undefined
-  const onHost =
-    survey === undefined ? [] : (server.logs?.filter((source) => source !== CONTAINER) ?? logSources(survey))
+  const container = loggingContainer(server)
+  const hostSources = survey === undefined ? [] : sourcesOnHost(server, survey)
   const certain = survey === undefined ? new Set<string>() : certainSources(survey)
-  const units = onHost.filter((source) => source.startsWith(JOURNAL)).map((source) => source.slice(JOURNAL.length))
-  const patterns = onHost.filter((source) => !source.startsWith(JOURNAL))
+  const units = hostSources.filter((source) => source.startsWith(JOURNAL)).map((source) => source.slice(JOURNAL.length))
+  const patterns = hostSources.filter((source) => !source.startsWith(JOURNAL))
   const journals = units.map((unit) => journalSource(server, unit, certain.has(`journalctl -u ${unit}`), signal))
   return {
     collectors: container === undefined ? journals : [...journals, containerSource(container, signal)],
@@ -122,13 +130,14 @@ function sourcesOf(
 }
 
 async function lastOf(batches: Batches, count: number): Promise<readonly ServerLine[]> {
-  const kept: ServerLine[] = []
+  const tail: ServerLine[] = []
   for await (const lines of batches) {
     // A line is a slice that would keep the text of its whole batch in memory.
     for (const line of lines.slice(Math.max(0, lines.length - count))) {
-      kept.push({ ...line, text: Buffer.from(line.text).toString() })
+      tail.push({ ...line, text: Buffer.from(line.text).toString() })
     }
-    if (kept.length > 2 * count) kept.splice(0, kept.length - count)
+    // Trimming only at twice the size avoids moving the lines for every batch.
+    if (tail.length > 2 * count) tail.splice(0, tail.length - count)
   }
-  return kept.slice(Math.max(0, kept.length - count))
+  return tail.slice(Math.max(0, tail.length - count))
 }

@@ -28,6 +28,7 @@ export interface Evidence {
   readonly observed: readonly ObservedState[]
   readonly servers: readonly DiagnosedServer[]
   readonly hosts: readonly HostFacts[]
+  /** The number of server.N entries in each member's configuration, by its id. */
   readonly listed: ReadonlyMap<number, number> | undefined
   /** The members that may still have the writes of a quorum whose history has been replaced. */
   readonly overruled?: readonly (number | null)[]
@@ -50,23 +51,24 @@ export interface MemberFacts extends Partial<Omit<HostFacts, 'id'>>, ObservedSta
 
 /** Without a health check, the members are those that the logs and the findings name. */
 export function memberFacts(faults: readonly Draft[], evidence: Evidence): readonly MemberFacts[] {
-  const { present, observed, servers, hosts, listed, overruled = [] } = evidence
-  const all = present?.members ?? servers.map(({ id, name }) => ({ id, host: name, condition: 'unknown' }) as const)
-  const hasPeers = all.length > 1 && [...(listed?.values() ?? [])].some((entries) => entries > 1)
-  return all.map((member, i) => {
+  const { present, observed, servers, hosts, listed: entryCounts, overruled = [] } = evidence
+  const members = present?.members ?? servers.map(({ id, name }) => ({ id, host: name, condition: 'unknown' }) as const)
+  const hasPeers = members.length > 1 && [...(entryCounts?.values() ?? [])].some((entries) => entries > 1)
+  return members.map((member, i) => {
     const { id, host } = member
-    const entries = listed?.get(id!)
+    const entries = entryCounts?.get(id!)
     // A standalone server reports no id.
-    const ownFaults = faults.filter((fault) => all.length === 1 || fault.member === String(id))
+    const ownFaults = faults.filter((fault) => members.length === 1 || fault.member === String(id))
     const hostFacts = hosts.find((candidate) => candidate.id === id)
     return {
+      // Later sources override earlier ones. `observed` has the same order as the members.
       state: undefined,
       ...hostFacts,
       ...observed[i],
       ...member,
       ...(hostFacts?.hasData === undefined && loggedEpochs(ownFaults)),
       name: id === null ? host : numberedName(id),
-      logged: servers.find((server) => server.id === id || all.length === 1),
+      logged: servers.find((server) => server.id === id || members.length === 1),
       listsNoPeer: entries === undefined ? undefined : hasPeers && entries <= 1,
       isOverruled: overruled.includes(id) && member.condition !== 'serving',
       faults: ownFaults,
@@ -104,6 +106,6 @@ export const PURGE_FLAGS = ' --keep 3'
 
 /** Undefined unless the member's host was read in this run. `flags` start with a space. */
 export function commandOn(id: number | null, command: string, evidence: Evidence, flags = ''): string | undefined {
-  const complete = memberCommand(command + flags, evidence.collected, id)
-  return complete && complete + holdFlag(id, command, evidence)
+  const commandLine = memberCommand(command + flags, evidence.collected, id)
+  return commandLine === undefined ? undefined : commandLine + holdFlag(id, command, evidence)
 }

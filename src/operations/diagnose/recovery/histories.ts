@@ -12,6 +12,7 @@ export const OTHER_HISTORY = /^health\.(?:two-leaders|standalone|znodes-differ|d
 export function hasOtherHistory(member: MemberFacts, leader: MemberFacts | undefined): boolean {
   const { outsider, condition, hasData, listsNoPeer, logged, epoch = NaN, dataEpoch = 0 } = member
   const wasAlone = listsNoPeer || (logged?.role === 'standalone' && leader !== undefined)
+  // If either epoch is unknown, the maximum is NaN and the data does not count as foreign.
   const isForeign = dataEpoch > Math.max(epoch, leader?.epoch ?? NaN)
   const isStoppedWithData = condition === 'down' && hasData === true
   return outsider ?? (isStoppedWithData && (wasAlone || isForeign))
@@ -24,32 +25,48 @@ export function historyChoice(
   faults: readonly Draft[],
   evidence: Evidence,
 ): readonly Step[] | undefined {
-  const isEmptied = ({ condition, emptyTree, hasData, faults }: MemberFacts): boolean =>
-    condition === 'serving' ? emptyTree === true : hasData === false && !faults.some(forbidsStop)
-  const holders = members.filter((member) => !isEmptied(member))
-  const isAhead = (member: MemberFacts): boolean =>
-    member.condition !== 'serving' &&
-    !member.outsider &&
-    !member.listsNoPeer &&
-    !damageOf(member) &&
-    member.epoch! > (leader?.epoch ?? NaN)
-  const lacksMajority = leader === undefined && holders.length > 0 && 2 * holders.length <= members.length
-  const isDoubtful = members.some(isAhead) || lacksMajority || holders.some(({ isOverruled }) => isOverruled)
-  if (isDoubtful && holders.length === 1) {
-    return [memberStep('keep', holders[0]!, `only ${holders[0]!.name} has data, and the others were emptied`, evidence)]
+  const dataHolders = members.filter((member) => !isEmptied(member))
+  const lacksMajority = leader === undefined && dataHolders.length > 0 && dataHolders.length <= members.length / 2
+  const isLeaderBehind = members.some((member) => isAheadOfLeader(member, leader))
+  const mayQuorumLackData = isLeaderBehind || lacksMajority || dataHolders.some(({ isOverruled }) => isOverruled)
+  if (mayQuorumLackData && dataHolders.length === 1) {
+    return [
+      memberStep(
+        'keep',
+        dataHolders[0]!,
+        `only ${dataHolders[0]!.name} has data, and the others were emptied`,
+        evidence,
+      ),
+    ]
   }
 
   const conflict = faults.find((fault) => isError(fault) && OTHER_HISTORY.test(fault.code))
   const isExplained =
     members.some(({ outsider }) => outsider) || (conflict?.source === 'log' && evidence.hosts.length > 0)
-  if (!isDoubtful && (conflict === undefined || isExplained)) return undefined
-  const divergent = members.find(({ id }) => [conflict?.evidence?.divergent].flat().includes(String(id)))
-  if (divergent !== undefined && !isDoubtful && !leader?.emptyTree) {
-    return [
-      memberStep('resync', divergent, `the data of ${divergent.name} differs from that of the majority`, evidence),
-    ]
-  }
+  if (!mayQuorumLackData && (conflict === undefined || isExplained)) return undefined
 
+  const divergentIds = [conflict?.evidence?.divergent].flat()
+  const outlier = members.find(({ id }) => divergentIds.includes(String(id)))
+  const isMajorityTrusted = !mayQuorumLackData && !leader?.emptyTree
+  if (outlier !== undefined && isMajorityTrusted) {
+    return [memberStep('resync', outlier, `the data of ${outlier.name} differs from that of the majority`, evidence)]
+  }
+  return manualChoice(evidence)
+}
+
+function isEmptied({ condition, emptyTree, hasData, faults }: MemberFacts): boolean {
+  if (condition === 'serving') return emptyTree === true
+  return hasData === false && !faults.some(forbidsStop)
+}
+
+/** Whether an absent member with intact files has seen a later epoch than the leader. */
+function isAheadOfLeader(member: MemberFacts, leader: MemberFacts | undefined): boolean {
+  const isOutsideEnsemble = member.outsider || member.listsNoPeer
+  if (member.condition === 'serving' || isOutsideEnsemble || damageOf(member)) return false
+  return member.epoch !== undefined && leader?.epoch !== undefined && member.epoch > leader.epoch
+}
+
+function manualChoice(evidence: Evidence): readonly Step[] {
   const why = 'the members have different histories, and the evidence does not decide which to keep'
   if (evidence.bundleFlags === undefined) {
     return [

@@ -1,4 +1,5 @@
 /* The faults of a member that only a person can remove, before it is repaired or started. Pure. */
+
 import { forbidsStop } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
@@ -30,7 +31,7 @@ export const isObstacle = ({ code, variant }: Draft): boolean => isObstacleCode(
 
 const isMovedData = (fault: Draft): boolean => fault.evidence?.fault === 'moved-data' && !forbidsStop(fault)
 
-/** The preflight reports files that the server cannot read, or would seek elsewhere, under the same name as damaged ones. */
+/** Whether the files need a repair. `data-rejected` also covers unreadable and moved files, which need none. */
 export function isDamage({ code, evidence, severity }: Draft, { access, faults }: MemberFacts): boolean {
   if (evidence?.fault === 'data-rejected') return !access?.length && !faults.some(isMovedData)
   return severity === 'error' && FILE_FAULT.test(code) && !isObstacleCode(code)
@@ -49,19 +50,21 @@ export function obstaclesOf(member: MemberFacts, evidence: Evidence): readonly S
   const { name, faults, listsNoPeer, outsider } = member
   // The remedy of a pending edit is to apply it, which must wait until the file is correct.
   const edits = faults.filter(isPendingEdit)
-  if (listsNoPeer ?? outsider) {
+  // If the configuration was not read, serving outside the quorum suggests a wrong list.
+  const hasWrongServerList = listsNoPeer ?? outsider
+  if (hasWrongServerList) {
     const manual = 'Copy the server.N entries of the other members into its configuration, but do not restart it.'
     const resolves = serverListFaults(member)
     return [{ why: `${name} does not have the server list of the ensemble`, manual, resolves }]
   }
   // Once the list of a member outside the quorum is corrected, it is the process that is wrong, not the file.
-  const corrected = outsider ? serverListFaults(member) : []
-  const found = faults.filter(
-    (fault) => !corrected.includes(fault) && needsPerson(fault, member, evidence) && !isGone(fault, member),
+  const correctedFaults = outsider ? serverListFaults(member) : []
+  const obstacles = faults.filter(
+    (fault) => !correctedFaults.includes(fault) && needsPerson(fault, member, evidence) && !isGone(fault, member),
   )
-  return [...groupBy(found, (fault) => subjectOf(fault, found)).values()].flatMap((same) => {
-    const shown = same.find(({ source }) => source === 'host' || source === 'lint') ?? same[0]!
-    return [...purgeSteps(shown, member, evidence), resolving(remedyStep(shown), [...same, ...edits])]
+  return [...groupBy(obstacles, (fault) => faultKey(fault, obstacles)).values()].flatMap((group) => {
+    const clearestFault = group.find(({ source }) => source === 'host' || source === 'lint') ?? group[0]!
+    return [...purgeSteps(clearestFault, member, evidence), resolving(remedyStep(clearestFault), [...group, ...edits])]
   })
 }
 
@@ -99,17 +102,20 @@ export const isUnstartedPod = ({ id, platform, container }: MemberFacts, evidenc
 /** A log shows a failed start until the next one, but the host shows whether these obstacles are still there. */
 function isGone({ code, source }: Draft, { condition, listsNoPeer, hasData, access }: MemberFacts): boolean {
   if (source !== 'log' || condition !== 'down') return false
-  if (code === 'data.config') return listsNoPeer !== undefined
+  const wasConfigLinted = listsNoPeer !== undefined
+  if (code === 'data.config') return wasConfigLinted
   return ACCESS.test(code) && hasData === true && access?.length === 0
 }
 
 /** A key that is the same for all findings about one fault. */
-function subjectOf(fault: Draft, all: readonly Draft[]): unknown {
+function faultKey(fault: Draft, obstacles: readonly Draft[]): unknown {
   const { code, source, variant = '', evidence } = fault
-  const named = all.find((other) => other.code.startsWith('data.') && other.code !== 'data.config')
-  if (evidence?.fault === 'data-rejected' && all.some(isMovedData)) return all.find(isMovedData)
+  const directoryFault = obstacles.find((other) => other.code.startsWith('data.') && other.code !== 'data.config')
+  if (evidence?.fault === 'data-rejected' && obstacles.some(isMovedData)) return obstacles.find(isMovedData)
   const isAboutDirectory = evidence?.fault === 'disk' || evidence?.fault === 'data-rejected'
-  if (source === 'health' && isAboutDirectory && named !== undefined) return subjectOf(named, all)
+  if (source === 'health' && isAboutDirectory && directoryFault !== undefined) {
+    return faultKey(directoryFault, obstacles)
+  }
   const names = [code, variant, String(evidence?.fault)]
   return SAME_FAULT.find((pattern) => names.some((name) => pattern.test(name))) ?? fault
 }

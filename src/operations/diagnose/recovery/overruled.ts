@@ -1,19 +1,32 @@
-import type { Member } from '../../../serverlog/members.ts'
-import { nextLastingService } from '../problem.ts'
+import type { Member, MemberEvent } from '../../../serverlog/members.ts'
+import { nextLastingService } from '../later-states.ts'
 
 /**
- * A member that refuses its leader's epoch has another history. If it then becomes the leader itself, each member of the
- * refused quorum loses its own writes when it joins. Returns the ids of those that have not joined yet.
+ * The ids of the members that would lose writes by joining the current leader.
+ *
+ * A member that refuses its leader's epoch has a different history. If it then becomes the leader itself, its history
+ * replaces that of everyone who joins. Members that last served before this takeover still have their own writes.
  */
 export function overruledMembers(members: readonly Member[]): readonly (number | null)[] {
-  return members.flatMap(({ events, states }) => {
-    const refusal = events.findLast(({ kind }) => kind === 'leader-epoch-behind')
-    const service = refusal && nextLastingService(refusal)
-    const role = service && states[states.indexOf(service) - 1]
-    if (role?.kind !== 'leading') return []
-    return members.flatMap((other) => {
-      const served = other.states.findLast(({ kind }) => kind === 'serving')
-      return served !== undefined && served.order < role.order ? [other.id] : []
-    })
-  })
+  const takeovers = members.map(takeoverAfterRefusal).filter((takeover) => takeover !== undefined)
+  return takeovers.flatMap((takeover) =>
+    members.filter((member) => lastServedBefore(member, takeover)).map(({ id }) => id),
+  )
+}
+
+/** The state in which a member became the leader after it had refused another leader's epoch, if it did. */
+function takeoverAfterRefusal({ events, states }: Member): MemberEvent | undefined {
+  const refusal = events.findLast(({ kind }) => kind === 'leader-epoch-behind')
+  if (refusal === undefined) return undefined
+  const servingState = nextLastingService(refusal)
+  if (servingState === undefined) return undefined
+
+  // A member logs its role just before it begins to serve.
+  const roleState = states[states.indexOf(servingState) - 1]
+  return roleState?.kind === 'leading' ? roleState : undefined
+}
+
+function lastServedBefore({ states }: Member, event: MemberEvent): boolean {
+  const lastService = states.findLast(({ kind }) => kind === 'serving')
+  return lastService !== undefined && lastService.order < event.order
 }

@@ -11,12 +11,21 @@ export const LOST_DATA = /^health\.(?:zxid-back|tree-shrank)|^diagnose\.client-a
 /** Faults with the same remedy share a step, unless each names a peer. The likely `cause` also gets its inquiry. */
 export function remedySteps(faults: readonly Draft[], cause: Draft | undefined): readonly Step[] {
   const keyOf = (fault: Draft): unknown => (isSymptom(fault) ? fault : `${fault.code} ${fault.remedy}`)
-  return [...groupBy(faults, keyOf).values()].flatMap(([first, ...rest]) => {
-    const step = remedyStep(first!)
-    const others = new Set(rest.flatMap(({ member }) => (member && member !== first!.member ? `server ${member}` : [])))
-    const why = others.size === 0 ? step.why : `${step.why} (also ${listText([...others])})`
-    return [{ ...step, why }, ...(first === cause && showsMore(first!) ? [readingStep(first!)] : [])]
+  return [...groupBy(faults, keyOf).values()].flatMap((group) => {
+    const fault = group[0]!
+    const step = sharedRemedyStep(fault, group)
+    return fault === cause && showsMore(fault) ? [step, readingStep(fault)] : [step]
   })
+}
+
+/** The remedy of `fault`, with the other members of its group added to the reason. */
+function sharedRemedyStep(fault: Draft, group: readonly Draft[]): Step {
+  const step = remedyStep(fault)
+  const otherNames = group
+    .filter(({ member }) => member && member !== fault.member)
+    .map(({ member }) => `server ${member}`)
+  if (otherNames.length === 0) return step
+  return { ...step, why: `${step.why} (also ${listText([...new Set(otherNames)])})` }
 }
 
 /** An explanation repeats the remedy, and the health check is the last step anyway. */

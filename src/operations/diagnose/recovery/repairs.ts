@@ -36,24 +36,24 @@ export function endedByRepair(member: MemberFacts): readonly Draft[] {
 
 /** The member with the latest data starts first, even if it needs a repair, because a quorum without it would lose that. */
 export function repairSteps(members: readonly MemberFacts[], hasLeader: boolean, evidence: Evidence): readonly Step[] {
-  const ordered = members.toSorted(startOrder)
-  const [latest] = ordered.toSorted((a, b) => latestFirst(a.lastZxid, b.lastZxid))
+  const inStartOrder = members.toSorted(startOrder)
+  const [latestMember] = inStartOrder.toSorted((a, b) => latestFirst(a.lastZxid, b.lastZxid))
   const runningHasLatest = members.some(
-    ({ condition, lastZxid }) => condition !== 'down' && lastZxid === latest!.lastZxid,
+    ({ condition, lastZxid }) => condition !== 'down' && lastZxid === latestMember!.lastZxid,
   )
   const stepsOf = (member: MemberFacts): readonly Step[] =>
     repairOf(member, evidence).map((step) => resolving(step, endedByRepair(member)))
-  if (latest?.lastZxid === undefined || runningHasLatest) {
-    const steps = ordered.flatMap(stepsOf)
+  if (latestMember?.lastZxid === undefined || runningHasLatest) {
+    const steps = inStartOrder.flatMap(stepsOf)
     const isByHand = evidence.bundleFlags === undefined || steps.some(({ manual }) => manual !== undefined)
-    const isOrderOpen =
-      latest?.lastZxid === undefined && members.filter(({ condition }) => condition === 'down').length > 1
-    return !hasLeader && isByHand && isOrderOpen ? [startOrderStep, ...steps] : steps
+    const isOrderUnknown =
+      latestMember?.lastZxid === undefined && members.filter(({ condition }) => condition === 'down').length > 1
+    return !hasLeader && isByHand && isOrderUnknown ? [startOrderStep, ...steps] : steps
   }
 
-  const reason = `; it has the latest data (${hex64(latest.lastZxid)}), so it starts first`
-  const first = stepsOf(latest).map((step) => ({ ...step, why: step.why + reason }))
-  return [...first, ...ordered.filter((member) => member !== latest).flatMap(stepsOf)]
+  const reason = `; it has the latest data (${hex64(latestMember.lastZxid)}), so it starts first`
+  const firstSteps = stepsOf(latestMember).map((step) => ({ ...step, why: step.why + reason }))
+  return [...firstSteps, ...inStartOrder.filter((member) => member !== latestMember).flatMap(stepsOf)]
 }
 
 /** Intact members with the latest data complete the quorum, against which the others are then repaired. */
@@ -74,15 +74,16 @@ export function networkSteps(
   faults: readonly Draft[],
   evidence: Evidence,
 ): readonly Step[] {
-  const waiting = members.filter(
+  const waitingMembers = members.filter(
     (member) =>
       WITHOUT_LEADER.has(member.condition) &&
       [...repairOf(member, evidence), ...obstaclesOf(member, evidence)].length === 0,
   )
   const hasLeader = members.some(({ state, outsider }) => state === 'leading' && !outsider)
-  if (waiting.length <= (hasLeader ? 0 : members.length / 2)) return []
+  const shouldHaveJoined = hasLeader ? waitingMembers.length > 0 : waitingMembers.length > members.length / 2
+  if (!shouldHaveJoined) return []
   const cause = faults.find(({ code, consequenceOf }) => NETWORK.test(code) && !consequenceOf)
-  const why = `the evidence does not decide which path ${waiting[0]!.name} lacks`
+  const why = `the evidence does not decide which path ${waitingMembers[0]!.name} lacks`
   return [...(cause === undefined ? [] : [remedyStep(cause)]), ensembleStep('health network', why, evidence)]
 }
 
@@ -90,14 +91,15 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   const { name, faults, condition } = member
   if (isUnstartedPod(member, evidence)) return []
   const damage = damageOf(member)
-  const refusesLeader = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
+  const refusal = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
   // A member that runs has loaded its files, so no repair of them would make it accept the leader.
-  if (refusesLeader !== undefined && (damage === undefined || condition !== 'down')) {
-    return [memberStep('resync', member, reasonOf(refusesLeader), evidence)]
+  if (refusal !== undefined && (damage === undefined || condition !== 'down')) {
+    return [memberStep('resync', member, reasonOf(refusal), evidence)]
   }
   if (damage !== undefined) {
     const why = `the files of ${name} need a repair (${damage.code})`
-    const isLocal = evidence.bundleFlags === undefined && (damage.next ?? damage.inquiry) !== undefined
+    const hasNextCommand = damage.next !== undefined || damage.inquiry !== undefined
+    const isLocal = evidence.bundleFlags === undefined && hasNextCommand
     return isLocal
       ? [{ ...readingStep(damage), why }, startStep(member)]
       : [memberStep('repair', member, why, evidence)]
@@ -114,8 +116,8 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
 function restartOf({ id, name, faults, condition }: MemberFacts, evidence: Evidence): readonly Step[] {
   const isStuck = WITHOUT_LEADER.has(condition) || condition === 'unreachable'
   const blocksProcess = (fault: Draft): boolean => isObstacle(fault) && !NEEDS_NO_RESTART.test(fault.code)
-  const broken = faults.find((fault) => BROKEN_PROCESS.test(fault.code) || (isStuck && blocksProcess(fault)))
-  if (broken === undefined || evidence.bundleFlags === undefined) return []
+  const processFault = faults.find((fault) => BROKEN_PROCESS.test(fault.code) || (isStuck && blocksProcess(fault)))
+  if (processFault === undefined || evidence.bundleFlags === undefined) return []
   const scope = evidence.present?.members.length === 1 ? '--accept downtime' : `--member ${id}`
-  return [ensembleStep(`roll restart ${scope}`, `${name} needs a new process after ${broken.code}`, evidence)]
+  return [ensembleStep(`roll restart ${scope}`, `${name} needs a new process after ${processFault.code}`, evidence)]
 }

@@ -17,27 +17,33 @@ export interface Step extends RecoveryStep {
 
 /** The flags of `data repair --member`, and the same work on the host, where FILES selects the member's files. */
 const ACTIONS = {
-  save: [
-    ' --remedy data.save-tree',
-    'leave the server running, and run "zkops data repair FILES --remedy data.save-tree"',
-  ],
-  'set aside': [
-    ' --remedy data.set-aside',
-    'if "zkops data doctor FILES" allows it, stop the server, and keep it stopped',
-  ],
-  rejoin: [
-    '',
-    'run "zkops data repair FILES --remedy data.resync PEERS", which shows how to save its own writes. Start the server only after that has succeeded',
-  ],
-  keep: [' --remedy data.resync-others --accept downtime', 'keep all files, and follow "zkops help recover"'],
-  resync: [
-    ' --remedy data.resync',
-    'if a quorum of the others serves and "zkops data doctor FILES" allows it, stop the server. Start it once "zkops data repair FILES --remedy data.resync PEERS" has succeeded',
-  ],
-  repair: [
-    '',
-    'run "zkops data doctor FILES" and the repair that it proposes. Start the server once the doctor exits with 0',
-  ],
+  save: {
+    remedyFlags: ' --remedy data.save-tree',
+    onHost: 'leave the server running, and run "zkops data repair FILES --remedy data.save-tree"',
+  },
+  'set aside': {
+    remedyFlags: ' --remedy data.set-aside',
+    onHost: 'if "zkops data doctor FILES" allows it, stop the server, and keep it stopped',
+  },
+  rejoin: {
+    remedyFlags: '',
+    onHost:
+      'run "zkops data repair FILES --remedy data.resync PEERS", which shows how to save its own writes. Start the server only after that has succeeded',
+  },
+  keep: {
+    remedyFlags: ' --remedy data.resync-others --accept downtime',
+    onHost: 'keep all files, and follow "zkops help recover"',
+  },
+  resync: {
+    remedyFlags: ' --remedy data.resync',
+    onHost:
+      'if a quorum of the others serves and "zkops data doctor FILES" allows it, stop the server. Start it once "zkops data repair FILES --remedy data.resync PEERS" has succeeded',
+  },
+  repair: {
+    remedyFlags: '',
+    onHost:
+      'run "zkops data doctor FILES" and the repair that it proposes. Start the server once the doctor exits with 0',
+  },
 } as const
 
 /** A server without an id is named after its log or address, which the reason of the step already shows. */
@@ -48,13 +54,13 @@ export const resolving = (step: Step, resolves: readonly Draft[]): Step => ({ ..
 export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, why: string, evidence: Evidence): Step {
   const { id, logged, condition, faults } = member
   const { collected, bundleFlags, target, present } = evidence
-  const [remedy, onHost] = ACTIONS[action]
-  const isOnly = action === 'repair' && present?.members.length === 1 && condition !== 'down'
+  const { remedyFlags, onHost } = ACTIONS[action]
+  const stopsOnlyServer = action === 'repair' && present?.members.length === 1 && condition !== 'down'
   const hold = action === 'save' ? '' : holdFlag(id, 'data repair', evidence)
-  const flags = (isOnly ? ' --accept downtime' : remedy) + hold
+  const flags = (stopsOnlyServer ? ' --accept downtime' : remedyFlags) + hold
 
-  const local = faults.find((fault) => fault.source === 'doctor' && forbidsStop(fault))?.next
-  if (action === 'save' && local !== undefined) return { why, command: local }
+  const doctorCommand = faults.find((fault) => fault.source === 'doctor' && forbidsStop(fault))?.next
+  if (action === 'save' && doctorCommand !== undefined) return { why, command: doctorCommand }
   const command = memberCommand('data repair', collected, id)
   if (command !== undefined) return { why, command: command + flags, isNextFor: faults }
   if (bundleFlags !== undefined && target === undefined) {
