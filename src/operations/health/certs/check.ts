@@ -14,6 +14,7 @@ import { type FoundTarget, findTarget, type LiveOptions, tlsOfFlags } from '../.
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { callerOf } from '../../../ensemble/security/caller.ts'
+import type { TlsMaterial } from '../../../net/exchange.ts'
 import { servedChain } from '../../../net/served-chain.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
@@ -82,24 +83,14 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   const { files, storePasswordFile, quorumTls, signal } = options
   const password = storePasswordFile === undefined ? undefined : passwordIn(storePasswordFile)
   const { configs: configPaths, given } = readGivenFiles(files, password)
-  const found = await liveTarget(options)
-  const target = found?.target ?? null
-  const { members, unread, release } = await readMembers(configPaths, found, signal)
+  const foundTarget = await liveTarget(options)
+  const target = foundTarget?.target ?? null
+  const { members, unread, release } = await readMembers(configPaths, foundTarget, signal)
   const configs = members.map(({ config }) => config)
 
   const material = await tlsMaterial(target === null ? await tlsOfFlags(options) : target.tls)
-  const wanted = target === null ? [] : tlsPorts(target, configs, quorumTls)
-  const probed = await Promise.all(
-    wanted.map(async (port): Promise<ProbedPort> => {
-      const endpoint = { host: port.host, port: port.port, tls: material }
-      return {
-        ...port,
-        served: await servedChain(endpoint, { timeoutMs: target!.timeoutMs, routes: routesOf(target!), signal }),
-      }
-    }),
-  )
-  // The AdminServer does not have to use TLS.
-  const ports = probed.filter(({ certain, served }) => certain || served.state === 'tls')
+  const portsToProbe = target === null ? [] : tlsPorts(target, configs, quorumTls)
+  const ports = target === null ? [] : await probePorts(portsToProbe, target, material, signal)
 
   const stores = [
     ...members.flatMap((member) => member.stores.map((store) => storeView(member, store, now))),
@@ -116,7 +107,8 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     caller,
     flags: target?.flags,
     now,
-    unchecked: target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasQuorumPort(wanted, id)),
+    unchecked:
+      target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasElectionPort(portsToProbe, id)),
   })
   return {
     ensemble: target === null ? null : targetName(target),
@@ -125,17 +117,34 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     ports: ports.map((port) => portView(port, now)),
     stores,
     caller: caller.chain.map((certificate) => certificateView(certificate, now)),
-    findings: [...findings, ...(found?.findings ?? [])],
+    findings: [...findings, ...(foundTarget?.findings ?? [])],
   }
 }
 
-const hasQuorumPort = (ports: readonly TlsPort[], id: number): boolean =>
+async function probePorts(
+  ports: readonly TlsPort[],
+  target: FoundTarget['target'],
+  tls: TlsMaterial | null,
+  signal: AbortSignal,
+): Promise<readonly ProbedPort[]> {
+  const probedPorts = await Promise.all(
+    ports.map(async (port): Promise<ProbedPort> => {
+      const endpoint = { host: port.host, port: port.port, tls }
+      const served = await servedChain(endpoint, { timeoutMs: target.timeoutMs, routes: routesOf(target), signal })
+      return { ...port, served }
+    }),
+  )
+  // A port that need not use TLS, such as that of the AdminServer, is reported only if it does.
+  return probedPorts.filter(({ certain, served }) => certain || served.state === 'tls')
+}
+
+const hasElectionPort = (ports: readonly TlsPort[], id: number): boolean =>
   ports.some(({ member, kind }) => member === id && kind === 'election')
 
 async function liveTarget(options: CertsOptions): Promise<FoundTarget | null> {
   const { files, ensemble, connect, config, inventory } = options
-  const named = [ensemble, connect, config, inventory].some((flag) => flag !== undefined)
-  return files.length > 0 && !named ? null : findTarget(options)
+  const hasTargetFlag = [ensemble, connect, config, inventory].some((flag) => flag !== undefined)
+  return files.length > 0 && !hasTargetFlag ? null : findTarget(options)
 }
 
 function statusOf(
@@ -173,10 +182,10 @@ function givenView({ file, isDer, outcome }: GivenStore, now: number): StoreCert
 }
 
 function contentView(outcome: MemberStore['outcome'], now: number) {
-  const opened = outcome.state === 'opened' ? outcome : null
+  const openedStore = outcome.state === 'opened' ? outcome : null
   return {
-    kind: opened?.kind ?? null,
+    kind: openedStore?.kind ?? null,
     state: outcome.state,
-    certificates: (opened?.certificates ?? []).map((certificate) => certificateView(certificate, now)),
+    certificates: (openedStore?.certificates ?? []).map((certificate) => certificateView(certificate, now)),
   }
 }

@@ -80,25 +80,32 @@ export const isQuorum = ({ kind }: Pick<FoundChain, 'kind'>): boolean => kind ==
 
 export function allChains({ ports, members, given, caller }: CertificateCheckInput): readonly FoundChain[] {
   const hasClientKeys = members.some(({ stores }) => stores.some(({ name }) => name.endsWith('client.keyStore')))
-  const served = ports.map(({ member, kind, host, port, served }): FoundChain => {
+  const portChains = ports.map(({ member, kind, host, port, served }): FoundChain => {
     const sides: Side[] = isQuorum({ kind }) && !hasClientKeys ? ['server', 'client'] : ['server']
     const chain = served.state === 'tls' ? served.chain : []
     const dialedName = kind === 'client' ? (caller.servername ?? host) : host
     const name = kind === 'admin' ? null : dialedName
     return { member, where: `${kind} port ${host}:${port}`, file: null, kind, sides, chain, host: name, voter: true }
   })
-  const stored = members.flatMap(({ id, config, stores }) =>
-    chainsInStores(stores, id, ownHost(config), config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'),
-  )
-
-  const own = { member: null, where: CALLER, file: null, kind: 'client', host: null, voter: false } as const
-  // A file that no configuration names is presented on no side.
-  const passed = given.map(({ file, outcome }): FoundChain => {
-    const chain = outcome.state === 'opened' ? outcome.certificates : []
-    return { ...own, where: file, file, sides: [], chain }
+  const storeChains = members.flatMap(({ id, config, stores }) => {
+    const isVoter = config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'
+    return chainsInStores(stores, id, ownHost(config), isVoter)
   })
-  const presented: FoundChain = { ...own, sides: ['client'], chain: caller.chain }
-  return [...served, ...stored, ...passed, presented].filter(({ chain }) => chain[0])
+
+  const withoutMember = { member: null, kind: 'client', host: null, voter: false } as const
+  // A file that no configuration names is presented on no side.
+  const argumentChains = given.map(({ file, outcome }): FoundChain => {
+    const chain = outcome.state === 'opened' ? outcome.certificates : []
+    return { ...withoutMember, where: file, file, sides: [], chain }
+  })
+  const callerChain: FoundChain = {
+    ...withoutMember,
+    where: CALLER,
+    file: null,
+    sides: ['client'],
+    chain: caller.chain,
+  }
+  return [...portChains, ...storeChains, ...argumentChains, callerChain].filter(({ chain }) => chain.length > 0)
 }
 
 export function chainsInStores(
@@ -121,10 +128,15 @@ export function chainsInStores(
 export function byCertificate(
   foundChains: readonly FoundChain[],
 ): readonly { readonly certificate: X509Certificate; readonly at: FoundChain[] }[] {
-  const occurrences = foundChains.flatMap((found) => found.chain.map((certificate) => ({ certificate, found })))
-  const groups = groupBy(occurrences, ({ certificate, found }) => `${found.member} ${certificate.fingerprint256}`)
+  const occurrences = foundChains.flatMap((foundChain) =>
+    foundChain.chain.map((certificate) => ({ certificate, foundChain })),
+  )
+  const groups = groupBy(
+    occurrences,
+    ({ certificate, foundChain }) => `${foundChain.member} ${certificate.fingerprint256}`,
+  )
   return [...groups.values()].map((group) => ({
     certificate: group[0]!.certificate,
-    at: group.map(({ found }) => found),
+    at: group.map(({ foundChain }) => foundChain),
   }))
 }

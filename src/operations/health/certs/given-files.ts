@@ -27,29 +27,32 @@ export function readGivenFiles(
   paths: readonly string[],
   password: string | undefined,
 ): { readonly configs: readonly string[]; readonly given: readonly GivenStore[] } {
-  const all = paths.map((path) => {
-    if (statOf(path)?.isDirectory()) return path
+  const configs: string[] = []
+  const stores: GivenStore[] = []
+  for (const path of paths) {
+    if (statOf(path)?.isDirectory()) {
+      configs.push(path)
+      continue
+    }
     const bytes = readBounded(path, LIMITS.configuration)
-    return isConfiguration(bytes) ? path : givenStore(path, bytes, password)
-  })
-  return {
-    configs: all.filter((entry) => typeof entry === 'string'),
-    given: all.filter((entry) => typeof entry !== 'string'),
+    if (isConfiguration(bytes)) configs.push(path)
+    else stores.push(givenStore(path, bytes, password))
   }
+  return { configs, given: stores }
 }
 
 const isConfiguration = (bytes: Buffer): boolean =>
   !bytes.includes(0) && parseProperties(bytes).entries.some(({ key }) => isKnownKey(key))
 
-/** A SEQUENCE that starts with the version 3. */
+/** In hexadecimal: a DER SEQUENCE (30), its length in any form, and the version 3 (020103). */
 const PKCS12_START = /^30(?:[0-7].|80|81..|82....|83......)020103/
 const NEEDS_PASSWORD = 'Pass the password with --store-password-file'
 
 function givenStore(file: string, bytes: Buffer, password: string | undefined): GivenStore {
   const kind = storeKind(bytes)
-  if (kind === null) throw unrecognized(file)
+  if (kind === null) throw unrecognizedError(file)
   if (kind === 'PEM' && !/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/.test(bytes.toString('latin1'))) {
-    throw unrecognized(file, bytes.includes('PRIVATE KEY-----'))
+    throw unrecognizedError(file, bytes.includes('PRIVATE KEY-----'))
   }
   if (kind === 'PKCS12' && !PKCS12_START.test(bytes.toString('hex', 0, 8))) return derCertificate(file, bytes)
   return openedStore(file, bytes, kind, password)
@@ -62,28 +65,29 @@ function openedStore(
   password: string | undefined,
 ): GivenStore {
   // One password serves all files, so it does not apply to a PEM key that is not encrypted.
-  const used = kind === 'PEM' && !bytes.includes('ENCRYPTED') ? '' : (password ?? '')
-  const evidence = examineStore(bytes, 'keyStore', used)
+  const effectivePassword = kind === 'PEM' && !bytes.includes('ENCRYPTED') ? '' : (password ?? '')
+  const evidence = examineStore(bytes, 'keyStore', effectivePassword)
   const hasKey = evidence.outcome.state !== 'opened' || evidence.outcome.keyCount > 0
   const store = { name: 'the store', role: hasKey ? 'keyStore' : 'trustStore', location: { value: file } } as const
   const verdict = judgeContents(store, evidence)
-  if (verdict.answer === 'yes' || verdict.fault !== 'password') return described(file, evidence.outcome, verdict)
+  if (verdict.answer === 'yes' || verdict.fault !== 'password') return describeStore(file, evidence.outcome, verdict)
 
+  // The certificates of a JKS store can be read without its password.
   const outcome = kind === 'JKS' ? openStore(bytes, '', true) : evidence.outcome
-  if (password !== undefined) return described(file, outcome, { ...verdict, remedy: NEEDS_PASSWORD })
+  if (password !== undefined) return describeStore(file, outcome, { ...verdict, remedy: NEEDS_PASSWORD })
   // The password of a JKS store without keys protects only its integrity.
-  if (outcome.state === 'opened' && outcome.keyCount === 0) return described(file, outcome, WORKS)
-  const hidden = outcome.state === 'opened' ? 'private key' : 'store'
-  return described(file, outcome, undecided('password', `the ${hidden} needs a password`, NEEDS_PASSWORD))
+  if (outcome.state === 'opened' && outcome.keyCount === 0) return describeStore(file, outcome, WORKS)
+  const lockedPart = outcome.state === 'opened' ? 'private key' : 'store'
+  return describeStore(file, outcome, undecided('password', `the ${lockedPart} needs a password`, NEEDS_PASSWORD))
 }
 
 function derCertificate(file: string, bytes: Buffer): GivenStore {
   const outcome = storeOf('PEM', { chains: [], trusted: [bytes], others: [bytes], keyCount: 0 })
-  if (outcome.state !== 'opened') throw unrecognized(file)
-  return { ...described(file, outcome, WORKS), isDer: true }
+  if (outcome.state !== 'opened') throw unrecognizedError(file)
+  return { ...describeStore(file, outcome, WORKS), isDer: true }
 }
 
-function described(file: string, outcome: StoreEvidence['outcome'], verdict: Verdict): GivenStore {
+function describeStore(file: string, outcome: StoreEvidence['outcome'], verdict: Verdict): GivenStore {
   return { file, isDer: false, outcome, verdict, chain: outcome.state === 'opened' ? chainIn(outcome) : [] }
 }
 
@@ -94,7 +98,7 @@ function chainIn(store: Extract<OpenedStore, { state: 'opened' }>): readonly X50
   return kind === 'PEM' && isChain ? certificates : []
 }
 
-function unrecognized(file: string, isKey = false): ZkopsError {
+function unrecognizedError(file: string, isKey = false): ZkopsError {
   const hint = isKey
     ? 'The file has only a private key. Pass its certificate, or one file with both.'
     : 'Pass a PEM or DER certificate, a PEM, JKS or PKCS12 store, or a zoo.cfg.'

@@ -1,4 +1,5 @@
 /* Checks members' certificates against each other, the user's CA certificates and the members' own stores. */
+
 import type { X509Certificate } from 'node:crypto'
 import { DEFAULT_RELEASE_LINE, newestOf, releaseOf } from '../../../config/release.ts'
 import {
@@ -27,13 +28,19 @@ import { type CertificateCheckInput, chainFinding, type FoundChain, finding, isQ
 /** Members verify their peers and the caller, and the caller verifies the client certificates of the members. */
 function verifiersOf(
   input: CertificateCheckInput,
-  found: FoundChain,
+  foundChain: FoundChain,
   side: Side,
 ): readonly (Verifier | MemberVerifier)[] {
   const { members, caller, release = releaseOf(DEFAULT_RELEASE_LINE)! } = input
-  if (found.kind === 'client' && side === 'server') return [callerVerifier(caller, hostAfterRestart(input, found))]
-  if (members.length === 0 || found.kind === 'admin') return [{ policy: BASIC_POLICY, trusted: null, peer: undefined }]
-  if (isQuorum(found)) return quorumVerifiers({ id: found.member, host: found.host }, side, members, release)
+  if (foundChain.kind === 'client' && side === 'server') {
+    return [callerVerifier(caller, hostAfterRestart(input, foundChain))]
+  }
+  if (members.length === 0 || foundChain.kind === 'admin') {
+    return [{ policy: BASIC_POLICY, trusted: null, peer: undefined }]
+  }
+  if (isQuorum(foundChain)) {
+    return quorumVerifiers({ id: foundChain.member, host: foundChain.host }, side, members, release)
+  }
   return members.map((member) => verifierOfCaller(member, release))
 }
 
@@ -47,15 +54,15 @@ function hostAfterRestart({ ports, caller }: CertificateCheckInput, { member, fi
 
 /** Reports each fault of a certificate once, and an untrusted one once per verifier. Dates are reported separately. */
 export function rejections(input: CertificateCheckInput, foundChains: readonly FoundChain[]): readonly Finding[] {
-  const all = foundChains.flatMap((found) =>
-    [...rejectionsOf(input, found)].map((rejection) => ({ rejection, leaf: found.chain[0]!.fingerprint256 })),
+  const candidates = foundChains.flatMap((foundChain) =>
+    [...rejectionsOf(input, foundChain)].map((rejection) => ({ rejection, leaf: foundChain.chain[0]!.fingerprint256 })),
   )
-  const groups = groupBy(all, ({ rejection, leaf }) => `${rejection.code} ${rejection.member} ${leaf}`)
+  const groups = groupBy(candidates, ({ rejection, leaf }) => `${rejection.code} ${rejection.member} ${leaf}`)
   return [...groups.values()].map((group) => group.map(({ rejection }) => rejection).sort(bySeverity)[0]!)
 }
 
-function distrustOf(problem: Problem, found: FoundChain, verifier: Verifier | MemberVerifier): Finding {
-  const { member, where, file, chain } = found
+function distrustOf(problem: Problem, foundChain: FoundChain, verifier: Verifier | MemberVerifier): Finding {
+  const { member, where, file, chain } = foundChain
   const owner = member === null ? oneLine(chain[0]!.subject) : `server ${member}`
   const evidence = { chain: chain.map(({ subject }) => oneLine(subject)), issuer: oneLine(chain.at(-1)!.issuer) }
   const certificate = `the certificate of ${owner} (${where})`
@@ -71,33 +78,33 @@ function distrustOf(problem: Problem, found: FoundChain, verifier: Verifier | Me
   return chainFinding(problem, `${name} does not trust ${certificate}: ${reason}`, place)
 }
 
-function* rejectionsOf(input: CertificateCheckInput, found: FoundChain): Generator<Finding> {
-  for (const side of found.sides) {
-    for (const verifier of verifiersOf(input, found, side)) {
-      const problems = judgePeer(found.sent ?? found.chain, side, verifier, input.now)
-      yield* problems.flatMap((problem) => rejectionOf(problem, verifier, found, input) ?? [])
+function* rejectionsOf(input: CertificateCheckInput, foundChain: FoundChain): Generator<Finding> {
+  for (const side of foundChain.sides) {
+    for (const verifier of verifiersOf(input, foundChain, side)) {
+      const problems = judgePeer(foundChain.sent ?? foundChain.chain, side, verifier, input.now)
+      yield* problems.flatMap((problem) => rejectionOf(problem, verifier, foundChain, input) ?? [])
     }
   }
-  yield* hostMismatches(input, found)
+  yield* hostMismatches(input, foundChain)
 }
 
 function rejectionOf(
   problem: Problem,
   verifier: Verifier | MemberVerifier,
-  found: FoundChain,
+  foundChain: FoundChain,
   { release, flags }: CertificateCheckInput,
 ): Finding | undefined {
   const { answer, fault, why, remedy } = problem
-  if (fault === 'usage') return leafFinding(found, fault, 'error', why)
-  if (fault === 'untrusted' || fault === 'chain') return distrustOf(problem, found, verifier)
+  if (fault === 'usage') return leafFinding(foundChain, fault, 'error', why)
+  if (fault === 'untrusted' || fault === 'chain') return distrustOf(problem, foundChain, verifier)
   if (fault !== 'host' || remedy === undefined) return undefined
 
   // Whether members verify names depends on their release.
-  if (isQuorum(found) && release === undefined) {
+  if (isQuorum(foundChain) && release === undefined) {
     const assumption = `, assuming ZooKeeper ${newestOf(DEFAULT_RELEASE_LINE)}`
-    return leafFinding(found, fault, 'info', why + assumption, withFlags(remedy, flags))
+    return leafFinding(foundChain, fault, 'info', why + assumption, withFlags(remedy, flags))
   }
-  return leafFinding(found, fault, answer === 'no' ? 'error' : 'warning', why, withFlags(remedy, flags))
+  return leafFinding(foundChain, fault, answer === 'no' ? 'error' : 'warning', why, withFlags(remedy, flags))
 }
 
 function leafFinding(
@@ -118,16 +125,16 @@ function leafFinding(
 }
 
 /** Reports a server certificate that lacks the member's host name, even if no verifier checks that. */
-function* hostMismatches(input: CertificateCheckInput, found: FoundChain): Generator<Finding> {
-  const { member, file, chain, host, sides } = found
+function* hostMismatches(input: CertificateCheckInput, foundChain: FoundChain): Generator<Finding> {
+  const { member, file, chain, host, sides } = foundChain
   const leaf = chain[0]!
   if (host === null || !sides.includes('server') || matchesHost(leaf, host)) return
 
   // Clients do not normally use the loopback name. If the client port was probed, its address counts.
   const isProbed = file !== null && input.ports.some((port) => port.member === member && port.kind === 'client')
   const isUnusedName = input.caller.servername === null && hostKind(host) === 'loopback' && mistypedText(leaf) === ''
-  const isNote = !isQuorum(found) && (isProbed || isUnusedName)
-  yield leafFinding(found, 'host', isNote ? 'info' : 'warning', `is not valid for ${host}${mistypedText(leaf)}`)
+  const isNote = !isQuorum(foundChain) && (isProbed || isUnusedName)
+  yield leafFinding(foundChain, 'host', isNote ? 'info' : 'warning', `is not valid for ${host}${mistypedText(leaf)}`)
 }
 
 /** Reports a member that presents a different certificate than the one in its key store. `faults` are the other findings. */
@@ -139,11 +146,17 @@ export function* staleCertificates(
     const prefix = kind === 'client' ? 'ssl.' : 'ssl.quorum.'
     const store = members.find(({ id }) => id === member)?.stores.find(({ name }) => name === `${prefix}keyStore`)
     if (served.state !== 'tls' || store === undefined) continue
-    const presented = served.chain[0]
-    const stored = store.certificates?.[0]
-    if (presented === undefined || stored === undefined || presented.fingerprint256 === stored.fingerprint256) continue
+    const servedLeaf = served.chain[0]
+    const storedLeaf = store.certificates?.[0]
+    if (
+      servedLeaf === undefined ||
+      storedLeaf === undefined ||
+      servedLeaf.fingerprint256 === storedLeaf.fingerprint256
+    ) {
+      continue
+    }
     const message = `the ${kind} port ${host}:${port} presents a different certificate than the one in its key store`
-    const evidence = { served: summaryOf(presented), file: summaryOf(stored) }
+    const evidence = { served: summaryOf(servedLeaf), file: summaryOf(storedLeaf) }
     const file = store.location.value
     const remedy = hasError(faults) ? 'Correct the errors first, because a restart loads the key store' : undefined
     yield finding({ code: 'certs.served-differs', severity: 'warning', message, member, file, evidence, remedy })
@@ -188,11 +201,11 @@ export function* sameDayExpiries(now: number, foundChains: readonly FoundChain[]
     expiries.set(member, expiryOf(chain[0]))
   }
 
-  const all = [...expiries.values()]
-  const first = Math.min(...all)
-  const last = Math.max(...all)
-  if (expiries.size < 2 || last - first >= DAY_MS) return
-  if (first - now > HORIZON_MS || last < now) return
-  const message = `the certificates of servers ${[...expiries.keys()].join(', ')} expire on the same day, ${new Date(first).toISOString().slice(0, 10)}`
+  const expiryTimes = [...expiries.values()]
+  const firstExpiry = Math.min(...expiryTimes)
+  const lastExpiry = Math.max(...expiryTimes)
+  if (expiries.size < 2 || lastExpiry - firstExpiry >= DAY_MS) return
+  if (firstExpiry - now > HORIZON_MS || lastExpiry < now) return
+  const message = `the certificates of servers ${[...expiries.keys()].join(', ')} expire on the same day, ${new Date(firstExpiry).toISOString().slice(0, 10)}`
   yield finding({ code: 'certs.same-day', severity: 'info', message, member: null })
 }

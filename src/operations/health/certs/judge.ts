@@ -27,9 +27,9 @@ export function judgeCertificates(input: CertificateCheckInput): readonly Findin
     ...givenFindings(input),
   ]
   // A restart is the repair for a faulty certificate that is only in memory.
-  const inFiles = faults.filter(({ file }) => file !== undefined)
-  const ofPorts = [...staleCertificates(input, inFiles), ...failedPorts(input), ...refusedHandshakes(input)]
-  return [...faults, ...ofPorts, ...uncheckedPorts(input)].sort(bySeverity)
+  const fileFaults = faults.filter(({ file }) => file !== undefined)
+  const portFindings = [...staleCertificates(input, fileFaults), ...failedPorts(input), ...refusedHandshakes(input)]
+  return [...faults, ...portFindings, ...uncheckedPorts(input)].sort(bySeverity)
 }
 
 type Thresholds = Pick<CertificateCheckInput, 'now' | 'warnMs' | 'criticalMs'>
@@ -42,16 +42,17 @@ export function renewalFindings(thresholds: Thresholds, chains: readonly FoundCh
 /** A finding about a file already names that file. */
 const locationText = (where: string, file: string | null): string => (file === null ? ` (${where})` : '')
 
-function* expiries({ now, warnMs, criticalMs }: Thresholds, foundChains: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at } of byCertificate(foundChains)) {
-    const issue = validity(certificate, now, warnMs, criticalMs)
+function* expiries(thresholds: Thresholds, foundChains: readonly FoundChain[]): Generator<Finding> {
+  for (const { certificate, at: occurrences } of byCertificate(foundChains)) {
+    const issue = validityIssue(certificate, thresholds)
     if (issue === undefined) continue
-    const locations = [...new Set(at.map(({ where }) => where))]
-    const [{ member, file }] = at as [FoundChain]
+    const locations = [...new Set(occurrences.map(({ where }) => where))]
+    const { member, file } = occurrences[0]!
+    const isOnlyInFile = file !== null && locations.length === 1
     const evidence = { ...issue.evidence, places: locations }
     yield finding({
       ...issue,
-      message: `${issue.message}${file !== null && locations.length === 1 ? '' : ` (${locations.join(', ')})`}`,
+      message: isOnlyInFile ? issue.message : `${issue.message} (${locations.join(', ')})`,
       member,
       file,
       evidence,
@@ -61,11 +62,11 @@ function* expiries({ now, warnMs, criticalMs }: Thresholds, foundChains: readonl
 }
 
 function* expiredAuthorities({ members, now }: CertificateCheckInput): Generator<Finding> {
-  const all = members.flatMap(({ id, stores }) => stores.map((store) => ({ ...store, member: id })))
-  for (const { member, role, location, outcome } of all) {
+  const memberStores = members.flatMap(({ id, stores }) => stores.map((store) => ({ ...store, member: id })))
+  for (const { member, role, location, outcome } of memberStores) {
     if (role !== 'trustStore' || outcome.state !== 'opened') continue
     for (const certificate of outcome.trusted) {
-      const issue = validity(certificate, now, 0, 0)
+      const issue = validityIssue(certificate, { now, warnMs: 0, criticalMs: 0 })
       if (issue === undefined) continue
       const message = `${issue.message}, but Java does not check the dates of certificates in a trust store`
       yield finding({ ...issue, severity: 'info', message, member, file: location.value })
@@ -73,20 +74,20 @@ function* expiredAuthorities({ members, now }: CertificateCheckInput): Generator
   }
 }
 
-function validity(certificate: X509Certificate, now: number, warnMs: number, criticalMs: number) {
+function validityIssue(certificate: X509Certificate, { now, warnMs, criticalMs }: Thresholds) {
   const from = startOf(certificate)
   const to = expiryOf(certificate)
   const subject = oneLine(certificate.subject)
   const evidence = { subject, validFrom: new Date(from).toISOString(), validTo: new Date(to).toISOString() }
-  const left = to - now
+  const remainingMs = to - now
   const problem = dateProblem(certificate, now)
   if (problem !== undefined) {
     const message = `the certificate of ${subject} ${problem}`
     return { code: 'certs.expired', severity: 'error', message, evidence } as const
   }
-  if (left >= warnMs) return undefined
-  const severity = left < criticalMs ? 'error' : 'warning'
-  const message = `the certificate of ${subject} expires in ${daysText(left)}, on ${evidence.validTo}`
+  if (remainingMs >= warnMs) return undefined
+  const severity = remainingMs < criticalMs ? 'error' : 'warning'
+  const message = `the certificate of ${subject} expires in ${daysText(remainingMs)}, on ${evidence.validTo}`
   return { code: 'certs.expires', severity, message, evidence } as const
 }
 
@@ -98,11 +99,11 @@ function daysText(ms: number): string {
 const MIN_KEY_BITS: Readonly<Record<string, number>> = { rsa: 2048, dsa: 2048 }
 
 function* weakKeys(foundChains: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at } of byCertificate(foundChains)) {
+  for (const { certificate, at: occurrences } of byCertificate(foundChains)) {
     const { asymmetricKeyType: kind = '', asymmetricKeyDetails } = certificate.publicKey
     const bits = asymmetricKeyDetails?.modulusLength
     if (bits === undefined || bits >= (MIN_KEY_BITS[kind] ?? 0)) continue
-    const [{ member, file, where }] = at as [FoundChain]
+    const { member, file, where } = occurrences[0]!
     const message = `the key of ${oneLine(certificate.subject)} has only ${bits} bits${locationText(where, file)}`
     yield finding({ code: 'certs.weak', severity: 'warning', message, member, file, evidence: { kind, bits } })
   }
@@ -112,14 +113,14 @@ function* failedPorts({ ports }: CertificateCheckInput): Generator<Finding> {
   for (const { member, kind, host, port, served } of ports) {
     // Only the leader listens on its quorum port.
     if (served.state === 'tls' || (kind === 'quorum' && served.state === 'closed')) continue
-    const plain = served.state === 'plain'
-    const description = plain ? 'does not use TLS' : 'is not reachable'
+    const isPlaintext = served.state === 'plain'
+    const description = isPlaintext ? 'does not use TLS' : 'is not reachable'
     yield finding({
-      code: plain ? 'certs.plain' : 'certs.unreachable',
+      code: isPlaintext ? 'certs.plain' : 'certs.unreachable',
       severity: 'warning',
       message: `the ${kind} port ${host}:${port} ${description}: ${served.why}`,
       member,
-      remedy: plain && kind === 'client' ? PLAIN_CLIENT_PORT : undefined,
+      remedy: isPlaintext && kind === 'client' ? PLAIN_CLIENT_PORT : undefined,
     })
   }
 }

@@ -1,4 +1,5 @@
 /* Reads the members' configurations and stores, with the same evidence that the preflight has. */
+
 import { storesOf } from '../../../config/files/member-store.ts'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { type Member, memberId } from '../../../config/member.ts'
@@ -33,33 +34,37 @@ interface Members {
 /** Reads the files on this machine, and those of the other members through `exec`. */
 export async function readMembers(
   files: readonly string[],
-  found: FoundTarget | null,
+  foundTarget: FoundTarget | null,
   signal: AbortSignal,
 ): Promise<Members> {
-  const local = configsOf(files, found?.target ?? null).map((config) => ({ config, access: localReadAccess(config) }))
-  const isKnown = ({ id }: TargetServer): boolean => local.some(({ config }) => memberId(config) === BigInt(id))
+  const localSources = configsOf(files, foundTarget?.target ?? null).map((config) => ({
+    config,
+    access: localReadAccess(config),
+  }))
+  const hasLocalSource = ({ id }: TargetServer): boolean =>
+    localSources.some(({ config }) => memberId(config) === BigInt(id))
   const isUnreadLocal = (server: TargetServer): boolean =>
-    found!.target.source.kind === 'inventory' && isLocalHost(server.host) && !isKnown(server)
+    foundTarget!.target.source.kind === 'inventory' && isLocalHost(server.host) && !hasLocalSource(server)
   const isSurveyed = (server: TargetServer): boolean => server.exec !== null || isUnreadLocal(server)
-  const servers = found?.target.servers.filter(isSurveyed) ?? []
-  const surveyed = await Promise.all(servers.map((server) => surveyedSource(server, signal)))
-  const sources: readonly Source[] = [...local, ...surveyed.flatMap(({ source }) => source ?? [])]
+  const servers = foundTarget?.target.servers.filter(isSurveyed) ?? []
+  const surveyResults = await Promise.all(servers.map((server) => surveyedSource(server, signal)))
+  const sources: readonly Source[] = [...localSources, ...surveyResults.flatMap(({ source }) => source ?? [])]
 
   const hasStores = sources.some(({ config }) => configuredStores(config).length > 0)
-  const observed = found && hasStores ? await observeFound(found, { signal }).catch(nullOnFailure) : null
-  const reported = observed?.overview.members.find(({ answer }) => answer?.version)?.answer?.version
-  const release = nearestRelease(reported ?? found?.target.zookeeper ?? '')
+  const observation = foundTarget && hasStores ? await observeFound(foundTarget, { signal }).catch(nullOnFailure) : null
+  const reportedVersion = observation?.overview.members.find(({ answer }) => answer?.version)?.answer?.version
+  const release = nearestRelease(reportedVersion ?? foundTarget?.target.zookeeper ?? '')
 
   const members = sources.map(async ({ config, access, host }): Promise<MemberFiles> => {
     const stores =
       host === undefined
         ? storesOf(config, release, access)
         : await readStores(config, release, host, undefined, access)
-    const peers = found && hasStores ? await resolvePeers([config], host ?? null, signal) : new Map()
+    const peers = foundTarget && hasStores ? await resolvePeers([config], host ?? null, signal) : new Map()
     const id = memberId(config)
     return { id: id === null ? null : Number(id), config, isLocal: host === undefined, stores, peers }
   })
-  return { members: await Promise.all(members), unread: surveyed.flatMap(({ unread }) => unread ?? []), release }
+  return { members: await Promise.all(members), unread: surveyResults.flatMap(({ unread }) => unread ?? []), release }
 }
 
 async function surveyedSource(

@@ -4,6 +4,7 @@
  * A quorum or election port is contacted only if it is known to use TLS: the member's file sets sslQuorum or
  * portUnification, any member's file sets sslQuorum (which requires all others to accept TLS), or --quorum-tls is set.
  */
+
 import { existsSync } from 'node:fs'
 import { loadMember } from '../../../config/files/load.ts'
 import { configsAt, readConfig } from '../../../config/files/read-member.ts'
@@ -28,14 +29,14 @@ export interface TlsPort {
 
 /** Loads the given files, and those of the target's files that are on this machine. Throws `input.*`. */
 export function configsOf(files: readonly string[], target: Target | null): readonly Member[] {
-  const named = files.flatMap((path) => configsAt(path)).map(({ file }) => readConfig(file))
-  if (target === null) return named
+  const argumentConfigs = files.flatMap((path) => configsAt(path)).map(({ file }) => readConfig(file))
+  if (target === null) return argumentConfigs
   const { source } = target
-  if (source.kind === 'config') return [...named, readConfig(source.file)]
+  if (source.kind === 'config') return [...argumentConfigs, readConfig(source.file)]
   const localServers = target.servers.filter(
     ({ config, exec }) => config !== null && exec === null && existsSync(config),
   )
-  return [...named, ...localServers.map(({ config }) => loadMember(config!).member)]
+  return [...argumentConfigs, ...localServers.map(({ config }) => loadMember(config!).member)]
 }
 
 export interface MemberFiles {
@@ -56,42 +57,44 @@ export interface UnreadMember {
 const DEFAULT_ADMIN_PORT = 8080
 
 export function tlsPorts(target: Target, configs: readonly Member[], quorumTls: boolean): readonly TlsPort[] {
-  const all = quorumTls || configs.some((member) => isEnabled(member, 'sslQuorum'))
+  const allUseQuorumTls = quorumTls || configs.some((member) => isEnabled(member, 'sslQuorum'))
   if (target.servers.length === 0) {
     const clients = target.tls === null ? [] : target.connect
     return clients.map(({ host, port }) => ({ member: null, kind: 'client', host, port, certain: true }))
   }
-  const https = configs.some(usesHttps)
+  const anyUsesHttps = configs.some(usesHttps)
   const configOf = (id: number): Member | undefined => configs.find((member) => memberId(member) === BigInt(id))
-  return target.servers.flatMap((server) => portsOf(server, configOf(server.id), all, https))
+  return target.servers.flatMap((server) => portsOf(server, configOf(server.id), allUseQuorumTls, anyUsesHttps))
 }
 
 function portsOf(
   { id, host, clientHost, ports }: TargetServer,
   config: Member | undefined,
-  allQuorum: boolean,
-  someHttps: boolean,
+  allUseQuorumTls: boolean,
+  anyUsesHttps: boolean,
 ): readonly TlsPort[] {
   const hasQuorumTls = config !== undefined && (isEnabled(config, 'sslQuorum') || isEnabled(config, 'portUnification'))
-  const https = config !== undefined && usesHttps(config)
-  const admin = ports.admin ?? (https ? DEFAULT_ADMIN_PORT : null)
-  const unified = config !== undefined && isEnabled(config, 'client.portUnification') ? ports.client : null
-  const inEntry = config?.ensemble.servers.get(BigInt(id))?.secureClient?.port
-  const secure = Number(config?.settings.get('secureClientPort')?.value) || inEntry
+  const hasHttps = config !== undefined && usesHttps(config)
+  const adminPort = ports.admin ?? (hasHttps ? DEFAULT_ADMIN_PORT : null)
+  const unifiedPort = config !== undefined && isEnabled(config, 'client.portUnification') ? ports.client : null
+  const entryPort = config?.ensemble.servers.get(BigInt(id))?.secureClient?.port
+  const configuredPort = Number(config?.settings.get('secureClientPort')?.value) || entryPort
 
-  const found: TlsPort[] = []
-  const add = (kind: PortKind, address: string, port: number | null, certain = true): void => {
-    if (port !== null) found.push({ member: id, kind, host: address, port, certain })
+  const selectedPorts: TlsPort[] = []
+  const add = (kind: PortKind, address: string, port: number | null, { certain } = { certain: true }): void => {
+    if (port !== null) selectedPorts.push({ member: id, kind, host: address, port, certain })
   }
-  add('client', clientHost, ports.secure ?? unified)
+  add('client', clientHost, ports.secure ?? unifiedPort)
   // A port that only zoo.cfg names may be unpublished, or bound to another address.
-  if (ports.secure === null) add('client', clientHost, secure ?? null, false)
-  if (hasQuorumTls || allQuorum) {
+  if (ports.secure === null) add('client', clientHost, configuredPort ?? null, { certain: false })
+  if (hasQuorumTls || allUseQuorumTls) {
     add('quorum', host, ports.quorum)
     add('election', host, ports.election)
   }
-  if (https || someHttps || typeof ports.admin === 'number') add('admin', clientHost, admin, https)
-  return found
+  if (hasHttps || anyUsesHttps || typeof ports.admin === 'number') {
+    add('admin', clientHost, adminPort, { certain: hasHttps })
+  }
+  return selectedPorts
 }
 
 const usesHttps = (member: Member): boolean =>

@@ -32,14 +32,14 @@ export async function clientCertificates(
   target: Target,
   configs: readonly Member[],
   signal: AbortSignal,
-  probed: readonly ProbedPort[] = [],
+  probedPorts: readonly ProbedPort[] = [],
 ): Promise<readonly CertificateValidity[]> {
   const ports = tlsPorts(target, configs, false)
     .filter(({ kind, certain }) => (kind === 'client' && certain) || kind === 'admin')
-    .filter(({ host, port }) => !probed.some((other) => other.host === host && other.port === port))
+    .filter(({ host, port }) => !probedPorts.some((other) => other.host === host && other.port === port))
   const material = await tlsMaterial(target.tls)
   const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
-  const served = await Promise.all(
+  const fromHandshakes = await Promise.all(
     ports.map(async ({ member, kind, host, port }) => {
       // A server that requires a client certificate would log each check as a rejected client.
       const closeAfterChain = kind === 'client' && target.tls === null
@@ -48,28 +48,28 @@ export async function clientCertificates(
       return chain.map((certificate) => validityOf(member, `${kind} port ${host}:${port}`, certificate))
     }),
   )
-  const known = probed.flatMap(({ member, host, port, chain }) =>
+  const fromProbes = probedPorts.flatMap(({ member, host, port, chain }) =>
     chain.map((certificate) => validityOf(member, `client port ${host}:${port}`, certificate)),
   )
-  const caller = certificatesIn(material?.cert).map((certificate) => ({
+  const fromCaller = certificatesIn(material?.cert).map((certificate) => ({
     ...validityOf(null, CALLER, certificate),
     isCaller: true,
   }))
-  return mergeDuplicates([...caller, ...known, ...served.flat(), ...configs.flatMap(storeValidities)])
+  return mergeDuplicates([...fromCaller, ...fromProbes, ...fromHandshakes.flat(), ...configs.flatMap(storeValidities)])
 }
 
 /** Merges the occurrences of each certificate of a member into one entry. */
-function mergeDuplicates(all: readonly CertificateValidity[]): readonly CertificateValidity[] {
-  const groups = groupBy(all, ({ member, subject, fromMs, toMs }) => `${member} ${subject} ${fromMs} ${toMs}`)
-  const locationsOf = (group: typeof all) => [...new Set(group.map(({ where }) => where))]
+function mergeDuplicates(validities: readonly CertificateValidity[]): readonly CertificateValidity[] {
+  const groups = groupBy(validities, ({ member, subject, fromMs, toMs }) => `${member} ${subject} ${fromMs} ${toMs}`)
+  const locationsOf = (group: typeof validities) => [...new Set(group.map(({ where }) => where))]
   return [...groups.values()].map((group) => ({ ...group[0]!, where: locationsOf(group).join(', ') }))
 }
 
 function storeValidities(config: Member): readonly CertificateValidity[] {
   const id = memberId(config)
   return storesOf(config).flatMap(({ role, location, outcome }) => {
-    const own = outcome.state === 'opened' && role === 'keyStore' ? outcome.own : []
-    return own.map((certificate) => validityOf(id === null ? null : Number(id), location.value, certificate))
+    const chain = outcome.state === 'opened' && role === 'keyStore' ? outcome.own : []
+    return chain.map((certificate) => validityOf(id === null ? null : Number(id), location.value, certificate))
   })
 }
 
