@@ -61,34 +61,34 @@ export interface NetworkOptions extends LiveOptions {
 }
 
 export async function checkNetwork(options: NetworkOptions, signal: AbortSignal): Promise<NetworkCheck> {
-  const started = performance.now()
-  const found = await findTarget(options)
-  const { overview } = await observeFound(found, { observers: true, signal })
-  const current = overview.members.filter((member) => !isFormerMember(member, overview.membership))
-  const listed = networkMembers({ ...overview, members: current }, found.target)
+  const startedAt = performance.now()
+  const foundTarget = await findTarget(options)
+  const { overview } = await observeFound(foundTarget, { observers: true, signal })
+  const currentMembers = overview.members.filter((member) => !isFormerMember(member, overview.membership))
+  const listedMembers = networkMembers({ ...overview, members: currentMembers }, foundTarget.target)
   const servers = options.localOnly
     ? []
-    : found.target.servers.filter(({ id, exec }) => exec !== null && listed.some((member) => member.id === id))
-  const members = await Promise.all(listed.map((member) => withObserverMaster(member, overview, servers, signal)))
+    : foundTarget.target.servers.filter(
+        ({ id, exec }) => exec !== null && listedMembers.some((member) => member.id === id),
+      )
+  const members = await Promise.all(
+    listedMembers.map((member) => withObserverMaster(member, overview, servers, signal)),
+  )
 
   const names = namesIn(members)
-  const direct = options.localOnly ? members : await directMembers(members, routesOf(found.target))
-  const context: Context = { members, direct, names, timeoutMs: found.target.timeoutMs, signal }
-  const probes = await Promise.all([
-    ...(direct.length === 0 && servers.length > 0 ? [] : [probeFromHere(context)]),
-    ...servers.map((server) => probeFromMember(server, context)),
-  ])
+  const direct = options.localOnly ? members : await directMembers(members, routesOf(foundTarget.target))
+  const context: Context = { members, direct, names, timeoutMs: foundTarget.target.timeoutMs, signal }
+  const probes = await probeFromAllHosts(servers, context)
   if (signal.aborted) throw interrupted()
 
-  const leader = overview.leader === null ? null : memberKey(overview.leader)
-  const secondLeader = (await observeFound(found, { signal })).overview.leader
-  const stableLeader = leader !== null && secondLeader !== null && memberKey(secondLeader) === leader ? leader : null
-  const judged = judgeLinks(
+  const secondSample = await observeFound(foundTarget, { signal })
+  const stableLeader = commonLeader(overview, secondSample.overview)
+  const linkReport = judgeLinks(
     probes.flatMap(({ links }) => links),
     members,
     stableLeader,
   )
-  const compared = compareNames(
+  const nameReport = compareNames(
     names,
     probes.flatMap(({ namesSeen }) => namesSeen ?? []),
     members,
@@ -98,25 +98,37 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   const cutOff = isCutOff(overview) && probes.every(reachedNothing)
   const findings = [
     ...(cutOff ? [networkFinding('network.cut-off', 'error', CUT_OFF)] : []),
-    ...compared.findings.map((finding) => asCause(finding, judged.links)),
-    ...judged.findings,
+    ...nameReport.findings.map((finding) => asCause(finding, linkReport.links)),
+    ...linkReport.findings,
     ...viewFindings(probes.map(({ view }) => view)),
     ...unknownPorts(members),
     ...unknownObserverMasters(members),
-    ...found.findings,
+    ...foundTarget.findings,
   ]
   return {
-    ensemble: targetName(found.target),
+    ensemble: targetName(foundTarget.target),
     at: overview.at.toISOString(),
-    tookMs: Math.round(performance.now() - started),
+    tookMs: Math.round(performance.now() - startedAt),
     verdict: findings.some(({ severity }) => severity !== 'info') ? 'faulty' : 'ok',
     leader: stableLeader,
     members,
     views: probes.map(({ view }) => view),
-    links: judged.links,
-    names: compared.names,
+    links: linkReport.links,
+    names: nameReport.names,
     findings,
   }
+}
+
+function commonLeader(first: Overview, second: Overview): string | null {
+  if (first.leader === null || second.leader === null) return null
+  const leader = memberKey(first.leader)
+  return leader === memberKey(second.leader) ? leader : null
+}
+
+function probeFromAllHosts(servers: readonly TargetServer[], context: Context): Promise<readonly HostProbe[]> {
+  const usesOnlyExec = context.direct.length === 0 && servers.length > 0
+  const localProbes = usesOnlyExec ? [] : [probeFromHere(context)]
+  return Promise.all([...localProbes, ...servers.map((server) => probeFromMember(server, context))])
 }
 
 /** Servers do not report observerMasterPort, so it is read from the zoo.cfg of each observer that runs probes. */
@@ -130,15 +142,19 @@ async function withObserverMaster(
   if (server === undefined || (member.role !== 'observer' && member.state !== 'observing')) return member
   const port = observerMasterPortOf(await remoteConfig(server, signal))
   if (port !== undefined) return { ...member, observerMasterPort: port }
-  const master =
-    members.find((observed) => idOf(observed) === member.id)?.answer?.metrics.get('observer_master_id') ?? -1
-  return leader !== null && master >= 0 && master !== idOf(leader) ? { ...member, observerMasterPort: null } : member
+
+  const observer = members.find((candidate) => idOf(candidate) === member.id)
+  const masterId = observer?.answer?.metrics.get('observer_master_id')
+  const hasMaster = masterId !== undefined && masterId >= 0
+  const followsObserverMaster = hasMaster && leader !== null && masterId !== idOf(leader)
+  // Null stands for a port that is in use, but unknown.
+  return followsObserverMaster ? { ...member, observerMasterPort: null } : member
 }
 
 /** Excludes members that are reached through exec, because there is no direct network path to test. */
 async function directMembers(members: readonly NetworkMember[], routes: Routes | null): Promise<NetworkMember[]> {
-  const found = await Promise.all(members.map(({ client, id }) => client && routes?.to(client, id)))
-  return members.filter((_, i) => found[i] == null)
+  const relays = await Promise.all(members.map(({ client, id }) => client && routes?.to(client, id)))
+  return members.filter((_, i) => relays[i] == null)
 }
 
 interface Context {
@@ -163,7 +179,7 @@ function reachedNothing({ view, links }: HostProbe): boolean {
 async function probeFromHere({ direct, timeoutMs, signal }: Context): Promise<HostProbe> {
   const links = linksFrom(HERE, direct)
   const names = namesIn(direct)
-  const [probedLinks, resolved] = await Promise.all([
+  const [probedLinks, lookups] = await Promise.all([
     Promise.all(
       links.map(async (link) => ({
         ...link,
@@ -172,13 +188,13 @@ async function probeFromHere({ direct, timeoutMs, signal }: Context): Promise<Ho
     ),
     Promise.all(names.map(async (name) => [name, await resolveName(name, timeoutMs)] as const)),
   ])
-  const known = resolved.map(
-    ([name, found]) => [name, found === 'timeout' ? null : [...new Set(found)].sort()] as const,
+  const addressesByName = lookups.map(
+    ([name, addresses]) => [name, addresses === 'timeout' ? null : [...new Set(addresses)].sort()] as const,
   )
   return {
     view: { from: HERE, looked: true, reason: null },
     links: probedLinks,
-    namesSeen: { from: HERE, names: new Map(known) },
+    namesSeen: { from: HERE, names: new Map(addressesByName) },
   }
 }
 
@@ -203,21 +219,21 @@ function asCause(finding: Finding, links: readonly JudgedLink[]): Finding {
 }
 
 function viewFindings(views: readonly NetworkView[]): readonly Finding[] {
-  const failed = views.filter(({ looked }) => !looked)
+  const failedViews = views.filter(({ looked }) => !looked)
   if (views.every(({ from }) => from === HERE)) {
     return [
       networkFinding('network.here-only', 'info', 'ports were tested only from this machine, not between members'),
     ]
   }
-  return failed.map(({ from, reason }) =>
+  return failedViews.map(({ from, reason }) =>
     networkFinding('network.no-view', 'warning', `cannot run tests from this member: ${reason}`, { member: from }),
   )
 }
 
 function unknownPorts(members: readonly NetworkMember[]): readonly Finding[] {
-  const unknown = members.filter(({ peers, state }) => peers.length === 0 && state !== 'standalone')
-  if (unknown.length === 0) return []
-  const names = unknown.map(({ name }) => name)
+  const membersWithoutPorts = members.filter(({ peers, state }) => peers.length === 0 && state !== 'standalone')
+  if (membersWithoutPorts.length === 0) return []
+  const names = membersWithoutPorts.map(({ name }) => name)
   return [
     networkFinding('network.ports-unknown', 'info', `the quorum and election ports of ${names.join(', ')} are unknown`),
   ]

@@ -37,32 +37,32 @@ export function judgeLinks(
   leader: string | null,
 ): LinkEvaluation {
   const byName = new Map(members.map((member) => [member.name, member]))
-  const reached = new Set(links.filter(({ outcome }) => outcome === 'open').map(({ to }) => to))
-  const isUp = ({ name, state }: NetworkMember) => (state !== 'down' && state !== 'unknown') || reached.has(name)
+  const reachedMembers = new Set(links.filter(({ outcome }) => outcome === 'open').map(({ to }) => to))
+  const isUp = ({ name, state }: NetworkMember) => (state !== 'down' && state !== 'unknown') || reachedMembers.has(name)
   const hasMaster = (observer: string): boolean =>
     links.some(({ from, port, outcome }) => from === observer && port === 'observer-master' && outcome === 'open')
   const showsPeerPorts =
     links.every(({ from }) => from === HERE) &&
     links.some(({ port, outcome }) => port === 'election' && outcome === 'open')
 
-  const judged = links.map((link): JudgedLink => {
+  const judgedLinks = links.map((link): JudgedLink => {
     const to = byName.get(link.to)!
     const isCutOff = to.state === 'looking' && link.port === 'election' && link.outcome !== 'open'
     if (isCutOff && showsPeerPorts) return { ...link, verdict: 'fault' }
-    const mayBeIdle =
-      link.port === 'quorum'
-        ? link.to !== leader
-        : link.port === 'observer-master' && (link.to === leader || hasMaster(link.from))
+    const isLeader = link.to === leader
+    const isUnusedQuorumPort = link.port === 'quorum' && !isLeader
+    const isUnusedMasterPort = link.port === 'observer-master' && (isLeader || hasMaster(link.from))
+    const mayBeIdle = isUnusedQuorumPort || isUnusedMasterPort
     return { ...link, verdict: isUp(to) ? verdictOf(link, to, mayBeIdle) : 'unjudged' }
   })
 
   // Identical faults from different source hosts share one finding.
-  const faults = judged.filter(({ verdict }) => verdict === 'fault')
+  const faults = judgedLinks.filter(({ verdict }) => verdict === 'fault')
   const groups = groupBy(faults, (link) =>
     [link.to, link.port, link.host, link.number, link.outcome, link.from === HERE].join(' '),
   )
   return {
-    links: judged,
+    links: judgedLinks,
     findings: [
       ...members
         .filter((member) => !isUp(member) && links.some(({ to }) => to === member.name))
@@ -105,8 +105,9 @@ function faultFinding(
   const leaderSuffix = port === 'quorum' ? ` (${role})` : ''
   const message = `${sourceText} cannot reach the ${port} port ${host}:${number}: ${OUTCOME_TEXT[outcome]}${leaderSuffix}`
 
-  const votes = (name: string): boolean => byName.get(name)?.role !== 'observer'
-  const isVital = port === 'quorum' ? to === leader : port === 'election' && votes(to) && evidence.from.some(votes)
+  const isVoter = (name: string): boolean => byName.get(name)?.role !== 'observer'
+  const isBetweenVoters = isVoter(to) && evidence.from.some(isVoter)
+  const isVital = (port === 'quorum' && to === leader) || (port === 'election' && isBetweenVoters)
   const severity = port === 'client' || (isVital && !isLocal) ? 'error' : 'warning'
   return networkFinding(code, severity, message, { member: to, evidence })
 }

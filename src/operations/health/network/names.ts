@@ -30,8 +30,8 @@ export function compareNames(
   direct: readonly NetworkMember[] = members,
 ): ComparedNames {
   const isUsedHere = (name: string): boolean => direct.some(({ client }) => (client?.host ?? name) === name)
-  const compared = names.map((name) => compareName(name, resolutions, members, isUsedHere(name)))
-  return { names: compared.map(({ result }) => result), findings: compared.flatMap(({ findings }) => findings) }
+  const comparisons = names.map((name) => compareName(name, resolutions, members, isUsedHere(name)))
+  return { names: comparisons.map(({ result }) => result), findings: comparisons.flatMap(({ findings }) => findings) }
 }
 
 function compareName(
@@ -40,29 +40,30 @@ function compareName(
   members: readonly NetworkMember[],
   isUsedHere: boolean,
 ) {
-  const all = resolutions.map(({ from, names }) => ({ from, addresses: names.get(name) ?? null }))
-  const own = members.filter(({ peers }) => peers.some(({ host }) => host === name)).map((member) => member.name)
-  const reported = all.filter(({ addresses }) => addresses !== null) as { from: string; addresses: readonly string[] }[]
-  const unresolved = reported.filter(({ from, addresses }) => addresses.length === 0 && (from !== HERE || isUsedHere))
-  const known = reported.filter(({ addresses }) => addresses.length > 0)
-  const others = known.filter(({ addresses }) => !addresses.every(isLoopback))
-  const loopbackResults = known.filter(
-    ({ from, addresses }) =>
-      own.includes(from) && addresses.some(isLoopback) && others.some((other) => other.from !== from),
+  const lookups = resolutions.map(({ from, names }) => ({ from, addresses: names.get(name) ?? null }))
+  const nameOwners = members.filter(({ peers }) => peers.some(({ host }) => host === name)).map((member) => member.name)
+  const reportedLookups = lookups.flatMap(({ from, addresses }) => (addresses === null ? [] : [{ from, addresses }]))
+  const failedLookups = reportedLookups.filter(
+    ({ from, addresses }) => addresses.length === 0 && (from !== HERE || isUsedHere),
   )
-  const comparable = known.filter((result) => result.from !== HERE && !loopbackResults.includes(result))
-  const kinds = new Set(comparable.map(({ addresses }) => addresses.join(' ')))
-  const same = comparable.length < 2 ? null : kinds.size === 1
+
+  // A member that resolves its own name to a loopback address gets its own finding, and is left out of the comparison.
+  const successfulLookups = reportedLookups.filter(({ addresses }) => addresses.length > 0)
+  const routableLookups = successfulLookups.filter(({ addresses }) => !addresses.every(isLoopback))
+  const loopbackResults = successfulLookups.filter(
+    ({ from, addresses }) =>
+      nameOwners.includes(from) && addresses.some(isLoopback) && routableLookups.some((other) => other.from !== from),
+  )
+  const memberLookups = successfulLookups.filter((result) => result.from !== HERE && !loopbackResults.includes(result))
+  const distinctAnswers = new Set(memberLookups.map(({ addresses }) => addresses.join(' ')))
+  const same = memberLookups.length < 2 ? null : distinctAnswers.size === 1
 
   const findings: Finding[] = []
-  const evidence = { name, seen: Object.fromEntries(all.map(({ from, addresses }) => [from, addresses])) }
-  if (unresolved.length > 0) {
-    const sources = unresolved.map(({ from }) => from)
-    const sourceText =
-      sources.length === 1 && sources[0] === HERE
-        ? 'this machine'
-        : nameList(sources.filter((source) => source !== HERE))
-    const severity = sources.some((source) => source !== HERE) || members.length === 0 ? 'error' : 'warning'
+  const evidence = { name, seen: Object.fromEntries(lookups.map(({ from, addresses }) => [from, addresses])) }
+  if (failedLookups.length > 0) {
+    const failingMembers = failedLookups.map(({ from }) => from).filter((from) => from !== HERE)
+    const sourceText = failingMembers.length === 0 ? 'this machine' : nameList(failingMembers)
+    const severity = failingMembers.length > 0 || members.length === 0 ? 'error' : 'warning'
     findings.push(
       networkFinding('network.name-unresolved', severity, `${sourceText} cannot resolve ${name}`, { evidence }),
     )
@@ -75,7 +76,7 @@ function compareName(
     const message = `members resolve ${name} to different addresses`
     findings.push(networkFinding('network.names-differ', 'warning', message, { evidence }))
   }
-  return { result: { name, seen: all, same }, findings }
+  return { result: { name, seen: lookups, same }, findings }
 }
 
 const isLoopback = (address: string): boolean => /^127\.|^::1$|^::ffff:127\./.test(address)
