@@ -1,4 +1,5 @@
 /* Forecasts from a data directory. The rates come from the logs, and from the growth since the oldest snapshot. */
+
 import { loadMember } from '../../../config/files/load.ts'
 import { storesOf } from '../../../config/files/member-store.ts'
 import { type Member, numberOf, settingOf } from '../../../config/member.ts'
@@ -23,13 +24,12 @@ import {
   certificateInput,
   type ForecastInput,
   type ForecastInputs,
-  type Point,
   type SkippedForecast,
   syncForecastInput,
-  trendOf,
   zxidInput,
 } from './forecast.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
+import { type Point, trendOf } from './trend.ts'
 
 export interface DirectoryOptions extends LayoutOptions, ReadSnapshotOptions {}
 
@@ -47,24 +47,24 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
   const member = status === 'given' ? loadMember(value!).member : null
   const times = await zxidTimes(paths.logs, options)
   const trees = await treesOf(paths, times, options)
-  const last = times.at(-1)
+  const lastRecord = times.at(-1)
 
-  const unseen: SkippedForecast[] = []
-  if (last === undefined) unseen.push({ what: 'zxid', why: 'the logs contain no records' })
-  if (trees === null) unseen.push({ what: 'sequence', why: 'no intact snapshot was found' })
+  const skippedForecasts: SkippedForecast[] = []
+  if (lastRecord === undefined) skippedForecasts.push({ what: 'zxid', why: 'the logs contain no records' })
+  if (trees === null) skippedForecasts.push({ what: 'sequence', why: 'no intact snapshot was found' })
   if (member?.jvm?.heapBytes == null) {
-    unseen.push({ what: 'heap', why: 'unknown heap size: pass --config, with java.env next to it' })
+    skippedForecasts.push({ what: 'heap', why: 'unknown heap size: pass --config, with java.env next to it' })
   }
-  if (member === null) unseen.push({ what: 'certificate', why: 'no key store is known: pass --config' })
+  if (member === null) skippedForecasts.push({ what: 'certificate', why: 'no key store is known: pass --config' })
 
-  const given: ForecastInput[] = []
-  if (last !== undefined) given.push(zxidInput(last.zxid, times))
-  if (trees !== null) given.push(...sequences(trees), syncInput(trees, member), ...heapInputs(trees, member))
-  given.push(...(await diskInputs(paths, times, member)), ...certificates(member, now))
+  const inputs: ForecastInput[] = []
+  if (lastRecord !== undefined) inputs.push(zxidInput(lastRecord.zxid, times))
+  if (trees !== null) inputs.push(...sequenceInputs(trees), syncInput(trees, member), ...heapInputs(trees, member))
+  inputs.push(...(await diskInputs(paths, times, member)), ...certificateInputs(member, now))
   return {
-    given,
-    unseen,
-    basis: times.length < 2 ? null : { fromMs: times[0]!.atMs, toMs: last!.atMs, points: times.length },
+    given: inputs,
+    unseen: skippedForecasts,
+    basis: times.length < 2 ? null : { fromMs: times[0]!.atMs, toMs: lastRecord!.atMs, points: times.length },
   }
 }
 
@@ -83,15 +83,15 @@ async function treesOf(
 ): Promise<Trees | null> {
   const snapshot = await currentTree(paths, options)
   if (snapshot === null) return null
-  const quiet = { ...options, progress: noProgress }
+  const quietOptions = { ...options, progress: noProgress }
   const now = await snapshotFigures(snapshot, options)
   if (now === null) return null
   const nowMs = times.at(-1)?.atMs ?? null
-  const wanted = new Set(now.counters.keys())
-  for (const older of (await findSnapshots(paths.snapshots)).toReversed()) {
-    if (older.nameZxid === null || older.nameZxid === snapshot.nameZxid) break
-    const old = await snapshotFigures(older, quiet, wanted).catch(() => null)
-    if (old !== null) return { now, nowMs, old, oldMs: timeAtZxid(times, older.nameZxid) }
+  const counterPaths = new Set(now.counters.keys())
+  for (const olderSnapshot of (await findSnapshots(paths.snapshots)).toReversed()) {
+    if (olderSnapshot.nameZxid === null || olderSnapshot.nameZxid === snapshot.nameZxid) break
+    const old = await snapshotFigures(olderSnapshot, quietOptions, counterPaths).catch(() => null)
+    if (old !== null) return { now, nowMs, old, oldMs: timeAtZxid(times, olderSnapshot.nameZxid) }
   }
   return { now, nowMs, old: null, oldMs: null }
 }
@@ -121,7 +121,7 @@ function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | u
   return trendOf(points)
 }
 
-function sequences(trees: Trees): readonly ForecastInput[] {
+function sequenceInputs(trees: Trees): readonly ForecastInput[] {
   return [...trees.now.counters].map(([path, value]) => ({
     what: 'sequence',
     subject: path,
@@ -141,18 +141,18 @@ function syncInput(trees: Trees, member: Member | null): ForecastInput {
   const limitMs = setting('initLimit') * setting('tickTime')
   const usesDefaults = member === null || settingOf(member, 'initLimit') === undefined
   const assumption = usesDefaults ? `an initLimit of ${DEFAULTS.initLimit} ticks of ${DEFAULTS.tickTime} ms; ` : ''
-  const needed = ({ bytes, znodes }: SnapshotFigures) => syncMs(bytes, znodes)
-  return syncForecastInput(needed(trees.now), limitMs, growthOf(trees, needed), assumption)
+  const syncTimeOf = ({ bytes, znodes }: SnapshotFigures) => syncMs(bytes, znodes)
+  return syncForecastInput(syncTimeOf(trees.now), limitMs, growthOf(trees, syncTimeOf), assumption)
 }
 
 function heapInputs(trees: Trees, member: Member | null): readonly ForecastInput[] {
   const heap = member?.jvm?.heapBytes ?? null
   if (heap === null) return []
-  const needed = (figures: SnapshotFigures) => treeHeapBytes({ ...figures, watches: 0 })
+  const heapBytesOf = (figures: SnapshotFigures) => treeHeapBytes({ ...figures, watches: 0 })
   const assumes = `no watches, and a heap of ${heap} bytes`
-  const value = needed(trees.now)
+  const value = heapBytesOf(trees.now)
   const limit = heap * HEAP_SHARE
-  return [{ what: 'heap', value, limit, unit: 'B', trend: growthOf(trees, needed), assumes }]
+  return [{ what: 'heap', value, limit, unit: 'B', trend: growthOf(trees, heapBytesOf), assumes }]
 }
 
 async function diskInputs(
@@ -160,25 +160,25 @@ async function diskInputs(
   times: readonly ZxidTime[],
   member: Member | null,
 ): Promise<readonly ForecastInput[]> {
-  const purges = member !== null && autopurgeOf(member) !== null
+  const hasAutopurge = member !== null && autopurgeOf(member) !== null
   const directories = [...new Set([paths.snapshots, paths.logs])]
   const entries = (await dataEntries(paths)).filter(({ nameZxid }) => nameZxid !== null)
   return Promise.all(
     directories.map(async (directory): Promise<ForecastInput> => {
       const disk = fileSystemOf(directory)
       // As in df, the blocks that are reserved for root are not available.
-      const used = (disk.blocks - disk.bfree) * disk.bsize
-      const limit = used + disk.freeBytes
-      const own = entries.filter(({ file }) => file.startsWith(directory))
+      const usedBytes = (disk.blocks - disk.bfree) * disk.bsize
+      const limit = usedBytes + disk.freeBytes
+      const files = entries.filter(({ file }) => file.startsWith(directory))
       const fileSizes = await Promise.all(
-        own.map(async ({ file, nameZxid }) => ({
+        files.map(async ({ file, nameZxid }) => ({
           atMs: timeAtZxid(times, nameZxid!),
           bytes: (await diskSize(file))?.allocatedBytes ?? 0,
         })),
       )
-      const trend = purges ? null : trendOf(cumulativeBytes(fileSizes))
-      const assumes = purges ? 'autopurge keeps the usage constant' : 'nothing is purged'
-      return { what: 'disk', subject: directory, value: used, limit, unit: 'B', trend, assumes }
+      const trend = hasAutopurge ? null : trendOf(cumulativeBytes(fileSizes))
+      const assumes = hasAutopurge ? 'autopurge keeps the usage constant' : 'nothing is purged'
+      return { what: 'disk', subject: directory, value: usedBytes, limit, unit: 'B', trend, assumes }
     }),
   )
 }
@@ -195,10 +195,12 @@ function cumulativeBytes(files: readonly { readonly atMs: number | null; readonl
     })
 }
 
-function certificates(member: Member | null, now: number): readonly ForecastInput[] {
+function certificateInputs(member: Member | null, now: number): readonly ForecastInput[] {
   if (member === null) return []
   return storesOf(member).flatMap(({ role, location, outcome }) => {
-    const own = outcome.state === 'opened' && role === 'keyStore' ? outcome.own[0] : undefined
-    return own === undefined ? [] : [certificateInput(location.value, startOf(own), expiryOf(own), now)]
+    const certificate = outcome.state === 'opened' && role === 'keyStore' ? outcome.own[0] : undefined
+    return certificate === undefined
+      ? []
+      : [certificateInput(location.value, startOf(certificate), expiryOf(certificate), now)]
   })
 }

@@ -36,33 +36,42 @@ const INTERVAL_MS = 10_000
 /** Throws `usage.*`, `input.*`. */
 export async function fromMembers(options: MembersOptions): Promise<MemberInputs> {
   const { intervalMs, signal } = options
-  const found = await findTarget(options)
-  const history = intervalMs === undefined ? await historyOf(found, options.state) : []
+  const foundTarget = await findTarget(options)
+  const history = intervalMs === undefined ? await historyOf(foundTarget, options.state) : []
   const kind = history.length > 0 ? 'state' : 'samples'
-  const first = history.length > 0 ? null : await observeFound(found, { signal })
-  if (first !== null) await sleep(intervalMs ?? INTERVAL_MS, undefined, { signal })
-  const { overview } = await observeFound(found, { signal })
-  const points = [...history, ...(first === null ? [] : [trendPoint(first.overview)]), trendPoint(overview)]
-  const answered = overview.members.some(({ answer }) => answer !== null)
+  const points = [...history]
+  if (kind === 'samples') {
+    const firstSample = await observeFound(foundTarget, { signal })
+    points.push(trendPoint(firstSample.overview))
+    await sleep(intervalMs ?? INTERVAL_MS, undefined, { signal })
+  }
+  const { overview } = await observeFound(foundTarget, { signal })
+  points.push(trendPoint(overview))
+
+  const hasAnswer = overview.members.some(({ answer }) => answer !== null)
   const tree = treeForecasts(overview, points)
   const times = points.map(({ at }) => Date.parse(at))
   return {
-    ensemble: targetName(found.target),
+    ensemble: targetName(foundTarget.target),
     kind,
-    flags: found.target.flags,
-    given: [...zxid(overview, points), ...tree.given, ...(await certificates(found, overview, signal))],
+    flags: foundTarget.target.flags,
+    given: [
+      ...zxidInputs(overview, points),
+      ...tree.given,
+      ...(await certificateInputs(foundTarget, overview, signal)),
+    ],
     unseen: [
       ...tree.unseen,
       { what: 'sequence', why: 'servers do not report these counters: pass a data directory instead' },
       { what: 'disk', why: 'servers do not report disk usage: pass the data directory on a member' },
     ],
-    basis: answered ? { fromMs: Math.min(...times), toMs: Math.max(...times), points: points.length } : null,
+    basis: hasAnswer ? { fromMs: Math.min(...times), toMs: Math.max(...times), points: points.length } : null,
   }
 }
 
 /** The history in the target's state file: the hourly samples and the previous run. */
-async function historyOf({ target }: FoundTarget, given: string | undefined): Promise<readonly TrendPoint[]> {
-  const file = stateFileFor(target, given)
+async function historyOf({ target }: FoundTarget, stateFlag: string | undefined): Promise<readonly TrendPoint[]> {
+  const file = stateFileFor(target, stateFlag)
   if (file === undefined) return []
   const { state, problem, unsupported } = await readOwnState(file, target)
   if (unsupported) {
@@ -70,20 +79,22 @@ async function historyOf({ target }: FoundTarget, given: string | undefined): Pr
     throw new ZkopsError('input.malformed', problem!, { file, hint })
   }
   if (state === null) return []
-  const last = Object.entries(state.members).filter(([, { at = state.at }]) => at === state.at)
-  const members = Object.fromEntries(last.map(([id, { metrics }]) => [id, metrics]))
+  const lastRunSamples = Object.entries(state.members).filter(([, { at = state.at }]) => at === state.at)
+  const members = Object.fromEntries(lastRunSamples.map(([id, { metrics }]) => [id, metrics]))
   const trend = state.trend ?? []
   // If the clock was set back, the time of the previous run is in the future.
-  const isKnown = trend.at(-1)?.at === state.at || Date.parse(state.at) > Date.now()
-  return isKnown ? trend : [...trend, { at: state.at, members }]
+  const isInFuture = Date.parse(state.at) > Date.now()
+  const isInTrend = trend.at(-1)?.at === state.at
+  return isInTrend || isInFuture ? trend : [...trend, { at: state.at, members }]
 }
 
-function zxid({ leader, members }: Overview, points: readonly TrendPoint[]): readonly ForecastInput[] {
-  const now = leader?.answer?.zxid ?? (members.length === 1 ? members[0]!.answer?.zxid : null) ?? null
-  if (now === null) return []
+function zxidInputs({ leader, members }: Overview, points: readonly TrendPoint[]): readonly ForecastInput[] {
+  const onlyMember = members.length === 1 ? members[0] : undefined
+  const currentZxid = leader?.answer?.zxid ?? onlyMember?.answer?.zxid ?? null
+  if (currentZxid === null) return []
   // Use the highest zxid of each sample, because another member may have been the leader then.
-  const zxidTimes = points.flatMap(({ at, members: sampled }) => {
-    const zxids = Object.values(sampled).flatMap(({ epoch, counter }) =>
+  const zxidTimes = points.flatMap(({ at, members: samples }) => {
+    const zxids = Object.values(samples).flatMap(({ epoch, counter }) =>
       epoch === undefined || counter === undefined ? [] : [(BigInt(epoch) << 32n) | BigInt(counter)],
     )
     return zxids.length === 0 ? [] : [{ atMs: Date.parse(at), zxid: zxids.reduce(maxOf) }]
@@ -92,12 +103,12 @@ function zxid({ leader, members }: Overview, points: readonly TrendPoint[]): rea
   const historyStart = zxidTimes.findLastIndex(
     ({ zxid: current }, i) => i > 0 && epochOf(current) < epochOf(zxidTimes[i - 1]!.zxid),
   )
-  const input = zxidInput(now, zxidTimes.slice(Math.max(0, historyStart)))
+  const input = zxidInput(currentZxid, zxidTimes.slice(Math.max(0, historyStart)))
   return [{ ...input, member: leader === null ? null : memberKey(leader) }]
 }
 
 /** The certificates on the client and AdminServer ports. */
-async function certificates(
+async function certificateInputs(
   { target }: FoundTarget,
   { at }: Overview,
   signal: AbortSignal,

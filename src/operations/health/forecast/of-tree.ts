@@ -4,43 +4,50 @@ import { isStandalone, memberKey, type Overview } from '../../../ensemble/overvi
 import type { TrendPoint } from '../../../ensemble/state/state.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { HEAP_SHARE, snapshotBytes, syncMs, type TreeSize, treeHeapBytes } from '../../../tree/needs.ts'
-import { type ForecastInput, type SkippedForecast, syncForecastInput, type Trend, trendOf } from './forecast.ts'
+import { type ForecastInput, type SkippedForecast, syncForecastInput } from './forecast.ts'
+import { type Trend, trendOf } from './trend.ts'
 
 export function treeForecasts(overview: Overview, points: readonly TrendPoint[]) {
   const { leader, members, membership } = overview
-  const given: ForecastInput[] = []
-  const unseen: SkippedForecast[] = []
-  const largest = leader ?? members.find(({ answer }) => answer !== null) ?? null
-  const size = largest === null ? null : sizeOf(Object.fromEntries(largest.answer!.metrics))
-  if (largest === null || size === null) {
+  const inputs: ForecastInput[] = []
+  const skippedForecasts: SkippedForecast[] = []
+  const referenceMember = leader ?? members.find(({ answer }) => answer !== null) ?? null
+  const size = referenceMember === null ? null : sizeOf(Object.fromEntries(referenceMember.answer!.metrics))
+  if (referenceMember === null || size === null) {
     for (const what of ['init-limit', 'heap'] as const) {
-      unseen.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES}` })
+      skippedForecasts.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES}` })
     }
-    return { given, unseen }
+    return { given: inputs, unseen: skippedForecasts }
   }
 
-  const trend = (select: (size: TreeSize) => number) => trendOfSizes(points, memberKey(largest), select)
-  const settings = largest.answer!.settings
-  const limit = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
-  const needed = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
-  if (isStandalone(overview) || membership?.servers.size === 1) {
-    // No follower has to sync a snapshot, so initLimit does not apply.
-  } else if (limit > 0) {
-    given.push(syncForecastInput(needed(size), limit, trend(needed)))
-  } else {
-    unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
+  const trend = (select: (size: TreeSize) => number) => trendOfSizes(points, memberKey(referenceMember), select)
+  const settings = referenceMember.answer!.settings
+  const initLimitMs = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
+  const syncTimeOf = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
+  // Without followers, nobody has to sync a snapshot, so initLimit does not apply.
+  const hasFollowers = !isStandalone(overview) && membership?.servers.size !== 1
+  const isLimitReported = initLimitMs > 0
+  if (hasFollowers && isLimitReported) {
+    inputs.push(syncForecastInput(syncTimeOf(size), initLimitMs, trend(syncTimeOf)))
+  } else if (hasFollowers) {
+    skippedForecasts.push({
+      what: 'init-limit',
+      why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist',
+    })
   }
 
-  const heaps = members.filter((member) => heapOf(member) > 0)
-  const heap = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
-  for (const member of heaps) given.push({ ...heap, member: memberKey(member), limit: heapOf(member) * HEAP_SHARE })
-  if (heaps.length === 0) {
-    unseen.push({
+  const membersWithHeap = members.filter((member) => heapOf(member) > 0)
+  const heapInput = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
+  for (const member of membersWithHeap) {
+    inputs.push({ ...heapInput, member: memberKey(member), limit: heapOf(member) * HEAP_SHARE })
+  }
+  if (membersWithHeap.length === 0) {
+    skippedForecasts.push({
       what: 'heap',
       why: 'no member reports its heap size: enable the AdminServer (admin.enableServer=true) or the Prometheus provider',
     })
   }
-  return { given, unseen }
+  return { given: inputs, unseen: skippedForecasts }
 }
 
 const ENABLE_QUERIES = 'add mntr and conf to 4lw.commands.whitelist or enable the AdminServer (admin.enableServer=true)'

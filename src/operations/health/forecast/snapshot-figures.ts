@@ -21,19 +21,19 @@ const MAX_COUNTERS = 10
 /** A lower counter is centuries away from overflow. */
 const MIN_COUNTER = 1000
 
-/** Returns null if the snapshot is damaged. `wanted` selects the counters to return instead of the highest. */
+/** Returns null if the snapshot is damaged. `paths` selects the counters to return instead of the highest. */
 export async function snapshotFigures(
   snapshot: ReadableSnapshot,
   options: ReadSnapshotOptions,
-  wanted?: ReadonlySet<string>,
+  paths?: ReadonlySet<string>,
 ): Promise<SnapshotFigures | null> {
   const counters = new Map<string, number>()
-  const see = wanted === undefined ? keepHighest(counters) : keepSelected(counters, wanted)
+  const onCounter = paths === undefined ? keepHighest(counters) : keepSelected(counters, paths)
   let ephemerals = 0
   let dataBytes = 0
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'nodes') {
-      const totals = scanBatch(part, see)
+      const totals = scanBatch(part, onCounter)
       ephemerals += totals.ephemerals
       dataBytes += totals.dataBytes
     } else if (part.kind === 'end') {
@@ -48,40 +48,40 @@ export async function snapshotFigures(
 /** The path and the data are each preceded by their length. */
 const LENGTH_BYTES = 4
 
-function scanBatch(batch: NodeBatch, see: SeeCounter): Pick<SnapshotFigures, 'ephemerals' | 'dataBytes'> {
+function scanBatch(batch: NodeBatch, onCounter: SeeCounter): Pick<SnapshotFigures, 'ephemerals' | 'dataBytes'> {
   let ephemerals = 0
   let dataBytes = 0
   for (let row = 0; row < batch.count; row++) {
-    const at = batch.table[row * ROW_WORDS + ROW.at]!
+    const nodeAt = batch.table[row * ROW_WORDS + ROW.at]!
     const dataAt = batch.table[row * ROW_WORDS + ROW.dataAt]!
     const aclAt = batch.table[row * ROW_WORDS + ROW.aclAt]!
-    dataBytes += aclAt - at - 2 * LENGTH_BYTES
+    dataBytes += aclAt - nodeAt - 2 * LENGTH_BYTES
     if (batch.view.getBigInt64(aclAt + STAT.ephemeralOwner) > 0n) ephemerals++
     // The counter is negative after an overflow, so read it as unsigned.
-    see(batch, row, dataAt - at - LENGTH_BYTES, batch.view.getInt32(aclAt + STAT.cversion) >>> 0)
+    onCounter(batch, row, dataAt - nodeAt - LENGTH_BYTES, batch.view.getInt32(aclAt + STAT.cversion) >>> 0)
   }
   return { ephemerals, dataBytes }
 }
 
 type SeeCounter = (batch: NodeBatch, row: number, pathBytes: number, counter: number) => void
 
-function keepHighest(found: Map<string, number>): SeeCounter {
-  let least = MIN_COUNTER
+function keepHighest(counters: Map<string, number>): SeeCounter {
+  let threshold = MIN_COUNTER
   return (batch, row, _pathBytes, counter) => {
-    if (counter < least) return
-    found.set(textOf(pathAt(batch, row)) || '/', counter)
-    if (found.size <= MAX_COUNTERS) return
-    const [lowest] = [...found].reduce((a, b) => (b[1] < a[1] ? b : a))
-    found.delete(lowest)
-    least = Math.min(...found.values())
+    if (counter < threshold) return
+    counters.set(textOf(pathAt(batch, row)) || '/', counter)
+    if (counters.size <= MAX_COUNTERS) return
+    const [lowestPath] = [...counters].reduce((a, b) => (b[1] < a[1] ? b : a))
+    counters.delete(lowestPath)
+    threshold = Math.min(...counters.values())
   }
 }
 
-function keepSelected(found: Map<string, number>, wanted: ReadonlySet<string>): SeeCounter {
-  const lengths = new Set([...wanted].map((path) => (path === '/' ? 0 : Buffer.byteLength(path))))
+function keepSelected(counters: Map<string, number>, paths: ReadonlySet<string>): SeeCounter {
+  const lengths = new Set([...paths].map((path) => (path === '/' ? 0 : Buffer.byteLength(path))))
   return (batch, row, pathBytes, counter) => {
     if (!lengths.has(pathBytes)) return
     const path = textOf(pathAt(batch, row)) || '/'
-    if (wanted.has(path)) found.set(path, counter)
+    if (paths.has(path)) counters.set(path, counter)
   }
 }

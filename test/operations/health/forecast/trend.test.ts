@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { cumulativeTransactions, forecastOf, trendOf } from '../../../../src/operations/health/forecast/forecast.ts'
+import { forecastOf } from '../../../../src/operations/health/forecast/forecast.ts'
+import { cumulativeTransactions, trendOf } from '../../../../src/operations/health/forecast/trend.ts'
 import { snapshotBytes, syncMs, treeHeapBytes } from '../../../../src/tree/needs.ts'
 
 const DAY = 86_400_000
