@@ -1,4 +1,5 @@
 /* Reads how current the backup repository of an ensemble is. */
+
 import type { BackupStatus } from '../../backup/status.ts'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { Overview } from '../../ensemble/overview.ts'
@@ -29,9 +30,9 @@ export async function backupFacts(
   const { repo } = settings
   const { readBackupStatus } = await import('./backup-reader.ts')
   const deadline = AbortSignal.timeout(timeoutMs)
-  const either = AbortSignal.any([signal, deadline])
-  const reading = await readBackupStatus(settings, either).catch((error) =>
-    either.aborted ? null : Promise.reject(error),
+  const readSignal = AbortSignal.any([signal, deadline])
+  const reading = await readBackupStatus(settings, readSignal).catch((error) =>
+    readSignal.aborted ? null : Promise.reject(error),
   )
   if (reading !== null && reading.failure === undefined) return { repo, latest: reading.latest, problem: null }
 
@@ -53,16 +54,18 @@ export interface BackupAge {
 /** Backups of a frozen or partitioned member keep succeeding, so the backup time counts only if the zxid is current. */
 export function backupAgeOf(latest: BackupStatus, { at, members }: Pick<Overview, 'at' | 'members'>): BackupAge {
   const zxids = members.flatMap(({ answer }) => answer?.zxid ?? [])
-  const newest = zxids.reduce(maxOf, 0n)
+  const highestZxid = zxids.reduce(maxOf, 0n)
   // Until the first transaction of an epoch, only the followers report the last zxid of the previous epoch.
-  const last = zxids.filter((zxid) => counterOf(zxid) > 0n).reduce(maxOf, 0n)
-  const isCurrent = last === 0n || latest.zxid === last || latest.zxid === newest
-  const sinceMs = isCurrent ? latest.confirmedMs : Math.min(latest.confirmedMs, latest.servedMs ?? latest.timeMs ?? 0)
+  const lastTransaction = zxids.filter((zxid) => counterOf(zxid) > 0n).reduce(maxOf, 0n)
+  const hasNoTransaction = lastTransaction === 0n
+  const isCurrent = hasNoTransaction || latest.zxid === lastTransaction || latest.zxid === highestZxid
+  const dataTimeMs = latest.servedMs ?? latest.timeMs ?? 0
+  const sinceMs = isCurrent ? latest.confirmedMs : Math.min(latest.confirmedMs, dataTimeMs)
   const isSettled = latest.timeMs !== null && latest.timeMs < at.getTime() - SETTLED_MS
   return {
     ms: Math.max(0, at.getTime() - sinceMs),
-    ensembleZxid: isCurrent ? undefined : last,
-    rolledBackZxid: zxids.length > 0 && newest < latest.zxid && isSettled ? newest : undefined,
+    ensembleZxid: isCurrent ? undefined : lastTransaction,
+    rolledBackZxid: zxids.length > 0 && highestZxid < latest.zxid && isSettled ? highestZxid : undefined,
   }
 }
 

@@ -25,68 +25,88 @@ export interface FaultChange {
 /** A fault is steady once it has been present, or absent, for this long and for this many runs. */
 const STEADY_MS = 3_600_000
 const STEADY_RUNS = 3
+/** From this number of onsets, a fault counts as one that comes and goes. */
+const RECURRING_TIMES = { event: 2, fault: 3 }
+/** The stored time of something that has not happened. */
+const NEVER = 0
 
 interface Step {
   readonly alert: Alert
   /** The reason for a message. */
   readonly news?: FaultChange['kind'] | undefined
   /** How the fault is listed in a reminder, or in a message about another fault. */
-  readonly listed?: FaultChange['kind'] | undefined
+  readonly listedAs?: FaultChange['kind'] | undefined
   readonly isClosed?: boolean
 }
 
 const keyOf = ({ code, member, subject }: Fault): string => `${code} ${member} ${subject}`
-const isRecurring = ({ times, isEvent }: Alert): boolean => times >= (isEvent ? 2 : 3)
+const isMentioned = ({ news, listedAs }: Step): boolean => news !== undefined || listedAs !== undefined
+const isRecurring = ({ times, isEvent }: Alert): boolean =>
+  times >= (isEvent ? RECURRING_TIMES.event : RECURRING_TIMES.fault)
 const isSteady = ({ turnedAt, runs }: Alert, now: number): boolean => now - turnedAt >= STEADY_MS && runs >= STEADY_RUNS
 
 /** `changes` is empty if there is nothing to report, and otherwise lists every open fault. A `remindMs` of 0 is never. */
 export function changesOf(
-  stored: readonly Alert[],
-  { found, isHidden }: Faults,
+  storedAlerts: readonly Alert[],
+  { found: faults, isHidden }: Faults,
   now: number,
   remindMs: number,
 ): { readonly changes: readonly FaultChange[]; readonly alerts: readonly Alert[] } {
-  const known = new Map(stored.map((alert) => [keyOf(alert), alert]))
-  // The faults are sorted by severity, so the worst of each key remains.
-  const present = new Map(found.toReversed().map((fault) => [keyOf(fault), fault]))
+  const alertsByKey = new Map(storedAlerts.map((alert) => [keyOf(alert), alert]))
+  // The faults are sorted by severity, and a map keeps the last value of a key, so they are inserted in reverse.
+  const faultsByKey = new Map(faults.toReversed().map((fault) => [keyOf(fault), fault]))
   const steps = [
-    ...[...present].reverse().map(([key, fault]) => whenPresent(fault, known.get(key), now)),
-    ...stored
-      .filter((alert) => !present.has(keyOf(alert)))
-      .map((alert) => (alert.isOpen && isHidden(alert) ? whenHidden(alert, found, now) : whenAbsent(alert, now))),
+    ...[...faultsByKey].reverse().map(([key, fault]) => whenPresent(fault, alertsByKey.get(key), now)),
+    ...storedAlerts
+      .filter((alert) => !faultsByKey.has(keyOf(alert)))
+      .map((alert) => (alert.isOpen && isHidden(alert) ? whenHidden(alert, faults, now) : whenAbsent(alert, now))),
   ]
 
-  const needsReminder = ({ alert, listed }: Step): boolean =>
-    listed !== undefined && remindMs > 0 && now - alert.toldAt >= remindMs
+  const needsReminder = ({ alert, listedAs }: Step): boolean =>
+    listedAs !== undefined && remindMs > 0 && now - alert.toldAt >= remindMs
   const isDue = steps.some((step) => step.news !== undefined || needsReminder(step))
   return {
     changes: isDue ? steps.flatMap((step) => changeOf(step, now)) : [],
     alerts: steps
       .filter(({ isClosed }) => !isClosed)
-      .map(({ alert, news, listed }) => (isDue && (news ?? listed) ? { ...alert, toldAt: now } : alert)),
+      .map((step) => (isDue && isMentioned(step) ? { ...step.alert, toldAt: now } : step.alert)),
   }
 }
 
-function whenPresent({ isSilenced, ...fault }: Faults['found'][number], known: Alert | undefined, now: number): Step {
-  const last = known ?? { ...fault, isOpen: false, times: 0, runs: 0, since: now, errorAt: 0, toldAt: 0 }
-  const begins = !last.isOpen || fault.isEvent
-  const turn = begins ? { beganAt: now, turnedAt: now, runs: 1 } : { ...known!, runs: last.runs + 1 }
-  const seen: Alert = { ...last, ...turn, isOpen: true, seenAt: now }
-  if (isSilenced) return whenSilenced(seen, begins)
+function whenPresent(
+  { isSilenced, ...fault }: Faults['found'][number],
+  storedAlert: Alert | undefined,
+  now: number,
+): Step {
+  const previousAlert = storedAlert ?? {
+    ...fault,
+    isOpen: false,
+    times: 0,
+    runs: 0,
+    since: now,
+    errorAt: NEVER,
+    toldAt: NEVER,
+  }
+  const continues = storedAlert?.isOpen === true && !fault.isEvent
+  const begins = !continues
+  const seenAlert: Alert = continues
+    ? { ...storedAlert, runs: storedAlert.runs + 1, seenAt: now }
+    : { ...previousAlert, beganAt: now, turnedAt: now, runs: 1, isOpen: true, seenAt: now }
+  if (isSilenced) return whenSilenced(seenAlert, begins)
 
-  const isNew = begins || last.toldAt === 0
+  const isNew = begins || previousAlert.toldAt === NEVER
   // Events that were reported as recurring stay so until they are steady.
-  const isEvent = isRecurring(seen) && !isSteady(seen, now) ? seen.isEvent : fault.isEvent
-  const errorAt = fault.isError ? now : last.errorAt
-  const alert = { ...seen, ...fault, isEvent, times: last.times + Number(isNew), errorAt }
-  if (isNew && !isRecurring(seen)) return { alert, news: kindAtOnset(alert) }
-  const hasWorsened = fault.isError && !last.isError && now - last.errorAt >= STEADY_MS
-  return hasWorsened ? { alert, news: 'worse' } : whenLasting(alert, isRecurring(seen), now)
+  const isEvent = isRecurring(seenAlert) && !isSteady(seenAlert, now) ? seenAlert.isEvent : fault.isEvent
+  const errorAt = fault.isError ? now : previousAlert.errorAt
+  const alert = { ...seenAlert, ...fault, isEvent, times: previousAlert.times + Number(isNew), errorAt }
+  if (isNew && !isRecurring(seenAlert)) return { alert, news: kindAtOnset(alert) }
+  const hasWorsened = fault.isError && !previousAlert.isError && now - previousAlert.errorAt >= STEADY_MS
+  return hasWorsened ? { alert, news: 'worse' } : whenLasting(alert, isRecurring(seenAlert), now)
 }
 
 /** A fault in a maintenance window is recorded for its start time, and counts only if it outlasts the window. */
 function whenSilenced(alert: Alert, begins: boolean): Step {
-  return { alert: begins && !isRecurring(alert) ? { ...alert, toldAt: 0 } : alert }
+  return { alert: begins && !isRecurring(alert) ? { ...alert, toldAt: NEVER } : alert }
 }
 
 function kindAtOnset(alert: Alert): FaultChange['kind'] {
@@ -96,35 +116,38 @@ function kindAtOnset(alert: Alert): FaultChange['kind'] {
 
 /** A fault that came and went is reported again once it has become steady. */
 function whenLasting(alert: Alert, wasRecurring: boolean, now: number): Step {
-  if (!isSteady(alert, now)) return { alert, listed: isRecurring(alert) ? 'recurring' : 'lasting' }
-  const steady = { ...alert, times: 1, since: alert.turnedAt }
-  return { alert: steady, news: wasRecurring ? 'lasting' : undefined, listed: 'lasting' }
+  if (!isSteady(alert, now)) return { alert, listedAs: isRecurring(alert) ? 'recurring' : 'lasting' }
+  const steadyAlert = { ...alert, times: 1, since: alert.turnedAt }
+  return { alert: steadyAlert, news: wasRecurring ? 'lasting' : undefined, listedAs: 'lasting' }
 }
 
 /** Unless another fault explains the missing data, it may never return, so the alert is closed with a last message. */
-function whenHidden(alert: Alert, found: Faults['found'], now: number): Step {
-  const isClosed = found.length === 0 && now - alert.seenAt >= STEADY_MS
-  const isQuiet = alert.toldAt === 0 || (found.length > 0 && found.every(({ isSilenced }) => isSilenced))
+function whenHidden(alert: Alert, faults: Faults['found'], now: number): Step {
+  const isClosed = faults.length === 0 && now - alert.seenAt >= STEADY_MS
+  const isQuiet = alert.toldAt === NEVER || (faults.length > 0 && faults.every(({ isSilenced }) => isSilenced))
   const kind = isQuiet ? undefined : 'unchecked'
   return {
-    alert: found.length > 0 ? { ...alert, seenAt: now } : alert,
+    alert: faults.length > 0 ? { ...alert, seenAt: now } : alert,
     isClosed,
     news: isClosed ? kind : undefined,
-    listed: kind,
+    listedAs: kind,
   }
 }
 
 /** An alert is kept for a while after its end, to recognize a fault that comes and goes. */
-function whenAbsent(last: Alert, now: number): Step {
-  const alert = last.isOpen ? { ...last, isOpen: false, turnedAt: now, runs: 1 } : { ...last, runs: last.runs + 1 }
+function whenAbsent(previousAlert: Alert, now: number): Step {
+  const alert = previousAlert.isOpen
+    ? { ...previousAlert, isOpen: false, turnedAt: now, runs: 1 }
+    : { ...previousAlert, runs: previousAlert.runs + 1 }
   const isClosed = isSteady(alert, now) || alert.times === 0
-  if (isRecurring(alert)) return { alert, isClosed, news: isClosed ? 'ended' : undefined, listed: 'recurring' }
-  return { alert, isClosed, news: last.isOpen && last.toldAt > 0 && !last.isEvent ? 'ended' : undefined }
+  if (isRecurring(alert)) return { alert, isClosed, news: isClosed ? 'ended' : undefined, listedAs: 'recurring' }
+  const endsReportedFault = previousAlert.isOpen && previousAlert.toldAt > NEVER && !previousAlert.isEvent
+  return { alert, isClosed, news: endsReportedFault ? 'ended' : undefined }
 }
 
-function changeOf({ alert, news, listed }: Step, now: number): readonly FaultChange[] {
+function changeOf({ alert, news, listedAs }: Step, now: number): readonly FaultChange[] {
   const { code, member, subject } = alert
-  const kind = news ?? listed
+  const kind = news ?? listedAs
   if (kind === undefined) return []
   const since = isRecurring(alert) ? alert.since : alert.beganAt
   const times = isRecurring(alert) ? alert.times : 1

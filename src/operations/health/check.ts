@@ -33,12 +33,14 @@ import type { Count, IsoTime } from '../../support/json-types.ts'
 import { backupMetrics } from './backup.ts'
 import { changesOf, type FaultChange } from './changes.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
+import { eventsOf, lastingEvents } from './events.ts'
 import { faultsOf, withAftermathAsNotes } from './faults.ts'
-import { eventsOf, type HealthStatus, judge, lastingEvents, nextState, statusOf } from './judge.ts'
+import { type HealthStatus, judge, statusOf } from './judge.ts'
 import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
+import { nextState } from './next-state.ts'
 import { backupAge } from './rules/backups.ts'
-import { clientPort } from './rules/reachability.ts'
+import { clientPort } from './rules/client-ports.ts'
 import { execFailed } from './rules/visibility.ts'
 import { takeSample } from './sample.ts'
 import { ignoredState, missingDirectory, withStateLock, writeState } from './state-file.ts'
@@ -130,7 +132,26 @@ export interface HealthResult extends VoterSummary {
 /** In multiples of the timeout. Cron starts several jobs at once, and unlike a monitor it has no deadline. */
 const LOCK_WAIT = { monitor: 2, cron: 12 }
 
+const NO_STATE: ReadState = { state: null, problem: null }
+
 export async function checkHealth(options: CheckOptions): Promise<HealthResult> {
+  const run = await prepareRun(options)
+  const { file } = run
+  const { target } = run.found
+  if (file === null) return check(run, NO_STATE)
+
+  const readState = (): Promise<ReadState> => readOwnState(file, target, options.server)
+  if (options.readOnly) return check({ ...run, file: null }, await readState())
+
+  const note = options.state === undefined ? await missingDirectory(file) : undefined
+  if (note !== undefined) return check({ ...run, file: null, note }, NO_STATE)
+
+  const waitMs = (options.remindMs === undefined ? LOCK_WAIT.monitor : LOCK_WAIT.cron) * target.timeoutMs
+  return withStateLock(file, waitMs, async () => check(run, await readState()))
+}
+
+/** Resolves the target, the rules and the state files, and waits for the splay. */
+async function prepareRun(options: CheckOptions): Promise<Run> {
   const found = await findTarget(options)
   const { target } = found
   const repository = options.backup ?? target.backup
@@ -139,7 +160,7 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   }
 
   const limits = limitsFrom(target.thresholds, options)
-  const probesPorts = (limits(clientPort).warn ?? limits(clientPort).critical) !== null
+  const probesPorts = limits(clientPort).warn !== null || limits(clientPort).critical !== null
   const skip = probesPorts ? options.skip : [...options.skip, clientPort.code]
   const rules = chosenRules(options.only, skip)
     .filter((rule) => rule.perMember || options.server === undefined)
@@ -148,29 +169,18 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   const ensembleFile = stateFileFor(target, options.state) ?? null
   const file = stateFileFor(target, options.state, options.server) ?? null
   await sleep(Math.random() * options.splayMs, undefined, { signal: options.signal })
-  const run = {
-    found,
-    rules,
-    limits,
-    options: { ...options, skip, backup: repository, local: options.local ?? (await localByDefault(target, options)) },
-    file,
-    ensembleFile,
-    job: jobOf(options),
-  }
-
-  if (file === null) return check(run, { state: null, problem: null })
-  if (options.readOnly) return check({ ...run, file: null }, await readOwnState(file, target, options.server))
-  const note = options.state === undefined ? await missingDirectory(file) : undefined
-  if (note !== undefined) return check({ ...run, file: null, note }, { state: null, problem: null })
-  const waitMs = (options.remindMs === undefined ? LOCK_WAIT.monitor : LOCK_WAIT.cron) * target.timeoutMs
-  return withStateLock(file, waitMs, async () => check(run, await readOwnState(file, target, options.server)))
+  const local = options.local ?? (await localByDefault(target, options))
+  const resolvedOptions = { ...options, skip, backup: repository, local }
+  return { found, rules, limits, options: resolvedOptions, file, ensembleFile, job: jobOf(options) }
 }
 
 /** A probe of one member gets no host checks, because a full disk must not make its platform restart the server. */
 async function localByDefault(target: Target, { server }: CheckOptions): Promise<true | undefined> {
   const hasOwnAccess = target.source.kind === 'host' || target.servers.some(({ exec }) => exec !== null)
   if (hasOwnAccess || server !== undefined || process.env.ZKOPS_NO_LOCAL) return undefined
-  return (await import('./local-member.ts')).hasLocalMember(target) || undefined
+  const { hasLocalMember } = await import('./local-member.ts')
+  // False would also switch off the checks through exec.
+  return hasLocalMember(target) ? true : undefined
 }
 
 function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {
@@ -192,12 +202,12 @@ interface Run {
   readonly ensembleFile: string | null
 }
 
-async function check(run: Run, stored: ReadState): Promise<HealthResult> {
+async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
   const { found, rules, limits, options, job } = run
   const { target } = found
-  const { state } = stored
-  const before = state && (options.readOnly ? withAllEvents(state) : stateOfJob(state, job, Date.now()))
-  const file = stored.unsupported ? null : run.file
+  const { state } = storedState
+  const before = previousState(run, storedState)
+  const file = storedState.unsupported ? null : run.file
   const { name, tookMs, view } = await takeSample({ found, rules, limits, options, before, stateless: file === null })
 
   const addresses = view.members.map(({ address }) => address)
@@ -207,16 +217,24 @@ async function check(run: Run, stored: ReadState): Promise<HealthResult> {
   const lacksAnswer = isUnanswered(options.only)
 
   const now = view.at.getTime()
-  const faults = faultsOf(view, judged, gaps, verdictOf(view, judged, lacksAnswer) === 'unknown')
+  const isVerdictUnknown = verdictOf(view, judged, lacksAnswer) === 'unknown'
+  const faults = faultsOf(view, judged, gaps, isVerdictUnknown)
   const update = options.remindMs === undefined ? undefined : changesOf(alerts, faults, now, options.remindMs)
-  const next = { ...nextState(view, stateTarget(target, options.server), judged), job, events, alerts: update?.alerts }
+  const newState = {
+    ...nextState(view, stateTarget(target, options.server), judged),
+    job,
+    events,
+    alerts: update?.alerts,
+  }
   const jobs = state === null ? [] : otherJobs(state, job, now)
-  const writeFindings = file === null ? [] : await writeState(file, { ...next, owner: ownerOf(target), jobs })
+  const writeFindings = file === null ? [] : await writeState(file, { ...newState, owner: ownerOf(target), jobs })
   const isSaved = file !== null && writeFindings.length === 0
+  // Without saved alerts, the next run could not tell what has changed.
+  const changes = update === undefined || isSaved ? update?.changes : null
 
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
-  const findings = [...reported, ...stateNotes(run, stored, windows), ...writeFindings, ...localFindings]
+  const findings = [...reported, ...stateNotes(run, storedState, windows), ...writeFindings, ...localFindings]
   return {
     ensemble: name,
     status: verdictOf(view, findings, lacksAnswer),
@@ -234,8 +252,14 @@ async function check(run: Run, stored: ReadState): Promise<HealthResult> {
     ],
     silence: windows.silence,
     state: file,
-    changes: update && (isSaved ? update.changes : null),
+    changes,
   }
+}
+
+/** A read-only check sees the events of all jobs. Any other compares with the previous run of its own job. */
+function previousState({ options, job }: Run, { state }: ReadState): HealthView['before'] {
+  if (state === null) return null
+  return options.readOnly ? withAllEvents(state) : stateOfJob(state, job, Date.now())
 }
 
 type MaintenanceWindows = Awaited<ReturnType<typeof findSilence>>
@@ -257,25 +281,25 @@ function applyRules(
   { silence, expired }: MaintenanceWindows,
 ): Judgement {
   // A rule that --only selects must not pass in silence because exec failed.
-  const implied = chosenRules([], options.skip).filter((rule) => rule === execFailed && !rules.includes(rule))
+  const impliedRules = chosenRules([], options.skip).filter((rule) => rule === execFailed && !rules.includes(rule))
   const alerts = options.readOnly ? [] : (view.before?.alerts ?? [])
-  const judged = withAftermathAsNotes(judge(view, [...rules, ...implied], limits, silence, expired), alerts)
+  const judged = withAftermathAsNotes(judge(view, [...rules, ...impliedRules], limits, silence, expired), alerts)
 
   const { held, stored: events } = eventsOf(view, judged, { rules, holdMs: options.holdMs ?? 0, silence })
-  const lasting = options.readOnly ? lastingEvents(view, judged, rules) : []
-  return { judged, reported: [...judged, ...held, ...lasting].sort(bySeverity), events, alerts }
+  const lastingFindings = options.readOnly ? lastingEvents(view, judged, rules) : []
+  return { judged, reported: [...judged, ...held, ...lastingFindings].sort(bySeverity), events, alerts }
 }
 
 /** `lacksAnswer` means that the rules of --only were not checked. The verdict is then unknown, unless there is a fault. */
 function verdictOf(view: HealthView, findings: readonly Finding[], lacksAnswer: boolean): HealthStatus {
-  const ofRules = findings.filter(({ code }) => code !== execFailed.code)
-  return lacksAnswer && statusOf(view, ofRules) === 'ok' ? 'unknown' : statusOf(view, findings)
+  const ruleFindings = findings.filter(({ code }) => code !== execFailed.code)
+  return lacksAnswer && statusOf(view, ruleFindings) === 'ok' ? 'unknown' : statusOf(view, findings)
 }
 
 /** Reports a state file or a maintenance window that could not be used. */
-function stateNotes({ note }: Run, stored: ReadState, windows: MaintenanceWindows): readonly Finding[] {
+function stateNotes({ note }: Run, storedState: ReadState, windows: MaintenanceWindows): readonly Finding[] {
   const notes = note === undefined ? [] : [note]
-  if (stored.problem !== null) notes.push(ignoredState(stored.problem, stored.unsupported ?? false))
+  if (storedState.problem !== null) notes.push(ignoredState(storedState.problem, storedState.unsupported ?? false))
   if (windows.problem !== null) {
     const message = `a maintenance window was ignored: ${windows.problem}`
     notes.push({ code: 'health.silence-ignored', severity: 'info', message })

@@ -41,30 +41,45 @@ export function checksOf(
   limitsOf: LimitsOf,
   findings: readonly Finding[],
 ): Checks {
-  const applied = applicableRules(rules, view)
+  const appliedRules = applicableRules(rules, view)
   const gaps = new Map<string, Gap>()
-  const unchecked = new Map<string, Gap>()
-  const checks = rules.map((rule): RuleCheck => {
+  const gapsOfUnknownRules = new Map<string, Gap>()
+  const checks: RuleCheck[] = []
+  for (const rule of rules) {
     const { code } = rule
-    // The finding health.keeper lists these.
-    if (!applied.includes(rule)) return { code, status: 'unknown' }
+    if (!appliedRules.includes(rule)) {
+      // The finding health.keeper gives the reason.
+      checks.push({ code, status: 'unknown' })
+      continue
+    }
+
     const gap = gapOf(rule, view, limitsOf(rule))
-    const own = findings.filter((finding) => finding.code === code)
-    // A rule that lacked data and found no fault is unknown.
-    const status =
-      gap !== undefined && own.every(({ severity }) => severity === 'info') ? 'unknown' : statusOf(view, own)
-    if (gap !== undefined) gaps.set(code, gap)
-    if (gap === undefined || status !== 'unknown') return { code, status }
-    unchecked.set(code, gap)
-    return { code, status, notChecked: gapText(gap), ...(gap.members && { notCheckedOn: namesOf(gap.members) }) }
-  })
-  const isUnchecked = (name: string): boolean => isPersistentGap(unchecked.get(name) ?? unchecked.get(`health.${name}`))
+    const check = ruleCheck(code, gap, findings, view)
+    checks.push(check)
+    if (gap === undefined) continue
+    gaps.set(code, gap)
+    if (check.status === 'unknown') gapsOfUnknownRules.set(code, gap)
+  }
+
+  const isUnchecked = (name: string): boolean =>
+    isPersistentGap(gapsOfUnknownRules.get(name) ?? gapsOfUnknownRules.get(`health.${name}`))
   return {
     checks,
     gaps,
     toCheckMore: view.members.some(({ answer }) => answer !== null)
-      ? bestStep([...unchecked.values()], unchecked.get('health.disk-usage'))
+      ? bestStep([...gapsOfUnknownRules.values()], gapsOfUnknownRules.get('health.disk-usage'))
       : undefined,
-    isUnanswered: (only) => only.length > 0 && (applied.length < rules.length || only.every(isUnchecked)),
+    isUnanswered: (only) => only.length > 0 && (appliedRules.length < rules.length || only.every(isUnchecked)),
   }
+}
+
+/** A rule that lacked data and found no fault is unknown. */
+function ruleCheck(code: string, gap: Gap | undefined, findings: readonly Finding[], view: HealthView): RuleCheck {
+  const ruleFindings = findings.filter((finding) => finding.code === code)
+  const hasFault = ruleFindings.some(({ severity }) => severity !== 'info')
+  const status = gap === undefined || hasFault ? statusOf(view, ruleFindings) : 'unknown'
+  if (gap === undefined || status !== 'unknown') return { code, status }
+
+  const check = { code, status, notChecked: gapText(gap) }
+  return gap.members === undefined ? check : { ...check, notCheckedOn: namesOf(gap.members) }
 }

@@ -18,19 +18,21 @@ type HasData = (member: ObservedMember, view: HealthView, limits: Limits) => boo
 type Why = Reason | ((member: ObservedMember) => Reason)
 
 export const ensembleNeed =
-  (reason: Reason, has: (view: HealthView) => boolean): Need =>
+  (reason: Reason, hasData: (view: HealthView) => boolean): Need =>
   (view) =>
-    has(view) ? undefined : { reason }
+    hasData(view) ? undefined : { reason }
 
 export const memberNeed =
-  (why: Why, has: HasData): Need =>
+  (why: Why, hasData: HasData): Need =>
   (view, limits) => {
-    const lacking = view.members.filter((member) => !has(member, view, limits))
-    if (lacking.length === 0) return undefined
-    const members = lacking.length === view.members.length ? undefined : lacking
-    const responsive = lacking.find((member) => !isUnresponsive(member))
-    const reason = typeof why === 'string' ? why : why(responsive ?? lacking[0]!)
-    return { reason: responsive === undefined && !HOST_REASONS.includes(reason) ? 'silent' : reason, members }
+    const membersWithoutData = view.members.filter((member) => !hasData(member, view, limits))
+    if (membersWithoutData.length === 0) return undefined
+    const members = membersWithoutData.length === view.members.length ? undefined : membersWithoutData
+    const responsiveMember = membersWithoutData.find((member) => !isUnresponsive(member))
+    const reason = typeof why === 'string' ? why : why(responsiveMember ?? membersWithoutData[0]!)
+    // If only unresponsive members lack the data, their silence is the reason, unless the data comes from their hosts.
+    const isDueToSilence = responsiveMember === undefined && !HOST_REASONS.includes(reason)
+    return { reason: isDueToSilence ? 'silent' : reason, members }
   }
 
 /** The first gap that is not explained by an unresponsive member, or else the first gap. */
@@ -54,13 +56,13 @@ export const adminReports = (...names: readonly string[]): Need =>
   memberNeed(whyNotFromAdmin, (member) => names.every((name) => metric(member, name) !== null))
 
 /** A need that any member's response can meet. */
-export const reportedByAny = (has: (view: HealthView) => boolean): Need =>
-  memberNeed(whyUnreported, (_member, view) => has(view))
+export const reportedByAny = (hasData: (view: HealthView) => boolean): Need =>
+  memberNeed(whyUnreported, (_member, view) => hasData(view))
 
-export const leaderNeed = (has: (leader: ObservedMember) => boolean): Need =>
+export const leaderNeed = (hasData: (leader: ObservedMember) => boolean): Need =>
   inEnsemble(({ leader }) => {
     if (leader === null) return { reason: 'silent' }
-    return has(leader) ? undefined : { reason: whyUnreported(leader) }
+    return hasData(leader) ? undefined : { reason: whyUnreported(leader) }
   })
 
 export const hasLeader = leaderNeed(() => true)
@@ -84,12 +86,12 @@ export const hostSurvey = allOf(
   memberNeed('host', (member, { local }) => local.has(memberKey(member))),
 )
 
-export const onHost = (has: (facts: LocalFacts) => boolean): Need =>
+export const onHost = (hasData: (facts: LocalFacts) => boolean): Need =>
   allOf(
     hostSurvey,
     memberNeed('process', (member, { local }) => {
       const facts = local.get(memberKey(member))
-      return facts !== undefined && has(facts)
+      return facts !== undefined && hasData(facts)
     }),
   )
 

@@ -77,14 +77,14 @@ export async function collectDetails(
 
   const comparesData = isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
   const comparesCounts = isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
-  const probing = isSelected('health.client-port')
+  const portProbes = isSelected('health.client-port')
     ? clientPortsOf(overview, target, hostDetails, signal)
     : Promise.resolve(undefined)
   const [clientPorts, nextStarts, certificates, clients, data, recounted, backup] = await Promise.all([
-    probing,
+    portProbes,
     isSelected('health.next-start') ? checkNextStarts(overview, hostDetails, target, signal) : undefined,
     isSelected('health.certificate-expiry')
-      ? probing.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
+      ? portProbes.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
       : [],
     isSelected('health.client-connections') ? clientsOf(overview, target, signal) : NO_DETAILS.clients,
     comparesData ? dataFacts(overview.members, target, signal) : null,
@@ -138,8 +138,8 @@ async function checkNextStarts(
 function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): ObservedMember {
   const { answer } = member
   if (answer === null) return member
-  const all = new Map([...(metrics.get(memberKey(member)) ?? []), ...answer.metrics])
-  return { ...member, answer: { ...answer, metrics: all } }
+  const mergedMetrics = new Map([...(metrics.get(memberKey(member)) ?? []), ...answer.metrics])
+  return { ...member, answer: { ...answer, metrics: mergedMetrics } }
 }
 
 async function clientPortsOf(
@@ -172,10 +172,10 @@ async function clientsOf(
   })
   if (nearLimit.length === 0) return NO_DETAILS.clients
   const options = { ...(await accessOf(target)), signal }
-  const found = await Promise.all(
+  const topClients = await Promise.all(
     nearLimit.map(async (member) => [memberKey(member), await topClient(member, options)] as const),
   )
-  return new Map(found.flatMap(([key, top]) => (top === null ? [] : [[key, top] as const])))
+  return new Map(topClients.flatMap(([key, top]) => (top === null ? [] : [[key, top] as const])))
 }
 
 /** Skips quorum and election ports: each handshake adds a line to the server log, and checks run every minute. */
@@ -184,17 +184,36 @@ async function certificatesOf(
   { members }: Overview,
   configs: readonly Member[],
   clientPorts: HealthDetails['clientPorts'],
-  { sparesClientPorts, signal }: DetailOptions,
+  options: DetailOptions,
 ): Promise<readonly CertificateValidity[]> {
-  // A check of one server ignores the others. A member that did not respond is skipped too, unless the failure was
-  // a TLS error, which its certificate may have caused.
-  const addresses = members.flatMap(({ address, answer, failures }) =>
-    answer === null && !failures.some(({ code }) => code === 'server.tls') ? [] : [address],
-  )
-  const isSpared = (id: number): boolean =>
-    sparesClientPorts === true &&
-    (target.tls === null || !members.some((member) => member.address.id === id && hasAnswered(member)))
-  const answering: Target = {
+  const mayUseTls =
+    target.tls !== null || configs.length > 0 || target.servers.some(({ ports }) => ports.secure !== null)
+  const probedPorts = members.flatMap((member) => {
+    const ports = clientPorts?.get(memberKey(member)) ?? []
+    return ports
+      .filter(({ kind }) => kind === 'tls')
+      .map(({ host, port, probe }) => ({ member: member.address.id, host, port, chain: probe.chain ?? [] }))
+  })
+  if (!mayUseTls && probedPorts.length === 0) return []
+
+  const tlsTarget = handshakeTarget(mayUseTls ? target : { ...target, servers: [] }, members, options)
+  const { clientCertificates } = await import('./certs/validity.ts')
+  return clientCertificates(tlsTarget, configs, options.signal, probedPorts)
+}
+
+/** Narrows the target to the members that responded, or failed with a TLS error, which a certificate may have caused. */
+function handshakeTarget(
+  target: Target,
+  members: readonly ObservedMember[],
+  { sparesClientPorts }: DetailOptions,
+): Target {
+  const addresses = members
+    .filter(({ answer, failures }) => answer !== null || failures.some(({ code }) => code === 'server.tls'))
+    .map(({ address }) => address)
+  const wasQueriedWithTls = (id: number): boolean =>
+    target.tls !== null && members.some((member) => member.address.id === id && hasAnswered(member))
+  const isSpared = (id: number): boolean => sparesClientPorts === true && !wasQueriedWithTls(id)
+  return {
     ...target,
     servers: target.servers
       .filter(({ id }) => addresses.some((address) => address.id === id))
@@ -203,14 +222,4 @@ async function certificatesOf(
       addresses.some((address) => address.host === host && (address.clientPort ?? address.securePort) === port),
     ),
   }
-
-  const secure = target.tls !== null || configs.length > 0 || target.servers.some(({ ports }) => ports.secure !== null)
-  const probed = members.flatMap((member) =>
-    (clientPorts?.get(memberKey(member)) ?? [])
-      .filter(({ kind }) => kind === 'tls')
-      .map(({ host, port, probe }) => ({ member: member.address.id, host, port, chain: probe.chain ?? [] })),
-  )
-  if (!secure && probed.length === 0) return []
-  const { clientCertificates } = await import('./certs/validity.ts')
-  return clientCertificates(secure ? answering : { ...answering, servers: [] }, configs, signal, probed)
 }

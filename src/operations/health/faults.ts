@@ -1,4 +1,5 @@
 /* Relates the findings of one run to the alerts that `--changes` has stored. */
+
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Alert, Fault } from '../../ensemble/state/state.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -18,9 +19,13 @@ const INTERRUPTION = /^health\.(?:restarted|elections|leader-changed)$/
 /** The gaps that can appear after a rule has found a fault. The other reasons are permanent in a setup. */
 const LOST_DATA: readonly Reason[] = ['silent', 'exec', 'process', 'port', 'session', 'admin', 'slow']
 
+/** The evidence that tells several faults of one rule and member apart. The first that is set is used. */
+const SUBJECT_KEYS = ['directory', 'port', 'where', 'fault']
+
 /** Whether an event belongs to a reported fault: the restart that ends an outage, or the rejections at a limit. */
 function isPartOf({ code, member }: Finding, alert: Alert): boolean {
-  if (!alert.isOpen || (alert.member ?? member) !== member) return false
+  const coversMember = alert.member == null || alert.member === member
+  if (!alert.isOpen || !coversMember) return false
   const isRejection = code === 'health.rejected-connections'
   if (OUTAGE.test(alert.code)) return isRejection || INTERRUPTION.test(code)
   return isRejection && alert.code === 'health.client-connections' && alert.isError
@@ -44,32 +49,39 @@ export function faultsOf(
   isUnknown: boolean,
 ): Faults {
   const alerts = view.before?.alerts ?? []
-  const found = findings.flatMap((finding): Faults['found'] => {
-    const { code, member, severity, evidence = {} } = finding
-    const { event = false, persists, continues } = RULES.find((rule) => rule.code === code) ?? {}
-    const open = alerts.find((alert) => alert.isOpen && alert.code === code && alert.member === member)
-    const isLasting = persists || (continues && open !== undefined)
-    const isEvent = event && !isLasting
-    const isSilenced = evidence.silenced !== undefined
-    if (severity === 'info' && (isEvent || !isSilenced)) return []
-
-    const awaitsOwnEnd = open?.isEvent === false
-    if (!awaitsOwnEnd && alerts.some((alert) => isPartOf(finding, alert))) return []
-    const subject = (evidence.directory ?? evidence.port ?? evidence.where ?? evidence.fault)?.toString()
-    return [{ code, member, subject, isEvent, isError: severity === 'error', isSilenced }]
-  })
+  const faults = findings.map((finding) => faultOf(finding, alerts)).filter((fault) => fault !== undefined)
+  const hasEnsembleOutage = faults.some(({ code, member }) => member === undefined && OUTAGE.test(code))
 
   const isHidden = ({ code, member, isEvent }: Fault): boolean => {
     if (isEvent || code === 'health.no-answer') return false
-    if (member === undefined && found.some((fault) => fault.member === undefined && OUTAGE.test(fault.code))) {
-      return true
-    }
-    if (view.members.some((observed) => memberKey(observed) === member && observed.answer === null)) return true
-    const gap = gaps.get(code)
-    if (gap === undefined || !LOST_DATA.includes(gap.reason)) return false
-    return member === undefined || (gap.members?.map(memberKey).includes(member) ?? true)
+    if (member === undefined && hasEnsembleOutage) return true
+    const isMemberSilent = view.members.some((other) => memberKey(other) === member && other.answer === null)
+    return isMemberSilent || hasLostData(gaps.get(code), member)
   }
 
-  const unknown = { code: 'health.not-checked', isEvent: false, isError: false, isSilenced: false }
-  return { found: isUnknown && found.length === 0 ? [unknown] : found, isHidden }
+  const notCheckedFault = { code: 'health.not-checked', isEvent: false, isError: false, isSilenced: false }
+  return { found: isUnknown && faults.length === 0 ? [notCheckedFault] : faults, isHidden }
+}
+
+/** Undefined for a note, and for an event that belongs to a fault that was already reported. */
+function faultOf(finding: Finding, alerts: readonly Alert[]): Faults['found'][number] | undefined {
+  const { code, member, severity, evidence = {} } = finding
+  const rule = RULES.find((candidate) => candidate.code === code)
+  const openAlert = alerts.find((alert) => alert.isOpen && alert.code === code && alert.member === member)
+  const isLasting = rule?.persists || (rule?.continues && openAlert !== undefined)
+  const isEvent = rule?.event === true && !isLasting
+  const isSilenced = evidence.silenced !== undefined
+  const mayOutlastMaintenance = isSilenced && !isEvent
+  if (severity === 'info' && !mayOutlastMaintenance) return undefined
+
+  const awaitsOwnEnd = openAlert?.isEvent === false
+  if (!awaitsOwnEnd && alerts.some((alert) => isPartOf(finding, alert))) return undefined
+
+  const subject = SUBJECT_KEYS.map((key) => evidence[key]).find((value) => value != null)
+  return { code, member, subject: subject?.toString(), isEvent, isError: severity === 'error', isSilenced }
+}
+
+function hasLostData(gap: Gap | undefined, member: string | undefined): boolean {
+  if (gap === undefined || !LOST_DATA.includes(gap.reason)) return false
+  return member === undefined || gap.members === undefined || gap.members.map(memberKey).includes(member)
 }

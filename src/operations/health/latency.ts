@@ -3,6 +3,7 @@
  * provider samples the whole uptime (AvgMinMaxPercentileCounter), and with the Prometheus provider they stay high for
  * up to ten minutes.
  */
+
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Metrics, ObservedMember } from '../../net/observe/model.ts'
 import { isUnresponsive } from './gaps.ts'
@@ -48,16 +49,17 @@ export const lowestLimit = ({ warn, critical }: Limits): number => Math.min(warn
 
 export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer, limits: Limits): Latency {
   const limit = lowestLimit(limits)
-  const now: Metrics = member.answer?.metrics ?? new Map()
+  const currentMetrics: Metrics = member.answer?.metrics ?? new Map()
   const storedMetrics = hasRecentRun(member, view) ? view.lastSample(member)!.metrics : {}
-  const sinceRun = periodOf(new Map(Object.entries(storedMetrics)), now, timer)
-  const samples = [now, ...(view.measured?.samples.get(memberKey(member)) ?? [])]
-  const own = samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
-  const periods = sinceRun === undefined ? own : [sinceRun, ...own]
+  const sinceRun = periodOf(new Map(Object.entries(storedMetrics)), currentMetrics, timer)
+  const samples = [currentMetrics, ...(view.measured?.samples.get(memberKey(member)) ?? [])]
+  const measuredPeriods = samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
+  const periods = sinceRun === undefined ? measuredPeriods : [sinceRun, ...measuredPeriods]
 
   if (periods.length === 0) {
-    if ((now.get(timer.ceiling ?? '') ?? Infinity) < limit) return { kind: 'idle' }
-    return { kind: countersOf(timer).every((name) => now.has(name)) ? 'unsampled' : 'unreported' }
+    const slowestMs = timer.ceiling === undefined ? undefined : currentMetrics.get(timer.ceiling)
+    if (slowestMs !== undefined && slowestMs < limit) return { kind: 'idle' }
+    return { kind: countersOf(timer).every((name) => currentMetrics.has(name)) ? 'unsampled' : 'unreported' }
   }
   if (sinceRun !== undefined && sinceRun.count >= timer.enough && meanOf(sinceRun) >= limit) {
     return { kind: 'slow', meanMs: meanOf(sinceRun), when: view.since(member) }
@@ -67,12 +69,12 @@ export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer
 
 /** The latency counts as slow only if it is so in two periods, and has not recovered in the last one with requests. */
 function confirmedLatency(periods: readonly Period[], limit: number): Latency {
-  const busy = periods.filter(({ count }) => count > 0)
-  if (busy.length === 0) return { kind: 'idle' }
-  if (meanOf(busy.at(-1)!) < limit) return { kind: 'fast' }
-  const slow = busy.filter(({ timeMs, count }) => timeMs / (count + PADDING_REQUESTS) >= limit)
-  if (slow.length < 2) return { kind: 'suspect' }
-  return { kind: 'slow', meanMs: Math.min(...slow.map(meanOf)), when: 'during this check' }
+  const busyPeriods = periods.filter(({ count }) => count > 0)
+  if (busyPeriods.length === 0) return { kind: 'idle' }
+  if (meanOf(busyPeriods.at(-1)!) < limit) return { kind: 'fast' }
+  const slowPeriods = busyPeriods.filter(({ timeMs, count }) => timeMs / (count + PADDING_REQUESTS) >= limit)
+  if (slowPeriods.length < 2) return { kind: 'suspect' }
+  return { kind: 'slow', meanMs: Math.min(...slowPeriods.map(meanOf)), when: 'during this check' }
 }
 
 const meanOf = ({ timeMs, count }: Period): number => timeMs / count
@@ -102,7 +104,8 @@ const PERCENTILE_REQUESTS = 1000
 
 export function percentileNote(member: ObservedMember, name: string, what: string, limits: Limits): Issue | undefined {
   const value = metric(member, `p99_${name}`)
-  const hasFewRequests = (metric(member, `cnt_${name}`) ?? PERCENTILE_REQUESTS) < PERCENTILE_REQUESTS
+  const requests = metric(member, `cnt_${name}`)
+  const hasFewRequests = requests !== null && requests < PERCENTILE_REQUESTS
   if (value === null || hasFewRequests || value < lowestLimit(limits)) return undefined
   // Only the default provider reports a maximum.
   const period = metric(member, `max_${name}`) === null ? 'of up to ten minutes' : 'of the whole uptime'
@@ -121,12 +124,14 @@ const LINKS = 'the links between the members for packet loss ("ss -ti" shows ret
 export function slowWriteRemedy(view: HealthView): string {
   const voters = votersAmong(view).filter((member) => !isUnresponsive(member))
   const kinds = voters.map((member) => latencyOf(member, view, FSYNCS, FSYNC_LIMITS).kind)
-  const slow = voters.filter((_, i) => kinds[i] === 'slow')
-  if (slow.length > 0) return `Check the transaction log device of ${namesOf(slow)}, where fsyncs are slow.`
+  const slowVoters = voters.filter((_, i) => kinds[i] === 'slow')
+  if (slowVoters.length > 0) return `Check the transaction log device of ${namesOf(slowVoters)}, where fsyncs are slow.`
 
   const isFast = (member: ObservedMember, i: number): boolean =>
     kinds[i] === 'fast' || (metric(member, 'max_fsynctime') ?? Infinity) < lowestLimit(FSYNC_LIMITS)
   const seesAll = !view.expected.singleMember && !view.moreVoters && view.unseenVoters === 0
-  const others = `${view.isEnsemble ? `${LINKS}, ` : ''}JVM pauses and the load from clients`
-  return seesAll && voters.every(isFast) ? `The disks are fast. Check ${others}.` : `Check the fsync times, ${others}.`
+  const otherSuspects = `${view.isEnsemble ? `${LINKS}, ` : ''}JVM pauses and the load from clients`
+  return seesAll && voters.every(isFast)
+    ? `The disks are fast. Check ${otherSuspects}.`
+    : `Check the fsync times, ${otherSuspects}.`
 }

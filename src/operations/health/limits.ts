@@ -5,9 +5,9 @@ import { didYouMean } from '../../support/did-you-mean.ts'
 import { DAY_MS, durationMs, HOUR_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Limits, type Rule, ruleName, type Unit } from './rule.ts'
+import { tlsMismatch } from './rules/client-ports.ts'
 import { RULES } from './rules/index.ts'
 import { noAnswer, noQuorum } from './rules/quorum.ts'
-import { tlsMismatch } from './rules/reachability.ts'
 
 /** `avg-latency=80`, `avg-latency=80ms`, `open-files=60%`, `outstanding=off`. */
 export interface LimitFlags {
@@ -22,31 +22,31 @@ export const CANARY_THRESHOLDS = 'canary-'
 
 /** Throws `usage` as readLimits does. */
 export function limitsFrom(inventory: Readonly<Record<string, Threshold>>, flags: LimitFlags): LimitsOf {
-  const known = RULES.flatMap((rule) =>
+  const defaults = RULES.flatMap((rule) =>
     rule.limits === undefined ? [] : [[ruleName(rule.code), rule.limits] as const],
   )
-  const own = Object.entries(inventory).filter(([key]) => !key.startsWith(CANARY_THRESHOLDS))
-  const limits = readLimits(new Map(known), own, flags)
-  return (rule) => limits.get(ruleName(rule.code)) ?? NONE
+  const ruleThresholds = Object.entries(inventory).filter(([key]) => !key.startsWith(CANARY_THRESHOLDS))
+  const limits = readLimits(new Map(defaults), ruleThresholds, flags)
+  return (rule) => limits.get(ruleName(rule.code)) ?? NO_LIMITS
 }
 
 /** Throws `usage` for an unknown threshold name or an invalid value. */
 export function readLimits(
-  known: ReadonlyMap<string, Limits & { readonly unit?: Unit }>,
+  defaults: ReadonlyMap<string, Limits & { readonly unit?: Unit }>,
   inventory: readonly (readonly [string, Threshold])[],
   flags: LimitFlags,
 ): ReadonlyMap<string, Limits> {
-  const limits = new Map(known)
-  const set = (key: string, part: 'warn' | 'critical', value: number | string | null) => {
-    const before = limits.get(key)
-    if (before === undefined) throw unknownLimit(key, [...limits.keys()])
-    const limit = { [part]: numberFrom(key, value, before.unit ?? '') }
-    limits.set(key, { ...before, ...limit, given: { ...NONE, ...before.given, ...limit } })
+  const limits = new Map(defaults)
+  const override = (key: string, part: 'warn' | 'critical', value: number | string | null) => {
+    const currentLimits = limits.get(key)
+    if (currentLimits === undefined) throw unknownLimit(key, [...limits.keys()])
+    const limit = { [part]: numberFrom(key, value, currentLimits.unit ?? '') }
+    limits.set(key, { ...currentLimits, ...limit, given: { ...NO_LIMITS, ...currentLimits.given, ...limit } })
   }
 
   for (const [key, { warn, critical }] of inventory) {
-    if (warn !== undefined) set(key, 'warn', warn)
-    if (critical !== undefined) set(key, 'critical', critical)
+    if (warn !== undefined) override(key, 'warn', warn)
+    if (critical !== undefined) override(key, 'critical', critical)
   }
   for (const part of ['warn', 'critical'] as const) {
     for (const text of flags[part]) {
@@ -54,7 +54,7 @@ export function readLimits(
       if (equals < 1) {
         throw new ZkopsError('usage', `invalid threshold "${text}": expected NAME=VALUE, such as avg-latency=80ms`)
       }
-      set(text.slice(0, equals), part, text.slice(equals + 1))
+      override(text.slice(0, equals), part, text.slice(equals + 1))
     }
   }
   return limits
@@ -63,20 +63,20 @@ export function readLimits(
 /** The units of time other than milliseconds. */
 const UNIT_MS: Readonly<Partial<Record<Unit, number>>> = { h: HOUR_MS, d: DAY_MS }
 
-const NONE: Limits = { warn: null, critical: null }
+const NO_LIMITS: Limits = { warn: null, critical: null }
 
-function unknownLimit(key: string, known: readonly string[]): ZkopsError {
-  const nearest = didYouMean(key, known)
+function unknownLimit(key: string, names: readonly string[]): ZkopsError {
+  const nearest = didYouMean(key, names)
   return new ZkopsError('usage', `unknown threshold "${key}"`, {
-    hint: nearest === undefined ? `Use one of: ${known.join(', ')}.` : `Did you mean ${nearest}?`,
+    hint: nearest === undefined ? `Use one of: ${names.join(', ')}.` : `Did you mean ${nearest}?`,
   })
 }
 
 function numberFrom(key: string, value: number | string | null, unit: Unit): number | null {
   if (value === null || value === 'off') return null
   if (typeof value === 'number') return value
-  const plain = /^(\d+(?:\.\d+)?)%?$/.exec(value)?.[1]
-  if (plain !== undefined) return Number(plain)
+  const digits = /^(\d+(?:\.\d+)?)%?$/.exec(value)?.[1]
+  if (digits !== undefined) return Number(digits)
   const ms = durationMs(value)
   if (ms !== undefined) return ms / (UNIT_MS[unit] ?? 1)
   throw new ZkopsError(
@@ -91,7 +91,7 @@ const MANDATORY_RULES: readonly Rule[] = [noAnswer, noQuorum, tlsMismatch]
 /** The rules selected by --only and --skip. Throws `usage` for an unknown rule name. */
 export function chosenRules(only: readonly string[], skip: readonly string[]): readonly Rule[] {
   const names = new Map(RULES.flatMap((rule) => [[ruleName(rule.code), rule] as const, [rule.code, rule] as const]))
-  const find = (name: string) => {
+  const ruleNamed = (name: string) => {
     const rule = names.get(name)
     if (rule !== undefined) return rule
     const nearest = didYouMean(name, [...names.keys()])
@@ -100,8 +100,9 @@ export function chosenRules(only: readonly string[], skip: readonly string[]): r
     })
   }
 
-  const wanted = new Set(only.map(find))
-  const unwanted = new Set(skip.map(find))
-  const isChosen = (rule: Rule): boolean => (wanted.size === 0 || wanted.has(rule)) && !unwanted.has(rule)
+  const selectedRules = new Set(only.map(ruleNamed))
+  const skippedRules = new Set(skip.map(ruleNamed))
+  const isChosen = (rule: Rule): boolean =>
+    (selectedRules.size === 0 || selectedRules.has(rule)) && !skippedRules.has(rule)
   return RULES.filter((rule) => MANDATORY_RULES.includes(rule) || isChosen(rule))
 }

@@ -72,7 +72,7 @@ export interface LocalOptions {
   readonly signal: AbortSignal
 }
 
-const DYNAMIC = /^\s*dynamicConfigFile\s*[=:]/
+const DYNAMIC_FILE_SETTING = /^\s*dynamicConfigFile\s*[=:]/
 
 export async function surveyHosts(
   members: readonly ObservedMember[],
@@ -88,21 +88,21 @@ export async function surveyHosts(
       // The host of a silent member is probably down, and its alert must not be delayed.
       const timeoutMs = member.answer === null ? target.timeoutMs : execTimeoutMs(target.timeoutMs)
       const survey = await surveyMember(member, server, timeoutMs, signal)
-      if ('why' in survey) return [{ key, unseen: survey }]
-      return [{ key, survey, ...factsOf(member, server, survey), isLocal }]
+      if ('why' in survey) return [{ kind: 'failed' as const, key, failure: survey }]
+      return [{ kind: 'surveyed' as const, key, survey, ...factsOf(member, server, survey), isLocal }]
     }),
   )
 
-  const all = results.flat()
-  const surveyed = all.flatMap((result) => ('facts' in result ? [result] : []))
+  const surveyedHosts = results.flat().filter((result) => result.kind === 'surveyed')
+  const failedHosts = results.flat().filter((result) => result.kind === 'failed')
   return {
-    surveys: new Map(surveyed.map(({ key, survey }) => [key, survey])),
-    facts: new Map(surveyed.map(({ key, facts }) => [key, facts])),
-    metrics: new Map(surveyed.map(({ key, metrics }) => [key, metrics])),
-    configs: surveyed.flatMap(({ isLocal, facts }) =>
+    surveys: new Map(surveyedHosts.map(({ key, survey }) => [key, survey])),
+    facts: new Map(surveyedHosts.map(({ key, facts }) => [key, facts])),
+    metrics: new Map(surveyedHosts.map(({ key, metrics }) => [key, metrics])),
+    configs: surveyedHosts.flatMap(({ isLocal, facts }) =>
       isLocal && facts.config !== null ? configAt(facts.config.file) : [],
     ),
-    unseen: new Map(all.flatMap((result) => ('unseen' in result ? [[result.key, result.unseen] as const] : []))),
+    unseen: new Map(failedHosts.map(({ key, failure }) => [key, failure])),
   }
 }
 
@@ -113,8 +113,9 @@ function factsOf(
 ): { facts: LocalFacts; metrics: ReadonlyMap<string, number> } {
   const { configSource, process, clock } = survey
   const isOwnConfig = configSource === 'inventory' || process !== undefined
-  const configured = isOwnConfig ? [survey.dataDir?.path, survey.dataLogDir?.path] : []
-  const paths = directoriesOf(member, server).map((path, i) => path ?? configured[i] ?? null)
+  const configuredPaths = isOwnConfig ? [survey.dataDir?.path, survey.dataLogDir?.path] : []
+  // Both lists have the dataDir first and the dataLogDir second.
+  const paths = directoriesOf(member, server).map((path, i) => path ?? configuredPaths[i] ?? null)
   const directories = [...new Set(paths)].flatMap((name) => {
     const directory = survey.directories.find(({ path }) => path === withoutVersion(name))
     return directory === undefined ? [] : [{ ...directory, path: name! }]
@@ -157,28 +158,36 @@ function configFacts({ files, process }: Survey, observed: ObservedMember): Conf
   if (files.config?.status !== 'read' || files.config.modifiedMs === undefined) return null
   const { address, answer } = observed
   const linesOf = (file: RemoteFile | undefined): readonly string[] => file?.content.split('\n') ?? []
-  const lines = [...linesOf(files.config).filter((line) => !DYNAMIC.test(line)), ...linesOf(files.dynamic)]
+  // The dynamic file is on the member, so its content replaces the reference to it.
+  const lines = [...linesOf(files.config).filter((line) => !DYNAMIC_FILE_SETTING.test(line)), ...linesOf(files.dynamic)]
   const { member } = loadMember(files.config.path, Buffer.from(lines.join('\n'), 'latin1'))
   const config: Member = { ...member, myid: { state: 'missing' } }
 
   const release = nearestRelease(answer?.version ?? '')
-  const running = {
+  const runningServer = {
     name: memberName(observed),
     id: address.id ?? answer?.id ?? null,
     settings: answer?.settings ?? new Map<string, string>(),
     membership: null,
     cwd: process?.cwd,
   }
-  const differences = release === undefined ? [] : compareRunning(config, running, release)
+  const differences = release === undefined ? [] : compareRunning(config, runningServer, release)
   return {
     file: files.config.path,
     changedAtMs: files.config.modifiedMs,
-    settings: sha256(
-      JSON.stringify([...new Map(member.properties.entries.map(({ key, value }) => [key, value]))].sort()),
-    ),
-    dynamic: linesOf(files.config).some((line) => DYNAMIC.test(line)),
+    settings: settingsHash(member),
+    dynamic: linesOf(files.config).some((line) => DYNAMIC_FILE_SETTING.test(line)),
     proposedAtMs: files.next?.modifiedMs ?? null,
     purge: autopurgeOf(config),
-    differences: differences.map(({ key, a, b }) => ({ key, runs: b.value, says: a.value })),
+    differences: differences.map(({ key, a: inFile, b: inProcess }) => ({
+      key,
+      runs: inProcess.value,
+      says: inFile.value,
+    })),
   }
+}
+
+function settingsHash({ properties }: Member): string {
+  const lastValues = new Map(properties.entries.map(({ key, value }) => [key, value]))
+  return sha256(JSON.stringify([...lastValues].sort()))
 }

@@ -1,4 +1,5 @@
 /* Measures latency and progress during the check, unless the previous run is conclusive. Each takes about one timeout. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { accessOf } from '../../ensemble/access.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
@@ -34,6 +35,8 @@ const TIMERS: Readonly<Record<Rule['code'], Timer>> = {
 }
 
 const PERIOD_MS = 1000
+/** The share of the timeout that one period may take. */
+const MAX_PERIOD_SHARE = 0.25
 const PERIODS = 2
 const SESSIONS = 3
 
@@ -49,27 +52,28 @@ export async function measureLatency(
     timeoutMs: remainingTimeoutMs({ deadline }),
     signal,
   })
-  const timed = rules.filter((rule) => rule.code in TIMERS && lowestLimit(limitsOf(rule)) < Infinity)
+  const latencyRules = rules.filter((rule) => rule.code in TIMERS && lowestLimit(limitsOf(rule)) < Infinity)
   const samples = new Map<string, Metrics[]>()
-  const current: HealthView = { ...view, measured: { samples } }
+  const viewWithSamples: HealthView = { ...view, measured: { samples } }
   const isInconclusive = (member: ObservedMember): boolean =>
-    timed.some((rule) =>
-      ['suspect', 'unsampled'].includes(latencyOf(member, current, TIMERS[rule.code]!, limitsOf(rule)).kind),
+    latencyRules.some((rule) =>
+      ['suspect', 'unsampled'].includes(latencyOf(member, viewWithSamples, TIMERS[rule.code]!, limitsOf(rule)).kind),
     )
 
   for (let i = 0; i < PERIODS && view.members.some(isInconclusive); i++) {
-    await sleep(Math.min(PERIOD_MS, target.timeoutMs / 4), undefined, { signal })
-    const later = await resample(view.members, await access())
-    for (const [n, { answer }] of later.entries()) {
+    await sleep(Math.min(PERIOD_MS, target.timeoutMs * MAX_PERIOD_SHARE), undefined, { signal })
+    const laterSamples = await resample(view.members, await access())
+    for (const [n, { answer }] of laterSamples.entries()) {
       const key = memberKey(view.members[n]!)
       if (answer !== null) samples.set(key, [...(samples.get(key) ?? []), answer.metrics])
     }
   }
 
-  const writes = timed.find((rule) => TIMERS[rule.code] === WRITES)
-  const member = writes === undefined ? undefined : memberToProbe(current, limitsOf(writes))
+  const writeRule = latencyRules.find((rule) => TIMERS[rule.code] === WRITES)
+  if (writeRule === undefined) return { samples }
+  const member = memberToProbe(viewWithSamples, limitsOf(writeRule))
   if (member === undefined) return { samples }
-  const ms = await fastestSession(member, lowestLimit(limitsOf(writes!)), deadline, await access())
+  const ms = await fastestSession(member, lowestLimit(limitsOf(writeRule)), deadline, await access())
   return { samples, write: ms === undefined ? undefined : { member: memberKey(member), ms } }
 }
 
@@ -81,16 +85,16 @@ const IDLE_FACTOR = 5
 
 /** Opening a session is a transaction, so it is done only if writes may be slow and client traffic is inconclusive. */
 export function memberToProbe(view: HealthView, limits: Limits): ObservedMember | undefined {
-  const serving = view.members.filter(acceptsWrites)
-  const kinds = serving.map((member) => latencyOf(member, view, WRITES, limits).kind)
+  const servingMembers = view.members.filter(acceptsWrites)
+  const kinds = servingMembers.map((member) => latencyOf(member, view, WRITES, limits).kind)
   const mayAcceptWrites = view.hasQuorum || view.expected.singleMember
   const isConclusive = kinds.includes('fast') || kinds.includes('slow')
   if (!mayAcceptWrites || isConclusive) return undefined
 
-  return serving.find((member, i) => {
-    const slowest = metric(member, 'max_latency')
-    if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowest !== null
-    return !hasRecentRun(member, view) && (slowest ?? 0) >= IDLE_FACTOR * lowestLimit(limits)
+  return servingMembers.find((member, i) => {
+    const slowestMs = metric(member, 'max_latency')
+    if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowestMs !== null
+    return !hasRecentRun(member, view) && (slowestMs ?? 0) >= IDLE_FACTOR * lowestLimit(limits)
   })
 }
 
@@ -105,14 +109,14 @@ async function fastestSession(
   const { timeSession } = await import('../../net/client/session-probe.ts')
   const times: number[] = []
   while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && remainingTimeoutMs({ deadline }) > limitMs) {
-    const timed = await timeSession(
+    const attempt = await timeSession(
       { host: address.host, ...endpoint },
       { timeoutMs: remainingTimeoutMs({ deadline }), tls, sasl, routes, signal },
     )
-    if (timed === undefined || timed.outcome === 'closed') break
+    if (attempt === undefined || attempt.outcome === 'closed') break
     // An attempt that was interrupted by the deadline provides only a lower bound.
-    if (timed.outcome === 'granted' || (times.length === 0 && timed.ms >= limitMs)) times.push(timed.ms)
-    if (timed.outcome === 'timeout') break
+    if (attempt.outcome === 'granted' || (times.length === 0 && attempt.ms >= limitMs)) times.push(attempt.ms)
+    if (attempt.outcome === 'timeout') break
   }
   return times.length === 0 ? undefined : Math.min(...times)
 }
@@ -137,26 +141,28 @@ export async function measureProgress(
   target: Target,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Progress>> {
-  const waiting = members.filter(
+  const busyMembers = members.filter(
     (member) => acceptsWrites(member) && outstandingOf(member) > 0 && sessionTimeoutOf(member) === undefined,
   )
-  if (waiting.length === 0) return new Map()
+  if (busyMembers.length === 0) return new Map()
   const options = { ...(await accessOf(target)), signal }
   await sleep(PAUSE_MS, undefined, { signal })
   return new Map(
-    await Promise.all(waiting.map(async (member) => [memberKey(member), await progressOf(member, options)] as const)),
+    await Promise.all(
+      busyMembers.map(async (member) => [memberKey(member), await progressOf(member, options)] as const),
+    ),
   )
 }
 
 /** A queue that does not move is only a suspicion: it may consist of reads, or the counter may have leaked. */
 async function progressOf(member: ObservedMember, options: ObserveOptions): Promise<Progress> {
   const sinceFirstSample = async (): Promise<'working' | 'unknown' | 'unchanged'> => {
-    const later = (await resample([member], options))[0]!
-    if (!acceptsWrites(later) || later.answer!.zxid === null) return 'unknown'
-    return later.answer!.zxid === member.answer!.zxid && outstandingOf(later) > 0 ? 'unchanged' : 'working'
+    const laterSample = (await resample([member], options))[0]!
+    if (!acceptsWrites(laterSample) || laterSample.answer!.zxid === null) return 'unknown'
+    return laterSample.answer!.zxid === member.answer!.zxid && outstandingOf(laterSample) > 0 ? 'unchanged' : 'working'
   }
-  const first = await sinceFirstSample()
-  if (first !== 'unchanged') return { kind: first }
+  const beforeSession = await sinceFirstSample()
+  if (beforeSession !== 'unchanged') return { kind: beforeSession }
 
   const endpoint = clientEndpoint({ address: member.address, tls: options.tls })
   if (endpoint === null) return { kind: 'unknown' }
@@ -166,7 +172,7 @@ async function progressOf(member: ObservedMember, options: ObserveOptions): Prom
   if (session === undefined || (session.outcome === 'closed' && session.ms < REFUSAL_MS)) return { kind: 'unknown' }
 
   // An overloaded server may not reach the session in time, but it applies the writes that are queued before it.
-  const last = await sinceFirstSample()
-  if (last !== 'unchanged') return { kind: last }
+  const afterSession = await sinceFirstSample()
+  if (afterSession !== 'unchanged') return { kind: afterSession }
   return { kind: 'stalled', waitedMs: Math.round(session.ms), outstanding: outstandingOf(member) }
 }

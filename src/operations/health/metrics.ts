@@ -64,14 +64,14 @@ type Value = Omit<HealthMetric, 'warn' | 'critical'>
 
 function valuesOf(overview: Overview, singleMember: boolean): readonly Value[] {
   const { quorum, moreVoters, members } = overview
-  // If some voters cannot be queried, the other two numbers are only lower bounds and would look like a lost quorum.
-  const known = overview.unseenVoters === 0 ? quorum : { voters: quorum.voters, needed: quorum.needed }
+  // If some voters cannot be queried, `serving` and `canLose` are only lower bounds and would look like a lost quorum.
+  const reliableCounts = overview.unseenVoters === 0 ? quorum : { voters: quorum.voters, needed: quorum.needed }
   const isQuorumUnknown = singleMember || moreVoters || isSingleServerUnresponsive(overview)
-  const ensemble = Object.entries(isQuorumUnknown ? {} : known).map(
+  const ensembleValues = Object.entries(isQuorumUnknown ? {} : reliableCounts).map(
     ([name, value]) => ({ name, member: null, host: null, value, unit: '' }) as const,
   )
   return [
-    ...ensemble,
+    ...ensembleValues,
     ...members.flatMap((member): Value[] => {
       const { host, clientPort, securePort } = member.address
       const labels = { member: idOf(member), host: hostText(host, clientPort ?? securePort) }

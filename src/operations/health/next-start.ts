@@ -1,4 +1,5 @@
 /* The preflight checks that need no probe, for each running member whose host was surveyed. */
+
 import { isOn, settingOf } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
 import { jaasPath } from '../../config/security/login.ts'
@@ -15,23 +16,45 @@ import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 
 /** Both maps are keyed by `memberKey`. `target` selects the ensemble in a printed command. */
 export async function nextStartsOf(
-  { members, membership }: Overview,
+  overview: Overview,
   surveys: ReadonlyMap<string, Survey>,
   target: Target,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, readonly Answer[]>> {
+  const members = preflightMembers(overview, surveys, target)
+  const securityAnswers = await checkSecurity(members, target, signal)
+
+  const answersByMember = new Map<string, readonly Answer[]>()
+  for (const member of members) {
+    if (member.survey === undefined) continue
+    // A member that does not serve reports no release. All that counts for it is whether a stop would lose data.
+    const answers = judgeMember(member, members, target).filter((outcome) => member.hasRelease || forbidsStop(outcome))
+    answers.push(...securityAnswers.filter(({ server }) => server === member.id))
+    if (member.hasRelease && member.usesTls) {
+      answers.push({ ...unknown('a handshake is a probe'), question: 'quorum-tls', server: member.id })
+    }
+    answersByMember.set(member.key, answers)
+  }
+  return answersByMember
+}
+
+const forbidsStop = (outcome: Answer): boolean => outcome.answer === 'no' && outcome.stop !== undefined
+
+/** Describes each ZooKeeper server whose id is known in the form that the preflight expects. */
+function preflightMembers({ members, membership }: Overview, surveys: ReadonlyMap<string, Survey>, target: Target) {
   const voters = votingMembers(members, membership)
-  const known = members.flatMap((member) => {
+  return members.flatMap((member) => {
     const { answer } = member
     const isStandalone = answer?.state === 'standalone'
     // A standalone server has the id 0, which srvr does not report.
-    const id = idOf(member) ?? (isStandalone || members.length === 1 ? 0 : null)
+    const defaultId = isStandalone || members.length === 1 ? 0 : null
+    const id = idOf(member) ?? defaultId
     const key = memberKey(member)
     if (id === null || isKeeper(member)) return []
 
     const survey = surveys.get(key)
-    const reported = nearestRelease(answer?.version ?? '')
-    const release = reported ?? nearestRelease(DEFAULT_RELEASE_LINE)!
+    const reportedRelease = nearestRelease(answer?.version ?? '')
+    const release = reportedRelease ?? nearestRelease(DEFAULT_RELEASE_LINE)!
     const next = nextStartFor({ id, survey })
     const enables = (setting: string): boolean =>
       typeof next !== 'string' && release.minor > 4 && !isStandalone && isOn(next.config, setting, release)
@@ -45,27 +68,13 @@ export async function nextStartsOf(
       executor: target.servers.find((server) => server.id === id) ?? null,
       config: typeof next === 'string' ? null : next.config,
       election: null,
-      hasRelease: reported !== undefined,
+      hasRelease: reportedRelease !== undefined,
       votes: isStandalone || voters.includes(member),
       expected: answer?.membership ?? membership,
       storesMembership: enables('reconfigEnabled'),
       usesTls: enables('sslQuorum'),
     }
   })
-
-  const security = await checkSecurity(known, target, signal)
-  const judged = known.flatMap((member): (readonly [string, readonly Answer[]])[] => {
-    if (member.survey === undefined) return []
-    const answers = judgeMember(member, known, target)
-    const own = security.filter(({ server }) => server === member.id)
-    // A member that does not serve reports no release, but may still have the only copy.
-    if (!member.hasRelease) {
-      return [[member.key, [...answers.filter((outcome) => outcome.answer === 'no' && outcome.stop), ...own]]]
-    }
-    const tls: Answer = { ...unknown('a handshake is a probe'), question: 'quorum-tls', server: member.id }
-    return [[member.key, [...answers, ...own, ...(member.usesTls ? [tls] : [])]]]
-  })
-  return new Map(judged)
 }
 
 type KnownMember = HostedMember & TlsMember & { readonly observed: ObservedMember; readonly hasRelease: boolean }
@@ -90,21 +99,21 @@ async function checkSecurity(
   { flags, tls }: Target,
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
-  const serving = members.filter(({ hasRelease }) => hasRelease)
-  const clients = members.filter((member) => hasChangedStores(member, 'ssl.'))
-  const peers = serving.some((member) => hasChangedStores(member, 'ssl.quorum.')) ? serving : []
-  const logins = serving.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
-  if (clients.length + peers.length + logins.length === 0) return []
+  const servingMembers = members.filter(({ hasRelease }) => hasRelease)
+  const withNewClientStores = members.filter((member) => hasChangedStores(member, 'ssl.'))
+  const peers = servingMembers.some((member) => hasChangedStores(member, 'ssl.quorum.')) ? servingMembers : []
+  const idsWithLogin = servingMembers.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
+  if (withNewClientStores.length + peers.length + idsWithLogin.length === 0) return []
 
   const { checkClientStores, checkLogins, forEnsemble } = await import('../../ensemble/security/next-start.ts')
   const { judgeStoresOnDisk } = await import('../../ensemble/network/quorum-tls.ts')
   const [{ faults }, ...answers] = await Promise.all([
     judgeStoresOnDisk(peers, signal),
-    checkLogins(serving, logins, signal),
-    ...clients.map((member) => checkClientStores(member, { tls }, signal)),
+    checkLogins(servingMembers, idsWithLogin, signal),
+    ...withNewClientStores.map((member) => checkClientStores(member, { tls }, signal)),
   ])
-  const quorum = faults.map(({ member: server, message, remedy = 'Correct the stores' }): Answer => {
+  const quorumAnswers = faults.map(({ member: server, message, remedy = 'Correct the stores' }): Answer => {
     return { ...no('quorum-tls', message, remedy), question: 'quorum-tls', server }
   })
-  return [...answers.flat(), ...quorum].map((outcome) => forEnsemble(outcome, flags))
+  return [...answers.flat(), ...quorumAnswers].map((outcome) => forEnsemble(outcome, flags))
 }

@@ -1,4 +1,5 @@
 /* Gathers everything that the rules of one health check need: the members' responses, details and measurements. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
@@ -11,7 +12,8 @@ import { applicableRules } from './keeper.ts'
 import { chosenRules, type LimitsOf } from './limits.ts'
 import { measureLatency, measureProgress } from './measure.ts'
 import type { Rule } from './rule.ts'
-import { clientPort, noSession } from './rules/reachability.ts'
+import { clientPort } from './rules/client-ports.ts'
+import { noSession } from './rules/reachability.ts'
 import { expectationsOf, type HealthView, healthView } from './view.ts'
 
 interface SampleOptions extends Pick<DetailOptions, 'local' | 'backup' | 'signal'> {
@@ -45,25 +47,36 @@ const OPENS_SESSION: ReadonlySet<string> = new Set([
   'health.digest-mismatches',
 ])
 
-export async function takeSample({ found, rules, limits, options, before, stateless }: SampleRequest): Promise<Sample> {
-  const { target } = found
+export async function takeSample({
+  found: foundTarget,
+  rules,
+  limits,
+  options,
+  before,
+  stateless,
+}: SampleRequest): Promise<Sample> {
+  const { target } = foundTarget
   const { local, signal } = options
-  const observed = await observeConfirmed(found, {
+  const observed = await observeConfirmed(foundTarget, {
     ...options,
     knownMembers: before?.places,
     keeper: true,
     readsFiles: local !== false,
     triesPlainPort: rules.includes(clientPort),
     writeHazard:
-      local === false ? undefined : (all) => writeHazard(all, target, { includeLocal: local === true, signal }),
+      local === false
+        ? undefined
+        : (allMembers) => writeHazard(allMembers, target, { includeLocal: local === true, signal }),
   })
 
   const mayWrite = observed.writeHazard === undefined
-  const applied = applicableRules(rules, observed.overview).filter(({ code }) => mayWrite || !OPENS_SESSION.has(code))
+  const appliedRules = applicableRules(rules, observed.overview).filter(
+    ({ code }) => mayWrite || !OPENS_SESSION.has(code),
+  )
   const sparesClientPorts = !chosenRules([], options.skip).includes(clientPort)
   const { overview, details } = await collectDetails(observed.overview, target, {
     ...options,
-    rules: applied,
+    rules: appliedRules,
     sparesClientPorts,
   })
   options.onObserved?.(overview.members)
@@ -71,9 +84,9 @@ export async function takeSample({ found, rules, limits, options, before, statel
   const singleMember = options.server !== undefined
   const expected = { ...expectationsOf(target, options), singleMember, stateless }
   const view = healthView(overview, expected, before, details)
-  const checksProgress = applied.includes(noSession) && (overview.hasQuorum || singleMember)
+  const checksProgress = appliedRules.includes(noSession) && (overview.hasQuorum || singleMember)
   const [measured, progress] = await Promise.all([
-    measureLatency(view, applied, limits, { ...options, target }),
+    measureLatency(view, appliedRules, limits, { ...options, target }),
     checksProgress ? measureProgress(overview, target, signal) : undefined,
   ])
   return { name: observed.name, tookMs: observed.tookMs, view: { ...view, measured, progress } }
@@ -82,29 +95,43 @@ export async function takeSample({ found, rules, limits, options, before, statel
 const RACE_MS = 1000
 
 /** A replaced leader may briefly still claim its role, so two leaders count only if a second sample confirms them. */
-async function observeConfirmed(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
+async function observeConfirmed(foundTarget: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
   const { server, signal } = options
-  const first = await assessEnsemble(found, options)
-  if (server !== undefined) {
-    const single = restrictToServer(first, server)
-    if (!single.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw')) {
-      return single
-    }
-    // With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference.
-    const all = await observeFound(found, { ...options, server: undefined })
-    const { leader } = all.overview
-    return leader?.answer?.refusesClients && idOf(leader) === server ? restrictToServer(all, server) : single
-  }
-  if (first.overview.members.filter((member) => stateOf(member) === 'leading').length < 2) return first
+  const firstSample = await assessEnsemble(foundTarget, options)
+  if (server !== undefined) return confirmRole(restrictToServer(firstSample, server), server, foundTarget, options)
+
+  const leaders = firstSample.overview.members.filter((member) => stateOf(member) === 'leading')
+  if (leaders.length < 2) return firstSample
   await sleep(RACE_MS, undefined, { signal })
-  return assessEnsemble(found, options)
+  return assessEnsemble(foundTarget, options)
+}
+
+/** With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference. */
+async function confirmRole(
+  serverSample: ObservedTarget,
+  server: number,
+  foundTarget: FoundTarget,
+  options: AssessOptions,
+): Promise<ObservedTarget> {
+  const seemsInElection = serverSample.overview.members.some(
+    ({ answer }) => answer?.state === 'looking' && answer.via === '4lw',
+  )
+  if (!seemsInElection) return serverSample
+
+  const ensembleSample = await observeFound(foundTarget, { ...options, server: undefined })
+  const { leader } = ensembleSample.overview
+  const leadsWithoutClients = leader?.answer?.refusesClients && idOf(leader) === server
+  return leadsWithoutClients ? restrictToServer(ensembleSample, server) : serverSample
 }
 
 /** A member that does not report its id may be the requested one. Throws `usage` if there is no such member. */
 function restrictToServer(observed: ObservedTarget, server: number): ObservedTarget {
-  const { members: all, membership } = observed.overview
-  const named = all.filter((member) => idOf(member) === server)
-  const members = named.length > 0 || membership !== null ? named : all.filter((member) => idOf(member) === null)
+  const { members: allMembers, membership } = observed.overview
+  const membersWithId = allMembers.filter((member) => idOf(member) === server)
+  const members =
+    membersWithId.length > 0 || membership !== null
+      ? membersWithId
+      : allMembers.filter((member) => idOf(member) === null)
   if (members.length === 0) throw new ZkopsError('usage', `${observed.name} has no server ${server}`)
   return { ...observed, overview: { ...observed.overview, members } }
 }

@@ -94,10 +94,13 @@ export function healthView(
   const earlierGrowth = (member: ObservedMember, name: string, ms: number) =>
     (lastSample(member)?.grown?.[name] ?? []).filter(({ since }) => msSince(since) <= ms)
   const delta = (member: ObservedMember, name: string) => {
-    const now = member.answer?.metrics.get(name)
-    const previous = lastSample(member)?.metrics[name]
-    return now === undefined || previous === undefined || now < previous ? null : now - previous
+    const currentValue = member.answer?.metrics.get(name)
+    const previousValue = lastSample(member)?.metrics[name]
+    return currentValue === undefined || previousValue === undefined || currentValue < previousValue
+      ? null
+      : currentValue - previousValue
   }
+  // An unknown start time is NaN, so that such a process never counts as replaced.
   const startOf = (member: ObservedMember): number => details.local.get(memberKey(member))?.startedAtMs ?? Number.NaN
   const isReplaced = (member: ObservedMember): boolean =>
     Math.abs(startOf(member) - (lastSample(member)?.process?.startedAtMs ?? Number.NaN)) > START_JITTER_MS
@@ -120,17 +123,18 @@ export function healthView(
     within: (member, name, ms) => {
       const increase = delta(member, name)
       if (increase === null) return null
-      const earlier = earlierGrowth(member, name, ms).reduce((sum, { by }) => sum + by, 0)
-      return earlier + (increase * ms) / Math.max(ms, elapsedMs(member) ?? 0)
+      const earlierIncrease = earlierGrowth(member, name, ms).reduce((sum, { by }) => sum + by, 0)
+      // If the last sample is older than the window, only the window's share of the increase counts.
+      return earlierIncrease + (increase * ms) / Math.max(ms, elapsedMs(member) ?? 0)
     },
     pastGrowth: earlierGrowth,
     breach: (code, member) => {
-      const earlier = before?.breaches[breachKey(code, member)]
-      if (earlier === undefined) return { runs: 1, forMs: 0 }
-      return { runs: earlier.runs + 1, forMs: msSince(earlier.since) }
+      const storedBreach = before?.breaches[breachKey(code, member)]
+      if (storedBreach === undefined) return { runs: 1, forMs: 0 }
+      return { runs: storedBreach.runs + 1, forMs: msSince(storedBreach.since) }
     },
-    initLimitMs: () => ticks(overview, 'initLimit', 10),
-    syncLimitMs: () => ticks(overview, 'syncLimit', 5),
+    initLimitMs: () => longestLimitMs(overview, 'initLimit', USUAL_INIT_LIMIT),
+    syncLimitMs: () => longestLimitMs(overview, 'syncLimit', USUAL_SYNC_LIMIT),
   }
 }
 
@@ -142,9 +146,11 @@ export const isEditedSince = ({ changedAtMs }: ConfigFacts, startedAtMs: number)
 
 export const breachKey = (code: string, member: string | null): string => `${code} ${member ?? ''}`
 
+const USUAL_INIT_LIMIT = 10
+const USUAL_SYNC_LIMIT = 5
 const USUAL_TICK_MS = 2000
 
-function ticks({ members }: Overview, setting: string, defaultTicks: number): number {
+function longestLimitMs({ members }: Overview, setting: string, defaultTicks: number): number {
   const limitsMs = members.map(({ answer }) => {
     const tickMs = Number(answer?.settings.get('tickTime') ?? USUAL_TICK_MS)
     return Number(answer?.settings.get(setting) ?? defaultTicks) * tickMs

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { HealthState } from '../../../src/ensemble/state/state.ts'
-import { type Events, eventsOf, HOLD_MS } from '../../../src/operations/health/judge.ts'
+import { type Events, eventsOf, HOLD_MS } from '../../../src/operations/health/events.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import type { Finding } from '../../../src/support/finding.ts'
 import { NOW, RULE_CASES } from './rule-cases.ts'

@@ -13,14 +13,15 @@ import { type Finding, hasError } from '../../../support/finding.ts'
 import type { HealthStatus } from '../judge.ts'
 import { CANARY_THRESHOLDS, type LimitFlags, readLimits } from '../limits.ts'
 import { type Issue, type Limits, severityOf } from '../rule.ts'
+import { tlsIssues } from '../rules/client-ports.ts'
 import { MEMBERSHIP_REMEDY, unlistedVotersMessage } from '../rules/membership.ts'
-import { tlsIssues, unreachableIssues } from '../rules/reachability.ts'
+import { unreachableIssues } from '../rules/reachability.ts'
 import { type CANARY_FINDINGS, CANARY_REMEDIES, canaryFinding } from './findings.ts'
 import type { ParentCleanup } from './parent.ts'
 import { STEPS } from './round.ts'
 import type { CanaryMember, TrialFailure, TrialResult } from './trial.ts'
 
-export const PERCENTILES = ['p50', 'p95', 'p99'] as const
+const PERCENTILES = ['p50', 'p95', 'p99'] as const
 
 export type Percentile = (typeof PERCENTILES)[number]
 
@@ -47,10 +48,10 @@ export function canaryLimits(
   inventory: Readonly<Record<string, Threshold>>,
   flags: LimitFlags,
 ): ReadonlyMap<string, Limits> {
-  const own = Object.entries(inventory).flatMap(([key, threshold]) =>
+  const thresholds = Object.entries(inventory).flatMap(([key, threshold]) =>
     key.startsWith(CANARY_THRESHOLDS) ? [[key.slice(CANARY_THRESHOLDS.length), threshold] as const] : [],
   )
-  return readLimits(CANARY_LIMITS, own, flags)
+  return readLimits(CANARY_LIMITS, thresholds, flags)
 }
 
 type Code = keyof typeof CANARY_FINDINGS
@@ -60,14 +61,12 @@ export function failureFinding({ member, reader, failure }: TrialResult): readon
   const isUnreachable = failure.error instanceof RelayError || isClientPortBlocked(member, failure)
   const code = isUnreachable ? 'canary.unreachable' : codeOf(failure)
   const { step, error } = failure
-  const other = reader === null || reader === member ? '' : ` (reading from server ${memberKey(reader)})`
-  const description = step === 'state' || step === 'session' ? error.message : `${step}: ${error.message}${other}`
+  const readerNote = reader === null || reader === member ? '' : ` (reading from server ${memberKey(reader)})`
+  const description = step === 'state' || step === 'session' ? error.message : `${step}: ${error.message}${readerNote}`
   const severity = code === 'canary.not-allowed' || code === 'canary.unreachable' ? 'warning' : 'error'
-  const found = canaryFinding(code, severity, description, {
-    member: memberKey(member),
-    evidence: { step, code: error.code },
-  })
-  return [found]
+  return [
+    canaryFinding(code, severity, description, { member: memberKey(member), evidence: { step, code: error.code } }),
+  ]
 }
 
 export const liveRemedyOf = ({ code, evidence }: Finding): Remedy | undefined =>
@@ -96,7 +95,7 @@ function codeOf({ step, error }: TrialFailure): Code {
 /** Checks the step times of a single round, or the percentiles of several. */
 export function slowFindings(member: CanaryMember, key: string, limits: ReadonlyMap<string, Limits>): Finding[] {
   return timesOf(member).flatMap(([name, ms]) => {
-    const { given, ...limit } = limits.get(name)!
+    const { given: _userLimits, ...limit } = limits.get(name)!
     const severity = severityOf(ms, limit)
     if (severity === null) return []
     const message = `${name.replace('-', ', ')}: ${ms} ms`
@@ -115,17 +114,23 @@ export function timesOf({ performance, ...member }: CanaryMember): readonly (rea
   return STEPS.flatMap((step) => PERCENTILES.map((name) => [`${step}-${name}`, performance[step][name]] as const))
 }
 
-export function cleanupFindings(path: string, removed: number, end: ParentCleanup | 'unknown'): readonly Finding[] {
-  const all: Finding[] = []
-  if (removed > 0) {
-    const message = `removed ${removed === 1 ? '1 znode' : `${removed} znodes`} left by a killed run`
-    all.push(canaryFinding('canary.left-over', 'info', message, { path }))
+export function cleanupFindings(
+  path: string,
+  removedCount: number,
+  parentCleanup: ParentCleanup | 'unknown',
+): readonly Finding[] {
+  const findings: Finding[] = []
+  if (removedCount > 0) {
+    const message = `removed ${removedCount === 1 ? '1 znode' : `${removedCount} znodes`} left by a killed run`
+    findings.push(canaryFinding('canary.left-over', 'info', message, { path }))
   }
-  if (end === 'left') {
-    all.push(canaryFinding('canary.parent-left', 'info', 'another run still uses the parent', { path }))
+  if (parentCleanup === 'left') {
+    findings.push(canaryFinding('canary.parent-left', 'info', 'another run still uses the parent', { path }))
   }
-  if (end === 'unknown') all.push(canaryFinding('canary.parent-left', 'info', 'cannot delete the parent', { path }))
-  return all
+  if (parentCleanup === 'unknown') {
+    findings.push(canaryFinding('canary.parent-left', 'info', 'cannot delete the parent', { path }))
+  }
+  return findings
 }
 
 /** The status is unknown if no member could be tested or the membership is unknown. */
@@ -143,13 +148,15 @@ export function statusOf(members: readonly CanaryMember[], findings: readonly Fi
 
 /** Omits the members that are unreachable over the network and a leader that serves no clients, unless none is left. */
 export function testedMembers({ members }: Overview): readonly ObservedMember[] {
-  const reachable = members.filter(({ unreachable, answer }) => unreachable !== 'network' && !answer?.refusesClients)
-  return reachable.length === 0 ? members : reachable
+  const testableMembers = members.filter(
+    ({ unreachable, answer }) => unreachable !== 'network' && !answer?.refusesClients,
+  )
+  return testableMembers.length === 0 ? members : testableMembers
 }
 
 export function coverageFindings(observed: ObservedTarget): readonly Finding[] {
   const { overview } = observed
-  const cutOff = overview.members
+  const cutOffIssues = overview.members
     .filter(({ unreachable }) => unreachable === 'cut-off')
     .map((member): Issue => {
       const message = memberStateText(
@@ -158,16 +165,16 @@ export function coverageFindings(observed: ObservedTarget): readonly Finding[] {
       )
       return { severity: 'warning', member, message, remedy: cutOffHint({ members: [member] }) }
     })
-  const untested = [
+  const findings = [
     ...tlsIssues(overview).map((issue) => findingOf('canary.tls-mismatch', issue)),
-    ...[...unreachableIssues(overview), ...cutOff].map((issue) => findingOf('canary.unreachable', issue)),
+    ...[...unreachableIssues(overview), ...cutOffIssues].map((issue) => findingOf('canary.unreachable', issue)),
   ]
   const note = membersUnknown(overview.members.length)
   if (hasUnlistedVoters(overview)) {
     const message = unlistedVotersMessage(overview.members)
-    return [...untested, { ...note, severity: 'warning', message, remedy: MEMBERSHIP_REMEDY }]
+    return [...findings, { ...note, severity: 'warning', message, remedy: MEMBERSHIP_REMEDY }]
   }
-  return untested.length > 0 || areAllMembersKnown(observed) ? untested : [note]
+  return findings.length > 0 || areAllMembersKnown(observed) ? findings : [note]
 }
 
 function findingOf(code: Code, { severity, message, member, evidence = {}, remedy }: Issue): Finding {

@@ -5,6 +5,7 @@
  * killed run. Otherwise the last run deletes it if it is empty. A parent without the marker is never deleted.
  * A child is deleted only if a canary wrote it and that process is known to have exited.
  */
+
 import { nearestRelease } from '../../../config/release.ts'
 import type { Session } from '../../../net/client/session.ts'
 import { isKeeper } from '../../../net/observe/keeper.ts'
@@ -26,7 +27,9 @@ export function canaryParent(members: readonly ObservedMember[], path: string): 
 /** An unknown release is treated as an old one, because an unsupported request might hang. */
 function supportsContainers({ answer }: ObservedMember): boolean {
   if (isKeeper({ answer })) return false
-  return answer === null || (nearestRelease(answer.version ?? '')?.minor ?? 4) >= 5
+  if (answer === null) return true
+  const release = nearestRelease(answer.version ?? '')
+  return release !== undefined && release.minor >= 5
 }
 
 /** A concurrent run may create the parent, or delete it while it is empty. */

@@ -76,14 +76,14 @@ export interface CanaryResult extends Pick<HealthResult, 'ensemble' | 'at' | 'to
 /** Throws `usage.*`, `input.*` and `environment.native-client`. Member failures are part of the result. */
 export async function runCanary(options: CanaryOptions, { prompt, signal }: LiveContext): Promise<CanaryResult> {
   checkPath(options.parent)
-  const found = await findTarget(options)
-  const { target } = found
+  const foundTarget = await findTarget(options)
+  const { target } = foundTarget
   const limits = canaryLimits(target.thresholds, options)
   const { timeoutMs } = target
   const access = await sessionAccess(target, prompt)
 
-  const started = performance.now()
-  const observed = await assessEnsemble(found, { login: async () => access.auth, keeper: true, signal })
+  const startedAt = performance.now()
+  const observed = await assessEnsemble(foundTarget, { login: async () => access.auth, keeper: true, signal })
   const { name, overview } = observed
   const isRelayed = overview.members.some(({ answer }) => answer?.relay !== undefined)
   // Prefer the official client, so that the canary exercises it where possible.
@@ -92,27 +92,25 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const parent = canaryParent(overview.members, prefixChroot(target.chroot, options.parent))
   const count = options.performance ?? 1
   const plan = { parent, count, timeoutMs, isOver: () => signal.aborted }
-  const { removed, end, ...outcome } = await withTrials(testedMembers(overview), { ...access, client }, (trials) =>
-    runTrials(trials, plan),
-  )
+  const outcome = await withTrials(testedMembers(overview), { ...access, client }, (trials) => runTrials(trials, plan))
   if (signal.aborted) throw interrupted()
 
-  const tried = await Promise.all(outcome.tried.map((trial) => withRouteFault(trial, outcome.tried)))
-  const members = tried.map((trial) => canaryMember(trial, options.performance !== undefined))
+  const results = await Promise.all(outcome.results.map((trial) => withRouteFault(trial, outcome.results)))
+  const members = results.map((trial) => canaryMember(trial, options.performance !== undefined))
   const findings = [
-    ...tried.flatMap(failureFinding),
-    ...members.flatMap((member, i) => slowFindings(member, memberKey(tried[i]!.member), limits)),
-    ...cleanupFindings(options.parent, removed, end),
+    ...results.flatMap(failureFinding),
+    ...members.flatMap((member, i) => slowFindings(member, memberKey(results[i]!.member), limits)),
+    ...cleanupFindings(options.parent, outcome.removedCount, outcome.parentCleanup),
     ...coverageFindings(observed),
     // These concern local files, not the ensemble.
-    ...found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const),
+    ...foundTarget.findings.map((finding) => ({ ...finding, severity: 'info' }) as const),
   ]
   const status = statusOf(members, findings)
   const verdict = status === 'ok' ? 'pass' : 'fail'
   return {
     ensemble: name,
     at: overview.at.toISOString(),
-    tookMs: Math.round(performance.now() - started),
+    tookMs: Math.round(performance.now() - startedAt),
     status,
     verdict: options.performance === undefined ? null : verdict,
     client,
@@ -130,44 +128,56 @@ async function withTrials<T>(
   access: TrialOptions,
   work: (trials: readonly Trial[]) => Promise<T>,
 ): Promise<T> {
-  const opening = members.map((member) => openTrial(member, access))
+  const pendingTrials = members.map((member) => openTrial(member, access))
   try {
-    return await work(await Promise.all(opening))
+    return await work(await Promise.all(pendingTrials))
   } finally {
-    const opened = await Promise.allSettled(opening)
-    await Promise.all(opened.map((result) => (result.status === 'fulfilled' ? result.value.held?.close() : undefined)))
+    const settledTrials = await Promise.allSettled(pendingTrials)
+    await Promise.all(
+      settledTrials.map((result) => (result.status === 'fulfilled' ? result.value.held?.close() : undefined)),
+    )
   }
 }
 
 interface Outcome {
-  readonly tried: readonly TrialResult[]
-  readonly removed: number
-  readonly end: ParentCleanup | 'unknown'
+  readonly results: readonly TrialResult[]
+  /** The number of znodes of dead runs that were deleted. */
+  readonly removedCount: number
+  readonly parentCleanup: ParentCleanup | 'unknown'
 }
 
+const RUN_ID_BYTES = 6
+/** Trying more members would take too long. */
+const MAX_CLEANUP_ATTEMPTS = 2
+
 async function runTrials(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>): Promise<Outcome> {
-  const open = trials.filter(({ held }) => held !== null)
-  if (open.length === 0) return { tried: trials.map(withoutRounds), removed: 0, end: 'gone' }
-  const removed = (await removeLeftOvers(open[0]!.held!.session, plan.parent).catch(nullOnFailure)) ?? 0
-  const run = randomBytes(6).toString('hex')
-  const tried = await Promise.all(
+  const connectedTrials = trials.filter(({ held }) => held !== null)
+  if (connectedTrials.length === 0) {
+    return { results: trials.map(withoutRounds), removedCount: 0, parentCleanup: 'gone' }
+  }
+  const removedCount = (await removeLeftOvers(connectedTrials[0]!.held!.session, plan.parent).catch(nullOnFailure)) ?? 0
+  const runId = randomBytes(RUN_ID_BYTES).toString('hex')
+  const results = await Promise.all(
     trials.map((trial) => {
       if (trial.held === null) return withoutRounds(trial)
-      const reader = open[(open.indexOf(trial) + 1) % open.length]!
-      const path = childPath(plan.parent.path, canaryName(run, memberKey(trial.member)))
+      const reader = connectedTrials[(connectedTrials.indexOf(trial) + 1) % connectedTrials.length]!
+      const path = childPath(plan.parent.path, canaryName(runId, memberKey(trial.member)))
       return runTrial(trial, reader, { ...plan, path })
     }),
   )
 
-  const best = tried
+  return { results, removedCount, parentCleanup: await cleanUpParent(results, plan.parent) }
+}
+
+async function cleanUpParent(trials: readonly Trial[], parent: TrialPlan['parent']): Promise<Outcome['parentCleanup']> {
+  const successfulFirst = trials
     .filter(({ held }) => held !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
-  // Trying more than two members would take too long.
-  for (const { held } of best.slice(0, 2)) {
-    const end = await removeParent(held!.session, plan.parent).catch(nullOnFailure)
-    if (end !== null) return { tried, removed, end }
+  for (const { held } of successfulFirst.slice(0, MAX_CLEANUP_ATTEMPTS)) {
+    const cleanup = await removeParent(held!.session, parent).catch(nullOnFailure)
+    if (cleanup !== null) return cleanup
   }
-  return { tried, removed, end: 'unknown' }
+  return 'unknown'
 }
 
 const withoutRounds = (trial: Trial): TrialResult => ({ ...trial, reader: null, rounds: [] })

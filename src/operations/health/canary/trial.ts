@@ -13,7 +13,7 @@ import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import type { Count, NonNegative } from '../../../support/json-types.ts'
-import { PERCENTILES, type Percentile } from './judge.ts'
+import type { Percentile } from './judge.ts'
 import { type Round, runRound, STEPS, type Step, type Times } from './round.ts'
 
 /** The step `state` means that the member's state ruled out a test. */
@@ -37,20 +37,21 @@ export interface TrialOptions extends Pick<SessionOptions, 'auth' | 'sasl' | 'ro
 
 /** A session id contains only the lowest byte of the server id. */
 const SESSION_SERVER_IDS = 256
+const CONNECT_ROUND_TRIPS = 2
 
 /** Opens a session on the member. Server errors are returned as a failure, and all others are thrown. */
 export async function openTrial(member: ObservedMember, options: TrialOptions): Promise<Trial> {
-  const failed = (step: TrialFailure['step'], error: ZkopsError): Trial => ({
+  const failedTrial = (step: TrialFailure['step'], error: ZkopsError): Trial => ({
     member,
     held: null,
     failure: { step, error },
   })
   const stateError = untestableError(member)
-  if (stateError !== undefined) return failed('state', stateError)
+  if (stateError !== undefined) return failedTrial('state', stateError)
   const endpoint = sessionEndpoint(member, options.tls)
-  if (endpoint === null) return failed('session', noClientPort({ address: member.address }))
+  if (endpoint === null) return failedTrial('session', noClientPort({ address: member.address }))
 
-  const started = performance.now()
+  const startedAt = performance.now()
   try {
     const connect = hostPort({ host: member.address.host, port: endpoint.port })
     const routeLog = new RouteLog()
@@ -65,13 +66,13 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
       !isKeeper(member)
     if (mayBeOther && id !== null && serverOf(held.session) !== id % SESSION_SERVER_IDS) {
       await held.close()
-      return failed('session', unknownSecurePort(id))
+      return failedTrial('session', unknownSecurePort(id))
     }
-    const connectMs = Math.max(0, performance.now() - started - 2 * delayOf(member))
+    const connectMs = Math.max(0, performance.now() - startedAt - CONNECT_ROUND_TRIPS * delayOf(member))
     return { member, held, connectMs, failure: null, routeLog }
   } catch (error) {
     if (!isKind(error, 'server')) throw error
-    return failed('session', error)
+    return failedTrial('session', error)
   }
 }
 
@@ -123,10 +124,10 @@ export async function runTrial(
 }
 
 /** Attributes a failed round to the relay of its writer or reader, if that is at fault. The sessions must be closed. */
-export async function withRouteFault(trial: TrialResult, all: readonly TrialResult[]): Promise<TrialResult> {
+export async function withRouteFault(trial: TrialResult, trials: readonly TrialResult[]): Promise<TrialResult> {
   if (trial.failure === null) return trial
   let { error } = trial.failure
-  for (const { routeLog } of [trial, ...all.filter(({ member }) => member === trial.reader)]) {
+  for (const { routeLog } of [trial, ...trials.filter(({ member }) => member === trial.reader)]) {
     error = (await routeLog?.explain(error)) ?? error
   }
   return { ...trial, failure: { ...trial.failure, error } }
@@ -194,9 +195,9 @@ export function canaryMember(
 /** Uses the nearest-rank method. */
 export function percentilesOf(values: readonly number[]): StepTimes {
   const sorted = values.toSorted((a, b) => a - b)
-  const rank = (share: number) => roundToHundredths(sorted[Math.max(0, Math.ceil((share / 100) * sorted.length) - 1)]!)
-  const entries = PERCENTILES.map((name) => [name, rank(Number(name.slice(1)))] as const)
-  return { ...(Object.fromEntries(entries) as Record<Percentile, number>), max: rank(100) }
+  const percentile = (percent: number) =>
+    roundToHundredths(sorted[Math.max(0, Math.ceil((percent / 100) * sorted.length) - 1)]!)
+  return { p50: percentile(50), p95: percentile(95), p99: percentile(99), max: percentile(100) }
 }
 
 const roundToHundredths = (ms: number): number => Math.round(ms * 100) / 100

@@ -52,8 +52,8 @@ export const backupAge: Rule = rule({
     const hours = ms / HOUR_MS
     const confirmedHours = (at.getTime() - latest.confirmedMs) / HOUR_MS
     const evidence = { repo, zxid: latest.zxid, value: rounded(hours), warn: limits.warn, critical: limits.critical }
-    const assessed = { repo, latest, ensembleZxid, rolledBackZxid, hours, confirmedHours, evidence }
-    const issue = historyIssue(assessed, view, limits) ?? ageIssue(assessed, view, limits)
+    const assessment = { repo, latest, ensembleZxid, rolledBackZxid, hours, confirmedHours, evidence }
+    const issue = historyIssue(assessment, view, limits) ?? ageIssue(assessment, view, limits)
     if (issue !== undefined) yield issue
   },
 })
@@ -77,10 +77,11 @@ function historyIssue(backup: AssessedBackup, view: HealthView, limits: Limits):
   }
   if (latest.live !== undefined) {
     const zxid = view.leader?.answer?.zxid
+    const position = zxid == null ? '' : ` The ensemble is at ${hex64(zxid)}.`
     return {
       severity: severityOf(confirmedHours, limits) ?? 'warning',
       message: `timelines ${latest.live.join(' and ')} in ${repo} could each be that of the ensemble: pass the unwanted one to "zkops backup expire --retire-timeline"`,
-      remedy: `Run "zkops backup ls" on this repository to see which members wrote each timeline, and where it ends.${zxid == null ? '' : ` The ensemble is at ${hex64(zxid)}.`}`,
+      remedy: `Run "zkops backup ls" on this repository to see which members wrote each timeline, and where it ends.${position}`,
       evidence: { ...evidence, timelines: latest.live },
     }
   }
@@ -97,17 +98,17 @@ function historyIssue(backup: AssessedBackup, view: HealthView, limits: Limits):
 function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Issue | undefined {
   const { repo, latest, ensembleZxid, hours, confirmedHours, evidence } = backup
   const isEmpty = latest.timeMs === null && ensembleZxid !== undefined
-  const reached = severityOf(hours, limits) ?? (isEmpty ? 'warning' : null)
-  if (reached === null) return undefined
+  const dataSeverity = severityOf(hours, limits) ?? (isEmpty ? 'warning' : null)
+  if (dataSeverity === null) return undefined
 
   // After a quiet period, the archiver lags behind the first write for a few seconds.
   const isCertain =
     isEmpty || ensembleZxid === undefined || view.expected.stateless || isSustained(view, 'health.backup-age')
-  const overdue = severityOf(confirmedHours, limits)
-  const isJobOverdue = overdue === reached || (overdue !== null && !isCertain)
+  const jobSeverity = severityOf(confirmedHours, limits)
+  const isJobOverdue = jobSeverity === dataSeverity || (jobSeverity !== null && !isCertain)
   if (ensembleZxid === undefined || isJobOverdue) {
     const message = `the newest backup in ${repo} is ${ageText(confirmedHours)} old`
-    return { severity: overdue ?? reached, message, evidence }
+    return { severity: jobSeverity ?? dataSeverity, message, evidence }
   }
 
   const end = isEmpty ? 'contain no transaction' : `end at ${hex64(latest.zxid)}, ${ageText(hours)} ago`
@@ -115,7 +116,7 @@ function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Iss
     ? `the logs of ${latest.source} may be in another directory`
     : `${latest.source} may be out of the ensemble`
   return {
-    severity: isCertain ? reached : 'info',
+    severity: isCertain ? dataSeverity : 'info',
     message: `the backups in ${repo} ${end}, and the ensemble is at ${hex64(ensembleZxid)}: ${cause}`,
     evidence: { ...evidence, ensembleZxid },
   }
@@ -123,7 +124,8 @@ function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Iss
 
 function ageText(hours: number): string {
   if (hours >= 2) return `${Math.floor(hours)} h`
-  return hours >= 1 / 30 ? `${Math.floor(hours * 60)} min` : `${Math.floor(hours * 3600)} s`
+  const minutes = hours * 60
+  return minutes >= 2 ? `${Math.floor(minutes)} min` : `${Math.floor(hours * 3600)} s`
 }
 
 export const BACKUP_RULES: readonly Rule[] = [

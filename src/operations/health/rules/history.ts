@@ -28,7 +28,7 @@ const EPOCH_GRACE_MS = 60_000
 const PROPAGATION_TXNS = 100n
 
 /** The count of a new server: the root, which counts twice, /zookeeper and its two children. */
-const BUILT_IN = 5
+const BUILT_IN_ZNODES = 5
 /** Locks and probes alone create and delete a few znodes. */
 const MIN_ZNODES = 5
 const RESET_BY_RESTART = ['packets_received', 'max_latency']
@@ -37,37 +37,38 @@ const ONLY_COPY_LOST =
   'If its disk is mounted, the server has lost acknowledged writes. Restore a backup (zkops help restore), or accept the loss. Then delete the state file, and restart the clients, which are refused for their higher zxid.'
 
 const userZnodes = (count: number, ephemerals: number | null | undefined): number =>
-  Math.max(0, count - (ephemerals ?? 0) - BUILT_IN)
+  Math.max(0, count - (ephemerals ?? 0) - BUILT_IN_ZNODES)
 
 /** The samples of the last run that saw a count. They may be of other members, as when a single server is scaled up. */
 function lastCounted({ before }: HealthView): readonly StoredSample[] {
-  const counted = Object.values(before?.members ?? {}).filter(({ metrics }) => metrics.znode_count !== undefined)
-  const latest = Math.max(...counted.map(({ at }) => Date.parse(at ?? before!.at)))
-  return counted.filter(({ at }) => Date.parse(at ?? before!.at) === latest)
+  const samples = Object.values(before?.members ?? {}).filter(({ metrics }) => metrics.znode_count !== undefined)
+  const latest = Math.max(...samples.map(({ at }) => Date.parse(at ?? before!.at)))
+  return samples.filter(({ at }) => Date.parse(at ?? before!.at) === latest)
 }
 
-/** New data directories can repeat the epoch, and a busy server soon passes its old counts, so any sign is enough. */
-function wasInterrupted(leader: ObservedMember, earlier: readonly StoredSample[], view: HealthView): boolean {
+/** Whether a restart or an election happened since the previous run. Each sign alone can be missing, so any counts. */
+function wasInterrupted(leader: ObservedMember, earlierSamples: readonly StoredSample[], view: HealthView): boolean {
   const zxid = leader.answer!.zxid
-  const epoch = Math.max(...earlier.map(({ metrics }) => metrics.epoch ?? 0))
-  const own = view.lastSample(leader)
-  if (own === null || view.hasNewRole(leader) || view.hasNewProcess(leader)) return true
-  if (zxid !== null && (Number(epochOf(zxid)) !== epoch || zxid < BigInt(own.highestZxid ?? 0))) return true
-  return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (own.metrics[name] ?? 0))
+  const epoch = Math.max(...earlierSamples.map(({ metrics }) => metrics.epoch ?? 0))
+  const lastSample = view.lastSample(leader)
+  if (lastSample === null || view.hasNewRole(leader) || view.hasNewProcess(leader)) return true
+  if (zxid !== null && (Number(epochOf(zxid)) !== epoch || zxid < BigInt(lastSample.highestZxid ?? 0))) return true
+  return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (lastSample.metrics[name] ?? 0))
 }
 
-function unprovenLossSeverity(percent: number, { given }: Limits, isSuspicious: boolean): Severity {
-  const requested = given && severityOf(percent, given)
-  return requested ?? (isSuspicious ? 'warning' : 'info')
+function unprovenLossSeverity(percent: number, { given: userLimits }: Limits, isSuspicious: boolean): Severity {
+  const userSeverity = userLimits === undefined ? null : severityOf(percent, userLimits)
+  if (userSeverity !== null) return userSeverity
+  return isSuspicious ? 'warning' : 'info'
 }
 
 /** Extrapolates the write rate since the previous run. Null if it is unknown or zero. */
 function daysToRollover(leader: ObservedMember, zxid: bigint, view: HealthView): number | null {
   const counter = Number(counterOf(zxid))
-  const previous = view.lastSample(leader)?.metrics
+  const previousMetrics = view.lastSample(leader)?.metrics
   const elapsedMs = view.elapsedMs(leader) ?? 0
-  const sameEpoch = previous?.epoch === Number(epochOf(zxid))
-  const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0
+  const sameEpoch = previousMetrics?.epoch === Number(epochOf(zxid))
+  const increase = sameEpoch && elapsedMs > 0 ? counter - (previousMetrics?.counter ?? counter) : 0
   return increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
 }
 
@@ -87,18 +88,18 @@ export const HISTORY_RULES: readonly Rule[] = [
     source: 'the upper 32 bits of the zxid',
     needs: inEnsemble(knownZxids),
     *check(member, view) {
-      const ahead = view.leader?.answer?.zxid
-      const own = member.answer?.zxid
-      if (ahead == null || own == null) return
-      if (member === view.leader || epochOf(own) === epochOf(ahead)) return
+      const leaderZxid = view.leader?.answer?.zxid
+      const memberZxid = member.answer?.zxid
+      if (leaderZxid == null || memberZxid == null) return
+      if (member === view.leader || epochOf(memberZxid) === epochOf(leaderZxid)) return
       if (!isInQuorum(member)) return
-      if (epochOf(own) < epochOf(ahead) && counterOf(ahead) < PROPAGATION_TXNS) return
+      if (epochOf(memberZxid) < epochOf(leaderZxid) && counterOf(leaderZxid) < PROPAGATION_TXNS) return
       const { forMs } = view.breach('health.epoch-differs', memberKey(member))
-      const message = `the server is in epoch ${epochOf(own)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(ahead)}`
+      const message = `the server is in epoch ${epochOf(memberZxid)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(leaderZxid)}`
       yield {
         severity: forMs > EPOCH_GRACE_MS ? 'error' : 'warning',
         message,
-        evidence: { zxid: own, leaderZxid: ahead },
+        evidence: { zxid: memberZxid, leaderZxid },
       }
     },
   }),
@@ -116,16 +117,16 @@ export const HISTORY_RULES: readonly Rule[] = [
     persists: true,
     *check(member, view) {
       const highest = view.lastSample(member)?.highestZxid
-      const now = member.answer?.zxid ?? null
+      const currentZxid = member.answer?.zxid ?? null
       // A member without any transaction reports 0, or the first zxid of the leader's epoch.
-      if (highest == null || now === null || now >= BigInt(highest)) return
-      const message = `the zxid went backwards from ${highest} to ${hex64(now)}`
+      if (highest == null || currentZxid === null || currentZxid >= BigInt(highest)) return
+      const message = `the zxid went backwards from ${highest} to ${hex64(currentZxid)}`
       const mayHaveOthers = view.members.length > 1 || view.moreVoters || view.expected.singleMember
       const hasPeers = view.isEnsemble && mayHaveOthers
       yield {
         severity: 'error',
         message,
-        evidence: { zxid: now, highest },
+        evidence: { zxid: currentZxid, highest },
         remedy: hasPeers ? undefined : ONLY_COPY_LOST,
       }
     },
@@ -152,37 +153,38 @@ export const HISTORY_RULES: readonly Rule[] = [
     expectedInMaintenance: false,
     event: true,
     // The loss counts as undone once half of the missing znodes are back.
-    lasts: ({ before, now, interrupted }, { members }) =>
+    lasts: ({ before, now: countAfter, interrupted }, { members }) =>
       interrupted === true &&
       members.some((member) => {
         const count = userZnodes(metric(member, 'znode_count') ?? Infinity, metric(member, 'ephemerals_count'))
-        return count < (Number(before) + Number(now)) / 2
+        return count < (Number(before) + Number(countAfter)) / 2
       }),
     *check(view, limits) {
       const member = view.leader ?? view.members.find((candidate) => stateOf(candidate) === 'standalone')
       const count = member === undefined ? null : metric(member, 'znode_count')
-      const earlier = lastCounted(view)
-      if (member === undefined || count === null || earlier.length === 0) return
+      const earlierSamples = lastCounted(view)
+      if (member === undefined || count === null || earlierSamples.length === 0) return
 
       const before = Math.max(
-        ...earlier.map(({ metrics }) => userZnodes(metrics.znode_count!, metrics.ephemerals_count)),
+        ...earlierSamples.map(({ metrics }) => userZnodes(metrics.znode_count!, metrics.ephemerals_count)),
       )
-      const now = userZnodes(count, metric(member, 'ephemerals_count'))
-      const percent = ((before - now) * 100) / before
-      const reached = before < MIN_ZNODES ? null : severityOf(percent, limits)
-      if (reached === null) return
+      const countAfter = userZnodes(count, metric(member, 'ephemerals_count'))
+      const percent = ((before - countAfter) * 100) / before
+      const lossSeverity = before < MIN_ZNODES ? null : severityOf(percent, limits)
+      if (lossSeverity === null) return
 
-      const isInterrupted = wasInterrupted(member, earlier, view)
-      const mayBeEphemeral = now > 0 && earlier.some(({ metrics }) => metrics.ephemerals_count === undefined)
+      const isInterrupted = wasInterrupted(member, earlierSamples, view)
+      const mayBeEphemeral =
+        countAfter > 0 && earlierSamples.some(({ metrics }) => metrics.ephemerals_count === undefined)
       const when = isInterrupted ? ', across a restart or an election' : ''
       const caveat = mayBeEphemeral ? '; some may have been ephemeral' : ''
       const isProven = isInterrupted && !mayBeEphemeral
       // Clients may drain a queue, but they seldom delete every znode.
-      const isSuspicious = isInterrupted || now === 0
+      const isSuspicious = isInterrupted || countAfter === 0
       yield {
-        severity: isProven ? reached : unprovenLossSeverity(percent, limits, isSuspicious),
-        message: `${before - now} of ${before} znodes disappeared since the previous run${when}${caveat}`,
-        evidence: { before, now, percent: rounded(percent), interrupted: isInterrupted },
+        severity: isProven ? lossSeverity : unprovenLossSeverity(percent, limits, isSuspicious),
+        message: `${before - countAfter} of ${before} znodes disappeared since the previous run${when}${caveat}`,
+        evidence: { before, now: countAfter, percent: rounded(percent), interrupted: isInterrupted },
       }
     },
   }),
@@ -238,9 +240,9 @@ export const HISTORY_RULES: readonly Rule[] = [
 
       const days = daysLeft === null ? '' : `; ${rounded(daysLeft)} days are left at the current rate`
       // Round down, because the counter never reaches 100%.
-      const reached = Math.floor(percent * 100) / 100
-      const message = `the zxid counter has reached ${reached}%${days}`
-      yield { severity, message, evidence: { counter, percent: reached, daysLeft } }
+      const shownPercent = Math.floor(percent * 100) / 100
+      const message = `the zxid counter has reached ${shownPercent}%${days}`
+      yield { severity, message, evidence: { counter, percent: shownPercent, daysLeft } }
     },
   }),
 ]

@@ -29,13 +29,15 @@ function epochChange(member: ObservedMember, view: HealthView): readonly Issue[]
   const { leader, members, before, expected } = view
   const zxid = member.answer?.zxid ?? null
   if (before === null || zxid === null || expected.singleMember) return []
-  if (member !== (leader ?? members.find(({ answer }) => answer?.zxid != null))) return []
+  const reportingMember = leader ?? members.find(({ answer }) => answer?.zxid != null)
+  if (member !== reportingMember) return []
+  // health.leader-changed reports an election with another winner.
   if (leader !== null && before.leader !== null && idOf(leader) !== before.leader) return []
-  const previous = Math.max(...members.map((peer) => view.lastSample(peer)?.metrics.epoch ?? 0))
+  const previousEpoch = Math.max(...members.map((peer) => view.lastSample(peer)?.metrics.epoch ?? 0))
   const epoch = Number(epochOf(zxid))
-  if (previous === 0 || epoch <= previous) return []
-  const message = `the epoch rose from ${previous} to ${epoch} ${view.since(member)}: a leader election interrupted service on all members`
-  return [{ severity: 'warning', message, evidence: { epoch, previousEpoch: previous } }]
+  if (previousEpoch === 0 || epoch <= previousEpoch) return []
+  const message = `the epoch rose from ${previousEpoch} to ${epoch} ${view.since(member)}: a leader election interrupted service on all members`
+  return [{ severity: 'warning', message, evidence: { epoch, previousEpoch } }]
 }
 
 /** These counters are reset only when the process restarts. */
@@ -74,14 +76,14 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     ),
     event: true,
     *check({ leader, before, at }) {
-      const now = leader === null ? null : idOf(leader)
+      const leaderId = leader === null ? null : idOf(leader)
       if (leader === null || before === null) return
-      if (before.leader === null || now === before.leader) return
-      const recent = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < HOUR_MS).length + 1
-      const times = recent === 1 ? '' : `; ${recent} changes within an hour`
+      if (before.leader === null || leaderId === before.leader) return
+      const changesInHour = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < HOUR_MS).length + 1
+      const times = changesInHour === 1 ? '' : `; ${changesInHour} changes within an hour`
       const message = `the leader changed from server ${before.leader} to ${memberName(leader)} since the previous run${times}`
-      const evidence = { leader: now, before: before.leader, changesInHour: recent }
-      yield { severity: recent >= FREQUENT_PER_HOUR ? 'error' : 'warning', message, evidence }
+      const evidence = { leader: leaderId, before: before.leader, changesInHour }
+      yield { severity: changesInHour >= FREQUENT_PER_HOUR ? 'error' : 'warning', message, evidence }
     },
   }),
   rule({
@@ -138,15 +140,17 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     storedMetrics: [...PROCESS_COUNTERS, ROLE_COUNTER, 'uptime'],
     event: true,
     *check(member, view) {
-      const now = member.answer!.metrics
-      const previous = view.lastSample(member)?.metrics
+      const metrics = member.answer!.metrics
+      const previousMetrics = view.lastSample(member)?.metrics
       const counters = restartCounters(member, view)
-      const resetCounter = counters.find((name) => (now.get(name) ?? Infinity) < (previous?.[name] ?? 0))
-      // A server that keeps crashing passes its old counts. If an election had reset the uptime, it would be counted.
+      const resetCounter = counters.find((name) => (metrics.get(name) ?? Infinity) < (previousMetrics?.[name] ?? 0))
+      // In a crash loop, the counters can pass their old values. A reset uptime without a counted election shows that.
       const isYoung = view.hasNewRole(member) && view.delta(member, 'looking_count') === 0
-      const counter = resetCounter ?? (isYoung || view.hasNewProcess(member) ? 'uptime' : undefined)
-      if (counter === undefined) return
-      const evidence = { counter, before: previous?.[counter], now: now.get(counter) }
+      const hasRestarted = resetCounter !== undefined || isYoung || view.hasNewProcess(member)
+      if (!hasRestarted) return
+
+      const counter = resetCounter ?? 'uptime'
+      const evidence = { counter, before: previousMetrics?.[counter], now: metrics.get(counter) }
       const what = counter === ROLE_COUNTER ? 'the server restarted or lost its leader' : 'the server restarted'
       yield { severity: 'warning', message: `${what} ${view.since(member)}`, evidence }
     },
@@ -167,15 +171,19 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     event: true,
     *check({ leader, lastSample, members, before }, { warn }) {
       if (leader === null || warn === null) return
-      const now = metric(leader, 'global_sessions')
+      const sessions = metric(leader, 'global_sessions')
       // A member that did not respond in the previous run has an older count.
-      const last = members.map(lastSample).filter((sample) => sample?.at === before?.at)
-      const previous = Math.max(0, ...last.map((sample) => sample?.metrics.global_sessions ?? 0))
-      if (now === null || previous < MIN_SESSIONS) return
-      const lost = ((previous - now) * 100) / previous
-      if (lost < warn) return
-      const message = `${previous - now} of ${previous} sessions ended since the previous run`
-      yield { severity: 'warning', message, evidence: { before: previous, now, percent: rounded(lost) } }
+      const lastRunSamples = members.map(lastSample).filter((sample) => sample?.at === before?.at)
+      const previousSessions = Math.max(0, ...lastRunSamples.map((sample) => sample?.metrics.global_sessions ?? 0))
+      if (sessions === null || previousSessions < MIN_SESSIONS) return
+      const lostPercent = ((previousSessions - sessions) * 100) / previousSessions
+      if (lostPercent < warn) return
+      const message = `${previousSessions - sessions} of ${previousSessions} sessions ended since the previous run`
+      yield {
+        severity: 'warning',
+        message,
+        evidence: { before: previousSessions, now: sessions, percent: rounded(lostPercent) },
+      }
     },
   }),
 ]

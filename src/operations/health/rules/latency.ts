@@ -20,18 +20,22 @@ import {
 import { isSustained, limitRule, lowerSeverity, memberRule, metric, type Rule, rounded, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-/**
- * A lower bound on the average since the previous run. Old servers round the overall average to milliseconds. The packets include
- * four-letter words, which have no latency, so only a rising average shows slow requests, and none was slower than the maximum.
- */
-function lowerBound(member: ObservedMember, view: HealthView, overall: number): number | null {
-  const all = metric(member, 'packets_received')
-  const recent = view.delta(member, 'packets_received')
-  const previous = hasRecentRun(member, view) ? view.lastSample(member)!.metrics.avg_latency : undefined
-  if (all === null || recent === null || previous === undefined) return null
-  if (recent < REQUESTS.enough || overall <= previous) return null
-  const bound = Math.max(0, ((overall - 1) * all - previous * (all - recent)) / recent)
-  return bound > (metric(member, 'max_latency') ?? Infinity) ? overall : bound
+/** Old servers round the overall average to milliseconds. */
+const ROUNDING_MS = 1
+
+/** A lower bound on the average latency since the previous run, derived from two overall averages. */
+function lowerBound(member: ObservedMember, view: HealthView, overallMs: number): number | null {
+  const packets = metric(member, 'packets_received')
+  const newPackets = view.delta(member, 'packets_received')
+  const previousMs = hasRecentRun(member, view) ? view.lastSample(member)!.metrics.avg_latency : undefined
+  if (packets === null || newPackets === null || previousMs === undefined) return null
+  // The packets include four-letter commands, which have no latency, so only a rising average shows slow requests.
+  if (newPackets < REQUESTS.enough || overallMs <= previousMs) return null
+  const minTotalMs = (overallMs - ROUNDING_MS) * packets
+  const previousTotalMs = previousMs * (packets - newPackets)
+  const bound = Math.max(0, (minTotalMs - previousTotalMs) / newPackets)
+  // No request was slower than the maximum, so a higher bound is an artifact of those packets.
+  return bound > (metric(member, 'max_latency') ?? Infinity) ? overallMs : bound
 }
 
 /** The pause monitor always oversleeps slightly, so the sum also grows on a healthy server. */
@@ -49,13 +53,15 @@ export const LATENCY_RULES: readonly Rule[] = [
     source: 'the time from the first query to the last byte of the response',
     needs: responses,
     limits: { warn: 1000, critical: null, unit: 'ms' },
-    *check(member, view, { warn, critical, given }) {
+    *check(member, view, { warn, critical, given: userLimits }) {
       const value = member.answer!.answerMs
-      const reached = severityOf(value, { warn, critical })
-      if (reached === null) return
+      const fullSeverity = severityOf(value, { warn, critical })
+      if (fullSeverity === null) return
       // Without a state file, a threshold that the user set would never take effect unless it applied at once.
-      const immediate = view.expected.stateless && given !== undefined && severityOf(value, given) !== null
-      const severity = immediate || isSustained(view, 'health.slow-answer', member) ? reached : lowerSeverity(reached)
+      const appliesAtOnce =
+        view.expected.stateless && userLimits !== undefined && severityOf(value, userLimits) !== null
+      const severity =
+        appliesAtOnce || isSustained(view, 'health.slow-answer', member) ? fullSeverity : lowerSeverity(fullSeverity)
       yield {
         severity,
         message: `the response to this check took ${rounded(value)} ms`,
@@ -82,17 +88,21 @@ export const LATENCY_RULES: readonly Rule[] = [
       const issue = slowIssue(latency, 'a request', limits)
       if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
 
-      const overall = metric(member, 'avg_latency')
+      const overallMs = metric(member, 'avg_latency')
       const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
-      if (latency.kind !== 'unreported' || overall === null || hasFewRequests) return
-      const recent = lowerBound(member, view, overall)
-      const severity = recent === null ? null : severityOf(recent, limits)
+      if (latency.kind !== 'unreported' || overallMs === null || hasFewRequests) return
+      const recentMs = lowerBound(member, view, overallMs)
+      const severity = recentMs === null ? null : severityOf(recentMs, limits)
       if (severity !== null) {
-        const message = `a request took at least ${rounded(recent!)} ms on average ${view.since(member)}`
-        yield { severity, message, evidence: { value: recent, warn: limits.warn, critical: limits.critical } }
-      } else if (severityOf(overall, limits) !== null) {
-        const message = `the average request latency is ${rounded(overall)} ms since the last role change`
-        yield { severity: 'info', message, evidence: { value: overall, warn: limits.warn, critical: limits.critical } }
+        const message = `a request took at least ${rounded(recentMs!)} ms on average ${view.since(member)}`
+        yield { severity, message, evidence: { value: recentMs, warn: limits.warn, critical: limits.critical } }
+      } else if (severityOf(overallMs, limits) !== null) {
+        const message = `the average request latency is ${rounded(overallMs)} ms since the last role change`
+        yield {
+          severity: 'info',
+          message,
+          evidence: { value: overallMs, warn: limits.warn, critical: limits.critical },
+        }
       }
     },
   }),
@@ -110,8 +120,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     storedMetrics: countersOf(WRITES),
     *check(member, view, limits) {
-      const { member: probed, ms = 0 } = view.measured?.write ?? {}
-      const severity = probed === memberKey(member) ? severityOf(ms, limits) : null
+      const { member: probedMember, ms = 0 } = view.measured?.write ?? {}
+      const severity = probedMember === memberKey(member) ? severityOf(ms, limits) : null
       if (severity !== null) {
         const message = `a write took at least ${rounded(ms)} ms during this check (opening a session)`
         const evidence = { value: ms, warn: limits.warn, critical: limits.critical }
@@ -222,10 +232,10 @@ export const LATENCY_RULES: readonly Rule[] = [
       const increase = view.delta(member, 'sum_jvm_pause_time_ms')
       if (increase === null) return null
       // Earlier pauses count only while new ones occur.
-      const all = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', STALL_WINDOW_MS)!
+      const totalMs = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', STALL_WINDOW_MS)!
       const isLongest = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
-      const longest = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
-      return Math.max(all, longest)
+      const longestMs = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
+      return Math.max(totalMs, longestMs)
     },
     message: (value) => `the JVM paused for at least ${value} within five minutes`,
   }),

@@ -8,6 +8,7 @@ import { idOf, type ObservedMember, servesInEnsemble, stateOf } from '../../../n
 import { listGroups } from '../../../net/observe/server-lists.ts'
 import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
+import { plural } from '../../../support/plural.ts'
 import {
   ensembleNeed,
   inEnsemble,
@@ -19,8 +20,9 @@ import {
   reportedByAny,
 } from '../coverage.ts'
 import { whyUnreported } from '../gaps.ts'
-import { type Issue, idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
-import { type HealthView, isStrayAddress, votersAmong } from '../view.ts'
+import { idsOf, memberRule, metric, namesOf, type Rule, rule } from '../rule.ts'
+import { isStrayAddress, votersAmong } from '../view.ts'
+import { inventoryIssues } from './inventory-issues.ts'
 
 const RECONFIG_GRACE_MS = 60_000
 
@@ -43,18 +45,19 @@ const membersUnknown: Rule = rule({
     const learners = leader === null ? null : metric(leader, 'learners')
     const evidence = { named: members.length, learners }
     if (hasUnlistedVoters(view)) return yield { severity: 'warning', message: unlistedVotersMessage(members), evidence }
-    const inEnsemble = members.some((member) => servesInEnsemble(stateOf(member)))
+    const hasEnsembleMember = members.some((member) => servesInEnsemble(stateOf(member)))
     const votersOnly = membership?.from === 'voting-view'
     const areAllListed = expected.servers !== null || (membership !== null && !votersOnly)
-    if (!inEnsemble || areAllListed) return
+    if (!hasEnsembleMember || areAllListed) return
 
-    const missing = learners === null ? null : learners + 1 - members.length
-    if (missing === 0) return
-    const more = missing === null || missing < 0 ? 'there may be more members' : `the leader has ${missing} more`
-    const named = members.length === 1 ? 'the one specified' : `the ${members.length} specified`
+    const unlistedCount = learners === null ? null : learners + 1 - members.length
+    if (unlistedCount === 0) return
+    const surplusText =
+      unlistedCount === null || unlistedCount < 0 ? 'there may be more members' : `the leader has ${unlistedCount} more`
+    const specifiedText = members.length === 1 ? 'the one specified' : `the ${members.length} specified`
     const message = votersOnly
-      ? `no server lists the observers: ${more} than the ${members.length} voters`
-      : `cannot read the membership (${causeOf(members)}): ${more} than ${named}`
+      ? `no server lists the observers: ${surplusText} than the ${members.length} voters`
+      : `cannot read the membership (${causeOf(members)}): ${surplusText} than ${specifiedText}`
     yield { severity: 'info', message, evidence }
   },
 })
@@ -74,53 +77,8 @@ function causeOf(members: readonly ObservedMember[]): string {
   const session = members.flatMap(({ failures }) => failures).find(({ source }) => source === 'client')
   if (session !== undefined) return SESSION_CAUSES[session.code] ?? session.message
   if (members.some(isKeeper)) return '/keeper/config does not list these servers'
-  const old = members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
-  return old ? 'ZooKeeper 3.4 does not report it' : 'neither conf nor /zookeeper/config lists these servers'
-}
-
-/** Compares the running membership with the servers in the inventory or zoo.cfg. */
-function* inventoryIssues({ expected, membership, members }: HealthView): Iterable<Issue> {
-  if (expected.servers === null || membership === null) return
-  const listsObservers = membership.from !== 'voting-view'
-  const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')
-  const reported = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
-  const idsMissingFrom = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
-    a.filter(({ id }) => !b.some((server) => server.id === id)).map(({ id }) => id)
-  const unknown = idsMissingFrom(reported, expected.servers)
-  const missing = idsMissingFrom(wanted, reported)
-  const roles = reported.filter(({ id, role }) =>
-    expected.servers!.some((server) => server.id === id && server.role !== role),
-  )
-  const joining = missing.filter((id) =>
-    members.some((member) => idOf(member) === id && stateOf(member) === 'following'),
-  )
-  const absent = missing.filter((id) => !joining.includes(id))
-  // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
-  const onlyStale = Boolean(membership.version) && unknown.length + joining.length + roles.length === 0
-
-  const differences = [
-    unknown.length === 0 ? '' : `${unknown.join(', ')} not expected`,
-    absent.length === 0 ? '' : `${absent.join(', ')} missing`,
-    ...joining.map((id) => `server ${id} is running, but has not been added or was removed`),
-    roles.length === 0 ? '' : roles.map(({ id, role }) => `${id} is ${role}`).join(', '),
-  ].filter((part) => part !== '')
-  if (differences.length === 0) return
-
-  const evidence = { unknown, missing, roles: roles.map(({ id }) => id) }
-  if (onlyStale && !members.some((member) => member.answer !== null && absent.includes(idOf(member) ?? -1))) {
-    const message = `listed, but not a member: ${absent.map((id) => `server ${id}`).join(', ')}`
-    return yield {
-      severity: 'info',
-      message,
-      evidence,
-      remedy: 'If a server was removed, delete its entry from zkops.yaml.',
-    }
-  }
-  yield {
-    severity: 'warning',
-    message: `the membership differs from the expected one: ${differences.join('; ')}`,
-    evidence,
-  }
+  const hasRelease34 = members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
+  return hasRelease34 ? 'ZooKeeper 3.4 does not report it' : 'neither conf nor /zookeeper/config lists these servers'
 }
 
 export const MEMBERSHIP_RULES: readonly Rule[] = [
@@ -206,16 +164,16 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       const byVersion = groupBy(members, ({ answer }) =>
         answer?.membership?.from === 'conf' ? String(answer.membership.version) : undefined,
       )
-      const [common, ...others] =
+      const [largestGroup, ...others] =
         byList.length > 1 ? byList : [...byVersion.values()].sort((a, b) => b.length - a.length)
-      const divergent = others.flat()
-      if (divergent.length === 0) return
+      const outliers = others.flat()
+      if (outliers.length === 0) return
       const versions = members.map(({ answer }) => answer?.membership?.version ?? null)
       const severity = view.breach('health.config-differs', null).forMs > RECONFIG_GRACE_MS ? 'error' : 'warning'
       const message =
         differingLists(members) ??
-        `${namesOf(divergent)} ${divergent.length === 1 ? 'has' : 'have'} a different configuration version than ${namesOf(common!)}`
-      yield { severity, message, evidence: { odd: idsOf(divergent), versions } }
+        `${namesOf(outliers)} ${outliers.length === 1 ? 'has' : 'have'} a different configuration version than ${namesOf(largestGroup!)}`
+      yield { severity, message, evidence: { odd: idsOf(outliers), versions } }
     },
   }),
   rule({
@@ -230,9 +188,9 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       reportedByAny(({ membership }) => membership !== null),
     ),
     *check(view) {
-      const stray = view.members.filter((member) => stateOf(member) === 'down' && isStrayAddress(member, view))
-      const message = `listed, but neither responding nor the address of a member: ${namesOf(stray)}`
-      if (stray.length > 0) yield { severity: 'warning', message, remedy: 'Correct the connect string.' }
+      const strayAddresses = view.members.filter((member) => stateOf(member) === 'down' && isStrayAddress(member, view))
+      const message = `listed, but neither responding nor the address of a member: ${namesOf(strayAddresses)}`
+      if (strayAddresses.length > 0) yield { severity: 'warning', message, remedy: 'Correct the connect string.' }
       yield* inventoryIssues(view)
     },
   }),
@@ -251,7 +209,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       const { voters } = quorum
       const hasGroups = (membership?.groups.size ?? 0) > 0
       if (voters === 0 || voters % 2 !== 0 || hasGroups) return
-      const message = `${voters} voters tolerate ${voters / 2 - 1} failure${voters === 4 ? '' : 's'}, the same as ${voters - 1}`
+      const message = `${voters} voters tolerate ${plural(voters / 2 - 1, 'failure')}, the same as ${voters - 1}`
       yield { severity: 'warning', message, evidence: { voters } }
     },
   }),
@@ -270,18 +228,22 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       const { expected, quorum, isEnsemble, hasQuorum, membership } = view
       if (!isEnsemble || !hasQuorum || expected.zones.size === 0) return
       if (votersAmong(view).some((member) => stateOf(member) === 'unknown')) return
-      const live = votersAmong(view).filter((member) => ['leading', 'following'].includes(stateOf(member)))
-      const zones = live.map((member) => expected.zones.get(idOf(member) ?? -1))
+      const servingVoters = votersAmong(view).filter((member) => ['leading', 'following'].includes(stateOf(member)))
+      const zones = servingVoters.map((member) => expected.zones.get(idOf(member) ?? -1))
       if (zones.includes(undefined) || new Set(expected.zones.values()).size < 2) return
       for (const zone of new Set(zones)) {
         const votersInZone = zones.filter((other) => other === zone).length
-        const rest = live.filter((_, i) => zones[i] !== zone).map((member) => BigInt(idOf(member) ?? -1))
-        if (membership === null ? rest.length >= quorum.needed : isQuorum(membership, new Set(rest))) continue
-        const message = `${votersInZone} of the ${live.length} serving voters are in ${zone}: losing that zone loses the quorum`
+        const remainingIds = servingVoters
+          .filter((_, i) => zones[i] !== zone)
+          .map((member) => BigInt(idOf(member) ?? -1))
+        const survivesLoss =
+          membership === null ? remainingIds.length >= quorum.needed : isQuorum(membership, new Set(remainingIds))
+        if (survivesLoss) continue
+        const message = `${votersInZone} of the ${servingVoters.length} serving voters are in ${zone}: losing that zone loses the quorum`
         yield {
           severity: 'warning',
           message,
-          evidence: { zone, there: votersInZone, serving: live.length, needed: quorum.needed },
+          evidence: { zone, there: votersInZone, serving: servingVoters.length, needed: quorum.needed },
         }
       }
     },

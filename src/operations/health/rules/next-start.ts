@@ -16,7 +16,10 @@ const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak,
 const PROPOSAL_GRACE_MS = 5 * 60_000
 
 /** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
-const ANONYMOUS = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
+const ANONYMOUS_VOLUME = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
+
+const wasConfigJudged = (answers: readonly Answer[]): boolean =>
+  answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown')
 
 function faultIssue(member: ObservedMember, outcome: Extract<Answer, { answer: 'no' }>): Issue {
   const { fault, problem: message, remedy, liveRemedy, starts, stop } = outcome
@@ -46,11 +49,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     source: 'the preflight, with exec or --local; see zkops help preflight',
     needs: allOf(
       hostSurvey,
-      memberNeed('process', (member, { nextStarts }) =>
-        (nextStarts?.get(memberKey(member)) ?? []).some(
-          ({ question, answer }) => question === 'config' && answer !== 'unknown',
-        ),
-      ),
+      memberNeed('process', (member, { nextStarts }) => wasConfigJudged(nextStarts?.get(memberKey(member)) ?? [])),
     ),
     perMember: true,
     *check({ members, nextStarts }) {
@@ -61,25 +60,25 @@ export const NEXT_START_RULES: readonly Rule[] = [
         }
       }
 
-      const unchecked = members
+      const undecidedAnswers = members
         .map(answersOf)
-        .filter((answers) => answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown'))
+        .filter(wasConfigJudged)
         .flat()
         .filter(({ question, answer }) => question === 'data-directory' && answer === 'unknown')
-      if (unchecked.length > 0) {
+      if (undecidedAnswers.length > 0) {
         yield {
           severity: 'info',
-          message: `not checked whether the data survives a restart: ${unknownText(unchecked)}`,
+          message: `not checked whether the data survives a restart: ${unknownText(undecidedAnswers)}`,
           remedy: "Let exec run as the server's user.",
           evidence: { fault: 'moved-data' },
         }
       }
 
-      const tls = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
-      if (tls.length === 0) return
+      const tlsMembers = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
+      if (tlsMembers.length === 0) return
       yield {
         severity: 'info',
-        message: `not checked whether ${namesOf(tls)} could complete new quorum TLS handshakes`,
+        message: `not checked whether ${namesOf(tlsMembers)} could complete new quorum TLS handshakes`,
         remedy: 'Check the certificates with "zkops health certs --quorum-tls".',
         evidence: { fault: 'quorum-tls' },
       }
@@ -98,10 +97,16 @@ export const NEXT_START_RULES: readonly Rule[] = [
       memberNeed(whyUnreported, ({ answer }) => (answer?.settings.size ?? 0) > 0),
     ),
     *check(member, { local, membership }) {
-      const { file = '', dynamic = false, differences: all = [] } = local.get(memberKey(member))?.config ?? {}
+      const {
+        file = '',
+        dynamic = false,
+        differences: allDifferences = [],
+      } = local.get(memberKey(member))?.config ?? {}
       // A waiting joiner has stored the ensemble's configuration, which lacks its own entry, and must not be restarted.
-      const joining = dynamic && membership?.servers.has(BigInt(idOf(member) ?? -1)) === false
-      const differences = all.filter(({ key, says }) => !(joining && key === 'clientPort' && says === null))
+      const isJoining = dynamic && membership?.servers.has(BigInt(idOf(member) ?? -1)) === false
+      const differences = allDifferences.filter(
+        ({ key, says }) => !(isJoining && key === 'clientPort' && says === null),
+      )
       if (differences.length === 0) return
       const descriptions = differences.map(
         ({ key, runs, says }) => `${key} (running ${runs ?? 'unset'}, file ${says ?? 'unset'})`,
@@ -124,15 +129,18 @@ export const NEXT_START_RULES: readonly Rule[] = [
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       // A server with a dynamic configuration file rewrites both files on reconfiguration.
       if (config === null || startedAtMs === null || config.dynamic) return
-      const original = knownProcess(member)?.settings
-      if (!isEditedSince(config, startedAtMs) || (original !== undefined && original === config.settings)) return
+      const originalHash = knownProcess(member)?.settings
+      if (!isEditedSince(config, startedAtMs) || (originalHash !== undefined && originalHash === config.settings)) {
+        return
+      }
 
       const started = new Date(startedAtMs).toISOString()
       const changed = new Date(config.changedAtMs).toISOString()
       const message = 'the configuration file changed after the server started'
       yield {
-        severity: original === undefined ? 'info' : 'warning',
-        message: original === undefined ? `${message}; its settings were not compared with the earlier ones` : message,
+        severity: originalHash === undefined ? 'info' : 'warning',
+        message:
+          originalHash === undefined ? `${message}; its settings were not compared with the earlier ones` : message,
         remedy: (commands) => diffRemedy(applyFile(commands), member, config.file),
         evidence: { started, changed, file: config.file },
       }
@@ -169,7 +177,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     *check(view) {
       for (const member of view.members) {
         for (const { directory, mountRoot = '' } of view.local.get(memberKey(member))?.disks ?? []) {
-          if (!ANONYMOUS.test(mountRoot)) continue
+          if (!ANONYMOUS_VOLUME.test(mountRoot)) continue
           const message = `${directory} is on an anonymous volume: a new container starts without its files`
           yield { severity: 'warning', member, message, evidence: { directory, volume: mountRoot } }
         }

@@ -18,7 +18,8 @@ import { stateOf } from '../../../net/observe/model.ts'
 import { SET_ASIDE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { allOf, ensembleNeed, hasLeader, knownRoles, knownVoters, noNeed } from '../coverage.ts'
-import { idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
+import { type Issue, idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
+import type { HealthView } from '../view.ts'
 
 export const noAnswer: Rule = rule({
   code: 'health.no-answer',
@@ -64,7 +65,7 @@ export const noAnswer: Rule = rule({
   },
 })
 
-const ASSUMED = " (counted from the inventory: the members' own server lists may differ)"
+const ASSUMED_VOTERS_NOTE = " (counted from the inventory: the members' own server lists may differ)"
 
 export const noQuorum: Rule = rule({
   code: 'health.no-quorum',
@@ -76,47 +77,55 @@ export const noQuorum: Rule = rule({
   source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
   needs: ensembleNeed('membership', ({ hasQuorum, isEnsemble }) => hasQuorum || !isEnsemble),
   expectedInMaintenance: false,
-  *check({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, votersAssumed, members, membership }) {
-    if (!isEnsemble || hasQuorum || !members.some(({ answer }) => answer !== null)) return
-    const { serving, voters, needed } = quorum
-    const needs = neededText(quorum) + (votersAssumed ? ASSUMED : '')
+  *check(view) {
+    const { isEnsemble, hasQuorum, quorum, unseenVoters, members } = view
+    if (!isEnsemble || hasQuorum || members.every(({ answer }) => answer === null)) return
     // Voters that cannot be queried may be serving.
-    const maxServing = serving + unseenVoters
-    const unreached = unreachedVoters({ members, membership })
-    if (maxServing >= needed) {
-      const isLooking = serving === 0 && members.some((member) => stateOf(member) === 'looking')
-      if (maxServing === voters || (maxServing > needed && !isLooking)) return
-      const verdict = isLooking
-        ? 'no member is known to serve, so the quorum is probably lost'
-        : 'the quorum may be lost'
-      return yield {
-        severity: 'error',
-        message: `${verdict}: ${serving} of ${voters} voters are seen serving, the state of ${unseenVoters} is unknown, ${needs}`,
-        evidence: { ...quorum, unseenVoters },
-        remedy: noQuorumHint({ members, membership }),
-        expectedInMaintenance: !isLooking,
-      }
-    }
-    if (unreached.length > 0) {
-      return yield {
-        severity: 'error',
-        message: `quorum is lost, unless ${namesOf(unreached)} cannot be reached only from here: ${serving} of ${voters} voters are seen serving, ${needs}`,
-        evidence: { ...quorum, unreached: idsOf(unreached) },
-        remedy: noQuorumHint({ members, membership }),
-      }
-    }
-
-    // Without a leader, no member reports the membership.
-    const message = moreVoters
-      ? 'the one named server is not serving, and the other members are unknown: they may or may not have a quorum'
-      : `quorum is lost: ${serving} of ${voters} voters are serving, ${needs}`
-    const hint = noQuorumHint({ members, membership })
-    const remedy = moreVoters
-      ? `List all members in --connect: a leader with leaderServes=no also responds this way. ${hint}`
-      : hint
-    yield { severity: 'error', message, evidence: { ...quorum }, remedy }
+    const maxServing = quorum.serving + unseenVoters
+    const issue = maxServing >= quorum.needed ? doubtfulQuorum(view, maxServing) : lostQuorum(view)
+    if (issue !== undefined) yield issue
   },
 })
+
+const requirementText = ({ quorum, votersAssumed }: HealthView): string =>
+  neededText(quorum) + (votersAssumed ? ASSUMED_VOTERS_NOTE : '')
+
+/** Undefined if no voter is known to be out, or if there may be one to spare and nothing suggests an election. */
+function doubtfulQuorum(view: HealthView, maxServing: number): Issue | undefined {
+  const { quorum, unseenVoters, members, membership } = view
+  const { serving, voters, needed } = quorum
+  const isLooking = serving === 0 && members.some((member) => stateOf(member) === 'looking')
+  if (maxServing === voters || (maxServing > needed && !isLooking)) return undefined
+
+  const verdict = isLooking ? 'no member is known to serve, so the quorum is probably lost' : 'the quorum may be lost'
+  return {
+    severity: 'error',
+    message: `${verdict}: ${serving} of ${voters} voters are seen serving, the state of ${unseenVoters} is unknown, ${requirementText(view)}`,
+    evidence: { ...quorum, unseenVoters },
+    remedy: noQuorumHint({ members, membership }),
+    expectedInMaintenance: !isLooking,
+  }
+}
+
+function lostQuorum(view: HealthView): Issue {
+  const { quorum, moreVoters, members, membership } = view
+  const { serving, voters } = quorum
+  const hint = noQuorumHint({ members, membership })
+  const unreachedMembers = unreachedVoters({ members, membership })
+  if (unreachedMembers.length > 0) {
+    const message = `quorum is lost, unless ${namesOf(unreachedMembers)} cannot be reached only from here: ${serving} of ${voters} voters are seen serving, ${requirementText(view)}`
+    return { severity: 'error', message, evidence: { ...quorum, unreached: idsOf(unreachedMembers) }, remedy: hint }
+  }
+  // Without a leader, no member reports the membership.
+  if (moreVoters) {
+    const message =
+      'the one named server is not serving, and the other members are unknown: they may or may not have a quorum'
+    const remedy = `List all members in --connect: a leader with leaderServes=no also responds this way. ${hint}`
+    return { severity: 'error', message, evidence: { ...quorum }, remedy }
+  }
+  const message = `quorum is lost: ${serving} of ${voters} voters are serving, ${requirementText(view)}`
+  return { severity: 'error', message, evidence: { ...quorum }, remedy: hint }
+}
 
 export const QUORUM_RULES: readonly Rule[] = [
   noAnswer,
@@ -135,13 +144,13 @@ export const QUORUM_RULES: readonly Rule[] = [
       const states = members.map(stateOf).filter((state) => state !== 'down')
       if (!isEnsemble || leader !== null || states.length === 0) return
       if (states.some((state) => state === 'serving' || state === 'unknown')) return
-      const followed = states.includes('following')
+      const hasFollowers = states.includes('following')
       // If the membership is unknown, the leader may be a member that was not queried.
-      if (followed && membership === null && states.length === members.length) return
-      const message = followed
+      if (hasFollowers && membership === null && states.length === members.length) return
+      const message = hasFollowers
         ? 'members follow a leader that does not respond to this host'
         : 'no member is the leader'
-      yield { severity: followed ? 'warning' : 'error', message, evidence: { states } }
+      yield { severity: hasFollowers ? 'warning' : 'error', message, evidence: { states } }
     },
   }),
   rule({
@@ -164,8 +173,8 @@ export const QUORUM_RULES: readonly Rule[] = [
       const leaders = [...servers.values()].map(([first]) => first!)
       if (leaders.length < 2) return
       const epochs = leaders.map(({ answer }) => (answer?.zxid == null ? null : Number(epochOf(answer.zxid))))
-      const same = new Set(epochs).size < epochs.length
-      const message = `${namesOf(leaders)} each claim to be the leader${same ? ', in the same epoch' : ''}`
+      const shareEpoch = new Set(epochs).size < epochs.length
+      const message = `${namesOf(leaders)} each claim to be the leader${shareEpoch ? ', in the same epoch' : ''}`
       yield { severity: 'error', message, evidence: { leaders: idsOf(leaders), epochs } }
     },
   }),

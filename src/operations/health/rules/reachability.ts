@@ -1,17 +1,15 @@
-/* Members and client ports that do not respond to this machine, or do not serve their clients. */
+/* Members that do not respond to this machine, or do not serve their clients. */
 
-import type { PortAnswer } from '../../../ensemble/client-ports/check.ts'
-import type { ClientPortKind } from '../../../ensemble/client-ports/configured.ts'
-import type { PortFault } from '../../../ensemble/client-ports/judge.ts'
 import { memberKey, memberName, memberStateText, type Overview } from '../../../ensemble/overview.ts'
 import { isCountedByLeader } from '../../../ensemble/reachability.ts'
 import { type ObservedMember, platformOf, sessionTimeoutOf, stateOf } from '../../../net/observe/model.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
-import { allOf, knownRoles, knownVoters, memberNeed, noNeed, reports } from '../coverage.ts'
+import { allOf, knownRoles, knownVoters, memberNeed, reports } from '../coverage.ts'
 import { whyUnreported } from '../gaps.ts'
-import { type Issue, type Limits, memberRule, metric, type Rule, rule, severityOf } from '../rule.ts'
-import { type HealthView, isStrayAddress } from '../view.ts'
+import { type Issue, memberRule, metric, type Rule, rule } from '../rule.ts'
+import { isStrayAddress } from '../view.ts'
+import { clientPort, tlsMismatch } from './client-ports.ts'
 
 export function unreachableIssues(overview: Overview): readonly Issue[] {
   return [...networkIssues(overview), ...unresolvedIssues(overview)]
@@ -39,18 +37,18 @@ function networkIssues(overview: Overview): readonly Issue[] {
   return overview.members
     .filter(({ unreachable }) => unreachable === 'network')
     .map((member): Issue => {
-      const synced = isCountedByLeader(member, overview)
+      const isSynced = isCountedByLeader(member, overview)
       const platform = platformOf(member)
-      const byDesign = configuredCause(member)
-      const why = byDesign ?? member.failures.at(-1)?.message ?? 'no response'
-      const quorum = overview.hasQuorum ? ', but the ensemble has a quorum' : ''
-      const state = synced ? 'the leader counts it as synced' : `its state is unknown${quorum}`
+      const causeByDesign = configuredCause(member)
+      const why = causeByDesign ?? member.failures.at(-1)?.message ?? 'no response'
+      const quorumNote = overview.hasQuorum ? ', but the ensemble has a quorum' : ''
+      const state = isSynced ? 'the leader counts it as synced' : `its state is unknown${quorumNote}`
       return {
         // If an advertised address fails, clients on this host cannot use the member either.
-        severity: synced && byDesign !== undefined ? 'info' : 'warning',
+        severity: isSynced && causeByDesign !== undefined ? 'info' : 'warning',
         member,
         message: memberStateText(memberName(member), `not reachable from here (${why}); ${state}`),
-        evidence: { countedByLeader: synced },
+        evidence: { countedByLeader: isSynced },
         remedy: platform?.state === 'down' ? OTHER_CONTAINER : platform?.remedy,
       }
     })
@@ -62,100 +60,8 @@ function configuredCause({ address, failures }: ObservedMember): string | undefi
   }
   if (address.unroutable) return 'the configured addresses are not routed from this host'
   const wrongGuess = address.guessed && failures.at(-1)?.code === 'server.other'
-  return wrongGuess || (address.clientPort ?? address.securePort) === null ? 'its client port is unknown' : undefined
-}
-
-export const tlsMismatch: Rule = rule({
-  code: 'health.tls-mismatch',
-  summary: 'A member is up, but the TLS settings of the check do not match its client port.',
-  cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
-  evidence:
-    'The response of the port to a TLS handshake and to a plaintext query. The port requires TLS or a client certificate, does not use TLS, or fails verification. The verdict is a warning, or unknown if no member responds.',
-  remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
-  source: 'secureClientPort and ssl.clientAuth of the server',
-  needs: noNeed,
-  expectedInMaintenance: false,
-  perMember: true,
-  check: tlsIssues,
-})
-
-export function tlsIssues({ members }: Overview): readonly Issue[] {
-  return members
-    .filter(({ unreachable }) => unreachable === 'tls')
-    .map((member) => {
-      const { message, hint } = member.failures.at(-1)!
-      return { severity: 'warning', member, message, remedy: hint }
-    })
-}
-
-const REMEDIES: Readonly<Record<PortFault, string>> = {
-  unreachable:
-    'Check the firewall or network policy, and the address on which the server listens. If this machine may reach only the AdminServer, pass --skip client-port to health check, or set "thresholds: {client-port: {warn: null, critical: null}}" in zkops.yaml.',
-  handshake:
-    'Search the server log for "Failed to initialize a channel", and correct the location, password or type of ssl.keyStore or ssl.trustStore.',
-  mismatch: `${tlsMismatch.explanation.remedy} If they are right, check the server's certificate and ssl.trustStore.`,
-}
-const PRIVATE_PLAIN_PORT = ' If only the plaintext port is closed on purpose, set ports.client to null there.'
-
-export const clientPort: Rule = rule({
-  code: 'health.client-port',
-  summary: 'A member is serving, but clients cannot use one of its client ports.',
-  cause:
-    'A firewall blocks the port, the server listens on another address, or it cannot load its TLS key store or trust store.',
-  evidence:
-    'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails. A blocked port is a warning, and critical if it is blocked on all members. A TLS port that presents no certificate is critical, and one that fails with your TLS settings is a warning. A port that may be unpublished or at its connection limit is not checked.',
-  remedy: REMEDIES.unreachable,
-  source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
-  needs: memberNeed('port', (member, { clientPorts }) => {
-    const ports = clientPorts?.get(memberKey(member)) ?? []
-    return ports.length === 0
-      ? member.answer?.refusesClients === true
-      : ports.every(({ answer }) => answer !== 'unknown')
-  }),
-  limits: { warn: 1, critical: 100, unit: '%' },
-  perMember: true,
-  *check(view, limits) {
-    for (const member of view.members) {
-      const ports = view.clientPorts?.get(memberKey(member)) ?? []
-      for (const outcome of ports) {
-        if (outcome.answer !== 'no') continue
-        const issue = portIssue(outcome, ports.length, view, limits)
-        if (issue !== undefined) yield { member, ...issue }
-      }
-    }
-  },
-})
-
-function portIssue(
-  outcome: Extract<PortAnswer, { answer: 'no' }>,
-  portCount: number,
-  view: HealthView,
-  limits: Limits,
-): Issue | undefined {
-  const { kind, host, port, fault, why } = outcome
-  const percent = failingPercent(view, kind)
-  // A failed handshake does not depend on where the monitor runs, and a mismatch may be the monitor's own fault.
-  const reached = severityOf(fault === 'handshake' ? 100 : percent, limits)
-  if (reached === null) return undefined
-
-  const isEverywhere = percent === 100 && fault !== 'mismatch' && !view.expected.singleMember
-  const clients = `${kind === 'tls' ? 'TLS' : 'plaintext'} clients`
-  return {
-    severity: fault === 'mismatch' ? 'warning' : reached,
-    message: isEverywhere && view.members.length > 1 ? `${why}; no member accepts ${clients} from here` : why,
-    evidence: { kind, host, port, fault, percent },
-    remedy: REMEDIES[fault] + (kind === 'plain' && portCount > 1 ? PRIVATE_PLAIN_PORT : ''),
-    expectedInMaintenance: !isEverywhere,
-  }
-}
-
-/** Members that serve no clients do not count. One whose state is unknown may accept them. */
-function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKind): number {
-  const answers = members.flatMap((member) => {
-    const port = clientPorts?.get(memberKey(member))?.find((candidate) => candidate.kind === kind)
-    return port?.answer ?? (stateOf(member) === 'unknown' ? 'unknown' : [])
-  })
-  return Math.round((100 * answers.filter((answer) => answer === 'no').length) / answers.length)
+  const hasNoPort = address.clientPort === null && address.securePort === null
+  return wrongGuess || hasNoPort ? 'its client port is unknown' : undefined
 }
 
 const ERROR_AFTER_MS = 30_000
@@ -185,9 +91,9 @@ export const noSession: Rule = memberRule({
     if (timeoutFailure !== undefined) {
       yield { severity: 'error', message: `the server is ${state}, but ${timeoutFailure.message}`, evidence: { state } }
     }
-    const own = progress?.get(memberKey(member))
-    if (own?.kind !== 'stalled') return
-    const { waitedMs, outstanding } = own
+    const memberProgress = progress?.get(memberKey(member))
+    if (memberProgress?.kind !== 'stalled') return
+    const { waitedMs, outstanding } = memberProgress
     yield {
       severity: 'error',
       message: `the server makes no progress: with ${plural(outstanding, 'request')} outstanding, it completed no write and granted no session in ${secondsText(waitedMs)}`,

@@ -10,18 +10,25 @@ import type { HealthView } from '../view.ts'
 /** Finds differing counts, or a divergence that health.digest-mismatches misses because no member counts mismatches. */
 function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
   const differences = data?.findings.filter(({ severity }) => severity === 'error') ?? []
-  const [first] = differences
+  const [firstDifference] = differences
   const divergent = differences.flatMap(({ member }) => member ?? [])
-  const byCounts = differences.find(({ code }) => code === 'divergence.counts')
-  if (byCounts === undefined) {
-    if (first === undefined || members.some((member) => metric(member, 'digest_mismatches_count'))) return undefined
-    return { message: first.message, evidence: { divergent, zxid: first.zxid, ...first.evidence } }
+  const countDifference = differences.find(({ code }) => code === 'divergence.counts')
+  if (countDifference === undefined) {
+    if (firstDifference === undefined || members.some((member) => metric(member, 'digest_mismatches_count'))) {
+      return undefined
+    }
+    return {
+      message: firstDifference.message,
+      evidence: { divergent, zxid: firstDifference.zxid, ...firstDifference.evidence },
+    }
   }
-  const values = (byCounts.evidence!.counts as readonly { readonly znodes: number }[]).map(({ znodes }) => znodes)
-  const min = Math.min(...values)
-  const max = Math.max(...values)
-  const evidence = { divergent, least: min, most: max, percent: ((max - min) * 100) / max, ...byCounts.evidence }
-  return { message: byCounts.message, evidence }
+  const znodeCounts = (countDifference.evidence!.counts as readonly { readonly znodes: number }[]).map(
+    ({ znodes }) => znodes,
+  )
+  const min = Math.min(...znodeCounts)
+  const max = Math.max(...znodeCounts)
+  const evidence = { divergent, least: min, most: max, percent: ((max - min) * 100) / max, ...countDifference.evidence }
+  return { message: countDifference.message, evidence }
 }
 
 export const REPLICATION_RULES: readonly Rule[] = [
@@ -43,10 +50,10 @@ export const REPLICATION_RULES: readonly Rule[] = [
         return yield { severity: 'error', ...confirmedDifference, expectedInMaintenance: false }
       }
       const spread = spreadOf(view, 'znode_count')
-      const reached = spread === null ? null : severityOf(spread.percent, limits)
-      if (spread === null || reached === null) return
+      const fullSeverity = spread === null ? null : severityOf(spread.percent, limits)
+      if (spread === null || fullSeverity === null) return
       const sustained = isSustained(view, 'health.znodes-differ')
-      const severity = reached === 'error' && !sustained ? 'warning' : reached
+      const severity = fullSeverity === 'error' && !sustained ? 'warning' : fullSeverity
       const message = `members hold between ${spread.least} and ${spread.most} znodes (${rounded(spread.percent)}%)`
       yield { severity, message, evidence: { ...spread }, expectedInMaintenance: !sustained }
     },
@@ -63,9 +70,9 @@ export const REPLICATION_RULES: readonly Rule[] = [
     limits: { warn: 5, critical: null, unit: '%' },
     *check(view, limits) {
       const spread = spreadOf(view, 'ephemerals_count')
-      const reached = spread === null ? null : severityOf(spread.percent, limits)
-      if (spread === null || reached === null) return
-      const severity = isSustained(view, 'health.ephemerals-differ') ? reached : lowerSeverity(reached)
+      const fullSeverity = spread === null ? null : severityOf(spread.percent, limits)
+      if (spread === null || fullSeverity === null) return
+      const severity = isSustained(view, 'health.ephemerals-differ') ? fullSeverity : lowerSeverity(fullSeverity)
       const message = `members hold between ${spread.least} and ${spread.most} ephemerals (${rounded(spread.percent)}%)`
       yield { severity, message, evidence: { ...spread } }
     },

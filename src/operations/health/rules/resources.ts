@@ -89,18 +89,18 @@ export const RESOURCE_RULES: readonly Rule[] = [
     *check(member, view) {
       const { at, local } = view
       const facts = local.get(memberKey(member))
-      const purging = facts?.config?.purge ?? null
-      if (facts === undefined || purging === null || facts.startedAtMs === null) return
+      const autopurge = facts?.config?.purge ?? null
+      if (facts === undefined || autopurge === null || facts.startedAtMs === null) return
       // Allow two intervals, because one may have just ended.
-      const due = at.getTime() - 2 * purging.hours * HOUR_MS
-      const old = facts.snapshotsAtMs.filter((time) => time < due).length
-      if (facts.startedAtMs > due || old <= purging.keep) return
-      const message = `${old} snapshots are older than two autopurge intervals, but only ${purging.keep} should be retained`
+      const cutoffMs = at.getTime() - 2 * autopurge.hours * HOUR_MS
+      const overdueCount = facts.snapshotsAtMs.filter((time) => time < cutoffMs).length
+      if (facts.startedAtMs > cutoffMs || overdueCount <= autopurge.keep) return
+      const message = `${overdueCount} snapshots are older than two autopurge intervals, but only ${autopurge.keep} should be retained`
       yield {
         severity: 'warning',
         message,
         remedy: (commands) => purgeRemedy(purgeAdvice(commands), member, view),
-        evidence: { old, ...purging },
+        evidence: { old: overdueCount, ...autopurge },
       }
     },
   }),
@@ -130,7 +130,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     limits: { warn: 50, critical: 65, unit: '%' },
     value: (member) => {
       const size = sizeOf(Object.fromEntries(member.answer!.metrics))
-      return size && percentOf(treeHeapBytes(size), metric(member, 'heap_max'))
+      return size === null ? null : percentOf(treeHeapBytes(size), metric(member, 'heap_max'))
     },
     message: (value) => `the data tree and watches use about ${value} of the heap`,
   }),
@@ -151,12 +151,13 @@ export const RESOURCE_RULES: readonly Rule[] = [
     ),
     limits: { warn: 30, critical: 7, unit: 'd' },
     *check(view, { warn, critical }) {
+      // No forecast has a negative number of days left, so -1 disables a threshold.
       const days = { warn: warn ?? -1, critical: critical ?? -1 }
       const points = [...(view.before?.trend ?? []), trendPoint(view)]
-      const forecasts = treeForecasts(view, points).given.map((given) => forecastOf(given, days, view.at.getTime()))
+      const forecasts = treeForecasts(view, points).given.map((input) => forecastOf(input, days, view.at.getTime()))
       // A rate over a few hours may be a burst. The rules heap-tree and init-limit report limits already reached.
-      const confident = forecasts.filter(({ confidence, daysLeft }) => confidence === 'high' && daysLeft !== 0)
-      for (const { severity, message, evidence = {}, member: key, remedy } of findingsOf(confident)) {
+      const reliableForecasts = forecasts.filter(({ confidence, daysLeft }) => confidence === 'high' && daysLeft !== 0)
+      for (const { severity, message, evidence = {}, member: key, remedy } of findingsOf(reliableForecasts)) {
         const member = view.members.find((candidate) => memberKey(candidate) === key)
         yield { severity, message, evidence, member, remedy }
       }
@@ -211,10 +212,10 @@ export const RESOURCE_RULES: readonly Rule[] = [
       if (bytes === 0) return
       const before = view.lastSample(member)?.metrics.swapped_bytes ?? null
       const severity = before !== null && bytes > before ? 'error' : 'warning'
-      const grows = severity === 'error' ? ', and the amount is growing' : ''
+      const growthNote = severity === 'error' ? ', and the amount is growing' : ''
       yield {
         severity,
-        message: `${bytes} bytes of server memory are swapped out${grows}`,
+        message: `${bytes} bytes of server memory are swapped out${growthNote}`,
         evidence: { bytes, before },
       }
     },
@@ -230,18 +231,17 @@ export const RESOURCE_RULES: readonly Rule[] = [
     source: 'the connection list (AdminServer, cons), queried only when the total is high enough to matter',
     needs: memberNeed(whyUnreported, (member, { clients }) => {
       const limit = Number(member.answer?.settings.get('maxClientCnxns'))
-      return (
-        limit === 0 ||
-        clients.has(memberKey(member)) ||
-        (metric(member, 'num_alive_connections') ?? Infinity) < limit / 2
-      )
+      const isUnlimited = limit === 0
+      const connections = metric(member, 'num_alive_connections')
+      const isBelowHalfOfLimit = connections !== null && connections < limit / 2
+      return isUnlimited || isBelowHalfOfLimit || clients.has(memberKey(member))
     }),
     limits: { warn: 80, critical: 95, unit: '%' },
     *check(member, view, limits) {
-      const top = view.clients.get(memberKey(member))
+      const topClient = view.clients.get(memberKey(member))
       const maxClientCnxns = Number(member.answer?.settings.get('maxClientCnxns') ?? 0)
       const connections = metric(member, 'num_alive_connections') ?? 0
-      if (top === undefined && maxClientCnxns > 0 && connections > MAX_LISTED) {
+      if (topClient === undefined && maxClientCnxns > 0 && connections > MAX_LISTED) {
         const message = `the server has ${connections} connections, too many to list by client on every run`
         yield {
           severity: 'info',
@@ -250,12 +250,12 @@ export const RESOURCE_RULES: readonly Rule[] = [
           remedy: ({ live }) => `List the connections by client: ${live('ensemble connections')}`,
         }
       }
-      if (top === undefined || maxClientCnxns <= 0) return
-      const percent = (top.connections * 100) / maxClientCnxns
+      if (topClient === undefined || maxClientCnxns <= 0) return
+      const percent = (topClient.connections * 100) / maxClientCnxns
       const severity = severityOf(percent, limits)
       if (severity === null) return
-      const message = `${top.address} has ${top.connections} of ${maxClientCnxns} connections`
-      yield { severity, message, evidence: { ...top, limit: maxClientCnxns, percent: rounded(percent) } }
+      const message = `${topClient.address} has ${topClient.connections} of ${maxClientCnxns} connections`
+      yield { severity, message, evidence: { ...topClient, limit: maxClientCnxns, percent: rounded(percent) } }
     },
   }),
 ]

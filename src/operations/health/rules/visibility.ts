@@ -27,9 +27,9 @@ export const execFailed: Rule = memberRule({
     const failure = view.hostFailures?.get(memberKey(member))
     if (failure === undefined) return
     const { why, timedOut, remedy } = failure
-    const isPassing = timedOut && !view.expected.stateless && !isSustained(view, EXEC_FAILED, member)
+    const mayBeTransient = timedOut && !view.expected.stateless && !isSustained(view, EXEC_FAILED, member)
     yield {
-      severity: isPassing ? 'info' : 'warning',
+      severity: mayBeTransient ? 'info' : 'warning',
       message: `disks, memory and files were not checked: ${why}`,
       evidence: { error: why, timedOut },
       remedy: timedOut ? SLOW_REMEDY : remedy,
@@ -45,18 +45,20 @@ const NO_CLIENT_PORT: MissingData = {
 
 function missingDataOf(member: ObservedMember): readonly MissingData[] {
   const { address, answer } = member
-  if (member.unreachable !== undefined && (address.clientPort ?? address.securePort) !== null) return []
-  return answer?.missingData ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
+  const hasPort = address.clientPort !== null || address.securePort !== null
+  if (member.unreachable !== undefined && hasPort) return []
+  if (answer !== null) return answer.missingData
+  return stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : []
 }
 
 function unreportedText(
   { what, whatOfSeveral = what }: MissingData,
-  affected: readonly ObservedMember[],
+  affectedMembers: readonly ObservedMember[],
   memberCount: number,
 ): string {
-  if (affected.length === memberCount) return `no member reports ${what}`
-  if (affected.length === 1) return `${namesOf(affected)} does not report ${what}`
-  return `${namesOf(affected)} do not report ${whatOfSeveral}`
+  if (affectedMembers.length === memberCount) return `no member reports ${what}`
+  if (affectedMembers.length === 1) return `${namesOf(affectedMembers)} does not report ${what}`
+  return `${namesOf(affectedMembers)} do not report ${whatOfSeveral}`
 }
 
 export const VISIBILITY_RULES: readonly Rule[] = [
@@ -72,14 +74,14 @@ export const VISIBILITY_RULES: readonly Rule[] = [
     source: '4lw.commands.whitelist; only srvr is allowed by default since 3.5.3',
     needs: noNeed,
     *check({ members }) {
-      const missing = members.flatMap((member) => missingDataOf(member).map((data) => ({ ...data, member })))
-      for (const group of groupBy(missing, ({ what, setting }) => `${what} ${setting}`).values()) {
+      const gaps = members.flatMap((member) => missingDataOf(member).map((data) => ({ ...data, member })))
+      for (const group of groupBy(gaps, ({ what, setting }) => `${what} ${setting}`).values()) {
         const { why, setting, remedy } = group[0]!
-        const affected = group.map(({ member }) => member)
+        const affectedMembers = group.map(({ member }) => member)
         yield {
           severity: 'info',
-          message: `${unreportedText(group[0]!, affected, members.length)}: ${why}`,
-          evidence: { members: idsOf(affected) },
+          message: `${unreportedText(group[0]!, affectedMembers, members.length)}: ${why}`,
+          evidence: { members: idsOf(affectedMembers) },
           remedy: remedy ?? `${settingAdvice(setting)} to collect this data.`,
         }
       }
