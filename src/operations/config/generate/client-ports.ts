@@ -7,36 +7,45 @@ import { type MemberSpec, withoutPlainPort } from '../../../config/profiles/memb
 import { ZkopsError } from '../../../support/errors.ts'
 import { type Extra, type GeneratedMember, rejectExtra, secureAddress } from './extras/extra.ts'
 
-/** `closes` is `--set clientPort=`. An adopted member keeps its ports. Throws `usage`. */
-export function withClientPorts(spec: MemberSpec, closes: boolean, adopted?: ReadonlyMap<bigint, Member>): MemberSpec {
-  if (adopted === undefined) return closes ? { ...spec, server: withoutPlainPort(spec.server) } : spec
+/** `closesPlainPort` stands for `--set clientPort=`. An adopted member keeps its ports. Throws `usage`. */
+export function withClientPorts(
+  spec: MemberSpec,
+  closesPlainPort: boolean,
+  adopted?: ReadonlyMap<bigint, Member>,
+): MemberSpec {
+  if (adopted === undefined) return closesPlainPort ? { ...spec, server: withoutPlainPort(spec.server) } : spec
   const [id, entry] = withoutPlainPort(spec.server).split('=') as [string, string]
-  const running = adopted.get(BigInt(id))!
-  if (isTlsOnly(running)) return { ...spec, server: `${id}=${completeJoiner(BigInt(id), entry, running)?.value};` }
-  if (!closes) return spec
+  const runningConfig = adopted.get(BigInt(id))!
+  if (isTlsOnly(runningConfig)) {
+    return { ...spec, server: `${id}=${completeJoiner(BigInt(id), entry, runningConfig)?.value};` }
+  }
+  if (!closesPlainPort) return spec
   throw new ZkopsError('usage', `cannot close the port of running server ${id}: see "zkops help secure-an-ensemble"`)
 }
 
 /** The jobs get their TLS settings from `inventory`. Throws `usage`. */
 export function checkClientPorts(
-  generated: readonly GeneratedMember[],
+  servers: readonly GeneratedMember[],
   extras: readonly Extra[],
   inventory: TargetBase | undefined,
 ): void {
-  const tlsOnly = generated.filter(({ member }) => member.line.client === null)
-  const closed = tlsOnly.find((server) => secureAddress(server) === null)
-  if (closed !== undefined) {
+  const tlsOnlyServers = servers.filter(({ member }) => member.line.client === null)
+  const portlessServer = tlsOnlyServers.find((server) => secureAddress(server) === null)
+  if (portlessServer !== undefined) {
     const hint = 'Set ports.secure in the inventory, or pass --set secureClientPort=2281.'
-    throw new ZkopsError('usage', `server ${closed.member.id} has neither a plaintext nor a TLS client port`, { hint })
+    throw new ZkopsError('usage', `server ${portlessServer.member.id} has neither a plaintext nor a TLS client port`, {
+      hint,
+    })
   }
-  if (tlsOnly.length === 0) return
-  const lead = `server ${tlsOnly[0]!.member.id} accepts only TLS`
+  if (tlsOnlyServers.length === 0) return
+  const lead = `server ${tlsOnlyServers[0]!.member.id} accepts only TLS`
   for (const extra of extras) {
     if (extra === 'compose' || extra === 'kubernetes') {
       const hint = `Omit --with ${extra}, or keep the plaintext port and restrict access to it.`
       rejectExtra(extra, `${lead}, but the container probes need a plaintext client port`, hint)
     }
-    if (!(inventory?.tls ?? inventory?.clientConfig) || !generated.every(secureAddress)) {
+    const hasTlsSettings = Boolean(inventory?.tls || inventory?.clientConfig)
+    if (!hasTlsSettings || !servers.every(secureAddress)) {
       const hint = 'Pass --inventory with tls or clientConfig, and ports: {client: null, secure: PORT}.'
       rejectExtra(extra, `${lead}, so the health check needs TLS settings and a TLS port on every member`, hint)
     }

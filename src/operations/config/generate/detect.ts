@@ -50,7 +50,7 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
   const { swapBytes, swappiness, openFiles } = hostFacts()
   const ramBytes = totalmem()
   const cgroup = cgroupLimits().memoryBytes
-  const detected = {
+  const machine = {
     ramBytes,
     cgroupBytes: cgroup < ramBytes ? cgroup : null,
     cores: usableCores(),
@@ -64,7 +64,7 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
     java: findJava(),
     fsync: probe === undefined ? null : await probeFsync(probe, signal),
   }
-  return { ...detected, findings: [...detectFindings(detected)] }
+  return { ...machine, findings: [...detectFindings(machine)] }
 }
 
 /** Implements generate --detect: fills in any facts not set by flags with values detected on this machine. */
@@ -104,20 +104,28 @@ function usableCores(): number {
 /** sysfs counts in this unit, regardless of the sector size of the device. */
 const SECTOR_BYTES = 512
 
-function blockDevices(): readonly BlockDevice[] {
-  const mounted = new Map<string, string[]>()
+/** The mount points of each device, by its `major:minor` numbers. */
+function mountPointsByDevice(): ReadonlyMap<string, readonly string[]> {
+  const mountPoints = new Map<string, string[]>()
   for (const line of textOrEmptySync('/proc/self/mountinfo').split('\n')) {
     const [, , numbers, , point] = line.split(' ')
     if (numbers === undefined || point === undefined) continue
-    mounted.set(numbers, [...(mounted.get(numbers) ?? []), point.replaceAll('\\040', ' ')])
+    // mountinfo writes a space as an octal escape.
+    mountPoints.set(numbers, [...(mountPoints.get(numbers) ?? []), point.replaceAll('\\040', ' ')])
   }
+  return mountPoints
+}
+
+function blockDevices(): readonly BlockDevice[] {
+  const mountPoints = mountPointsByDevice()
   return namesIn('/sys/block').flatMap((name) => {
     const sysfsPath = `/sys/block/${name}`
     const sectors = Number(textOrEmptySync(`${sysfsPath}/size`))
-    const parts = [sysfsPath, ...namesIn(sysfsPath).map((part) => `${sysfsPath}/${part}`)].map((part) =>
+    // The device and each of its partitions have a file with their numbers.
+    const deviceNumbers = [sysfsPath, ...namesIn(sysfsPath).map((part) => `${sysfsPath}/${part}`)].map((part) =>
       textOrEmptySync(`${part}/dev`).trim(),
     )
-    const mounts = [...new Set(parts.flatMap((numbers) => mounted.get(numbers) ?? []))]
+    const mounts = [...new Set(deviceNumbers.flatMap((numbers) => mountPoints.get(numbers) ?? []))]
     // Skip unused devices, such as loop devices without a backing file.
     if (sectors === 0 && mounts.length === 0) return []
     return [{ name, rotational: isRotational(sysfsPath), bytes: sectors * SECTOR_BYTES, mounts }]
@@ -138,8 +146,8 @@ const SLOW_MS = 20
 const VERY_SLOW_MS = 100
 const MIN_OPEN_FILES = 8192
 
-function* detectFindings(detected: Omit<DetectResult, 'findings'>): Generator<Finding> {
-  const { swapBytes, swappiness, hugePages, openFiles, fsync } = detected
+function* detectFindings(machine: Omit<DetectResult, 'findings'>): Generator<Finding> {
+  const { swapBytes, swappiness, hugePages, openFiles, fsync } = machine
   if (swapBytes > 0 && (swappiness ?? DEFAULT_SWAPPINESS) > 1) {
     yield finding('detect.swap', 'warning', `swap is enabled, and vm.swappiness is ${swappiness}`, {
       evidence: { swapBytes, swappiness },

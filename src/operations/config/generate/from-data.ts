@@ -31,38 +31,46 @@ export interface DataFacts {
 /** Throws as openTree and statLogs do. */
 export async function factsFromData(options: FromDataOptions): Promise<DataFacts> {
   const input = await openInput(options, 'tree')
-  const opened = await openTree(input)
-  const { nodes, ephemerals, sessions } = opened.tree.counts()
-  const dataBytes = opened.tree.approximateDataSize()
+  const replay = await openTree(input)
+  const { nodes, ephemerals, sessions } = replay.tree.counts()
+  const dataBytes = replay.tree.approximateDataSize()
 
   const statOptions = { filter: {}, top: 1, depth: 1, exact: false }
   const stat = input.logs.length === 0 ? undefined : await statLogs({ ...input, ...statOptions, logPaths: input.logs })
-  const { peakMinute: busiest = null, mean = null } = stat?.rates ?? {}
+  const { peakMinute: busiestMinute = null, mean = null } = stat?.rates ?? {}
   // Logs that span only seconds contain no complete minute.
-  const writesPerSecond = busiest === null ? null : Math.max(perSecond(busiest.txns), mean ?? 0)
+  const writesPerSecond = busiestMinute === null ? null : Math.max(perSecond(busiestMinute.txns), mean ?? 0)
   const txnBytes = stat === undefined || stat.txns === 0 ? null : Math.ceil(stat.bytes / stat.txns)
 
-  const at = opened.zxid === null ? '' : ` at ${hex64(opened.zxid)}`
-  const logs = plural(opened.logs.length, 'log')
-  const files = opened.snapshot === null ? logs : `${basename(opened.snapshot.file)} and ${logs} after it`
-  const tree = `${files}${at}: ${plural(nodes + 1, 'znode')}, ${mib(dataBytes)} of paths and data, ${plural(ephemerals, 'ephemeral')}, ${plural(sessions, 'session')}`
-  const rate =
-    busiest === null
+  // A server counts the root twice.
+  const znodes = nodes + 1
+  const zxidText = replay.zxid === null ? '' : ` at ${hex64(replay.zxid)}`
+  const logsText = plural(replay.logs.length, 'log')
+  const filesText = replay.snapshot === null ? logsText : `${basename(replay.snapshot.file)} and ${logsText} after it`
+  const sizes = [
+    plural(znodes, 'znode'),
+    `${mib(dataBytes)} of paths and data`,
+    plural(ephemerals, 'ephemeral'),
+    plural(sessions, 'session'),
+  ]
+  const tree = `${filesText}${zxidText}: ${sizes.join(', ')}`
+  const rateText =
+    busiestMinute === null
       ? 'no transactions'
-      : `${plural(stat!.txns, 'transaction')} of ${txnBytes} B, ${mean}/s on average, ${busiest.txns} in the busiest minute (${busiest.time})`
+      : `${plural(stat!.txns, 'transaction')} of ${txnBytes} B, ${mean}/s on average, ${busiestMinute.txns} in the busiest minute (${busiestMinute.time})`
   return {
     facts: {
       dataBytes,
-      znodes: nodes + 1,
+      znodes,
       ephemerals,
       sessions,
       writesPerSecond,
       txnBytes,
-      from: `${options.location}: ${tree}; ${rate}`,
+      from: `${options.location}: ${tree}; ${rateText}`,
     },
-    findings: [...opened.findings, ...(stat?.findings ?? [])].filter(({ severity }) => severity !== 'info'),
+    findings: [...replay.findings, ...(stat?.findings ?? [])].filter(({ severity }) => severity !== 'info'),
   }
 }
 
-/** Converts a rate per minute, rounded to one decimal. */
+/** Divides by 60 in two steps, so that the rate is rounded to one decimal. */
 const perSecond = (perMinute: number): number => Math.round(perMinute / 6) / 10

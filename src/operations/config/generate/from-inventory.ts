@@ -26,9 +26,9 @@ export interface InventoryMembers {
 export function inventoryMembers(file: string, name: string | undefined): InventoryMembers {
   const inventory = readInventory(file)
   const ensemble = inventory.ensemble(name ?? null)
-  const { name: chosen, servers, zookeeper } = ensemble
+  const { name: ensembleName, servers, zookeeper } = ensemble
   if (servers.length === 0) {
-    throw new ZkopsError('usage', `${file} lists no servers for ensemble ${chosen}`, {
+    throw new ZkopsError('usage', `${file} lists no servers for ensemble ${ensembleName}`, {
       file,
       hint: 'List the members under "servers".',
     })
@@ -50,8 +50,11 @@ export function foundMembers(inventory: TargetBase): InventoryMembers {
 function memberOf(server: InventoryServer): MemberSpec {
   const { id, ports, dataDir, dataLogDir, config, clientAddress } = server
   const host = clientAddress === undefined ? clientBindHost(server) : null
+  const hasPlainPort = clientAddress != null || ports.client !== null
+  // An empty client part keeps the entry from getting the default port.
+  const clientPart = hasPlainPort ? '' : ';'
   return {
-    server: `${id}=${serverLineOf(server)}${(clientAddress ?? ports.client) === null ? ';' : ''}`,
+    server: `${id}=${serverLineOf(server)}${clientPart}`,
     adminPort: ports.admin ?? null,
     // With client.portUnification, one port serves both protocols.
     secure: ports.secure === null || ports.secure === ports.client ? undefined : { host, port: ports.secure },
@@ -66,9 +69,9 @@ function memberOf(server: InventoryServer): MemberSpec {
 
 function groupsOf(servers: readonly InventoryServer[]): readonly string[] {
   const groups = [...groupBy(servers, ({ group }) => group)].filter(([group]) => group !== null)
-  const weights = servers.filter(({ weight }) => weight !== null)
+  const weightedServers = servers.filter(({ weight }) => weight !== null)
   return [
     ...groups.map(([group, members]) => `group.${group}=${members.map(({ id }) => id).join(':')}`),
-    ...weights.map(({ id, weight }) => `weight.${id}=${weight}`),
+    ...weightedServers.map(({ id, weight }) => `weight.${id}=${weight}`),
   ]
 }

@@ -50,12 +50,10 @@ export async function probeFsync(directory: string, signal: AbortSignal): Promis
 /** Requires at least one sample. */
 export function latencyOf(directory: string, durationsMs: readonly number[]): FsyncLatency {
   const sorted = [...durationsMs].sort((a, b) => a - b)
-  const percentile = (share: number) =>
-    Math.round(sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)]! * 1000) / 1000
-  const steps = Math.max(0, Math.ceil(Math.log2(sorted.at(-1)! / SMALLEST_BUCKET_MS)))
-  const histogram = Array.from({ length: steps + 1 }, (_, i) => ({ upToMs: SMALLEST_BUCKET_MS * 2 ** i, count: 0 }))
-  for (const ms of durationsMs) histogram[Math.max(0, Math.ceil(Math.log2(ms / SMALLEST_BUCKET_MS)))]!.count++
-  const first = histogram.findIndex(({ count }) => count > 0)
+  const percentile = (share: number): number => {
+    const rank = Math.min(sorted.length, Math.ceil(share * sorted.length))
+    return roundToMicroseconds(sorted[rank - 1]!)
+  }
   return {
     directory,
     samples: sorted.length,
@@ -63,6 +61,18 @@ export function latencyOf(directory: string, durationsMs: readonly number[]): Fs
     p90Ms: percentile(0.9),
     p99Ms: percentile(0.99),
     maxMs: percentile(1),
-    histogram: histogram.slice(first),
+    histogram: histogramOf(sorted),
   }
+}
+
+const roundToMicroseconds = (ms: number): number => Math.round(ms * 1000) / 1000
+
+const bucketIndex = (ms: number): number => Math.max(0, Math.ceil(Math.log2(ms / SMALLEST_BUCKET_MS)))
+
+/** The buckets range from the fastest sample to the slowest. */
+function histogramOf(sortedMs: readonly number[]): FsyncLatency['histogram'] {
+  const length = bucketIndex(sortedMs.at(-1)!) + 1
+  const buckets = Array.from({ length }, (_, i) => ({ upToMs: SMALLEST_BUCKET_MS * 2 ** i, count: 0 }))
+  for (const ms of sortedMs) buckets[bucketIndex(ms)]!.count++
+  return buckets.slice(bucketIndex(sortedMs[0]!))
 }

@@ -3,7 +3,7 @@
  *
  * 1. The profile is read (profiles.ts), members are read from --server lines, facts from flags and data (from-data.ts).
  * 2. Every member gets its values, each with its reason (config/profiles/values.ts).
- * 3. Files are rendered from templates (files.ts, extras/), linted (lint-output.ts), and compared with --output.
+ * 3. Files are rendered from templates (render-ensemble.ts), linted (lint-output.ts), and compared with --output.
  * 4. The plan writes missing files and replaces changed ones, keeping a backup next to each.
  * 5. The differences decide the steps that deploy the files (deployment/).
  *
@@ -19,29 +19,23 @@ import { displaySettingValue, type Member } from '../../../config/member.ts'
 import { generateFindings } from '../../../config/profiles/check-machine.ts'
 import type { SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding } from '../../../config/profiles/findings.ts'
-import { membership, type NewMember } from '../../../config/profiles/members.ts'
-import { openFiles } from '../../../config/profiles/sizing.ts'
-import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'
+import { membership } from '../../../config/profiles/members.ts'
+import type { GeneratedValue } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { redactConfigLines } from '../../../config/shown-lines.ts'
 import { type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { adoptedMembers, adoptedPaths, adoptedValues } from './adopted.ts'
-import { checkClientPorts } from './client-ports.ts'
+import { adoptedMembers } from './adopted.ts'
 import { planDeployment } from './deployment/plan.ts'
 import type { BackupTarget } from './extras/backup-jobs.ts'
-import type { Extra, GeneratedMember } from './extras/extra.ts'
-import { extraFiles } from './extras/index.ts'
-import { withJobInstallers } from './extras/jobs.ts'
-import { withImmutableFields } from './extras/statefulset.ts'
-import { memberInstaller, type NewFile } from './files.ts'
+import type { Extra } from './extras/extra.ts'
+import type { NewFile } from './files.ts'
 import type { FromDataOptions } from './from-data.ts'
 import type { InventoryMembers } from './from-inventory.ts'
 import { lintOutput, startRefusal } from './lint-output.ts'
 import { CONFIG_MAP } from './membership/lists.ts'
-import { checkedName, memberPathsOf } from './options.ts'
-import { filesIn, type Output, type ReadFile } from './output.ts'
-import { definedFacts, type ResolvedOptions, resolveOptions } from './resolve.ts'
+import { renderEnsemble } from './render-ensemble.ts'
+import { definedFacts, resolveOptions } from './resolve.ts'
 import type { Installer } from './service.ts'
 import type { Superuser } from './superuser.ts'
 
@@ -120,61 +114,51 @@ export type ExplainedResult = (PlanResult | ChangeResult) & Partial<Pick<Generat
 /** Reads any facts not set by flags from the data directory, if one is given. Throws `usage`, `input.*`. */
 export async function generateConfig(
   options: GenerateOptions,
-  { location, ...reading }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
-  plan = async (completed: GenerateOptions): Promise<Generated> =>
-    planGenerate({ ...completed, adopted: await adoptedMembers(completed, reading.signal) }),
+  { location, ...readOptions }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
+  plan = async (completedOptions: GenerateOptions): Promise<Generated> =>
+    planGenerate({ ...completedOptions, adopted: await adoptedMembers(completedOptions, readOptions.signal) }),
 ): Promise<Generated> {
   if (location === undefined) return plan(options)
   // Load the tree code only if there is a data directory to read.
   const { factsFromData } = await import('./from-data.ts')
-  const { facts, findings } = await factsFromData({ location, ...reading })
+  const { facts, findings } = await factsFromData({ location, ...readOptions })
   const planned = await plan({ ...options, facts: { ...facts, ...definedFacts(options.facts) } })
   return { ...planned, change: { ...planned.change, findings: [...findings, ...planned.change.findings] } }
 }
 
 /** Throws `usage`, `input.*`. */
 export function planGenerate(options: GenerateOptions): Generated {
-  const resolved = resolveOptions(options)
-  const { inputs, wanted, paths, dedicated, zookeeperHome } = resolved
+  const resolvedOptions = resolveOptions(options)
+  const { inputs, wanted, paths, dedicated, zookeeperHome } = resolvedOptions
   const { profile, release, members, facts } = inputs
-  const { output: directory = '', units, adopted } = options
-  // An installation goes onto empty hosts, so earlier files do not describe a deployment.
-  const before: ReadFile = units === undefined ? filesIn(directory) : () => undefined
+  const { generated, installers, extras, files, output } = renderEnsemble(resolvedOptions, options)
+  const { directory } = output
 
-  const generated = members.map((member) => generateMember(member, resolved, options, before))
-  checkClientPorts(generated, options.extras, wanted.inventory)
-  const installers = generated.map((server) => installerFor(server, resolved, options))
-
-  const name = checkedName(options.name)
-  const extraInputs = { ...inputs, name, paths, generated, before, inventory: wanted.inventory }
-  const extras = withImmutableFields(extraFiles(options.extras, extraInputs, options.backup), before)
-  const files = [...installers.flatMap(outputFiles), ...withJobInstallers(extras.files, options.mailTo)]
-  const output: Output = { directory, before, after: (path) => files.find((file) => file.name === path)?.text }
-
-  const linted = [
+  const lintFindings = [
     ...wanted.findings,
     ...generateFindings(inputs, paths, dedicated),
     ...lintOutput(files, directory, inputs),
   ]
-  const fatal = startRefusal(linted, adopted === undefined && members.some(({ line }) => line.client === null))
+  const needsTls = options.adopted === undefined && members.some(({ line }) => line.client === null)
+  const startFailure = startRefusal(lintFindings, needsTls)
   // If a server would reject the files, they may not contain a server list to deploy.
-  const deployed =
-    fatal === undefined
+  const deployment =
+    startFailure === undefined
       ? planDeployment({ output, generated, release, zookeeperHome, extras: extras.files }, options)
-      : { refusal: fatal, files: [], findings: [], next: [], isUpdate: false }
-  const { refusal, next, isUpdate } = deployed
+      : { refusal: startFailure, files: [], findings: [], next: [], isUpdate: false }
+  const { refusal, next, isUpdate } = deployment
 
   const secretNames = new Set(files.filter(({ text }) => hasSecret(text)).map((file) => file.name))
   const findings = [
-    ...linted,
+    ...lintFindings,
     ...extras.findings,
-    ...deployed.findings,
+    ...deployment.findings,
     ...defaultNameFindings(extras.files, wanted, options),
     ...secretFindings(secretNames),
   ]
-  const drafts = options.output === undefined ? [] : draftsOf([...files, ...deployed.files], directory, secretNames)
-  const base = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
-  const change = createWriteChange('config generate', drafts, base, directory, findings)
+  const drafts = options.output === undefined ? [] : draftsOf([...files, ...deployment.files], directory, secretNames)
+  const planBase = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
+  const change = createWriteChange('config generate', drafts, planBase, directory, findings)
   return {
     change: refusal === undefined ? change : refusedChange(change.plan, refusal, findings),
     diffs: refusal === undefined ? drafts.flatMap(diffOf) : [],
@@ -185,54 +169,6 @@ export function planGenerate(options: GenerateOptions): Generated {
     installers,
     release,
   }
-}
-
-function generateMember(
-  member: NewMember,
-  { inputs, paths }: ResolvedOptions,
-  options: GenerateOptions,
-  before: ReadFile,
-): GeneratedMember {
-  // An inventory names a dataLogDir only if it is separate. Files that already have one keep it.
-  const hasOneDirectory =
-    member.own.dataDir !== undefined &&
-    options.logDir === undefined &&
-    !/^dataLogDir=/m.test(before(`${member.id}/zoo.cfg`) ?? '')
-  const running = options.adopted?.get(member.id)
-  if (running === undefined) {
-    const ownPaths = memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
-    return { member, paths: ownPaths, values: valuesFor(member, ownPaths, inputs) }
-  }
-
-  const chosenKeys = [...inputs.set.keys()]
-  if (options.superuser !== undefined) chosenKeys.push('reconfigEnabled', 'standaloneEnabled')
-  const ownPaths = adoptedPaths(running, paths)
-  const values = adoptedValues(running, valuesFor(member, ownPaths, inputs), chosenKeys)
-  const confName = running.file.match(/(?<=\/)[\w.@+-]+$/)?.[0]
-  return { member, confName, paths: ownPaths, values }
-}
-
-function installerFor(
-  server: GeneratedMember,
-  { inputs, zookeeperHome }: ResolvedOptions,
-  { units, kafkaLauncher, javaHomes }: GenerateOptions,
-): Installer {
-  const { release, profile, facts } = inputs
-  const id = Number(server.member.id)
-  return memberInstaller({
-    ...server,
-    release,
-    profile: profile.name,
-    openFiles: openFiles(profile, facts),
-    zookeeperHome,
-    unit: units?.get(id),
-    kafkaLauncher,
-    javaHome: javaHomes?.get(id),
-  })
-}
-
-function outputFiles({ id, files }: Installer): readonly NewFile[] {
-  return files.map(({ name, bytes }) => ({ name: `${id}/${name}`, text: String(bytes) }))
 }
 
 function defaultNameFindings(

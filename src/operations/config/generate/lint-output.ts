@@ -17,7 +17,7 @@ import { ruleFindings } from '../lint.ts'
 import type { NewFile } from './files.ts'
 
 /** At error severity, these findings mean that a server cannot start. */
-const FATAL = [
+const FATAL_CODES = [
   'generate.heap-short',
   'config.rejected',
   'config.jvm-flag-invalid',
@@ -36,26 +36,29 @@ export function lintOutput(
 ): readonly Finding[] {
   const contents = new Map(files.map(({ name, text }) => [join(output, name), text]))
   const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), contents, release)))
-  const accepted = new Set(profile.accepts.map(({ code }) => code))
+  const acceptedCodes = new Set(profile.accepts.map(({ code }) => code))
   const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) })
     // No login has been tried on a new ensemble, so a likely failure is a warning.
     .map(
       (finding): Finding =>
         finding.code === 'config.sasl-login' ? { ...finding, severity: 'warning', level: 'MEDIUM' } : finding,
     )
-    .filter(({ code, severity }) => severity !== 'info' && !accepted.has(code))
+    .filter(({ code, severity }) => severity !== 'info' && !acceptedCodes.has(code))
   return groupCommonFindings(findings, members.length).map((group) => {
-    const { file: _file, member: _member, ...common } = group[0]!
-    return group.length === 1 ? group[0]! : common
+    if (group.length === 1) return group[0]!
+    // A finding that the members have in common is reported once, without a location.
+    const { file: _file, member: _member, ...commonFinding } = group[0]!
+    return commonFinding
   })
 }
 
 export function startRefusal(findings: readonly Finding[], needsTls: boolean): Refusal | undefined {
-  const fatal = findings.find(({ code, severity, evidence }) => {
+  const fatalFinding = findings.find(({ code, severity, evidence }) => {
     if (code === 'config.tls-incomplete') return needsTls
-    return severity === 'error' && FATAL.includes(code) && evidence?.serverError !== CUSTOM_PROVIDER
+    return severity === 'error' && FATAL_CODES.includes(code) && evidence?.serverError !== CUSTOM_PROVIDER
   })
-  return fatal && { code: fatal.code, why: fatal.message, counterexample: fatal.evidence ?? null }
+  if (fatalFinding === undefined) return undefined
+  return { code: fatalFinding.code, why: fatalFinding.message, counterexample: fatalFinding.evidence ?? null }
 }
 
 function memberVerdict(

@@ -6,6 +6,13 @@ import { MIB, MIN_RAM } from '../../../config/profiles/sizing.ts'
 import { type MemberPaths, targetOfKey } from '../../../config/profiles/values.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 
+const RESOURCE_NAME = /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/
+const PLAIN_ABSOLUTE_PATH = /^\/[\w./@+-]*$/
+const TRAILING_SLASHES = /(?<=.)\/+$/
+const KEY_AND_VALUE = /^([^=\s]+)=([^\p{Cc}]*)$/u
+const SHELL_SAFE_FLAG = /^[\w.,:/@%+=-]+$/
+const MIN_LOG_DEVICE_BYTES = 16 * MIB
+
 const MAX_RAM = 64 * 2 ** 40
 
 /** Rejects implausible capacities, which usually mean that the unit was omitted. */
@@ -14,7 +21,7 @@ export function checkCapacities({ ramBytes, logDeviceBytes }: SizingFacts): void
   if (ramBytes !== null && (ramBytes < MIN_RAM || ramBytes > MAX_RAM)) {
     throw new ZkopsError('usage', `invalid --ram of ${ramBytes} bytes: expected 256 MiB to 64 TiB`, { hint })
   }
-  if (logDeviceBytes !== null && logDeviceBytes < 16 * MIB) {
+  if (logDeviceBytes !== null && logDeviceBytes < MIN_LOG_DEVICE_BYTES) {
     throw new ZkopsError('usage', `invalid --log-device-size of ${logDeviceBytes} bytes: expected at least 16 MiB`, {
       hint,
     })
@@ -26,7 +33,8 @@ export function memberPathsOf({ id, onHost, own }: NewMember, { confDir, dataDir
   const perMember = (directory: string) => (onHost === null ? directory : `${directory}/${id}`)
   const ownPath = (path: string | undefined) => (path === undefined ? undefined : checkedPath('inventory path', path))
   const data = ownPath(own.dataDir) ?? perMember(dataDir)
-  const log = ownPath(own.logDir) ?? (logDir === null ? null : perMember(logDir))
+  const defaultLogDir = logDir === null ? null : perMember(logDir)
+  const log = ownPath(own.logDir) ?? defaultLogDir
   return { confDir: ownPath(own.confDir) ?? perMember(confDir), dataDir: data, logDir: log === data ? null : log }
 }
 
@@ -46,13 +54,13 @@ export function checkedMemberPaths(
 
 /** The name becomes part of the names of Kubernetes objects, files and systemd units. */
 export function checkedName(name: string): string {
-  if (/^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/.test(name)) return name
+  if (RESOURCE_NAME.test(name)) return name
   throw new ZkopsError('usage', `invalid --name "${name}": expected at most 40 lowercase letters, digits and hyphens`)
 }
 
 /** Paths are inserted into shell text and systemd units without escaping. */
 export function checkedPath(flag: string, path: string): string {
-  if (/^\/[\w./@+-]*$/.test(path)) return path.replace(/(?<=.)\/+$/, '')
+  if (PLAIN_ABSOLUTE_PATH.test(path)) return path.replace(TRAILING_SLASHES, '')
   throw new ZkopsError('usage', `invalid ${flag} "${path}": expected an absolute path of letters, digits and . _ @ + -`)
 }
 
@@ -65,7 +73,7 @@ const FLAG_FOR_KEY: ReadonlyMap<string, string> = new Map([
 export function settingsOf(set: readonly string[]): Map<string, string> {
   return new Map(
     set.map((text) => {
-      const [, key, value] = /^([^=\s]+)=([^\p{Cc}]*)$/u.exec(text) ?? []
+      const [, key, value] = KEY_AND_VALUE.exec(text) ?? []
       if (key === undefined || value === undefined) {
         throw new ZkopsError('usage', `invalid --set "${text}": expected key=value`, {
           hint: 'For example --set maxSessionTimeout=60000.',
@@ -73,7 +81,7 @@ export function settingsOf(set: readonly string[]): Map<string, string> {
       }
       const flag = key.startsWith('server.') ? '--server' : FLAG_FOR_KEY.get(key)
       if (flag !== undefined) throw new ZkopsError('usage', `--set cannot set ${key}: use ${flag}`)
-      if (targetOfKey(key).place === 'java.env' && !/^[\w.,:/@%+=-]+$/.test(text)) {
+      if (targetOfKey(key).place === 'java.env' && !SHELL_SAFE_FLAG.test(text)) {
         throw new ZkopsError('usage', `invalid --set "${text}": shell special characters are not allowed in JVM flags`)
       }
       return [key, value] as const

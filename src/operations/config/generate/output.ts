@@ -1,5 +1,6 @@
 /* The contents of the output directory before and after a run. The next steps are derived from the differences. */
 import { join } from 'node:path'
+import { isProblem } from '../../../config/files/problem.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 
 /** Returns the text of a file by its name in the output directory, or undefined if there is none. */
@@ -15,7 +16,7 @@ export interface Output {
 export function filesIn(directory: string): ReadFile {
   return (name) => {
     const bytes = readBytes(join(directory, name))
-    return typeof bytes === 'string' ? undefined : Buffer.from(bytes).toString()
+    return isProblem(bytes) ? undefined : Buffer.from(bytes).toString()
   }
 }
 

@@ -28,21 +28,25 @@ const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
 
 /** Throws `usage`, `input.*`. */
 export function resolveOptions(options: GenerateOptions): ResolvedOptions {
-  const named = loadProfile(options.profile)
-  const wanted = givenMembers(options)
-  const release = releaseFor(options.zookeeper ?? wanted.zookeeper ?? undefined)
-  const set = settingsOf([...wanted.settings, ...options.set])
-  const isTlsOnly = set.get('clientPort') === ''
-  if (isTlsOnly) set.delete('clientPort')
-  const profile = options.superuser === undefined ? named : withReconfig(named, options.superuser, release, set)
-  const members = newMembers(wanted.members.map((member) => withClientPorts(member, isTlsOnly, options.adopted)))
+  const baseProfile = loadProfile(options.profile)
+  const requestedEnsemble = givenMembers(options)
+  const release = releaseFor(options.zookeeper ?? requestedEnsemble.zookeeper ?? undefined)
+  const overrides = settingsOf([...requestedEnsemble.settings, ...options.set])
+  const isTlsOnly = overrides.get('clientPort') === ''
+  if (isTlsOnly) overrides.delete('clientPort')
+  const profile =
+    options.superuser === undefined ? baseProfile : withReconfig(baseProfile, options.superuser, release, overrides)
+  const members = newMembers(
+    requestedEnsemble.members.map((member) => withClientPorts(member, isTlsOnly, options.adopted)),
+  )
 
-  const logDir = options.logDir ?? (profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR)
+  const defaultLogDir = profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR
+  const logDir = options.logDir ?? defaultLogDir
   const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
 
-  const known = { ...NO_FACTS, ...definedFacts(options.facts) }
-  checkCapacities(known)
-  const facts = options.detect ? detectedFacts(known, paths.dataDir, paths.logDir) : known
+  const specifiedFacts = { ...NO_FACTS, ...definedFacts(options.facts) }
+  checkCapacities(specifiedFacts)
+  const facts = options.detect ? detectedFacts(specifiedFacts, paths.dataDir, paths.logDir) : specifiedFacts
   const dedicated = options.detect ? detectDedicated(paths.dataDir, paths.logDir ?? paths.dataDir) : undefined
 
   const metrics = options.extras.includes('prometheus')
@@ -51,7 +55,13 @@ export function resolveOptions(options: GenerateOptions): ResolvedOptions {
     const hint = "Use Apache's archive, or the metrics of zkops health check --format prometheus."
     rejectExtra('prometheus', "Debian's package does not include the Prometheus metrics provider", hint)
   }
-  return { inputs: { profile, release, members, facts, metrics, set }, wanted, paths, dedicated, zookeeperHome }
+  return {
+    inputs: { profile, release, members, facts, metrics, set: overrides },
+    wanted: requestedEnsemble,
+    paths,
+    dedicated,
+    zookeeperHome,
+  }
 }
 
 /** Omits the facts that are null or undefined. */

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
-import { COMPOSE_FILE, type Service, servicesIn } from '../extras/compose.ts'
+import { COMPOSE_FILE, type Service, servicesIn } from '../extras/compose-file.ts'
 import { confFileNames } from '../files.ts'
 import { canJoin } from '../membership/check.ts'
 import { type ServerList, serverLists } from '../membership/lists.ts'
@@ -28,20 +28,20 @@ export class ComposeDeployment implements Deployment {
   readonly to: ServerList
   readonly target: readonly string[]
   readonly #inputs: DeploymentInputs
-  readonly #old: ReadonlyMap<number, Service>
-  readonly #current: ReadonlyMap<number, Service>
+  readonly #oldServices: ReadonlyMap<number, Service>
+  readonly #newServices: ReadonlyMap<number, Service>
   readonly #compose: string
 
   constructor(inputs: DeploymentInputs) {
     const { output, generated, target } = inputs
     this.#inputs = inputs
-    this.#old = servicesIn(output.before)
-    this.#current = servicesIn(output.after)
+    this.#oldServices = servicesIn(output.before)
+    this.#newServices = servicesIn(output.after)
     this.#compose = shell('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))
 
     const lists = serverLists(output, generated)
-    const [first] = this.#current.values()
-    const isDeployed = [...this.#old.values()].some(({ project }) => project === first?.project)
+    const [firstService] = this.#newServices.values()
+    const isDeployed = [...this.#oldServices.values()].some(({ project }) => project === firstService?.project)
     this.from = isDeployed ? lists.from : undefined
     this.to = lists.to
     this.target = target
@@ -53,7 +53,7 @@ export class ComposeDeployment implements Deployment {
 
   install(): string[] {
     return [
-      `Allow the first start, for a new ensemble only: ${this.#firstStartCommand([...this.#current.keys()])}`,
+      `Allow the first start, for a new ensemble only: ${this.#firstStartCommand([...this.#newServices.keys()])}`,
       `Start the ensemble: ${this.#compose} up --detach --wait --no-recreate`,
       this.#checkStep(),
     ]
@@ -63,7 +63,7 @@ export class ComposeDeployment implements Deployment {
     return [
       `Remove all containers, whose volumes stay: ${this.#compose} down --remove-orphans`,
       ...volumeSteps(change),
-      `Install the new server list: ${this.#prepareCommand([...this.#current.keys()], acceptVoters(this.to))}`,
+      `Install the new server list: ${this.#prepareCommand([...this.#newServices.keys()], acceptVoters(this.to))}`,
       `Start the ensemble: ${this.#compose} up --detach --wait`,
       ...this.#retireSteps(change),
       this.#checkStep(),
@@ -73,21 +73,24 @@ export class ComposeDeployment implements Deployment {
   update(change: ListChange): string[] {
     if (this.#isRenamed(change)) return this.#recreateSteps(change.staying)
 
-    const changed = change.staying.filter((id) => this.#hasChanged(id, change))
-    const kind = isUpgrade(this.#inputs, change) ? ['upgrade', '--to', this.#inputs.release.name] : ['restart']
-    const [first] = this.#current.values()
-    const exec = this.#recreateCommand(first?.namePattern ?? '', { wait: false })
-    return stepIf(changed, rollStep('Recreate the containers', this.to, [...kind, ...this.target, '--exec', exec]))
+    const changedIds = change.staying.filter((id) => this.#hasChanged(id, change))
+    const rollArgs = isUpgrade(this.#inputs, change) ? ['upgrade', '--to', this.#inputs.release.name] : ['restart']
+    const [firstService] = this.#newServices.values()
+    const exec = this.#recreateCommand(firstService?.namePattern ?? '', { wait: false })
+    return stepIf(
+      changedIds,
+      rollStep('Recreate the containers', this.to, [...rollArgs, ...this.target, '--exec', exec]),
+    )
   }
 
   replaceList(change: ListChange): string[] {
-    const handover = this.#containers(losingVote(change))
+    const demotedContainers = this.#containers(losingVote(change))
     const staying = this.#services(change.staying).join(', ')
     return [
       ...this.#joinSteps(change),
       ...stepIf(
-        handover,
-        `If the leader is among ${handover.join(', ')}, restart it, and wait until it is healthy: docker restart CONTAINER`,
+        demotedContainers,
+        `If the leader is among ${demotedContainers.join(', ')}, restart it, and wait until it is healthy: docker restart CONTAINER`,
       ),
       `Recreate ${staying} one at a time, the leader last: ${this.#recreateCommand('SERVICE')}`,
       ...this.#removeSteps(change.leaving),
@@ -102,12 +105,12 @@ export class ComposeDeployment implements Deployment {
       ...this.#removeSteps(change.leaving),
       ...this.#retireSteps(change),
     ]
-    const isReady = change.from.reconfig && !this.#isRenamed(change)
-    return isReady ? [...steps, ...this.update(change)] : [...this.#recreateSteps(change.staying), ...steps]
+    const canReconfigureFirst = change.from.reconfig && !this.#isRenamed(change)
+    return canReconfigureFirst ? [...steps, ...this.update(change)] : [...this.#recreateSteps(change.staying), ...steps]
   }
 
   #hasChanged(id: number, { from }: ListChange): boolean {
-    if (this.#old.get(id)?.definition !== this.#current.get(id)?.definition) return true
+    if (this.#oldServices.get(id)?.definition !== this.#newServices.get(id)?.definition) return true
     const { output, release } = this.#inputs
     // With reconfig, the servers own the dynamic file.
     const confFiles = confFileNames(release).filter((name) => name !== 'zoo.cfg.dynamic' || !from.reconfig)
@@ -117,7 +120,7 @@ export class ComposeDeployment implements Deployment {
 
   /** After a rename, zkops.yaml has the new names, so "zkops roll" cannot run commands in the old containers. */
   #isRenamed({ staying }: ListChange): boolean {
-    return staying.some((id) => this.#old.get(id)?.container !== this.#current.get(id)?.container)
+    return staying.some((id) => this.#oldServices.get(id)?.container !== this.#newServices.get(id)?.container)
   }
 
   #joinSteps({ from, joining }: ListChange): string[] {
@@ -172,10 +175,10 @@ export class ComposeDeployment implements Deployment {
   }
 
   #services(ids: readonly number[]): string[] {
-    return ids.flatMap((id) => (this.#current.get(id) ?? this.#old.get(id))?.name ?? [])
+    return ids.flatMap((id) => (this.#newServices.get(id) ?? this.#oldServices.get(id))?.name ?? [])
   }
 
   #containers(ids: readonly number[]): string[] {
-    return ids.flatMap((id) => this.#old.get(id)?.container ?? [])
+    return ids.flatMap((id) => this.#oldServices.get(id)?.container ?? [])
   }
 }

@@ -48,6 +48,7 @@ export function shell(...words: readonly (string | number)[]): string {
   return words.map((word) => quoted(String(word))).join(' ')
 }
 
+/** Returns the step only if there are members that it applies to. */
 export function stepIf(members: readonly unknown[], step: string): string[] {
   return members.length === 0 ? [] : [step]
 }
@@ -61,9 +62,11 @@ export function losingVote({ from, to }: ListChange): number[] {
   return votersOf(from).filter((id) => to.servers.get(id) !== 'participant')
 }
 
+const RELEASE_IN_HEADER = /^#.*\bZooKeeper (\d+\.\d+)/m
+
 /** Whether the header of a replaced zoo.cfg names another release line. */
 export function isUpgrade({ output, release }: DeploymentInputs, { staying }: ListChange): boolean {
-  const lines = staying.map((id) => /^#.*\bZooKeeper (\d+\.\d+)/m.exec(output.before(`${id}/zoo.cfg`) ?? '')?.[1])
+  const lines = staying.map((id) => RELEASE_IN_HEADER.exec(output.before(`${id}/zoo.cfg`) ?? '')?.[1])
   return lines.some((line) => line !== undefined && line !== release.line)
 }
 
@@ -116,8 +119,15 @@ function logVolumeChange(from: ServerList, to: ServerList): string | undefined {
     : 'the members would get an empty volume for their transaction logs. Keep the previous profile, without --log-dir'
 }
 
-/** A step that runs "zkops roll". With fewer than three voters, no restart leaves a quorum. */
+/** With fewer voters, no restart leaves a quorum. */
+export const MIN_ROLLING_VOTERS = 3
+
+export function survivesRestart(list: ServerList): boolean {
+  return votersOf(list).length >= MIN_ROLLING_VOTERS
+}
+
+/** A step that runs "zkops roll". */
 export function rollStep(purpose: string, list: ServerList, words: readonly string[]): string {
-  if (votersOf(list).length >= 3) return `${purpose}, one member at a time: ${shell('zkops', 'roll', ...words)}`
+  if (survivesRestart(list)) return `${purpose}, one member at a time: ${shell('zkops', 'roll', ...words)}`
   return `${purpose}, which interrupts the service: ${shell('zkops', 'roll', ...words, '--accept', 'downtime')}`
 }

@@ -2,7 +2,6 @@
 
 import { join } from 'node:path'
 import { DEBIAN_HOME } from '../../../../config/jvm-env.ts'
-import { votersOf } from '../../../../quorum/quorum.ts'
 import { commandOn, copyAndRun, type Destination, installCommand, scriptCommand } from '../../install-command.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import { confFileNames, unitName } from '../files.ts'
@@ -20,6 +19,7 @@ import {
   serverNames,
   shell,
   stepIf,
+  survivesRestart,
 } from './deployment.ts'
 
 const INVENTORY = 'your zkops.yaml'
@@ -42,7 +42,8 @@ export class HostDeployment implements Deployment {
 
   /** Directories are not compared, because the preflight of each roll checks them. */
   obstacle(): string | undefined {
-    return this.from && idChange(this.from, this.to, this.target)
+    if (this.from === undefined) return undefined
+    return renumberingObstacle(this.from, this.to, this.target)
   }
 
   install(): string[] {
@@ -56,14 +57,15 @@ export class HostDeployment implements Deployment {
   redeploy(change: ListChange): string[] {
     const { from, to } = change
     const staying = this.#members(change.staying)
-    const moved = this.#members(movedIds(from, to))
+    const movedMembers = this.#members(movedIds(from, to))
     return [
       ...stopSteps(from, [...from.servers.keys()]),
       ...(isUpgrade(this.#inputs, change) ? [this.#softwareStep()] : []),
-      ...moved.map((server) => `Install member ${server.member.id}: ${this.#takeOverCommand(server)}`),
+      ...movedMembers.map((server) => `Install member ${server.member.id}: ${this.#takeOverCommand(server)}`),
       ...staying.flatMap((server) => this.#copySteps(server, this.#fileNames(server))),
       ...staying.map(
-        (server) => `Start member ${server.member.id}: ${commandOn(this.#destination(server).host, enable(server))}`,
+        (server) =>
+          `Start member ${server.member.id}: ${commandOn(this.#destination(server).host, enableCommand(server))}`,
       ),
       ...this.#joinSteps(change),
       ...this.#inventorySteps([...addSteps(change), ...hostSteps(change), ...retireStep(change, INVENTORY)]),
@@ -80,7 +82,7 @@ export class HostDeployment implements Deployment {
       ...this.#joinSteps(change),
       ...this.#members(change.staying).flatMap((server) => this.#copySteps(server, this.#changedFiles(server))),
       ...this.#inventorySteps([...addSteps(change), ...hostSteps(change)]),
-      this.#restartStep(votersOf(change.from).length < 3 ? change.from : change.to),
+      this.#restartStep(survivesRestart(change.from) ? change.to : change.from),
       ...stopSteps(change.from, change.leaving),
       ...this.#inventorySteps(retireStep(change, INVENTORY)),
       ...this.#upgradeSteps(change),
@@ -105,36 +107,36 @@ export class HostDeployment implements Deployment {
     const isCopied = (name: string): boolean =>
       name !== 'zoo.cfg' && !(name === 'zoo.cfg.dynamic' && change.from.reconfig)
     const members = this.#members(change.staying).map((server) => ({ server, names: this.#changedFiles(server) }))
-    const configured = members.filter(({ names }) => names.includes('zoo.cfg'))
+    const membersWithNewConfig = members.filter(({ names }) => names.includes('zoo.cfg'))
     const needsRestart = members.some(({ names }) => names.some(isCopied) && !names.includes('zoo.cfg'))
-    const upgrade = this.#upgradeSteps(change)
+    const upgradeSteps = this.#upgradeSteps(change)
     const { directory } = this.#inputs.output
     return [
       ...members.flatMap(({ server, names }) => this.#copySteps(server, names.filter(isCopied))),
-      ...(upgrade.length === 0 && needsRestart ? [this.#restartStep(change.to)] : upgrade),
-      ...stepIf(configured, rollStep('Deploy zoo.cfg', change.to, ['config', directory, ...this.target])),
+      ...(upgradeSteps.length === 0 && needsRestart ? [this.#restartStep(change.to)] : upgradeSteps),
+      ...stepIf(membersWithNewConfig, rollStep('Deploy zoo.cfg', change.to, ['config', directory, ...this.target])),
     ]
   }
 
   /** Another machine can take over an id only while all other members stay as they are, and form a quorum. */
   #moveSteps({ from, to, joining, leaving }: ListChange): string[] {
-    const moved = this.#members(movedIds(from, to))
-    const [server] = moved
+    const movedMembers = this.#members(movedIds(from, to))
+    const [server] = movedMembers
     if (server === undefined) return []
 
     const renames = movedIds(from, to).map((id) => `${hostOf(to, id)} is another name for ${hostOf(from, id)}`)
-    const onlyRename = (advice: string): string[] => [
+    const renameCheckSteps = (advice: string): string[] => [
       `Check that ${renames.join(', ')}. For another machine, undo this change and ${advice}.`,
     ]
-    if (from.reconfig || to.reconfig || votersOf(from).length < 3) return onlyRename('give the machine a new id')
-    if (moved.length + joining.length + leaving.length > 1) {
-      return onlyRename('replace one host per run, without changing other members')
+    if (from.reconfig || to.reconfig || !survivesRestart(from)) return renameCheckSteps('give the machine a new id')
+    if (movedMembers.length + joining.length + leaving.length > 1) {
+      return renameCheckSteps('replace one host per run, without changing other members')
     }
 
     const id = Number(server.member.id)
     return [
       `Unless ${renames[0]}, stop the old member ${id} if its host is up: ${stopCommand(from, id)}`,
-      `Unless ${renames[0]}, install and start the new member ${id}: ${this.#takeOverCommand(server, enable(server))}`,
+      `Unless ${renames[0]}, install and start the new member ${id}: ${this.#takeOverCommand(server, enableCommand(server))}`,
     ]
   }
 
@@ -178,8 +180,8 @@ export class HostDeployment implements Deployment {
 
   /** A new host for an existing id is treated like a member that lost its data: it must not vote before it has synced. */
   #takeOverCommand(server: GeneratedMember, ...after: readonly string[]): string {
-    const revoke = shell('sudo', 'rm', '-f', `${server.paths.logDir ?? server.paths.dataDir}/initialize`)
-    const followUp = [revoke, ...after].join(' && ')
+    const revokeFirstStart = shell('sudo', 'rm', '-f', `${server.paths.logDir ?? server.paths.dataDir}/initialize`)
+    const followUp = [revokeFirstStart, ...after].join(' && ')
     return scriptCommand({ ...this.#destination(server), script: 'install.sh', followUp })
   }
 
@@ -225,22 +227,23 @@ function stopSteps(from: ServerList, ids: readonly number[]): string[] {
   return ids.map((id) => `Stop member ${id}: ${stopCommand(from, id)}`)
 }
 
-function idChange(from: ServerList, to: ServerList, target: readonly string[]): string | undefined {
-  const found = renumbering(from, to)
-  if (found === undefined) return undefined
-  const { host, oldId, newId, lines } = found
+function renumberingObstacle(from: ServerList, to: ServerList, target: readonly string[]): string | undefined {
+  const renumberedHost = renumbering(from, to)
+  if (renumberedHost === undefined) return undefined
+  const { host, oldId, newId, lines } = renumberedHost
   const servers = new Map([...lines].map(([id, { role }]) => [id, role]))
   const flags = serverFlags({ servers, groups: new Map(), weights: new Map() }, lines)
   const advice = target.length > 0 ? 'Keep the ids in the inventory' : `Keep the ids with ${flags}`
   return `${host} would become member ${newId}, but has the myid and data of member ${oldId}. ${advice}`
 }
 
-function enable({ member }: GeneratedMember): string {
+function enableCommand({ member }: GeneratedMember): string {
   return `sudo systemctl enable --now ${unitName(member)}`
 }
 
 function stopCommand(list: ServerList, id: number): string {
   const sharesHost = [...list.lines.keys()].some((other) => other !== id && hostOf(list, other) === hostOf(list, id))
+  // The name depends only on whether the host is shared, not on the member's position on it.
   const unit = unitName({ id: BigInt(id), onHost: sharesHost ? 0 : null })
   return commandOn(hostOf(list, id), `sudo systemctl disable --now ${unit}`)
 }

@@ -7,14 +7,14 @@ import { join } from 'node:path'
 import { readEnsemble } from '../../../../config/ensemble.ts'
 import { serversOf } from '../../../../config/inventory/from-config.ts'
 import type { InventoryServer } from '../../../../config/inventory/inventory.ts'
-import { mergedInventory, newInventory } from '../../../../config/inventory/merge.ts'
+import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../../../config/inventory/merge.ts'
 import { readYaml, type YamlText } from '../../../../config/inventory/yaml.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
 import { readInventory } from '../../../../ensemble/inventory/read.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { Finding } from '../../../../support/finding.ts'
-import { servicesIn } from '../extras/compose.ts'
+import { servicesIn } from '../extras/compose-file.ts'
 import { type Extra, type GeneratedMember, valueFor } from '../extras/extra.ts'
 import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
 import type { NewFile } from '../files.ts'
@@ -40,46 +40,45 @@ interface Entry {
 }
 
 /** Recognizes the `exec` of an entry, even after the user has added flags or a wrapper. */
-const EXEC = { compose: /docker|podman|nerdctl/, kubernetes: /kubectl|\{pod\}/ } as const
+const EXEC_PATTERNS = { compose: /docker|podman|nerdctl/, kubernetes: /kubectl|\{pod\}/ } as const
 
 export function containerInventory(
   extras: readonly Extra[],
   name: string,
-  generated: readonly GeneratedMember[],
+  members: readonly GeneratedMember[],
   output: Output,
 ): ContainerInventory {
   const entries: Entry[] = []
-  if (extras.includes('kubernetes')) entries.push(kubernetesEntry(name, generated, output))
-  if (extras.includes('compose')) entries.push(composeEntry(generated, output))
+  if (extras.includes('kubernetes')) entries.push(kubernetesEntry(name, members, output))
+  if (extras.includes('compose')) entries.push(composeEntry(members, output))
   if (entries.length === 0) return { files: [], containers: [], findings: [] }
 
   const file = join(output.directory, INVENTORY_NAME)
-  const targets = (names: readonly string[]): ContainerTarget[] =>
-    entries.map(({ kind }, i) => ({
-      kind,
-      target: ['--inventory', file, ...(names[i] ? ['--ensemble', names[i]] : [])],
-    }))
   try {
-    let text = output.before(INVENTORY_NAME)
+    const oldText = output.before(INVENTORY_NAME)
     // This throws if the existing file is invalid.
-    if (text !== undefined) readInventory(file)
-    const names: string[] = []
-    for (const entry of entries) {
-      const updated = withEntry(text, entry, name, generated)
-      text = updated.text
-      names.push(updated.name)
-    }
-    const isOnly = Object.keys(ensemblesIn(text)).length === 1
-    return { files: [{ name: INVENTORY_NAME, text: text! }], containers: targets(isOnly ? [] : names), findings: [] }
+    if (oldText !== undefined) readInventory(file)
+    const { text, entryNames } = withEntries(oldText, entries, name, members)
+    const hasOneEnsemble = Object.keys(ensemblesIn(text)).length === 1
+    const containers = entries.map((entry, i) =>
+      containerTarget(entry, file, hasOneEnsemble ? undefined : entryNames[i]),
+    )
+    return { files: [{ name: INVENTORY_NAME, text }], containers, findings: [] }
   } catch (error) {
     if (!(error instanceof ZkopsError)) throw error
     const message = `${file} is not updated: ${error.message}`
     const findings = [finding('generate.inventory-kept', 'warning', message, { evidence: { inventory: file } })]
-    return { files: [], containers: targets([]), findings }
+    return { files: [], containers: entries.map((entry) => containerTarget(entry, file)), findings }
   }
 }
 
-function kubernetesEntry(name: string, generated: readonly GeneratedMember[], output: Output): Entry {
+function containerTarget({ kind }: Entry, file: string, entryName?: string): ContainerTarget {
+  const target = ['--inventory', file]
+  if (entryName) target.push('--ensemble', entryName)
+  return { kind, target }
+}
+
+function kubernetesEntry(name: string, members: readonly GeneratedMember[], output: Output): Entry {
   const statefulSet = statefulSetIn(output.after, name)
   const kubectl = kubectlFor(statefulSet)
   // A StatefulSet cannot stop a single pod, so there is no stop or start.
@@ -88,48 +87,87 @@ function kubernetesEntry(name: string, generated: readonly GeneratedMember[], ou
     exec: `${kubectl} exec -i {pod} -c ${statefulSet.container} -- sh -c`,
     restart: { here: `${kubectl} delete pod {pod}` },
   }
-  return { kind: 'kubernetes', list: podLists(output, generated).to, commands }
+  return { kind: 'kubernetes', list: podLists(output, members).to, commands }
 }
 
-function composeEntry(generated: readonly GeneratedMember[], output: Output): Entry {
-  const container = [...servicesIn(output.after).values()][0]?.containerPattern ?? '{host}'
-  const lifecycle = ['restart', 'stop', 'start'].map((verb) => [verb, { here: `docker ${verb} ${container}` }])
-  const commands = { exec: `docker exec -i ${container} sh -c`, ...Object.fromEntries(lifecycle) }
-  return { kind: 'compose', list: serverLists(output, generated).to, commands }
+function composeEntry(members: readonly GeneratedMember[], output: Output): Entry {
+  const [firstService] = servicesIn(output.after).values()
+  const container = firstService?.containerPattern ?? '{host}'
+  const commands = {
+    exec: `docker exec -i ${container} sh -c`,
+    restart: { here: `docker restart ${container}` },
+    stop: { here: `docker stop ${container}` },
+    start: { here: `docker start ${container}` },
+  }
+  return { kind: 'compose', list: serverLists(output, members).to, commands }
 }
 
 type Ensembles = Readonly<Record<string, { readonly via?: unknown; readonly exec?: unknown } | null>>
 
+/** Every text here was either validated by `readInventory` or generated, so it is a well-formed inventory. */
+function parseInventory(text: string): YamlText {
+  return readYaml(text) as YamlText
+}
+
 function ensemblesIn(text: string | undefined): Ensembles {
-  return text === undefined ? {} : ((readYaml(text) as YamlText).value as { ensembles: Ensembles }).ensembles
+  if (text === undefined) return {}
+  const inventory = parseInventory(text).value as { ensembles: Ensembles }
+  return inventory.ensembles
 }
 
-function withEntry(
-  text: string | undefined,
+/** Adds or updates at least one entry. Returns the new text, and the name under which each entry is stored. */
+function withEntries(
+  oldText: string | undefined,
+  entries: readonly Entry[],
+  ensembleName: string,
+  members: readonly GeneratedMember[],
+): { readonly text: string; readonly entryNames: readonly string[] } {
+  let text = oldText
+  const entryNames: string[] = []
+  for (const entry of entries) {
+    const ensembles = ensemblesIn(text)
+    const name = entryNameFor(entry, ensembleName, ensembles)
+    text = withEnsemble(text, describeEntry(entry, name, ensembles, members))
+    entryNames.push(name)
+  }
+  return { text: text!, entryNames }
+}
+
+/** The entry gets a suffix if its name is taken by one that reaches the members in another way. */
+function entryNameFor({ kind }: Entry, ensembleName: string, ensembles: Ensembles): string {
+  if (!Object.hasOwn(ensembles, ensembleName)) return ensembleName
+  const oldEntry = ensembles[ensembleName]
+  const isSameKind = oldEntry?.via === 'exec' && EXEC_PATTERNS[kind].test(String(oldEntry.exec))
+  return isSameKind ? ensembleName : `${ensembleName}-${kind}`
+}
+
+/** A new entry gets the commands and one path of zoo.cfg. In an existing entry, only the servers are updated. */
+function describeEntry(
   { kind, list, commands }: Entry,
-  ensemble: string,
-  generated: readonly GeneratedMember[],
-): { readonly name: string; readonly text: string } {
-  const ensembles = ensemblesIn(text)
-  const isNew = (name: string): boolean => !Object.hasOwn(ensembles, name)
-  const isOwn = (name: string): boolean =>
-    ensembles[name]?.via === 'exec' && EXEC[kind].test(String(ensembles[name].exec))
-  const name = isNew(ensemble) || isOwn(ensemble) ? ensemble : `${ensemble}-${kind}`
-  const config = `${generated[0]!.paths.confDir}/zoo.cfg`
-  const servers = serversIn(list, generated, kind).map((server) => ({ ...server, config: isNew(name) ? null : config }))
-  const fields = isNew(name) ? { config, logs: 'container', via: 'exec', ...commands } : {}
-  const known = { name, zookeeper: null, connect: null, servers, fields }
-  if (text === undefined) return { name, text: newInventory(known) }
-  const merged = mergedInventory(text, readYaml(text) as YamlText, known)
-  // A file that needs no update also keeps its layout.
-  return { name, text: JSON.stringify(ensemblesIn(merged)) === JSON.stringify(ensembles) ? text : merged }
+  name: string,
+  ensembles: Ensembles,
+  members: readonly GeneratedMember[],
+): DiscoveredEnsemble {
+  const isNew = !Object.hasOwn(ensembles, name)
+  const config = `${members[0]!.paths.confDir}/zoo.cfg`
+  const servers = serversIn(list, members, kind).map((server) => ({ ...server, config: isNew ? null : config }))
+  const fields = isNew ? { config, logs: 'container', via: 'exec', ...commands } : {}
+  return { name, zookeeper: null, connect: null, servers, fields }
 }
 
-function serversIn(list: ServerList, generated: readonly GeneratedMember[], kind: Entry['kind']): InventoryServer[] {
+function withEnsemble(text: string | undefined, ensemble: DiscoveredEnsemble): string {
+  if (text === undefined) return newInventory(ensemble)
+  const mergedText = mergedInventory(text, parseInventory(text), ensemble)
+  // A file that needs no update also keeps its layout.
+  const isUnchanged = JSON.stringify(ensemblesIn(mergedText)) === JSON.stringify(ensemblesIn(text))
+  return isUnchanged ? text : mergedText
+}
+
+function serversIn(list: ServerList, members: readonly GeneratedMember[], kind: Entry['kind']): InventoryServer[] {
   const ensemble = readEnsemble([...list.lines.values()].map(({ setting }) => setting))
-  return generated.map((server) => {
+  return members.map((server) => {
     // All pods have the settings of the first member.
-    const source = kind === 'kubernetes' ? generated[0]! : server
+    const source = kind === 'kubernetes' ? members[0]! : server
     const port = (key: string): number | null => Number(valueFor(source, key)) || null
     const defaults = {
       clientPort: port('clientPort'),

@@ -2,7 +2,6 @@
 
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
-import { votersOf } from '../../../../quorum/quorum.ts'
 import { firstStartPath, MANIFESTS } from '../extras/kubernetes.ts'
 import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
 import type { Rollout } from '../membership/check.ts'
@@ -19,6 +18,7 @@ import {
   retireStep,
   shell,
   stepIf,
+  survivesRestart,
   volumeSteps,
 } from './deployment.ts'
 
@@ -36,19 +36,19 @@ export class KubernetesDeployment implements Deployment {
 
   constructor(inputs: DeploymentInputs, ensemble: string) {
     const { output, generated, target } = inputs
-    const old = statefulSetIn(output.before, ensemble)
-    const current = statefulSetIn(output.after, ensemble)
+    const oldSet = statefulSetIn(output.before, ensemble)
+    const newSet = statefulSetIn(output.after, ensemble)
     const lists = podLists(output, generated)
-    this.from = old.name === current.name ? lists.from : undefined
+    this.from = oldSet.name === newSet.name ? lists.from : undefined
     this.to = lists.to
     this.target = target
 
     this.#inputs = inputs
-    this.#name = current.name
-    this.#needsMoreMemory = current.memoryBytes > old.memoryBytes
+    this.#name = newSet.name
+    this.#needsMoreMemory = newSet.memoryBytes > oldSet.memoryBytes
     this.#changedManifests = MANIFESTS.filter((manifest) => isChanged(output, `kubernetes/${manifest}.yaml`))
-    this.#kubectl = kubectlFor(current)
-    this.#awaitRollout = `${this.#kubectl} rollout status statefulset ${current.name}`
+    this.#kubectl = kubectlFor(newSet)
+    this.#awaitRollout = `${this.#kubectl} rollout status statefulset ${newSet.name}`
   }
 
   obstacle(rollout: Rollout | undefined): string | undefined {
@@ -69,13 +69,12 @@ export class KubernetesDeployment implements Deployment {
 
   /** Deleting the StatefulSet also allows other claim templates. The last apply removes the variable again. */
   redeploy(change: ListChange): string[] {
-    const oldIds = [...change.from.servers.keys()]
-    const moved = [...this.to.servers.keys()].flatMap((id, i) => ((oldIds[i] ?? id) === id ? [] : `${this.#name}-${i}`))
+    const renumberedPods = this.#renumberedPods(change)
     return [
       `Stop all pods, whose claims stay: ${this.#kubectl} delete statefulset ${this.#name} --cascade=foreground --ignore-not-found`,
       ...stepIf(
-        moved,
-        `The ids of ${moved.join(', ')} change, so move each member's data to the claims of its new pod.`,
+        renumberedPods,
+        `The ids of ${renumberedPods.join(', ')} change, so move each member's data to the claims of its new pod.`,
       ),
       ...volumeSteps(change),
       `Start the pods with the new server list: ${this.#acceptListCommand()} && ${this.#awaitRollout}`,
@@ -108,7 +107,7 @@ export class KubernetesDeployment implements Deployment {
     // An ejected start.sh may be unable to start a pod whose id is not in the StatefulSet yet.
     const podsReadList = this.#inputs.output.after(CONFIG_MAP)!.includes('ACCEPT_VOTERS')
     // With fewer than three voters, a restarted pod cannot become ready while the old ensemble is complete.
-    if (!podsReadList || [from, this.to].some((list) => votersOf(list).length < 3)) {
+    if (!podsReadList || !survivesRestart(from) || !survivesRestart(this.to)) {
       return [this.#applyStep(), 'If the rollout stalls at an unready pod, delete the lower pods one at a time.']
     }
 
@@ -126,12 +125,22 @@ export class KubernetesDeployment implements Deployment {
     ]
   }
 
+  /** The existing pods that get another member id. Pods take the ids in the order of the list. */
+  #renumberedPods({ from }: ListChange): string[] {
+    const oldIds = [...from.servers.keys()]
+    const pods: string[] = []
+    for (const [ordinal, id] of [...this.to.servers.keys()].entries()) {
+      if (ordinal < oldIds.length && oldIds[ordinal] !== id) pods.push(`${this.#name}-${ordinal}`)
+    }
+    return pods
+  }
+
   /** Applies all manifests, with the variable that makes the pods accept the new list. */
   #acceptListCommand(): string {
     const fileFlag = (manifest: string): string => `-f ${this.#path(`kubernetes/${manifest}.yaml`)}`
-    const others = MANIFESTS.filter((manifest) => manifest !== 'statefulset').map(fileFlag)
-    const accepting = `${this.#kubectl} set env --local -o yaml ${fileFlag('statefulset')} ${shell(acceptVoters(this.to))}`
-    return `${this.#kubectl} apply ${others.join(' ')} && ${accepting} | ${this.#kubectl} apply -f -`
+    const otherFileFlags = MANIFESTS.filter((manifest) => manifest !== 'statefulset').map(fileFlag)
+    const setVariable = `${this.#kubectl} set env --local -o yaml ${fileFlag('statefulset')} ${shell(acceptVoters(this.to))}`
+    return `${this.#kubectl} apply ${otherFileFlags.join(' ')} && ${setVariable} | ${this.#kubectl} apply -f -`
   }
 
   #upgradeSteps(change: ListChange): string[] {

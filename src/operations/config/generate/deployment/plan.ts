@@ -1,27 +1,23 @@
 /* Compares the new files with the ones that they replace, and returns the steps for each requested deployment. */
 
-import { canonicalServer } from '../../../../config/ensemble.ts'
 import { addressFlags } from '../../../../config/inventory/target.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
-import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
-import { bracketed } from '../../../../support/host-port.ts'
 import { persistentInitializeFindings } from '../extras/compose.ts'
 import { jobSteps, repositoryStep } from '../extras/jobs.ts'
 import { firstStartFindings } from '../extras/kubernetes.ts'
 import { nagiosSteps } from '../extras/monitoring.ts'
 import type { NewFile } from '../files.ts'
 import type { GenerateOptions } from '../generate.ts'
-import { checkMembership, OVERRIDE, REINSTALL, type Rollout } from '../membership/check.ts'
-import type { ServerList } from '../membership/lists.ts'
+import { checkMembership, type MembershipChange, OVERRIDE, REINSTALL, type Rollout } from '../membership/check.ts'
 import { isChanged } from '../output.ts'
-import type { Superuser } from '../superuser.ts'
 import { ComposeDeployment } from './compose.ts'
-import { type Deployment, type DeploymentInputs, type ListChange, shell, stepIf } from './deployment.ts'
+import { type Deployment, type DeploymentInputs, MIN_ROLLING_VOTERS, shell } from './deployment.ts'
 import { HostDeployment } from './hosts.ts'
 import { type ContainerTarget, containerInventory } from './inventory.ts'
 import { KubernetesDeployment } from './kubernetes.ts'
+import { deploymentSteps } from './steps.ts'
 
 const ALERTS = 'prometheus/alerts.yml'
 const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
@@ -56,13 +52,7 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     statefulSet,
     acceptUnsafe,
   })
-  const obstacle = deployments
-    .map((deployment) => deployment.obstacle(membership?.rollout))
-    .find((reason) => reason !== undefined)
-  // An obstacle takes precedence, because it would also block the alternative steps from the membership check.
-  const refused =
-    obstacle === undefined || acceptUnsafe ? membership?.refusal : refusal('unsafe', `${obstacle}. ${OVERRIDE}`)
-  const rollout = obstacle === undefined ? membership?.rollout : REINSTALL
+  const { refusal: planRefusal, rollout, detour } = chooseRollout(deployments, membership, options)
 
   const isNew = ({ from }: Deployment): boolean => from === undefined
   const findings = [
@@ -70,12 +60,16 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     ...inventory.findings,
     ...movedDataFindings(inputs),
     ...persistentInitializeFindings(output.after),
-    ...(statefulSet === null ? [] : firstStartFindings(output.directory, !refused && isNew(deployments[0]!))),
   ]
+  if (statefulSet !== null) {
+    // The StatefulSet is always the first deployment.
+    const isFirstStart = planRefusal === undefined && isNew(deployments[0]!)
+    findings.push(...firstStartFindings(output.directory, isFirstStart))
+  }
+
   const { files } = inventory
-  if (refused !== undefined) {
-    const detour = obstacle === undefined ? membership?.detour : undefined
-    return { files, findings, refusal: refused, next: detour ?? [], isUpdate: false }
+  if (planRefusal !== undefined) {
+    return { files, findings, refusal: planRefusal, next: detour, isUpdate: false }
   }
 
   const isUpdate = !deployments.every(isNew)
@@ -85,6 +79,29 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     ...pendingJobSteps(inputs, options, onHosts, (name) => !isUpdate || isChanged(output, name)),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
+}
+
+interface RolloutChoice {
+  readonly rollout: Rollout | undefined
+  readonly refusal: Refusal | undefined
+  /** The alternative steps after a refusal. */
+  readonly detour: readonly string[]
+}
+
+/** An obstacle takes precedence, because it would also block the alternative steps from the membership check. */
+function chooseRollout(
+  deployments: readonly Deployment[],
+  membership: MembershipChange | undefined,
+  { acceptUnsafe }: GenerateOptions,
+): RolloutChoice {
+  const obstacle = deployments
+    .map((deployment) => deployment.obstacle(membership?.rollout))
+    .find((reason) => reason !== undefined)
+  if (obstacle === undefined) {
+    return { rollout: membership?.rollout, refusal: membership?.refusal, detour: membership?.detour ?? [] }
+  }
+  if (acceptUnsafe) return { rollout: REINSTALL, refusal: membership?.refusal, detour: [] }
+  return { rollout: REINSTALL, refusal: refusal('unsafe', `${obstacle}. ${OVERRIDE}`), detour: [] }
 }
 
 function deploymentsOf(
@@ -122,8 +139,8 @@ function movedDataFindings({ output, generated }: PlanInputs): Finding[] {
 
 /** The members' launchers may have flags of their own, so the roll takes only the heap size from java.env. */
 function profileSteps({ output: { directory }, generated }: PlanInputs, options: GenerateOptions): string[] {
-  const downtime =
-    generated.filter(({ member }) => member.line.role === 'participant').length < 3 ? ['--accept', 'downtime'] : []
+  const voters = generated.filter(({ member }) => member.line.role === 'participant')
+  const downtime = voters.length < MIN_ROLLING_VOTERS ? ['--accept', 'downtime'] : []
   return [
     `Deploy zoo.cfg and the heap size: ${shell('zkops', 'roll', 'config', directory, ...inventoryFlags(options), ...downtime)}`,
   ]
@@ -141,72 +158,13 @@ function pendingJobSteps(
   onHosts: boolean,
   isPending: (name: string) => boolean,
 ): string[] {
-  const pending = extras.filter(({ name }) => isPending(name))
-  const hasNewRepository = pending.some(({ name }) => name.includes('/zkops-backup-expire'))
+  const pendingFiles = extras.filter(({ name }) => isPending(name))
+  const hasNewRepository = pendingFiles.some(({ name }) => name.includes('/zkops-backup-expire'))
   const hostMembers = onHosts ? generated.map(({ member }) => member) : []
 
   const steps: string[] = []
   if (onHosts && backup !== undefined && hasNewRepository) steps.push(repositoryStep(generated[0]!, backup))
   steps.push(...jobSteps(extras, hostMembers, output.directory, isPending))
-  if (pending.some(({ name }) => name === ALERTS)) steps.push(ALERTS_STEP)
-  return [...steps, ...nagiosSteps(pending, output.directory, ensemble)]
-}
-
-/**
- * Chooses the deployment steps based on the differences between the old and the new files.
- * `rollout` is undefined if the voters and observers stay the same.
- */
-function deploymentSteps(
-  deployment: Deployment,
-  rollout: Rollout | undefined,
-  superuser: Superuser | undefined,
-): string[] {
-  const { from, to } = deployment
-  if (from === undefined) return deployment.install()
-  const change = listChange(from, to, rollout?.by === 'restarts' ? rollout.order : [])
-  if (rollout?.by === 'reinstall') return deployment.redeploy(change)
-  if (rollout?.by === 'restarts') return deployment.replaceList(change)
-  const commands = to.reconfig && (from.reconfig || rollout) ? reconfigSteps(change, deployment.target, superuser) : []
-  return commands.length === 0 ? deployment.update(change) : deployment.reconfigure(change, commands)
-}
-
-function listChange(from: ServerList, to: ServerList, order: readonly RolloutStep[]): ListChange {
-  const position = (id: number): number => order.findIndex((step) => step.id === id)
-  const ids = [...to.servers.keys()]
-  return {
-    from,
-    to,
-    joining: ids.filter((id) => !from.servers.has(id)),
-    staying: ids.filter((id) => from.servers.has(id)).sort((a, b) => position(a) - position(b)),
-    leaving: [...from.servers.keys()].filter((id) => !to.servers.has(id)),
-  }
-}
-
-function reconfigSteps(
-  { from, to, joining, staying, leaving }: ListChange,
-  target: readonly string[],
-  superuser: Superuser | undefined,
-): string[] {
-  const { addresses, client, secureClient } = from.lines.get(staying[0] ?? leaving[0]!)!
-  const connect = ['--connect', `${bracketed(addresses[0]!.host)}:${(client ?? secureClient)?.port ?? 'TLS_PORT'}`]
-  if (client === null) connect.push('--client-config', 'FILE')
-  const password = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
-  const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...password]
-  const reconfig = (...words: readonly (string | number)[]): string => shell('zkops', 'reconfig', ...words, ...flags)
-
-  const value = (id: number): string => to.lines.get(id)!.setting.value
-  // With an inventory, the id is enough, because the inventory has the entries of the new members.
-  const entries = joining.map((id) => (target.length > 0 ? `server.${id}` : `server.${id}=${value(id)}`))
-  const address = (list: ServerList, id: number): string =>
-    canonicalServer({ ...list.lines.get(id)!, role: 'participant' })
-  return [
-    ...stepIf(joining, `Add the members: ${reconfig('add', ...entries)}`),
-    ...staying
-      .filter((id) => from.servers.get(id) !== to.servers.get(id))
-      .map((id) => `Change the role of server.${id}: ${reconfig('role', id, to.servers.get(id)!)}`),
-    ...staying
-      .filter((id) => address(from, id) !== address(to, id))
-      .map((id) => `Change the address of server.${id}: ${reconfig('address', id, '--spec', value(id))}`),
-    ...stepIf(leaving, `Remove the members, unless you already have: ${reconfig('remove', ...leaving)}`),
-  ]
+  if (pendingFiles.some(({ name }) => name === ALERTS)) steps.push(ALERTS_STEP)
+  return [...steps, ...nagiosSteps(pendingFiles, output.directory, ensemble)]
 }

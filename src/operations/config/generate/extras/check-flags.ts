@@ -11,32 +11,38 @@ import type { ExtraInputs } from './extra.ts'
 
 /** TLS is enabled only by a flag with a value, so empty TLS settings name the CA certificates of the system. */
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
-const CHECK = /zkops health check --(connect|config) \S+|"health", "check"/
+/** Matches the check as a shell command, and captures its target flag, or as the argument list of a container. */
+const CHECK_COMMAND = /zkops health check --(connect|config) \S+|"health", "check"/
 const PLAIN_WORD = /^[\p{L}\w./:@+=,-]+$/u
 /** A check of hung members takes several timeouts. */
 const TIMEOUTS_PER_RUN = 6
 
 /** The flags are inserted here so that ejected templates get them too. Throws `usage`. */
 export function withCheckFlags(file: NewFile, { inventory, name, members }: ExtraInputs): NewFile {
-  const [command, source] = CHECK.exec(file.text) ?? []
+  const [command, targetFlag] = CHECK_COMMAND.exec(file.text) ?? []
   if (inventory === undefined || command === undefined || file.name.endsWith('alerts.yml')) return file
 
   // The credential files are on this machine. A member needs a copy only if it has no plaintext port.
-  const isElsewhere = file.name.startsWith('kubernetes/') || (source === 'config' && members[0]!.line.client !== null)
+  const isElsewhere =
+    file.name.startsWith('kubernetes/') || (targetFlag === 'config' && members[0]!.line.client !== null)
   const credentials = isElsewhere ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
   const timeout = inventory.timeoutMs === null ? [] : ['--timeout', `${inventory.timeoutMs}ms`]
   const args = [...credentials, ...timeout, ...limitArgs(inventory)]
   // The client ports may be reachable only through the address, and that also finds later members.
-  const address = source === 'connect' && inventory.source.kind === 'host' ? addressFlags(inventory.source) : []
+  const address = targetFlag === 'connect' && inventory.source.kind === 'host' ? addressFlags(inventory.source) : []
   requirePlainWords([...address, ...args])
 
   let { text } = file
   if (inventory.thresholds['backup-age']?.warn !== undefined) text = text.replace(/ --warn backup-age=\S+/, '')
 
-  const isArgumentList = source === undefined
-  const added = args.map((arg) => (isArgumentList ? `, "${arg}"` : ` ${arg}`)).join('')
-  const check = address.length === 0 ? '$&' : `zkops health check ${address.join(' ')}`
-  text = withTimeLimit(text.replace(new RegExp(CHECK, 'g'), check + added), inventory.timeoutMs ?? 0)
+  const isArgumentList = targetFlag === undefined
+  const addedFlags = args.map((arg) => (isArgumentList ? `, "${arg}"` : ` ${arg}`)).join('')
+  const withFlags = (original: string): string => {
+    const check = address.length === 0 ? original : `zkops health check ${address.join(' ')}`
+    return check + addedFlags
+  }
+  text = text.replace(new RegExp(CHECK_COMMAND, 'g'), withFlags)
+  text = withTimeLimit(text, inventory.timeoutMs ?? 0)
 
   // A dynamic user cannot be given access to a file.
   if (credentials.length + address.length > 0) text = text.replace(/^DynamicUser=yes$/m, 'User=zkops')
@@ -44,10 +50,10 @@ export function withCheckFlags(file: NewFile, { inventory, name, members }: Extr
 }
 
 function requirePlainWords(args: readonly string[]): void {
-  const unsafe = args.find((arg) => !PLAIN_WORD.test(arg))
-  if (unsafe === undefined) return
+  const unsafeArg = args.find((arg) => !PLAIN_WORD.test(arg))
+  if (unsafeArg === undefined) return
   const expected = 'letters, digits and . / : _ @ + = , -'
-  throw new ZkopsError('usage', `cannot use "${unsafe}" of zkops.yaml in a job: expected ${expected}`)
+  throw new ZkopsError('usage', `cannot use "${unsafeArg}" of zkops.yaml in a job: expected ${expected}`)
 }
 
 /** Raises the time limit of a systemd service or an Icinga command, so that a check with this timeout can finish. */
@@ -82,17 +88,24 @@ function credentialArgs(inventory: TargetBase, stem: string): readonly string[] 
 
 /** A job does not have the operator's variables, so it reads such a password from `passwordFile`. */
 function portOptions({ auth: login, tls, clientConfig }: InventoryAdmin, passwordFile: string): PortOptions {
-  const auth = login?.user && !PLAIN_WORD.test(login.user) ? null : login
-  if (auth !== login) warn(`the jobs do not log in as "${login!.user}", because that name would need quoting.`)
-  const isEmpty = tls !== null && clientConfig === undefined && Object.values(tls).every((value) => value === null)
+  const auth = loginForJobs(login)
+  const hasEmptyTls = tls !== null && clientConfig === undefined && Object.values(tls).every((value) => value === null)
+  const defaultCa = hasEmptyTls ? SYSTEM_CAS : undefined
+  const fileForVariable = auth?.passwordEnv ? passwordFile : undefined
   return {
     authUser: auth?.user,
     authScheme: auth?.scheme === 'digest' ? undefined : auth?.scheme,
-    passwordFile: auth?.passwordFile ?? (auth?.passwordEnv ? passwordFile : undefined),
-    tlsCa: tls?.ca ?? (isEmpty ? SYSTEM_CAS : undefined),
+    passwordFile: auth?.passwordFile ?? fileForVariable,
+    tlsCa: tls?.ca ?? defaultCa,
     tlsCert: tls?.cert ?? undefined,
     tlsKey: tls?.key ?? undefined,
     tlsServername: tls?.servername ?? undefined,
     clientConfig,
   }
+}
+
+function loginForJobs(login: InventoryAdmin['auth']): InventoryAdmin['auth'] {
+  if (!login?.user || PLAIN_WORD.test(login.user)) return login
+  warn(`the jobs do not log in as "${login.user}", because that name would need quoting.`)
+  return null
 }

@@ -1,12 +1,12 @@
 /* Docker Compose: one container per member, configured from that member's directory. */
 
 import { isIP } from 'node:net'
-import { readYaml } from '../../../../config/inventory/yaml.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import { openFiles } from '../../../../config/profiles/sizing.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import type { ReadFile } from '../output.ts'
 import { rendered, templateFile } from '../templates.ts'
+import { COMPOSE_FILE, servicesIn } from './compose-file.ts'
 import {
   block,
   type ExtraInputs,
@@ -36,7 +36,7 @@ export const compose: MakeExtra = (inputs) => {
     )
   }
   const ports = publishedPorts(inputs)
-  const services = generated.map((server, i) => service(server, ports[i]!, inputs))
+  const services = generated.map((server, i) => renderService(server, ports[i]!, inputs))
   const volumes = generated.flatMap(({ member, paths }) =>
     volumesIn(paths).map(({ volume }) => `  ${volume}-${member.id}:`),
   )
@@ -51,14 +51,14 @@ export const compose: MakeExtra = (inputs) => {
 
 /** A member keeps the port that its clients already use. A new member's port is derived from its id. */
 function publishedPorts({ generated, before }: ExtraInputs): readonly number[] {
-  const old = servicesIn(before)
-  const taken = new Set([...old.values()].map(({ publishedPort }) => publishedPort))
+  const oldServices = servicesIn(before)
+  const takenPorts = new Set([...oldServices.values()].map(({ publishedPort }) => publishedPort))
   return generated.map(({ member }) => {
-    const kept = old.get(Number(member.id))?.publishedPort
-    if (kept !== undefined) return kept
+    const oldPort = oldServices.get(Number(member.id))?.publishedPort
+    if (oldPort !== undefined) return oldPort
     let port = PORT_BASE + Number(member.id % PORT_COUNT)
-    while (taken.has(port)) port++
-    taken.add(port)
+    while (takenPorts.has(port)) port++
+    takenPorts.add(port)
     return port
   })
 }
@@ -73,7 +73,7 @@ export function persistentInitializeFindings(after: ReadFile): Finding[] {
   return [finding('generate.first-start', 'warning', message, { evidence: { manifest: template }, remedy })]
 }
 
-function service(server: GeneratedMember, publishedPort: number, inputs: ExtraInputs): string {
+function renderService(server: GeneratedMember, publishedPort: number, inputs: ExtraInputs): string {
   const { confDir, dataDir, logDir } = server.paths
   const id = String(server.member.id)
   return rendered('compose/service.yaml', {
@@ -95,55 +95,4 @@ function service(server: GeneratedMember, publishedPort: number, inputs: ExtraIn
 
 function hostOf({ line }: GeneratedMember['member']): string {
   return line.addresses[0]!.host
-}
-
-export const COMPOSE_FILE = 'compose/compose.yaml'
-
-export interface Service {
-  readonly project: string
-  readonly name: string
-  readonly container: string
-  /** `name` and `container` with zkops.yaml placeholders, so that they apply to every member. */
-  readonly namePattern: string
-  readonly containerPattern: string
-  readonly publishedPort: number | undefined
-  /** Compose recreates the container if this changes. */
-  readonly definition: string
-}
-
-interface ComposeFile {
-  readonly name?: unknown
-  readonly services?: Readonly<Record<string, { readonly container_name?: unknown; readonly hostname?: unknown }>>
-}
-
-/**
- * Reads the members' services from compose.yaml, whose names may come from an ejected template or an earlier release.
- * Returns the services by member id. The map is empty if the file is missing or invalid.
- */
-export function servicesIn(read: ReadFile): ReadonlyMap<number, Service> {
-  const yaml = readYaml(read(COMPOSE_FILE) ?? '')
-  const file = ('value' in yaml ? yaml.value : null) as ComposeFile | null
-  // Without a name, the project is named after its directory.
-  const project = String(file?.name ?? 'compose')
-  const services = Object.entries(file?.services ?? {}).flatMap(([name, service]): [number, Service][] => {
-    const definition = JSON.stringify(service)
-    const id = /"MEMBER_ID\W+(\d+)/.exec(definition)?.[1]
-    if (id === undefined) return []
-
-    const pattern = (text: string): string =>
-      text === service.hostname ? '{host}' : text.replace(new RegExp(`${id}(?=\\D*$)`), '{id}')
-    const containerOf = (formatName: (text: string) => string): string => {
-      if (service.container_name === undefined) return `${project}-${formatName(name)}-1`
-      return formatName(String(service.container_name))
-    }
-    const port = /"ports":\["(?:[^"]*:)?(\d+):\d+"/.exec(definition)?.[1]
-    const names = {
-      name,
-      namePattern: pattern(name),
-      container: containerOf(String),
-      containerPattern: containerOf(pattern),
-    }
-    return [[Number(id), { ...names, project, definition, publishedPort: port === undefined ? port : Number(port) }]]
-  })
-  return new Map(services)
 }

@@ -50,23 +50,28 @@ export function metricsPort(generated: GeneratedMember): number {
 export function secureAddress(server: GeneratedMember): Address | null {
   const port = Number(valueFor(server, 'secureClientPort'))
   const host = valueFor(server, 'secureClientPortAddress') ?? '0.0.0.0'
-  return server.member.line.secureClient ?? (port > 0 ? { host, port } : null)
+  const addressFromSettings = port > 0 ? { host, port } : null
+  return server.member.line.secureClient ?? addressFromSettings
 }
 
 /** Lists the TLS ports if the inventory uses TLS or a member has no other. A wildcard stands for the quorum host. */
 export function connectString({ generated, inventory }: ExtraInputs): string {
-  if (inventory?.servers.every(({ ports }) => ports.secure !== null)) {
-    const tls = inventory.tls ?? (inventory.clientConfig && readClientConfig(inventory.clientConfig).tls)
-    if (tls) {
-      return inventory.servers.map(({ clientHost: host, ports }) => hostPort({ host, port: ports.secure! })).join(',')
-    }
+  if (inventory !== undefined && connectsOverTls(inventory)) {
+    return inventory.servers.map(({ clientHost: host, ports }) => hostPort({ host, port: ports.secure! })).join(',')
   }
+
   const usesTls = generated.some(({ member }) => member.line.client === null)
   const addresses = generated.map((server) => {
     const { host, port } = (usesTls ? secureAddress(server) : server.member.line.client)!
     return hostPort({ host: hostKind(host) === 'wildcard' ? server.member.line.addresses[0]!.host : host, port })
   })
   return addresses.join(',')
+}
+
+function connectsOverTls({ servers, tls, clientConfig }: TargetBase): boolean {
+  if (servers.some(({ ports }) => ports.secure === null)) return false
+  if (tls) return true
+  return Boolean(clientConfig && readClientConfig(clientConfig).tls)
 }
 
 /** The template values that locate a member's configuration. That of an adopted member may have another name. */
@@ -86,9 +91,9 @@ export function imageOf({ release }: ExtraInputs): string {
 
 /** The container limit: heap, direct buffers (default: the heap size) and JVM overhead, capped at the RAM. */
 export function memoryMib(generated: GeneratedMember, { profile, facts }: ExtraInputs): number {
-  const heap = Number.parseInt(valueFor(generated, '-Xmx')!, 10)
-  const direct = Number.parseInt(valueFor(generated, '-XX:MaxDirectMemorySize=') ?? String(heap), 10)
-  return Math.min(heap + direct + JVM_BYTES / MIB, Math.floor((facts.ramBytes ?? profile.ramBytes) / MIB))
+  const heapMib = Number.parseInt(valueFor(generated, '-Xmx')!, 10)
+  const directMib = Number.parseInt(valueFor(generated, '-XX:MaxDirectMemorySize=') ?? String(heapMib), 10)
+  return Math.min(heapMib + directMib + JVM_BYTES / MIB, Math.floor((facts.ramBytes ?? profile.ramBytes) / MIB))
 }
 
 /** Time to start the JVM, pre-touch the heap and load the local data, none of which initLimit bounds. */

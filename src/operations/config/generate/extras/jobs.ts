@@ -10,6 +10,12 @@ import { rendered } from '../templates.ts'
 import type { BackupTarget } from './backup-jobs.ts'
 import { configOf, type GeneratedMember } from './extra.ts'
 
+const CRON_FILE = /^[^/]+\/zkops-[\w-]+$/
+const TIMER_FILE = /\/zkops-[\w-]+\.timer$/
+const SERVICE_FILE = /\/zkops-[\w-]+\.service$/
+const USER_OR_MAIL_ADDRESS = /^\w[\w.+-]*(@\w[\w.-]*)?$/
+const AFTER_HEADER_COMMENT = /^(?=[^#\n])/m
+
 const SCRIPT = 'install-job.sh'
 const DEFAULT_RECIPIENT = 'root'
 
@@ -21,13 +27,12 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'zkops-backup-age': 'the alert on old backups on one host that can read the repository',
 }
 
-const isCronFile = ({ name }: NewFile): boolean => /^[^/]+\/zkops-[\w-]+$/.test(name)
+const isCronFile = ({ name }: NewFile): boolean => CRON_FILE.test(name)
 
 /** A service counts as a job only if no timer starts it. */
 function jobsIn(files: readonly NewFile[]): readonly NewFile[] {
   const hasTimer = (service: string): boolean => files.some(({ name }) => name === service.replace(/service$/, 'timer'))
-  const isUnit = ({ name }: NewFile): boolean =>
-    /\/zkops-[\w-]+\.timer$/.test(name) || (/\/zkops-[\w-]+\.service$/.test(name) && !hasTimer(name))
+  const isUnit = ({ name }: NewFile): boolean => TIMER_FILE.test(name) || (SERVICE_FILE.test(name) && !hasTimer(name))
   return files.filter((file) => isCronFile(file) || isUnit(file))
 }
 
@@ -43,7 +48,7 @@ export function withJobInstallers(files: readonly NewFile[], mailTo: string | un
 
 function checkRecipients(mailTo: string, files: readonly NewFile[]): void {
   if (!files.some(isCronFile)) throw new ZkopsError('usage', '--mail-to requires --with cron or prometheus')
-  if (mailTo.split(/, */).every((address) => /^\w[\w.+-]*(@\w[\w.-]*)?$/.test(address))) return
+  if (mailTo.split(/, */).every((address) => USER_OR_MAIL_ADDRESS.test(address))) return
   throw new ZkopsError(
     'usage',
     `invalid --mail-to "${mailTo}": expected user names or mail addresses, separated by commas`,
@@ -53,7 +58,7 @@ function checkRecipients(mailTo: string, files: readonly NewFile[]): void {
 /** The line is inserted here so that ejected templates get it too. A recipient in a template replaces the default. */
 function withRecipient(text: string, mailTo: string | undefined): string {
   const line = `MAILTO=${mailTo?.replaceAll(' ', '') ?? DEFAULT_RECIPIENT}`
-  if (!/^MAILTO=/m.test(text)) return text.replace(/^(?=[^#\n])/m, `${line}\n`)
+  if (!/^MAILTO=/m.test(text)) return text.replace(AFTER_HEADER_COMMENT, `${line}\n`)
   return mailTo === undefined ? text : text.replace(/^MAILTO=.*/m, line)
 }
 
@@ -72,26 +77,35 @@ export function jobSteps(
   output: string,
   isPending: (name: string) => boolean,
 ): readonly string[] {
-  const pending = jobsIn(files).filter(({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')))
-  const byDirectory = groupBy(pending, ({ name }) => posix.dirname(name))
-  const step = (jobs: readonly NewFile[], purpose: string, host: string, isAlternative: boolean): string => {
+  const pendingJobs = jobsIn(files).filter(
+    ({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')),
+  )
+  const byDirectory = groupBy(pendingJobs, ({ name }) => posix.dirname(name))
+  const step = (
+    jobs: readonly NewFile[],
+    purpose: string,
+    host: string,
+    { isAlternative }: { isAlternative: boolean },
+  ): string => {
     const lead = isAlternative ? 'Or, with systemd instead of cron, install and run' : 'Install and run'
     const directory = join(output, posix.dirname(jobs[0]!.name))
     const args = jobs.map(({ name }) => posix.basename(name))
     return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
   }
 
-  const onMembers = members.flatMap(({ id, line }) => {
+  const memberSteps = members.flatMap(({ id, line }) => {
     const jobs = byDirectory.get(String(id)) ?? []
-    // cron and systemd would do the same work twice.
+    // cron and systemd would do the same work twice, so the second kind is offered as an alternative.
     const kinds = [jobs.filter(isCronFile), jobs.filter((job) => !isCronFile(job))].filter(({ length }) => length > 0)
-    return kinds.map((kind, i) => step(kind, `the jobs of member ${id}`, line.addresses[0]!.host, i > 0))
+    return kinds.map((kind, i) =>
+      step(kind, `the jobs of member ${id}`, line.addresses[0]!.host, { isAlternative: i > 0 }),
+    )
   })
-  const shared = Object.entries(PURPOSES).flatMap(([prefix, purpose]) =>
-    pending
+  const ensembleSteps = Object.entries(PURPOSES).flatMap(([prefix, purpose]) =>
+    pendingJobs
       .filter(({ name }) => posix.basename(name).startsWith(`${prefix}-`))
       .toSorted((a, b) => Number(isCronFile(b)) - Number(isCronFile(a)))
-      .map((job, i) => step([job], purpose, 'localhost', i > 0)),
+      .map((job, i) => step([job], purpose, 'localhost', { isAlternative: i > 0 })),
   )
-  return [...onMembers, ...shared]
+  return [...memberSteps, ...ensembleSteps]
 }

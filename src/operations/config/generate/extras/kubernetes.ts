@@ -19,6 +19,7 @@ import {
   block,
   type ExtraInputs,
   file,
+  type GeneratedMember,
   imageOf,
   type MakeExtra,
   memoryMib,
@@ -34,6 +35,8 @@ import {
 export const MANIFESTS = ['configmap', 'services', 'disruption-budget', 'network-policy', 'statefulset'] as const
 type Manifest = (typeof MANIFESTS)[number] | 'first-start'
 
+const GIB = 2 ** 30
+const CHECKSUM_DIGITS = 16
 const PROBE_SECONDS = 10
 const POD_SETTINGS = {
   quorumListenOnAllIPs: { value: 'true', why: "The pod's own DNS name may not resolve yet when the server starts." },
@@ -48,8 +51,7 @@ export function podHost(name: string, ordinal: number): string {
 }
 
 export const kubernetes: MakeExtra = (inputs) => {
-  const { name, members, paths, release, profile } = inputs
-  if (release.minor < 5) {
+  if (inputs.release.minor < 5) {
     rejectExtra(
       'kubernetes',
       '3.4 keeps the membership in zoo.cfg, which cannot be shared by all pods',
@@ -57,6 +59,23 @@ export const kubernetes: MakeExtra = (inputs) => {
     )
   }
 
+  return Object.entries(manifestValues(inputs)).map(([manifest, values]) => {
+    const template = `kubernetes/${manifest}.yaml`
+    const path = manifest === 'first-start' ? firstStartPath() : template
+    return file(path, rendered(template, values))
+  })
+}
+
+interface PodLayout {
+  readonly ids: readonly string[]
+  readonly ports: Readonly<Record<'client' | 'quorum' | 'election', number>>
+  /** The first pod, whose settings all pods share. */
+  readonly pod: GeneratedMember
+}
+
+/** Regenerates the members with the host names of the pods, and the ports of the first member. */
+function podLayoutOf(inputs: ExtraInputs): PodLayout {
+  const { name, members, paths, profile } = inputs
   const [address] = members[0]!.line.addresses
   const ports = { client: members[0]!.line.client!.port, quorum: address!.quorumPort, election: address!.electionPort! }
   const pods = newMembers(
@@ -68,15 +87,33 @@ export const kubernetes: MakeExtra = (inputs) => {
   const values = valuesFor(pods[0]!, paths, { ...inputs, profile: podProfile, members: pods }).map(forAnyPod)
   const pod = { member: pods[0]!, paths, values }
 
-  const ids = pods.map(({ id }) => String(id))
+  return { ids: pods.map(({ id }) => String(id)), ports, pod }
+}
+
+function configMapEntries({ ids, pod }: PodLayout, inputs: ExtraInputs): string {
+  const { release, profile } = inputs
+  const { paths, values } = pod
   const configFiles = confFiles({ release, profile: profile.name, label: ids.join(', '), values })
   const scripts = [file('start.sh', startScript(paths, inputs)), file('probe.sh', probeScript(pod))]
-  const files = block([...configFiles, ...scripts].map(entry))
+  return block([...configFiles, ...scripts].map(configMapEntry))
+}
+
+/** The values for the template of each manifest. */
+function manifestValues(inputs: ExtraInputs): Record<Manifest, Readonly<Record<string, string | number>>> {
+  const { name, paths, profile } = inputs
+  const layout = podLayoutOf(inputs)
+  const { ids, ports, pod } = layout
+  const files = configMapEntries(layout, inputs)
 
   const peerPorts = { quorumPort: ports.quorum, electionPort: ports.election }
-  const namedPorts = [...Object.entries(ports), ...(inputs.metrics ? [['metrics', metricsPort(pod)] as const] : [])]
-  const publicPorts = namedPorts.flatMap(([port, number]) => (['client', 'metrics'].includes(port) ? [number] : []))
-  const manifests: Readonly<Record<Manifest, Readonly<Record<string, string | number>>>> = {
+  const namedPorts = Object.entries(ports)
+  const publicPorts = [ports.client]
+  if (inputs.metrics) {
+    namedPorts.push(['metrics', metricsPort(pod)])
+    publicPorts.push(metricsPort(pod))
+  }
+
+  return {
     configmap: { name, files },
     'first-start': { name },
     services: { name, clientPort: ports.client, ...peerPorts },
@@ -89,13 +126,13 @@ export const kubernetes: MakeExtra = (inputs) => {
     statefulset: {
       name,
       image: imageOf(inputs),
-      replicas: pods.length,
+      replicas: ids.length,
       ids: ids.join(' '),
       cores: profile.cores,
       confDir: paths.confDir,
       dataDir: paths.dataDir,
       logDir: paths.logDir ?? paths.dataDir,
-      sum: sha256(files).slice(0, 16),
+      sum: sha256(files).slice(0, CHECKSUM_DIGITS),
       startChecks: Math.ceil(startSeconds(pod) / PROBE_SECONDS),
       memoryMib: memoryMib(pod, inputs),
       ports: block(
@@ -105,12 +142,6 @@ export const kubernetes: MakeExtra = (inputs) => {
       claims: claimsOf(inputs),
     },
   }
-  return Object.entries(manifests).map(([manifest, templateValues]) =>
-    file(
-      manifest === 'first-start' ? firstStartPath() : `kubernetes/${manifest}.yaml`,
-      rendered(`kubernetes/${manifest}.yaml`, templateValues),
-    ),
-  )
 }
 
 /** All pods share the same files, so no setting may name a particular pod. */
@@ -120,7 +151,7 @@ function forAnyPod(value: GeneratedValue): GeneratedValue {
 }
 
 /** Formats a file as a ConfigMap entry with a literal block scalar. */
-function entry({ name, text }: NewFile): string {
+function configMapEntry({ name, text }: NewFile): string {
   return `  ${name}: |2\n${text.replace(/^(?=.)/gm, '    ')}`
 }
 
@@ -138,7 +169,7 @@ function claimsOf(inputs: ExtraInputs): string {
   const sizes = inputs.paths.logDir === null ? { data: dataBytes + logBytes } : { data: dataBytes, log: logBytes }
   return block(
     Object.entries(sizes).map(([volume, bytes]) =>
-      rendered('kubernetes/claim.yaml', { volume, sizeGib: Math.ceil(bytes / 2 ** 30) }),
+      rendered('kubernetes/claim.yaml', { volume, sizeGib: Math.ceil(bytes / GIB) }),
     ),
   )
 }
@@ -157,11 +188,11 @@ export function firstStartPath(): string {
 /** The advice to apply the manifest is given only for a new ensemble. */
 export function firstStartFindings(output: string, isNew: boolean): Finding[] {
   const manifest = join(output, firstStartPath())
-  const legacy = join(output, LEGACY_PATH)
-  if (manifest === legacy || existsSync(legacy)) {
-    const message = `every "kubectl apply" of the directory that contains ${legacy} lets members without data vote`
-    const remedy = `Once the ensemble serves, run: kubectl delete --ignore-not-found -f ${quoted(legacy)} && rm ${quoted(legacy)}`
-    return [finding('generate.first-start', 'warning', message, { evidence: { manifest: legacy }, remedy })]
+  const legacyManifest = join(output, LEGACY_PATH)
+  if (manifest === legacyManifest || existsSync(legacyManifest)) {
+    const message = `every "kubectl apply" of the directory that contains ${legacyManifest} lets members without data vote`
+    const remedy = `Once the ensemble serves, run: kubectl delete --ignore-not-found -f ${quoted(legacyManifest)} && rm ${quoted(legacyManifest)}`
+    return [finding('generate.first-start', 'warning', message, { evidence: { manifest: legacyManifest }, remedy })]
   }
   if (!isNew) return []
   const message = `a new ensemble on Kubernetes needs ${manifest} for its first start`

@@ -50,15 +50,19 @@ const MONITORS = [
   { lead: 'Or load it into Icinga 2', source: 'nagios/icinga2.conf', service: 'icinga2', extension: 'conf' },
 ] as const
 
+const HOST_AND_PORT = /[^\s!",]+:\d+/g
+
 /** Returns a step for each of the pending files that is for Nagios or Icinga. */
-export function nagiosSteps(pending: readonly NewFile[], output: string, name: string): readonly string[] {
+export function nagiosSteps(pendingFiles: readonly NewFile[], output: string, name: string): readonly string[] {
   return MONITORS.flatMap(({ lead, source, service, extension }) => {
-    const text = pending.find((candidate) => candidate.name === source)?.text
+    const text = pendingFiles.find((candidate) => candidate.name === source)?.text
     if (text === undefined) return []
-    const installed = `/etc/${service}/conf.d/zkops-${name}.${extension}`
-    const servers = (text.match(/[^\s!",]+:\d+/g) ?? ['']).map((address) => `-e ${quoted(address)}`).join(' ')
+    const installedPath = `/etc/${service}/conf.d/zkops-${name}.${extension}`
+    // Without an address, the empty pattern keeps the grep command valid.
+    const addresses = text.match(HOST_AND_PORT) ?? ['']
+    const grepPatterns = addresses.map((address) => `-e ${quoted(address)}`).join(' ')
     // The pipeline succeeds, with a message, only if the file exists and names none of these servers.
-    const isForeign = `sudo grep -LsFw ${servers} ${installed} | sed 's/$/ watches other servers: delete it, or use --name/' | grep .`
-    return `${lead}, on a host with zkops: ! ${isForeign} && sudo install -m 644 -- ${quoted(join(output, source))} ${installed} && sudo systemctl reload ${service}`
+    const foreignFileCheck = `sudo grep -LsFw ${grepPatterns} ${installedPath} | sed 's/$/ watches other servers: delete it, or use --name/' | grep .`
+    return `${lead}, on a host with zkops: ! ${foreignFileCheck} && sudo install -m 644 -- ${quoted(join(output, source))} ${installedPath} && sudo systemctl reload ${service}`
   })
 }

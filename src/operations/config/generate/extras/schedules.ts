@@ -5,6 +5,7 @@ import { configOf, connectString, file, type GeneratedMember, jobName, type Make
 
 /** The interval between the members' purges, so that they do not all read their snapshots at once. */
 const STEP_MINUTES = 10
+const DEFAULT_RETAIN_COUNT = 3
 
 type Values = Readonly<Record<string, string | number>>
 
@@ -54,5 +55,5 @@ function memberTimer(template: string, server: GeneratedMember, values: Values):
 }
 
 function keptSnapshots(server: GeneratedMember): number {
-  return Math.max(1, Number(valueFor(server, 'autopurge.snapRetainCount') ?? 3))
+  return Math.max(1, Number(valueFor(server, 'autopurge.snapRetainCount') ?? DEFAULT_RETAIN_COUNT))
 }

@@ -9,7 +9,7 @@ import type { ReadFile } from '../output.ts'
 
 const STATEFUL_SET = 'kubernetes/statefulset.yaml'
 const CLAIMS = 'volumeClaimTemplates'
-const IMMUTABLE = ['serviceName', 'podManagementPolicy', 'selector', CLAIMS]
+const IMMUTABLE_FIELDS = ['serviceName', 'podManagementPolicy', 'selector', CLAIMS]
 const UNITS = 'KMGTPE'
 
 export interface StatefulSet {
@@ -25,12 +25,12 @@ export interface StatefulSet {
 export function statefulSetIn(read: ReadFile, ensemble: string): StatefulSet {
   const manifest = parseDocument(read(STATEFUL_SET) ?? '')
   const text = (...path: readonly (string | number)[]): string | undefined => manifest.getIn(path)?.toString()
-  const server = ['spec', 'template', 'spec', 'containers', 0]
+  const containerPath = ['spec', 'template', 'spec', 'containers', 0]
   return {
     name: text('metadata', 'name') ?? ensemble,
     namespace: text('metadata', 'namespace'),
-    container: text(...server, 'name') ?? 'zookeeper',
-    memoryBytes: bytesOf(text(...server, 'resources', 'limits', 'memory') ?? ''),
+    container: text(...containerPath, 'name') ?? 'zookeeper',
+    memoryBytes: bytesOf(text(...containerPath, 'resources', 'limits', 'memory') ?? ''),
   }
 }
 
@@ -48,48 +48,63 @@ export function withImmutableFields(files: readonly NewFile[], before: ReadFile)
   const file = files.find(({ name }) => name === STATEFUL_SET)
   const oldText = before(STATEFUL_SET)
   if (file === undefined || oldText === undefined) return { files, findings: [] }
-  const old = parseDocument(oldText)
-  const updated = parseDocument(file.text)
-  const oldSizes = claimSizes(old)
-  const sizes = claimSizes(updated)
-  const fields = changedImmutableFields(old, updated)
+  const oldManifest = parseDocument(oldText)
+  const newManifest = parseDocument(file.text)
+  const oldSizes = claimSizes(oldManifest)
+  // The new sizes must be read before the old claim templates replace them.
+  const sizes = claimSizes(newManifest)
+  const fields = changedImmutableFields(oldManifest, newManifest)
   if (fields.length === 0) return { files, findings: [] }
 
-  for (const field of fields) {
-    const node = old.getIn(['spec', field], true)
-    if (node === undefined) updated.deleteIn(['spec', field])
-    else updated.setIn(['spec', field], node)
-  }
-  const larger = [...sizes].filter(([claim, size]) => bytesOf(size) > bytesOf(oldSizes.get(claim)!))
-  const wanted = larger.map(([claim, size]) => `${claim} ${size}`).join(', ')
-  const comment = ` These templates are immutable. Expand the claims of each pod to: ${wanted}.`
-  const claims = updated.getIn(['spec', CLAIMS], true)
-  if (isNode(claims)) claims.commentBefore = larger.length > 0 ? comment : null
-  const text = updated.toString({ lineWidth: 0, flowCollectionPadding: false })
+  copySpecFields(fields, oldManifest, newManifest)
+  const grownClaims = [...sizes].filter(([claim, size]) => bytesOf(size) > bytesOf(oldSizes.get(claim)!))
+  const wantedSizes = grownClaims.map(([claim, size]) => `${claim} ${size}`).join(', ')
+  const comment = ` These templates are immutable. Expand the claims of each pod to: ${wantedSizes}.`
+  const claims = specNode(newManifest, CLAIMS)
+  if (isNode(claims)) claims.commentBefore = grownClaims.length > 0 ? comment : null
+  const text = newManifest.toString({ lineWidth: 0, flowCollectionPadding: false })
   const keptFiles = files.map((other) => (other === file ? { ...file, text } : other))
 
   const evidence = { fields, claims: Object.fromEntries(oldSizes), wanted: Object.fromEntries(sizes) }
-  const kept = `the StatefulSet keeps its ${fields.join(', ')}, which an update cannot change`
-  if (larger.length === 0) {
-    return { files: keptFiles, findings: [finding('generate.immutable-fields', 'info', kept, { evidence })] }
+  const keptMessage = `the StatefulSet keeps its ${fields.join(', ')}, which an update cannot change`
+  if (grownClaims.length === 0) {
+    return { files: keptFiles, findings: [finding('generate.immutable-fields', 'info', keptMessage, { evidence })] }
   }
 
   // The comment records that the warning was given, because the files cannot show that the claims were expanded.
   const severity = oldText.includes(comment) ? 'info' : 'warning'
-  const message = `${kept}, but the claims should grow to ${wanted}`
+  const message = `${keptMessage}, but the claims should grow to ${wantedSizes}`
   const statefulSet = statefulSetIn(() => text, '')
-  const replicas = Number(updated.getIn(['spec', 'replicas']))
-  const remedy = `If the storage class allows volume expansion, run: ${expandCommand(statefulSet, replicas, larger)}`
+  const replicas = Number(newManifest.getIn(['spec', 'replicas']))
+  const remedy = `If the storage class allows volume expansion, run: ${expandCommand(statefulSet, replicas, grownClaims)}`
   return { files: keptFiles, findings: [finding('generate.immutable-fields', severity, message, { evidence, remedy })] }
 }
 
+function copySpecFields(fields: readonly string[], from: Document, to: Document): void {
+  for (const field of fields) {
+    const node = specNode(from, field)
+    if (node === undefined) to.deleteIn(['spec', field])
+    else to.setIn(['spec', field], node)
+  }
+}
+
+/** Returns the YAML node with its comments, even for a scalar. */
+function specNode(manifest: Document, field: string): unknown {
+  const keepScalar = true
+  return manifest.getIn(['spec', field], keepScalar)
+}
+
 /** Empty unless both manifests are valid and describe the same StatefulSet. */
-function changedImmutableFields(old: Document, updated: Document): readonly string[] {
+function changedImmutableFields(oldManifest: Document, newManifest: Document): readonly string[] {
   // The pods can mount only the claims of their template.
   const identity = (manifest: Document): string =>
     [manifest.getIn(['metadata', 'name']), ...claimSizes(manifest).keys()].join()
-  if (old.errors.length + updated.errors.length > 0 || identity(old) !== identity(updated)) return []
-  return IMMUTABLE.filter((field) => !isDeepStrictEqual(old.toJS().spec?.[field], updated.toJS().spec?.[field]))
+  if (oldManifest.errors.length + newManifest.errors.length > 0 || identity(oldManifest) !== identity(newManifest)) {
+    return []
+  }
+  return IMMUTABLE_FIELDS.filter(
+    (field) => !isDeepStrictEqual(oldManifest.toJS().spec?.[field], newManifest.toJS().spec?.[field]),
+  )
 }
 
 function expandCommand(

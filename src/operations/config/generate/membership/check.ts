@@ -1,5 +1,6 @@
 /* Checks generated files that change the membership of the existing files, and chooses a safe rollout. */
 
+import type { ServerLine } from '../../../../config/ensemble.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import { fullLine, type NewMember } from '../../../../config/profiles/members.ts'
 import type { Counterexample } from '../../../../quorum/check-plan.ts'
@@ -53,15 +54,15 @@ export function checkMembership(inputs: MembershipInputs): MembershipChange | un
     return ofPods === undefined ? ofMembers : [ofPods, ...ofMembers]
   }
   const generatedLists = listsIn(output.after)
-  const existing = listsIn(output.before)
+  const oldLists = listsIn(output.before)
   const [to] = generatedLists
   if (to === undefined) return undefined
-  const [from, ...alsoRunning] = existing.filter((list) => listText(list) !== listText(to))
+  const [from, ...alsoRunning] = oldLists.filter((list) => listText(list) !== listText(to))
   if (from === undefined) return undefined
 
   // The members' directories come last, and have the hosts that the user passed instead of the names of pods.
-  const lines = new Map([...existing, ...generatedLists].flatMap((list) => [...list.lines]))
-  let judgement = judgeChange({ from, to, alsoRunning, existing, lines, statefulSet })
+  const lines = new Map([...oldLists, ...generatedLists].flatMap((list) => [...list.lines]))
+  let judgement = judgeChange({ from, to, alsoRunning, oldLists, lines, statefulSet })
   if (judgement.kind === 'unsafe' && inputs.acceptUnsafe) {
     judgement = allowed('warning', `: ${judgement.reason}`, REINSTALL)
   }
@@ -74,7 +75,7 @@ interface ComparedLists extends Pick<MembershipInputs, 'statefulSet'> {
   /** The other old lists that differ from `to`. */
   readonly alsoRunning: readonly ServerList[]
   /** All old lists. */
-  readonly existing: readonly ServerList[]
+  readonly oldLists: readonly ServerList[]
   /** The entries of all old and new members. */
   readonly lines: ServerList['lines']
 }
@@ -98,13 +99,13 @@ function unsafe(reason: string, advice: string, detour: readonly string[] = []):
 }
 
 function judgeChange(lists: ComparedLists): Judgement {
-  const { from, to, existing, statefulSet } = lists
-  const moved = statefulSet === null ? undefined : movedPod(from, to, statefulSet)
-  if (moved !== undefined) return unsafe(moved, 'A StatefulSet can add or remove only the highest ids')
+  const { from, to, oldLists, statefulSet } = lists
+  const podConflict = statefulSet === null ? undefined : movedPod(from, to, statefulSet)
+  if (podConflict !== undefined) return unsafe(podConflict, 'A StatefulSet can add or remove only the highest ids')
   if (from.reconfig && to.reconfig) {
     return allowed('warning', ' only through "zkops reconfig"', { by: 'reconfig' })
   }
-  if (new Set([...existing, to].flatMap(votersOf)).size > MAX_MEMBERS) {
+  if (new Set([...oldLists, to].flatMap(votersOf)).size > MAX_MEMBERS) {
     return allowed('warning', `; not checked: there are more than ${MAX_MEMBERS} voters`, REINSTALL)
   }
   return judgeRestarts(lists)
@@ -112,9 +113,9 @@ function judgeChange(lists: ComparedLists): Judgement {
 
 function judgeRestarts({ from, to, alsoRunning, lines, statefulSet }: ComparedLists): Judgement {
   const verdict = judgeRollingChange({ from, to, alsoRunning })
-  const first = verdict.safe ? to : verdict.lists?.[0]
+  const firstList = verdict.safe ? to : verdict.lists?.[0]
   const hasStaticPods = statefulSet !== null && !to.reconfig
-  if (hasStaticPods && first !== undefined && !canJoin(from, first)) {
+  if (hasStaticPods && firstList !== undefined && !canJoin(from, firstList)) {
     return unsafe('the present voters are too few to admit a new pod, which cannot vote without data', USE_RECONFIG)
   }
   if (verdict.safe) {
@@ -153,32 +154,38 @@ export function canJoin(from: Membership, to: Membership): boolean {
   return quorumSystem(to, universe).isQuorum(membersOf(universe, votersOf(from)))
 }
 
-function splitBrainText({ quorums: [old, other] }: Counterexample): string {
-  return `during the restarts, ${old} can elect one leader with the old files and ${other} another with the new files, which loses acknowledged writes`
+function splitBrainText({ quorums: [oldQuorum, newQuorum] }: Counterexample): string {
+  return `during the restarts, ${oldQuorum} can elect one leader with the old files and ${newQuorum} another with the new files, which loses acknowledged writes`
 }
 
 /** Pods take the ids in ascending order, and each keeps its volume. */
 function movedPod(from: Membership, to: Membership, statefulSet: string): string | undefined {
-  const before = [...from.servers.keys()]
-  const after = [...to.servers.keys()]
-  const pod = before.findIndex((id, i) => i < after.length && id !== after[i])
+  const oldIds = [...from.servers.keys()]
+  const newIds = [...to.servers.keys()]
+  const pod = oldIds.findIndex((id, i) => i < newIds.length && id !== newIds[i])
   if (pod < 0) return undefined
-  return `pod ${statefulSet}-${pod} would become member ${after[pod]}, but has the volume of member ${before[pod]}`
+  return `pod ${statefulSet}-${pod} would become member ${newIds[pod]}, but has the volume of member ${oldIds[pod]}`
 }
 
 export function serverFlags({ servers, groups, weights }: Membership, lines: ServerList['lines']): string {
   const members = [...servers]
     .sort(([a], [b]) => a - b)
-    .map(([id, role]) => {
-      const { setting, addresses } = lines.get(id)!
-      const entry = setting.file === 'zoo.cfg' || setting.value.includes(';') ? setting.value : `${setting.value};`
-      const value = entry.replace(/:(participant|observer)(?=[;|]|$)/gi, `:${role}`)
-      const { host } = addresses[0]!
-      return `${id}=${fullLine(value) === fullLine(host) ? host : value}`
-    })
+    .map(([id, role]) => `${id}=${serverArgument(lines.get(id)!, role)}`)
   const settings = [
     ...[...groups].map(([group, ids]) => `group.${group}=${ids.join(':')}`),
     ...[...weights].map(([id, weight]) => `weight.${id}=${weight}`),
   ]
   return ['--server', ...members, ...settings.flatMap((setting) => ['--set', setting])].map(quoted).join(' ')
+}
+
+const ROLE_IN_ENTRY = /:(participant|observer)(?=[;|]|$)/gi
+
+/** Returns the entry with this role, or only its host if everything else is the default. */
+function serverArgument({ setting, addresses }: ServerLine, role: string): string {
+  // An empty client part keeps an entry of the dynamic file from getting the default port.
+  const lacksClientPart = setting.file !== 'zoo.cfg' && !setting.value.includes(';')
+  const entry = lacksClientPart ? `${setting.value};` : setting.value
+  const entryWithRole = entry.replace(ROLE_IN_ENTRY, `:${role}`)
+  const { host } = addresses[0]!
+  return fullLine(entryWithRole) === fullLine(host) ? host : entryWithRole
 }

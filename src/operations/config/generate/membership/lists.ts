@@ -28,12 +28,12 @@ export function podList(read: ReadFile): ServerList | undefined {
 
 /** The lists in the directories of these members. A directory that a removed member has left behind does not count. */
 export function memberLists(read: ReadFile, ids: readonly number[]): ServerList[] {
-  const found = ids.flatMap((id) => {
+  const directories = ids.flatMap((id) => {
     const list = listIn((name) => read(`${id}/${name}`))
     return list === undefined ? [] : [{ id, list }]
   })
-  const current = found.filter(({ id }) => found.every(({ list }) => list.servers.has(id)))
-  return (current.length > 0 ? current : found).map(({ list }) => list)
+  const currentDirectories = directories.filter(({ id }) => directories.every(({ list }) => list.servers.has(id)))
+  return (currentDirectories.length > 0 ? currentDirectories : directories).map(({ list }) => list)
 }
 
 /** Reads the lists in the members' directories. If the old lists disagree, `from` is one that differs from `to`. */
@@ -42,9 +42,9 @@ export function serverLists(
   generated: readonly GeneratedMember[],
 ): { readonly from: ServerList | undefined; readonly to: ServerList } {
   const ids = generated.map(({ member }) => Number(member.id))
-  const existing = memberLists(before, ids)
+  const oldLists = memberLists(before, ids)
   const to = memberLists(after, ids)[0]!
-  return { from: existing.find((list) => listText(list) !== listText(to)) ?? existing[0], to }
+  return { from: oldLists.find((list) => listText(list) !== listText(to)) ?? oldLists[0], to }
 }
 
 /** An ejected ConfigMap may hold the files in another form. The members' directories have the same ids and roles. */
@@ -94,39 +94,53 @@ function sharesHost(line: ServerLine, other: ServerLine): boolean {
 
 /** The ids whose host changes. The files do not show whether that is another machine or only another name. */
 export function movedIds(from: ServerList, to: ServerList): number[] {
-  return [...to.lines].flatMap(([id, line]) => (from.lines.has(id) && !sharesHost(from.lines.get(id)!, line) ? id : []))
+  const keptEntries = [...to.lines].filter(([id]) => from.lines.has(id))
+  return keptEntries.filter(([id, line]) => !sharesHost(from.lines.get(id)!, line)).map(([id]) => id)
 }
 
 /** Finds the first host that has a different id in the new list, although it keeps its myid and its data. */
 export function renumbering(from: ServerList, to: ServerList): Renumbering | undefined {
-  const idsOn = ({ lines }: ServerList, line: ServerLine): number[] =>
-    [...lines].flatMap(([id, other]) => (sharesHost(other, line) ? id : []))
-  const entries = [...to.lines].map(([newId, line]) => {
-    const before = idsOn(from, line)
-    const after = idsOn(to, line)
-    // Members that share a host differ in their ports.
-    const isSame = (id: number): boolean =>
-      (before.length === 1 && after.length === 1) ||
-      from.lines.get(id)!.addresses[0]!.quorumPort === line.addresses[0]!.quorumPort
-    const isKept = after.every((id) => before.includes(id))
-    return { newId, line, oldId: isKept ? newId : before.find(isSame) }
-  })
-  const first = entries.find(({ oldId, newId }) => oldId !== undefined && oldId !== newId)
-  if (first === undefined) return undefined
+  const entries = [...to.lines].map(([newId, line]) => ({ newId, line, oldId: previousId(newId, from, to) }))
+  const renumberedEntry = entries.find(({ oldId, newId }) => oldId !== undefined && oldId !== newId)
+  if (renumberedEntry === undefined) return undefined
+  const { oldId, newId } = renumberedEntry
+  return { host: hostOf(to, newId), oldId: oldId!, newId, lines: linesWithOldIds(entries, from) }
+}
 
-  const taken = new Set(entries.map(({ oldId }) => oldId))
-  let highest = Math.max(
-    ...from.lines.keys(),
-    ...entries.flatMap(({ oldId, newId }) => oldId ?? (taken.has(newId) ? [] : newId)),
-  )
+interface MatchedEntry {
+  readonly line: ServerLine
+  readonly newId: number
+  /** Undefined for a new member. */
+  readonly oldId: number | undefined
+}
+
+function idsOnHost({ lines }: ServerList, line: ServerLine): number[] {
+  return [...lines].filter(([, other]) => sharesHost(other, line)).map(([id]) => id)
+}
+
+/** The id that a member of the new list had in the old one, judging by its address. */
+function previousId(newId: number, from: ServerList, to: ServerList): number | undefined {
+  const line = to.lines.get(newId)!
+  const oldIds = idsOnHost(from, line)
+  const newIds = idsOnHost(to, line)
+  if (newIds.every((id) => oldIds.includes(id))) return newId
+  if (oldIds.length === 1 && newIds.length === 1) return oldIds[0]
+  // Members that share a host differ in their ports.
+  return oldIds.find((id) => from.lines.get(id)!.addresses[0]!.quorumPort === line.addresses[0]!.quorumPort)
+}
+
+/** Existing members get their old ids back. A new member whose id is one of those gets the next unused id. */
+function linesWithOldIds(entries: readonly MatchedEntry[], from: ServerList): ServerList['lines'] {
+  const takenIds = new Set(entries.map(({ oldId }) => oldId))
+  let highestId = Math.max(...from.lines.keys(), ...entries.map(({ oldId, newId }) => oldId ?? newId))
   const lines = new Map<number, ServerLine>()
   for (const { oldId, newId, line } of entries) {
-    if (oldId === undefined && taken.has(newId)) {
-      highest++
-      lines.set(highest, line)
+    if (oldId === undefined && takenIds.has(newId)) {
+      highestId++
+      lines.set(highestId, line)
     } else {
       lines.set(oldId ?? newId, line)
     }
   }
-  return { host: hostOf(to, first.newId), oldId: first.oldId!, newId: first.newId, lines }
+  return lines
 }
