@@ -20,9 +20,9 @@ export async function discoverInventory(live: LiveOptions, name: string): Promis
   const address = parseHostAddress(live.connect!)
   const discovery = await discover(address, { ...live, isThorough: true })
   const { members, sharedExec } = discovery
-  const refuted = members.flatMap(({ reach }) => (reach.kind === 'refuted' ? reach.why : []))
-  if (refuted.length > 0) {
-    throw new ZkopsError('refused.wrong-member', refuted.join('; '), {
+  const refutations = members.flatMap(({ reach }) => (reach.kind === 'refuted' ? reach.why : []))
+  if (refutations.length > 0) {
+    throw new ZkopsError('refused.wrong-member', refutations.join('; '), {
       hint: "Make the members' names lead to their hosts, for example with Host entries in ~/.ssh/config.",
     })
   }
@@ -34,13 +34,13 @@ export async function discoverInventory(live: LiveOptions, name: string): Promis
     members.map((member, i) => [member.entry.id, fieldsOf(member, servers[i]!, servers, discovery)]),
   )
   const fields = { exec: sharedExec, via: isRelayed ? 'exec' : undefined }
-  return { known: { name, zookeeper: null, connect: null, servers, fields, serverFields }, findings: [] }
+  return { ensemble: { name, zookeeper: null, connect: null, servers, fields, serverFields }, findings: [] }
 }
 
 function fieldsOf(
   { reach }: FoundMember,
   server: InventoryServer,
-  all: readonly InventoryServer[],
+  allServers: readonly InventoryServer[],
   discovery: Discovery,
 ): Readonly<Record<string, string | undefined>> {
   if (!('way' in reach)) return discovery.via === 'exec' ? { via: 'direct' } : {}
@@ -48,7 +48,7 @@ function fieldsOf(
   return {
     exec: ownExec(reach.way, server.host, discovery),
     clientHost: server.clientHost === server.host ? undefined : server.clientHost,
-    pod: pod === podOfHost(server.host, all) ? undefined : pod,
+    pod: pod === podOfHost(server.host, allServers) ? undefined : pod,
     ...(reach.kind === 'confirmed' && !isFoundWhenStopped(reach) ? { config: reach.server.config } : {}),
   }
 }
@@ -62,7 +62,7 @@ function isFoundWhenStopped({ server, report }: Confirmed): boolean {
 /** A direct connection is faster, and shows what clients see. It must lead to the host that ssh has reached. */
 async function needsRelay({ members, via }: Discovery, { scheme }: HostAddress, timeoutMs: number): Promise<boolean> {
   if (scheme !== 'ssh') return via === 'exec'
-  const isDirect = members.map(async ({ entry: { clientHost, ports }, reach }) => {
+  const directChecks = members.map(async ({ entry: { clientHost, ports }, reach }) => {
     if (reach.kind !== 'confirmed') return true
     const addresses = await addressesOf(unbracketed(clientHost)).catch(() => [])
     const isThatHost = addresses.some(({ address }) => reach.report.addresses.includes(address))
@@ -71,5 +71,5 @@ async function needsRelay({ members, via }: Discovery, { scheme }: HostAddress, 
     const listens = await isListening(clientHost, port, timeoutMs, null)
     return listens === (reach.server.process !== undefined)
   })
-  return (await Promise.all(isDirect)).includes(false)
+  return (await Promise.all(directChecks)).includes(false)
 }

@@ -21,7 +21,7 @@ import { hostPort } from '../../../support/host-port.ts'
 import { withLiveHosts } from './live-hosts.ts'
 
 export interface LiveInventory {
-  readonly known: DiscoveredEnsemble
+  readonly ensemble: DiscoveredEnsemble
   readonly findings: readonly Finding[]
 }
 
@@ -36,12 +36,14 @@ export async function discoverLiveInventory(
   const { members, zookeeper } = running
   const { target } = await findTarget(live)
   const membership = await withLiveHosts(running, target, signal)
-  const reported = membership === null ? legacyServers(members) : serversFrom(membership, members)
-  const addressed = await Promise.all(reported.map((server) => withReachableAddress(server, members, target)))
+  const reportedServers = membership === null ? legacyServers(members) : serversFrom(membership, members)
+  const reachableServers = await Promise.all(
+    reportedServers.map((server) => withReachableAddress(server, members, target)),
+  )
   const servers = await Promise.all(
-    addressed.map(async (server) => {
+    reachableServers.map(async (server) => {
       if (server.dataDir !== null || live.executor === undefined || hostKind(server.host) === 'wildcard') return server
-      const executor = { ...server, ...podOf(server, addressed, name), exec: live.executor.exec, config }
+      const executor = { ...server, ...podOf(server, reachableServers, name), exec: live.executor.exec, config }
       return { ...server, ...(await directoriesOnHost(executor, target, signal)) }
     }),
   )
@@ -49,7 +51,7 @@ export async function discoverLiveInventory(
   const standalone = members.every(({ state }) => state === 'standalone')
   const fields = members.some(({ isRelayed }) => isRelayed) ? { via: 'exec' } : {}
   return {
-    known: { name, zookeeper, connect, servers, standalone, isSecure: target.tls !== null, fields },
+    ensemble: { name, zookeeper, connect, servers, standalone, isSecure: target.tls !== null, fields },
     findings: [...missingDetailFindings(running, servers)],
   }
 }
@@ -61,8 +63,8 @@ async function directoriesOnHost(
   signal: AbortSignal,
 ): Promise<Partial<InventoryServer>> {
   try {
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(execTimeoutMs(timeoutMs))])
-    const { dataDir, dataLogDir } = await locateDirectories(server, limited)
+    const timedSignal = AbortSignal.any([signal, AbortSignal.timeout(execTimeoutMs(timeoutMs))])
+    const { dataDir, dataLogDir } = await locateDirectories(server, timedSignal)
     return { dataDir, dataLogDir: dataLogDir === dataDir ? null : dataLogDir }
   } catch (error) {
     signal.throwIfAborted()
@@ -77,12 +79,12 @@ function serversFrom(membership: Ensemble, members: readonly RunningMember[]): r
     const member = members.find(({ id }) => id === server.id)
     if (member !== undefined) return withReportedSettings(server, member)
     // An unreachable member on a separate host most likely uses the same port as all the others.
-    const common = (key: 'clientPort' | 'securePort'): number | null => {
+    const commonPort = (key: 'clientPort' | 'securePort'): number | null => {
       const [port = null, ...others] = new Set(members.flatMap(({ address }) => address[key] ?? []))
       return others.length === 0 && members.every(({ host }) => host !== server.host) ? port : null
     }
-    const client = server.ports.client ?? common('clientPort')
-    const secure = server.ports.secure ?? common('securePort')
+    const client = server.ports.client ?? commonPort('clientPort')
+    const secure = server.ports.secure ?? commonPort('securePort')
     return { ...server, ports: { ...server.ports, client, secure } }
   })
 }
@@ -104,8 +106,8 @@ async function withReachableAddress(
     isListening(clientHost, port, target.timeoutMs, routesOf(target))
   // Without conf, a member that was queried over TLS does not report its plaintext port.
   const { client } = DEFAULT_PORTS
-  const isUnreported =
-    ports.client === null && (ports.secure ?? client) !== client && !member?.settings.has('clientPort')
+  const hasOtherTlsPort = ports.secure !== null && ports.secure !== client
+  const isUnreported = ports.client === null && hasOtherTlsPort && !member?.settings.has('clientPort')
   if (isUnreported && (await listens(client))) return { ...server, ports: { ...ports, client } }
 
   const endpoint = member?.address
@@ -136,6 +138,9 @@ function withReportedSettings(
   }
 }
 
+/** The conf command of 3.4 prints the ordinal of the learner type. */
+const OBSERVER_PEER_TYPE = '1'
+
 /** 3.4 does not report its membership, so only the servers that the user specified are listed. */
 function legacyServers(members: readonly RunningMember[]): readonly InventoryServer[] {
   return members.flatMap((member): InventoryServer[] => {
@@ -144,7 +149,7 @@ function legacyServers(members: readonly RunningMember[]): readonly InventorySer
     const election = portFrom(settings.get('electionPort'))
     if (id === null || quorum === null) return []
     const ports = { quorum, election: election ?? DEFAULT_PORTS.election, client: null }
-    const role = settings.get('peerType') === '1' ? 'observer' : 'participant'
+    const role = settings.get('peerType') === OBSERVER_PEER_TYPE ? 'observer' : 'participant'
     return [withReportedSettings(serverOf({ id, host, ports, role }, {}), member)]
   })
 }

@@ -9,12 +9,10 @@
  */
 
 import { existsSync } from 'node:fs'
-import { dirname, isAbsolute, resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
-import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
-import { memberDefaults, serversOf, standaloneAddress } from '../../../config/inventory/from-config.ts'
 import {
   type InventoryServer,
   inventoryEnsemble,
@@ -25,9 +23,7 @@ import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../..
 import { normalizeInventory } from '../../../config/inventory/normalize.ts'
 import { baseOfEnsemble, targetFlags } from '../../../config/inventory/target.ts'
 import { readYaml, type YamlText } from '../../../config/inventory/yaml.ts'
-import { isTlsOnly } from '../../../config/joiner/addresses.ts'
-import { type Member, memberId } from '../../../config/member.ts'
-import { hostKind, withPeerHosts } from '../../../config/topology.ts'
+import { hostKind } from '../../../config/topology.ts'
 import { findInventory, INVENTORY_NAME } from '../../../ensemble/inventory/find.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { type SearchContext, searchContext } from '../../../ensemble/inventory/search-context.ts'
@@ -39,10 +35,10 @@ import { schema } from '../../../schemas/inventory.ts'
 import { emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { isHostAddress } from '../../../support/host-address.ts'
-import { hostPort } from '../../../support/host-port.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { homeDirectory } from '../../../support/user.ts'
+import { ensembleFromConfig, withoutRelativePaths } from './init-files.ts'
 import type { LiveInventory } from './init-live.ts'
 import type { JobReadiness } from './readiness.ts'
 
@@ -66,6 +62,7 @@ export interface PlannedInit extends PlannedFiles {
   readonly jobs: readonly JobReadiness[]
 }
 
+const ENSEMBLE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/
 const NEW_NAME = 'main'
 
 /** Throws `usage`, `input.*`, `refused.*`. */
@@ -78,47 +75,45 @@ export async function planInit(
   const file = options.inventory ?? findInventory(search) ?? INVENTORY_NAME
   const name = nameOf(options.ensemble, file)
   const inventory = existsSync(file) ? readInventory(file) : undefined
-  const listed = inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
+  const listedServers = inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
   const fields = executorFields(options.executor)
 
-  const { known: found, findings } = await findEnsemble(options, name, listed, signal)
-  const wildcard = found.servers.find(({ host }) => hostKind(host) === 'wildcard')
-  if (wildcard !== undefined) {
-    const why = `the host of server ${wildcard.id} is unknown: its entry has the wildcard ${wildcard.host}. Pass --config with a directory of several members' files, or --connect with the host name of that server`
-    const refused = refusal('wildcard-host', why, { server: wildcard.id })
-    return {
-      change: refusedChange(emptyPlan('config inventory init', { ensemble: name }), refused, findings),
-      diffs: [],
-      jobs: [],
-    }
-  }
+  const { ensemble: discoveredEnsemble, findings } = await findEnsemble(options, name, listedServers, signal)
+  const wildcardServer = discoveredEnsemble.servers.find(({ host }) => hostKind(host) === 'wildcard')
+  if (wildcardServer !== undefined) return refuseWildcard(wildcardServer, name, findings)
 
-  const known = withCredentials(withExecutor(found, fields), options.credentials ?? {})
+  const entry = withCredentials(withExecutor(discoveredEnsemble, fields), options.credentials ?? {})
   const text = existsSync(file)
-    ? mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, known)
-    : newInventory(known)
+    ? mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, entry)
+    : newInventory(entry)
   const draft = draftOf(file, text)
   const drafts = draft === undefined ? [] : [draft]
-  const base = {
+  const planBase = {
     ensemble: name,
     config: config ?? null,
     connect: live?.connect ?? null,
-    servers: known.servers.map(({ id }) => id),
+    servers: entry.servers.map(({ id }) => id),
   }
   return {
-    change: createWriteChange('config inventory init', drafts, base, dirname(file), findings),
+    change: createWriteChange('config inventory init', drafts, planBase, dirname(file), findings),
     diffs: drafts.map((written) => diffOf(written)[0] ?? { file, before: [], after: text.trimEnd().split('\n') }),
-    jobs: live === undefined || known.servers.length === 0 ? [] : await tryEntry(text, file, name, options, signal),
+    jobs: live === undefined || entry.servers.length === 0 ? [] : await tryEntry(text, file, name, options, signal),
   }
+}
+
+function refuseWildcard({ id, host }: InventoryServer, name: string, findings: LiveInventory['findings']): PlannedInit {
+  const why = `the host of server ${id} is unknown: its entry has the wildcard ${host}. Pass --config with a directory of several members' files, or --connect with the host name of that server`
+  const plan = emptyPlan('config inventory init', { ensemble: name })
+  return { change: refusedChange(plan, refusal('wildcard-host', why, { server: id }), findings), diffs: [], jobs: [] }
 }
 
 async function findEnsemble(
   { config, live, executor }: InitOptions,
   name: string,
-  listed: readonly InventoryServer[],
+  listedServers: readonly InventoryServer[],
   signal: AbortSignal,
 ): Promise<LiveInventory> {
-  if (config !== undefined) return withoutRelativePaths(ensembleFromConfig(config, name, listed))
+  if (config !== undefined) return withoutRelativePaths(ensembleFromConfig(config, name, listedServers))
   if (!isHostAddress(live!.connect)) {
     const { discoverLiveInventory } = await import('./init-live.ts')
     return discoverLiveInventory(live!, name, executor?.config ?? null, signal)
@@ -142,15 +137,15 @@ async function tryEntry(
   const { ensembles } = normalizeInventory((readYaml(text) as YamlText).value, schema) as {
     ensembles: Record<string, RawEnsemble>
   }
-  const base = withPaths(baseOfEnsemble(file, inventoryEnsemble(name, ensembles[name]!)), file, homeDirectory())
-  const address = /^ssh:/i.test(live!.connect!) ? live!.connect! : `ssh://${base.servers[0]!.host}`
+  const target = withPaths(baseOfEnsemble(file, inventoryEnsemble(name, ensembles[name]!)), file, homeDirectory())
+  const address = /^ssh:/i.test(live!.connect!) ? live!.connect! : `ssh://${target.servers[0]!.host}`
   const hasOtherEnsembles = Object.keys(ensembles).length > 1
   const remedies = {
     access: `zkops init ${quoted(address)} --sudo${targetFlags({ inventory, ensemble: name })}`,
     enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: hasOtherEnsembles ? name : undefined })}`,
   }
   const { tryJobs } = await import('./readiness.ts')
-  return tryJobs(base, live!, remedies, signal)
+  return tryJobs(target, live!, remedies, signal)
 }
 
 function nameOf(name: string | undefined, file: string): string {
@@ -159,9 +154,9 @@ function nameOf(name: string | undefined, file: string): string {
       hint: `Pass --ensemble with the name of a new or existing entry: ${readInventory(file).names.join(', ')}.`,
     })
   }
-  const chosen = name ?? NEW_NAME
-  if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(chosen)) return chosen
-  throw new ZkopsError('usage', `invalid ensemble name "${chosen}": expected letters, digits and . _ -`)
+  const entryName = name ?? NEW_NAME
+  if (ENSEMBLE_NAME.test(entryName)) return entryName
+  throw new ZkopsError('usage', `invalid ensemble name "${entryName}": expected letters, digits and . _ -`)
 }
 
 /** Throws `usage`. */
@@ -182,21 +177,21 @@ function executorFields(executor: InitOptions['executor']): Readonly<Record<stri
 }
 
 /** An executor applies to listed servers, so a standalone server is listed as server 1. Throws `usage`. */
-function withExecutor(known: DiscoveredEnsemble, executor: Readonly<Record<string, unknown>>): DiscoveredEnsemble {
-  if (Object.keys(executor).length === 0) return known
-  const fields = { ...executor, ...known.fields }
-  if (known.connect === null) return { ...known, fields }
-  const [only, ...others] = parseConnect(known.connect).addresses
-  if (others.length > 0 || known.standalone === false) {
-    throw new ZkopsError('usage', `cannot record an executor: the members of ${known.connect} are unknown`, {
+function withExecutor(entry: DiscoveredEnsemble, executor: Readonly<Record<string, unknown>>): DiscoveredEnsemble {
+  if (Object.keys(executor).length === 0) return entry
+  const fields = { ...executor, ...entry.fields }
+  if (entry.connect === null) return { ...entry, fields }
+  const [address, ...others] = parseConnect(entry.connect).addresses
+  if (others.length > 0 || entry.standalone === false) {
+    throw new ZkopsError('usage', `cannot record an executor: the members of ${entry.connect} are unknown`, {
       hint: "Pass --config with a member's zoo.cfg.",
     })
   }
-  const ports = known.isSecure ? { client: null, secure: only!.port } : { client: only!.port }
-  return { ...known, connect: null, servers: [serverOf({ id: 1, host: only!.host, ports }, {})], fields }
+  const ports = entry.isSecure ? { client: null, secure: address!.port } : { client: address!.port }
+  return { ...entry, connect: null, servers: [serverOf({ id: 1, host: address!.host, ports }, {})], fields }
 }
 
-function withCredentials(known: DiscoveredEnsemble, options: CredentialOptions): DiscoveredEnsemble {
+function withCredentials(entry: DiscoveredEnsemble, options: CredentialOptions): DiscoveredEnsemble {
   const path = (file: string | undefined): string | undefined => file && resolve(file)
   const omitUndefined = (fields: object): object =>
     Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
@@ -207,47 +202,5 @@ function withCredentials(known: DiscoveredEnsemble, options: CredentialOptions):
     clientConfig: path(clientConfig),
     tls: Object.keys(tls).length > 0 ? tls : undefined,
   }
-  return { ...known, fields: { ...known.fields, ...omitUndefined(files) } }
-}
-
-/** Combines the server lists in the files with each member's own settings. */
-function ensembleFromConfig(config: string, name: string, listed: readonly InventoryServer[]): DiscoveredEnsemble {
-  const loaded = configsAt(config).map(({ file }) => readConfig(file))
-  const lists = loaded.map(({ ensemble }) => ensemble)
-  const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists, listed) }))
-  const servers = members.reduce(withMember, [] as readonly InventoryServer[])
-  const isSecure = members.every(isTlsOnly)
-  const connect = members.flatMap((member) => standaloneAddress(member, isSecure).map(hostPort)).join(',')
-  if (servers.length === 0 && connect === '') {
-    throw new ZkopsError('usage', `${config} specifies no members and no client port`)
-  }
-  return { name, zookeeper: null, connect: servers.length === 0 ? connect : null, servers, isSecure }
-}
-
-/** A relative directory depends on the server's working directory, so it is looked up on the member when needed. */
-function withoutRelativePaths(known: DiscoveredEnsemble): LiveInventory {
-  const relative = known.servers
-    .flatMap((server) => [server.dataDir, server.dataLogDir])
-    .filter((path) => path && !isAbsolute(path))
-  const kept = (path: string | null): string | null => (relative.includes(path) ? null : path)
-  const servers = known.servers.map((server) => ({
-    ...server,
-    dataDir: kept(server.dataDir),
-    dataLogDir: kept(server.dataLogDir),
-  }))
-  const message = `the relative directory ${relative[0]} was not recorded`
-  const remedy = 'Set its absolute path in zkops.yaml before you generate configuration files from that inventory.'
-  const findings =
-    relative.length === 0 ? [] : [{ code: 'inventory.not-seen', severity: 'info', message, remedy } as const]
-  return { known: { ...known, servers }, findings }
-}
-
-/** A member's own file takes precedence for its entry. */
-function withMember(known: readonly InventoryServer[], member: Member): readonly InventoryServer[] {
-  const reported = serversOf(member.ensemble, memberDefaults(member))
-  const own = memberId(member)
-  const rest = reported.filter(({ id }) => !known.some((server) => server.id === id))
-  return [...known, ...rest].map((server) =>
-    BigInt(server.id) === own ? reported.find(({ id }) => id === server.id)! : server,
-  )
+  return { ...entry, fields: { ...entry.fields, ...omitUndefined(files) } }
 }

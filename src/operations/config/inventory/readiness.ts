@@ -26,7 +26,7 @@ export interface TriedMember {
   /** Why its client port cannot be used. */
   readonly portProblem: string | undefined
   /** The survey of its host, or why there is none. */
-  readonly host: Survey | string
+  readonly host: Survey | Failure
   readonly supervisor: Supervisor
 }
 
@@ -37,24 +37,33 @@ export interface Remedies {
   readonly enable: string
 }
 
-const messageOf = (error: Error): string => nullOnFailure(error) ?? error.message
+/** The text that stands in for a result that could not be obtained. */
+type Failure = string
+
+const isFailure = (result: object | Failure): result is Failure => typeof result === 'string'
+
+function messageOf(error: Error): Failure {
+  // This rethrows an error that must end the command.
+  nullOnFailure(error)
+  return error.message
+}
 
 export async function tryJobs(
-  base: TargetBase,
+  entry: TargetBase,
   live: LiveOptions,
   remedies: Remedies,
   signal: AbortSignal,
 ): Promise<readonly JobReadiness[]> {
-  const target = await targetOf(base, { timeoutMs: live.timeoutMs }).catch((error) =>
+  const target = await targetOf(entry, { timeoutMs: live.timeoutMs }).catch((error) =>
     `${messageOf(error)}. ${error.hint ?? ''}`.trim(),
   )
-  const silent = typeof target === 'string' ? target : await silentMembers(target, signal).catch(messageOf)
+  const silentIds = isFailure(target) ? target : await silentMembers(target, signal).catch(messageOf)
   const portProblem = ({ id }: TargetServer): string | undefined => {
-    if (typeof silent === 'string') return silent
-    return silent.includes(id) ? 'the client port does not answer' : undefined
+    if (isFailure(silentIds)) return silentIds
+    return silentIds.includes(id) ? 'the client port does not answer' : undefined
   }
 
-  const members = base.servers.map((server): ActionMember => {
+  const members = entry.servers.map((server): ActionMember => {
     const { id, clientHost: host, ports } = server
     return {
       id,
@@ -66,18 +75,18 @@ export async function tryJobs(
     }
   })
   const actions = await memberActions({
-    target: base,
+    target: entry,
     members,
     exec: undefined,
     timeoutMs: live.timeoutMs ?? HOST_TIMEOUT_MS,
   })
-  const tried = base.servers.map(async (server, i): Promise<TriedMember> => {
+  const attempts = entry.servers.map(async (server, i): Promise<TriedMember> => {
     const host = await surveyOf(server, remedies, signal)
-    if (typeof host !== 'string') await actions.observe([members[i]!], signal).catch(nullOnFailure)
+    if (!isFailure(host)) await actions.observe([members[i]!], signal).catch(nullOnFailure)
     return { server, portProblem: portProblem(server), host, supervisor: actions.supervisor(members[i]!) }
   })
-  const hasLogin = typeof target !== 'string' && (target.auth !== null || target.sasl !== undefined)
-  return judgeJobs(await Promise.all(tried), hasLogin, remedies)
+  const hasLogin = !isFailure(target) && (target.auth !== null || target.sasl !== undefined)
+  return judgeJobs(await Promise.all(attempts), hasLogin, remedies)
 }
 
 const HOST_TIMEOUT_MS = 30_000
@@ -87,7 +96,7 @@ async function silentMembers(target: Target, signal: AbortSignal): Promise<reado
   return overview.members.filter(({ answer }) => answer === null).map(({ address }) => address.id)
 }
 
-async function surveyOf(server: TargetServer, { access }: Remedies, signal: AbortSignal): Promise<Survey | string> {
+async function surveyOf(server: TargetServer, { access }: Remedies, signal: AbortSignal): Promise<Survey | Failure> {
   if (server.exec === null) return `no access to the host. Run: ${access}`
   return locateMember({ ...server, reachesStopped: true }, { signal }).then(({ survey }) => survey, messageOf)
 }
@@ -131,12 +140,15 @@ function needsPort({ portProblem }: TriedMember): string | undefined {
 
 function needsFiles(member: TriedMember, { remedies }: JobContext): string | undefined {
   const { host } = member
-  if (typeof host === 'string') return host
+  if (isFailure(host)) return host
   if (host.dataDir === undefined) {
     return `${whyUnknown(host)}. ${rootRemedy(member, remedies) ?? 'Set config in zkops.yaml.'}`
   }
-  const hidden = [host.dataDir, host.dataLogDir].find((directory) => directory && directory.dataFiles === undefined)
-  return hidden && `${hidden.path} cannot be read. ${rootRemedy(member, remedies) ?? 'Check its permissions.'}`
+  const unreadableDirectory = [host.dataDir, host.dataLogDir].find(
+    (directory) => directory && directory.dataFiles === undefined,
+  )
+  if (unreadableDirectory === undefined) return undefined
+  return `${unreadableDirectory.path} cannot be read. ${rootRemedy(member, remedies) ?? 'Check its permissions.'}`
 }
 
 function needsRestart(member: TriedMember, { remedies }: JobContext): string | undefined {
@@ -152,9 +164,9 @@ function needsStopAndStart(member: TriedMember, { remedies }: JobContext): strin
 }
 
 function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: JobContext): string | undefined {
-  if (typeof host === 'string') return host
+  if (isFailure(host)) return host
   const next = nextStartOf(server.id, host)
-  if (typeof next === 'string') return next
+  if (isFailure(next)) return next
 
   const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
   const chown = configDirectoryCommand(host)
@@ -167,13 +179,13 @@ function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: Jo
 /** `fields` are the inventory fields that would supply the commands. */
 function missingService(member: TriedMember, fields: string, remedies: Remedies): string {
   const { supervisor, host } = member
-  if (typeof host === 'string') return host
+  if (isFailure(host)) return host
   const remedy = rootRemedy(member, remedies) ?? `Set ${fields} in zkops.yaml.`
   return `${supervisor.doubt ?? 'its host shows no service'}. ${remedy}`
 }
 
 /** Without root on a host, getting it comes before any other remedy. */
 function rootRemedy({ host, server }: TriedMember, { access }: Remedies): string | undefined {
-  const lacksRoot = typeof host !== 'string' && host.callerUid !== 0 && containerOf(server) === undefined
+  const lacksRoot = !isFailure(host) && host.callerUid !== 0 && containerOf(server) === undefined
   return lacksRoot ? `Run: ${access}` : undefined
 }
