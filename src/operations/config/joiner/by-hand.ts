@@ -15,24 +15,27 @@ type Target = Required<Pick<InstallPaths, 'id' | 'confDir' | 'configName' | 'dat
 
 /** The launcher derives these from its arguments. */
 const DERIVED_VARIABLES = ['ZOOCFG', 'ZOOCFGDIR', 'ZOOBINDIR', 'ZOOMAIN']
+const RELATIVE_TO_BIN = /(^|\/)bin\/\.\.\//
 const LOG_FLAG = /^-Dzookeeper\.log\.(dir|file)=/
 
 const isApache = ({ launcher }: Peer): boolean => launcher!.endsWith('/zkServer.sh')
 
 /** The flags that the launcher's files do not give, and those that overrode them on the member. Pure. */
 export function callerFlags(command: readonly string[], plainCommand: readonly string[]): readonly string[] {
-  const plain = new Set(jvmOptions(plainCommand))
+  const launcherFlags = new Set(jvmOptions(plainCommand))
   const flags = jvmOptions(command).filter((flag) => !LOG_FLAG.test(flag) && !/\s/.test(flag))
   const isOverriding = (flag: string, i: number): boolean =>
-    flags.slice(0, i).some((earlier) => !plain.has(earlier) && flagName(earlier) === flagName(flag))
-  return flags.filter((flag, i) => !plain.has(flag) || isOverriding(flag, i))
+    flags.slice(0, i).some((earlier) => !launcherFlags.has(earlier) && flagName(earlier) === flagName(flag))
+  return flags.filter((flag, i) => !launcherFlags.has(flag) || isOverriding(flag, i))
 }
 
 function callerVariables(peer: Peer): ReadonlyMap<string, string> {
   const variables = new Map([...peer.variables].filter(([name]) => !DERIVED_VARIABLES.includes(name)))
   // The launcher has added its own entries to the class path.
-  const isAdded = (entry: string): boolean => /(^|\/)bin\/\.\.\//.test(entry) || entry === peer.confDir.path
-  const classPath = (variables.get('CLASSPATH') ?? '').split(':').filter((entry) => entry !== '' && !isAdded(entry))
+  const isFromLauncher = (entry: string): boolean => RELATIVE_TO_BIN.test(entry) || entry === peer.confDir.path
+  const classPath = (variables.get('CLASSPATH') ?? '')
+    .split(':')
+    .filter((entry) => entry !== '' && !isFromLauncher(entry))
   if (classPath.length === 0) variables.delete('CLASSPATH')
   else variables.set('CLASSPATH', classPath.join(':'))
 
@@ -55,11 +58,11 @@ export function withCallerEnvironment(
   if (flags.length + exports.length === 0) return companions
 
   const origin = `server ${peer.id} had from the shell that started it.\n`
-  const before = exports.length === 0 ? '' : `# The variables that ${origin}${exports.join('')}`
-  const after =
+  const variableLines = exports.length === 0 ? '' : `# The variables that ${origin}${exports.join('')}`
+  const flagLines =
     flags.length === 0 ? '' : `\n# The flags that ${origin}${flagAssignment(jvm, escapeInQuotes(flags.join(' ')))}\n`
-  const old = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
-  const bytes = Buffer.concat([Buffer.from(before), old, Buffer.from(after)])
+  const oldBytes = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
+  const bytes = Buffer.concat([Buffer.from(variableLines), oldBytes, Buffer.from(flagLines)])
   return [{ name, bytes, isPrivate: true }, ...companions.filter((file) => file.name !== name)]
 }
 

@@ -1,12 +1,10 @@
-/* Plans the copy of a member's service for a new server, and renders it as the functions of its install script. */
+/* Plans the copy of a member's service for a new server. */
 
 import { constants } from 'node:fs'
 import { posix } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
 import { distinctBy } from '../../../support/group.ts'
-import { call, quoted } from '../../../support/shell-words.ts'
 import { quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
-import { rendered } from '../generate/templates.ts'
 import type { Attributes, Peer, PeerEntry, PeerFile } from './peer.ts'
 
 /** Pairs of a member's path and the new server's. */
@@ -49,24 +47,33 @@ export interface ServiceCopy {
   readonly confFiles: readonly PeerEntry[]
 }
 
-const PACKAGED = /^\/(usr\/)?lib\//
+const ID_IN_DESCRIPTION = /^(Description=.*\b(?:member|server) )\d+/m
+/** A slash that continues a word, a variable or a specifier does not start a path. */
+const ABSOLUTE_PATH = /(?<![\w.%}/])\/[^\s"':]*/g
+/** An absolute path, up to its last component with one of systemd's specifiers for the name of the unit. */
+const PATH_WITH_SPECIFIER = /(?<![\w.%}/])\/[^\s"':]*%[iInN][^\s"':/]*/g
+const PACKAGED_PATH = /^\/(usr\/)?lib\//
 
 /** Applies the move with the longest matching prefix. Of equally long ones, the last wins. */
 export function movedPath(path: string, moves: Moves, quote: (path: string) => string = String): string {
-  const applying = moves.filter(([from]) => from?.startsWith('/') && `${path}/`.startsWith(`${from}/`))
-  const [from, to] = applying.toReversed().toSorted(([a], [b]) => b!.length - a!.length)[0] ?? []
-  return to === undefined || to === from ? path : quote(to) + path.slice(from!.length)
+  let bestMove: { from: string; to: string } | undefined
+  for (const [from, to] of moves) {
+    if (!from?.startsWith('/') || !`${path}/`.startsWith(`${from}/`)) continue
+    if (bestMove === undefined || from.length >= bestMove.from.length) bestMove = { from, to }
+  }
+  if (bestMove === undefined || bestMove.to === bestMove.from) return path
+  return quote(bestMove.to) + path.slice(bestMove.from.length)
 }
 
 /** Replaces the member's id and paths with those of the new server. */
 export function adaptedText(text: string, id: number, moves: Moves): string {
   return text
-    .replace(/^(Description=.*\b(?:member|server) )\d+/m, `$1${id}`)
-    .replace(/(?<![\w.%}/])\/[^\s"':]*/g, (path) => movedPath(path, moves, quoteForUnit))
+    .replace(ID_IN_DESCRIPTION, `$1${id}`)
+    .replace(ABSOLUTE_PATH, (path) => movedPath(path, moves, quoteForUnit))
 }
 
 /** systemd expands the name of a unit in its paths, so each such path of the member becomes another for the new unit. */
-export function instanceMoves({ files, unit: old = '' }: Peer, unit: string, moves: Moves): Moves {
+export function instanceMoves({ files, unit: oldUnit = '' }: Peer, unit: string, moves: Moves): Moves {
   const expand = (path: string, name: string): string => {
     const stem = name.replace(/\.service$/, '')
     const instance = stem.split('@')[1] ?? ''
@@ -74,8 +81,8 @@ export function instanceMoves({ files, unit: old = '' }: Peer, unit: string, mov
     return path.replace(/%([iInN])/g, (_, letter: string) => values[letter]!)
   }
   const texts = files.filter(({ role }) => role === 'unit' || role === 'drop-in').map(({ text }) => text)
-  const paths = texts.join('\n').match(/(?<![\w.%}/])\/[^\s"':]*%[iInN][^\s"':/]*/g) ?? []
-  return paths.map((path) => [expand(path, old), expand(movedPath(path, moves), unit)])
+  const paths = texts.join('\n').match(PATH_WITH_SPECIFIER) ?? []
+  return paths.map((path) => [expand(path, oldUnit), expand(movedPath(path, moves), unit)])
 }
 
 /** The files of a unit go where the administrator's belong, under the name of the new unit. */
@@ -105,7 +112,7 @@ function copiedFile(file: PeerFile, peer: Peer, target: CopyTarget, isGenerated:
   const { id, unit, moves, keepsFiles } = target
   const path = destinationOf(file, peer, target)
   const text = isGenerated ? file.text : adaptedText(file.text, id, moves)
-  const isPackaged = PACKAGED.test(file.path) && text === file.text && unit === peer.unit
+  const isPackaged = PACKAGED_PATH.test(file.path) && text === file.text && unit === peer.unit
   const isShared = keepsFiles && peer.files.some((other) => other.path === path)
   return {
     ...attributesOf(file, peer),
@@ -126,8 +133,8 @@ export function copyOf(
 ): ServiceCopy {
   const { moves, privateFile } = target
   const copies = [...peer.files, ...generated].map((file) => copiedFile(file, peer, target, generated.includes(file)))
-  const installed = new Set(confPaths.values())
-  const files = distinctBy(copies, ({ path }) => path).filter(({ path }) => !installed.has(path))
+  const installedPaths = new Set(confPaths.values())
+  const files = distinctBy(copies, ({ path }) => path).filter(({ path }) => !installedPaths.has(path))
 
   const hasConfDir = movedPath(peer.confDir.path, moves) === peer.confDir.path
   const confDir = hasConfDir ? directoryOf(peer.confDir, peer, moves) : undefined
@@ -136,56 +143,10 @@ export function copyOf(
     .map(([name, attributes]) => ({ ...attributesOf(attributes, peer), path: confPaths.get(name)! }))
   const directories = peer.directories.map((entry) => directoryOf(entry, peer, moves))
 
-  const owning = [...files, ...directories, ...confFiles, ...(confDir ? [confDir] : [])].map(({ group }) => group)
-  const groups = [...new Set([...peer.groups, ...owning])].filter((name) => !['root', ...peer.memberOf].includes(name))
+  const ownerGroups = [...files, ...directories, ...confFiles, ...(confDir ? [confDir] : [])].map(({ group }) => group)
+  const groups = [...new Set([...peer.groups, ...ownerGroups])].filter(
+    (name) => !['root', ...peer.memberOf].includes(name),
+  )
   const initScript = peer.files.find(({ role }) => role === 'init-script')?.path
   return { isCopied: true, initScript, memberOf: peer.memberOf, groups, files, directories, confDir, confFiles }
-}
-
-/** A unit that is not known to be a running member's does not replace one that the host has, unless zkops installed that. */
-const UNIT_IF_MISSING = [
-  `if systemctl cat "$unit" >/dev/null 2>&1 && ! grep -qsF "$(head -n 1 "$unit")" "${UNIT_DIRECTORY}/$unit"; then`,
-  '  echo "This host already has $unit, which was kept."',
-  '  return',
-  'fi',
-  `back_up "$unit" "${UNIT_DIRECTORY}/$unit"`,
-  `install -D -m 644 "$unit" "${UNIT_DIRECTORY}/$unit"`,
-]
-
-/** The functions make_accounts, install_files and install_unit. */
-export function serviceFunctions(
-  copy: ServiceCopy,
-  configName: string,
-  serverGroups: readonly string[],
-  privateFile: string = '',
-): string {
-  const { isCopied, memberOf, groups, files, directories, confDir, confFiles } = copy
-  const apply = (name: string, { mode, owner, group, path }: PeerEntry, ...rest: readonly string[]): string =>
-    call(name, mode, owner, group, path, ...rest)
-  const install = (file: CopiedFile): string => {
-    const command = apply(file.hasVariables ? 'copy_variables' : 'copy_file', file, `./${file.name}`)
-    return file.unless === undefined ? command : `[ -e ${quoted(file.unless)} ] || ${command}`
-  }
-  const makeDirectory = (directory: CopiedDirectory): string => apply('make_directory', directory, directory.access)
-  const belongsToUnit = ({ path }: CopiedFile): boolean => path.startsWith(`${UNIT_DIRECTORY}/`)
-  const body = (lines: readonly string[]): string => lines.join('\n  ') || ':'
-
-  const accounts = [...memberOf, ...groups].map((name) => call('add_group', name))
-  if (memberOf.length > 0) accounts.push(call('add_user', ...memberOf))
-  if (confDir !== undefined) accounts.push(makeDirectory(confDir))
-
-  return rendered('config/install-service.sh', {
-    isCopied: String(isCopied),
-    hasPeersConfDir: String(confDir !== undefined),
-    configName: quoted(configName),
-    privateFile: quoted(privateFile),
-    serverGroups: serverGroups.map(quoted).join(' '),
-    accounts: body(accounts),
-    files: body([
-      ...confFiles.map((file) => apply('set_attributes', file)),
-      ...directories.map(makeDirectory),
-      ...files.filter((file) => !belongsToUnit(file)).map(install),
-    ]),
-    unitFiles: body(isCopied ? files.filter(belongsToUnit).map(install) : UNIT_IF_MISSING),
-  }).trimEnd()
 }

@@ -36,6 +36,7 @@ import type { Listing } from './listing.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
 import { nextSteps } from './next-steps.ts'
 import type { Peer } from './peer.ts'
+import type { RunningMembers } from './running.ts'
 import {
   copiedTexts,
   DEFAULT_UNIT,
@@ -79,19 +80,19 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
   const { from, live, output } = options
   const zookeeperHome =
     options.zookeeperHome === undefined ? undefined : checkedPath('--zookeeper-home', options.zookeeperHome)
-  const running = live === undefined ? undefined : await (await import('./running.ts')).runningMembers(live, signal)
+  const running = live === undefined ? undefined : await queryMembers(live, signal)
   const release = releaseFor(options.zookeeper ?? running?.zookeeper ?? undefined)
   const source = from === undefined ? await running!.source() : localSource(from)
-  const base = source.members[0]!
-  const listing = running && (await import('./listing.ts')).listingOf(running.target)
+  const sourceMember = source.members[0]!
+  const listing = running === undefined ? undefined : await loadListing(running.target)
   const context = {
     source,
     release,
-    present: running?.lines ?? membershipLines(base),
+    present: running?.lines ?? membershipLines(sourceMember),
     live: running?.settings ?? [],
     listing,
   }
-  const joiners = joinersOf(options, base)
+  const joiners = joinersOf(options, sourceMember)
   const { generated, installers, refused, findings } = generateJoiners(joiners, { ...options, zookeeperHome }, context)
 
   const inventory = refused === undefined ? listing?.update(generated, options.keepInventory !== true) : undefined
@@ -100,7 +101,7 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
     ...(inventory?.drafts ?? []),
   ]
   const origin = {
-    from: base.file,
+    from: sourceMember.file,
     zookeeper: release.line,
     joining: joiners.map(({ id, value }) => `server.${id}=${value}`),
   }
@@ -111,12 +112,22 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
     return { change: refusedChange(change.plan, refused, change.findings), diffs: [], next: [] }
   }
 
-  const steps = {
-    flags: addFlags(base, running?.target),
+  const stepContext = {
+    flags: reconfigAddFlags(sourceMember, running?.target),
     listed: inventory?.ids ?? [],
     home: homeText({ source, zookeeperHome }),
   }
-  return { change, diffs: drafts.flatMap(diffOf), next: generated.flatMap((joiner) => nextSteps(joiner, steps)) }
+  return { change, diffs: drafts.flatMap(diffOf), next: generated.flatMap((joiner) => nextSteps(joiner, stepContext)) }
+}
+
+async function queryMembers(live: LiveOptions, signal: AbortSignal): Promise<RunningMembers> {
+  const { runningMembers } = await import('./running.ts')
+  return runningMembers(live, signal)
+}
+
+async function loadListing(target: Target): Promise<Listing | undefined> {
+  const { listingOf } = await import('./listing.ts')
+  return listingOf(target)
 }
 
 function draftsOf(files: readonly SiteFile[], directory: string, source: Source): readonly Draft[] {
@@ -150,34 +161,42 @@ export function generateJoiners(
 ): GeneratedJoiners {
   const { members, companions } = source
   const { output, zookeeperHome } = options
-  const base = members[0]!
+  const sourceMember = members[0]!
   const service = { source, zookeeperHome }
   const peer = peerOf(service)
-  const shared = { base, release, present, joiners, companions, hasOtherLauncher: peer !== undefined }
+  const commonInputs = {
+    base: sourceMember,
+    release,
+    present,
+    joiners,
+    companions,
+    hasOtherLauncher: peer !== undefined,
+  }
 
-  const generated = joiners.map((own): GeneratedJoiner => {
-    const { host } = own.line.addresses[0]!
-    const listed = listing?.serverAt(Number(own.id), host)
-    const paths = pathsOf(host, options, listed, peer)
-    const directory = joiners.length === 1 ? output : join(output, String(own.id))
+  const generated = joiners.map((joiner): GeneratedJoiner => {
+    const { host } = joiner.line.addresses[0]!
+    const listedServer = listing?.serverAt(Number(joiner.id), host)
+    const paths = pathsOf(host, options, listedServer, peer)
+    const directory = joiners.length === 1 ? output : join(output, String(joiner.id))
     const lines = [...readEnsemble(present).servers.values(), ...joiners.map(({ line }) => line)]
-    const sharesHost = lines.some((line) => line !== own.line && line.addresses[0]?.host === host)
-    const unit = (listed && unitOf(listed)) ?? freeUnitName(peer, own.id, paths.confDir, sharesHost)
-    return { own, paths, directory, unit, sharesHost, files: joinerFiles(own, { ...shared, paths }) }
+    const sharesHost = lines.some((line) => line !== joiner.line && line.addresses[0]?.host === host)
+    const listedUnit = listedServer === undefined ? undefined : unitOf(listedServer)
+    const unit = listedUnit ?? freeUnitName(peer, joiner.id, paths.confDir, sharesHost)
+    return { own: joiner, paths, directory, unit, sharesHost, files: joinerFiles(joiner, { ...commonInputs, paths }) }
   })
 
   const { paths } = generated[0]!
-  const inherited = options.dataDir === undefined && paths.dataDir === settingOf(base, 'dataDir')?.value
-  const inputs: JoinerInputs = { ...shared, paths: inherited ? { ...paths, dataDir: undefined } : paths }
+  const inheritsDataDir = options.dataDir === undefined && paths.dataDir === settingOf(sourceMember, 'dataDir')?.value
+  const inputs: JoinerInputs = { ...commonInputs, paths: inheritsDataDir ? { ...paths, dataDir: undefined } : paths }
   const refused =
     refuseJoiners(inputs, members, live) ??
     generated.flatMap((joiner) => parserRefusal(joiner.own.id, joiner.files, { paths: joiner.paths, release }) ?? [])[0]
   const installers = refused === undefined ? generated.map((joiner) => installerOf(joiner, service)) : []
   const findings = [
     ...(source.findings ?? []),
-    ...ownFiles(base),
-    ...reconfigFindings(base, release),
-    ...joiners.flatMap(({ line }) => hostFindings(base, line, copiedTexts(service))),
+    ...ownFiles(sourceMember),
+    ...reconfigFindings(sourceMember, release),
+    ...joiners.flatMap(({ line }) => hostFindings(sourceMember, line, copiedTexts(service))),
     ...serviceFindings(service),
   ]
   return { generated, installers, refused, findings }
@@ -187,38 +206,47 @@ export function generateJoiners(
 function pathsOf(
   host: string,
   options: PathOptions,
-  listed: InventoryServer | undefined,
+  listedServer: InventoryServer | undefined,
   peer: Peer | undefined,
 ): JoinerPaths {
-  const config = listed?.config ?? peer?.config ?? '/etc/zookeeper/zoo.cfg'
+  const config = listedServer?.config ?? peer?.config ?? '/etc/zookeeper/zoo.cfg'
+  const listedSecurePort = listedServer?.clientHost === host ? listedServer.ports.secure : null
   return {
     confDir: options.confDir ?? dirname(config),
-    configName: peer && basename(config),
-    dataDir: options.dataDir ?? listed?.dataDir ?? undefined,
-    logDir: options.logDir ?? listed?.dataLogDir ?? undefined,
+    configName: peer === undefined ? undefined : basename(config),
+    dataDir: options.dataDir ?? listedServer?.dataDir ?? undefined,
+    logDir: options.logDir ?? listedServer?.dataLogDir ?? undefined,
     adminPort: options.adminPort,
-    securePort: (listed?.clientHost === host && listed.ports.secure) || undefined,
+    securePort: listedSecurePort || undefined,
   }
 }
 
 function freeUnitName(peer: Peer | undefined, id: bigint, confDir: string, sharesHost: boolean): string {
-  const copied = unitLike(peer, id, confDir) ?? DEFAULT_UNIT
-  const isTaken = sharesHost && copied === (peer?.unit ?? DEFAULT_UNIT)
-  return isTaken ? `zookeeper-${id}.service` : copied
+  const copiedName = unitLike(peer, id, confDir) ?? DEFAULT_UNIT
+  const isTaken = sharesHost && copiedName === (peer?.unit ?? DEFAULT_UNIT)
+  return isTaken ? `zookeeper-${id}.service` : copiedName
 }
 
 /** The flags with which `reconfig add` reaches the ensemble and logs in as its superuser. */
-function addFlags(base: Member, target: Target | undefined): string {
-  const hasLogin = (target?.auth ?? target?.sasl) != null
-  const user = !hasLogin ? /^([^:]+):/.exec(settingOf(base, SUPER_DIGEST_KEY)?.value ?? '')?.[1] : undefined
-  const login = user === undefined ? '' : ` --auth-user ${quoted(user)}`
+function reconfigAddFlags(sourceMember: Member, target: Target | undefined): string {
+  const hasLogin = target?.auth != null || target?.sasl != null
+  const login = hasLogin ? '' : superuserFlag(sourceMember)
   if (target !== undefined) return `${target.flags}${login}`
-  const addresses = clientAddresses(serversOf(base.ensemble, memberDefaults(base)), false).map(hostPort)
+  const addresses = clientAddresses(serversOf(sourceMember.ensemble, memberDefaults(sourceMember)), false).map(hostPort)
   if (addresses.length === 0) return login
   return ` --connect ${quoted([...new Set(addresses)].join(','))}${login}`
 }
 
-function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Joiner[] {
+function superuserFlag(member: Member): string {
+  const userAndDigest = settingOf(member, SUPER_DIGEST_KEY)?.value ?? ''
+  const user = /^([^:]+):/.exec(userAndDigest)?.[1]
+  return user === undefined ? '' : ` --auth-user ${quoted(user)}`
+}
+
+/** The entry may start with `ID=` or `server.ID=`, as it does for reconfig add. */
+const OPTIONAL_ID_AND_ENTRY = /^(?:(?:server\.)?(\d+)\s*=)?(.*)$/s
+
+function joinersOf({ ids, servers }: JoinerOptions, sourceMember: Member): readonly Joiner[] {
   if (ids.length !== servers.length) {
     throw new ZkopsError('usage', `cannot pair ${ids.length} --id with ${servers.length} --server values`, {
       hint: "Pass one --server for each --id: --id 4 --server 'zk4:2888:3888;2181'.",
@@ -226,12 +254,11 @@ function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Join
   }
   if (new Set(ids).size < ids.length) throw new ZkopsError('usage', 'duplicate id in --id')
   return servers.map((text, i) => {
-    // The entry may start with its id, as it does for reconfig add.
-    const [, named, own] = /^(?:(?:server\.)?(\d+)\s*=)?(.*)$/s.exec(text.trim())!
-    if (named !== undefined && Number(named) !== ids[i]) {
+    const [, entryId, entry] = OPTIONAL_ID_AND_ENTRY.exec(text.trim())!
+    if (entryId !== undefined && Number(entryId) !== ids[i]) {
       throw new ZkopsError('usage', `--server ${text} does not match --id ${ids[i]}`)
     }
-    const joiner = completeJoiner(BigInt(ids[i]!), own!.trim(), base)
+    const joiner = completeJoiner(BigInt(ids[i]!), entry!.trim(), sourceMember)
     if (joiner !== undefined) return joiner
     throw new ZkopsError('usage', `invalid --server "${text}": expected a server entry`, {
       hint: "For example --server 'zk4:2888:3888:participant;2181'.",
@@ -239,8 +266,8 @@ function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Join
   })
 }
 
-function reconfigFindings(base: Member, release: Release): readonly Finding[] {
-  if (isOn(base, 'reconfigEnabled', release)) return []
-  const message = `reconfigEnabled is not true in ${base.file}`
-  return [joinerFinding('joiner.reconfig-disabled', 'warning', message, { file: base.file })]
+function reconfigFindings(sourceMember: Member, release: Release): readonly Finding[] {
+  if (isOn(sourceMember, 'reconfigEnabled', release)) return []
+  const message = `reconfigEnabled is not true in ${sourceMember.file}`
+  return [joinerFinding('joiner.reconfig-disabled', 'warning', message, { file: sourceMember.file })]
 }

@@ -36,54 +36,59 @@ export function listingOf(target: Target): Listing | undefined {
   const { ensemble: name, servers } = target
   const file = inventoryFile(target)
   if (name === null || (file === undefined && target.source.kind !== 'host')) return undefined
-  const raw = (inventoryOf(target).yaml.value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
-  const matching = (listed: readonly InventoryServer[], joiners: readonly ListedJoiner[]): readonly bigint[] =>
-    joiners.flatMap(({ own }) => (listed.some((server) => matchesServerLine(server, own.line)) ? [own.id] : []))
+  const rawEnsemble = (inventoryOf(target).yaml.value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
+  const matchingIds = (
+    listedServers: readonly InventoryServer[],
+    joiners: readonly ListedJoiner[],
+  ): readonly bigint[] =>
+    joiners.flatMap(({ own }) => (listedServers.some((server) => matchesServerLine(server, own.line)) ? [own.id] : []))
   const entries: Listing['entries'] = (joiners) => joiners.map((joiner) => entryOf(joiner, servers))
   const missing: Listing['missing'] = (joiners) =>
-    entries(joiners.filter((joiner) => matching(servers, [joiner]).length === 0))
+    entries(joiners.filter((joiner) => matchingIds(servers, [joiner]).length === 0))
   return {
     serverAt: (id, host) =>
       servers.find((server) => server.id === id) ??
-      inventoryEnsemble(name, { ...raw, servers: [{ id, host }] }).servers[0]!,
+      inventoryEnsemble(name, { ...rawEnsemble, servers: [{ id, host }] }).servers[0]!,
     entries,
     missing,
     update(joiners, write) {
-      const updated = updatedInventory(target, {
-        servers: write && file !== undefined && isWritable(file) ? missing(joiners) : [],
-      })
-      return { drafts: updated.drafts, ids: matching(updated.target.servers, joiners) }
+      const canUpdate = write && file !== undefined && isWritable(file)
+      const updated = updatedInventory(target, { servers: canUpdate ? missing(joiners) : [] })
+      return { drafts: updated.drafts, ids: matchingIds(updated.target.servers, joiners) }
     },
   }
 }
 
 export function entryOf(
   { own: { id, line }, files, paths }: ListedJoiner,
-  listed: readonly InventoryServer[],
+  listedServers: readonly InventoryServer[],
 ): InventoryServer {
   const { member } = loadMember('zoo.cfg', files.find(({ name }) => name === 'zoo.cfg')!.bytes)
-  const derived = serversOf(readEnsemble([line.setting]), { ...memberDefaults(member), ownId: id })[0]!
+  const derivedEntry = serversOf(readEnsemble([line.setting]), { ...memberDefaults(member), ownId: id })[0]!
   // Another host's loopback address is not reachable from this machine.
-  const remoteLoopback = hostKind(derived.clientHost) === 'loopback' && hostKind(derived.host) !== 'loopback'
-  const old = listed.find((entry) => entry.id === derived.id)
+  const isRemoteLoopback =
+    hostKind(derivedEntry.clientHost) === 'loopback' && hostKind(derivedEntry.host) !== 'loopback'
+  const reachableHost = isRemoteLoopback ? derivedEntry.host : derivedEntry.clientHost
+  const oldEntry = listedServers.find((entry) => entry.id === derivedEntry.id)
   // Keep a forwarded client address that the operator has configured.
-  const forwarded = old?.host === derived.host && old.clientHost !== old.host ? old : undefined
+  const forwardedEntry =
+    oldEntry?.host === derivedEntry.host && oldEntry.clientHost !== oldEntry.host ? oldEntry : undefined
   const server = {
-    ...derived,
-    clientHost: forwarded?.clientHost ?? (remoteLoopback ? derived.host : derived.clientHost),
-    ports: { ...derived.ports, client: (forwarded ?? derived).ports.client },
-    config: listed.some(({ config }) => config !== null) ? configPathOf(paths) : null,
+    ...derivedEntry,
+    clientHost: forwardedEntry?.clientHost ?? reachableHost,
+    ports: { ...derivedEntry.ports, client: (forwardedEntry ?? derivedEntry).ports.client },
+    config: listedServers.some(({ config }) => config !== null) ? configPathOf(paths) : null,
   }
   if (line.client === null) return server
-  if (matchesServerLine(server, line) && old?.clientAddress === undefined) return server
+  if (matchesServerLine(server, line) && oldEntry?.clientAddress === undefined) return server
   return { ...server, clientAddress: hostPort(line.client) }
 }
 
 function matchesServerLine(server: InventoryServer, line: ServerLine): boolean {
-  const derived = readEnsemble([{ ...line.setting, value: serverLineOf(server, [line]) }]).servers.get(
+  const derivedLine = readEnsemble([{ ...line.setting, value: serverLineOf(server, [line]) }]).servers.get(
     BigInt(server.id),
   )
-  return derived !== undefined && canonicalServer(derived) === canonicalServer(line)
+  return derivedLine !== undefined && canonicalServer(derivedLine) === canonicalServer(line)
 }
 
 function isWritable(file: string): boolean {

@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
 import { readLauncherEnv } from '../../../config/files/launcher-env.ts'
+import { isProblem } from '../../../config/files/problem.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 import type { Joiner } from '../../../config/joiner/addresses.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
@@ -23,7 +24,7 @@ export function companionsOf({ file, jvm }: Member): readonly JoinerFile[] {
   return COMPANION_NAMES.flatMap((name) => {
     if (name === 'environment' && flagFileName(jvm) !== name) return []
     const bytes = readBytes(join(dirname(file), name))
-    return typeof bytes === 'string' ? [] : [{ name, bytes }]
+    return isProblem(bytes) ? [] : [{ name, bytes }]
   })
 }
 
@@ -54,14 +55,14 @@ export function parserRefusal(
 ): Refusal | undefined {
   const bytes = (name: JoinerFile['name']) => files.find((file) => file.name === name)?.bytes
   const dynamic = bytes(DYNAMIC_NAME)
-  const unwritten = {
+  const filesInMemory = {
     path: `${paths.confDir}/zoo.cfg`,
     zooCfg: bytes('zoo.cfg')!,
     dynamic: dynamic === undefined ? null : { path: `${paths.confDir}/${DYNAMIC_NAME}`, bytes: dynamic },
     myid: String(id),
     flags: propertyValues(launcherOf(files)),
   }
-  const { serverError } = verdictInMemory(unwritten, release)
+  const { serverError } = verdictInMemory(filesInMemory, release)
   if (serverError === null) return undefined
   const why = `ZooKeeper ${release.name} would reject the files: ${serverError}`
   return { code: 'refused.rejected', why, counterexample: { serverError } }
@@ -70,10 +71,10 @@ export function parserRefusal(
 const OWN_FILES = /(key|trust)Store\.(location|passwordPath)$|keytab|login\.config$/i
 
 /** Reports configured files whose contents differ for each member. */
-export function ownFiles(base: Member): readonly Finding[] {
-  const own = [...base.settings.values(), ...base.flags.values()].filter(({ key }) => OWN_FILES.test(key))
-  if (own.length === 0) return []
-  const message = `the new member needs its own ${own.map(({ key }) => key).join(', ')}`
-  const evidence = { files: own.map(({ key, value }) => ({ key, value })) }
-  return [joinerFinding('joiner.own-files', 'info', message, { file: base.file, evidence })]
+export function ownFiles(member: Member): readonly Finding[] {
+  const fileSettings = [...member.settings.values(), ...member.flags.values()].filter(({ key }) => OWN_FILES.test(key))
+  if (fileSettings.length === 0) return []
+  const message = `the new member needs its own ${fileSettings.map(({ key }) => key).join(', ')}`
+  const evidence = { files: fileSettings.map(({ key, value }) => ({ key, value })) }
+  return [joinerFinding('joiner.own-files', 'info', message, { file: member.file, evidence })]
 }

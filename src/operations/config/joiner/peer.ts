@@ -89,7 +89,7 @@ export function parsePeer(
 ): Peer | undefined {
   const sectionsOf = (kind: string): readonly Received[] => sections.filter((section) => section.kind === kind)
   const details = (kind: string): readonly string[] => [...new Set(sectionsOf(kind).map(({ detail }) => detail))]
-  const detail = (kind: string): string | undefined => details(kind)[0] || undefined
+  const firstDetail = (kind: string): string | undefined => details(kind)[0] || undefined
   const lines = (kind: string): readonly string[] =>
     utf8(sectionsOf(kind)[0]?.body ?? '')
       .split('\n')
@@ -100,26 +100,26 @@ export function parsePeer(
   )
   const hasService = files.some(({ role }) => role === 'unit' || role === 'init-script')
   const isByHand = sectionsOf('by-hand').length > 0
-  const [primary, ...others] = lines('account')
-  if (primary === undefined || !(hasService || isByHand)) return undefined
+  const [primaryGroup, ...otherGroups] = lines('account')
+  if (primaryGroup === undefined || !(hasService || isByHand)) return undefined
 
-  const launcher = detail('launcher')
+  const launcher = firstDetail('launcher')
   const plainCommand = shellWords(lines('by-hand').at(-1) ?? '').words
   return {
     id,
     config: posix.normalize(config),
-    user: detail('account')!,
-    memberOf: [primary, ...others.filter((name) => !ADMIN_GROUPS.includes(name))],
-    groups: lines('groups').filter((name) => hasService && !others.includes(name)),
-    cwd: detail('cwd') ?? '/',
+    user: firstDetail('account')!,
+    memberOf: [primaryGroup, ...otherGroups.filter((name) => !ADMIN_GROUPS.includes(name))],
+    groups: lines('groups').filter((name) => hasService && !otherGroups.includes(name)),
+    cwd: firstDetail('cwd') ?? '/',
     launcher: launcher && posix.normalize(launcher),
-    java: detail('java'),
+    java: firstDetail('java'),
     command: lines('arguments'),
-    variables: new Map(lines('variables').map((line) => [line.split('=', 1)[0]!, line.slice(line.indexOf('=') + 1)])),
-    unit: detail('service')?.replace(/(\.sh|\.service)?$/, '.service'),
-    byHand: isByHand ? { openFiles: detail('by-hand') ?? 'infinity', plainCommand } : undefined,
+    variables: new Map(lines('variables').map(parseVariable)),
+    unit: firstDetail('service')?.replace(/(\.sh|\.service)?$/, '.service'),
+    byHand: isByHand ? { openFiles: firstDetail('by-hand') ?? 'infinity', plainCommand } : undefined,
     files,
-    confDir: entryOf(detail('conf') ?? ''),
+    confDir: entryOf(firstDetail('conf') ?? ''),
     confFiles: new Map(confNames.flatMap((name) => details(name).map((text) => [name, entryOf(text)] as const))),
     directories: details('directory').map(entryOf),
     privateFiles: details('private'),
@@ -128,13 +128,24 @@ export function parsePeer(
   }
 }
 
+function parseVariable(line: string): [name: string, value: string] {
+  return [line.split('=', 1)[0]!, line.slice(line.indexOf('=') + 1)]
+}
+
+const CLASS_PATH_OPTION = /^--?(cp|class-?path)(=|$)/
+
+/** `@FILE` names a file with further options. */
+const isOption = (word: string): boolean => word.startsWith('-') || word.startsWith('@')
+
 /** The options of a JVM without its class path. An option with a separate value becomes one word. */
 export function jvmOptions(command: readonly string[]): readonly string[] {
-  const main = command.findIndex((word) => word.startsWith('org.apache.zookeeper.server.'))
-  const words = command.slice(1, Math.max(main, 0))
+  const mainClassIndex = command.findIndex((word) => word.startsWith('org.apache.zookeeper.server.'))
+  if (mainClassIndex < 0) return []
+  const words = command.slice(1, mainClassIndex)
   return words.flatMap((word, i) => {
-    if (!/^[-@]/.test(word) || /^--?(cp|class-?path)(=|$)/.test(word)) return []
-    const value = words[i + 1]
-    return word.startsWith('--') && value !== undefined && !/^[-@]/.test(value) ? `${word}=${value}` : word
+    if (!isOption(word) || CLASS_PATH_OPTION.test(word)) return []
+    const nextWord = words[i + 1]
+    const hasSeparateValue = word.startsWith('--') && nextWord !== undefined && !isOption(nextWord)
+    return hasSeparateValue ? `${word}=${nextWord}` : word
   })
 }

@@ -15,7 +15,7 @@ import { SHARED_SETTINGS } from '../../../ensemble/shared-settings.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { withLiveHosts } from '../inventory/live-hosts.ts'
-import { inventorySource, type Source } from './source.ts'
+import { inventorySource, isReadFailure, type Source } from './source.ts'
 
 export interface RunningMembers {
   readonly zookeeper: string | null
@@ -44,8 +44,10 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
     })
   }
 
-  const settings = members.flatMap(({ name: member, settings: own }) =>
-    SHARED_SETTINGS.flatMap((key) => (own.has(key) ? [{ member, key, value: own.get(key)! }] : [])),
+  const settings = members.flatMap(({ name: member, settings: memberSettings }) =>
+    SHARED_SETTINGS.flatMap((key) =>
+      memberSettings.has(key) ? [{ member, key, value: memberSettings.get(key)! }] : [],
+    ),
   )
   const warnings: Finding[] = []
   if (votersOnly) {
@@ -61,9 +63,9 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
     findings: [...findings, ...warnings],
     async source() {
       const ids = members.flatMap(({ id }) => (id !== null && membership.servers.has(BigInt(id)) ? [id] : []))
-      const read = await inventorySource(target, ids, signal)
-      if (typeof read === 'string') return reportedSource(running, zookeeper, settings, read)
-      return { ...read, members: read.members.map((member) => ({ ...member, ensemble: membership })) }
+      const fileSource = await inventorySource(target, ids, signal)
+      if (isReadFailure(fileSource)) return reportedSource(running, zookeeper, settings, fileSource)
+      return { ...fileSource, members: fileSource.members.map((member) => ({ ...member, ensemble: membership })) }
     },
   }
 }
@@ -81,11 +83,11 @@ function entriesOf({ servers, groups, weights }: Ensemble): readonly Setting[] {
 function reportedSource(
   { name, members }: RunningConfig,
   zookeeper: string | null,
-  shared: readonly LiveSetting[],
+  sharedSettings: readonly LiveSetting[],
   reason: string,
 ): Source {
-  const reported = members.find(({ settings }) => settings.has('initLimit'))?.settings
-  if (reported === undefined) {
+  const reportedSettings = members.find(({ settings }) => settings.has('initLimit'))?.settings
+  if (reportedSettings === undefined) {
     const problem = `cannot read the settings of ${name}: conf is not whitelisted, and ${reason}`
     throw new ZkopsError('server.not-allowed', problem, { hint: "Pass --from with a copy of a member's zoo.cfg." })
   }
@@ -93,10 +95,15 @@ function reportedSource(
   const release = releaseOf(zookeeper ?? '')
   const needsAdminKey =
     release !== undefined && isAdminOptIn(release) && members.some(({ adminPort }) => adminPort !== null)
-  const keys = [...new Set(shared.map(({ key }) => key))]
+  const keys = [...new Set(sharedSettings.map(({ key }) => key))]
   const message = `the files have only the settings that servers report, and no superuser: ${reason}`
-  const partial = joinerFinding('joiner.partial', 'warning', message, { evidence: { keys } })
-  return { members: [memberFrom(reported, needsAdminKey)], companions: [], mode: undefined, findings: [partial] }
+  const partialFinding = joinerFinding('joiner.partial', 'warning', message, { evidence: { keys } })
+  return {
+    members: [memberFrom(reportedSettings, needsAdminKey)],
+    companions: [],
+    mode: undefined,
+    findings: [partialFinding],
+  }
 }
 
 /** Builds a zoo.cfg from the settings that a member reports. */

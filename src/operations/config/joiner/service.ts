@@ -9,7 +9,6 @@ import { settingOf } from '../../../config/member.ts'
 import { startedUnit } from '../../../ensemble/supervisor/systemctl.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { distinctBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import {
   APACHE_LAUNCHER,
@@ -23,21 +22,14 @@ import {
   plainRequirements,
   quoteForUnit,
   type Requirements,
-  SERVICE_PATH,
   serviceUnit,
 } from '../generate/service.ts'
 import { byHandCommands, byHandFiles } from './by-hand.ts'
-import {
-  adaptedText,
-  copyOf,
-  instanceMoves,
-  type Moves,
-  movedPath,
-  type ServiceCopy,
-  serviceFunctions,
-} from './copy.ts'
+import { adaptedText, copyOf, instanceMoves, type Moves, type ServiceCopy } from './copy.ts'
 import type { GeneratedJoiner } from './member-files.ts'
 import type { Peer } from './peer.ts'
+import { peerRequirements } from './peer-requirements.ts'
+import { serviceFunctions } from './service-functions.ts'
 import type { Source } from './source.ts'
 
 /** A unit of which only the text is known. */
@@ -65,11 +57,13 @@ interface Service extends Pick<Installer, 'user' | 'requires' | 'origin' | 'comm
 
 export const DEFAULT_UNIT = 'zookeeper.service'
 const OPEN_FILES = 65_536
+const SERVICE_COMMAND = /\bservice +([\w.@-]+) +(?:re)?start\b/
+const EXEC_START_PROGRAM = /^[-@+!"]*(\/[^\s"]+)/
 
 /** The unit that a server's commands control, such as `sudo systemctl restart zookeeper@{id}`. */
 export function unitOf({ id, restart, start }: InventoryServer): string | undefined {
   const commands = `${restart?.command ?? ''};${start?.command ?? ''}`.replaceAll('{id}', String(id))
-  const name = startedUnit(commands) ?? /\bservice +([\w.@-]+) +(?:re)?start\b/.exec(commands)?.[1]
+  const name = startedUnit(commands) ?? SERVICE_COMMAND.exec(commands)?.[1]
   if (name === undefined || name.includes('{')) return undefined
   return name.endsWith('.service') ? name : `${name}.service`
 }
@@ -97,7 +91,9 @@ const hasInitScript = ({ files }: Peer): boolean => files.some(({ role }) => rol
 export function unitLike(peer: Peer | undefined, id: bigint, confDir: string): string | undefined {
   if (peer?.unit === undefined) return undefined
   const keepsName = hasInitScript(peer) || (peer.unit.includes('@') && confDir === peer.confDir.path)
-  return keepsName ? peer.unit : peer.unit.replace(new RegExp(`(?<=[-_@a-z])${peer.id}(?=\\.service$)`), String(id))
+  if (keepsName) return peer.unit
+  const trailingPeerId = new RegExp(`(?<=[-_@a-z])${peer.id}(?=\\.service$)`)
+  return peer.unit.replace(trailingPeerId, String(id))
 }
 
 /** With `bundle`, the script also installs a restored tree, and keeps the old data under that undo id. */
@@ -107,9 +103,10 @@ export function installerOf(
   bundle?: string,
 ): Installer {
   const { own, unit } = joiner
-  const model = peerOf(inputs)
+  const sourcePeer = peerOf(inputs)
   // An init script can start only the server that it was written for.
-  const peer = model && hasInitScript(model) && model.unit !== unit ? undefined : model
+  const isForOtherServer = sourcePeer !== undefined && hasInitScript(sourcePeer) && sourcePeer.unit !== unit
+  const peer = isForOtherServer ? undefined : sourcePeer
   const target = targetOf(joiner, inputs)
   const { confDir, dataDir, logDir } = target
   const names = joiner.files.flatMap(({ name }) => (name === 'myid' ? [] : [name]))
@@ -136,26 +133,28 @@ export function installerOf(
     ...[...confPaths].map(([name, path]) => [path, name] as const),
     ...copy.files.filter(({ unless }) => unless === undefined).map(({ path, name }) => [path, name] as const),
   ])
-  const staged = [...joiner.files, ...files, { name: 'install.sh', bytes: Buffer.from(script) }]
-  return { ...target, ...service, line: own.line, files: staged, destinations }
+  const stagedFiles = [...joiner.files, ...files, { name: 'install.sh', bytes: Buffer.from(script) }]
+  return { ...target, ...service, line: own.line, files: stagedFiles, destinations }
 }
 
 /** The server resolves relative paths against its working directory. */
 function targetOf({ own, paths, unit }: Omit<GeneratedJoiner, 'directory'>, inputs: ServiceInputs): Target {
-  const base = inputs.source.members[0]!
-  const cwd = peerOf(inputs)?.cwd ?? directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '') ?? ''
+  const sourceMember = inputs.source.members[0]!
+  // A leading dash tells systemd to ignore a missing directory.
+  const unitDirectory = directives(copiedUnit(inputs), 'WorkingDirectory').at(-1)?.replace(/^-/, '')
+  const cwd = peerOf(inputs)?.cwd ?? unitDirectory ?? ''
   const absolute = (path: string): string => posix.resolve('/', cwd, path)
   const confDir = absolute(paths.confDir)
-  const dataDir = absolute(paths.dataDir ?? settingOf(base, 'dataDir')!.value)
-  const logDir = absolute(paths.logDir ?? settingOf(base, 'dataLogDir')?.value ?? dataDir)
+  const dataDir = absolute(paths.dataDir ?? settingOf(sourceMember, 'dataDir')!.value)
+  const logDir = absolute(paths.logDir ?? settingOf(sourceMember, 'dataLogDir')?.value ?? dataDir)
   return { id: Number(own.id), confDir, configName: paths.configName ?? CONFIG_NAME, dataDir, logDir, unit }
 }
 
 function movesOf({ source }: ServiceInputs, config: string, target: Target): Moves {
-  const base = source.members[0]!
+  const sourceMember = source.members[0]!
   return [
-    [settingOf(base, 'dataLogDir')?.value, target.logDir],
-    [settingOf(base, 'dataDir')?.value, target.dataDir],
+    [settingOf(sourceMember, 'dataLogDir')?.value, target.logDir],
+    [settingOf(sourceMember, 'dataDir')?.value, target.dataDir],
     [posix.dirname(config), target.confDir],
     [config, configPathOf(target)],
   ]
@@ -163,18 +162,9 @@ function movesOf({ source }: ServiceInputs, config: string, target: Target): Mov
 
 /** Unless the unit names the configuration directory, zkServer.sh looks for zoo.cfg in the installation directory. */
 function confDirSetting(texts: readonly string[], config: string, { confDir }: Target): string {
-  const old = posix.dirname(config)
-  const findsConfig = confDir === old || texts.some((text) => text.includes(old))
+  const oldConfDir = posix.dirname(config)
+  const findsConfig = confDir === oldConfDir || texts.some((text) => text.includes(oldConfDir))
   return findsConfig ? '' : `\n[Service]\nEnvironment=${quoteForUnit(`ZOOCFGDIR=${confDir}`)}\n`
-}
-
-/** A launcher's file may compute the path of Java, so the member's is required only if one of the texts has it. */
-function requiredJava(java: string | undefined, texts: readonly string[]): string | undefined {
-  if (java === undefined) return undefined
-  const paths = new Set(texts.flatMap((text) => text.match(/\/[^\s"':;}]*/g) ?? []).map((path) => posix.resolve(path)))
-  if (paths.has(posix.normalize(java))) return java
-  if (SERVICE_PATH.includes(posix.dirname(java))) return 'java'
-  return [posix.dirname(java), posix.join(java, '../..')].some((path) => paths.has(path)) ? java : undefined
 }
 
 function peerService(
@@ -184,7 +174,7 @@ function peerService(
   inputs: ServiceInputs,
   confPaths: ReadonlyMap<string, string>,
 ): Service {
-  const { id, user, byHand, launcher, java } = peer
+  const { id, user, byHand } = peer
   const setting = confDirSetting(
     peer.files.map(({ text }) => text),
     peer.config,
@@ -193,40 +183,23 @@ function peerService(
   const files = peer.files.map((file) => (file.role === 'unit' ? { ...file, text: file.text + setting } : file))
   const ownMoves = movesOf(inputs, peer.config, target)
   const moves = [...instanceMoves(peer, target.unit, ownMoves), ...ownMoves]
-  const generated = byHand === undefined ? [] : byHandFiles(peer, byHand, target)
+  const generatedFiles = byHand === undefined ? [] : byHandFiles(peer, byHand, target)
   const copy = copyOf(
     { ...peer, files },
     { ...target, moves, keepsFiles: sharesHost, privateFile: privateFileOf(inputs) },
     confPaths,
-    generated,
+    generatedFiles,
   )
 
-  const installed = [...confPaths.values(), ...copy.files.map(({ path }) => path)]
   const fallbackCommands =
     copy.initScript === undefined ? byHandCommands(peer, target) : initScriptCommands(copy.initScript)
-  const texts = [...copiedTexts(inputs), ...generated].map(({ text }) => text)
-  const provided = [launcher, peer.config, ...peer.files.map(({ path }) => path)]
-  const programs = peer.programs.filter((path) => !provided.includes(path))
-  // The server's own directories are given to its user anyway.
-  const directories = [...(copy.confDir ? [copy.confDir] : []), ...copy.directories].filter(
-    ({ path }) => path !== target.dataDir && path !== target.logDir,
-  )
+  const texts = [...copiedTexts(inputs), ...generatedFiles].map(({ text }) => text)
   return {
     user,
     copy,
     files: copy.files.map(({ name, bytes }) => ({ name, bytes })),
     origin: { id, isByHand: byHand !== undefined, hasConfDir: copy.confDir !== undefined },
-    requires: {
-      launcher,
-      java: requiredJava(java, texts),
-      groups: [...peer.memberOf, ...peer.groups],
-      ownFiles: peer.neededFiles.filter((path) => !installed.includes(path)),
-      serviceFiles: [...new Set([...peer.privateFiles, ...programs])].map((path) => movedPath(path, moves)),
-      variableFiles: copy.files
-        .filter((file) => file.hasVariables && file.unless === undefined)
-        .map(({ path }) => path),
-      directories: distinctBy(directories, ({ path }) => path),
-    },
+    requires: peerRequirements(peer, target, { copy, moves, confPaths, texts }),
     fallbackCommands,
     // A member that is replaced in place gets no unit.
     commands: inputs.hasOwnSettings && byHand !== undefined ? fallbackCommands : undefined,
@@ -240,15 +213,15 @@ function initScriptCommands(path: string): InstallPaths['commands'] {
 /** A service from the text of a member's unit, or from the template. */
 function unitService(target: Target, inputs: ServiceInputs, bundle: string | undefined): Service {
   const { source } = inputs
-  const copied = copiedUnit(inputs)
+  const memberUnit = copiedUnit(inputs)
   const zookeeperHome = inputs.zookeeperHome ?? source.home ?? DEFAULT_HOME
-  const text = copied === undefined ? templateUnit(target, zookeeperHome) : adaptedUnit(copied, inputs, target)
-  const requires = copied === undefined ? templateRequirements(source, zookeeperHome) : unitRequirements(copied)
+  const text = memberUnit === undefined ? templateUnit(target, zookeeperHome) : adaptedUnit(memberUnit, inputs, target)
+  const requires = memberUnit === undefined ? templateRequirements(source, zookeeperHome) : unitRequirements(memberUnit)
   const { groups } = requires
   // The install script recognizes its own unit by the first line.
   const header = `# Generated by zkops${bundle === undefined ? ' config joiner' : ''}.\n`
   return {
-    user: directives(copied, 'User').at(-1) ?? source.user ?? DEFAULT_USER,
+    user: directives(memberUnit, 'User').at(-1) ?? source.user ?? DEFAULT_USER,
     files: [{ name: target.unit, bytes: Buffer.from(header + text) }],
     copy: { isCopied: false, memberOf: [], groups, files: [], directories: [], confDir: undefined, confFiles: [] },
     requires,
@@ -256,7 +229,7 @@ function unitService(target: Target, inputs: ServiceInputs, bundle: string | und
 }
 
 function unitRequirements(unit: MemberUnit): Requirements {
-  const launcher = /^[-@+!"]*(\/[^\s"]+)/.exec(directives(unit, 'ExecStart').at(-1) ?? '')?.[1]
+  const launcher = EXEC_START_PROGRAM.exec(directives(unit, 'ExecStart').at(-1) ?? '')?.[1]
   const groupLists = [...directives(unit, 'Group'), ...directives(unit, 'SupplementaryGroups')]
   return {
     ...plainRequirements(launcher, undefined),
@@ -288,7 +261,8 @@ function adaptedUnit({ text, config }: MemberUnit, inputs: ServiceInputs, target
 
 /** Where the unit expects ZooKeeper, as part of an instruction. */
 export function homeText(inputs: ServiceInputs): string {
-  if ((peerOf(inputs) ?? copiedUnit(inputs)) !== undefined) return 'at the same path as on the members'
+  const copiesService = peerOf(inputs) !== undefined || copiedUnit(inputs) !== undefined
+  if (copiesService) return 'at the same path as on the members'
   if (inputs.zookeeperHome !== undefined) return `in ${inputs.zookeeperHome}`
   return `in ${inputs.source.home ?? DEFAULT_HOME} (or pass --zookeeper-home)`
 }

@@ -2,6 +2,7 @@
 
 import { dirname, join, resolve } from 'node:path'
 import { buildMember, flagSettings } from '../../../config/files/load.ts'
+import { isProblem } from '../../../config/files/problem.ts'
 import { modeForCopies } from '../../../config/files/read-by-others.ts'
 import { configsAt, readConfig } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
@@ -46,28 +47,42 @@ export interface Source {
   readonly findings?: readonly Finding[]
 }
 
+/** Why a member's files could not be read. */
+type ReadFailure = string
+
+export const isReadFailure = (result: Source | ReadFailure): result is ReadFailure => typeof result === 'string'
+
+const CONF_DIR_VARIABLE = /\bZOOCFGDIR=(\/[^\s"']*)/
+
 /** Throws `input.*`. */
 export function localSource(path: string): Source {
-  const loaded = configsAt(path).map(({ file }) => readConfig(file))
-  const lists = loaded.map(({ ensemble }) => ensemble)
-  const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists) }))
+  const configs = configsAt(path).map(({ file }) => readConfig(file))
+  const lists = configs.map(({ ensemble }) => ensemble)
+  const members = configs.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists) }))
   return sourceOf(members)
 }
 
 export function sourceOf(members: readonly Member[]): Source {
-  const base = members[0]!
-  return { members, companions: companionsOf(base), mode: modeForCopies(base), unit: unitBeside(base) }
+  const sourceMember = members[0]!
+  return {
+    members,
+    companions: companionsOf(sourceMember),
+    mode: modeForCopies(sourceMember),
+    unit: unitBeside(sourceMember),
+  }
 }
 
 /** `config generate` puts the unit next to zoo.cfg. */
 function unitBeside(member: Member): MemberUnit | undefined {
   const directory = dirname(member.file)
   const name = namesIn(directory).find((file) => /^zookeeper(-\d+)?\.service$/.test(file))
-  const bytes = name === undefined ? 'missing' : readBytes(join(directory, name))
-  if (typeof bytes === 'string') return undefined
+  if (name === undefined) return undefined
+  const bytes = readBytes(join(directory, name))
+  if (isProblem(bytes)) return undefined
   const text = Buffer.from(bytes).toString()
-  const installed = dirname(settingOf(member, 'dynamicConfigFile')?.value ?? resolve(member.file))
-  return { text, config: `${/\bZOOCFGDIR=(\/[^\s"']*)/.exec(text)?.[1] ?? installed}/zoo.cfg` }
+  const defaultConfDir = dirname(settingOf(member, 'dynamicConfigFile')?.value ?? resolve(member.file))
+  const confDir = CONF_DIR_VARIABLE.exec(text)?.[1] ?? defaultConfDir
+  return { text, config: `${confDir}/zoo.cfg` }
 }
 
 /** Reads the files of the first of these members whose executor works. Otherwise returns the reason. */
@@ -75,7 +90,7 @@ export async function inventorySource(
   target: Target,
   ids: readonly number[],
   signal: AbortSignal,
-): Promise<Source | string> {
+): Promise<Source | ReadFailure> {
   const { isLocalHost } = await import('../../../ensemble/member-host.ts')
   const { configPathOf } = await import('../../../ensemble/survey/locate.ts')
   let problem = 'the inventory has no "config" and "exec" for a running member'
@@ -85,7 +100,7 @@ export async function inventorySource(
     const source = await remoteSource(server, config, signal).catch((error) =>
       isCode(error, 'usage') ? error.message : Promise.reject(error),
     )
-    if (typeof source !== 'string') return source
+    if (!isReadFailure(source)) return source
     problem = source
   }
   return problem
@@ -96,38 +111,47 @@ export async function remoteSource(
   server: InventoryServer,
   config: string,
   signal: AbortSignal,
-): Promise<Source | string> {
-  const { id } = server
+): Promise<Source | ReadFailure> {
   const args = [config, unitOf(server) ?? '', ...COMPANION_NAMES]
   // A container has no service to copy.
-  const parts = containerOf(server)
+  const scripts = containerOf(server)
     ? ['processes', 'settings'].map(packagedScript)
     : [installationLibrary(), ...['settings', 'peer'].map(packagedScript)]
-  const { sections, failure } = await runScript(server, parts.join('\n'), { args, signal })
-  const find = (kind: string): Section | undefined => sections.find((section) => section.kind === kind)
-  const bytesOf = (kind: string): Buffer => Buffer.from(find(kind)?.body ?? '', 'latin1')
+  const { sections, failure } = await runScript(server, scripts.join('\n'), { args, signal })
   if (failure !== undefined) return failure.message
-  if (find('denied')) return `cannot read ${find('denied')!.detail} of server ${id}: permission denied`
-  if (!find(CONFIG_NAME)) return `${config} does not exist on server ${id}`
+  return sourceFromSections(sections, server, config)
+}
+
+function sourceFromSections(
+  sections: readonly Section[],
+  server: InventoryServer,
+  config: string,
+): Source | ReadFailure {
+  const { id } = server
+  const sectionOf = (kind: string): Section | undefined => sections.find((section) => section.kind === kind)
+  const bytesOf = (kind: string): Buffer => Buffer.from(sectionOf(kind)?.body ?? '', 'latin1')
+  const denial = sectionOf('denied')
+  if (denial !== undefined) return `cannot read ${denial.detail} of server ${id}: permission denied`
+  if (!sectionOf(CONFIG_NAME)) return `${config} does not exist on server ${id}`
 
   const peer = parsePeer(sections, { id, config, confNames: [CONFIG_NAME, ...COMPANION_NAMES] })
-  const read = COMPANION_NAMES.filter(find).map((name) => ({ name, bytes: bytesOf(name) }))
-  const companions = withCallerEnvironment(read, peer, launcherOf(read))
+  const companionFiles = COMPANION_NAMES.filter(sectionOf).map((name) => ({ name, bytes: bytesOf(name) }))
+  const companions = withCallerEnvironment(companionFiles, peer, launcherOf(companionFiles))
   const { properties } = readConfig(config, bytesOf(CONFIG_NAME))
   const dynamic = { file: config, settings: settingsOf(config, parseProperties(bytesOf('dynamic'))) }
   const member = buildMember(config, properties, launcherOf(companions), dynamic, id)
   const flags = new Map([...member.flags, ...flagSettings(parseJvmFlags(config, jvmOptions(peer?.command ?? [])))])
-  const hasOwnCommands = (server.restart ?? server.start) !== null && unitOf(server) === undefined
+  const hasOwnCommands = (server.restart !== null || server.start !== null) && unitOf(server) === undefined
   return {
     members: [{ ...member, flags, dynamic: null }],
     companions,
     // The files may contain secrets.
     mode: 0o600,
     ...(scriptsCopyService() ? { peer } : { unit: peer && mergedUnit(peer) }),
-    home: find('home')?.detail,
-    user: hasOwnCommands ? find('owner')?.detail : undefined,
-    snapshotBytes: Number(find('size')?.detail) || 0,
-    separatesLogs: find('separate') !== undefined,
+    home: sectionOf('home')?.detail,
+    user: hasOwnCommands ? sectionOf('owner')?.detail : undefined,
+    snapshotBytes: Number(sectionOf('size')?.detail) || 0,
+    separatesLogs: sectionOf('separate') !== undefined,
   }
 }
 
