@@ -4,7 +4,8 @@ import type { Member, Setting } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { type Level, lintFinding } from '../../config/rules/rule.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
-import { judgeLocalStart } from '../../datadir/access/local.ts'
+import { judgeLocalStart, type LocalAccess } from '../../datadir/access/local.ts'
+import type { Obstacle } from '../../datadir/access/obstacles.ts'
 import { accessCommands, assumptionFindings } from '../../datadir/access/remedies.ts'
 import { statOf } from '../../datadir/resolve/stores.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -24,39 +25,57 @@ function pathFindings(setting: Setting): readonly Finding[] {
 export async function checkDirectories(
   member: Member,
   release: Release,
-  { user: given, signal }: { readonly user?: string | undefined; readonly signal: AbortSignal },
+  { user: requestedUser, signal }: { readonly user?: string | undefined; readonly signal: AbortSignal },
 ): Promise<readonly Finding[]> {
-  const access = accessFor(member, given)
+  const access = accessFor(member, requestedUser)
   if (access === undefined) return []
+  // dataLogDir comes first, so that it is named for a path that is in both directories.
   const settings = ['dataLogDir', 'dataDir'].flatMap((key) => member.settings.get(key) ?? [])
-  const settingOf = (path: string): Setting =>
-    settings.find(({ value }) => path.startsWith(join(value, 'version-2'))) ?? settings.at(-1)!
-  const paths = settings.toReversed().flatMap(pathFindings)
+  const pathProblems = settings.toReversed().flatMap(pathFindings)
   const { user } = access
-  if (user === undefined || paths.some(({ severity }) => severity === 'error')) return paths
+  if (user === undefined || pathProblems.some(({ severity }) => severity === 'error')) return pathProblems
 
   const role = isEnsembleMember(member) ? 'quorum' : 'standalone'
   const { obstacles, unknowns } = await judgeLocalStart(access, release, role, signal)
   const roots = [access.snapshots.path, access.logs.path]
-  // config.free-space reports a disk that is nearly full.
-  const faults = obstacles.filter(({ space, effect }) => space === undefined || effect !== 'risk')
-  const faultFindings = faults.map((obstacle): Finding => {
-    const { path, effect, problem } = obstacle
-    const commands = accessCommands([obstacle], user, roots).join(' && ')
-    const remedy = commands === '' ? 'Run zkops data doctor for the remedies.' : `Run as root: ${commands}`
-    const level = effect === 'risk' ? 'MEDIUM' : 'ERROR'
-    return { ...directoryFinding(settingOf(path), level, `the server ${problem}`), remedy }
+  const faults = obstacles.filter((obstacle) => !isLowSpaceRisk(obstacle))
+  const faultFindings = faults.map((obstacle) => {
+    const containingSetting = settings.find(({ value }) => obstacle.path.startsWith(join(value, 'version-2')))
+    const setting = containingSetting ?? member.settings.get('dataDir')!
+    return obstacleFinding(obstacle, setting, accessCommands([obstacle], user, roots))
   })
 
+  const unknownAccess = unknowns.find(({ fact }) => fact !== 'space')
+  return [...pathProblems, ...faultFindings, ...coverageNotes(member, access, user, unknownAccess?.path)]
+}
+
+/** config.free-space reports a disk that is nearly full, so this check omits it. */
+function isLowSpaceRisk({ space, effect }: Obstacle): boolean {
+  return space !== undefined && effect === 'risk'
+}
+
+function obstacleFinding({ effect, problem }: Obstacle, setting: Setting, commands: readonly string[]): Finding {
+  const script = commands.join(' && ')
+  const remedy = script === '' ? 'Run zkops data doctor for the remedies.' : `Run as root: ${script}`
+  const level = effect === 'risk' ? 'MEDIUM' : 'ERROR'
+  return { ...directoryFinding(setting, level, `the server ${problem}`), remedy }
+}
+
+/** States for which user the directories were checked, and what could not be checked. */
+function coverageNotes(
+  member: Member,
+  access: LocalAccess,
+  user: NonNullable<LocalAccess['user']>,
+  uncheckedPath: string | undefined,
+): Finding[] {
   const note = (code: `config.${string}`, message: string): Finding =>
     lintFinding(code, 'INFO', message, { file: member.file, key: 'dataDir' })
   const notes = assumptionFindings(user, [access.logs, access.snapshots]).map(({ message }) =>
     note('config.not-checked', `access to dataDir not checked: ${message}`),
   )
-  const unknown = unknowns.find(({ fact }) => fact !== 'space')
-  if (unknown !== undefined && user.doubt === undefined) {
-    notes.push(note('config.not-checked', `dataDir not checked: the server's access to ${unknown.path} is unknown`))
+  if (uncheckedPath !== undefined && user.doubt === undefined) {
+    notes.push(note('config.not-checked', `dataDir not checked: the server's access to ${uncheckedPath} is unknown`))
   }
   notes.push(note('config.server-user', `permissions were checked for uid ${user.uid} (${user.source})`))
-  return [...paths, ...faultFindings, ...notes]
+  return notes
 }

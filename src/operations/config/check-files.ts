@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { deviceFacts, type Mount, nearestExisting, readMounts } from '../../config/files/devices.ts'
+import { isProblem } from '../../config/files/problem.ts'
 import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { type JaasFile, parseJaas } from '../../config/java/jaas.ts'
@@ -18,7 +19,9 @@ import { checkStores } from './check-stores.ts'
 function readJaas(path: string | undefined): readonly [string, JaasFile][] {
   if (!path?.startsWith('/')) return []
   const bytes = readBytes(path)
-  return typeof bytes === 'string' ? [] : [[path, parseJaas(bytes.toString(), true)]]
+  if (isProblem(bytes)) return []
+  const isStrict = true
+  return [[path, parseJaas(bytes.toString(), isStrict)]]
 }
 
 export interface CheckedFiles extends Required<Pick<Facts, 'directories' | 'jaas'>> {
@@ -38,7 +41,7 @@ export function checkAllFiles(members: readonly Member[], release: Release, user
 }
 
 function directoryFacts(path: string, mounts: readonly Mount[]): DirectoryFacts {
-  const unknown: DirectoryFacts = {
+  const unknownFacts: DirectoryFacts = {
     exists: false,
     device: null,
     freeBytes: null,
@@ -54,11 +57,11 @@ function directoryFacts(path: string, mounts: readonly Mount[]): DirectoryFacts 
     const absolutePath = resolve(path)
     if (!existsSync(absolutePath)) {
       const { device, disks, rotational } = deviceFacts(nearestExisting(absolutePath), mounts)
-      return { ...unknown, device, disks, rotational }
+      return { ...unknownFacts, device, disks, rotational }
     }
     return { exists: true, ...deviceFacts(absolutePath, mounts), ...countFiles(join(absolutePath, 'version-2')) }
   } catch {
-    return unknown
+    return unknownFacts
   }
 }
 

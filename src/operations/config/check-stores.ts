@@ -1,4 +1,6 @@
 /* --check-files: the key stores and trust stores of the members, and whether they accept each other's certificates. */
+
+import type { X509Certificate } from 'node:crypto'
 import { storesOf } from '../../config/files/member-store.ts'
 import type { OTHER_FINDINGS } from '../../config/findings.ts'
 import { type Member, memberId } from '../../config/member.ts'
@@ -47,12 +49,13 @@ function report(
   code: Code,
   level: Level,
   message: string,
-  more?: object,
+  extraEvidence?: object,
   remedy?: string,
 ): Finding {
   const { file, key, line, value: path } = location
-  const evidence = { line, store: path, ...more }
-  return lintFinding(code, level, message, { file, key, evidence, ...(remedy && { remedy: `${remedy}.` }) })
+  const evidence = { line, store: path, ...extraEvidence }
+  if (!remedy) return lintFinding(code, level, message, { file, key, evidence })
+  return lintFinding(code, level, message, { file, key, evidence, remedy: `${remedy}.` })
 }
 
 function unusableStore(store: MemberStore, { answer, fault, why, remedy }: Problem): Finding {
@@ -89,7 +92,7 @@ function* certificateFindings(
   release: Release,
   now: number,
 ): Generator<Finding> {
-  const { role, prefix, sides, location, certificates } = store
+  const { role, prefix, sides, certificates } = store
   if (role !== 'keyStore' || certificates === null) return
   const leaf = certificates[0]!
   const host = ownHost(config)
@@ -102,27 +105,30 @@ function* certificateFindings(
     return verifiers.flatMap((verifier) => judgePeer(certificates, side, verifier, now))
   })
 
-  const messageOf = ({ why }: Problem): string => `the certificate in ${location.value} ${why}`
-  const chain = worstOf(problems.filter(isAboutChain))
-  if (chain.answer !== 'yes') {
-    const isLikely = chain.answer === 'no' || chain.remedy !== undefined
-    yield isLikely
-      ? report(store, CODES[chain.fault]!, 'HIGH', messageOf(chain), {}, chain.remedy)
-      : report(store, 'config.store-not-checked', 'INFO', messageOf(chain))
-  }
+  yield* chainFindings(store, problems)
 
   const failure = problems.find(({ answer, fault }) => answer === 'no' && (fault === 'usage' || fault === 'host'))
-  const isForOtherHost = host !== null && !matchesHost(leaf, host)
-  const problem =
-    failure ?? (isForOtherHost ? fails('host', `is not valid for ${host}${mistypedText(leaf)}`) : undefined)
+  const problem = failure ?? hostMismatch(leaf, host)
   if (problem === undefined) return
+  const code = CODES[problem.fault] ?? 'config.store-unreadable'
   const evidence = { host, names: leaf.subjectAltName ?? leaf.subject }
-  yield report(
-    store,
-    CODES[problem.fault] ?? 'config.store-unreadable',
-    'HIGH',
-    messageOf(problem),
-    evidence,
-    problem.remedy,
-  )
+  yield report(store, code, 'HIGH', certificateMessage(store, problem), evidence, problem.remedy)
+}
+
+function chainFindings(store: MemberStore, problems: readonly Problem[]): Finding[] {
+  const verdict = worstOf(problems.filter(isAboutChain))
+  if (verdict.answer === 'yes') return []
+  const message = certificateMessage(store, verdict)
+  const isLikelyRejected = verdict.answer === 'no' || verdict.remedy !== undefined
+  if (!isLikelyRejected) return [report(store, 'config.store-not-checked', 'INFO', message)]
+  return [report(store, CODES[verdict.fault]!, 'HIGH', message, {}, verdict.remedy)]
+}
+
+function hostMismatch(leaf: X509Certificate, host: string | null): Problem | undefined {
+  if (host === null || matchesHost(leaf, host)) return undefined
+  return fails('host', `is not valid for ${host}${mistypedText(leaf)}`)
+}
+
+function certificateMessage({ location }: MemberStore, { why }: Problem): string {
+  return `the certificate in ${location.value} ${why}`
 }

@@ -27,16 +27,19 @@ const CAUSES: Readonly<Record<string, Explains>> = {
 
 /** A cause takes the level of its worst consequence, so merging never changes the exit code. */
 export function mergeConsequences(findings: readonly Finding[]): readonly Finding[] {
-  const causes = groupBy(findings, ({ code, file = '' }) => (code in CAUSES ? file : undefined))
+  const causesByFile = groupBy(findings, ({ code, file = '' }) => (code in CAUSES ? file : undefined))
   const rootCause = (effect: Finding): Finding | undefined => {
-    const cause = causes
+    const cause = causesByFile
       .get(effect.file ?? '')
       ?.find((candidate) => candidate !== effect && CAUSES[candidate.code]!(candidate, effect))
-    return cause && (rootCause(cause) ?? cause)
+    if (cause === undefined) return undefined
+    return rootCause(cause) ?? cause
   }
-  const effects = groupBy(findings, rootCause)
-  const merged = new Set([...effects.values()].flat())
-  return findings.flatMap((finding) => (merged.has(finding) ? [] : withEffects(finding, effects.get(finding))))
+  const effectsByCause = groupBy(findings, rootCause)
+  const mergedEffects = new Set([...effectsByCause.values()].flat())
+  return findings
+    .filter((finding) => !mergedEffects.has(finding))
+    .map((finding) => withEffects(finding, effectsByCause.get(finding)))
 }
 
 function withEffects(cause: Finding, effects: readonly Finding[] | undefined): Finding {

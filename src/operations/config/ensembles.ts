@@ -6,26 +6,35 @@ import type { Finding } from '../../support/finding.ts'
 
 /** Files whose server lists share a host belong together. The groups keep the order of their first files. */
 export function ensemblesOf(members: readonly Member[]): readonly (readonly Member[])[] {
-  let groups: Member[][] = []
-  for (const member of members.filter((config) => hostsOf(config).length > 0)) {
-    const hosts = hostsOf(member)
-    const related = groups.filter((group) => group.flatMap(hostsOf).some((host) => hosts.includes(host)))
-    groups = [...groups.filter((group) => !related.includes(group)), [...related.flat(), member]]
-  }
+  const ensembles = groupBySharedHost(members.filter((member) => hostsOf(member).length > 0))
 
-  const unlisted: Member[][] = []
+  // A file without a server list completes an ensemble, joins the others whose list is unknown, or stands alone.
+  const groupsWithoutList: Member[][] = []
   for (const member of members.filter((config) => hostsOf(config).length === 0)) {
-    const isUnknown = isMembershipUnknown(member)
-    const group =
-      groups.find((listed) => isMissingFrom(listed, member)) ??
-      unlisted.find(([first]) => isUnknown && isMembershipUnknown(first!))
-    if (group === undefined) unlisted.push([member])
+    let group = ensembles.find((ensemble) => isMissingFrom(ensemble, member))
+    if (group === undefined && isMembershipUnknown(member)) {
+      group = groupsWithoutList.find(([first]) => isMembershipUnknown(first!))
+    }
+    if (group === undefined) groupsWithoutList.push([member])
     else group.push(member)
   }
 
-  return [...groups, ...unlisted]
-    .map((group) => members.filter((member) => group.includes(member)))
+  const inFileOrder = (group: readonly Member[]): Member[] => members.filter((member) => group.includes(member))
+  return [...ensembles, ...groupsWithoutList]
+    .map(inFileOrder)
     .sort(([a], [b]) => members.indexOf(a!) - members.indexOf(b!))
+}
+
+/** Each file merges all groups with which it shares a host. */
+function groupBySharedHost(members: readonly Member[]): Member[][] {
+  let groups: Member[][] = []
+  for (const member of members) {
+    const hosts = hostsOf(member)
+    const relatedGroups = groups.filter((group) => group.flatMap(hostsOf).some((host) => hosts.includes(host)))
+    const otherGroups = groups.filter((group) => !relatedGroups.includes(group))
+    groups = [...otherGroups, [...relatedGroups.flat(), member]]
+  }
+  return groups
 }
 
 /** A member that has lost its server list would run standalone, which must still be reported. */

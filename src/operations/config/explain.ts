@@ -51,11 +51,11 @@ export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainRe
     requireSettings(member)
     return { file: member.file, zookeeper: release.name, values: effectiveValues(member, release) }
   }
-  const known = KEYS.map(({ name }) => name)
+  const keyNames = KEYS.map(({ name }) => name)
   throw new ZkopsError('usage.unknown-key', `${subject} is neither a known configuration key nor a file`, {
     hint: JVM_SUBJECT.test(subject)
       ? JVM_HINT
-      : (suggestionFor(subject, known) ?? 'Run "zkops config explain" to list all keys.'),
+      : (suggestionFor(subject, keyNames) ?? 'Run "zkops config explain" to list all keys.'),
   })
 }
 

@@ -9,6 +9,7 @@ import {
   writeDraft,
 } from '../../change/files/write.ts'
 import { readPipe } from '../../config/files/load.ts'
+import { isProblem } from '../../config/files/problem.ts'
 import { configsAt, readConfig, requireSettings } from '../../config/files/read-member.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { formatConfig } from '../../config/format.ts'
@@ -45,7 +46,10 @@ export function planFmt(paths: readonly string[]): PlannedFiles {
     return { stepsDone: drafts.length, verified, journal: null, undo }
   }
   const outputs = drafts.map(({ file, bytes }) => ({ path: file, bytes: bytes.length }))
-  return { change: { plan, refused: outputRefusal(outputs, 0, true), findings: [], apply }, diffs: drafts }
+  const reclaimedBytes = 0
+  const isInPlace = true
+  const refused = outputRefusal(outputs, reclaimedBytes, isInPlace)
+  return { change: { plan, refused, findings: [], apply }, diffs: drafts }
 }
 
 /** The result of formatting standard input. */
@@ -79,10 +83,11 @@ function draftOf(file: string): Draft {
 /** Verifies that the written file has the same settings as the old one. */
 function hasSameSettings({ file, properties }: Draft): boolean {
   const currentBytes = readBytes(file)
-  return typeof currentBytes !== 'string' && pairs(parseProperties(currentBytes)) === pairs(properties)
+  if (isProblem(currentBytes)) return false
+  return serializedSettings(parseProperties(currentBytes)) === serializedSettings(properties)
 }
 
-function pairs(properties: PropertiesFile): string {
+function serializedSettings(properties: PropertiesFile): string {
   const entries = [...lastEntries(properties).values()]
   return JSON.stringify(entries.map(({ key, value }) => [javaTrim(key), javaTrim(value)]))
 }

@@ -3,6 +3,10 @@ import { basename, resolve } from 'node:path'
 import { hostKind } from '../../config/topology.ts'
 import { quoted } from '../../support/shell-words.ts'
 
+/** scp parses a leading dash as an option and a colon as a host separator, and does not copy "." under its real name. */
+const AMBIGUOUS_FOR_SCP = /^-|:|(^|\/)\.\.?\/*$/
+const TRAILING_SLASHES = /(?<=.)\/+$/
+
 export interface Destination {
   /** The directory with the script, on this machine. */
   readonly directory: string
@@ -36,8 +40,7 @@ export function scriptCommand({ script, args = [], followUp, ...destination }: S
 
 /** Copies the directory to the host, and runs the shell text that `command` returns for its path there. */
 export function copyAndRun({ directory, host }: Destination, command: (path: string) => string): string {
-  // scp parses a leading dash as an option and a colon as a host separator, and does not copy "." under its real name.
-  const source = /^-|:|(^|\/)\.\.?\/*$/.test(directory) ? resolve(directory) : directory.replace(/(?<=.)\/+$/, '')
+  const source = AMBIGUOUS_FOR_SCP.test(directory) ? resolve(directory) : directory.replace(TRAILING_SLASHES, '')
   const run = (path: string): string => command(path.startsWith('-') ? `./${path}` : path)
   if (hostKind(host) === 'loopback') return run(source)
   const destination = `${host.includes(':') ? `[${host}]` : host}:`

@@ -9,8 +9,8 @@
  *    and the settings of running members.
  */
 
-import { asDynamicFile, isDynamicFile, isMembershipFinding } from '../../config/files/dynamic-file.ts'
-import { type LoadedMember, loadMember, readPipe } from '../../config/files/load.ts'
+import { isMembershipFinding } from '../../config/files/dynamic-file.ts'
+import type { LoadedMember } from '../../config/files/load.ts'
 import { resolveForServer } from '../../config/files/names.ts'
 import { configsAt } from '../../config/files/read-member.ts'
 import { OTHER_FINDINGS } from '../../config/findings.ts'
@@ -28,33 +28,23 @@ import { absentSecurity } from '../../config/rules/absent-security.ts'
 import { RULES } from '../../config/rules/index.ts'
 import { type Facts, type Issue, lintFinding, NO_FACTS, type Rule, zonesOf } from '../../config/rules/rule.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
-import type { MemberSelection } from '../../input/open.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding, FindingCatalogue } from '../../support/finding.ts'
 import { mergeConsequences } from './consequences.ts'
 import { ensemblesOf, separationFindings } from './ensembles.ts'
+import { type LoadOptions, loadFiles } from './lint-files.ts'
 import type { LiveComparison, LiveQuery } from './live.ts'
-import type { MemberConfigs } from './member-configs.ts'
-import { isDenied, withUnknownFiles } from './off-host.ts'
+import { type CheckOptions, runOptionalChecks } from './optional-checks.ts'
 import { ignoredCodes, suppress } from './suppression.ts'
 
-export interface LintOptions {
+export interface LintOptions extends LoadOptions, CheckOptions {
   readonly paths: readonly string[]
-  /** The members whose files are read through `exec`, in place of `paths`. */
-  readonly members?: MemberSelection | undefined
   /** A release or release line. If undefined, all lines are checked, and the rules use the members' or the default line. */
   readonly zookeeper?: string | undefined
-  readonly checkFiles: boolean
-  /** The name or uid of the server's user. */
-  readonly user?: string | undefined
-  readonly resolve: boolean
-  /** The members run on this machine, so its memory, swap and limits are checked. */
-  readonly detect: boolean
   /** Compares the files with the running members. */
   readonly live?: LiveQuery | undefined
   /** Finding codes to ignore. */
   readonly ignore?: readonly string[] | undefined
-  readonly signal: AbortSignal
 }
 
 export interface FileVerdict extends Verdict {
@@ -78,85 +68,75 @@ export interface LintResult {
 
 /** Throws `usage` for an unknown release or code, and `input.too-long`. All other problems are part of the result. */
 export async function lintConfigs(options: LintOptions): Promise<LintResult> {
-  const given = assumeRelease(options.zookeeper)
+  const requestedRelease = assumeRelease(options.zookeeper)
   const { signal } = options
   const releases =
-    given.zookeeper === undefined ? RELEASE_LINES.map((line) => releaseOf(line)!) : [releaseFor(given.zookeeper)]
+    requestedRelease.zookeeper === undefined
+      ? RELEASE_LINES.map((line) => releaseOf(line)!)
+      : [releaseFor(requestedRelease.zookeeper)]
   const files = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
   const ignore = ignoredCodes(options.ignore ?? [])
 
-  const remote = await readRemote(options)
-  const read = [...(remote?.read ?? []), ...(await readLocal(files, signal))]
-  const dynamic = read.filter(isDynamicFile).map(asDynamicFile)
-  const unread = read.filter(({ problem }) => isDenied(problem))
-  const statics = read.filter((config) => !isDynamicFile(config) && !isDenied(config.problem))
-  const configs = remote ? statics : await forServerUser(statics, options)
+  const { remote, allFiles, configs, dynamicFiles, deniedFiles } = await loadFiles(files, options)
   const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
 
   const live = await compareWithRunning(members, options)
-  const deployed = nearestRelease(live?.zookeeper ?? remote?.zookeeper ?? '')?.line
-  const inferred = deployed ? assumeRelease(deployed) : inferRelease(read.map(({ member }) => member))
-  const assumed = given.zookeeper === undefined ? inferred : given
-  const release = releaseFor(assumed.zookeeper)
+  const inferredRelease = releaseInUse(live?.zookeeper ?? remote?.zookeeper, allFiles)
+  const assumedRelease = requestedRelease.zookeeper === undefined ? inferredRelease : requestedRelease
+  const release = releaseFor(assumedRelease.zookeeper)
 
-  const loaded = [...configs, ...dynamic]
-  const withDynamicFiles = releases.filter(({ minor, name }) => minor > 4 || name === release.name)
+  const loadedFiles = [...configs, ...dynamicFiles]
+  const dynamicReleases = releases.filter(({ minor, name }) => minor > 4 || name === release.name)
   const verdicts = new Map([
     ...(await allVerdicts(configs, releases, signal)),
-    ...(await allVerdicts(dynamic, withDynamicFiles, signal)),
+    ...(await allVerdicts(dynamicFiles, dynamicReleases, signal)),
   ])
   const verdictsOf = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
     new Map(subset.map(({ member }) => [member, verdicts.get(member)!.get(release.name)!]))
 
-  const extra = await runOptionalChecks(members, options, release)
-  const facts = { ...extra.facts, zones: zonesOf(remote?.servers ?? []) }
+  const optionalChecks = await runOptionalChecks(members, options, release)
+  const facts = { ...optionalChecks.facts, zones: zonesOf(remote?.servers ?? []) }
   const ensembles = remote ? [members] : ensemblesOf(members)
-  const unloaded = verdictsOf(configs.filter(({ problem }) => problem !== null))
+  const unloadedVerdicts = verdictsOf(configs.filter(({ problem }) => problem !== null))
   const verdictsOfEnsemble = (group: readonly Member[]) =>
     verdictsOf(configs.filter(({ member }) => group.includes(member)))
   const findings = [
-    ...assumed.findings,
-    ...unread.map(({ member }) => unreadableConfig(member.file)),
+    ...assumedRelease.findings,
+    ...deniedFiles.map(({ member }) => unreadableConfig(member.file)),
     ...(remote?.findings ?? []),
     ...separationFindings(ensembles),
-    ...loaded.flatMap(loadFindings),
-    ...ruleFindings(unloaded, release, extra.facts, []),
+    ...loadedFiles.flatMap(loadFindings),
+    ...ruleFindings(unloadedVerdicts, release, optionalChecks.facts, []),
     ...ensembles.flatMap((group) => ruleFindings(verdictsOfEnsemble(group), release, facts)),
-    ...dynamic.flatMap((config) => ruleFindings(verdictsOf([config]), release).filter(isMembershipFinding)),
-    ...[...extra.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
+    ...dynamicFiles.flatMap((config) => ruleFindings(verdictsOf([config]), release).filter(isMembershipFinding)),
+    ...[...optionalChecks.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
     ...patchFindings(members, release),
     ...members.flatMap((member) => absentSecurity(member, release)),
   ]
 
-  const rejected = [...verdictsOf(loaded).values()].find(({ accepted }) => !accepted)
+  const rejection = [...verdictsOf(loadedFiles).values()].find(({ accepted }) => !accepted)
   // Ignoring a cause does not ignore its consequences.
-  const remaining = suppress(findings, [...loaded, ...unread], ignore)
+  const suppression = suppress(findings, [...loadedFiles, ...deniedFiles], ignore)
   return {
     zookeeper: release.name,
-    accepted: rejected === undefined && unread.length === 0,
-    serverError: rejected?.serverError ?? null,
-    files: read.map(({ member }) => member.file),
-    verdicts: loaded.flatMap(({ member }) =>
+    accepted: rejection === undefined && deniedFiles.length === 0,
+    serverError: rejection?.serverError ?? null,
+    files: allFiles.map(({ member }) => member.file),
+    verdicts: loadedFiles.flatMap(({ member }) =>
       [...verdicts.get(member)!].map(([zookeeper, verdict]) => ({ file: member.file, zookeeper, ...verdict })),
     ),
-    findings: mergeConsequences(remaining.findings),
-    ignored: remaining.ignored,
+    findings: mergeConsequences(suppression.findings),
+    ignored: suppression.ignored,
   }
 }
 
-async function readRemote({ members, signal }: LintOptions): Promise<MemberConfigs | undefined> {
-  if (members === undefined) return undefined
-  const { memberConfigs } = await import('./member-configs.ts')
-  return memberConfigs(members, signal)
-}
-
-async function readLocal(files: readonly string[], signal: AbortSignal): Promise<readonly LoadedMember[]> {
-  const loaded: LoadedMember[] = []
-  for (const file of files) {
-    signal.throwIfAborted()
-    loaded.push(loadMember(file, await readPipe(file, signal)))
-  }
-  return loaded
+/** Prefers the release that the members report to the one that their settings suggest. */
+function releaseInUse(
+  reportedVersion: string | null | undefined,
+  files: readonly LoadedMember[],
+): ReturnType<typeof assumeRelease> {
+  const deployedLine = nearestRelease(reportedVersion ?? '')?.line
+  return deployedLine ? assumeRelease(deployedLine) : inferRelease(files.map(({ member }) => member))
 }
 
 async function compareWithRunning(
@@ -179,7 +159,8 @@ export function ruleFindings(
   facts: Facts = NO_FACTS,
   members: readonly Member[] = [...verdicts.keys()],
 ): readonly Finding[] {
-  const context = { release, exactRelease: /\.\d+\./.test(release.name), members, verdicts, facts }
+  const hasPatchNumber = /\.\d+\./.test(release.name)
+  const context = { release, exactRelease: hasPatchNumber, members, verdicts, facts }
   return RULES.flatMap((rule) => [...rule.check(context)].map((issue) => findingOf(rule, issue)))
 }
 
@@ -194,14 +175,14 @@ export function releaseFor(zookeeper: string | undefined): Release {
 
 /** Returns each member's verdict by release. The host names that the parser needs are resolved in one batch. */
 export async function allVerdicts(
-  loaded: readonly LoadedMember[],
+  loadedFiles: readonly LoadedMember[],
   releases: readonly Release[],
   signal: AbortSignal,
 ): Promise<ReadonlyMap<Member, ReadonlyMap<string, Verdict>>> {
   const memberVerdicts = ({ member, view }: LoadedMember) =>
     new Map(releases.map((release) => [release.name, predictVerdict(member.file, view, release)]))
-  const verdicts = new Map(loaded.map((config) => [config.member, memberVerdicts(config)]))
-  const withUnresolvedHosts = loaded.filter(({ view }) => view.unresolved.size > 0)
+  const verdicts = new Map(loadedFiles.map((config) => [config.member, memberVerdicts(config)]))
+  const withUnresolvedHosts = loadedFiles.filter(({ view }) => view.unresolved.size > 0)
   if (withUnresolvedHosts.length === 0) return verdicts
   const names = await resolveForServer(withUnresolvedHosts.flatMap(({ view }) => [...view.unresolved]))
   signal.throwIfAborted()
@@ -210,39 +191,6 @@ export async function allVerdicts(
     verdicts.set(config.member, memberVerdicts(config))
   }
   return verdicts
-}
-
-/** Runs the checks of --check-files, --resolve and --detect. Their code is loaded on demand. */
-async function runOptionalChecks(
-  members: readonly Member[],
-  { checkFiles, user, resolve, detect, signal }: LintOptions,
-  release: Release,
-): Promise<{ facts: Facts; findings: readonly Finding[] }> {
-  const findings: Finding[] = []
-  let facts = NO_FACTS
-  if (checkFiles) {
-    const { checkAllFiles } = await import('./check-files.ts')
-    const checked = checkAllFiles(members, release, user)
-    facts = { ...facts, directories: checked.directories, jaas: checked.jaas }
-    findings.push(...checked.findings)
-    const { checkDirectories } = await import('./check-directories.ts')
-    for (const member of members) {
-      findings.push(...(await checkDirectories(member, release, { user, signal })))
-      const data = checked.directories.get(member.settings.get('dataDir')?.value ?? '')
-      if (data === undefined || data.snapshots + data.logs === 0) continue
-      const { checkHeap } = await import('./check-heap.ts')
-      findings.push(...(await checkHeap(member, release, signal)))
-    }
-  }
-  if (resolve) {
-    const { checkNames } = await import('./check-names.ts')
-    const checked = await checkNames(members)
-    facts = { ...facts, addresses: checked.addresses }
-    findings.push(...checked.findings)
-  }
-  if (detect) facts = { ...facts, host: (await import('../../config/files/host-facts.ts')).hostFacts() }
-  signal.throwIfAborted()
-  return { facts, findings }
 }
 
 function withRemedy(finding: Finding): Finding {
@@ -268,15 +216,4 @@ function unreadableConfig(file: string): Finding {
   const message = `not checked: ${file} cannot be opened: permission denied`
   const remedy = "Run lint as the server's user, or as root."
   return lintFinding('config.not-checked', 'ERROR', message, { file, remedy })
-}
-
-/** Without --check-files, only the write access that reconfigEnabled needs depends on the user. */
-async function forServerUser(
-  loaded: readonly LoadedMember[],
-  { checkFiles, user }: LintOptions,
-): Promise<readonly LoadedMember[]> {
-  const configs = checkFiles ? loaded : withUnknownFiles(loaded)
-  if (!checkFiles && !configs.some(({ member }) => member.settings.has('reconfigEnabled'))) return configs
-  const { asServerUser } = await import('./server-view.ts')
-  return configs.map((config) => asServerUser(config, user))
 }

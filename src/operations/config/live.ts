@@ -21,8 +21,8 @@ function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly
   if (options !== undefined) return options
   const addresses = members.flatMap((member) => {
     const { servers, connect } = baseOfConfig(member)
-    const own = servers.find(({ id, ports }) => BigInt(id) === memberId(member) && ports.client !== null)
-    return own === undefined ? connect : [{ host: own.clientHost, port: own.ports.client! }, ...connect]
+    const ownEntry = servers.find(({ id, ports }) => BigInt(id) === memberId(member) && ports.client !== null)
+    return ownEntry === undefined ? connect : [{ host: ownEntry.clientHost, port: ownEntry.ports.client! }, ...connect]
   })
   return { connect: [...new Set(addresses.map(hostPort))].join(','), timeoutMs }
 }
@@ -48,11 +48,13 @@ export async function compareLive(
   query: LiveQuery,
   signal: AbortSignal,
 ): Promise<LiveComparison> {
-  const running: RunningConfig | ZkopsError = await runningConfig(resolveLiveOptions(query, members), signal).catch(
-    (error) => (query.isOptional && isKind(error, 'server') ? error : Promise.reject(error)),
-  )
-  if (running instanceof ZkopsError) {
-    const message = `not compared with the running configuration: ${running.message}`
+  const options = resolveLiveOptions(query, members)
+  let running: RunningConfig
+  try {
+    running = await runningConfig(options, signal)
+  } catch (error) {
+    if (!query.isOptional || !isKind(error, 'server')) throw error
+    const message = `not compared with the running configuration: ${error.message}`
     return { findings: () => members.map(({ file }) => ({ ...NOT_SEEN, message, file })) }
   }
   return {
@@ -64,19 +66,19 @@ export async function compareLive(
 function findingsOf(member: Member, running: RunningConfig, release: Release): readonly Finding[] {
   const id = memberId(member)
   const location = { file: member.file, ...(id === null ? {} : { member: String(id) }) }
-  const own = runningMember(member, running)
-  if (own === undefined) {
+  const server = runningMember(member, running)
+  if (server === undefined) {
     const cause = id === null ? 'the member cannot be identified without myid' : `server ${id} does not respond`
     return [{ ...NOT_SEEN, message: `not compared with the running configuration: ${cause}`, ...location }]
   }
-  const differences = differencesOf(member, own, running, release).map(({ key, a, b }): Finding => {
-    const message = `${own.name} runs with ${key} ${b.value ?? 'unset'}, but its files have ${a.value ?? 'unset'}`
+  const differences = differencesOf(member, server, running, release).map(({ key, a, b }): Finding => {
+    const message = `${server.name} runs with ${key} ${b.value ?? 'unset'}, but its files have ${a.value ?? 'unset'}`
     const evidence = { running: b.value, file: a.value, ...(a.line === null ? {} : { line: a.line }) }
     return { ...DIFFERS, ...location, file: a.file ?? member.file, message, key, evidence }
   })
-  if (own.requiredSetting === null) return differences
-  const message = `${own.name} does not report its settings`
-  return [{ ...NOT_SEEN, ...location, message, evidence: { setting: own.requiredSetting } }, ...differences]
+  if (server.requiredSetting === null) return differences
+  const message = `${server.name} does not report its settings`
+  return [{ ...NOT_SEEN, ...location, message, evidence: { setting: server.requiredSetting } }, ...differences]
 }
 
 /** A configuration without a myid can be matched only if there is exactly one server. */
@@ -88,49 +90,51 @@ function runningMember(member: Member, { members, silent }: RunningConfig): Runn
 
 function differencesOf(
   member: Member,
-  own: RunningMember,
+  server: RunningMember,
   running: RunningConfig,
   release: Release,
 ): readonly Difference[] {
-  return compareRunning(member, { ...own, membership: running.votersOnly ? null : running.membership }, release)
+  return compareRunning(member, { ...server, membership: running.votersOnly ? null : running.membership }, release)
 }
 
 /** Compares a file with one running member, given as an id or `host:port`. Throws `usage`, `server.*`. */
 export async function diffLive(
   member: Member,
-  wanted: string,
+  idOrAddress: string,
   query: LiveQuery,
   release: Release,
   signal: AbortSignal,
 ): Promise<Omit<DiffedPair, 'a'>> {
-  const byId = /^\d+$/.test(wanted)
+  const byId = /^\d+$/.test(idOrAddress)
   const singleServer = {
     ...query.options,
     ensemble: undefined,
     inventory: undefined,
-    connect: wanted,
+    connect: idOrAddress,
     timeoutMs: query.timeoutMs,
   }
   const options = byId ? resolveLiveOptions(query, [member]) : singleServer
   const running = await runningConfig(options, signal)
-  const own = running.members.find((candidate) => (byId ? candidate.id === Number(wanted) : isAt(candidate, wanted)))
-  if (own === undefined) {
-    const known = running.members.map(({ name }) => name).join(', ')
-    throw new ZkopsError('server.refused', `${byId ? `server ${wanted}` : wanted} does not respond`, {
-      hint: `Responding ${running.members.length === 1 ? 'member' : 'members'}: ${known}.`,
+  const server = running.members.find((candidate) =>
+    byId ? candidate.id === Number(idOrAddress) : isAt(candidate, idOrAddress),
+  )
+  if (server === undefined) {
+    const respondingNames = running.members.map(({ name }) => name).join(', ')
+    throw new ZkopsError('server.refused', `${byId ? `server ${idOrAddress}` : idOrAddress} does not respond`, {
+      hint: `Responding ${running.members.length === 1 ? 'member' : 'members'}: ${respondingNames}.`,
     })
   }
-  if (own.settings.size === 0) {
-    throw new ZkopsError('server.not-allowed', `${own.name} does not report its settings`, {
-      hint: own.requiredSetting === null ? undefined : `${settingAdvice(own.requiredSetting)}.`,
+  if (server.settings.size === 0) {
+    throw new ZkopsError('server.not-allowed', `${server.name} does not report its settings`, {
+      hint: server.requiredSetting === null ? undefined : `${settingAdvice(server.requiredSetting)}.`,
     })
   }
-  return { b: own.name, differences: differencesOf(member, own, running, release) }
+  return { b: server.name, differences: differencesOf(member, server, running, release) }
 }
 
 /** Distinguishes the requested server from the other members that were discovered through it. */
-function isAt({ host, settings }: RunningMember, wanted: string): boolean {
-  const port = /:(\d+)$/.exec(wanted)?.[1] ?? '2181'
-  const name = unbracketed(wanted.replace(/:\d+$/, ''))
+function isAt({ host, settings }: RunningMember, address: string): boolean {
+  const port = /:(\d+)$/.exec(address)?.[1] ?? '2181'
+  const name = unbracketed(address.replace(/:\d+$/, ''))
   return host === name && [settings.get('clientPort') ?? port, settings.get('secureClientPort')].includes(port)
 }

@@ -3,11 +3,12 @@
 import { posix } from 'node:path'
 import { buildMember, type LoadedMember, readMyId } from '../../config/files/load.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
+import type { Member } from '../../config/member.ts'
 import { lintFinding } from '../../config/rules/rule.ts'
 import { factsScript, regenerationOf } from '../../ensemble/config-source.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
-import { nextStartOf, viewOf } from '../../ensemble/preflight/next-start.ts'
+import { isUnknownStart, nextStartOf, viewOf } from '../../ensemble/preflight/next-start.ts'
 import { locateMember, whyUnknown } from '../../ensemble/survey/locate.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { surveyedJvm } from '../../input/member/jvm.ts'
@@ -28,8 +29,10 @@ export async function memberConfigs(selection: MemberSelection, signal: AbortSig
   const { servers, zookeeper } = await selectMembers(selection)
   const results = await Promise.all(servers.map((server) => memberConfig(server, signal).catch(asUnreachable)))
   const failure = results.find(isFatal)
-  const read = results.filter((result) => !(result instanceof Error)) as LoadedMember[]
-  if (failure !== undefined || read.length === 0) throw failure ?? results[0]
+  const configs = results.filter((result) => !(result instanceof Error)) as LoadedMember[]
+  if (failure !== undefined) throw failure
+  // Without any configuration, every result is an error.
+  if (configs.length === 0) throw results[0]
 
   const findings = results.flatMap((error, i): Finding[] => {
     if (!(error instanceof ZkopsError)) return []
@@ -38,7 +41,7 @@ export async function memberConfigs(selection: MemberSelection, signal: AbortSig
     const remedy = error.hint ?? 'Check exec in zkops.yaml.'
     return [lintFinding('config.not-checked', 'MEDIUM', message, { file: host, member: String(id), remedy })]
   })
-  return { read, findings, servers, zookeeper }
+  return { read: configs, findings, servers, zookeeper }
 }
 
 /** An interruption or an unexpected error ends the command. Any other error affects only its member. */
@@ -73,27 +76,30 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
 /** No path or host name of the member is looked up on this machine. Throws `input.unreadable`. */
 function loadSurveyed({ id, host }: InventoryServer, survey: Survey, path: string): LoadedMember {
   const file = `${host}:${posix.normalize(path)}`
-  const next = nextStartOf(id, {
+  const nextStart = nextStartOf(id, {
     ...survey,
     files: { ...survey.files, config: { ...survey.files.config!, path: file } },
   })
-  if (typeof next === 'string' || next.dynamic === undefined) {
+  if (isUnknownStart(nextStart) || nextStart.dynamic === undefined) {
     throw new ZkopsError('input.unreadable', `cannot read the dynamic file that ${file} names`)
   }
 
   const view = {
-    ...viewOf(next, id, myidLine(survey)),
-    writable: () => next.config.writable,
+    ...viewOf(nextStart, id, myidLine(survey)),
+    writable: () => nextStart.config.writable,
     unresolved: new Set<string>(),
     addResolved() {},
   }
   const jvm = surveyedJvm(survey, path, `${host}:`)
-  const dynamic = next.config.dynamic && {
-    file: `${host}:${next.config.dynamic.file}`,
-    settings: next.config.dynamic.settings.map((setting) => ({ ...setting, file: `${host}:${setting.file}` })),
-  }
-  const { properties, writable, hasNextDynamicFile } = next.config
+  const dynamic = withHostPrefix(nextStart.config.dynamic, host)
+  const { properties, writable, hasNextDynamicFile } = nextStart.config
   const myId = readMyId('', view)
   const member = { ...buildMember(file, properties, jvm, dynamic), writable, hasNextDynamicFile, myid: myId }
   return { member, view, problem: null, findings: [] }
+}
+
+function withHostPrefix(dynamic: Member['dynamic'], host: string): Member['dynamic'] {
+  if (dynamic === null) return null
+  const settings = dynamic.settings.map((setting) => ({ ...setting, file: `${host}:${setting.file}` }))
+  return { file: `${host}:${dynamic.file}`, settings }
 }

@@ -15,40 +15,43 @@ const PLACEHOLDER_MEMBERSHIP = parseProperties(Buffer.from('server.1=127.0.0.1:2
 /** Whether the user of zkops lacks the permission to read a file. */
 export const isDenied = (state: unknown): boolean => state === 'hidden' || state === 'denied'
 
-export function withUnknownFiles(all: readonly LoadedMember[]): readonly LoadedMember[] {
-  const byDataDir = groupBy(all, ({ member }) => member.settings.get('dataDir')?.value)
-  return all.map((loaded) => {
-    const dataDir = loaded.member.settings.get('dataDir')?.value
-    if (dataDir === undefined) return loaded
-    if (!existsSync(dataDir) || isDenied(loaded.view.myid(dataDir))) return offHost(loaded, dataDir)
+export function withUnknownFiles(configs: readonly LoadedMember[]): readonly LoadedMember[] {
+  const byDataDir = groupBy(configs, ({ member }) => member.settings.get('dataDir')?.value)
+  return configs.map((config) => {
+    const dataDir = config.member.settings.get('dataDir')?.value
+    if (dataDir === undefined) return config
+    if (!existsSync(dataDir) || isDenied(config.view.myid(dataDir))) return offHost(config, dataDir)
     // Members with the same dataDir and their own myid files run on different machines.
-    const myid = join(dirname(loaded.member.file), 'myid')
-    if (byDataDir.get(dataDir)!.length === 1 || loaded.member.file === '-' || !existsSync(myid)) return loaded
-    return offHost(loadMember(loaded.member.file, undefined, new Map([[`${dataDir}/myid`, myid]])), dataDir)
+    const myid = join(dirname(config.member.file), 'myid')
+    const sharesDataDir = byDataDir.get(dataDir)!.length > 1
+    const isStdin = config.member.file === '-'
+    if (!sharesDataDir || isStdin || !existsSync(myid)) return config
+    const pathOverrides = new Map([[`${dataDir}/myid`, myid]])
+    return offHost(loadMember(config.member.file, undefined, pathOverrides), dataDir)
   })
 }
 
-export function offHost(loaded: LoadedMember, dataDir: string): LoadedMember {
-  const { member, view } = loaded
+export function offHost(config: LoadedMember, dataDir: string): LoadedMember {
+  const { member, view } = config
   const dynamicFile = member.settings.get('dynamicConfigFile')?.value ?? ''
   const dynamicState = view.properties(dynamicFile)
-  const noDynamic = isDenied(dynamicState) || (dynamicState === 'missing' && !existsSync(dirname(dynamicFile)))
-  const noMyid = member.myid.state === 'missing' || isDenied(view.myid(dataDir))
+  const lacksDynamicFile = isDenied(dynamicState) || (dynamicState === 'missing' && !existsSync(dirname(dynamicFile)))
+  const lacksMyid = member.myid.state === 'missing' || isDenied(view.myid(dataDir))
 
-  const findings = [...loaded.findings]
-  if (noMyid && (noDynamic || isEnsembleMember(member))) {
+  const findings = [...config.findings]
+  if (lacksMyid && (lacksDynamicFile || isEnsembleMember(member))) {
     findings.push(notChecked(member, 'myid', dataDir, view.myid(dataDir)))
   }
-  if (noDynamic) findings.push(notChecked(member, 'dynamicConfigFile', dynamicFile, dynamicState))
+  if (lacksDynamicFile) findings.push(notChecked(member, 'dynamicConfigFile', dynamicFile, dynamicState))
 
   return {
-    ...loaded,
-    member: { ...member, writable: true, myid: noMyid ? { state: 'missing', unchecked: true } : member.myid },
+    ...config,
+    member: { ...member, writable: true, myid: lacksMyid ? { state: 'missing', unchecked: true } : member.myid },
     view: {
       ...view,
       writable: () => true,
-      myid: noMyid ? () => ({ line: String(assumedId(member)) }) : view.myid,
-      properties: (path) => (noDynamic && path === dynamicFile ? PLACEHOLDER_MEMBERSHIP : view.properties(path)),
+      myid: lacksMyid ? () => ({ line: String(assumedId(member)) }) : view.myid,
+      properties: (path) => (lacksDynamicFile && path === dynamicFile ? PLACEHOLDER_MEMBERSHIP : view.properties(path)),
     },
     findings,
   }

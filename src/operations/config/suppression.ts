@@ -1,6 +1,7 @@
 /* Findings that the user has accepted with --ignore or with a `# zkops-ignore: CODE -- reason` comment. */
 
 import type { LoadedMember } from '../../config/files/load.ts'
+import { isProblem } from '../../config/files/problem.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { CONFIG_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
@@ -23,32 +24,35 @@ function fullCode(code: string): string {
 /** Validates the values of --ignore and adds the optional `config.` prefix. Throws `usage`. */
 export function ignoredCodes(values: readonly string[]): ReadonlySet<string> {
   const codes = values.map((value) => fullCode(value.trim()))
-  const unknown = codes.find((code) => !(code in CONFIG_FINDINGS))
-  if (unknown === undefined) return new Set(codes)
-  throw new ZkopsError('usage', `invalid --ignore "${unknown}": expected a finding code of config lint`, {
-    hint: suggestionFor(unknown, Object.keys(CONFIG_FINDINGS)) ?? 'Run "zkops explain" to list the codes.',
+  const unknownCode = codes.find((code) => !(code in CONFIG_FINDINGS))
+  if (unknownCode === undefined) return new Set(codes)
+  throw new ZkopsError('usage', `invalid --ignore "${unknownCode}": expected a finding code of config lint`, {
+    hint: suggestionFor(unknownCode, Object.keys(CONFIG_FINDINGS)) ?? 'Run "zkops explain" to list the codes.',
   })
 }
 
 /** A comment in any file of a member applies to all files of that member. An unreadable file is never ignored. */
 export function suppress(
-  all: readonly Finding[],
-  loaded: readonly LoadedMember[],
+  lintFindings: readonly Finding[],
+  configs: readonly LoadedMember[],
   codes: ReadonlySet<string>,
 ): FilteredFindings {
-  const members = loaded.map(({ member }) => commentsOf(member))
-  const owners = new Map<string | undefined, Comments[]>()
-  for (const comments of members) {
-    for (const file of comments.files) getOrInsert(owners, file, () => []).push(comments)
+  const memberComments = configs.map(({ member }) => commentsOf(member))
+  const commentsByFile = new Map<string | undefined, Comments[]>()
+  for (const comments of memberComments) {
+    for (const file of comments.files) getOrInsert(commentsByFile, file, () => []).push(comments)
   }
 
-  const unreadable = new Set(loaded.flatMap(({ member, problem }) => (problem === null ? [] : [member.file])))
+  const unreadableFiles = new Set(configs.flatMap(({ member, problem }) => (problem === null ? [] : [member.file])))
   const isIgnored = ({ code, file = '' }: Finding): boolean => {
-    if (unreadable.has(file)) return false
-    return codes.has(code) || (owners.get(file) ?? members).every((comments) => comments.codes.has(code))
+    if (unreadableFiles.has(file)) return false
+    if (codes.has(code)) return true
+    // Every member that uses the file must accept the finding. One without a known file concerns all members.
+    const relevantComments = commentsByFile.get(file) ?? memberComments
+    return relevantComments.every((comments) => comments.codes.has(code))
   }
-  const found = [...all, ...members.flatMap(({ invalid }) => invalid)]
-  return { findings: found.filter((finding) => !isIgnored(finding)), ignored: found.filter(isIgnored) }
+  const allFindings = [...lintFindings, ...memberComments.flatMap(({ invalid }) => invalid)]
+  return { findings: allFindings.filter((finding) => !isIgnored(finding)), ignored: allFindings.filter(isIgnored) }
 }
 
 interface Comments {
@@ -63,13 +67,13 @@ function commentsOf(member: Member): Comments {
   const invalid: Finding[] = []
   for (const file of files) {
     const bytes = file === member.file ? member.properties.bytes : readBytes(file)
-    if (typeof bytes === 'string') continue
+    if (isProblem(bytes)) continue
     for (const { names, line } of ignoreComments(bytes)) {
       for (const name of names) codes.add(fullCode(name))
-      const unknown = names.find((name) => !(fullCode(name) in CONFIG_FINDINGS))
-      if (unknown === undefined) continue
+      const unknownCode = names.find((name) => !(fullCode(name) in CONFIG_FINDINGS))
+      if (unknownCode === undefined) continue
       const code = 'config.invalid-suppression'
-      const message = `unknown finding code "${unknown}" in a zkops-ignore comment`
+      const message = `unknown finding code "${unknownCode}" in a zkops-ignore comment`
       const { remedy } = CONFIG_FINDINGS[code]!
       invalid.push({ code, severity: 'warning', level: 'MEDIUM', message, file, evidence: { line }, remedy })
     }
