@@ -87,10 +87,10 @@ export async function findDivergence(
   signal: AbortSignal,
   request?: TreeRequest,
 ): Promise<Divergence> {
-  const found = await findTarget(options)
-  const { target } = found
-  const auth = request && (await authOf(target, request.prompt))
-  const { overview } = await assessEnsemble(found, { signal })
+  const foundTarget = await findTarget(options)
+  const { target } = foundTarget
+  const auth = request === undefined ? undefined : await authOf(target, request.prompt)
+  const { overview } = await assessEnsemble(foundTarget, { signal })
 
   const path = request?.path === undefined ? '/' : prefixChroot(target.chroot, request.path)
   const depth = request === undefined ? 'small-trees' : { ...request, path }
@@ -109,19 +109,20 @@ export async function findDivergence(
     verdict: verdict.verdict === 'different' ? 'diverged' : verdict.verdict,
     zxid: verdict.zxid,
     aclsCompared: verdict.verdict === 'same' ? verdict.examined.acls : isAllRead,
-    compared: commonZxids(evidence),
+    compared: countCommonZxids(evidence),
     firstDifference: verdict.verdict === 'different' ? firstDigestDifference(evidence) : null,
-    trees: trees && treesOf(trees),
+    trees: trees === null ? null : treesOf(trees),
     members: overview.members.map((member, i) => memberOf(member, evidence[i]!)),
     findings: dataFindings(comparison, target),
   }
 }
 
-function commonZxids(evidence: readonly MemberEvidence[]): number {
-  const recorded = evidence.flatMap(({ line, digests }) =>
+/** Counts the zxids for which at least two members have comparable digests. */
+function countCommonZxids(evidence: readonly MemberEvidence[]): number {
+  const digestKeys = evidence.flatMap(({ line, digests }) =>
     [...(digests?.keys() ?? [])].map((zxid) => `${line} ${zxid}`),
   )
-  return [...groupBy(recorded, (key) => key).values()].filter(({ length }) => length > 1).length
+  return [...groupBy(digestKeys, (key) => key).values()].filter(({ length }) => length > 1).length
 }
 
 function treesOf({ path, evidence, znodes, differing, unreadable }: TreeComparison): ComparedTrees {

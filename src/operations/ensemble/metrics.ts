@@ -39,64 +39,72 @@ export interface MetricsOptions extends LiveOptions {
 /** Throws `usage.*` and `input.*`. Members that do not answer are part of the result. */
 export async function ensembleMetrics(options: MetricsOptions, signal: AbortSignal): Promise<EnsembleMetrics> {
   const { command, ids } = options
-  const found = await findTarget(options)
-  const access = await accessOf(found.target)
-  const { name, overview } = await observeFound(found, { access, keeper: true, signal })
-  const unknown = ids?.find((id) => !overview.members.some((member) => placeOf(member).id === id))
-  if (unknown !== undefined) throw new ZkopsError('usage', `${name} has no known server ${unknown}`)
-  const selected = overview.members.filter((member) => ids?.some((id) => placeOf(member).id === id) ?? true)
+  const foundTarget = await findTarget(options)
+  const access = await accessOf(foundTarget.target)
+  const { name, overview } = await observeFound(foundTarget, { access, keeper: true, signal })
+  const unknownId = ids?.find((id) => !overview.members.some((member) => placeOf(member).id === id))
+  if (unknownId !== undefined) throw new ZkopsError('usage', `${name} has no known server ${unknownId}`)
+  const selectedMembers = overview.members.filter((member) => ids?.some((id) => placeOf(member).id === id) ?? true)
 
   const word = command ?? 'mntr'
   const results = await Promise.all(
-    selected.map((member) => queryMember(readingQuery(word), member, { ...access, signal })),
+    selectedMembers.map((member) => queryMember(readingQuery(word), member, { ...access, signal })),
   )
 
   const matches = nameFilter(options.patterns)
-  const members = selected.map((member, i): MemberMetrics => {
+  const members = selectedMembers.map((member, i): MemberMetrics => {
     const { answer } = results[i]!
-    const text = answer && responseText(word, answer)
-    const common = { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
+    const text = answer === null ? null : responseText(word, answer)
+    const commonFields = { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
     if (command !== undefined) {
       const lines = text?.split(/(?<=\n)/)
-      return { ...common, response: lines?.filter(matches).join('') ?? null }
+      return { ...commonFields, response: lines?.filter(matches).join('') ?? null }
     }
-    return { ...common, metrics: Object.fromEntries(metricsOf(member, text).filter(([metric]) => matches(metric))) }
+    return {
+      ...commonFields,
+      metrics: Object.fromEntries(metricsOf(member, text).filter(([metric]) => matches(metric))),
+    }
   })
-  const findings = selected.flatMap((member, i) => {
-    const hasSome = command === undefined && (member.answer?.metrics.size ?? 0) > 0
+  const findings = selectedMembers.flatMap((member, i) => {
+    const hasSrvrMetrics = command === undefined && (member.answer?.metrics.size ?? 0) > 0
     // A Keeper has already sent its mntr.
-    return hasSome && isKeeper(member) ? [] : results[i]!.unreported.map((gap) => notReported(member, gap, hasSome))
+    return hasSrvrMetrics && isKeeper(member)
+      ? []
+      : results[i]!.unreported.map((gap) => notReported(member, gap, hasSrvrMetrics))
   })
-  return { ensemble: name, at: overview.at.toISOString(), members, findings: [...found.findings, ...findings] }
+  return { ensemble: name, at: overview.at.toISOString(), members, findings: [...foundTarget.findings, ...findings] }
 }
 
 /** A pattern matches any part of a name. Case and underscores are ignored, because the AdminServer spells names differently. */
 function nameFilter(patterns: readonly string[]): (name: string) => boolean {
-  const plain = (text: string): string => text.toLowerCase().replaceAll('_', '')
+  const normalize = (text: string): string => text.toLowerCase().replaceAll('_', '')
   const globs = patterns
     .flatMap((pattern) => pattern.split('|'))
-    .map((pattern) => pathGlob(`**${plain(pattern).replace(/\.?\*/g, '**')}**`))
-  return (name) => globs.length === 0 || globs.some((matches) => matches(plain(name)))
+    .map((pattern) => pathGlob(`**${normalize(pattern).replace(/\.?\*/g, '**')}**`))
+  return (name) => globs.length === 0 || globs.some((matches) => matches(normalize(name)))
 }
+
+/** A double represents every integer of up to 15 digits exactly. */
+const NUMBER_WITHIN_DOUBLE = /^-?\d{1,15}(\.\d+)?(E[+-]?\d+)?$/i
 
 /** Without mntr and the AdminServer, a member still has the metrics of srvr. */
 function metricsOf({ answer }: ObservedMember, mntr: string | null): (readonly [string, number | string])[] {
   const entries = mntr === null ? (answer?.metrics ?? []) : mntrEntries(mntr)
   return [...entries].map(([name, value]) => {
-    const isNumber = /^-?\d{1,15}(\.\d+)?(E[+-]?\d+)?$/i.test(String(value))
+    const isNumber = NUMBER_WITHIN_DOUBLE.test(String(value))
     return [`zk_${name}`, isNumber ? Number(value) : value]
   })
 }
 
-function notReported(member: ObservedMember, { why, setting }: Unreported, hasSome: boolean): Finding {
-  const effect = hasSome ? 'only the metrics of srvr are available' : 'no response is available'
+function notReported(member: ObservedMember, { why, setting }: Unreported, hasSrvrMetrics: boolean): Finding {
+  const effect = hasSrvrMetrics ? 'only the metrics of srvr are available' : 'no response is available'
   const details = {
     member: memberKey(member),
-    ...(setting !== null && { remedy: `Set ${setting}, or enable the AdminServer.` }),
+    ...(setting === null ? {} : { remedy: `Set ${setting}, or enable the AdminServer.` }),
   }
   return findingFactory(METRICS_FINDINGS)(
     'metrics.not-reported',
-    hasSome ? 'info' : 'warning',
+    hasSrvrMetrics ? 'info' : 'warning',
     `${effect}: ${why}`,
     details,
   )

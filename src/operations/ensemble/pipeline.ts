@@ -27,34 +27,34 @@ export async function measurePipeline(
   options: LiveOptions & { readonly intervalMs: number },
   signal: AbortSignal,
 ): Promise<Pipeline> {
-  const found = await findTarget(options)
-  const first = (await observeFound(found, { signal })).overview
+  const foundTarget = await findTarget(options)
+  const firstSample = (await observeFound(foundTarget, { signal })).overview
   await sleep(options.intervalMs, undefined, { signal })
-  const second = (await observeFound(found, { signal })).overview
+  const secondSample = (await observeFound(foundTarget, { signal })).overview
 
-  const earlier = new Map(first.members.map((member) => [memberKey(member), member]))
-  const measured = second.members.map((member) => {
-    const before = earlier.get(memberKey(member))
+  const earlierMembers = new Map(firstSample.members.map((member) => [memberKey(member), member]))
+  const measurements = secondSample.members.map((member) => {
+    const before = earlierMembers.get(memberKey(member))
     const stages = stagesBetween(before?.answer?.metrics ?? new Map(), member.answer?.metrics ?? new Map())
     return { member, stages, longest: bottleneckOf(stages) }
   })
-  const [worst] = measured
+  const [worstBottleneck] = measurements
     .flatMap(({ member, longest }) =>
       longest === null ? [] : [{ member: memberKey(member), stage: longest.stage, meanMs: totalMs(longest) }],
     )
     .sort((a, b) => b.meanMs - a.meanMs)
   return {
-    ensemble: targetName(found.target),
-    at: second.at.toISOString(),
-    intervalMs: second.at.getTime() - first.at.getTime(),
-    members: measured.map(({ member, stages, longest }) => ({
+    ensemble: targetName(foundTarget.target),
+    at: secondSample.at.toISOString(),
+    intervalMs: secondSample.at.getTime() - firstSample.at.getTime(),
+    members: measurements.map(({ member, stages, longest }) => ({
       ...placeOf(member),
       ...reportedState(member),
       stages,
       bottleneck: longest?.stage ?? null,
     })),
-    bottleneck: worst ?? null,
-    findings: second.members.filter(({ answer }) => !answer?.metrics.has('cnt_updatelatency')).map(notReported),
+    bottleneck: worstBottleneck ?? null,
+    findings: secondSample.members.filter(({ answer }) => !answer?.metrics.has('cnt_updatelatency')).map(notReported),
   }
 }
 

@@ -8,6 +8,7 @@ import { hostKind } from '../../config/topology.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
+import { isUnknownStart } from '../../ensemble/preflight/next-start.ts'
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import { checkClientStores, checkLogins, forEnsemble, timeoutOf } from '../../ensemble/security/next-start.ts'
@@ -39,59 +40,66 @@ export type Preflight = TlsVerdict
 
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const { target, members, judged, restarts, leaving, signal } = request
-  const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
-  const restarted = members.filter(({ id }) => restarts.some((restart) => restart.id === id))
-  const own = members.filter(({ id }) => judged.includes(id)).flatMap((member) => judgeMember(member, members, target))
+  const tlsPeers = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
+  const restartedMembers = members.filter(({ id }) => restarts.some((restart) => restart.id === id))
+  const memberAnswers = members
+    .filter(({ id }) => judged.includes(id))
+    .flatMap((member) => judgeMember(member, members, target))
 
   // The comparison opens sessions, which can end a server whose directory was deleted.
-  const comparesData = !own.some((outcome) => outcome.answer === 'no' && outcome.stop?.isOnlyCopy)
-  const [evidence, data, stores, logins] = await Promise.all([
-    observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
+  const comparesData = !memberAnswers.some((outcome) => outcome.answer === 'no' && outcome.stop?.isOnlyCopy)
+  const [evidence, dataAnswers, stores, logins] = await Promise.all([
+    observeQuorumTls(tlsPeers.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
     comparesData ? checkDataConsistency(request) : [],
-    Promise.all(restarted.map((member) => checkClientStores(member, target, signal))),
+    Promise.all(restartedMembers.map((member) => checkClientStores(member, target, signal))),
     checkLogins(
       members,
-      restarted.map(({ id }) => id),
+      restartedMembers.map(({ id }) => id),
       signal,
     ),
   ])
 
   const tls = judgeQuorumTls(evidence, restarts)
-  const timeouts = evidence.flatMap(({ id, port, disk }): Answer | [] => {
-    const timeout = judged.includes(id) ? timeoutOf(id, disk?.stores ?? [], 'quorum-tls') : undefined
-    return timeout === undefined ? [] : { ...timeout, tolerated: port === null, question: 'quorum-tls', server: id }
-  })
-  const security = [...stores, logins, tls.answers, timeouts]
+  const timeouts: Answer[] = []
+  for (const { id, port, disk } of evidence) {
+    if (!judged.includes(id)) continue
+    const timeout = timeoutOf(id, disk?.stores ?? [], 'quorum-tls')
+    if (timeout !== undefined) {
+      timeouts.push({ ...timeout, tolerated: port === null, question: 'quorum-tls', server: id })
+    }
+  }
+  const securityAnswers = [...stores, logins, tls.answers, timeouts]
     .flat()
     .map((outcome) => forEnsemble(outcome, target.flags))
-  return { ...tls, answers: [own, security, data].flat() }
+  return { ...tls, answers: [memberAnswers, securityAnswers, dataAnswers].flat() }
 }
 
 function tlsMember(member: PreflightMember): TlsMember {
   const { id, votes, answer, observed, expected, executor, entry, release } = member
   const next = nextStartFor(member)
-  const lists = [answer?.membership, typeof next === 'string' ? null : next.list, expected]
-  const [address] = [...lists.map((list) => list?.servers.get(BigInt(id))), entry].flatMap(
-    (line) => line?.addresses ?? [],
-  )
-  const known = { id, votes, executor, entry, release, config: typeof next === 'string' ? null : next.config }
-  if (answer === null || address?.electionPort == null) return { ...known, election: null }
+  const nextStart = isUnknownStart(next) ? null : next
+  // The address comes from the first list that has the member, or else from its entry after the change.
+  const lists = [answer?.membership, nextStart?.list, expected]
+  const lines = [...lists.map((list) => list?.servers.get(BigInt(id))), entry]
+  const [address] = lines.flatMap((line) => line?.addresses ?? [])
+  const commonFields = { id, votes, executor, entry, release, config: nextStart?.config ?? null }
+  if (answer === null || address?.electionPort == null) return { ...commonFields, election: null }
   const host = hostKind(address.host) === 'wildcard' ? observed.address.host : address.host
-  return { ...known, election: { host, port: address.electionPort } }
+  return { ...commonFields, election: { host, port: address.electionPort } }
 }
 
-async function checkDataConsistency(request: PreflightRequest): Promise<Answer | []> {
+async function checkDataConsistency(request: PreflightRequest): Promise<readonly Answer[]> {
   const { members } = request
   const baseFields = { question: 'data', server: null } as const
   if (mustAvoidWrites(members)) {
-    return { ...baseFields, ...unknown('3.4 has no transaction in this epoch to compare at') }
+    return [{ ...baseFields, ...unknown('3.4 has no transaction in this epoch to compare at') }]
   }
   const observed = members.map((member) => member.observed)
   const { answer, detail, resolvesDivergence } = await checkMemberData({ ...request, members: observed })
   if (answer === 'no') {
-    return { ...baseFields, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
+    return [{ ...baseFields, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }]
   }
   // One server has no other data to differ from.
   if (answer !== 'yes' && members.length === 1) return []
-  return { ...baseFields, ...passIfExamined([checkItem(`all running members, ${detail}`, answer === 'yes', detail)]) }
+  return [{ ...baseFields, ...passIfExamined([checkItem(`all running members, ${detail}`, answer === 'yes', detail)]) }]
 }

@@ -38,24 +38,24 @@ const MEMBERSHIP_TTL_MS = 60_000
  * Throws `usage.*` and `input.*`.
  */
 export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): AsyncGenerator<ObservedTarget> {
-  const found = await findTarget(options)
-  let known: Pick<Overview, 'members' | 'membership'> | undefined
-  let knownAt = 0
+  const foundTarget = await findTarget(options)
+  let cachedMembership: Pick<Overview, 'members' | 'membership'> | undefined
+  let cachedAtMs = 0
   const request = { query: options.query, polling: true, keeper: true, signal }
   for (let samples = 1; ; samples++) {
-    const started = performance.now()
-    if (started - knownAt > MEMBERSHIP_TTL_MS) known = undefined
-    const sample = await assessEnsemble(found, { ...request, known, testLogin: samples === 1 })
+    const startMs = performance.now()
+    if (startMs - cachedAtMs > MEMBERSHIP_TTL_MS) cachedMembership = undefined
+    const sample = await assessEnsemble(foundTarget, { ...request, known: cachedMembership, testLogin: samples === 1 })
     const membershipSource = sample.overview.membership?.from ?? 'config-znode'
     if (membershipSource !== 'config-znode') {
-      known = undefined
-    } else if (known === undefined) {
-      known = sample.overview
-      knownAt = started
+      cachedMembership = undefined
+    } else if (cachedMembership === undefined) {
+      cachedMembership = sample.overview
+      cachedAtMs = startMs
     }
     yield sample
     if (samples === options.count) return
-    await sleep(Math.max(0, options.everyMs - (performance.now() - started)), undefined, { signal })
+    await sleep(Math.max(0, options.everyMs - (performance.now() - startMs)), undefined, { signal })
   }
 }
 
@@ -71,14 +71,14 @@ export interface EnsembleStatus extends EnsembleSample, VoterSummary {
 
 /** Throws `usage.*` and `input.*`; members that do not answer are part of the result. */
 export async function ensembleStatus(options: LiveOptions, signal: AbortSignal): Promise<EnsembleStatus> {
-  const observed = await assessEnsemble(await findTarget(options), { keeper: true, signal })
-  const { members } = observed.overview
+  const observation = await assessEnsemble(await findTarget(options), { keeper: true, signal })
+  const { members } = observation.overview
   const [data, recounted, progress] = await Promise.all([
-    dataFacts(members, observed.target, signal),
-    recount(members, observed.target, signal),
-    observed.overview.hasQuorum ? measureProgress(observed.overview, observed.target, signal) : undefined,
+    dataFacts(members, observation.target, signal),
+    recount(members, observation.target, signal),
+    observation.overview.hasQuorum ? measureProgress(observation.overview, observation.target, signal) : undefined,
   ])
-  return statusOf(observed, { ...NO_DETAILS, data, recounted, progress })
+  return statusOf(observation, { ...NO_DETAILS, data, recounted, progress })
 }
 
 export function statusOf(

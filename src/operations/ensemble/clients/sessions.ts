@@ -104,23 +104,22 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   if (options.path !== undefined) checkPath(options.path)
   const ensemble = await queryEnsemble(options, context.signal)
   refuseKeeper(ensemble.members)
-  const first = await ensemble.all(readConnections)
+  const firstReports = await ensemble.all(readConnections)
   const memberDump = options.heavy ? await fetchDump(ensemble) : null
   const dump = memberDump?.dump ?? null
-  const reports = dump === null ? first : await ensemble.all(readConnections)
+  const reports = dump === null ? firstReports : await ensemble.all(readConnections)
 
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
-  const all = sessionsOf(flattenConnections(reports), dump, maxPaths)
+  const allSessions = sessionsOf(flattenConnections(reports), dump, maxPaths)
   if (options.session !== undefined) {
-    const exists = (wanted: bigint): boolean => all.some(({ id }) => BigInt.asUintN(64, id) === wanted)
+    const exists = (sessionId: bigint): boolean => allSessions.some(({ id }) => BigInt.asUintN(64, id) === sessionId)
     checkAmbiguousId({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
   }
 
-  const known = new Set(flattenConnections(first).flatMap(({ connection }) => connection.session ?? []))
-  const isComplete = ensemble.isComplete && [...first, ...reports].every(({ unreported }) => unreported.length === 0)
-  const disconnected = isComplete ? all.filter((session) => isDisconnectedOwner(session) && !known.has(session.id)) : []
-  const wanted = all.filter((session) => isSelected(session, path, options))
+  const disconnectedSessions = ensemble.isComplete ? disconnectedOwners(allSessions, firstReports, reports) : []
+  const hasDumpFailed = memberDump !== null && dump === null
+  const selectedSessions = allSessions.filter((session) => isSelected(session, path, options))
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
@@ -128,13 +127,13 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     heavy: options.heavy,
     members: reports.map(memberOf),
     path,
-    sessionCount: all.length,
-    sessions: wanted.sort(byRelevance).slice(0, options.top),
-    omittedSessions: Math.max(0, wanted.length - options.top),
+    sessionCount: allSessions.length,
+    sessions: selectedSessions.sort(byRelevance).slice(0, options.top),
+    omittedSessions: Math.max(0, selectedSessions.length - options.top),
     findings: [
-      ...disconnected.slice(0, MAX_FINDINGS).map(noConnection),
+      ...disconnectedSessions.slice(0, MAX_FINDINGS).map(noConnectionFinding),
       ...unreportedFindings('connections', reports),
-      ...(memberDump === null || dump !== null ? [] : unreportedFindings('sessions and ephemerals', [memberDump])),
+      ...(hasDumpFailed ? unreportedFindings('sessions and ephemerals', [memberDump]) : []),
       ...ensemble.findings,
     ],
   }
@@ -143,6 +142,17 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
 const MAX_PATHS_IN_LIST = 10
 const MAX_PATHS_IN_DETAIL = 1000
 const MAX_FINDINGS = 20
+
+/** The owners of ephemerals that have no connection in either round of reports. Empty if a report is incomplete. */
+function disconnectedOwners(
+  sessions: readonly SessionInfo[],
+  beforeDump: readonly MemberConnections[],
+  afterDump: readonly MemberConnections[],
+): readonly SessionInfo[] {
+  if ([...beforeDump, ...afterDump].some(({ unreported }) => unreported.length > 0)) return []
+  const earlierIds = new Set(flattenConnections(beforeDump).map(({ connection }) => connection.session))
+  return sessions.filter((session) => isDisconnectedOwner(session) && !earlierIds.has(session.id))
+}
 
 function isSelected({ id, client }: SessionInfo, path: PathOwner | null, options: SessionsOptions): boolean {
   if (path !== null && id !== path.owner) return false
@@ -159,52 +169,56 @@ function memberOf({ member, via, connections }: MemberConnections): SessionsMemb
 
 type MemberDump = FromMember<DumpReport>
 
-const ORDER = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
+const DUMP_PREFERENCE = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
 
 /** Returns the first successful dump, or the last failure. The leader comes first, as its dump has the most data. */
 async function fetchDump(ensemble: QueryableEnsemble): Promise<MemberDump | null> {
   const candidates = ensemble.members
-    .filter((member) => ORDER.includes(stateOf(member)))
-    .sort((a, b) => ORDER.indexOf(stateOf(a)) - ORDER.indexOf(stateOf(b)))
-  let last: MemberDump | null = null
+    .filter((member) => DUMP_PREFERENCE.includes(stateOf(member)))
+    .sort((a, b) => DUMP_PREFERENCE.indexOf(stateOf(a)) - DUMP_PREFERENCE.indexOf(stateOf(b)))
+  let lastDump: MemberDump | null = null
   for (const member of candidates) {
-    last = await ensemble.one(member, readDump)
-    if (last.dump !== null) return last
+    lastDump = await ensemble.one(member, readDump)
+    if (lastDump.dump !== null) return lastDump
   }
-  return last
+  return lastDump
 }
 
 /** Lists every session that has a connection or appears in the dump. */
-export function sessionsOf(located: readonly MemberConnection[], dump: Dump | null, maxPaths: number): SessionInfo[] {
-  const connected = new Map<bigint, MemberConnection>()
-  for (const candidate of located) {
+export function sessionsOf(
+  connections: readonly MemberConnection[],
+  dump: Dump | null,
+  maxPaths: number,
+): SessionInfo[] {
+  const connectionById = new Map<bigint, MemberConnection>()
+  for (const candidate of connections) {
     const id = candidate.connection.session
     if (id === null) continue
-    const other = connected.get(id)
+    const other = connectionById.get(id)
     // A session that has moved may appear on both members. Use the newer connection.
-    if (other === undefined || connectedAtMs(other) < connectedAtMs(candidate)) connected.set(id, candidate)
+    if (other === undefined || connectedAtMs(other) < connectedAtMs(candidate)) connectionById.set(id, candidate)
   }
-  const ids = new Set([...connected.keys(), ...(dump?.sessions.keys() ?? []), ...(dump?.ephemerals.keys() ?? [])])
-  return [...ids].map((id) => sessionOf(id, connected.get(id), dump, maxPaths))
+  const ids = new Set([...connectionById.keys(), ...(dump?.sessions.keys() ?? []), ...(dump?.ephemerals.keys() ?? [])])
+  return [...ids].map((id) => sessionOf(id, connectionById.get(id), dump, maxPaths))
 }
 
 const connectedAtMs = ({ connection }: MemberConnection): number => connection.establishedAt?.getTime() ?? 0
 
 function sessionOf(
   id: bigint,
-  located: MemberConnection | undefined,
+  memberConnection: MemberConnection | undefined,
   dump: Dump | null,
   maxPaths: number,
 ): SessionInfo {
-  const connection = located?.connection
+  const connection = memberConnection?.connection
   const paths = dump?.ephemerals.get(id)
-  const known = dump?.sessions.get(id)
+  const dumpedSession = dump?.sessions.get(id)
   return {
     id,
     client: connection === undefined ? null : hostText(connection.address, connection.port),
-    member: located?.member ?? null,
+    member: memberConnection?.member ?? null,
     secure: connection?.secure ?? false,
-    timeoutMs: connection?.timeoutMs ?? known?.timeoutMs ?? null,
+    timeoutMs: connection?.timeoutMs ?? dumpedSession?.timeoutMs ?? null,
     lastOperation: connection?.lastOperation ?? null,
     lastZxid: connection?.lastZxid ?? null,
     connectedSince: connection?.establishedAt?.toISOString() ?? null,
@@ -214,7 +228,7 @@ function sessionOf(
     maxLatencyMs: connection?.maxLatencyMs ?? null,
     ephemerals: dump === null ? null : (paths?.length ?? 0),
     paths: (paths ?? []).toSorted().slice(0, maxPaths),
-    expiresAt: known?.expiresAt?.toISOString() ?? null,
+    expiresAt: dumpedSession?.expiresAt?.toISOString() ?? null,
   }
 }
 
@@ -227,7 +241,7 @@ function byRelevance(a: SessionInfo, b: SessionInfo): number {
   )
 }
 
-function noConnection({ id, ephemerals, paths, expiresAt }: SessionInfo): Finding {
+function noConnectionFinding({ id, ephemerals, paths, expiresAt }: SessionInfo): Finding {
   const end = expiresAt === null ? 'until it expires' : `until about ${expiresAt}, unless it reconnects`
   const message = `session ${hex64(id)} is not connected and keeps ${ephemerals} ${ephemerals === 1 ? 'ephemeral' : 'ephemerals'} ${end}`
   const evidence = { session: id, ephemerals, paths }

@@ -92,8 +92,8 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
   const ensemble = await queryEnsemble(options, signal)
   refuseKeeper(ensemble.members)
   const summaries = await ensemble.all(readWatchSummary)
-  const wanted = path === undefined ? undefined : prefixChroot(ensemble.target.chroot, path)
-  const index = heavy ? await collectWatches(ensemble, wanted) : null
+  const serverPath = path === undefined ? undefined : prefixChroot(ensemble.target.chroot, path)
+  const index = heavy ? await collectWatches(ensemble, serverPath) : null
   const paths = index === null ? [] : pathsOf(index.byPath)
   const sessions = index === null ? [] : await watchingSessions(ensemble, index.bySession)
   const herds = [...paths.slice(0, top).flatMap(herdAt), ...ensemble.members.flatMap(herdFromMetrics)]
@@ -103,13 +103,13 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
     heavy,
     path: path ?? null,
     members: summaries.map(memberOf),
-    paths: index && paths.slice(0, top),
+    paths: index === null ? null : paths.slice(0, top),
     omittedPaths: Math.max(0, paths.length - top),
-    sessions: index && sessions.slice(0, top),
+    sessions: index === null ? null : sessions.slice(0, top),
     omittedSessions: Math.max(0, sessions.length - top),
     findings: [
       ...withRemedies(herds, ensemble.target, () => HERD_REMEDY),
-      ...unreportedFindings('watches', heavy ? index!.reports : summaries),
+      ...unreportedFindings('watches', index?.reports ?? summaries),
       ...ensemble.findings,
     ],
   }
@@ -117,13 +117,13 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
 
 function memberOf({ member, via, summary }: FromMember<SummaryReport>): WatchesMember {
   const metrics = member.answer?.metrics
-  const all = metrics?.get('watch_count') ?? null
+  const totalWatches = metrics?.get('watch_count') ?? null
   return {
     ...clientMember(member, via),
-    all,
+    all: totalWatches,
     data: summary?.watches ?? null,
     // The two counts were taken at different times, so the difference can be negative.
-    children: all === null || summary === null ? null : Math.max(0, all - summary.watches),
+    children: totalWatches === null || summary === null ? null : Math.max(0, totalWatches - summary.watches),
     sessions: summary?.connections ?? null,
     paths: summary?.paths ?? null,
     fanOut: fanOutOf(member),
@@ -153,16 +153,16 @@ interface WatchIndex {
 /** Beyond this many paths or sessions, known ones are still counted but new ones are ignored. */
 const MAX_KEYS = 1_000_000
 
-async function collectWatches({ all }: QueryableEnsemble, only: string | undefined): Promise<WatchIndex> {
+async function collectWatches({ all: queryAll }: QueryableEnsemble, onlyPath: string | undefined): Promise<WatchIndex> {
   const byPath = new Map<string, number>()
   const bySession = new Map<bigint, { member: string; watches: number }>()
-  const reports = await all((member, queryOptions) => {
+  const reports = await queryAll((member, queryOptions) => {
     const key = memberKey(member)
     return readWatches(member, queryOptions, (path, session) => {
-      if (only !== undefined && path !== only) return
+      if (onlyPath !== undefined && path !== onlyPath) return
       if (byPath.size < MAX_KEYS || byPath.has(path)) byPath.set(path, (byPath.get(path) ?? 0) + 1)
-      const known = bySession.get(session)
-      if (known !== undefined) known.watches++
+      const tally = bySession.get(session)
+      if (tally !== undefined) tally.watches++
       else if (bySession.size < MAX_KEYS) bySession.set(session, { member: key, watches: 1 })
     })
   })
@@ -179,8 +179,8 @@ async function watchingSessions(
   ensemble: QueryableEnsemble,
   bySession: WatchIndex['bySession'],
 ): Promise<readonly WatchingSession[]> {
-  const connected = sessionsOf(flattenConnections(await ensemble.all(readConnections)), null, 0)
-  const clients = new Map(connected.map(({ id, client }) => [id, client]))
+  const connectedSessions = sessionsOf(flattenConnections(await ensemble.all(readConnections)), null, 0)
+  const clients = new Map(connectedSessions.map(({ id, client }) => [id, client]))
   return [...bySession]
     .map(([id, { member, watches }]) => ({ id, watches, client: clients.get(id) ?? null, member }))
     .sort((a, b) => b.watches - a.watches || (a.id < b.id ? -1 : 1))
@@ -188,10 +188,10 @@ async function watchingSessions(
 
 /** In a proper queue each contender watches only its predecessor, so more watchers than this indicate a herd. */
 const HERD_THRESHOLD = 10
-const SEQUENTIAL = /-?\d{10}$/
+const SEQUENCE_SUFFIX = /-?\d{10}$/
 
 function herdAt({ path, sessions }: WatchedPath): readonly Finding[] {
-  if (sessions <= HERD_THRESHOLD || !SEQUENTIAL.test(path)) return []
+  if (sessions <= HERD_THRESHOLD || !SEQUENCE_SUFFIX.test(path)) return []
   const message = `${sessions} sessions watch one lock or queue contender: its deletion notifies all of them`
   return [clientFinding('clients.herd', 'warning', message, { path, evidence: { sessions } })]
 }

@@ -68,15 +68,15 @@ const MAX_CLIENTS = 200
 export async function* watchTop(options: TopOptions, signal: AbortSignal): AsyncGenerator<TopUpdate> {
   const poller = createCachingPoller(Math.min(SHORT_WAIT_MS, options.everyMs), SHORT_WAIT_MS)
   let ratesByMember: ReadonlyMap<string, MemberRates> = new Map()
-  let connected: readonly MemberConnections[] = []
+  let previousReports: readonly MemberConnections[] = []
   let history = NO_HISTORY
   for await (const sample of pollEnsemble({ ...options, query: poller.query }, signal)) {
     const now = performance.now()
     ratesByMember = updateRates(ratesByMember, sample, poller)
-    const queried = options.wantsClients() ? await queryConnections(sample, options, poller, signal) : null
-    const clients = queried === null ? null : clientsOf(connected, queried.reports)
-    connected = queried?.reports ?? []
-    const top = topSample(sample, ratesByMember, now, clients, queried?.others ?? [])
+    const connectionLists = options.wantsClients() ? await queryConnections(sample, options, poller, signal) : null
+    const clients = connectionLists === null ? null : clientsOf(previousReports, connectionLists.reports)
+    previousReports = connectionLists?.reports ?? []
+    const top = topSample(sample, ratesByMember, now, clients, connectionLists?.unlistedMembers ?? [])
     history = appendSample(history, top)
     yield { sample: top, history, everyMs: options.everyMs }
   }
@@ -92,16 +92,18 @@ function updateRates(
   sample: ObservedTarget,
   poller: CachingPoller,
 ): Map<string, MemberRates> {
-  const updated = new Map<string, MemberRates>()
+  const newRates = new Map<string, MemberRates>()
   for (const member of sample.overview.members) {
     const { answer } = member
     if (answer === null) continue
     const previous = before.get(memberKey(member))
     const response = { answer, atMs: poller.answeredAt(answer) ?? performance.now() }
     const rates = previous === undefined ? NO_RATES : ratesBetween(previous.response, response)
-    updated.set(memberKey(member), previous?.response.answer === answer ? previous : { response, rates })
+    // The poller repeats the last response of a slow member, which then keeps its rates.
+    const isRepeated = previous !== undefined && previous.response.answer === answer
+    newRates.set(memberKey(member), isRepeated ? previous : { response, rates })
   }
-  return updated
+  return newRates
 }
 
 function topSample(
@@ -109,46 +111,51 @@ function topSample(
   ratesByMember: ReadonlyMap<string, MemberRates>,
   now: number,
   clients: readonly TopClient[] | null,
-  others: TopSample['clientsMissing'],
+  unlistedMembers: TopSample['clientsMissing'],
 ): TopSample {
   const { overview } = sample
-  const all = overview.members.map((member) => ratesByMember.get(memberKey(member)))
-  const rates = all.map((entry) => entry?.rates ?? NO_RATES)
+  const memberRates = overview.members.map((member) => ratesByMember.get(memberKey(member)))
+  const rates = memberRates.map((entry) => entry?.rates ?? NO_RATES)
   const members = overview.members.map((member, i): TopMember => {
     const { requestsPerS, writesPerS, timed } = rates[i]!
-    const at = all[i]?.response.atMs
+    const answeredAtMs = memberRates[i]?.response.atMs
     return {
       ...memberStatus(member, overview),
       requestsPerS,
       writesPerS,
       recentLatencyMs: meanOf([timed]),
-      ageMs: at === undefined ? null : Math.max(0, Math.round(now - at)),
+      ageMs: answeredAtMs === undefined ? null : Math.max(0, Math.round(now - answeredAtMs)),
     }
   })
-  const combined = (
-    field: 'requestsPerS' | 'writesPerS' | 'connections',
-    combine = (a: number, b: number) => a + b,
-  ) => {
-    const known = members.flatMap((member) => member[field] ?? [])
-    return known.length === 0 ? null : known.reduce((a, b) => combine(a, b))
-  }
   return {
     ...statusOf(sample),
     members,
-    requestsPerS: combined('requestsPerS'),
+    requestsPerS: combineMembers(members, 'requestsPerS', add),
     // Every member applies the same transactions, so use the maximum instead of the sum.
-    writesPerS: combined('writesPerS', Math.max),
+    writesPerS: combineMembers(members, 'writesPerS', Math.max),
     latencyMs: meanOf(rates.map(({ timed }) => timed)),
-    connections: combined('connections'),
+    connections: combineMembers(members, 'connections', add),
     clients: clients?.slice(0, MAX_CLIENTS) ?? null,
     clientsLeftOut: Math.max(0, (clients?.length ?? 0) - MAX_CLIENTS),
-    clientsMissing: others,
+    clientsMissing: unlistedMembers,
   }
 }
 
-function meanOf(all: readonly Rates['timed'][]): number | null {
-  const count = all.reduce((sum, timed) => sum + (timed?.count ?? 0), 0)
-  return count === 0 ? null : all.reduce((sum, timed) => sum + (timed?.totalMs ?? 0), 0) / count
+const add = (a: number, b: number): number => a + b
+
+/** Returns null if no member reports the field. */
+function combineMembers(
+  members: readonly TopMember[],
+  field: 'requestsPerS' | 'writesPerS' | 'connections',
+  combine: (a: number, b: number) => number,
+): number | null {
+  const values = members.map((member) => member[field]).filter((value) => value !== null)
+  return values.length === 0 ? null : values.reduce((a, b) => combine(a, b))
+}
+
+function meanOf(timings: readonly Rates['timed'][]): number | null {
+  const count = timings.reduce((sum, timed) => sum + (timed?.count ?? 0), 0)
+  return count === 0 ? null : timings.reduce((sum, timed) => sum + (timed?.totalMs ?? 0), 0) / count
 }
 
 /** Queries only the members that responded in this sample, so that a hung member is not queried repeatedly. */
@@ -160,21 +167,21 @@ async function queryConnections(
 ) {
   const options: ObserveOptions = { ...(await accessOf(sample.target)), timeoutMs: SHORT_WAIT_MS, signal }
   const reports: MemberConnections[] = []
-  const others: TopSample['clientsMissing'][number][] = []
+  const unlistedMembers: TopSample['clientsMissing'][number][] = []
   await Promise.all(
     sample.overview.members.map(async (observed) => {
       const member = memberKey(observed)
       if ((observed.answer?.metrics.get('num_alive_connections') ?? 0) > maxConnections) {
-        others.push({ member, why: 'too-many' })
+        unlistedMembers.push({ member, why: 'too-many' })
         return
       }
-      const fresh = observed.answer !== null && poller.isFresh(observed.answer)
-      const all = fresh ? await readConnections(observed, options) : { via: null, connections: [] }
+      const isFresh = observed.answer !== null && poller.isFresh(observed.answer)
+      const reply = isFresh ? await readConnections(observed, options) : { via: null, connections: [] }
       // A connection without a session is still connecting, or is only sending a four-letter command.
-      const connections = all.connections.filter(({ session }) => session !== null)
-      if (all.via === null) others.push({ member, why: 'not-told' })
+      const connections = reply.connections.filter(({ session }) => session !== null)
+      if (reply.via === null) unlistedMembers.push({ member, why: 'not-told' })
       else reports.push({ member, atMs: performance.now(), connections })
     }),
   )
-  return { reports, others: others.sort((a, b) => (a.member < b.member ? -1 : 1)) }
+  return { reports, unlistedMembers: unlistedMembers.sort((a, b) => (a.member < b.member ? -1 : 1)) }
 }
