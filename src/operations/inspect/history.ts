@@ -3,11 +3,9 @@
  * state: an empty tree or the oldest usable snapshot. After a gap in the logs, it resumes at the next snapshot.
  */
 
-import type { Kind } from '../../apps/detect.ts'
 import type { AppEvent } from '../../apps/history/events.ts'
-import { LockCounter, type LockTotals } from '../../apps/history/lock-totals.ts'
+import type { LockTotals } from '../../apps/history/lock-totals.ts'
 import { type Replay, startReplay } from '../../apps/history/replay.ts'
-import type { Tracker } from '../../apps/history/tracker.ts'
 import { trackersFor } from '../../apps/history/trackers.ts'
 import { Report } from '../../apps/report.ts'
 import { findSnapshots } from '../../datadir/data-files.ts'
@@ -22,22 +20,8 @@ import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
-import { isWithin } from '../../support/znode-path.ts'
 import { type OfflineTree, openOfflineTree } from '../../znodes/offline.ts'
-
-export interface HistoryOptions {
-  readonly sinceMs: number | undefined
-  /** The number of events to keep, counted from the newest. */
-  readonly limit: number
-  /** Selects applications by path, in addition to the root. */
-  readonly includes?: (path: string) => boolean
-}
-
-interface HistoryScope extends HistoryOptions {
-  readonly kind: Kind | undefined
-  readonly root: string | undefined
-  readonly toZxid: bigint | null
-}
+import { eventCollector, type HistoryScope } from './event-collector.ts'
 
 export interface History {
   /** @description The first transaction that was replayed; null if there is none. */
@@ -51,7 +35,7 @@ export interface History {
   readonly locks: readonly LockTotals[]
 }
 
-interface HistoryResult {
+export interface HistoryResult {
   readonly history: History
   readonly findings: readonly Finding[]
   readonly complete: boolean
@@ -59,8 +43,8 @@ interface HistoryResult {
 
 /** Throws `input.no-logs` if the input has no transaction logs. */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The inner loop runs for every transaction, and must await only where a gap starts a new segment.
-export async function readHistory(tree: DataInput, scope: HistoryScope): Promise<HistoryResult> {
-  const { location, logs: logLocations } = tree
+export async function readHistory(input: DataInput, scope: HistoryScope): Promise<HistoryResult> {
+  const { location, logs: logLocations } = input
   if (logLocations.length === 0) {
     throw new ZkopsError('input.no-logs', `cannot show a history: no transaction logs found for ${location}`, {
       hint: 'Pass the data directory, and the log directory with --log-dir if it is separate.',
@@ -75,7 +59,7 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
   const lastZxid = scope.toZxid ?? undefined
   let segment: Segment | undefined
   let complete = true
-  for await (const part of readLogHistory({ ...tree, logPaths: logLocations }, { toZxid: lastZxid })) {
+  for await (const part of readLogHistory({ ...input, logPaths: logLocations }, { toZxid: lastZxid })) {
     if (part.kind === 'end') {
       findings.push(...part.findings.filter(({ code }) => code !== 'story.repeated'))
       complete &&= part.readable
@@ -87,8 +71,9 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
       if (lastZxid !== undefined && zxid > lastZxid) break
       // A gap that ends at or before the segment's snapshot has no effect.
       if (segment === undefined || (gapSet.has(row) && !follows(segment.after, zxid))) {
-        complete &&= range.toZxid === null
-        const start = await startingTree(tree, zxid, lastZxid)
+        const interruptsReplay = range.toZxid !== null
+        if (interruptsReplay) complete = false
+        const start = await startingTree(input, zxid, lastZxid)
         segment = await startSegment(start, zxid, startReplay(trackers, events.add), report)
       }
       if (zxid <= segment.after) continue
@@ -108,39 +93,46 @@ interface Segment {
   readonly after: bigint
 }
 
+/** `empty`: the logs begin with the first transaction. `none`: no snapshot is usable. */
 type Start = OfflineTree | 'empty' | 'none'
 
+/** Above every zxid, so a segment that starts after it replays nothing. */
 const NEVER = 2n ** 63n
 
-async function startSegment(start: Start, first: bigint, replay: Replay, report: Report): Promise<Segment> {
+async function startSegment(start: Start, firstZxid: bigint, replay: Replay, report: Report): Promise<Segment> {
   if (start === 'empty') return { replay, after: 0n }
-  const after = start === 'none' ? NEVER : start.zxid!
-  if (start !== 'none') await replay.seed(start)
-  if (after >= first) {
-    const skipped = start === 'none' ? `from ${hex64(first)} on` : `from ${hex64(first)} to ${hex64(after)}`
-    const message = `the history omits the transactions ${skipped}: no usable snapshot precedes them`
-    report.add('inspect.history-start', start === 'none' ? 'warning' : 'info', message, { zxid: first })
+  const reportSkipped = (severity: 'warning' | 'info', range: string): void => {
+    const message = `the history omits the transactions ${range}: no usable snapshot precedes them`
+    report.add('inspect.history-start', severity, message, { zxid: firstZxid })
   }
+  if (start === 'none') {
+    reportSkipped('warning', `from ${hex64(firstZxid)} on`)
+    return { replay, after: NEVER }
+  }
+
+  const after = start.zxid!
+  await replay.seed(start)
+  if (after >= firstZxid) reportSkipped('info', `from ${hex64(firstZxid)} to ${hex64(after)}`)
   return { replay, after }
 }
 
-/** The oldest consistent tree from which the logs, starting at `first`, can be replayed. */
-async function startingTree(tree: DataInput, first: bigint, last = NEVER): Promise<Start> {
-  if (follows(null, first)) return 'empty'
-  const options = { ...tree, progress: noProgress }
-  const usable = (await findSnapshots(tree.location).catch(ignoreInputError)) ?? []
-  const snapshots = usable
-    .filter(({ nameZxid }) => nameZxid !== null && follows(nameZxid, first) && nameZxid <= last)
+/** The oldest consistent tree from which the logs, starting at `firstZxid`, can be replayed. */
+async function startingTree(input: DataInput, firstZxid: bigint, lastZxid = NEVER): Promise<Start> {
+  if (follows(null, firstZxid)) return 'empty'
+  const options = { ...input, progress: noProgress }
+  const allSnapshots = (await findSnapshots(input.location).catch(ignoreInputError)) ?? []
+  const snapshots = allSnapshots
+    .filter(({ nameZxid }) => nameZxid !== null && follows(nameZxid, firstZxid) && nameZxid <= lastZxid)
     .sort((a, b) => Number(a.nameZxid! - b.nameZxid!))
   for (const { file } of snapshots) {
-    const only = { kind: 'file', location: file, logDir: undefined, at: undefined } as const
-    const snapshotTree = await openOfflineTree({ ...options, ...only }).catch(ignoreInputError)
+    const snapshotOnly = { kind: 'file', location: file, logDir: undefined, at: undefined } as const
+    const snapshotTree = await openOfflineTree({ ...options, ...snapshotOnly }).catch(ignoreInputError)
     if (snapshotTree === undefined) continue
     // A fuzzy snapshot is consistent only once the transactions that it overlaps have been replayed.
     const reach = highestReflectedZxid({ ...snapshotTree.snapshot!, zxid: snapshotTree.zxid! })
     if (reach <= snapshotTree.zxid!) return snapshotTree
-    const replayed = await openOfflineTree({ ...options, at: { zxid: reach } }).catch(ignoreInputError)
-    if (replayed !== undefined) return replayed
+    const replayedTree = await openOfflineTree({ ...options, at: { zxid: reach } }).catch(ignoreInputError)
+    if (replayedTree !== undefined) return replayedTree
   }
   return 'none'
 }
@@ -148,55 +140,4 @@ async function startingTree(tree: DataInput, first: bigint, last = NEVER): Promi
 function ignoreInputError(error: unknown): undefined {
   if (error instanceof ZkopsError && error.code.startsWith('input.') && !isCode(error, 'input.too-large')) return
   throw error
-}
-
-interface EventCollector {
-  add(event: AppEvent, tracker: Tracker): void
-  result(): Pick<History, 'events' | 'omitted' | 'locks'>
-}
-
-/** Events are kept beyond the limit, to replace those of applications that are not confirmed. */
-const MIN_RESERVE_EVENTS = 500
-
-/** Retains the newest events. They are filtered last, because a tracker can confirm an application only at the end. */
-function eventCollector(scope: HistoryScope): EventCollector {
-  const { limit } = scope
-  const reserve = limit + MIN_RESERVE_EVENTS
-  const counter = new LockCounter()
-  const counts = new Map<Tracker, Map<string, number>>()
-  let kept: { readonly event: AppEvent; readonly tracker: Tracker }[] = []
-  let lockTracker: Tracker | undefined
-  const confirms = (tracker: Tracker, path: string): boolean => tracker.confirms?.(path) ?? true
-  return {
-    add(event, tracker) {
-      if (!isInScope(event, scope)) return
-      if (event.role === 'holder') {
-        lockTracker = tracker
-        counter.add(event)
-      }
-      const byPath = counts.get(tracker) ?? new Map<string, number>()
-      counts.set(tracker, byPath.set(event.path, (byPath.get(event.path) ?? 0) + 1))
-      kept.push({ event, tracker })
-      if (kept.length > limit + 2 * reserve) kept = kept.slice(-(limit + reserve))
-    },
-    result() {
-      const confirmed = kept.filter(({ event, tracker }) => confirms(tracker, event.path)).map(({ event }) => event)
-      const events = confirmed.slice(Math.max(0, confirmed.length - limit))
-      let total = 0
-      for (const [tracker, byPath] of counts) {
-        for (const [path, count] of byPath) {
-          if (confirms(tracker, path)) total += count
-        }
-      }
-      const locks = counter.totals().filter(({ path }) => confirms(lockTracker!, path))
-      return { events, omitted: total - events.length, locks }
-    },
-  }
-}
-
-function isInScope(event: AppEvent, { kind, root = '/', sinceMs, includes }: HistoryScope): boolean {
-  if (kind !== undefined && event.kind !== kind) return false
-  if (!isWithin(event.path, root) || includes?.(event.path) === false) return false
-  const isTooOld = sinceMs !== undefined && (event.time?.getTime() ?? 0) < sinceMs
-  return !isTooOld
 }

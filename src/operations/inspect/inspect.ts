@@ -10,7 +10,8 @@ import type { TreeOptions } from '../../input/open.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import type { Skip, TreeSource } from '../../znodes/source.ts'
-import type { History, HistoryOptions } from './history.ts'
+import type { HistoryOptions } from './event-collector.ts'
+import type { History, HistoryResult } from './history.ts'
 
 export type InspectInput =
   | { readonly tree: Omit<TreeOptions, 'signal' | 'progress'>; readonly history: HistoryOptions | undefined }
@@ -56,17 +57,17 @@ export function inspectKind<K extends Kind>(kind: K, options: InspectOptions): P
     kind,
     skip: skipRuleFor(kind),
     async read(survey, report, contextFor) {
-      const isNamed = kind === 'elections' && options.root !== undefined
-      const found = await (isNamed ? findElections(survey, report) : findKind(survey, kind, report))
-      const context = await contextFor(found)
-      reportUncovered(found, report)
-      return Promise.all(found.map((application) => application.read(context) as Promise<Entries[K]>))
+      const isElectionRoot = kind === 'elections' && options.root !== undefined
+      const applications = await (isElectionRoot ? findElections(survey, report) : findKind(survey, kind, report))
+      const context = await contextFor(applications)
+      reportUncovered(applications, report)
+      return Promise.all(applications.map((application) => application.read(context) as Promise<Entries[K]>))
     },
   })
 }
 
 /** These findings mean that the tree does not match the requested point in time. */
-const GAPS: ReadonlySet<string> = new Set(['tree.hole', 'tree.short', 'tree.digest'])
+const GAP_CODES: ReadonlySet<string> = new Set(['tree.hole', 'tree.short', 'tree.digest'])
 
 export async function inspect<Entry>(
   options: InspectOptions,
@@ -75,8 +76,10 @@ export async function inspect<Entry>(
   const { input, root = '/', signal, progress } = options
   if ('live' in input) {
     const { withLiveTree } = await import('../../znodes/live/source.ts')
-    const lookUp: SessionLookup = async (paths, report) =>
-      (await import('./clients.ts')).liveSessions({ ...input, signal }, paths, report)
+    const lookUp: SessionLookup = async (paths, report) => {
+      const { liveSessions } = await import('./clients.ts')
+      return liveSessions({ ...input, signal }, paths, report)
+    }
     return withLiveTree(input.live, input.context, { path: root, sync: input.sync, progress }, (source) =>
       inspectSource(source, root, inspector, lookUp),
     )
@@ -94,7 +97,14 @@ export async function inspect<Entry>(
 
   const { readHistory } = await import('./history.ts')
   const scope = { kind: inspector.kind, root: options.root, toZxid: source.zxid }
-  const { history, findings, complete } = await readHistory(tree, { ...input.history, ...scope })
+  return withHistory(result, await readHistory(tree, { ...input.history, ...scope }))
+}
+
+/** The tree and the history read the same files, so a finding about a file is added only if it is new. */
+function withHistory<Entry>(
+  result: InspectionResult<Entry>,
+  { history, findings, complete }: HistoryResult,
+): InspectionResult<Entry> {
   const isNew = ({ code, file, offset }: Finding): boolean =>
     file === undefined ||
     !result.findings.some((old) => old.code === code && old.file === file && old.offset === offset)
@@ -138,7 +148,8 @@ async function inspectSource<Entry>(
     zxid: survey === 'missing' ? (source.zxid ?? 0n) : survey.zxid,
     time: dateOf(nowMs),
     root,
-    complete: report.complete && !sourceFindings.some(({ code, severity }) => severity === 'error' || GAPS.has(code)),
+    complete:
+      report.complete && !sourceFindings.some(({ code, severity }) => severity === 'error' || GAP_CODES.has(code)),
     entries,
     findings: [...report.findings(), ...sourceFindings].sort(bySeverity),
   }
