@@ -11,9 +11,10 @@ export interface Explanation extends FindingExplanation {
 
 /** Loads only the catalogues for the areas of `codes`, or all of them. */
 async function loadCatalogue(codes?: readonly string[]): Promise<FindingCatalogue> {
-  const needed = codes?.map((code) => code.split('.', 1)[0]!)
-  const wanted = CATALOGUES.filter(([areas]) => needed?.some((area) => areas.includes(area)) ?? true)
-  return Object.assign({}, ...(await Promise.all(wanted.map(([, load]) => load()))))
+  const neededAreas = codes?.map((code) => code.split('.', 1)[0]!)
+  const loaders = CATALOGUES.filter(([areas]) => neededAreas?.some((area) => areas.includes(area)) ?? true)
+  const catalogues = await Promise.all(loaders.map(([, load]) => load()))
+  return Object.assign({}, ...catalogues)
 }
 
 /** Every declared code, sorted. With `codes`, only the catalogues of their areas are listed. */
@@ -26,10 +27,10 @@ export async function listExplanations(codes?: readonly string[]): Promise<reado
 /** An online change that fails after it has begun reports the error `KIND.NAME` as `stopped.NAME`. */
 async function explainStopped(code: string): Promise<Explanation | undefined> {
   for (const kind of ['server', 'environment', 'refused']) {
-    const original = code.replace('stopped', kind)
-    const entry = (await loadCatalogue([kind]))[original]
+    const originalCode = code.replace('stopped', kind)
+    const entry = (await loadCatalogue([kind]))[originalCode]
     if (entry === undefined) continue
-    const evidence = `A membership change or rolling restart stopped on ${original}. Steps may have been applied (exit code 6).`
+    const evidence = `A membership change or rolling restart stopped on ${originalCode}. Steps may have been applied (exit code 6).`
     return {
       code,
       ...entry,
@@ -42,16 +43,18 @@ async function explainStopped(code: string): Promise<Explanation | undefined> {
 
 /** Explains a code, or the code for a message of a server or client. Throws `usage.unknown-code`. */
 export async function explainCodeOrMessage(text: string): Promise<Explanation> {
-  if (/^[a-z0-9.-]*$/.test(text.trim())) return explain(text.trim())
+  const looksLikeCode = /^[a-z0-9.-]*$/.test(text.trim())
+  if (looksLikeCode) return explain(text.trim())
   const { codeOfMessage } = await import('./message.ts')
-  const found = await codeOfMessage(text)
-  if (found === undefined && !/\s/.test(text.trim())) return explain(text.trim())
-  if (found === undefined) {
+  const match = await codeOfMessage(text)
+  if (match === undefined) {
+    const isOneWord = !/\s/.test(text.trim())
+    if (isOneWord) return explain(text.trim())
     throw new ZkopsError('usage.unknown-code', 'no code is known for this message', {
       hint: 'Include the "Caused by" lines of the stack trace, or run zkops diagnose on the whole log.',
     })
   }
-  const { code, alternatives, details } = found
+  const { code, alternatives, details } = match
   return { ...(await explain(code)), ...details, ...(alternatives.length === 0 ? {} : { alternatives }) }
 }
 
@@ -59,10 +62,10 @@ export async function explainCodeOrMessage(text: string): Promise<Explanation> {
 export async function explain(code: string): Promise<Explanation> {
   const catalogue = await loadCatalogue([code])
   if (Object.hasOwn(catalogue, code)) return { code, ...catalogue[code]! }
-  const stopped = code.startsWith('stopped.') ? await explainStopped(code) : undefined
-  if (stopped !== undefined) return stopped
-  const known = (await listExplanations()).map((explanation) => explanation.code)
+  const stopExplanation = code.startsWith('stopped.') ? await explainStopped(code) : undefined
+  if (stopExplanation !== undefined) return stopExplanation
+  const allCodes = (await listExplanations()).map((explanation) => explanation.code)
   throw new ZkopsError('usage.unknown-code', `unknown code "${code}"`, {
-    hint: suggestionFor(code, known) ?? 'Run "zkops explain" to list the codes.',
+    hint: suggestionFor(code, allCodes) ?? 'Run "zkops explain" to list the codes.',
   })
 }

@@ -2,28 +2,34 @@
 import { helpPages } from '../../../support/help-pages.ts'
 import { packageRoot } from '../../../support/package-root.ts'
 import type { ValueKind } from '../../../support/value-kinds.ts'
+import type { FileKind } from './files.ts'
 import type { Candidate, Request } from './request.ts'
 
 type Source = (request: Request, ensemble: string | null) => Promise<readonly Candidate[]>
 
-const values = (names: Iterable<string>): readonly Candidate[] => [...names].map((value) => ({ value }))
+const candidatesOf = (names: Iterable<string>): readonly Candidate[] => [...names].map((value) => ({ value }))
 
-const files =
-  (kind: 'log' | 'snapshot' | 'config' | 'inventory' | 'file' | 'directory'): Source =>
-  async ({ typed }) =>
-    (await import('./files.ts')).fileCandidates(kind, typed)
+function fileSource(kind: FileKind): Source {
+  return async ({ typed }) => {
+    const { fileCandidates } = await import('./files.ts')
+    return fileCandidates(kind, typed)
+  }
+}
 
-const sandboxes = async () => (await import('../../../sandbox/state.ts')).listSandboxes()
+async function loadSandboxes() {
+  const { listSandboxes } = await import('../../../sandbox/state.ts')
+  return listSandboxes()
+}
 
 const sandboxNames = async (): Promise<readonly Candidate[]> =>
-  (await sandboxes()).map(({ name, zookeeper }) => ({ value: name, summary: zookeeper }))
+  (await loadSandboxes()).map(({ name, zookeeper }) => ({ value: name, summary: zookeeper }))
 
 async function sandboxServers(sandbox: string | undefined): Promise<readonly Candidate[]> {
-  const servers = (await sandboxes()).find(({ name }) => name === sandbox)?.servers ?? []
+  const servers = (await loadSandboxes()).find(({ name }) => name === sandbox)?.servers ?? []
   return servers.map(({ id, role }) => ({ value: String(id), summary: role }))
 }
 
-const inventory = async () => {
+const loadInventory = async () => {
   const [{ findInventory }, { readInventory }, { searchContext: createSearchContext }] = await Promise.all([
     import('../../../ensemble/inventory/find.ts'),
     import('../../../ensemble/inventory/read.ts'),
@@ -33,41 +39,46 @@ const inventory = async () => {
   return file === undefined ? undefined : readInventory(file)
 }
 
-const keys: Source = async () =>
-  (await import('../../../config/keys/table.ts')).KEYS.map(({ name, what }) => ({ value: name, summary: what }))
+const configKeys: Source = async () => {
+  const { KEYS } = await import('../../../config/keys/table.ts')
+  return KEYS.map(({ name, what }) => ({ value: name, summary: what }))
+}
 
 /** The prefix of these codes is optional, so it is offered only once something has been typed. */
 function shortCodes(prefix: string, typed: string, entries: readonly [string, { summary: string }][]): Candidate[] {
   return entries.flatMap(([code, { summary }]) => {
-    const short = { value: code.replace(prefix, ''), summary }
-    return typed === '' ? [short] : [short, { value: code, summary }]
+    const shortForm = { value: code.replace(prefix, ''), summary }
+    return typed === '' ? [shortForm] : [shortForm, { value: code, summary }]
   })
 }
 
 export const SOURCES: Readonly<Record<ValueKind, Source>> = {
   nothing: async () => [],
-  log: files('log'),
-  snapshot: files('snapshot'),
-  config: files('config'),
-  inventory: files('inventory'),
-  file: files('file'),
-  directory: files('directory'),
+  log: fileSource('log'),
+  snapshot: fileSource('snapshot'),
+  config: fileSource('config'),
+  inventory: fileSource('inventory'),
+  file: fileSource('file'),
+  directory: fileSource('directory'),
   // A sandbox name is also valid as an ensemble name.
-  ensemble: async () => [...values((await inventory())?.names ?? []), ...(await sandboxNames())],
+  ensemble: async () => [...candidatesOf((await loadInventory())?.names ?? []), ...(await sandboxNames())],
   server: async (_, ensemble) => {
-    const known = await inventory()
-    if (ensemble !== null && !known?.names.includes(ensemble)) return sandboxServers(ensemble)
-    const servers = known?.ensemble(ensemble).servers ?? []
+    const inventory = await loadInventory()
+    if (ensemble !== null && !inventory?.names.includes(ensemble)) return sandboxServers(ensemble)
+    const servers = inventory?.ensemble(ensemble).servers ?? []
     return servers.map(({ id, host }) => ({ value: String(id), summary: host }))
   },
   sandbox: sandboxNames,
   'sandbox-server': async ({ given }) => sandboxServers(given[0]),
   release: async () => {
     const { newestOf, RELEASE_LINES } = await import('../../../config/release.ts')
-    return values(RELEASE_LINES.flatMap((line) => [line, newestOf(line)]))
+    return candidatesOf(RELEASE_LINES.flatMap((line) => [line, newestOf(line)]))
   },
-  znode: async ({ given, typed }) =>
-    given[0] === undefined ? [] : (await import('./znodes.ts')).znodeCandidates(given[0], typed),
+  znode: async ({ given: [snapshotPath], typed }) => {
+    if (snapshotPath === undefined) return []
+    const { znodeCandidates } = await import('./znodes.ts')
+    return znodeCandidates(snapshotPath, typed)
+  },
   finding: async () => {
     const { listExplanations } = await import('../explain.ts')
     const explanations = await listExplanations()
@@ -85,11 +96,17 @@ export const SOURCES: Readonly<Record<ValueKind, Source>> = {
     const { CONFIG_FINDINGS } = await import('../../../config/findings.ts')
     return shortCodes('config.', typed, Object.entries(CONFIG_FINDINGS))
   },
-  schema: async () => values((await import('../schema.ts')).listSchemas()),
+  schema: async () => {
+    const { listSchemas } = await import('../schema.ts')
+    return candidatesOf(listSchemas())
+  },
   'key-or-config': async (request, ensemble) => [
-    ...(await keys(request, ensemble)),
-    ...(await files('config')(request, ensemble)),
+    ...(await configKeys(request, ensemble)),
+    ...(await fileSource('config')(request, ensemble)),
   ],
-  topic: async () => values(helpPages(packageRoot()).map(({ name }) => name)),
-  profile: async () => values((await import('../../config/generate/profiles.ts')).profileNames()),
+  topic: async () => candidatesOf(helpPages(packageRoot()).map(({ name }) => name)),
+  profile: async () => {
+    const { profileNames } = await import('../../config/generate/profiles.ts')
+    return candidatesOf(profileNames())
+  },
 }

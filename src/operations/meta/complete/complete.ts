@@ -19,7 +19,7 @@ export interface Completion {
   readonly candidates: readonly Candidate[]
 }
 
-const PATHS = ['log', 'snapshot', 'config', 'inventory', 'file', 'directory', 'znode', 'key-or-config']
+const PATH_KINDS = ['log', 'snapshot', 'config', 'inventory', 'file', 'directory', 'znode', 'key-or-config']
 const SCRIPTS: Readonly<Record<Shell, string>> = { bash: 'zkops.bash', zsh: '_zkops', fish: 'zkops.fish' }
 
 /** The completion script for a shell. */
@@ -33,20 +33,23 @@ export function completionScript(root: string, shell: Shell): string {
  */
 export async function complete(root: string, shell: Shell, words: readonly string[]): Promise<Completion> {
   const manifest = JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8')) as Manifest
-  const typed = shell === 'bash' ? wordsOfLine(words.join(' ')) : words
-  const request = completionRequest(manifest, typed)
-  const found = [...request.candidates, ...(await candidatesFor(request, ensembleIn(typed)))]
+  const typedWords = shell === 'bash' ? wordsOfLine(words.join(' ')) : words
+  const request = completionRequest(manifest, typedWords)
+  const allCandidates = [...request.candidates, ...(await candidatesFor(request, ensembleIn(typedWords)))]
   // A manual page may have the same name as a command topic.
-  const candidates = [...new Map(found.reverse().map((candidate) => [candidate.value, candidate])).values()]
+  const firstByValue = new Map(allCandidates.toReversed().map((candidate) => [candidate.value, candidate]))
+  const candidates = [...firstByValue.values()]
     .filter(({ value }) => value.startsWith(request.typed))
     .map((candidate) => ({ ...candidate, value: request.before + candidate.value }))
     .sort((a, b) => (a.value < b.value ? -1 : 1))
-  return { kind: PATHS.includes(request.wanted.kind) ? 'paths' : 'words', candidates }
+  return { kind: PATH_KINDS.includes(request.wanted.kind) ? 'paths' : 'words', candidates }
 }
 
 function wordsOfLine(line: string): readonly string[] {
-  const { words, open } = shellWords(line)
-  return [...words.slice(1), ...(open ? [] : [''])]
+  const { words, open: endsInWord } = shellWords(line)
+  const args = words.slice(1)
+  // After a space, the word to complete is empty.
+  return endsInWord ? args : [...args, '']
 }
 
 async function candidatesFor(request: Request, ensemble: string | null): Promise<readonly Candidate[]> {
@@ -66,8 +69,8 @@ function ensembleIn(words: readonly string[]): string | null {
 }
 
 function ensembleFlag(words: readonly string[]): string | undefined {
-  const at = words.findIndex((word) => /^--ensemble(=|$)/.test(word))
-  if (at === -1) return undefined
-  const [, inlineValue] = words[at]!.split('=')
-  return inlineValue ?? words[at + 1]
+  const flagIndex = words.findIndex((word) => /^--ensemble(=|$)/.test(word))
+  if (flagIndex === -1) return undefined
+  const [, inlineValue] = words[flagIndex]!.split('=')
+  return inlineValue ?? words[flagIndex + 1]
 }

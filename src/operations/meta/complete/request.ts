@@ -65,54 +65,58 @@ export const ARGUMENT_NAMES: ValueKinds = {
 /** `words` are the words after `zkops`, the last one possibly partial. */
 export function completionRequest({ commands }: Manifest, words: readonly string[]): Request {
   const typed = words.at(-1) ?? ''
-  const found = findCommand(Object.keys(commands), words.slice(0, -1))
-  const before = [...found.name, ...found.rest]
-  const flagAt = before.findIndex((word) => word.startsWith('-'))
-  const leading = flagAt === -1 ? before : before.slice(0, flagAt)
+  const match = findCommand(Object.keys(commands), words.slice(0, -1))
+  const precedingWords = [...match.name, ...match.rest]
+  const flagAt = precedingWords.findIndex((word) => word.startsWith('-'))
+  const leading = flagAt === -1 ? precedingWords : precedingWords.slice(0, flagAt)
   const request = { candidates: [], wanted: NO_VALUE, before: '', typed, given: [] } satisfies Request
 
   // `help` takes a command or the name of a manual page.
   const isHelp = leading[0] === 'help'
   const commandWords = isHelp ? leading.slice(1) : leading
-  const next = flagAt === -1 && !typed.startsWith('-') ? nextWords(commands, commandWords) : []
+  const nextCandidates = flagAt === -1 && !typed.startsWith('-') ? nextWords(commands, commandWords) : []
   if (isHelp && !typed.startsWith('-')) {
-    return { ...request, candidates: next, wanted: leading.length === 1 ? { kind: 'topic' } : NO_VALUE }
+    return { ...request, candidates: nextCandidates, wanted: leading.length === 1 ? { kind: 'topic' } : NO_VALUE }
   }
 
-  const command = commands[found.id]
+  const command = commands[match.id]
   // After a short form such as "get", an argument is more likely than a longer short form such as "get members".
-  const takesArguments = command !== undefined && !found.id.startsWith(`${leading[0]}`)
-  if (next.length > 0 && !takesArguments) return { ...request, candidates: next }
+  const takesArguments = command !== undefined && !match.id.startsWith(`${leading[0]}`)
+  if (nextCandidates.length > 0 && !takesArguments) return { ...request, candidates: nextCandidates }
   if (command !== undefined) {
-    return { ...request, ...completeArguments(command, [...found.leading, ...found.rest], typed) }
+    return { ...request, ...completeArguments(command, [...match.leading, ...match.rest], typed) }
   }
   return { ...request, candidates: typed.startsWith('-') ? [{ value: '--help' }, { value: '--version' }] : [] }
 }
 
 /** The words that can follow `leading` in a command. A word that completes a command has its summary. */
 function nextWords(commands: Manifest['commands'], leading: readonly string[]): readonly Candidate[] {
-  const found = new Map<string, Candidate>()
+  const candidates = new Map<string, Candidate>()
   const names = Object.entries(commands).map(([id, { summary }]) => ({ words: id.split(':'), summary }))
   // A topic offers only its own commands.
   const isInTopic = names.some(({ words }) => words[0] === leading[0])
-  const shortForms = entriesOf(isInTopic ? [] : WORDS).flatMap(([spelling, meaning]) =>
-    typeof meaning === 'string'
-      ? { words: spelling.split(' '), summary: `zkops ${meaning.replace(/\{\d\}/g, '…')}` }
-      : [],
-  )
+  const shortForms = isInTopic ? [] : shortFormNames()
   for (const { words, summary } of [...shortForms, ...names]) {
     if (words.length <= leading.length || leading.some((word, i) => word !== words[i])) continue
     const value = words[leading.length]!
-    if (words.length === leading.length + 1) found.set(value, { value, ...(summary && { summary }) })
-    else if (!found.has(value)) found.set(value, { value })
+    if (words.length === leading.length + 1) candidates.set(value, summary ? { value, summary } : { value })
+    else if (!candidates.has(value)) candidates.set(value, { value })
   }
-  return [...found.values()]
+  return [...candidates.values()]
+}
+
+function shortFormNames(): readonly { readonly words: readonly string[]; readonly summary: string }[] {
+  return entriesOf(WORDS).flatMap(([spelling, meaning]) => {
+    const isCommandTemplate = typeof meaning === 'string'
+    if (!isCommandTemplate) return []
+    return [{ words: spelling.split(' '), summary: `zkops ${meaning.replace(/\{\d\}/g, '…')}` }]
+  })
 }
 
 /** The state of the parser after the words before the cursor. */
 interface ScannedWords {
   readonly usedFlags: ReadonlySet<string>
-  readonly given: readonly string[]
+  readonly positionals: readonly string[]
   /** The last flag, if it takes values and no argument has followed it. */
   readonly openFlag: FlagEntry | undefined
   /** The open flag already has a value. */
@@ -121,7 +125,7 @@ interface ScannedWords {
 
 function scanWords(flags: readonly FlagEntry[], words: readonly string[]): ScannedWords {
   const usedFlags = new Set<string>()
-  const given: string[] = []
+  const positionals: string[] = []
   let openFlag: FlagEntry | undefined
   let hasValue = false
   for (const word of words) {
@@ -134,34 +138,38 @@ function scanWords(flags: readonly FlagEntry[], words: readonly string[]): Scann
       hasValue = true
     } else {
       openFlag = undefined
-      given.push(word)
+      positionals.push(word)
     }
   }
-  return { usedFlags, given, openFlag, hasValue }
+  return { usedFlags, positionals, openFlag, hasValue }
 }
 
 function completeArguments(command: CommandEntry, words: readonly string[], typed: string): Partial<Request> {
   const flags = Object.values(command.flags)
   const endOfFlags = words.indexOf('--')
   if (endOfFlags !== -1) {
-    const { given } = scanWords(flags, words.slice(0, endOfFlags))
-    return argumentValue(command, [...given, ...words.slice(endOfFlags + 1)])
+    const { positionals } = scanWords(flags, words.slice(0, endOfFlags))
+    return argumentValue(command, [...positionals, ...words.slice(endOfFlags + 1)])
   }
 
-  const { usedFlags, given, openFlag, hasValue } = scanWords(flags, words)
-  const equals = /^(--[^=]+=)(.*)$/s.exec(typed)
-  if (equals !== null) return flagValue(command, flagOf(flags, typed), equals[2]!, equals[1]!)
+  const { usedFlags, positionals, openFlag, hasValue } = scanWords(flags, words)
+  const inlineAssignment = /^(--[^=]+=)(.*)$/s.exec(typed)
+  if (inlineAssignment !== null) {
+    const [, flagPrefix, typedValue] = inlineAssignment
+    return flagValue(command, flagOf(flags, typed), typedValue!, flagPrefix!)
+  }
   if (openFlag !== undefined && !hasValue) return flagValue(command, openFlag, typed, '')
   if (typed.startsWith('-')) return { candidates: flagNames(flags, usedFlags) }
   if (openFlag !== undefined && isGreedy(openFlag)) return flagValue(command, openFlag, typed, '')
-  return argumentValue(command, given)
+  return argumentValue(command, positionals)
 }
 
-function argumentValue(command: CommandEntry, given: readonly string[]): Partial<Request> {
+function argumentValue(command: CommandEntry, positionals: readonly string[]): Partial<Request> {
   const args = Object.values(command.args)
-  const arg = args[given.length] ?? (command.strict === false ? args.at(-1) : undefined)
-  if (arg === undefined) return { wanted: NO_VALUE, given }
-  return { wanted: wantedValue(arg, command.completion[arg.name] ?? ARGUMENT_NAMES[arg.name]), given }
+  const repeatableArg = command.strict === false ? args.at(-1) : undefined
+  const arg = args[positionals.length] ?? repeatableArg
+  if (arg === undefined) return { wanted: NO_VALUE, given: positionals }
+  return { wanted: wantedValue(arg, command.completion[arg.name] ?? ARGUMENT_NAMES[arg.name]), given: positionals }
 }
 
 function flagOf(flags: readonly FlagEntry[], word: string): FlagEntry | undefined {
@@ -186,16 +194,20 @@ function flagValue(
   before: string,
 ): Partial<Request> {
   if (flag === undefined) return {}
-  const list = /^(.*,)?([^,]*)$/s.exec(flag.multiple === true ? typed : '')?.[1] ?? ''
-  const implied = FLAG_NAMES[flag.name] ?? PLACEHOLDERS[flag.helpValue ?? '']
-  const wanted = wantedValue(flag, completion[`--${flag.name}`] ?? implied)
-  return { wanted, before: before + list, typed: typed.slice(list.length) }
+  // In a comma-separated list, only the last value is completed.
+  const earlierValues = flag.multiple === true ? typed.slice(0, typed.lastIndexOf(',') + 1) : ''
+  const impliedKind = FLAG_NAMES[flag.name] ?? PLACEHOLDERS[flag.helpValue ?? '']
+  const wanted = wantedValue(flag, completion[`--${flag.name}`] ?? impliedKind)
+  return { wanted, before: before + earlierValues, typed: typed.slice(earlierValues.length) }
 }
 
 /** The flags that can still be passed. */
-function flagNames(flags: readonly FlagEntry[], used: ReadonlySet<string>): readonly Candidate[] {
-  const free = flags.filter(({ name, multiple }) => multiple === true || !used.has(name))
-  const names = free.map((flag) => ({ value: `--${flag.name}`, summary: flag.summary ?? flag.description ?? '' }))
+function flagNames(flags: readonly FlagEntry[], usedFlags: ReadonlySet<string>): readonly Candidate[] {
+  const availableFlags = flags.filter(({ name, multiple }) => multiple === true || !usedFlags.has(name))
+  const names = availableFlags.map((flag) => ({
+    value: `--${flag.name}`,
+    summary: flag.summary ?? flag.description ?? '',
+  }))
   return [...names, { value: '--help', summary: 'Show help for this command.' }]
 }
 

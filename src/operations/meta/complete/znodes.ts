@@ -12,24 +12,25 @@ import type { Candidate } from './request.ts'
 
 const READ_MS = 80
 const MAX_CANDIDATES = 1000
+const JUTE_MAXBUFFER = 1 << 20
 const SLASH = 0x2f
 /** The length field that precedes a path. */
 const LENGTH_BYTES = 4
 
 /** The children of the path before the last slash of `typed`. A znode that has children ends with a slash. */
 export async function znodeCandidates(input: string, typed: string): Promise<readonly Candidate[]> {
-  const until = performance.now() + READ_MS
+  const deadline = performance.now() + READ_MS
   const [snapshot] = await findSnapshots(input)
   const parentPrefix = Buffer.from(typed.slice(0, typed.lastIndexOf('/') + 1) || '/')
   const prefix = Buffer.from(typed || '/')
-  const isParent = new Map<string, boolean>()
-  const options = { juteMaxbuffer: 1 << 20, signal: new AbortController().signal, progress: noProgress }
+  const hasChildrenByPath = new Map<string, boolean>()
+  const options = { juteMaxbuffer: JUTE_MAXBUFFER, signal: new AbortController().signal, progress: noProgress }
   for await (const part of readSnapshot(snapshot!, options)) {
     if (part.kind !== 'nodes') continue
-    collectChildren(part, prefix, parentPrefix.length, isParent)
-    if (performance.now() > until || isParent.size >= MAX_CANDIDATES) break
+    collectChildren(part, prefix, parentPrefix.length, hasChildrenByPath)
+    if (performance.now() > deadline || hasChildrenByPath.size >= MAX_CANDIDATES) break
   }
-  return [...isParent].map(([path, parent]) => ({ value: parent ? `${path}/` : path }))
+  return [...hasChildrenByPath].map(([path, hasChildren]) => ({ value: hasChildren ? `${path}/` : path }))
 }
 
 /** Records each matching child, whose name starts at `nameStart`, and whether it has children itself. */
@@ -37,14 +38,14 @@ function collectChildren(
   rows: NodeRows & { readonly count: number },
   prefix: Uint8Array,
   nameStart: number,
-  isParent: Map<string, boolean>,
+  hasChildrenByPath: Map<string, boolean>,
 ): void {
   for (let row = 0; row < rows.count; row++) {
     if (!beginsWith(rows, row, prefix)) continue
     const path = pathAt(rows, row)
     const end = path.indexOf(SLASH, nameStart)
     const name = Buffer.from(end === -1 ? path : path.subarray(0, end)).toString()
-    if (name !== '/') isParent.set(name, end !== -1 || isParent.get(name) === true)
+    if (name !== '/') hasChildrenByPath.set(name, end !== -1 || hasChildrenByPath.get(name) === true)
   }
 }
 
