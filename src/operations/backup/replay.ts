@@ -4,7 +4,8 @@ import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import type { RestoreOptions } from '../../datadir/read/restore.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { type BuildProof, proofOf, restoreRisks } from '../snapshot/build/proof.ts'
+import { type BuildProof, proofOf } from '../snapshot/build/proof.ts'
+import { restoreRisks } from '../snapshot/build/risks.ts'
 
 export type ReplayDirectories = Pick<RestoreOptions, 'snapshots' | 'logs'>
 export type ReplayRequest = TaskContext & ReplayDirectories & Pick<RestoreOptions, 'juteMaxbuffer' | 'until' | 'read'>

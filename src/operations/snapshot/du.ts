@@ -30,8 +30,8 @@ export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTre
   const { kind, location: inputPath, at = {}, logDir } = input
   const isSingleFile = kind === 'file' && inputPath !== '-' && logDir === undefined
   if (isSingleFile && isLatest(at)) {
-    const found = await streamedUsage(inputPath, options)
-    if (found !== undefined) return found
+    const result = await streamedUsage(inputPath, options)
+    if (result !== undefined) return result
   }
   const source = await openOfflineTree(input)
   const usage = await diskUsage(source, options)
@@ -43,12 +43,12 @@ export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTre
 async function streamedUsage(inputPath: string, options: DuSnapshotOptions): Promise<UsageOfTree | undefined> {
   const { path, ncdu } = options
   if (ncdu === undefined) return scanUsage(inputPath, options)
-  let found: UsageOfTree | undefined
+  let result: UsageOfTree | undefined
   await ncduFile(ncdu, async (write) => {
-    found = await scanUsage(inputPath, options, ncduStream(path, write))
-    return found !== undefined
+    result = await scanUsage(inputPath, options, ncduStream(path, write))
+    return result !== undefined
   })
-  return found
+  return result
 }
 
 async function scanUsage(
@@ -70,7 +70,8 @@ async function scanUsage(
     items?.end()
     const zxid = snapshot!.nameZxid ?? part.end.trailer?.lastZxid ?? null
     if (usage === undefined) return undefined
-    return { usage, zxid, timeMs: Number(part.end.summary.maxTimeMs ?? 0) || null, findings: [] }
+    const { maxTimeMs } = part.end.summary
+    return { usage, zxid, timeMs: maxTimeMs ? Number(maxTimeMs) : null, findings: [] }
   }
   return undefined
 }

@@ -54,34 +54,38 @@ export type SnapshotDumpPart =
 export async function* dumpSnapshot(options: DumpSnapshotOptions): AsyncGenerator<SnapshotDumpPart> {
   const { snapshot, findings } = await usableSnapshot(await openInput(options, 'tree'))
   yield { kind: 'file', file: snapshot.file, findings }
-  const wanted = kindsWanted(options)
+  const wantedKinds = kindsWanted(options)
   const select = nodeSelector(filterOf(options))
-  const decode = options.decode ? (await import('../../formats/payload/decode.ts')).decodePayload : undefined
-  const decoder = decode === undefined ? {} : { decode }
+  const decoder = options.decode ? await loadDecoder() : {}
 
-  let left = options.limit ?? Number.POSITIVE_INFINITY
+  let remainingNodes = options.limit ?? Number.POSITIVE_INFINITY
   for await (const part of checkingOwner(readSnapshot(snapshot, options), options)) {
     if (part.kind !== 'nodes') {
-      yield* otherParts(part, snapshot.file, wanted)
+      yield* otherParts(part, snapshot.file, wantedKinds)
       continue
     }
-    if (!wanted.has('node')) continue
-    const count = select(part, left)
-    left -= count
+    if (!wantedKinds.has('node')) continue
+    const count = select(part, remainingNodes)
+    remainingNodes -= count
     if (count > 0) yield { ...part, count, ...decoder }
-    if (left <= 0) return
+    if (remainingNodes <= 0) return
   }
+}
+
+async function loadDecoder(): Promise<Pick<NodeDumpBatch, 'decode'>> {
+  const { decodePayload } = await import('../../formats/payload/decode.ts')
+  return { decode: decodePayload }
 }
 
 /** The wanted parts before and after the znodes. */
 function* otherParts(
   part: Exclude<SnapshotPart, NodeBatch> | SnapshotDone,
   file: string,
-  wanted: ReadonlySet<DumpKind>,
+  wantedKinds: ReadonlySet<DumpKind>,
 ): Generator<SnapshotDumpPart> {
-  if (part.kind === 'header' && wanted.has('header')) yield part
-  else if (part.kind === 'sessions' && wanted.has('session')) yield part
-  else if (part.kind === 'end') yield* endParts(part, file, wanted)
+  if (part.kind === 'header' && wantedKinds.has('header')) yield part
+  else if (part.kind === 'sessions' && wantedKinds.has('session')) yield part
+  else if (part.kind === 'end') yield* endParts(part, file, wantedKinds)
 }
 
 /** Checks the decimal and hexadecimal interpretation of an owner while streaming, so the snapshot is read only once. */
@@ -90,16 +94,16 @@ async function* checkingOwner(
   { owner: value, ownerHexReading: hexReading }: DumpSnapshotOptions,
 ): AsyncGenerator<SnapshotPart | SnapshotDone> {
   if (value === undefined || hexReading === undefined) return yield* parts
-  const found = new Set<bigint>()
+  const seenOwners = new Set<bigint>()
   for await (const part of parts) {
     if (part.kind === 'nodes') {
       for (const owner of [value, hexReading]) {
-        if (hasOwner(part, owner)) found.add(owner)
+        if (hasOwner(part, owner)) seenOwners.add(owner)
       }
     }
     yield part
   }
-  checkAmbiguousId({ value, hexReading }, 'session id', (id) => found.has(id))
+  checkAmbiguousId({ value, hexReading }, 'session id', (id) => seenOwners.has(id))
 }
 
 function hasOwner(batch: NodeBatch, owner: bigint): boolean {
@@ -108,10 +112,10 @@ function hasOwner(batch: NodeBatch, owner: bigint): boolean {
   return false
 }
 
-function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKind>): Generator<SnapshotDumpPart> {
+function* endParts(done: SnapshotDone, file: string, wantedKinds: ReadonlySet<DumpKind>): Generator<SnapshotDumpPart> {
   const { digest = null, lastZxid = null } = done.end.trailer ?? {}
-  if (digest !== null && wanted.has('digest')) yield { kind: 'digest', digest }
-  if (lastZxid !== null && wanted.has('lastZxid')) yield { kind: 'lastZxid', lastZxid }
+  if (digest !== null && wantedKinds.has('digest')) yield { kind: 'digest', digest }
+  if (lastZxid !== null && wantedKinds.has('lastZxid')) yield { kind: 'lastZxid', lastZxid }
   const findings = findingsAtEnd(done, file)
   yield { kind: 'end', findings, readable: !hasError(findings) }
 }
@@ -119,8 +123,8 @@ function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKin
 /** Returns the kinds in `kind`. The default is only znodes if there is a znode filter, and otherwise everything. */
 function kindsWanted({ path, kind, owner, acl }: SnapshotSelection): ReadonlySet<DumpKind> {
   if (kind !== undefined) {
-    const nodes = kind.some(isNodeKind)
-    return new Set(nodes ? [...kind, 'node'] : kind)
+    const hasNodeKind = kind.some(isNodeKind)
+    return new Set(hasNodeKind ? [...kind, 'node'] : kind)
   }
   return new Set(path === undefined && owner === undefined && acl === undefined ? OTHER_KINDS : ['node'])
 }
@@ -143,17 +147,17 @@ function isNodeKind(kind: DumpKind): kind is NodeKind {
 function nodeSelector(filter: NodeFilter | undefined): (batch: NodeBatch, maxRows: number) => number {
   if (filter === undefined) return ({ count }, maxRows) => Math.min(count, maxRows)
   const passes = nodeFilter(filter)
-  return (batch, maxRows) => keep(batch, passes, maxRows)
+  return (batch, maxRows) => compactRows(batch, passes, maxRows)
 }
 
 /** Moves up to `maxRows` matching rows to the front of the table and returns their count. */
-function keep(batch: NodeBatch, passes: (batch: NodeBatch, row: number) => boolean, maxRows: number): number {
+function compactRows(batch: NodeBatch, passes: (batch: NodeBatch, row: number) => boolean, maxRows: number): number {
   const { table } = batch
-  let kept = 0
-  for (let row = 0; row < batch.count && kept < maxRows; row++) {
+  let keptRows = 0
+  for (let row = 0; row < batch.count && keptRows < maxRows; row++) {
     if (!passes(batch, row)) continue
-    table.copyWithin(kept * ROW_WORDS, row * ROW_WORDS, (row + 1) * ROW_WORDS)
-    kept++
+    table.copyWithin(keptRows * ROW_WORDS, row * ROW_WORDS, (row + 1) * ROW_WORDS)
+    keptRows++
   }
-  return kept
+  return keptRows
 }

@@ -5,6 +5,7 @@
 
 import { findSnapshots, type SnapshotFile, snapshotFile } from '../../datadir/data-files.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../datadir/read/examine-snapshot.ts'
+import type { OpenTree } from '../../datadir/read/open-tree.ts'
 import type { ReadSnapshotOptions } from '../../datadir/read/read-snapshot.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { openInput, type TreeLocation } from '../../input/open.ts'
@@ -31,20 +32,25 @@ export async function verifySnapshot(request: VerifySnapshotOptions): Promise<Ve
 async function isStale({ file }: SnapshotFile, input: DataInput): Promise<boolean> {
   // Imported lazily, because most runs replay no logs.
   const { openTree } = await import('../../datadir/read/open-tree.ts')
-  const opened = await openTree(input).catch(ignoreKinds('input'))
-  return opened?.snapshot?.file === file && opened.replay.snapshotDigest === 'stale'
+  const tree = await openTree(input).catch(ignoreKinds('input'))
+  return tree?.snapshot?.file === file && tree.replay.snapshotDigest === 'stale'
 }
 
 async function verifyAtPoint(input: DataInput, options: VerifySnapshotOptions): Promise<VerifySnapshotResult> {
   // Imported lazily, because most runs replay no logs.
   const { openTree, treeProof } = await import('../../datadir/read/open-tree.ts')
-  const opened = await openTree(input).catch(damagedFile)
-  if (typeof opened === 'string') return examineAlone(opened, options)
-  if (opened.snapshot === null) {
-    const damaged = opened.findings.find(
+  let tree: OpenTree
+  try {
+    tree = await openTree(input)
+  } catch (error) {
+    return examineAlone(damagedFile(error), options)
+  }
+
+  if (tree.snapshot === null) {
+    const damageFinding = tree.findings.find(
       ({ code, severity }) => code === 'snapshot.passed-over' && severity === 'warning',
     )
-    if (damaged?.file !== undefined) return examineAlone(damaged.file, options)
+    if (damageFinding?.file !== undefined) return examineAlone(damageFinding.file, options)
     throw new ZkopsError(
       'input.no-snapshots',
       'no snapshot to verify: the tree at that point in time is built from the logs alone',
@@ -53,11 +59,11 @@ async function verifyAtPoint(input: DataInput, options: VerifySnapshotOptions): 
       },
     )
   }
-  const staleDigest = opened.replay.snapshotDigest === 'stale'
-  const { result } = await examineSnapshot(snapshotFile(opened.snapshot.file), { ...options, staleDigest })
-  const findings = [...opened.findings, ...result.findings]
+  const staleDigest = tree.replay.snapshotDigest === 'stale'
+  const { result } = await examineSnapshot(snapshotFile(tree.snapshot.file), { ...options, staleDigest })
+  const findings = [...tree.findings, ...result.findings]
   const verdict = hasError(findings) ? 'damaged' : 'valid'
-  return { ...result, verdict, proof: treeProof(opened), findings }
+  return { ...result, verdict, proof: treeProof(tree), findings }
 }
 
 /** Returns the damaged snapshot that prevented loading the tree. Rethrows any other error. */

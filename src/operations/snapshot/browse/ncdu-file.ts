@@ -13,15 +13,13 @@ import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { writeFully } from '../../../io/pieces.ts'
 import { fileError } from '../../../support/errors.ts'
 import { requireFound, type TreeSource } from '../../../znodes/source.ts'
+import { ncduItems, type WriteItem } from './ncdu-items.ts'
 
 export interface NcduOptions {
   readonly file: string
   /** The zkops version. */
   readonly version: string
 }
-
-/** Receives the JSON text of the item in chunks of about 1 MiB. */
-type WriteItem = (bytes: Uint8Array) => void
 
 const START = '[1,'
 
@@ -33,124 +31,33 @@ export async function ncduFile(
   { file, version }: NcduOptions,
   fill: (write: WriteItem) => Promise<boolean>,
 ): Promise<void> {
-  const temporary = join(dirname(file), `.${basename(file)}.zkops-new`)
-  let filled = false
+  const temporaryFile = join(dirname(file), `.${basename(file)}.zkops-new`)
+  let isFilled = false
   try {
     await refuseForeignOverwrite(file, START, 'valid ncdu export')
-    await rm(temporary, { force: true })
-    const handle = await open(temporary, 'wx')
+    await rm(temporaryFile, { force: true })
+    const handle = await open(temporaryFile, 'wx')
     const write = (bytes: Uint8Array): void => writeFully(handle.fd, bytes)
     try {
       const metadata = JSON.stringify({ progname: 'zkops', progver: version, timestamp: Math.floor(Date.now() / 1000) })
       write(Buffer.from(`${START}1,${metadata},\n`))
-      filled = await fill(write)
+      isFilled = await fill(write)
       write(Buffer.from(']\n'))
     } finally {
       await handle.close()
     }
-    if (filled) await rename(temporary, file)
+    if (isFilled) await rename(temporaryFile, file)
   } catch (error) {
     throw fileError(error, file)
   } finally {
-    if (!filled) await rm(temporary, { force: true })
-  }
-}
-
-const CHUNK_BYTES = 1 << 20
-/** The overhead per item: brackets, field names and two sizes. */
-const ITEM_OVERHEAD_BYTES = 80
-const COMMA = Buffer.from(',\n ')
-const NAME = Buffer.from('{"name":')
-const ASIZE = Buffer.from(',"asize":')
-const DSIZE = Buffer.from(',"dsize":')
-const OPEN_BRACKET = 0x5b
-const CLOSE_BRACKET = 0x5d
-const CLOSE_BRACE = 0x7d
-const QUOTE = 0x22
-const BACKSLASH = 0x5c
-const DIGIT_ZERO = 0x30
-
-/** Writes the items of a tree, parents before children. */
-interface NcduItems {
-  /** `level` is 0 for the top item, and at most one more than the previous level. The name is at [from, to). */
-  item(level: number, bytes: Uint8Array, from: number, to: number, size: number): void
-  end(): void
-}
-
-/** Writes bytes into one buffer, so that an ordinary znode needs no string. */
-function ncduItems(write: WriteItem): NcduItems {
-  let output = Buffer.allocUnsafe(2 * CHUNK_BYTES)
-  let at = 0
-  let level = -1
-  /** The index of the space before the previous item. It becomes a bracket if that item has a child. */
-  let before = 0
-  const put = (text: Buffer): void => {
-    for (let i = 0; i < text.length; i++) output[at++] = text[i]!
-  }
-  const putNumber = (value: number): void => {
-    let digits = 1
-    for (let rest = value; rest >= 10; rest = Math.floor(rest / 10)) digits++
-    at += digits
-    for (let i = at - 1, rest = value; i >= at - digits; i--, rest = Math.floor(rest / 10)) {
-      output[i] = DIGIT_ZERO + (rest % 10)
-    }
-  }
-  const flush = (neededBytes: number): void => {
-    if (at >= CHUNK_BYTES) {
-      write(output.subarray(0, at))
-      at = 0
-    }
-    if (at + neededBytes <= output.length) return
-    const larger = Buffer.allocUnsafe(2 * (at + neededBytes))
-    output.copy(larger, 0, 0, at)
-    output = larger
-  }
-  const putName = (bytes: Uint8Array, from: number, to: number): void => {
-    const start = at
-    output[at++] = QUOTE
-    for (let i = from; i < to; i++) {
-      const byte = bytes[i]!
-      const isPrintableAscii = byte >= 0x20 && byte <= 0x7e
-      if (!isPrintableAscii || byte === QUOTE || byte === BACKSLASH) {
-        at = start
-        at += output.write(JSON.stringify(Buffer.from(bytes.subarray(from, to)).toString()), at)
-        return
-      }
-      output[at++] = byte
-    }
-    output[at++] = QUOTE
-  }
-  return {
-    item(itemLevel, bytes, from, to, size) {
-      if (itemLevel > level) output[before] = OPEN_BRACKET
-      else for (; level > itemLevel; level--) output[at++] = CLOSE_BRACKET
-      // A character takes at most six bytes, and each open level needs a closing bracket.
-      flush(ITEM_OVERHEAD_BYTES + 6 * (to - from) + itemLevel)
-      if (itemLevel > 0) put(COMMA)
-      else output[at++] = OPEN_BRACKET
-      before = at - 1
-      level = itemLevel
-      put(NAME)
-      putName(bytes, from, to)
-      if (size > 0) {
-        put(ASIZE)
-        putNumber(size)
-        put(DSIZE)
-        putNumber(size)
-      }
-      output[at++] = CLOSE_BRACE
-    },
-    end() {
-      // The last item has no bracket to close, unless it is the top item.
-      for (let left = Math.max(1, level); left > 0; left--) output[at++] = CLOSE_BRACKET
-      write(output.subarray(0, at))
-    },
+    if (!isFilled) await rm(temporaryFile, { force: true })
   }
 }
 
 const ROOT = Buffer.from('/')
+const OUTSIDE_TARGET = -1
 
-/** Throws the errors of `required` and `ncduFile`. */
+/** Throws the errors of `requireFound` and `ncduFile`. */
 export async function writeNcdu(source: TreeSource, path: string, options: NcduOptions): Promise<void> {
   const sizes = requireFound(source, path, await source.sizes(path))
   const { root: top, firsts } = sizes
@@ -160,15 +67,15 @@ export async function writeNcdu(source: TreeSource, path: string, options: NcduO
       items.item(level, name, 0, name.length, sizes.dataBytes(number))
     put(0, top, Buffer.from(path))
     // For each open znode: its next child and the end of its children.
-    const open = [{ next: firsts[top]!, end: firsts[top + 1]! }]
-    for (let level = open.at(-1); level !== undefined; level = open.at(-1)) {
+    const ancestors = [{ next: firsts[top]!, end: firsts[top + 1]! }]
+    for (let level = ancestors.at(-1); level !== undefined; level = ancestors.at(-1)) {
       if (level.next === level.end) {
-        open.pop()
+        ancestors.pop()
         continue
       }
       const child = level.next++
-      put(open.length, child, sizes.name(child))
-      open.push({ next: firsts[child]!, end: firsts[child + 1]! })
+      put(ancestors.length, child, sizes.name(child))
+      ancestors.push({ next: firsts[child]!, end: firsts[child + 1]! })
     }
     items.end()
     return true
@@ -185,9 +92,9 @@ export interface NcduStream {
 export function ncduStream(path: string, write: WriteItem): NcduStream {
   const target = Buffer.from(path === '/' ? '' : path)
   const items = ncduItems(write)
-  /** The depth of the target while it is open; -1 otherwise. */
-  let base = -1
-  let found = false
+  /** The depth of the target while it is open. */
+  let targetDepth = OUTSIDE_TARGET
+  let hasSeenTarget = false
   /** The path length at each level. */
   const pathBytes: number[] = []
 
@@ -206,16 +113,16 @@ export function ncduStream(path: string, write: WriteItem): NcduStream {
         const start = table[at + ROW.at]! + INT_BYTES
         const dataAt = table[at + ROW.dataAt]!
         const depth = table[at + ROW.flags]! >>> DEPTH_SHIFT
-        if (base < 0) {
+        if (targetDepth === OUTSIDE_TARGET) {
           const isTarget = dataAt - start === target.length && target.compare(bytes, start, dataAt) === 0
-          if (found || !isTarget || table[at + ROW.flags]! & NODE_FLAG.parentNotOpen) continue
-          found = true
-          base = depth
-        } else if (depth <= base) {
-          base = -1
+          if (hasSeenTarget || !isTarget || table[at + ROW.flags]! & NODE_FLAG.parentNotOpen) continue
+          hasSeenTarget = true
+          targetDepth = depth
+        } else if (depth <= targetDepth) {
+          targetDepth = OUTSIDE_TARGET
           continue
         }
-        addItem(depth - base, bytes, start, dataAt, Math.max(0, view.getInt32(dataAt)))
+        addItem(depth - targetDepth, bytes, start, dataAt, Math.max(0, view.getInt32(dataAt)))
       }
     },
     end: () => items.end(),

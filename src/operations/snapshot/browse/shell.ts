@@ -42,6 +42,8 @@ interface CommandArgs {
   has(option: string): boolean
 }
 
+const escapeGlob = (path: string): string => path.replace(/[*?\\]/g, '\\$&')
+
 export function shellIn(source: OfflineTree): Shell {
   const position = navigation(() => source, SHELL_COMMANDS, POSIX_SYNTAX)
   const cat: Handler = async ({ path, has }) => ({ kind: 'value', value: await valueAt(source, path, has('-d')) })
@@ -60,7 +62,8 @@ export function shellIn(source: OfflineTree): Shell {
   }
   const find = async (glob: string | undefined): Promise<ShellResult> => {
     const cwd = position.path()
-    const match = glob === undefined || glob.startsWith('/') ? glob : childPath(cwd.replace(/[*?\\]/g, '\\$&'), glob)
+    const match = glob === undefined || glob.startsWith('/') ? glob : childPath(escapeGlob(cwd), glob)
+    // One extra result shows whether there are more.
     const criteria = { below: glob?.startsWith('/') ? '/' : cwd, path: match, limit: MAX_FOUND + 1 }
     const znodes: Znode[] = []
     for await (const znode of findZnodes(source, criteria)) znodes.push(znode)

@@ -34,7 +34,8 @@ interface Listing {
   least: Usage | null
 }
 
-const NONE: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
+const OUTSIDE_TARGET = -1
+const NOTHING_OMITTED: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
 /** The number of extra entries that may accumulate before the list is trimmed. */
 const TRIM_SLACK = 1000
 
@@ -45,86 +46,92 @@ export interface UsageStream {
   result(): DiskUsage | undefined
 }
 
-export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream {
+export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions): UsageStream {
   const maxListed = top ?? Number.POSITIVE_INFINITY
-  const target = Buffer.from(path === '/' ? '' : path)
+  const target = Buffer.from(targetPath === '/' ? '' : targetPath)
   const largest = topEntries<{ path: string; dataBytes: number }>(top ?? TOP)
   const widest = topEntries<WideParent>(top ?? TOP)
-  let counter: UsageCounter | undefined
+  let activeKernel: UsageCounter | undefined
   /** See USAGE. Levels are relative to the target. */
   let counters: Float64Array = new Float64Array()
   /** The paths of the open ancestors that are among the znodes with the most children so far. */
-  const wide: string[] = []
+  const widePaths: string[] = []
   /** The paths of the open prefixes by level. Most are omitted, so they are decoded only when complete. */
   const paths: Buffer[] = []
   const listings: (Listing | null)[] = []
-  /** The depth of the target, or -1 outside its subtree. */
-  let base = -1
+  /** The depth of the target while its subtree is being read. */
+  let targetDepth = OUTSIDE_TARGET
   let usage: Usage | undefined
 
   /** Closes all prefixes at this level and deeper. */
   const closeTo = (to: number): void => {
     for (let level = counters[USAGE.level]!; level >= to; level--) {
-      const open = levelAt(level)
-      if (counters[open + USAGE_LEVEL.wide] === 1) closeWide(level, open)
-      if (level <= depth) closePrefix(level, open)
+      const slot = slotOf(level)
+      if (counters[slot + USAGE_LEVEL.wide] === 1) closeWide(level, slot)
+      if (level <= depth) closePrefix(level, slot)
     }
     counters[USAGE.level] = Math.min(counters[USAGE.level]!, to - 1)
   }
 
-  const closeWide = (level: number, open: number): void => {
-    const children = counters[open + USAGE_LEVEL.children]!
+  const closeWide = (level: number, slot: number): void => {
+    const children = counters[slot + USAGE_LEVEL.children]!
     if (children <= widest.minimum()) return
     // A serialized child list has a 4-byte count, and a 4-byte length before each name.
-    const names =
-      counters[open + USAGE_LEVEL.childPathBytes]! - children * (counters[open + USAGE_LEVEL.pathBytes]! + 1)
-    widest.put(children, { path: wide[level]!, children, listBytes: INT_BYTES + INT_BYTES * children + names })
+    const nameBytes =
+      counters[slot + USAGE_LEVEL.childPathBytes]! - children * (counters[slot + USAGE_LEVEL.pathBytes]! + 1)
+    widest.put(children, { path: widePaths[level]!, children, listBytes: INT_BYTES + INT_BYTES * children + nameBytes })
   }
 
   const listingAt = (level: number): Listing => {
-    listings[level] ??= { listed: [], omitted: { ...NONE }, least: null }
+    listings[level] ??= { listed: [], omitted: { ...NOTHING_OMITTED }, least: null }
     return listings[level]
   }
 
-  const closePrefix = (level: number, open: number): void => {
+  const closePrefix = (level: number, slot: number): void => {
     const subtreeSize = {
-      nodes: counters[USAGE.nodes]! - counters[open + USAGE_LEVEL.nodesBefore]!,
-      dataBytes: counters[USAGE.dataBytes]! - counters[open + USAGE_LEVEL.bytesBefore]!,
+      nodes: counters[USAGE.nodes]! - counters[slot + USAGE_LEVEL.nodesBefore]!,
+      dataBytes: counters[USAGE.dataBytes]! - counters[slot + USAGE_LEVEL.bytesBefore]!,
     }
     const parentListing = level === 0 ? null : listingAt(level - 1)
     if (parentListing !== null && parentListing.least !== null && bySize(subtreeSize, parentListing.least) >= 0) {
       addOmitted(parentListing, subtreeSize)
       return
     }
-    const own = listings[level] ?? null
-    if (own !== null) trim(own, maxListed)
-    const path = pathText(paths[level]!, 0, counters[open + USAGE_LEVEL.pathBytes]!)
-    const closed = { path, ...subtreeSize, children: own?.listed ?? [], omitted: own?.omitted ?? NONE }
+    const childListing = listings[level] ?? null
+    if (childListing !== null) trim(childListing, maxListed)
+    const prefixPath = pathText(paths[level]!, 0, counters[slot + USAGE_LEVEL.pathBytes]!)
+    const prefixUsage = {
+      path: prefixPath,
+      ...subtreeSize,
+      children: childListing?.listed ?? [],
+      omitted: childListing?.omitted ?? NOTHING_OMITTED,
+    }
     if (parentListing === null) {
-      usage = closed
+      usage = prefixUsage
       return
     }
-    parentListing.listed.push(closed)
+    parentListing.listed.push(prefixUsage)
     if (parentListing.listed.length > maxListed + TRIM_SLACK) trim(parentListing, maxListed)
   }
 
-  const openPrefix = (level: number, path: Uint8Array): void => {
+  const openPrefix = (level: number, pathBytes: Uint8Array): void => {
     listings[level] = null
-    const existing = paths[level]
+    const oldBuffer = paths[level]
+    // The buffer of a level is reused, and grows with room to spare.
     const pathBuffer =
-      existing === undefined || existing.length < path.length ? Buffer.alloc(2 * path.length) : existing
-    pathBuffer.set(path)
+      oldBuffer === undefined || oldBuffer.length < pathBytes.length ? Buffer.alloc(2 * pathBytes.length) : oldBuffer
+    pathBuffer.set(pathBytes)
     paths[level] = pathBuffer
   }
 
   /** Counts a znode of this level as a child. Its path has `length` bytes from `start`. */
   const addToParent = (level: number, bytes: Uint8Array, start: number, length: number): void => {
-    const parent = levelAt(level - 1)
-    const children = ++counters[parent + USAGE_LEVEL.children]!
-    counters[parent + USAGE_LEVEL.childPathBytes]! += length
-    if (children > widest.minimum() && counters[parent + USAGE_LEVEL.wide] === 0) {
-      wide[level - 1] = pathText(bytes, start, start + counters[parent + USAGE_LEVEL.pathBytes]!)
-      counters[parent + USAGE_LEVEL.wide] = 1
+    const parentSlot = slotOf(level - 1)
+    const children = ++counters[parentSlot + USAGE_LEVEL.children]!
+    counters[parentSlot + USAGE_LEVEL.childPathBytes]! += length
+    if (children > widest.minimum() && counters[parentSlot + USAGE_LEVEL.wide] === 0) {
+      widePaths[level - 1] = pathText(bytes, start, start + counters[parentSlot + USAGE_LEVEL.pathBytes]!)
+      counters[parentSlot + USAGE_LEVEL.wide] = 1
     }
   }
 
@@ -132,16 +139,16 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
   const openNode = (level: number, bytes: Uint8Array, start: number, dataAt: number, size: number): void => {
     const length = dataAt - start
     if (level > 0) addToParent(level, bytes, start, length)
-    const open = levelAt(level)
-    counters[open + USAGE_LEVEL.nodesBefore] = counters[USAGE.nodes]!++
-    counters[open + USAGE_LEVEL.bytesBefore] = counters[USAGE.dataBytes]!
+    const slot = slotOf(level)
+    counters[slot + USAGE_LEVEL.nodesBefore] = counters[USAGE.nodes]!++
+    counters[slot + USAGE_LEVEL.bytesBefore] = counters[USAGE.dataBytes]!
     counters[USAGE.dataBytes]! += size
-    counters[open + USAGE_LEVEL.pathBytes] = length
-    counters[open + USAGE_LEVEL.children] = 0
-    counters[open + USAGE_LEVEL.childPathBytes] = 0
-    counters[open + USAGE_LEVEL.nodes]!++
-    counters[open + USAGE_LEVEL.dataBytes]! += size
-    counters[open + USAGE_LEVEL.wide] = 0
+    counters[slot + USAGE_LEVEL.pathBytes] = length
+    counters[slot + USAGE_LEVEL.children] = 0
+    counters[slot + USAGE_LEVEL.childPathBytes] = 0
+    counters[slot + USAGE_LEVEL.nodes]!++
+    counters[slot + USAGE_LEVEL.dataBytes]! += size
+    counters[slot + USAGE_LEVEL.wide] = 0
     counters[USAGE.level] = level
     if (level <= depth) openPrefix(level, bytes.subarray(start, dataAt))
     if (size > largest.minimum()) largest.put(size, { path: pathText(bytes, start, dataAt), dataBytes: size })
@@ -156,15 +163,15 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     if (flags & NODE_FLAG.parentNotOpen) return false
     const length = dataAt - start
     const nodeDepth = flags >>> DEPTH_SHIFT
-    if (base < 0) {
+    if (targetDepth === OUTSIDE_TARGET) {
       if (usage !== undefined || length !== target.length || target.compare(bytes, start, dataAt) !== 0) return true
-      base = nodeDepth
-    } else if (nodeDepth <= base) {
+      targetDepth = nodeDepth
+    } else if (nodeDepth <= targetDepth) {
       closeTo(0)
-      base = -1
+      targetDepth = OUTSIDE_TARGET
       return true
     }
-    const level = nodeDepth - base
+    const level = nodeDepth - targetDepth
     closeTo(level)
     if (level > counters[USAGE.level]! + 1 || level === USAGE_LEVELS) return false
     openNode(level, bytes, start, dataAt, table[at + ROW.aclAt]! - dataAt - INT_BYTES)
@@ -175,14 +182,15 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     add(batch) {
       const { count, usage: kernel } = batch
       counters = kernel.numbers()
-      if (counter === undefined) {
+      if (activeKernel === undefined) {
         counters.fill(0)
         counters[USAGE.level] = -1
       }
-      counter = kernel
+      activeKernel = kernel
       for (let row = 0; row < count; row++) {
-        if (base >= 0) {
-          const limits = { base, depth, maxChildren: widest.minimum(), maxBytes: largest.minimum() }
+        if (targetDepth !== OUTSIDE_TARGET) {
+          // The kernel counts rows until it reaches one that `addRow` must handle.
+          const limits = { base: targetDepth, depth, maxChildren: widest.minimum(), maxBytes: largest.minimum() }
           row = kernel.count(row, count, limits)
           if (row === count) break
         }
@@ -191,23 +199,28 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
       return true
     },
     result() {
-      if (counter === undefined) return undefined
-      counters = counter.numbers()
+      if (activeKernel === undefined) return undefined
+      counters = activeKernel.numbers()
       closeTo(0)
       if (usage === undefined) return undefined
-      const levels: DiskUsage['levels'][number][] = []
-      for (let depth = 0; depth < USAGE_LEVELS; depth++) {
-        const at = levelAt(depth)
-        const nodes = counters[at + USAGE_LEVEL.nodes]!
-        if (nodes === 0) break
-        levels.push({ depth, nodes, dataBytes: counters[at + USAGE_LEVEL.dataBytes]! })
-      }
-      return { ...usage, levels, largest: largest.all(), widest: widest.all() }
+      return { ...usage, levels: totalsByLevel(counters), largest: largest.all(), widest: widest.all() }
     },
   }
 }
 
-function levelAt(level: number): number {
+function totalsByLevel(counters: Float64Array): DiskUsage['levels'] {
+  const levels: DiskUsage['levels'][number][] = []
+  for (let depth = 0; depth < USAGE_LEVELS; depth++) {
+    const slot = slotOf(depth)
+    const nodes = counters[slot + USAGE_LEVEL.nodes]!
+    if (nodes === 0) break
+    levels.push({ depth, nodes, dataBytes: counters[slot + USAGE_LEVEL.dataBytes]! })
+  }
+  return levels
+}
+
+/** The index at which the counters of a level start. USAGE_LEVEL has the offsets from there. */
+function slotOf(level: number): number {
   return USAGE_HEAD + level * USAGE_LEVEL_NUMBERS
 }
 

@@ -11,7 +11,7 @@ import type { Loss } from '../../../support/change.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Run } from '../../log/repair/runs.ts'
-import type { RestoreRisk } from './proof.ts'
+import type { RestoreRisk } from './risks.ts'
 
 /** The default globalOutstandingLimit, which bounds the proposals that a leader has in flight. */
 const MAX_IN_FLIGHT = 1000n
@@ -35,12 +35,13 @@ export async function afterPoint(
     options,
   )
   const snapshots = await snapshotZxids(options.location)
-  const known = lossAfter(zxid, [...runs.map(({ lastZxid }) => lastZxid), ...snapshots])
+  const knownLoss = lossAfter(zxid, [...runs.map(({ lastZxid }) => lastZxid), ...snapshots])
   // Damage at the end of the logs hides an unknown number of records.
-  const openEnded =
-    known.txns === 0 && restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
+  const isOpenEnded =
+    knownLoss.txns === 0 &&
+    restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
   return {
-    loses: { ...known, ...(openEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
+    loses: { ...knownLoss, ...(isOpenEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
     risks: beforeFirstTxnRisks(restored, zxid),
     findings: maybeUncommitted(zxid, runs, snapshots),
   }
@@ -55,14 +56,16 @@ function beforeFirstTxnRisks({ nextZxid, snapshot }: Restored, zxid: bigint): re
 /** Warns if the point is among the last records of an epoch that this member left through a snapshot sync. */
 function maybeUncommitted(zxid: bigint, runs: readonly Run[], snapshots: readonly bigint[]): readonly Finding[] {
   const epoch = epochOf(zxid)
-  const end = runs.findLast(({ lastZxid }) => epochOf(lastZxid) === epoch)?.lastZxid ?? zxid
-  const next = runs.find(({ firstZxid }) => epochOf(firstZxid) > epoch)?.firstZxid
-  const synced = snapshots.some((snapshot) => epochOf(snapshot) > epoch && (next === undefined || snapshot < next))
+  const epochEndZxid = runs.findLast(({ lastZxid }) => epochOf(lastZxid) === epoch)?.lastZxid ?? zxid
+  const nextEpochZxid = runs.find(({ firstZxid }) => epochOf(firstZxid) > epoch)?.firstZxid
+  const wasSynced = snapshots.some(
+    (snapshot) => epochOf(snapshot) > epoch && (nextEpochZxid === undefined || snapshot < nextEpochZxid),
+  )
   // A snapshot of the same epoch shows that the server applied the transaction.
-  const applied = snapshots.some((snapshot) => epochOf(snapshot) === epoch && snapshot >= zxid)
-  const mayBeInFlight = !applied && end - zxid < MAX_IN_FLIGHT
-  if (epoch === 0n || !synced || !mayBeInFlight) return []
-  const message = `${hex64(zxid)} may never have been committed: this member logged epoch ${epoch} up to ${hex64(end)}, then continued from a snapshot of a later epoch`
+  const wasApplied = snapshots.some((snapshot) => epochOf(snapshot) === epoch && snapshot >= zxid)
+  const mayBeInFlight = !wasApplied && epochEndZxid - zxid < MAX_IN_FLIGHT
+  if (epoch === 0n || !wasSynced || !mayBeInFlight) return []
+  const message = `${hex64(zxid)} may never have been committed: this member logged epoch ${epoch} up to ${hex64(epochEndZxid)}, then continued from a snapshot of a later epoch`
   const remedy = "Check that another member's logs contain this transaction, or build from that member's files."
   return [treeFinding('tree.maybe-uncommitted', 'warning', message, { zxid, remedy })]
 }

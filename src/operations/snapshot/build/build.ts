@@ -2,7 +2,7 @@
  * snapshot build:
  *
  * 1. The point in time is resolved, and its tree is restored while every digest is compared (draft.ts).
- * 2. The plan is refused if the tree may be incomplete or wrong (proof.ts), unless the loss is accepted.
+ * 2. The plan is refused if the tree may be incomplete or wrong (risks.ts), unless the loss is accepted.
  * 3. The tree is written as a snapshot of exactly one zxid, with the other files of a data directory. The output is
  *    verified before it gets its final name.
  *
@@ -38,15 +38,15 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
   const options = { ...baseOptions, ...input }
   const { location: inputPath, logs, at = {}, output, sessions } = options
   const restorePoint = { ...(await findPointInTime(at, { ...options, logPaths: logs })), ...input.point }
-  if (restorePoint.until === undefined) return notDeleted(input, restorePoint)
+  if (restorePoint.until === undefined) return refuseNotDeleted(input, restorePoint)
 
-  const built = await draftTree({ ...options, until: restorePoint.until })
-  const { source, proof, reach } = built
-  const { zxid } = built.content
-  const loses = { ...built.omitted, ...restorePoint.loses, ...reach.loses }
+  const draft = await draftTree({ ...options, until: restorePoint.until })
+  const { source, proof, reach } = draft
+  const { zxid } = draft.content
+  const loses = { ...draft.omitted, ...restorePoint.loses, ...reach.loses }
   const member = await restoredMember(inputPath, zxid, loses.lastZxid ?? zxid, options)
-  const files = [...member.texts, ...launcherTexts(built.required)]
-  const markers = built.edits.length === 0 ? [] : [editMarker(zxid, built.edits)]
+  const files = [...member.texts, ...launcherTexts(draft.required)]
+  const markers = draft.edits.length === 0 ? [] : [editMarker(zxid, draft.edits)]
   const plan = makePlan({
     kind: 'snapshot build',
     base: {
@@ -59,8 +59,8 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
       proof,
     },
     steps: [
-      reversibleStep('write', join(output, 'version-2', built.name), built.detail),
-      ...files.map(({ name, text }) => reversibleStep('write', join(output, name), text.trim().split('\n').at(-1)!)),
+      reversibleStep('write', join(output, 'version-2', draft.name), draft.detail),
+      ...files.map(({ name, text }) => reversibleStep('write', join(output, name), lastLine(text))),
       ...markers.map(({ name }) =>
         reversibleStep('write', join(output, name), 'copy it next to version-2: it tells backups of the edit'),
       ),
@@ -69,29 +69,31 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
     undo: `The input files are not changed; ${removalOf(output)}.`,
   })
 
-  const findings = [...(input.findings ?? []), ...reach.findings, ...restorePoint.findings, ...built.findings]
+  const findings = [...(input.findings ?? []), ...reach.findings, ...restorePoint.findings, ...draft.findings]
   const unreachedRefusal = options.acceptLoss ? undefined : reach.refusal
-  const refused = input.refusal ?? restorePoint.refusal ?? built.refused ?? unreachedRefusal ?? member.refused
+  const refused = input.refusal ?? restorePoint.refusal ?? draft.refused ?? unreachedRefusal ?? member.refused
   if (refused !== null) return refusedChange(plan, refused, findings)
 
-  const point = `restore point: ${restorePoint.text}; last transaction included: ${source.last}`
+  const pointNote = `restore point: ${restorePoint.text}; last transaction included: ${source.last}`
   const directories = [{ subdirectory: '', files: [...files, ...markers] }]
   return directoryChange(
     withNotes(plan, [
-      point,
+      pointNote,
       'start the server with an empty dataLogDir: it would replay its old logs',
-      ...requirementNotes(built.required),
-      ...built.edits,
+      ...requirementNotes(draft.required),
+      ...draft.edits,
       ...member.notes,
       SESSION_NOTES[sessions],
     ]),
     findings,
-    plannedRestore(built.content, directories, options),
-    async () => [built.check, ...(await writeRestored(built, directories, options))],
+    plannedRestore(draft.content, directories, options),
+    async () => [draft.check, ...(await writeRestored(draft, directories, options))],
   )
 }
 
-function notDeleted({ location: inputPath, logs }: DataInput, { text, findings }: FoundPointInTime): Change {
+const lastLine = (text: string): string => text.trim().split('\n').at(-1)!
+
+function refuseNotDeleted({ location: inputPath, logs }: DataInput, { text, findings }: FoundPointInTime): Change {
   const plan = emptyPlan('snapshot build', { snapshot: null, logs, moment: text }, 'Nothing was changed.')
   const why = `the logs in ${logs[0] ?? inputPath} contain no point in time ${text}`
   return refusedChange(plan, { code: 'refused.not-deleted', why, counterexample: null }, findings)

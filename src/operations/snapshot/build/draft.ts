@@ -1,7 +1,7 @@
 /*
  * Prepares the tree at a point in time for writing as a snapshot of exactly one zxid. It is restored from the newest
  * usable earlier snapshot and the logs while every digest is compared (datadir/read/proved-restore.ts), and then
- * checked for missing or wrong data (proof.ts).
+ * checked for missing or wrong data (risks.ts).
  */
 
 import { makeSnapshotName } from '../../../datadir/names.ts'
@@ -27,8 +27,9 @@ import { isoTime } from '../../../support/time.ts'
 import type { Tree } from '../../../tree/tree.ts'
 import { joinLosses } from '../../log/repair/omitted.ts'
 import { afterPoint } from './after-point.ts'
-import { type Dropped, dropSessions, editTree, hasEdits, type TreeEdits } from './edits.ts'
-import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
+import { type Dropped, dropSessions, type EditedTree, editTree, hasEdits, type TreeEdits } from './edits.ts'
+import { type BuildProof, proofOf } from './proof.ts'
+import { missingTxns, type RestoreRisk, restoreRisks } from './risks.ts'
 
 export interface DraftOptions extends TreeEdits, Pick<ReachInput, 'kind' | 'logDir' | 'layout' | 'point'>, ReadOptions {
   /** A data directory, its version-2 or a snapshot. */
@@ -81,23 +82,25 @@ export interface TreeDraft {
 /** Throws `input.*` if files are missing or unreadable, and `usage` for incompatible options. */
 export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const { sessions, until, zookeeper, compression } = options
-  const from = { snapshots: [options.location], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
-  const restored = await restoreVerified({ ...options, ...from }, true)
+  const startOptions = { snapshots: [options.location], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
+  const verifyMissingDigest = true
+  const restored = await restoreVerified({ ...options, ...startOptions }, verifyMissingDigest)
   const { tree, snapshot } = restored
   const zxid = treeZxid(restored)
   const proof = proofOf(restored, zxid)
   const reach = treeReach(restored, until, zxid, options)
-  const after = await afterPoint(restored, zxid, options)
+  const laterHistory = await afterPoint(restored, zxid, options)
 
-  const edited = editTree(tree, zxid, options)
-  const lostAcls = undefinedAcls(tree, edited.aclOf)
-  const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...after.risks]
+  // The edits change the tree in place, so they must follow the proof.
+  const editResult = editTree(tree, zxid, options)
+  const lostAcls = undefinedAcls(tree, editResult.aclOf)
+  const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...laterHistory.risks]
   // A gap after the last transaction is already part of the omitted range.
-  const missing = missingTxns(risks.filter((risk) => risk.missing !== null && risk.missing.before <= zxid))
-  const unsupported = releaseRefusal(zookeeper, tree.counts())
-  const refused = (await targetRefusal(options.output)) ?? unsupported ?? riskRefusal(options, risks)
+  const gapLoss = missingTxns(risks.filter((risk) => risk.missing !== null && risk.missing.before <= zxid))
+  const releaseProblem = releaseRefusal(zookeeper, tree.counts())
+  const refused = (await targetRefusal(options.output)) ?? releaseProblem ?? riskRefusal(options, risks)
 
-  const dropped = sessions === 'drop' && refused === null ? dropSessions(tree, zxid) : undefined
+  const droppedSessions = sessions === 'drop' && refused === null ? dropSessions(tree, zxid) : undefined
   const content = {
     tree,
     sources: restored.sources,
@@ -105,15 +108,13 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
     zxid,
     blocks: blocksOf(zookeeper, snapshot, restored.proof.checked > 0, compression),
     closedLists: [...lostAcls.keys()],
-    aclOf: edited.aclOf,
+    aclOf: editResult.aclOf,
   }
-  const ephemerals = { znodes: dropped?.znodes ?? [], bytes: dropped?.bytes ?? 0 }
-  const removed = joinLosses({ ...LOSES_NOTHING, ...ephemerals }, { ...LOSES_NOTHING, ...edited.removed })
-  const removedTotals = { znodes: removed.znodes, bytes: removed.bytes }
+  const removedTotals = removedData(droppedSessions, editResult)
 
-  const exact = risks.length === 0 && proof.verdict === 'proved' && !hasEdits(options)
+  const isExact = risks.length === 0 && proof.verdict === 'proved' && !hasEdits(options)
   const proofText = hasEdits(options) ? `before the edits, ${proof.text}` : proof.text
-  const accepted = options.acceptLoss ? risks.map(acceptedFinding) : []
+  const acceptedFindings = options.acceptLoss ? risks.map(acceptedFinding) : []
   return {
     content,
     name: makeSnapshotName(zxid, SUFFIX[compression]),
@@ -125,15 +126,22 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
     },
     proof,
     check: { check: 'digests', ok: VERIFIED_BY_VERDICT[proof.verdict], detail: proofText },
-    detail: detailOf(content, exact, proofText, dropped),
+    detail: detailOf(content, isExact, proofText, droppedSessions),
     loses: { ...missingTxns(risks), ...removedTotals },
-    omitted: joinLosses({ ...missing, ...removedTotals }, after.loses),
-    edits: edited.notes,
+    omitted: joinLosses({ ...gapLoss, ...removedTotals }, laterHistory.loses),
+    edits: editResult.notes,
     required: requiredProperties(treeRequirements(tree)),
     reach,
     refused,
-    findings: [...skippedSnapshots(restored), ...restored.findings, ...after.findings, ...accepted],
+    findings: [...skippedSnapshots(restored), ...restored.findings, ...laterHistory.findings, ...acceptedFindings],
   }
+}
+
+/** The znodes and bytes that dropping the sessions and the edits have removed together. */
+function removedData(ephemerals: Dropped | undefined, { removed }: EditedTree): Pick<Loss, 'znodes' | 'bytes'> {
+  const ephemeralLoss = { ...LOSES_NOTHING, znodes: ephemerals?.znodes ?? [], bytes: ephemerals?.bytes ?? 0 }
+  const { znodes, bytes } = joinLosses(ephemeralLoss, { ...LOSES_NOTHING, ...removed })
+  return { znodes, bytes }
 }
 
 const VERIFIED_BY_VERDICT = { proved: true, partly: null, unproved: null, differs: false } as const
@@ -156,23 +164,25 @@ function lastTxnText(restored: Restored, zxid: bigint): string {
 function riskRefusal(options: DraftOptions, risks: readonly RestoreRisk[]): Refusal | null {
   const risk = options.acceptLoss ? undefined : risks[0]
   if (risk === undefined) return null
-  const more = risks.length > 1 ? ` (and ${risks.length - 1} more)` : ''
+  const moreNote = risks.length > 1 ? ` (and ${risks.length - 1} more)` : ''
   const { code, why, counterexample } = risk
   const { allTheSame = '--accept-loss builds it anyway' } = options
   const override = allTheSame === null ? '' : `; ${allTheSame}`
-  return { code, why: `${why}${more}${override}`, counterexample }
+  return { code, why: `${why}${moreNote}${override}`, counterexample }
 }
 
 function detailOf(
   { tree, sessions, zxid, closedLists: closedAcls }: TreeDraft['content'],
-  exact: boolean,
+  isExact: boolean,
   proof: string,
-  dropped: Dropped | undefined,
+  droppedSessions: Dropped | undefined,
 ): string {
-  const without =
-    dropped === undefined ? '' : `, without ${dropped.sessions} sessions and ${dropped.count} ephemeral znodes`
-  const closed = closedAcls.length === 0 ? '' : ', znodes with lost ACLs restricted to the superuser'
-  return `${tree.counts().nodes} znodes, ${plural(sessions.size, 'session')}, ${exact ? 'exactly' : 'as of'} ${hex64(zxid)}${without}${closed}; ${proof}`
+  const droppedNote =
+    droppedSessions === undefined
+      ? ''
+      : `, without ${droppedSessions.sessions} sessions and ${droppedSessions.count} ephemeral znodes`
+  const aclNote = closedAcls.length === 0 ? '' : ', znodes with lost ACLs restricted to the superuser'
+  return `${tree.counts().nodes} znodes, ${plural(sessions.size, 'session')}, ${isExact ? 'exactly' : 'as of'} ${hex64(zxid)}${droppedNote}${aclNote}; ${proof}`
 }
 
 function acceptedFinding({ why }: RestoreRisk): Finding {
@@ -182,14 +192,15 @@ function acceptedFinding({ why }: RestoreRisk): Finding {
 
 /** Maps each ACL reference that no file defines to the number of znodes that use it. */
 function undefinedAcls({ kernel }: Tree, aclOf: (row: number) => bigint): ReadonlyMap<bigint, number> {
-  const found = new Map<bigint, number>()
-  if (aclOf === kernel.aclId && !kernel.hasUndefinedAcl()) return found
+  const znodesByRef = new Map<bigint, number>()
+  const isUnedited = aclOf === kernel.aclId
+  if (isUnedited && !kernel.hasUndefinedAcl()) return znodesByRef
   const acls = kernel.acls()
   for (const row of kernel.rows()) {
     const ref = aclOf(row)
-    if (ref !== OPEN_ACL_REF && !acls.has(ref)) found.set(ref, (found.get(ref) ?? 0) + 1)
+    if (ref !== OPEN_ACL_REF && !acls.has(ref)) znodesByRef.set(ref, (znodesByRef.get(ref) ?? 0) + 1)
   }
-  return found
+  return znodesByRef
 }
 
 /** Servers of 3.8.4, 3.9.2 and later exit with "Failed to fetch acls for" once a transaction touches such a znode. */

@@ -6,6 +6,7 @@ import { hex64 } from '../../../support/bigint.ts'
 import { type Loss, MAX_LOSS_ZNODES } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { plural } from '../../../support/plural.ts'
+import { NO_ROW } from '../../../tree/kernel/tree-kernel.ts'
 import { childIndex, rowOf, type Tree } from '../../../tree/tree.ts'
 
 export interface TreeEdits {
@@ -33,9 +34,9 @@ export function hasEdits({ empty = [], resetAcl = [] }: TreeEdits): boolean {
 
 /** Throws `usage` for edits that would make the tree unusable or make the members diverge. */
 export function checkEdits(edits: TreeEdits & { readonly keepEpoch?: boolean | undefined }): void {
-  const required = edits.empty?.find((path) => REQUIRED_PARENTS.includes(path))
-  if (required !== undefined) {
-    throw new ZkopsError('usage', `cannot empty ${required}: every server requires znodes below it`)
+  const requiredParent = edits.empty?.find((path) => REQUIRED_PARENTS.includes(path))
+  if (requiredParent !== undefined) {
+    throw new ZkopsError('usage', `cannot empty ${requiredParent}: every server requires znodes below it`)
   }
   if (edits.keepEpoch && hasEdits(edits)) {
     throw new ZkopsError('usage', '--keep-epoch cannot be combined with --empty or --reset-acl', {
@@ -47,19 +48,30 @@ export function checkEdits(edits: TreeEdits & { readonly keepEpoch?: boolean | u
 /** Changes the tree in memory. Throws `input.no-znode` if a path does not exist. */
 export function editTree(tree: Tree, zxid: bigint, edits: TreeEdits): EditedTree {
   const { kernel } = tree
-  const removed = { znodes: [] as string[], bytes: 0 }
-  if (!hasEdits(edits)) return { aclOf: kernel.aclId, removed, notes: [] }
+  if (!hasEdits(edits)) return { aclOf: kernel.aclId, removed: { znodes: [], bytes: 0 }, notes: [] }
   const { empty = [], resetAcl = [] } = edits
-  const missing = [...empty, ...resetAcl].find((path) => rowOf(tree.kernel, path) === 0)
-  if (missing !== undefined) {
-    throw new ZkopsError('input.no-znode', `${missing} does not exist at ${hex64(zxid)}`, {
+  const missingPath = [...empty, ...resetAcl].find((path) => rowOf(tree.kernel, path) === NO_ROW)
+  if (missingPath !== undefined) {
+    throw new ZkopsError('input.no-znode', `${missingPath} does not exist at ${hex64(zxid)}`, {
       hint: 'Check the path with zkops snapshot ls. It must include the chroot of the application.',
     })
   }
 
+  const { removed, notes: emptyNotes } = emptyParents(tree, zxid, empty)
+  const { openedRows, notes: aclNotes } = planAclResets(tree, resetAcl)
+  const notes = [...emptyNotes, ...aclNotes]
+  notes.push(
+    "the edits are not transactions, so other members cannot receive them: stop all servers, and replace each member's version-2 in dataDir and dataLogDir",
+  )
+  return { aclOf: (row) => (openedRows.has(row) ? OPEN_ACL_REF : kernel.aclId(row)), removed, notes }
+}
+
+function emptyParents(tree: Tree, zxid: bigint, paths: readonly string[]): Pick<EditedTree, 'removed' | 'notes'> {
+  const { kernel } = tree
+  const removed = { znodes: [] as string[], bytes: 0 }
   const notes: string[] = []
   // Sorting puts a parent first, so a path below it is already gone and is not counted twice.
-  for (const path of [...new Set(empty)].sort()) {
+  for (const path of [...new Set(paths)].sort()) {
     const [parent, ...descendants] = subtreeRows(tree, path)
     if (parent === undefined) continue
     countRemoved(tree, descendants, removed)
@@ -67,38 +79,42 @@ export function editTree(tree: Tree, zxid: bigint, edits: TreeEdits): EditedTree
     notes.push(...emptiedNotes(tree, path, descendants.length))
   }
 
-  const opened = new Set<number>()
+  removed.znodes.sort()
+  return { removed, notes }
+}
+
+/** Selects the rows that are written with the open ACL. The tree itself keeps its ACLs. */
+function planAclResets(tree: Tree, paths: readonly string[]): { openedRows: ReadonlySet<number>; notes: string[] } {
+  const { kernel } = tree
+  const notes: string[] = []
+  const openedRows = new Set<number>()
   // Write access to /zookeeper/config allows reconfiguration, so its ACL is reset only if it is specified explicitly.
-  const config = resetAcl.includes(CONFIG) ? 0 : rowOf(tree.kernel, CONFIG)
-  for (const path of new Set(resetAcl)) {
+  const protectedRow = paths.includes(CONFIG) ? NO_ROW : rowOf(tree.kernel, CONFIG)
+  for (const path of new Set(paths)) {
     const subtree = subtreeRows(tree, path)
-    const changed = subtree.filter((row) => row !== config && kernel.aclId(row) !== OPEN_ACL_REF)
-    for (const row of changed) opened.add(row)
-    const kept = subtree.includes(config) ? `; ${CONFIG} keeps its ACL` : ''
+    const changedRows = subtree.filter((row) => row !== protectedRow && kernel.aclId(row) !== OPEN_ACL_REF)
+    for (const row of changedRows) openedRows.add(row)
+    const configNote = subtree.includes(protectedRow) ? `; ${CONFIG} keeps its ACL` : ''
     notes.push(
-      `${path}: the ACL of ${changed.length} of ${plural(subtree.length, 'znode')} becomes world:anyone:cdrwa${kept}`,
+      `${path}: the ACL of ${changedRows.length} of ${plural(subtree.length, 'znode')} becomes world:anyone:cdrwa${configNote}`,
     )
   }
-  if (opened.size > 0) notes.push('any client can read and change these znodes until you run zkops znode setacl')
-  notes.push(
-    "the edits are not transactions, so other members cannot receive them: stop all servers, and replace each member's version-2 in dataDir and dataLogDir",
-  )
-  removed.znodes.sort()
-  return { aclOf: (row) => (opened.has(row) ? OPEN_ACL_REF : kernel.aclId(row)), removed, notes }
+  if (openedRows.size > 0) notes.push('any client can read and change these znodes until you run zkops znode setacl')
+  return { openedRows, notes }
 }
 
 function emptiedNotes(tree: Tree, path: string, count: number): readonly string[] {
   const { cversion, ephemeralOwner } = tree.kernel.stat(rowOf(tree.kernel, path))
-  const emptied = `${path} is emptied: ${plural(count, 'znode')} removed; its data, ACL and sequence counter (${cversion}) are kept`
+  const note = `${path} is emptied: ${plural(count, 'znode')} removed; its data, ACL and sequence counter (${cversion}) are kept`
   const kind = nodeKind(ephemeralOwner)
-  if (kind !== 'container' && kind !== 'ttl') return [emptied]
-  return [emptied, `${path} is a ${kind === 'ttl' ? 'TTL' : kind} znode, so the server may delete it once it is empty`]
+  if (kind !== 'container' && kind !== 'ttl') return [note]
+  return [note, `${path} is a ${kind === 'ttl' ? 'TTL' : kind} znode, so the server may delete it once it is empty`]
 }
 
 /** The rows of a znode and its descendants, parents first. */
 function subtreeRows(tree: Tree, path: string): readonly number[] {
   const top = rowOf(tree.kernel, path)
-  if (top === 0) return []
+  if (top === NO_ROW) return []
   const children = childIndex(tree.kernel)
   const rows = [top]
   for (const row of rows) children.push(row, rows)

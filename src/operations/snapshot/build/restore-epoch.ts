@@ -37,17 +37,17 @@ export async function restoredMember(
 ): Promise<RestoredMember> {
   const texts = await memberTextFiles(inputPath, myid, zxid)
   const { acceptedEpoch, currentEpoch } = await readMemberFiles(inputPath)
-  const known = [acceptedEpoch ?? 0n, currentEpoch ?? 0n, epochOf(sourceZxid)].reduce(maxOf, epochOf(zxid))
+  const highestEpoch = [acceptedEpoch ?? 0n, currentEpoch ?? 0n, epochOf(sourceZxid)].reduce(maxOf, epochOf(zxid))
   // A standalone server has no epoch to raise.
-  if (keepEpoch || (known === 0n && epoch === undefined)) {
+  if (keepEpoch || (highestEpoch === 0n && epoch === undefined)) {
     const note = `restart the clients: a server at ${hex64(zxid)} rejects clients that have seen a higher zxid`
     return { texts, notes: [note], refused: null }
   }
-  const { accepted, refused } = raisedEpoch(known, epoch)
+  const { accepted, refused } = raisedEpoch(highestEpoch, epoch)
   return {
     texts: [...texts.filter(({ name }) => name === 'myid'), ...epochTextFiles(zxid, accepted)],
     notes: [
-      `acceptedEpoch is raised from ${known} to ${accepted} to avoid reusing zxids. Restore all members; a single member can rejoin a running ensemble only if it is built with --keep-epoch`,
+      `acceptedEpoch is raised from ${highestEpoch} to ${accepted} to avoid reusing zxids. Restore all members; a single member can rejoin a running ensemble only if it is built with --keep-epoch`,
       'restart the clients: running clients can reconnect in the new epoch and are not notified of lost writes',
     ],
     refused,

@@ -33,14 +33,15 @@ export interface BlockPlan {
 const DIGEST_SINCE = 6
 const LAST_ZXID_SINCE = 9
 
-export function blockPlan(known: KnownBlocks): BlockPlan {
-  const { original, minor } = known
-  const digest = digestSource(known)
+export function blockPlan(inputs: KnownBlocks): BlockPlan {
+  const { original, minor } = inputs
+  const digest = digestSource(inputs)
   // A last zxid without a digest loads only if digests are disabled. A snapshot with neither always loads.
   if (digest === 'none') return { digest, lastZxid: null }
   if (minor === undefined) return { digest, lastZxid: original.lastZxid }
   if (minor < LAST_ZXID_SINCE) return { digest, lastZxid: null }
-  return { digest, lastZxid: original.lastZxid ?? (isExact(original) ? original.nameZxid : null) }
+  const provenZxid = isExact(original) ? original.nameZxid : null
+  return { digest, lastZxid: original.lastZxid ?? provenZxid }
 }
 
 function digestSource({ original, block, minor, omitsZnodes }: KnownBlocks): BlockPlan['digest'] {

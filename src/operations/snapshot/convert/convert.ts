@@ -43,7 +43,8 @@ import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
 import { convertedBytes } from './converted-bytes.ts'
-import { countSelection, type Selection, type SelectionCounts, selector } from './selection.ts'
+import { countSelection, type SelectionCounts } from './count-selection.ts'
+import { type Selection, selector } from './selection.ts'
 
 /** For a directory, the latest tree is used unless a point in time is specified. */
 export interface ConvertOptions extends ReadSnapshotOptions, TreeLocation {
@@ -89,20 +90,20 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const refused = (await refusalOf(options, counts, findings)) ?? reach.refusal ?? null
   if (refused !== null) return refusedChange(plan, refused, findings)
 
-  const planned = {
+  const plannedOutput = {
     output,
     sizes: [counts.keptBytes + SESSION_BYTES * keptSessions],
     isCompressed: compression !== 'none',
   }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
-  return directoryChange(withNotes(plan, [note]), findings, planned, async () => {
+  return directoryChange(withNotes(plan, [note]), findings, plannedOutput, async () => {
     const pieces = convertedBytes(snapshot, selection, (digest) => blocksOf(blocks, counts.block, digest), options)
     return fillDirectory(options, accessOf([snapshot.file, ...logs]), async (directory) => {
       await directory.write(name, async (write) => {
         for await (const piece of compressPieces(pieces, compression)) await write(piece)
       })
-      const isAsPlanned = ({ nodes, sessions, nameZxid, digest }: VerifySnapshotResult) =>
-        nodes === counts.nodes && sessions === keptSessions && nameZxid === zxid && digest?.match !== false
+      const isAsPlanned = ({ nodes, sessions: writtenSessions, nameZxid, digest }: VerifySnapshotResult) =>
+        nodes === counts.nodes && writtenSessions === keptSessions && nameZxid === zxid && digest?.match !== false
       return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
     })
   })
@@ -119,8 +120,9 @@ function outputCompression(
   options: ConvertOptions,
 ): Compression {
   // A replayed tree inherits the compression of its base snapshot.
-  const form = snapshot.open === undefined ? original.compression : (snapshotFile(snapshot.file).namedForm ?? 'none')
-  const compression = options.compression ?? form
+  const isReplayed = snapshot.open !== undefined
+  const inputCompression = isReplayed ? (snapshotFile(snapshot.file).namedForm ?? 'none') : original.compression
+  const compression = options.compression ?? inputCompression
   if (compression !== 'none' && minor !== undefined && minor < COMPRESSION_SINCE) {
     throw new ZkopsError('usage', `ZooKeeper ${options.zookeeper} cannot read compressed snapshots (added in 3.6)`, {
       hint: 'Add --compression none.',
@@ -134,8 +136,8 @@ async function refusalOf(
   { unmatchedPath, keptByKind }: SelectionCounts,
   findings: readonly Finding[],
 ): Promise<Refusal | null> {
-  const blocked = await targetRefusal(output)
-  if (blocked !== undefined) return blocked
+  const outputRefusal = await targetRefusal(output)
+  if (outputRefusal !== undefined) return outputRefusal
   if (unmatchedPath !== undefined) {
     const path = unmatchedPath || '/'
     return refusal('no-such-znode', `the snapshot has no znode ${path}`, { path })

@@ -36,8 +36,8 @@ export async function* convertedBytes(
         writer.begin(snapshotStart(header, sessions, part.acls))
         break
       case 'nodes': {
-        const kept = gather(part)
-        if (kept.length > 0) writer.rawNodes(kept)
+        const keptBytes = gather(part)
+        if (keptBytes.length > 0) writer.rawNodes(keptBytes)
         break
       }
       case 'end':
@@ -56,23 +56,24 @@ function snapshotStart(header: SnapshotHeader | undefined, sessions: SessionTabl
 
 /** Returns a function that concatenates the kept znodes of a batch. Its result is valid until the next call. */
 function keptNodeCollector(selector: Selector): (batch: NodeBatch) => Uint8Array {
-  let gathered = new Uint8Array()
+  let buffer = new Uint8Array()
   return (batch) => {
     const { bytes, table, count } = batch
     const end = (row: number) => table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
-    const all = bytes.subarray(nodeIndex(batch, 0), end(count - 1))
-    if (!selector.selects) return all
+    const batchBytes = bytes.subarray(nodeIndex(batch, 0), end(count - 1))
+    if (!selector.selects) return batchBytes
     // Batch sizes vary slightly, so spare capacity avoids frequent reallocation.
-    if (gathered.length < all.length) gathered = new Uint8Array(2 * all.length)
-    let used = 0
+    if (buffer.length < batchBytes.length) buffer = new Uint8Array(2 * batchBytes.length)
+    let usedBytes = 0
+    // Each run of kept rows is copied at once. The increment skips the rejected row that ends a run.
     for (let row = 0; row < count; row++) {
-      const first = row
+      const firstRow = row
       while (row < count && selector.keeps(batch, row)) row++
-      if (row === first) continue
-      const run = bytes.subarray(nodeIndex(batch, first), end(row - 1))
-      gathered.set(run, used)
-      used += run.length
+      if (row === firstRow) continue
+      const run = bytes.subarray(nodeIndex(batch, firstRow), end(row - 1))
+      buffer.set(run, usedBytes)
+      usedBytes += run.length
     }
-    return gathered.subarray(0, used)
+    return buffer.subarray(0, usedBytes)
   }
 }

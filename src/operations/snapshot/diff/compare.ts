@@ -14,9 +14,10 @@ import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Count } from '../../../support/json-types.ts'
-import { ADDED, DECLINED, FastComparison, type OnPair } from './fast-compare.ts'
+import { ADDED, DECLINED, FastComparison, NO_ENTRY, type OnPair } from './fast-compare.ts'
 import { fileChangedError, type LeftSide } from './left-side.ts'
 
+/** In the order of the bits of DIFFERS: field `i` has the bit `1 << i`. */
 export const CHANGE_FIELDS = ['data', 'acl', 'owner', 'version', 'stat'] as const
 export type ChangeField = (typeof CHANGE_FIELDS)[number]
 
@@ -57,14 +58,15 @@ export interface CompareOptions {
 }
 
 const { data: DATA, acl: ACL, owner: OWNER, version: VERSION, other: OTHER } = DIFFERS
+const LETTER_Z = 0x7a
 
 export class NodeComparison {
   private readonly options: CompareOptions
-  private readonly wanted: number
+  private readonly reportedBits: number
   private readonly fast: FastComparison | undefined
-  private same: ReturnType<typeof sameAcls> | undefined
+  private aclComparer: ReturnType<typeof sameAcls> | undefined
   private readonly counts = { added: 0, removed: 0, changed: 0 }
-  private readonly byField = [0, 0, 0, 0, 0]
+  private readonly countsByField = [0, 0, 0, 0, 0]
   /** The location of the current right znode, and the bytes of the last left candidate. */
   private right: Buffer = Buffer.alloc(0)
   private at = 0
@@ -72,52 +74,53 @@ export class NodeComparison {
   private length = 0
   private leftBytes: Buffer = Buffer.alloc(0)
   /** Whether the entire record of the candidate equals the right one. */
-  private equal = false
+  private isRecordEqual = false
   /** The index entry that `compare` found. */
-  private entry = -1
+  private entry = NO_ENTRY
 
   constructor(options: CompareOptions) {
     const { left, onPair } = options
     this.options = options
-    this.fast = left.pair && new FastComparison(left, left.pair, onPair)
-    this.wanted = options.stat ? DATA | ACL | OWNER | VERSION | OTHER : DATA | ACL | OWNER | VERSION
+    this.fast = left.pair === undefined ? undefined : new FastComparison(left, left.pair, onPair)
+    this.reportedBits = options.stat ? DATA | ACL | OWNER | VERSION | OTHER : DATA | ACL | OWNER | VERSION
   }
 
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every znode, so it chooses between the kernel and the fallback without a result object.
   batch(batch: NodeBatch): void {
     const { bytes, acls, count } = batch
-    const { fast, wanted } = this
+    const { fast, reportedBits } = this
     const { left, onChange } = this.options
-    this.same ??= sameAcls(left.acls, acls)
+    this.aclComparer ??= sameAcls(left.acls, acls)
     this.right = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     fast?.startBatch(batch)
     for (let row = 0; row < count; row++) {
-      let differs = fast === undefined ? DECLINED : fast.compare(batch, row)
-      const isFast = differs !== DECLINED
-      if (!isFast) differs = this.compare(batch, row)
+      let changedBits = fast === undefined ? DECLINED : fast.compare(batch, row)
+      const isFast = changedBits !== DECLINED
+      if (!isFast) changedBits = this.compare(batch, row)
       const entry = isFast ? fast!.entry : this.entry
-      if (differs === ADDED) {
+      if (changedBits === ADDED) {
         this.counts.added++
       } else {
         if (!left.index.markSeen(entry)) {
           throw duplicateNodeError(this.options.rightFile, pathAt(batch, row), nodeIndex(batch, row) + batch.base)
         }
-        if ((differs & wanted) === 0) continue
-        this.countChange(differs)
+        if ((changedBits & reportedBits) === 0) continue
+        this.countChange(changedBits)
       }
-      if (onChange === undefined || (isFast && fast!.report(Math.max(0, differs)))) continue
-      onChange(this.changeOf(batch, row, entry, differs))
+      if (onChange === undefined) continue
+      const isReported = isFast && fast!.report(changedBits === ADDED ? 0 : changedBits)
+      if (!isReported) onChange(this.changeOf(batch, row, entry, changedBits))
     }
   }
 
   /** Decodes both sides of an added or changed znode. */
-  private changeOf(batch: NodeBatch, row: number, entry: number, differs: number): NodeChange {
+  private changeOf(batch: NodeBatch, row: number, entry: number, changedBits: number): NodeChange {
     const { left } = this.options
     const after = { node: nodeAt(batch, row), acls: batch.acls }
     const { path } = after.node
-    if (differs === ADDED) return { change: 'added', path, fields: [], before: null, after }
+    if (changedBits === ADDED) return { change: 'added', path, fields: [], before: null, after }
     const before = { node: left.node(left.index.offset(entry)), acls: left.acls }
-    return { change: 'changed', path, fields: CHANGE_FIELDS.filter((_, i) => differs & (1 << i)), before, after }
+    return { change: 'changed', path, fields: CHANGE_FIELDS.filter((_, i) => changedBits & (1 << i)), before, after }
   }
 
   /** Compares a znode of any kind. Returns ADDED or the DIFFERS bits, and sets `entry`. */
@@ -129,8 +132,9 @@ export class NodeComparison {
     this.at = table[word + ROW.at]!
     this.dataAt = table[word + ROW.dataAt]!
     this.length = aclAt + AFTER_DATA_BYTES - this.at
-    this.entry = index.find(table[word + ROW.hash]!, table[word + ROW.hash + 1]!, this.isPath)
-    if (this.entry === -1) return ADDED
+    // The hash of the path takes two words.
+    this.entry = index.find(table[word + ROW.hash]!, table[word + ROW.hash + 1]!, this.matchCandidate)
+    if (this.entry === NO_ENTRY) return ADDED
     return withoutLocal(pathAt(batch, row), this.differences(index.offset(this.entry), aclAt))
   }
 
@@ -147,17 +151,17 @@ export class NodeComparison {
       const before = { node: left.node(offset), acls: left.acls }
       onChange({ change: 'removed', path: before.node.path, fields: [], before, after: null })
     }
-    const [data, acl, owner, version, stat] = this.byField as [number, number, number, number, number]
+    const [data, acl, owner, version, stat] = this.countsByField as [number, number, number, number, number]
     return { ...this.counts, fields: { data, acl, owner, version, stat } }
   }
 
-  /** Whether the left znode at `offset` has the path of the current right znode. */
-  private readonly isPath = (offset: number): boolean => {
+  /** Whether the left znode at `offset` has the path of the current right znode. Keeps its bytes for `differences`. */
+  private readonly matchCandidate = (offset: number): boolean => {
     const { right, at, length, dataAt } = this
     const left = this.options.left.bytes(offset, length)
     this.leftBytes = left
-    this.equal = left.length === length && right.compare(left, 0, length, at, at + length) === 0
-    if (this.equal) return true
+    this.isRecordEqual = left.length === length && right.compare(left, 0, length, at, at + length) === 0
+    if (this.isRecordEqual) return true
     const pathBytes = dataAt - at
     return left.length >= pathBytes && right.compare(left, 0, pathBytes, at, dataAt) === 0
   }
@@ -171,37 +175,40 @@ export class NodeComparison {
   private differences(offset: number, aclAt: number): number {
     const { right, at, length, leftBytes } = this
     const aclFrom = aclAt - at
-    if (this.equal) return this.sameAcl(right, aclAt, aclAt) ? 0 : ACL
-    const data = this.dataAt - at
-    if (leftBytes.length < data + INT_BYTES) throw fileChangedError(this.options.leftFile, offset)
-    const dataDiffers = leftBytes.length < aclFrom || right.compare(leftBytes, data, aclFrom, this.dataAt, aclAt) !== 0
+    if (this.isRecordEqual) return this.sameAcl(right, aclAt, aclAt) ? 0 : ACL
+    const dataFrom = this.dataAt - at
+    if (leftBytes.length < dataFrom + INT_BYTES) throw fileChangedError(this.options.leftFile, offset)
+    const dataDiffers =
+      leftBytes.length < aclFrom || right.compare(leftBytes, dataFrom, aclFrom, this.dataAt, aclAt) !== 0
     if (!dataDiffers && leftBytes.length === length) return this.statDifferences(leftBytes, aclFrom, aclAt)
-    const leftAcl = data + INT_BYTES + Math.max(0, leftBytes.readInt32BE(data))
-    const rest = this.options.left.bytes(offset + leftAcl, AFTER_DATA_BYTES)
-    if (rest.length < AFTER_DATA_BYTES) throw fileChangedError(this.options.leftFile, offset)
-    return (dataDiffers ? DATA : 0) | this.statDifferences(rest, 0, aclAt)
+    const leftAcl = dataFrom + INT_BYTES + Math.max(0, leftBytes.readInt32BE(dataFrom))
+    const aclAndStat = this.options.left.bytes(offset + leftAcl, AFTER_DATA_BYTES)
+    if (aclAndStat.length < AFTER_DATA_BYTES) throw fileChangedError(this.options.leftFile, offset)
+    return (dataDiffers ? DATA : 0) | this.statDifferences(aclAndStat, 0, aclAt)
   }
 
   /** `from` is the index of the ACL reference in `left`. The stat follows it. */
   private statDifferences(left: Buffer, from: number, aclAt: number): number {
     const { right } = this
-    const differs = (field: number, to: number) =>
+    // Compares the fields from `field` up to, but not including, `to`.
+    const rangeDiffers = (field: number, to: number) =>
       right.compare(left, from + field, from + to, aclAt + field, aclAt + to) !== 0
     const other =
-      differs(STAT.czxid, STAT.version) ||
-      differs(STAT.cversion, STAT.aversion) ||
-      differs(STAT.pzxid, AFTER_DATA_BYTES)
+      rangeDiffers(STAT.czxid, STAT.version) ||
+      rangeDiffers(STAT.cversion, STAT.aversion) ||
+      rangeDiffers(STAT.pzxid, AFTER_DATA_BYTES)
     return (
       (this.sameAcl(left, from, aclAt) ? 0 : ACL) |
-      (differs(STAT.ephemeralOwner, STAT.pzxid) ? OWNER : 0) |
-      (differs(STAT.version, STAT.cversion) || differs(STAT.aversion, STAT.ephemeralOwner) ? VERSION : 0) |
+      (rangeDiffers(STAT.ephemeralOwner, STAT.pzxid) ? OWNER : 0) |
+      (rangeDiffers(STAT.version, STAT.cversion) || rangeDiffers(STAT.aversion, STAT.ephemeralOwner) ? VERSION : 0) |
       (other ? OTHER : 0)
     )
   }
 
+  /** A reference is passed as two 32-bit halves, to avoid a bigint for each znode. */
   private sameAcl(left: Buffer, from: number, aclAt: number): boolean {
     const { right } = this
-    return this.same!(
+    return this.aclComparer!(
       left.readUInt32BE(from),
       left.readUInt32BE(from + INT_BYTES),
       right.readUInt32BE(aclAt),
@@ -209,9 +216,9 @@ export class NodeComparison {
     )
   }
 
-  private countChange(differs: number): void {
+  private countChange(changedBits: number): void {
     this.counts.changed++
-    for (let i = 0; i < CHANGE_FIELDS.length; i++) if (differs & (1 << i)) this.byField[i]!++
+    for (let i = 0; i < CHANGE_FIELDS.length; i++) if (changedBits & (1 << i)) this.countsByField[i]!++
   }
 }
 
@@ -219,11 +226,11 @@ export class NodeComparison {
  * Treats server-local values as `stat` differences: quota usage, which a server recounts at startup
  * (DataTree.setupQuota), and the version of /zookeeper/config (ZKDatabase.initConfigInZKDatabase).
  */
-function withoutLocal(path: Uint8Array, differs: number): number {
+function withoutLocal(path: Uint8Array, changedBits: number): number {
   // Most paths do not start with "/z" and need no decoding.
-  if (path[1] !== 0x7a) return differs
-  const local = localFields(textOf(path))
-  return differs & local ? (differs & ~local) | OTHER : differs
+  if (path[1] !== LETTER_Z) return changedBits
+  const localBits = localFields(textOf(path))
+  return changedBits & localBits ? (changedBits & ~localBits) | OTHER : changedBits
 }
 
 function localFields(path: string): number {

@@ -81,9 +81,9 @@ export async function diffSnapshots(options: DiffSnapshotsOptions): Promise<Diff
 
 /** A replayed tree is not retained, because the right side may need as much memory. */
 async function readLeft(before: DataInput, options: DiffSnapshotsOptions) {
-  const found = await usableSnapshot(before)
-  const left = await openLeftSide(found.snapshot, options)
-  return { left, side: sideOf(before, found, left.index.count), findings: found.findings }
+  const source = await usableSnapshot(before)
+  const left = await openLeftSide(source.snapshot, options)
+  return { left, side: sideOf(before, source, left.index.count), findings: source.findings }
 }
 
 function sideOf(

@@ -35,23 +35,24 @@ export interface LeftSide {
 
 /** Larger than the record of an ordinary node. */
 const NODE_BYTES = 1 << 10
+const LARGE_NODE_BYTES = 4 * NODE_BYTES
 /** Exceeds any znode that was read. Lengths are checked again because the file may have changed. */
 const MAX_BYTES = 256 << 20
 
 /** Reads the entire snapshot. Throws `input.damaged-snapshot` if it is damaged, and `input.*` for file errors. */
 export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnapshotOptions): Promise<LeftSide> {
   const { file } = snapshot
-  const plain = snapshot.open === undefined && (await isPlainFile(file, options.signal))
-  const copy = plain ? undefined : await temporaryCopy()
-  let cached: CachedFile | undefined
+  const isPlain = snapshot.open === undefined && (await isPlainFile(file, options.signal))
+  const copy = isPlain ? undefined : await temporaryCopy()
+  let cachedFile: CachedFile | undefined
   const close = async () => {
-    await cached?.close()
+    await cachedFile?.close()
     await copy?.remove()
   }
   try {
     // The file is opened first, so it stays readable if it is deleted after indexing.
     const pair = createNodePair(CACHE_BYTES)
-    cached = await openCached(copy?.file ?? file, pair?.cache)
+    cachedFile = await openCached(copy?.file ?? file, pair?.cache)
     const index = new NodeIndex()
     let acls = aclTable([])
     for await (const part of readSnapshot(snapshot, options)) {
@@ -65,8 +66,8 @@ export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnap
       }
     }
     index.finish()
-    const shift = copy?.begins() ?? 0
-    return { index, acls, pair, ...nodeReader(cached, shift, file, pair), close }
+    const fileStart = copy?.startOffset() ?? 0
+    return { index, acls, pair, ...nodeReader(cachedFile, fileStart, file, pair), close }
   } catch (error) {
     await close()
     throw error
@@ -74,25 +75,28 @@ export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnap
 }
 
 function nodeReader(
-  cached: CachedFile,
-  shift: number,
+  cachedFile: CachedFile,
+  fileStart: number,
   file: string,
   pair: NodePair | undefined,
 ): Pick<LeftSide, 'bytes' | 'node' | 'select'> {
-  const isWithin = (offset: number, length: number): boolean =>
-    pair!.setLeft(cached.locate(offset - shift, length), cached.end())
+  const tryLoad = (offset: number, length: number): boolean =>
+    pair!.setLeft(cachedFile.locate(offset - fileStart, length), cachedFile.end())
   return {
-    select: (offset) => isWithin(offset, 1) || isWithin(offset, 4 * NODE_BYTES) || isWithin(offset, MAX_RECORD_BYTES),
-    bytes: (offset, length) => cached.bytes(offset - shift, length),
+    // The size of the record is unknown, so ever larger reads are tried until it fits.
+    select: (offset) => tryLoad(offset, 1) || tryLoad(offset, LARGE_NODE_BYTES) || tryLoad(offset, MAX_RECORD_BYTES),
+    bytes: (offset, length) => cachedFile.bytes(offset - fileStart, length),
     node(offset) {
       let length = NODE_BYTES
       for (;;) {
-        const bytes = cached.bytes(offset - shift, length)
+        const bytes = cachedFile.bytes(offset - fileStart, length)
         const node = nodeIn(bytes)
         if (node !== undefined) return node
-        const wanted = bytes.length < INT_BYTES ? 0 : lengthOf(bytes)
-        if (wanted <= bytes.length || bytes.length < length || wanted > MAX_BYTES) throw fileChangedError(file, offset)
-        length = wanted
+        const neededBytes = bytes.length < INT_BYTES ? 0 : lengthOf(bytes)
+        if (neededBytes <= bytes.length || bytes.length < length || neededBytes > MAX_BYTES) {
+          throw fileChangedError(file, offset)
+        }
+        length = neededBytes
       }
     },
   }
@@ -115,9 +119,9 @@ export function fileChangedError(file: string, offset: number): ZkopsError {
 
 async function isPlainFile(file: string, signal: AbortSignal): Promise<boolean> {
   if (file === '-') return false
-  const found = await stat(file).catch(throwFileError(file))
+  const status = await stat(file).catch(throwFileError(file))
   // A pipe can be read only once.
-  if (!found.isFile() && !found.isDirectory()) return false
+  if (!status.isFile() && !status.isDirectory()) return false
   return isUncompressed(file, signal)
 }
 
@@ -125,7 +129,7 @@ interface Copy {
   readonly file: string
   add(batch: NodeBatch): void
   /** The snapshot offset of the first copied byte. */
-  begins(): number
+  startOffset(): number
   remove(): Promise<void>
 }
 
@@ -133,16 +137,16 @@ async function temporaryCopy(): Promise<Copy> {
   const temporary = await temporaryDirectory('zkops-diff-')
   const file = join(temporary.directory, 'nodes')
   const handle = await open(file, 'wx', 0o600)
-  let begins: number | undefined
+  let startOffset: number | undefined
   return {
     file,
     add(batch) {
       const from = nodeIndex(batch, 0)
       const to = batch.table[(batch.count - 1) * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
-      begins ??= from + batch.base
+      startOffset ??= from + batch.base
       withTemporaryErrors(temporary.directory, () => writeFully(handle.fd, batch.bytes.subarray(from, to)))
     },
-    begins: () => begins ?? 0,
+    startOffset: () => startOffset ?? 0,
     async remove() {
       await handle.close()
       await temporary.remove()

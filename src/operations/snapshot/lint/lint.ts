@@ -47,6 +47,40 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
   const { snapshot, logs, findings: inputFindings } = await usableSnapshot(input)
   const { file, nameZxid } = snapshot
   const collector = new FindingCollector()
+  const { nodes, quotas, referenceFindings } = await checkNodes(snapshot, collector, options)
+  await checkQuotas(quotas, snapshot, collector, options)
+
+  const treeFindings = [
+    ...referenceFindings,
+    ...collector.findings().map((finding) => withRemedy(finding, options.member ? input : options)),
+  ]
+  const isReplayed = snapshot.open !== undefined
+  const findings = [...inputFindings, ...(isReplayed ? treeFindings.map(withoutOffset) : treeFindings)]
+  return {
+    file,
+    logs,
+    zxid: nameZxid,
+    nodes,
+    quotas: quotas.byPath.size,
+    findings: findings.sort(bySeverity),
+    omitted: collector.omitted(),
+  }
+}
+
+interface CheckedNodes {
+  readonly nodes: number
+  readonly quotas: Quotas
+  /** The findings about the ACLs and sessions that znodes refer to. */
+  readonly referenceFindings: readonly Finding[]
+}
+
+/** The first pass: reports the problems of znodes and sessions to `collector`, and finds the quotas. */
+async function checkNodes(
+  snapshot: ReadableSnapshot,
+  collector: FindingCollector,
+  options: ReadSnapshotOptions,
+): Promise<CheckedNodes> {
+  const { file, nameZxid } = snapshot
   const lint = new NodeLint(collector, file, options.juteMaxbuffer)
   const findSecrets = readableSecrets(collector, file)
   const checks = new NodeChecks()
@@ -54,7 +88,7 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
   const limit = payloadLimit(options.juteMaxbuffer)
   const sessions = new SessionSizes(limit)
   let nodes = 0
-  let fuzzy = false
+  let isFuzzy = false
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'sessions') {
       checks.setSessions(part.sessions)
@@ -68,31 +102,17 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
     } else if (part.kind === 'end') {
       requireIntact(part, file)
       nodes = part.end.nodes
-      fuzzy = fuzzySpan(part, nameZxid) !== null
+      isFuzzy = fuzzySpan(part, nameZxid) !== null
     }
   }
   lint.finish()
   for (const session of sessions.large()) {
     collector.add('tree.session-near-limit', () => ({ ...sessionFinding(session, limit), file }))
   }
-  await checkQuotas(quotas, snapshot, collector, options)
 
   // Misplaced znodes are already reported as tree.unordered.
-  const references = checks.findings(file, [], fuzzy)
-  const treeFindings = [
-    ...references,
-    ...collector.findings().map((finding) => withRemedy(finding, options.member ? input : options)),
-  ]
-  const findings = [...inputFindings, ...(snapshot.open === undefined ? treeFindings : treeFindings.map(withoutOffset))]
-  return {
-    file,
-    logs,
-    zxid: nameZxid,
-    nodes,
-    quotas: quotas.byPath.size,
-    findings: findings.sort(bySeverity),
-    omitted: collector.omitted(),
-  }
+  const referenceFindings = checks.findings(file, [], isFuzzy)
+  return { nodes, quotas, referenceFindings }
 }
 
 /** Reads the snapshot again to count the usage of its quotas, if it has any. */
@@ -123,8 +143,8 @@ function withRemedy(finding: Finding, { location, config, logDir }: TreeLocation
   if (config !== undefined) words.push('--config', quoted(config))
   if (logDir !== undefined) words.push('--log-dir', quoted(logDir))
   const source = words.join(' ')
-  const live = `zkops znode rm ${quoted(path)} --recursive --keep-root`
-  const offline = `zkops snapshot build ${source} --empty ${quoted(path)} --output emptied`
-  const fallback = location === '-' || source === '' ? '' : `, or if the servers cannot start: ${offline}`
-  return { ...finding, remedy: `${remedy} To remove all of them: ${live}${fallback}` }
+  const liveCommand = `zkops znode rm ${quoted(path)} --recursive --keep-root`
+  const offlineCommand = `zkops snapshot build ${source} --empty ${quoted(path)} --output emptied`
+  const fallback = location === '-' || source === '' ? '' : `, or if the servers cannot start: ${offlineCommand}`
+  return { ...finding, remedy: `${remedy} To remove all of them: ${liveCommand}${fallback}` }
 }

@@ -15,6 +15,7 @@ import type { FindingCollector } from './collector.ts'
 const REPLY_BYTES = 16 + 4 + 68
 /** The fraction of a limit at which warnings start. */
 const WARNING_FRACTION = 0.8
+const NOT_CACHED = -1
 const LAST_SEQUENCE = 2 ** 31 - 1
 const CRITICAL_SEQUENCE = 0.95
 const MODIFYING_PERMS = PERM.write | PERM.create | PERM.delete | PERM.admin
@@ -37,10 +38,13 @@ export class NodeLint {
   private readonly levels: Level[] = []
   /** The depth of the previous znode, or -1 at the start. */
   private depth = -1
-  private ordered = true
-  private openTop: { readonly path: string; readonly perms: number; readonly depth: number; nodes: number } | undefined
+  private isOrdered = true
+  private writableSubtree:
+    | { readonly path: string; readonly perms: number; readonly depth: number; nodes: number }
+    | undefined
+  /** The last ACL reference and its permissions. The reference is kept as two halves, to avoid a bigint per znode. */
   private lastRef: readonly [number, number] = [0, 0]
-  private lastPerms = -1
+  private lastPerms = NOT_CACHED
 
   constructor(collector: FindingCollector, file: string, juteMaxbuffer: number) {
     this.collector = collector
@@ -57,29 +61,30 @@ export class NodeLint {
       const dataAt = table[word + ROW.dataAt]!
       const aclAt = table[word + ROW.aclAt]!
       const dataBytes = aclAt - dataAt - INT_BYTES
-      if (dataBytes + REPLY_BYTES >= this.limit * WARNING_FRACTION) this.nearLimit(batch, row, dataBytes)
+      if (dataBytes + REPLY_BYTES >= this.limit * WARNING_FRACTION) this.reportLargeValue(batch, row, dataBytes)
       const counter = view.getInt32(aclAt + STAT.cversion)
-      if (counter < 0 || counter >= LAST_SEQUENCE * WARNING_FRACTION) this.nearOverflow(batch, row, counter)
-      if (this.ordered) this.place(batch, row, flags, dataAt - at - INT_BYTES)
-      if (this.ordered) this.checkWorldWritable(batch, row, flags >>> DEPTH_SHIFT, aclAt)
+      if (counter < 0 || counter >= LAST_SEQUENCE * WARNING_FRACTION) this.reportSequence(batch, row, counter)
+      if (this.isOrdered) this.enterNode(batch, row, flags, dataAt - at - INT_BYTES)
+      // The call above may have found this znode out of order.
+      if (this.isOrdered) this.checkWorldWritable(batch, row, flags >>> DEPTH_SHIFT, aclAt)
     }
   }
 
   finish(): void {
-    this.leave(0)
-    this.closeTop(0)
+    this.closeLevels(0)
+    this.closeWritableSubtree(0)
   }
 
   /** Closes the finished subtrees and adds the znode to its parent. */
-  private place(batch: NodeBatch, row: number, flags: number, pathBytes: number): void {
+  private enterNode(batch: NodeBatch, row: number, flags: number, pathBytes: number): void {
     const depth = flags >>> DEPTH_SHIFT
-    this.leave(depth)
+    this.closeLevels(depth)
     if (flags & (NODE_FLAG.parentNotOpen | NODE_FLAG.noSlash)) {
-      this.ordered = false
+      this.isOrdered = false
       this.collector.add('tree.unordered', () => ({
         severity: 'warning',
         message: 'the znode does not follow its parent: subtrees are not counted from here on',
-        ...this.at(batch, row),
+        ...this.locationOf(batch, row),
       }))
       return
     }
@@ -88,7 +93,8 @@ export class NodeLint {
       if (parent.children++ === 0) {
         parent.path = parent.pathBytes === 0 ? '/' : textOf(pathAt(batch, row).subarray(0, parent.pathBytes))
       }
-      parent.listBytes += INT_BYTES + pathBytes - parent.pathBytes - 1
+      const nameBytes = pathBytes - parent.pathBytes - '/'.length
+      parent.listBytes += INT_BYTES + nameBytes
     }
     this.levels[depth] ??= { pathBytes: 0, children: 0, listBytes: 0, path: '' }
     const level = this.levels[depth]
@@ -99,7 +105,7 @@ export class NodeLint {
   }
 
   /** Closes all open znodes at this depth and deeper. */
-  private leave(depth: number): void {
+  private closeLevels(depth: number): void {
     for (; this.depth >= depth; this.depth--) {
       const { children, listBytes, path } = this.levels[this.depth]!
       const bytes = REPLY_BYTES + listBytes
@@ -116,18 +122,18 @@ export class NodeLint {
     }
   }
 
-  private nearLimit(batch: NodeBatch, row: number, dataBytes: number): void {
+  private reportLargeValue(batch: NodeBatch, row: number, dataBytes: number): void {
     const bytes = dataBytes + REPLY_BYTES
     this.collector.add('tree.node-near-limit', () => ({
       severity: bytes > this.limit ? 'error' : 'warning',
       message: `the value of ${dataBytes} bytes takes ${shareText(bytes, this.limit)} of jute.maxbuffer`,
-      ...this.at(batch, row),
+      ...this.locationOf(batch, row),
       evidence: { dataBytes, bytes, limit: this.limit },
       remedy: 'Shrink or split the value, or start all servers and clients with a larger jute.maxbuffer.',
     }))
   }
 
-  private nearOverflow(batch: NodeBatch, row: number, counter: number): void {
+  private reportSequence(batch: NodeBatch, row: number, counter: number): void {
     const isCritical = counter < 0 || counter >= LAST_SEQUENCE * CRITICAL_SEQUENCE
     this.collector.add('tree.sequence-near-overflow', () => ({
       severity: isCritical ? 'error' : 'warning',
@@ -135,28 +141,28 @@ export class NodeLint {
         counter < 0
           ? `the sequence counter has overflowed (${counter}): new sequential children get negative numbers`
           : `the sequence counter is at ${counter}, ${shareText(counter, LAST_SEQUENCE)} of its maximum`,
-      ...this.at(batch, row),
+      ...this.locationOf(batch, row),
       evidence: { counter, last: LAST_SEQUENCE },
       remedy: 'Move the application to a new parent znode.',
     }))
   }
 
   private checkWorldWritable(batch: NodeBatch, row: number, depth: number, aclAt: number): void {
-    this.closeTop(depth)
+    this.closeWritableSubtree(depth)
     const perms = this.permsOf(batch, aclAt)
     if (perms === 0) return
-    if (this.openTop !== undefined) {
-      this.openTop.nodes++
+    if (this.writableSubtree !== undefined) {
+      this.writableSubtree.nodes++
       return
     }
     const path = textOf(pathAt(batch, row)) || '/'
     if (path === '/') {
-      this.rootIsOpen(perms)
+      this.reportWritableRoot(perms)
       return
     }
     // All clients create quota znodes with the open ACL.
     if (!BUILT_IN.has(path) && !path.startsWith('/zookeeper/quota/')) {
-      this.openTop = { path, perms, depth, nodes: 1 }
+      this.writableSubtree = { path, perms, depth, nodes: 1 }
     }
   }
 
@@ -164,13 +170,13 @@ export class NodeLint {
   private permsOf({ view, acls }: NodeBatch, aclAt: number): number {
     const high = view.getUint32(aclAt)
     const low = view.getUint32(aclAt + INT_BYTES)
-    if (this.lastPerms !== -1 && this.lastRef[0] === high && this.lastRef[1] === low) return this.lastPerms
+    if (this.lastPerms !== NOT_CACHED && this.lastRef[0] === high && this.lastRef[1] === low) return this.lastPerms
     this.lastRef = [high, low]
     this.lastPerms = worldPerms(acls.list(view.getBigInt64(aclAt))) & MODIFYING_PERMS
     return this.lastPerms
   }
 
-  private rootIsOpen(perms: number): void {
+  private reportWritableRoot(perms: number): void {
     this.collector.add('tree.world-writable', () => ({
       severity: 'info',
       message: `the root is world-writable (${permsText(perms)}), which is the default`,
@@ -181,11 +187,11 @@ export class NodeLint {
   }
 
   /** Reports the current world-writable subtree if a znode at this depth is outside it. */
-  private closeTop(depth: number): void {
-    const top = this.openTop
-    if (top === undefined || depth > top.depth) return
-    this.openTop = undefined
-    const { path, perms, nodes } = top
+  private closeWritableSubtree(depth: number): void {
+    const subtree = this.writableSubtree
+    if (subtree === undefined || depth > subtree.depth) return
+    this.writableSubtree = undefined
+    const { path, perms, nodes } = subtree
     this.collector.add('tree.world-writable', () => ({
       severity: path === '/zookeeper/config' ? 'error' : 'warning',
       message: `the znode is world-writable (${permsText(perms)})${descendantsText(nodes - 1)}`,
@@ -196,7 +202,7 @@ export class NodeLint {
     }))
   }
 
-  private at(batch: NodeBatch, row: number): Pick<Finding, 'file' | 'path' | 'offset'> {
+  private locationOf(batch: NodeBatch, row: number): Pick<Finding, 'file' | 'path' | 'offset'> {
     return {
       file: this.file,
       path: textOf(pathAt(batch, row)) || '/',

@@ -12,6 +12,7 @@ import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import type { FindingCollector } from './collector.ts'
 
+const LETTER_Z = 0x7a
 const PREFIX = '/zookeeper/quota'
 const LIMITS_SUFFIX = '/zookeeper_limits'
 /** Further quotas are ignored. */
@@ -34,8 +35,9 @@ const LIMITS = [
 
 export class Quotas {
   readonly byPath = new Map<string, Quota>()
-  private readonly lengths = new Set<number>()
-  private open: { readonly depth: number; readonly quota: Quota }[] = []
+  /** Only a path with one of these lengths can have a quota, so no other is decoded. */
+  private readonly pathLengths = new Set<number>()
+  private enclosingQuotas: { readonly depth: number; readonly quota: Quota }[] = []
 
   /** First pass: finds the quotas. */
   find(batch: NodeBatch): void {
@@ -43,14 +45,14 @@ export class Quotas {
     for (let row = 0; row < batch.count; row++) {
       const at = table[row * ROW_WORDS + ROW.at]!
       // Only a path that is long enough and starts with "/z" is decoded.
-      if (view.getInt32(at) <= PREFIX.length + LIMITS_SUFFIX.length || bytes[at + INT_BYTES + 1] !== 0x7a) continue
+      if (view.getInt32(at) <= PREFIX.length + LIMITS_SUFFIX.length || bytes[at + INT_BYTES + 1] !== LETTER_Z) continue
       const path = textOf(pathAt(batch, row))
       if (!path.startsWith(`${PREFIX}/`) || !path.endsWith(LIMITS_SUFFIX) || this.byPath.size === MAX_QUOTAS) continue
       const quota = readQuota(path, nodeAt(batch, row).data ?? new Uint8Array())
       const quotaPath = path.slice(PREFIX.length, -LIMITS_SUFFIX.length)
       if (quota === null || !('limits' in quota)) continue
       this.byPath.set(quotaPath, { path: quotaPath, limits: quota.limits, count: 0, bytes: 0 })
-      this.lengths.add(Buffer.byteLength(quotaPath))
+      this.pathLengths.add(Buffer.byteLength(quotaPath))
     }
   }
 
@@ -60,13 +62,13 @@ export class Quotas {
     for (let row = 0; row < batch.count; row++) {
       const word = row * ROW_WORDS
       const depth = table[word + ROW.flags]! >>> DEPTH_SHIFT
-      while (this.open.length > 0 && this.open.at(-1)!.depth >= depth) this.open.pop()
-      if (this.lengths.has(view.getInt32(table[word + ROW.at]!))) {
+      while (this.enclosingQuotas.length > 0 && this.enclosingQuotas.at(-1)!.depth >= depth) this.enclosingQuotas.pop()
+      if (this.pathLengths.has(view.getInt32(table[word + ROW.at]!))) {
         const quota = this.byPath.get(textOf(pathAt(batch, row)))
-        if (quota !== undefined) this.open.push({ depth, quota })
+        if (quota !== undefined) this.enclosingQuotas.push({ depth, quota })
       }
       const dataBytes = table[word + ROW.aclAt]! - table[word + ROW.dataAt]! - INT_BYTES
-      for (const { quota } of this.open) {
+      for (const { quota } of this.enclosingQuotas) {
         quota.count++
         quota.bytes += dataBytes
       }

@@ -13,35 +13,16 @@
 import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/reader.ts'
 import { CLOSED_ACL } from '../../../formats/snapshot/acls.ts'
 import { STAT_BYTES } from '../../../formats/snapshot/node.ts'
-import type { LostRange } from '../../../formats/snapshot/salvage/node-survey.ts'
 import { iterateSessions, sessionTable } from '../../../formats/snapshot/sessions.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
 import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
-import { hex64 } from '../../../support/bigint.ts'
+import { type Comparison, compareWith } from './compare-older.ts'
 import { filledParts, runParts, type SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
 import { type LogDigest, logDigest } from './log-digest.ts'
-import {
-  type Comparison,
-  compareWith,
-  missingRows,
-  type OlderOptions,
-  type OlderReplay,
-  olderContent,
-  olderTree,
-} from './older.ts'
+import { missingRows, type OlderOptions, type OlderReplay, olderContent, olderTree } from './older.ts'
 import { type Preview, previewOf } from './preview.ts'
-
-export interface Proof {
-  /**
-   * `complete`: the stored digest or the checksum matches. `replayed`: the logs reach the zxid without a gap but have
-   * no digests. `unproved`: nothing is known to be missing, apart from what no digest covers, but nothing verifies the
-   * result. `incomplete`: data is missing.
-   */
-  readonly verdict: 'complete' | 'replayed' | 'unproved' | 'incomplete'
-  readonly by: 'seal' | 'digest' | 'log-digest' | 'replay' | null
-  readonly text: string
-}
+import { digestProof, type Proof, proofOf, replayProof } from './proof.ts'
 
 /** Describes the data that was taken from the older tree. */
 export interface Filled {
@@ -62,6 +43,11 @@ export interface Choice {
   /** Why a specified older snapshot was not used. */
   readonly notFilled: string | null
 }
+
+/** The reason why the older snapshot cannot be used. */
+type Rejection = string
+
+const isRejection = (result: object | Rejection): result is Rejection => typeof result === 'string'
 
 const NO_BLOCKS: SnapshotBlocks = { digest: null, lastZxid: null }
 /** The root znode of a new server: an empty path and value, the ACL reference -1, and a stat of zeros. */
@@ -89,15 +75,17 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
   const preview = await previewOf(intactOnly, options)
   const loggedDigest = checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
   const proof = proofOf(intact, preview, zxid, loggedDigest)
-  const unfilled = { content: intactOnly, preview, proof, filled: null, notFilled: null }
-  if (proof.verdict === 'complete' || options.from.length === 0) return withBlocks(unfilled, intact, zxid)
+  const intactChoice = { content: intactOnly, preview, proof, filled: null, notFilled: null }
+  if (proof.verdict === 'complete' || options.from.length === 0) return withBlocks(intactChoice, intact, zxid)
   const older = await olderTree(zxid, options)
-  if (typeof older === 'string') return { ...unfilled, notFilled: older }
+  if (isRejection(older)) return { ...intactChoice, notFilled: older }
 
   const comparison = await compareWith(older, intact, zxid, options.signal)
   const sources = { intactOnly, intact, older, comparison, zxid, loggedDigest }
-  const filled = older.risk === null ? await replayedTree(sources, options) : await mergedTree(sources, options)
-  return typeof filled === 'string' ? { ...unfilled, notFilled: filled } : withBlocks(filled, intact, zxid)
+  const filledChoice = older.risk === null ? await replayedTree(sources, options) : await mergedTree(sources, options)
+  return isRejection(filledChoice)
+    ? { ...intactChoice, notFilled: filledChoice }
+    : withBlocks(filledChoice, intact, zxid)
 }
 
 /** What is known about a damaged snapshot and the older tree that may complete it. */
@@ -109,11 +97,11 @@ interface FillSources extends Pick<Filled, 'older' | 'comparison'> {
 }
 
 /** Takes the entire tree from the replay (case 2). Returns the reason if the intact znodes contradict it. */
-async function replayedTree(sources: FillSources, options: OlderOptions): Promise<Choice | string> {
+async function replayedTree(sources: FillSources, options: OlderOptions): Promise<Choice | Rejection> {
   const { intactOnly, intact, older, comparison, zxid, loggedDigest } = sources
   const { restored } = older
-  const trusted = older.proof.verdict === 'proved'
-  if (comparison.other > 0 && !trusted) {
+  const isProved = older.proof.verdict === 'proved'
+  if (comparison.other > 0 && !isProved) {
     return `${comparison.other} intact znodes differ from the replayed tree, starting with ${comparison.firstOther}`
   }
   const content: SalvagedContent = {
@@ -132,15 +120,15 @@ async function replayedTree(sources: FillSources, options: OlderOptions): Promis
 }
 
 /** Completes the intact znodes from the older tree (case 3). Returns the reason if no digest verifies the result. */
-async function mergedTree(sources: FillSources, options: OlderOptions): Promise<Choice | string> {
+async function mergedTree(sources: FillSources, options: OlderOptions): Promise<Choice | Rejection> {
   const { intactOnly, intact, older, comparison, zxid, loggedDigest } = sources
   const { restored, risk } = older
   const rows = missingRows(older, intact, comparison.seen)
   const root = intact.survey.hasRoot ? null : restored.tree.kernel.find(new Uint8Array())
-  const defined = new Map([...comparison.lists, ...intactOnly.lists])
+  const aclsByRef = new Map([...comparison.lists, ...intactOnly.lists])
   const content: SalvagedContent = {
     ...intactOnly,
-    ...olderContent(older, [...defined]),
+    ...olderContent(older, [...aclsByRef]),
     parts: filledParts(intact.survey.runs, intact.survey.lost, { rows, replaced: comparison.changed, root }),
   }
   const preview = await previewOf(content, options)
@@ -151,76 +139,12 @@ async function mergedTree(sources: FillSources, options: OlderOptions): Promise<
   return { content, preview, proof, filled, notFilled: null }
 }
 
-function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDigest: LogDigest | null): Proof {
-  const { survey, checksums } = intact
-  const { lost, lostParents } = survey
-  if (checksums.tree && lost.length === 0) {
-    return {
-      verdict: 'complete',
-      by: 'seal',
-      text: 'complete: the checksum over all data up to the last znode matches',
-    }
-  }
-  const digestMatch = survey.hasRoot && lostParents.size === 0 ? digestProof(intact, preview, zxid, loggedDigest) : null
-  if (digestMatch !== null) return digestMatch
-  const missing = lost.length > 0 || lostParents.size > 0 || !survey.hasRoot
-  if (missing) {
-    return {
-      verdict: 'incomplete',
-      by: null,
-      text: 'incomplete: use it only to inspect or extract data; a server started from it serves a tree with missing znodes, and an ensemble member would differ from the others',
-    }
-  }
-  return {
-    verdict: 'unproved',
-    by: null,
-    text: 'nothing is known to be missing, but no checksum or digest verifies the result: any byte may have changed',
-  }
-}
-
-/** Returns null unless a stored digest matches these znodes. Data outside the digest remains unverified. */
-function digestProof(
-  { checksums, survey }: Intact,
-  { digests, nodes }: Preview,
-  zxid: bigint,
-  loggedDigest: LogDigest | null,
-): Proof | null {
-  const storedDigest = checksums.storedDigest
-  const matchesStored =
-    storedDigest?.version === DIGEST_VERSION && storedDigest.zxid > 0n && digests.includes(storedDigest.value)
-  if (!matchesStored && (loggedDigest === null || !digests.includes(loggedDigest.value))) return null
-  const where = matchesStored
-    ? `stored in the snapshot for ${hex64(storedDigest.zxid)}`
-    : `of ${hex64(zxid)} in ${loggedDigest!.file}`
-  const by = matchesStored ? 'digest' : 'log-digest'
-  if (survey.lost.some(mayContainSystemZnodes)) {
-    const text = `the digest ${where} matches these ${nodes} znodes, but it does not cover znodes under /zookeeper, such as quotas, which may be lost`
-    return { verdict: 'unproved', by, text }
-  }
-  return {
-    verdict: 'complete',
-    by,
-    text: `complete: the digest ${where} matches these ${nodes} znodes; it does not cover sessions, ACLs or znodes under /zookeeper, which may be damaged if the snapshot checksum does not match`,
-  }
-}
-
-/** Whether the range may contain descendants of /zookeeper, which servers write directly after it. */
-function mayContainSystemZnodes({ after, before }: LostRange): boolean {
-  return `${after}/`.startsWith('/zookeeper/') || before?.startsWith('/zookeeper/') === true
-}
-
-function replayProof({ proof }: OlderReplay): Proof {
-  if (proof.verdict === 'proved') {
-    return { verdict: 'complete', by: 'replay', text: `complete: ${proof.text}` }
-  }
-  return { verdict: 'replayed', by: 'replay', text: `${proof.text}; the logs have no gap` }
-}
-
 /** Adds the trailer blocks that are known to be correct. Unverified content gets no digest. */
 function withBlocks(choice: Choice, { checksums }: Intact, zxid: bigint): Choice {
   const { content, preview, proof } = choice
   if (proof.verdict !== 'complete') return choice
-  const originalDigest = checksums.digest ?? (proof.by === 'digest' ? checksums.storedDigest : null)
+  const matchedDigest = proof.by === 'digest' ? checksums.storedDigest : null
+  const originalDigest = checksums.digest ?? matchedDigest
   // A replay yields the tree at exactly that zxid.
   const isRebuilt =
     proof.by === 'log-digest' || proof.by === 'replay' || content.parts.some((part) => part.kind === 'rows')

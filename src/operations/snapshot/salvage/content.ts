@@ -4,22 +4,14 @@
  */
 
 import type { SnapshotFile } from '../../../datadir/data-files.ts'
-import { openSalvage } from '../../../datadir/salvage-source.ts'
 import { nodePieces } from '../../../datadir/write/node-pieces.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
-import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'
 import type { LostRange, NodeRun } from '../../../formats/snapshot/salvage/node-survey.ts'
 import type { Session } from '../../../formats/snapshot/sessions.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../formats/snapshot/writer.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
-import { rangesOf } from '../../../io/range-reader.ts'
 import type { Tree } from '../../../tree/tree.ts'
-
-export interface Range {
-  readonly from: number
-  readonly to: number
-}
+import { openRuns, type Range } from './run-reader.ts'
 
 /** Complete znodes. Ranges of the damaged file must ascend across all parts. */
 type Part =
@@ -85,72 +77,6 @@ async function* partNodes(
   }
 }
 
-export interface RunReader {
-  /** Yields views of the znodes in a range. Ranges must be requested in ascending order. */
-  nodes(range: Range): AsyncGenerator<Uint8Array>
-  close(): Promise<void>
-}
-
-/** Throws `input.*` for file errors. */
-export async function openRuns({ file, namedForm }: SnapshotFile, signal: AbortSignal): Promise<RunReader> {
-  const source = await openSalvage(file, namedForm, signal)
-  const reader = rangesOf(file, source)
-  let position = 0
-  let last: Uint8Array = new Uint8Array()
-  // The buffer is reused, because the garbage collector is slow to free allocations of this size.
-  let buffer = new Uint8Array(2 * STEP_BYTES)
-  let fill = 0
-  const append = async (bytes: Uint8Array): Promise<void> => {
-    if (fill + bytes.length > buffer.length) {
-      const larger = new Uint8Array(2 * (fill + bytes.length))
-      larger.set(buffer.subarray(0, fill))
-      buffer = larger
-    }
-    buffer.set(bytes, fill)
-    fill += bytes.length
-  }
-  return {
-    async *nodes({ from, to }) {
-      // Two znodes may overlap where bytes were removed from the file.
-      const common = Math.max(0, position - from)
-      fill = 0
-      await append(last.subarray(last.length - common))
-      for (let at = from + common; at < to; ) {
-        const until = Math.min(to, at + STEP_BYTES)
-        await reader.copy(at, until, append)
-        at = until
-        position = at
-        last = buffer.slice(Math.max(0, fill - AFTER_DATA_BYTES), fill)
-        const completeBytes = completeNodeBytes(buffer.subarray(0, fill))
-        if (completeBytes > 0) yield buffer.subarray(0, completeBytes)
-        buffer.copyWithin(0, completeBytes, fill)
-        fill -= completeBytes
-      }
-      if (fill > 0) throw new Error(`${file} changed while it was being read`)
-    },
-    close: () => source.close(),
-  }
-}
-
-const STEP_BYTES = 1 << 20
-
-/** The size in bytes of the leading complete znodes. */
-function completeNodeBytes(bytes: Uint8Array): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  let at = 0
-  for (let end = endOfNode(view, at); end !== undefined; end = endOfNode(view, at)) at = end
-  return at
-}
-
-/** Returns undefined if the znode is incomplete. */
-export function endOfNode(view: DataView, at: number): number | undefined {
-  if (at + INT_BYTES > view.byteLength) return undefined
-  const dataAt = at + INT_BYTES + view.getUint32(at)
-  if (dataAt + INT_BYTES > view.byteLength) return undefined
-  const end = dataAt + INT_BYTES + Math.max(0, view.getInt32(dataAt)) + AFTER_DATA_BYTES
-  return end > view.byteLength ? undefined : end
-}
-
 export interface ReplacementRows {
   /** The rows for each lost range, keyed by the index of the range. */
   readonly rows: ReadonlyMap<number, readonly number[]>
@@ -161,8 +87,8 @@ export interface ReplacementRows {
 }
 
 /** The intact znodes of one kind: those in the tree, or the orphans. */
-export function runParts(runs: readonly NodeRun[], wanted: NodeRun['kind']): readonly Part[] {
-  return runs.filter(({ kind }) => kind === wanted).map(({ from, to }) => ({ kind: 'range', from, to }))
+export function runParts(runs: readonly NodeRun[], wantedKind: NodeRun['kind']): readonly Part[] {
+  return runs.filter(({ kind }) => kind === wantedKind).map(({ from, to }) => ({ kind: 'range', from, to }))
 }
 
 /** All intact nodes, interleaved with rows of the older tree so that parents come first. */
@@ -172,26 +98,26 @@ export function filledParts(
   replacements: ReplacementRows,
 ): readonly Part[] {
   const parts: Part[] = replacements.root === null ? [] : [{ kind: 'rows', rows: [replacements.root] }]
-  const replaced = [...replacements.replaced].sort(([a], [b]) => a - b)
+  const repairs = [...replacements.replaced].sort(([a], [b]) => a - b)
   let nextLost = 0
-  let nextReplaced = 0
-  const fill = (until: number): void => {
+  let nextRepair = 0
+  const addLostRowsUpTo = (until: number): void => {
     for (; nextLost < lost.length && lost[nextLost]!.from <= until; nextLost++) {
       const rows = replacements.rows.get(nextLost)
       if (rows !== undefined) parts.push({ kind: 'rows', rows })
     }
   }
   for (const run of runs) {
-    fill(run.from)
+    addLostRowsUpTo(run.from)
     let { from } = run
-    for (; nextReplaced < replaced.length && replaced[nextReplaced]![0] < run.to; nextReplaced++) {
-      const [at, { to, row }] = replaced[nextReplaced]!
+    for (; nextRepair < repairs.length && repairs[nextRepair]![0] < run.to; nextRepair++) {
+      const [at, { to, row }] = repairs[nextRepair]!
       if (at > from) parts.push({ kind: 'range', from, to: at })
       parts.push({ kind: 'rows', rows: [row] })
       from = to
     }
     if (run.to > from) parts.push({ kind: 'range', from, to: run.to })
   }
-  fill(Number.POSITIVE_INFINITY)
+  addLostRowsUpTo(Number.POSITIVE_INFINITY)
   return parts
 }

@@ -87,7 +87,7 @@ function frontFindings({ front, hasRoot, nodesAt }: SnapshotSurvey, file: string
 }
 
 function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
-  const reported = lost.slice(0, MAX_REPORTED).map(({ from, to, after, before, claimedPath }): Finding => {
+  const findings = lost.slice(0, MAX_REPORTED).map(({ from, to, after, before, claimedPath }): Finding => {
     const between = `${after ?? 'the start'} and ${before ?? 'the end'}`
     const pathNote = claimedPath === null ? '' : `; the damaged record has the path ${claimedPath}`
     const summary = from === to ? 'data is missing' : `bytes ${from} to ${to} contain no intact znodes`
@@ -98,18 +98,18 @@ function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
       remedy: REMEDY,
     }
   })
-  const more = lost.length - reported.length
-  if (more === 0) return reported
+  const omittedCount = lost.length - findings.length
+  if (omittedCount === 0) return findings
   const bytes = lost.slice(MAX_REPORTED).reduce((sum, { from, to }) => sum + to - from, 0)
-  return [...reported, lostFinding(file, lost[MAX_REPORTED]!.from, `${more} more ranges are lost, ${bytes} B`)]
+  return [...findings, lostFinding(file, lost[MAX_REPORTED]!.from, `${omittedCount} more ranges are lost, ${bytes} B`)]
 }
 
 function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choice, file: string): Finding[] {
   const nodes = runs.reduce((sum, run) => sum + (run.kind === 'orphans' ? run.nodes : 0), 0)
   if (nodes === 0) return []
   const names = [...lostParents].slice(0, MAX_EXAMPLES)
-  const where = filled === null ? '; they are saved in a separate file that zkops snapshot dump can read' : ''
-  const message = `${nodes} intact ${nodes === 1 ? 'znode is' : 'znodes are'} under lost znodes: ${names.join(' ')}${where}`
+  const quarantineNote = filled === null ? '; they are saved in a separate file that zkops snapshot dump can read' : ''
+  const message = `${nodes} intact ${nodes === 1 ? 'znode is' : 'znodes are'} under lost znodes: ${names.join(' ')}${quarantineNote}`
   const evidence = { nodes, lost: names }
   const severity = filled === null ? 'error' : 'info'
   return [makeFinding('snapshot.lost-parent', severity, message, { file, path: names[0], evidence, remedy: REMEDY })]
@@ -158,23 +158,24 @@ function filledFindings({ filled, notFilled }: Choice): Finding[] {
   const { comparison, added, replaced, replayed, older } = filled
   const { same, newer, other, firstOther } = comparison
   const file = older.restored.snapshot?.file
-  const rest = newer === 0 ? '' : `, ${newer} reflect later transactions, which the logs apply again`
+  const newerNote = newer === 0 ? '' : `, ${newer} reflect later transactions, which the logs apply again`
   const findings: Finding[] = [
     {
       code: 'snapshot.filled',
       severity: 'info',
       message: replayed
-        ? `the tree is rebuilt from an older snapshot and the logs: ${same} intact znodes match${rest}; ${added} are restored, ${replaced} repaired`
+        ? `the tree is rebuilt from an older snapshot and the logs: ${same} intact znodes match${newerNote}; ${added} are restored, ${replaced} repaired`
         : `${added} znodes and ${replaced} values are copied from the older snapshot, and the stored digest matches`,
       ...(file === undefined ? {} : { file }),
       evidence: { same, newer, added, replaced },
     },
   ]
-  const changed = comparison.changed.values().next().value?.path ?? firstOther
-  if (replaced > 0 && changed != null) {
-    const message = `${replaced} znodes appear intact but are corrupted, starting with ${changed}`
+  const [firstChange] = comparison.changed.values()
+  const firstCorruptPath = firstChange?.path ?? firstOther
+  if (replaced > 0 && firstCorruptPath != null) {
+    const message = `${replaced} znodes appear intact but are corrupted, starting with ${firstCorruptPath}`
     const evidence = { values: comparison.changed.size, others: replayed ? other : 0 }
-    findings.push(makeFinding('snapshot.altered', 'warning', message, { path: changed, evidence }))
+    findings.push(makeFinding('snapshot.altered', 'warning', message, { path: firstCorruptPath, evidence }))
   }
   return findings
 }

@@ -56,14 +56,18 @@ const LATER_EPOCHS = 16
 
 /** Throws `input.*` if the snapshot cannot be opened or read. */
 export async function findIntactParts(snapshot: SnapshotFile, options: ReadSnapshotOptions): Promise<Intact> {
-  const first = await runSurvey(snapshot, options, false)
-  const hasDamage = first.survey.lost.length > 0 || first.survey.front.sessions !== 'whole'
+  const firstPass = await runSurvey(snapshot, options, { trusted: false })
+  const hasDamage = firstPass.survey.lost.length > 0 || firstPass.survey.front.sessions !== 'whole'
   // Data that the checksum verifies is correct, however implausible it looks.
-  if (first.checksums.tree && hasDamage) return runSurvey(snapshot, options, true)
-  return first
+  if (firstPass.checksums.tree && hasDamage) return runSurvey(snapshot, options, { trusted: true })
+  return firstPass
 }
 
-async function runSurvey(snapshot: SnapshotFile, options: ReadSnapshotOptions, trusted: boolean): Promise<Intact> {
+async function runSurvey(
+  snapshot: SnapshotFile,
+  options: ReadSnapshotOptions,
+  { trusted }: { readonly trusted: boolean },
+): Promise<Intact> {
   const { juteMaxbuffer, signal, progress } = options
   const source = await openSalvage(snapshot.file, snapshot.namedForm, signal)
   const kernel = acquireKernel()
@@ -97,33 +101,35 @@ async function runSurvey(snapshot: SnapshotFile, options: ReadSnapshotOptions, t
 function verifyChecksums({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'trailer'>): ChecksumVerification {
   if (after === null || trailer === null) return NOTHING_VERIFIED
   const bytes = after.bytes.slice(0, trailer.bytes)
-  let repaired: Trailer = trailer
-  let lastVerified = -1
-  let wrong = 0
-  for (let i = 0; i < repaired.checksums.length; i++) {
-    const checksum = repaired.checksums[i]!
+  let repairedTrailer: Trailer = trailer
+  let verifiedCount = 0
+  let wrongCount = 0
+  for (let i = 0; i < repairedTrailer.checksums.length; i++) {
+    const checksum = repairedTrailer.checksums[i]!
     if (isValidChecksum(checksum)) {
-      lastVerified = i
+      verifiedCount = i + 1
     } else {
-      wrong++
+      wrongCount++
       // The lower half matches, so only the upper half or the "/" after it is damaged.
-      if (BigInt.asUintN(32, checksum.stored) === BigInt(checksum.computed)) lastVerified = i
+      if (BigInt.asUintN(32, checksum.stored) === BigInt(checksum.computed)) verifiedCount = i + 1
       writeChecksum(bytes, checksum.at, after.adler)
-      repaired = readTrailer(bytes, after.adler)
+      repairedTrailer = readTrailer(bytes, after.adler)
     }
   }
-  const digestAt = repaired.digest === null ? Number.POSITIVE_INFINITY : 1
-  const lastAt = repaired.lastZxid === null ? Number.POSITIVE_INFINITY : repaired.checksums.length - 1
+  // The first checksum follows the znodes, the second the digest block, and the final one the last zxid.
+  const isDigestVerified = verifiedCount >= 2
+  const isLastZxidVerified = verifiedCount >= repairedTrailer.checksums.length
   return {
-    tree: lastVerified >= 0,
-    wrong: wrong + (repaired.cut ? 1 : 0),
-    digest: lastVerified >= digestAt ? repaired.digest : null,
-    lastZxid: lastVerified >= lastAt ? repaired.lastZxid : null,
-    storedDigest: repaired.digest,
-    hasLastZxid: repaired.lastZxid !== null,
+    tree: verifiedCount > 0,
+    wrong: wrongCount + (repairedTrailer.cut ? 1 : 0),
+    digest: isDigestVerified ? repairedTrailer.digest : null,
+    lastZxid: isLastZxidVerified ? repairedTrailer.lastZxid : null,
+    storedDigest: repairedTrailer.digest,
+    hasLastZxid: repairedTrailer.lastZxid !== null,
   }
 }
 
+/** A checksum is stored as a long, followed by the string "/" with its length. */
 function writeChecksum(bytes: Uint8Array, at: number, adler: number): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, SNAPSHOT_CHECKSUM_BYTES)
   view.setBigUint64(0, BigInt(adler32(bytes, adler, 0, at)))

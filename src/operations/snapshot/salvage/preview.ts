@@ -1,6 +1,7 @@
 /* Summarizes a salvaged snapshot by scanning its bytes before anything is written. */
 
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
+import { INT_BYTES } from '../../../formats/jute/reader.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
@@ -30,7 +31,7 @@ export async function previewOf(content: SalvagedContent, options: ReadSnapshotO
   const read = fromChunks(contentBytes(content, signal))
   const undefinedAcls = new Map<bigint, number>()
   const unknownSessions = new Map<bigint, number>()
-  const known = new Set([OPEN_ACL_REF, ...content.lists.map(([ref]) => ref)])
+  const definedRefs = new Set([OPEN_ACL_REF, ...content.lists.map(([ref]) => ref)])
   let sessions: SessionTable | undefined
   const kernel = acquireKernel()
   const parts = scanSnapshot(kernel, read, { limit: payloadLimit(juteMaxbuffer), digest: true })
@@ -45,14 +46,14 @@ export async function previewOf(content: SalvagedContent, options: ReadSnapshotO
     const part = next.value
     if (part.kind === 'sessions') sessions = part.sessions
     if (part.kind !== 'nodes') continue
-    countUndefinedAcls(part, known, undefinedAcls)
+    countUndefinedAcls(part, definedRefs, undefinedAcls)
     countUnknownSessions(part, sessions, unknownSessions)
   }
 }
 
 function countUndefinedAcls(
   { view, table, count }: NodeBatch,
-  known: ReadonlySet<bigint>,
+  definedRefs: ReadonlySet<bigint>,
   undefinedAcls: Map<bigint, number>,
 ): void {
   // Adjacent znodes usually have the same ACL, which saves the lookup.
@@ -60,7 +61,7 @@ function countUndefinedAcls(
   for (let row = 0; row < count; row++) {
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
     const ref = view.getBigInt64(aclAt)
-    if (ref !== lastRef && !known.has(ref)) undefinedAcls.set(ref, (undefinedAcls.get(ref) ?? 0) + 1)
+    if (ref !== lastRef && !definedRefs.has(ref)) undefinedAcls.set(ref, (undefinedAcls.get(ref) ?? 0) + 1)
     else lastRef = ref
   }
 }
@@ -72,13 +73,14 @@ function countUnknownSessions(
 ): void {
   for (let row = 0; row < count; row++) {
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
+    // Most znodes have no owner. Testing the two halves avoids a bigint for them.
     const high = view.getUint32(aclAt + STAT.ephemeralOwner)
-    const low = view.getUint32(aclAt + STAT.ephemeralOwner + 4)
+    const low = view.getUint32(aclAt + STAT.ephemeralOwner + INT_BYTES)
     if (high === 0 && low === 0) continue
     const owner = view.getBigInt64(aclAt + STAT.ephemeralOwner)
     if (nodeKind(owner) !== 'ephemeral') continue
     if (sessions?.has(high, low)) continue
-    const seen = unknownSessions.get(owner)
-    if (seen !== undefined || unknownSessions.size < MAX_SESSIONS) unknownSessions.set(owner, (seen ?? 0) + 1)
+    const nodeCount = unknownSessions.get(owner)
+    if (nodeCount !== undefined || unknownSessions.size < MAX_SESSIONS) unknownSessions.set(owner, (nodeCount ?? 0) + 1)
   }
 }

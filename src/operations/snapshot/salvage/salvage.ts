@@ -63,6 +63,7 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
   if (isIntact) {
     return idleChange(emptyPlan('snapshot salvage', { snapshot: file }, 'Nothing was changed.'), result.findings)
   }
+
   const intact = await findIntactParts(snapshot, options)
   const zxid = snapshotZxid({ ...snapshot, ...intact.checksums })
   const choice = await choose(intact, zxid, options)
@@ -76,6 +77,7 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
     quarantined: quarantineOf(intact),
     orphans: orphansOf(intact, choice),
   }
+
   const findings = salvageFindings(intact, choice, undefinedAcls)
   const plan = makePlan({
     kind: 'snapshot salvage',
@@ -94,18 +96,26 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
   })
   const refused = await refusalOf(intact, choice, undefinedAcls, options)
   if (refused !== null) return refusedChange(plan, refused, findings)
-  // The result is about as large as the damaged file, or as the older tree if that fills in more.
-  const snapshotBytes = Math.max(
-    intact.survey.bytes,
-    draft.content.older ? serializedSize(draft.content.older.tree) : 0,
-  )
-  const sizes = [snapshotBytes, ...draft.texts.map(() => 1), ...draft.quarantined.map(({ from, to }) => to - from)]
+  const sizes = estimatedSizes(intact, draft)
   return directoryChange(plan, findings, { output, sizes }, async () => {
-    const verified = await writeSalvaged(draft, options)
+    const writeChecks = await writeSalvaged(draft, options)
     const ok = VERIFIED_BY_VERDICT[choice.proof.verdict]
     const check = { check: 'proved complete', ok, detail: choice.proof.text }
-    return [check, ...verified]
+    return [check, ...writeChecks]
   })
+}
+
+/** myid and the epoch files have only a few digits. */
+const NOMINAL_TEXT_BYTES = 1
+
+function estimatedSizes({ survey }: Intact, { content, texts, quarantined }: SalvageDraft): number[] {
+  // The result is about as large as the damaged file, or as the older tree if that fills in more.
+  const olderTreeBytes = content.older ? serializedSize(content.older.tree) : 0
+  return [
+    Math.max(survey.bytes, olderTreeBytes),
+    ...texts.map(() => NOMINAL_TEXT_BYTES),
+    ...quarantined.map(({ from, to }) => to - from),
+  ]
 }
 
 const VERIFIED_BY_VERDICT = { complete: true, replayed: null, unproved: null, incomplete: false } as const
@@ -130,8 +140,8 @@ async function refusalOf(
   undefinedAcls: ReadonlyMap<bigint, number>,
   { output, acceptLoss }: SalvageSnapshotOptions,
 ): Promise<Refusal | null> {
-  const blocked = await targetRefusal(output)
-  if (blocked !== undefined) return blocked
+  const outputRefusal = await targetRefusal(output)
+  if (outputRefusal !== undefined) return outputRefusal
   if (filled === null && survey.runs.length === 0) {
     return refusal('nothing-valid', 'the snapshot contains no intact znodes')
   }

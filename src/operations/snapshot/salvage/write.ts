@@ -10,8 +10,9 @@ import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { openAt } from '../../../io/byte-source.ts'
 import { type RangeReader, rangesOf } from '../../../io/range-reader.ts'
 import type { Check } from '../../../support/change.ts'
-import { contentBytes, type Range, type SalvagedContent } from './content.ts'
+import { contentBytes, type SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
+import type { Range } from './run-reader.ts'
 
 interface Quarantined extends Range {
   /** Relative to the output directory. Servers ignore such names. */
@@ -39,9 +40,14 @@ export function quarantineOf({
   if (trailer !== null && checksums.wrong > 0) ranges.push({ from: trailer.offset, to: end })
   ranges.push({ from: end, to: bytes })
   const maxBytes = compression === 'none' ? Number.POSITIVE_INFINITY : MAX_DECOMPRESSED_BYTES
-  const decompressed = leadingRanges(ranges, maxBytes)
+  const decompressedRanges = leadingRanges(ranges, maxBytes)
   return [
-    ...decompressed.map(({ from, to }) => ({ from, to, compressed: false, name: fileName('bytes', from, to, name) })),
+    ...decompressedRanges.map(({ from, to }) => ({
+      from,
+      to,
+      compressed: false,
+      name: fileName('bytes', from, to, name),
+    })),
     ...compressionDamage
       .filter(({ from, to }) => to > from)
       .map(({ from, to }) => ({ from, to, compressed: true, name: fileName('packed-bytes', from, to, name) })),
@@ -75,19 +81,23 @@ async function writeQuarantined(
   directory: NewDirectory,
   signal: AbortSignal,
 ): Promise<void> {
-  let decompressed: RangeReader | undefined
-  let raw: RangeReader | undefined
+  let decompressingReader: RangeReader | undefined
+  let rawReader: RangeReader | undefined
   try {
     for (const { name, from, to, compressed } of ranges) {
       await directory.write(name, async (write) => {
-        if (compressed) raw ??= rangesOf(file, await openAt(file, 0, signal))
-        else decompressed ??= rangesOf(file, await openSalvage(file, namedForm, signal))
-        await (compressed ? raw! : decompressed!).copy(from, to, write)
+        if (compressed) {
+          rawReader ??= rangesOf(file, await openAt(file, 0, signal))
+          await rawReader.copy(from, to, write)
+        } else {
+          decompressingReader ??= rangesOf(file, await openSalvage(file, namedForm, signal))
+          await decompressingReader.copy(from, to, write)
+        }
       })
     }
   } finally {
-    await decompressed?.close()
-    await raw?.close()
+    await decompressingReader?.close()
+    await rawReader?.close()
   }
 }
 
