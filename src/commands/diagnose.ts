@@ -11,7 +11,7 @@ import { diagnoseIncident } from '../operations/diagnose/diagnose.ts'
 import type { DiagnoseResult } from '../operations/diagnose/result.ts'
 import { diagnoseText } from '../render/diagnose/text.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { parseTimeZone } from '../support/time.ts'
+import { parseTimeZone } from '../support/time-zone.ts'
 
 const { config: _, ...CONNECTION } = LIVE
 

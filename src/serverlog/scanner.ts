@@ -6,7 +6,7 @@
  */
 
 import { HOUR_MS } from '../support/duration.ts'
-import { instantsAt, type TimeZone } from '../support/time.ts'
+import { instantsAt, type TimeZone } from '../support/time-zone.ts'
 import type { EventStore } from './event-store.ts'
 import type { Stream } from './events.ts'
 import { detachedCopy, IN_EARLIER_WINDOW, type Match, recordLines } from './evidence.ts'

@@ -15,22 +15,25 @@ const UNITS: readonly (readonly [spellings: RegExp, ms: number])[] = [
 /** The range of a Date, so that a duration can always be subtracted from the current time. */
 const MAX_MS = 100_000_000 * DAY_MS
 
+/** Sticky, so that matching stops at the first text that is no part of a duration. */
+const AMOUNT_WITH_UNIT = /(\d+(?:\.\d+)?)\s*([a-z]+)\s*/giy
+
 /** Parses `500ms`, `1.5h`, `1h30m` or `2 days` into milliseconds. Undefined for anything else. */
 export function durationMs(input: string): number | undefined {
   const text = input.trim()
   if (text === '0') return 0
-  let total = 0
-  let consumed = 0
-  let previous = Number.POSITIVE_INFINITY
-  for (const [part, amount, unit] of text.matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*/giy)) {
+  let totalMs = 0
+  let parsedLength = 0
+  let previousUnitMs = Number.POSITIVE_INFINITY
+  for (const [part, amount, unit] of text.matchAll(AMOUNT_WITH_UNIT)) {
     const ms = UNITS.find(([spellings]) => spellings.test(unit!))?.[1]
-    // "M" means months in other tools.
-    if (ms === undefined || ms >= previous || unit === 'M') return undefined
-    total += Number(amount) * ms
-    consumed += part.length
-    previous = ms
+    // The units must descend. "M" is refused because it means months in other tools.
+    if (ms === undefined || ms >= previousUnitMs || unit === 'M') return undefined
+    totalMs += Number(amount) * ms
+    parsedLength += part.length
+    previousUnitMs = ms
   }
-  return consumed > 0 && consumed === text.length && total <= MAX_MS ? Math.round(total) : undefined
+  return parsedLength > 0 && parsedLength === text.length && totalMs <= MAX_MS ? Math.round(totalMs) : undefined
 }
 
 /** Like `durationMs`, but throws `usage`. */

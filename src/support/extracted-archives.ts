@@ -12,13 +12,14 @@ export interface ExtractedArchive {
 
 const archives: ExtractedArchive[] = []
 /** The display name of each temporary directory. */
-const names = new Map<string, string>()
+const displayNames = new Map<string, string>()
 /** What a reader must know about a display name, by temporary directory. */
-const notes = new Map<string, string>()
-const dueNotes = new Set<string>()
+const notesByDirectory = new Map<string, string>()
+/** The notes about names that text output has used so far. */
+const notesToPrint = new Set<string>()
 const rewrites: Rewrite[] = []
 
-type Rewrite = (text: string, note: (text: string) => void) => string
+type Rewrite = (text: string, addNote: (note: string) => void) => string
 
 /** Output with a temporary path passes through `rewrite` before the path is replaced. */
 export function registerRewrite(rewrite: Rewrite): void {
@@ -31,20 +32,24 @@ export function registerArchive(archive: ExtractedArchive): void {
 }
 
 export function registerTemporaryName(directory: string, name: string, note?: string): void {
-  names.set(directory, name)
-  if (note !== undefined) notes.set(directory, note)
+  displayNames.set(directory, name)
+  if (note !== undefined) notesByDirectory.set(directory, note)
 }
 
 /** The notes about the names that have appeared in text output. */
 export function temporaryNameNotes(): readonly string[] {
-  return [...dueNotes]
+  return [...notesToPrint]
 }
 
 export function hasTemporaryPath(chunk: string | Uint8Array): boolean {
-  if (names.size === 0) return false
-  // Only the last part is searched for, because JSON may escape the rest.
+  if (displayNames.size === 0) return false
   const content = typeof chunk === 'string' ? chunk : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
-  return [...names.keys()].some((directory) => content.includes(/[\w-]*$/.exec(directory)![0]))
+  return [...displayNames.keys()].some((directory) => content.includes(plainSuffix(directory)))
+}
+
+/** The end of a path that reads the same in every output format. JSON may escape the rest. */
+function plainSuffix(path: string): string {
+  return /[\w-]*$/.exec(path)![0]
 }
 
 export function extractedArchiveOf(path: string): ExtractedArchive | undefined {
@@ -64,18 +69,20 @@ const ENCODINGS = {
 export function withArchivePaths(output: string, syntax: keyof typeof ENCODINGS = 'text'): string {
   const encode = ENCODINGS[syntax]
   const addNote = (note: string): void => {
-    if (syntax === 'text') dueNotes.add(note)
+    if (syntax === 'text') notesToPrint.add(note)
   }
-  const rewriteAll = (plain: string): string => rewrites.reduce((result, rewrite) => rewrite(result, addNote), plain)
+  const rewriteAll = (original: string): string =>
+    rewrites.reduce((result, rewrite) => rewrite(result, addNote), original)
   const rewriteInJson = (command: string): string => {
     if (!hasTemporaryPath(command)) return command
     return attempt(() => encode(rewriteAll(JSON.parse(`"${command}"`)))) || command
   }
 
   let text = syntax === 'json' ? output.replace(COMMAND_IN_JSON, rewriteInJson) : rewriteAll(output)
-  for (const [directory, note] of notes) {
-    if (syntax === 'text' && text.includes(directory)) dueNotes.add(note)
+  for (const [directory, note] of notesByDirectory) {
+    if (syntax === 'text' && text.includes(directory)) notesToPrint.add(note)
   }
-  for (const [directory, name] of names) text = text.replaceAll(encode(directory), () => encode(name))
+  // The replacement is a function, so that a `$` in a name is not expanded.
+  for (const [directory, name] of displayNames) text = text.replaceAll(encode(directory), () => encode(name))
   return text
 }

@@ -20,6 +20,8 @@ export const usableBytes = (directory: string): number => fileSystemOf(directory
 export function temporaryParent(bytes = 0): string {
   const isUsable = (path: string): boolean => isAccessible(`${path}/`, constants.W_OK) && usableBytes(path) > 0
   const disks = [resolve(tmpdir()), '/var/tmp', '/tmp'].filter(isUsable)
-  const fitting = disks.find((path) => usableBytes(path) > bytes)
-  return fitting ?? disks.sort((a, b) => usableBytes(b) - usableBytes(a))[0] ?? '/dev/shm'
+  const fittingDisk = disks.find((path) => usableBytes(path) > bytes)
+  if (fittingDisk !== undefined) return fittingDisk
+  const [largestDisk] = disks.sort((a, b) => usableBytes(b) - usableBytes(a))
+  return largestDisk ?? '/dev/shm'
 }

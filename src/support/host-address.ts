@@ -38,6 +38,7 @@ const NAME = String.raw`\w[\w.-]*`
 const CONFIG = String.raw`(?:/|(?<config>/[^\x00-\x1f]+))?`
 const SSH_HOST = String.raw`(?:(?<host>${NAME})|\[(?<ipv6>[\da-fA-F:.]+)\])`
 
+/** For each scheme: its syntax as errors show it, and the pattern of what follows `://`. */
 const FORMS = {
   local: ['local://[/ZOO.CFG]', CONFIG],
   ssh: ['ssh://[USER@]HOST[:PORT]', String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${CONFIG}`],
@@ -45,6 +46,9 @@ const FORMS = {
   podman: ['podman://NAME', `(?<name>${NAME})/?`],
   kubectl: ['kubectl://[NAMESPACE/]POD', `(?:(?!pods?/)(?<namespace>${NAME})/)?(?:pods?/)?(?<pod>${NAME})/?`],
 } as const
+
+/** Matches `USER:PASSWORD@`, but not `HOST:PORT/` followed by a path that contains `@`. */
+const USER_WITH_PASSWORD = /^[^/@[]*:(?!\d+\/).*@/s
 
 export const isHostAddress = (text: string | undefined): boolean => text !== undefined && SCHEME.test(text)
 
@@ -54,14 +58,15 @@ export function parseHostAddress(input: string): HostAddress {
   const [form, pattern] = FORMS[scheme]
   const rest = input.replace(SCHEME, '').trimEnd()
   if (rest.length > MAX_LENGTH) throw new ZkopsError('usage', `invalid address: it exceeds ${MAX_LENGTH} characters`)
-  if (/^[^/@[]*:(?!\d+\/).*@/s.test(rest)) {
+  if (USER_WITH_PASSWORD.test(rest)) {
     throw new ZkopsError('usage', 'invalid address: a password is not accepted before the host', {
       hint: 'Log in with an ssh key or agent.',
     })
   }
   const parts = new RegExp(`^${pattern}$`).exec(rest)?.groups
   const port = parts?.port === undefined ? undefined : Number(parts.port)
-  if (parts === undefined || port === 0 || (port ?? 0) > MAX_PORT) {
+  const isPortOutOfRange = port !== undefined && (port === 0 || port > MAX_PORT)
+  if (parts === undefined || isPortOutOfRange) {
     throw new ZkopsError('usage', `invalid address "${input}": expected ${form}`, {
       hint: 'Name one member. zkops finds the others.',
     })

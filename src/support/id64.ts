@@ -4,6 +4,9 @@ import { hex64 } from './bigint.ts'
 import { ZkopsError } from './errors.ts'
 import { warn } from './warn.ts'
 
+const MAX_UINT64 = (1n << 64n) - 1n
+const MIN_INT64 = -(1n << 63n)
+
 export type IdKind = 'zxid' | 'session id'
 
 export interface ParsedId {
@@ -16,15 +19,19 @@ export interface ParsedId {
 /** Parses `0x…` or decimal digits. A session id may be negative, as Java prints a long. Throws `usage`. */
 export function parseId(input: string, kind: IdKind): ParsedId {
   const text = input.trim()
-  if (!/^(0x[\da-f]+|\d+)$/i.test(text) && !(kind === 'session id' && /^-\d+$/.test(text))) {
+  const isUnsigned = /^(0x[\da-f]+|\d+)$/i.test(text)
+  const isNegativeSessionId = kind === 'session id' && /^-\d+$/.test(text)
+  if (!isUnsigned && !isNegativeSessionId) {
     throw new ZkopsError('usage', `invalid ${kind} "${input}": expected 0x… or decimal digits`, { hint: hexHint(text) })
   }
-  const signed = BigInt(text)
-  if (signed >= 1n << 64n || signed < -(1n << 63n)) {
+  const signedValue = BigInt(text)
+  if (signedValue > MAX_UINT64 || signedValue < MIN_INT64) {
     throw new ZkopsError('usage', `invalid ${kind} "${input}": does not fit in 64 bits`)
   }
-  const value = BigInt.asUintN(64, signed)
-  const hexReading = /^\d{1,16}$/.test(text) ? BigInt(`0x${text}`) : value
+  const value = BigInt.asUintN(64, signedValue)
+  const couldBeHex = /^\d{1,16}$/.test(text)
+  if (!couldBeHex) return { value }
+  const hexReading = BigInt(`0x${text}`)
   return hexReading === value ? { value } : { value, hexReading }
 }
 

@@ -23,16 +23,27 @@ export function withoutInheritedDescriptors<S extends LeadingStdio, T>(
   start: (stdio: [...S, ...('ignore' | number)[]]) => T,
   isShortLived = false,
 ): T {
-  const isHarmful = (number: number): boolean => !isShortLived || attempt(() => fstatSync(number).isSocket()) !== false
-  const inherited = new Set(inheritableDescriptors().filter((number) => number >= stdio.length && isHarmful(number)))
-  if (inherited.size === 0) return start([...stdio])
+  const isHarmful = (descriptor: number): boolean => !isShortLived || mayBeSocket(descriptor)
+  const descriptorsToMask = new Set(
+    inheritableDescriptors().filter((descriptor) => descriptor >= stdio.length && isHarmful(descriptor)),
+  )
+  if (descriptorsToMask.size === 0) return start([...stdio])
   const devNull = openSync('/dev/null', 'r+')
   try {
-    const numbers = Array.from({ length: Math.max(...inherited) + 1 - stdio.length }, (_, i) => stdio.length + i)
-    return start([...stdio, ...numbers.map((number) => (inherited.has(number) ? devNull : ('ignore' as const)))])
+    // The position in `stdio` is the descriptor number, so every number up to the highest needs an entry.
+    const highestDescriptor = Math.max(...descriptorsToMask)
+    const extraStdio: ('ignore' | number)[] = []
+    for (let descriptor = stdio.length; descriptor <= highestDescriptor; descriptor++) {
+      extraStdio.push(descriptorsToMask.has(descriptor) ? devNull : 'ignore')
+    }
+    return start([...stdio, ...extraStdio])
   } finally {
     closeSync(devNull)
   }
+}
+
+function mayBeSocket(descriptor: number): boolean {
+  return attempt(() => fstatSync(descriptor).isSocket()) ?? true
 }
 
 /** Lists the descriptors without close-on-exec. The list is empty if /proc is unavailable. */
@@ -40,8 +51,8 @@ function inheritableDescriptors(): readonly number[] {
   return namesIn(FDINFO_DIRECTORY).filter(isInheritable).map(Number)
 }
 
-function isInheritable(number: string): boolean {
+function isInheritable(descriptor: string): boolean {
   // The descriptor that was used to list the directory is already closed, so its entry reads as empty.
-  const flags = /^flags:\s*([0-7]+)$/m.exec(textOrEmptySync(`${FDINFO_DIRECTORY}/${number}`))?.[1]
+  const flags = /^flags:\s*([0-7]+)$/m.exec(textOrEmptySync(`${FDINFO_DIRECTORY}/${descriptor}`))?.[1]
   return flags !== undefined && (Number.parseInt(flags, 8) & CLOSED_ON_EXEC) === 0
 }

@@ -10,15 +10,17 @@ const MAX_EDITS = 2048
 
 /** Returns the differing lines in order. Beyond MAX_EDITS, the whole changed range is shown as replaced. */
 export function lineDiff(before: readonly string[], after: readonly string[]): DiffLine[] {
-  let start = 0
-  while (start < before.length && start < after.length && before[start] === after[start]) start++
-  let end = 0
-  const maxSuffix = Math.min(before.length, after.length) - start
-  while (end < maxSuffix && before.at(-1 - end) === after.at(-1 - end)) end++
-  const left = before.slice(start, before.length - end)
-  const right = after.slice(start, after.length - end)
-  const changes = diffArrays(left, right, { maxEditLength: MAX_EDITS })
-  if (changes === undefined) return [...withSign('-', left), ...withSign('+', right)]
+  let prefixLength = 0
+  while (prefixLength < before.length && prefixLength < after.length && before[prefixLength] === after[prefixLength]) {
+    prefixLength++
+  }
+  let suffixLength = 0
+  const maxSuffix = Math.min(before.length, after.length) - prefixLength
+  while (suffixLength < maxSuffix && before.at(-1 - suffixLength) === after.at(-1 - suffixLength)) suffixLength++
+  const changedBefore = before.slice(prefixLength, before.length - suffixLength)
+  const changedAfter = after.slice(prefixLength, after.length - suffixLength)
+  const changes = diffArrays(changedBefore, changedAfter, { maxEditLength: MAX_EDITS })
+  if (changes === undefined) return [...withSign('-', changedBefore), ...withSign('+', changedAfter)]
   return changes.flatMap(({ added, removed, value }) => {
     if (added) return withSign('+', value)
     return removed ? withSign('-', value) : []

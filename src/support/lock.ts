@@ -11,6 +11,7 @@ import { systemErrorCode } from './errors.ts'
 import { type ProcessIdentity, processExists, processIdentity } from './process-identity.ts'
 
 const RETRY_MS = 30
+const OWNER_NAME = /^\d+-\w+$/
 
 /**
  * Runs `work` under the lock and returns its result, or returns `busy` if another process held the lock for `waitMs`.
@@ -21,17 +22,17 @@ export async function withLock<T>(
   work: () => Promise<T>,
   waitMs = Number.POSITIVE_INFINITY,
 ): Promise<T | 'busy'> {
-  const self = ownerName(processIdentity(process.pid)!)
+  const owner = ownerName(processIdentity(process.pid)!)
   const deadline = clock.now() + waitMs
-  while (!(await takeLock(lock, self))) {
+  while (!(await takeLock(lock, owner))) {
     if (clock.now() >= deadline) return 'busy'
     await clock.sleep(RETRY_MS)
   }
   try {
-    await sweep(lock)
+    await removeLeftovers(lock)
     return await work()
   } finally {
-    await release(lock, self)
+    await release(lock, owner)
   }
 }
 
@@ -54,7 +55,7 @@ function ownerName({ pid, startedAt }: ProcessIdentity): string {
 }
 
 /** Removes the leftovers of processes that were killed while acquiring the lock. */
-async function sweep(lock: string): Promise<void> {
+async function removeLeftovers(lock: string): Promise<void> {
   const prefix = `${basename(lock)}.`
   const leftovers = (await readdir(dirname(lock))).filter(
     (name) => name.startsWith(prefix) && !isOwnerRunning(name.slice(prefix.length)),
@@ -68,7 +69,7 @@ async function takeLock(lock: string, owner: string): Promise<boolean> {
   const stagingPath = `${lock}.${owner}`
   await mkdir(join(stagingPath, owner), { recursive: true }).catch((error) => {
     if (systemErrorCode(error) !== 'ENOENT') throw error
-    // Only the synchronous call reports a full disk as ENOSPC.
+    // The asynchronous call reports a full disk as ENOENT. The synchronous one throws the real error.
     mkdirSync(join(stagingPath, owner), { recursive: true })
   })
   try {
@@ -77,15 +78,23 @@ async function takeLock(lock: string, owner: string): Promise<boolean> {
   } catch {
     await rm(stagingPath, { recursive: true, force: true })
   }
-  // Remove only an empty owner directory, because the lock may be a symbolic link that another user created.
-  const holder = (await readdir(lock).catch(() => [])).find((name) => /^\d+-\w+$/.test(name))
-  if (holder === undefined || isOwnerRunning(holder)) return false
-  const isFree = await rmdir(join(lock, holder)).then(
-    () => true,
-    (error) => moveStaleLock(lock, holder, error),
-  )
   // Retry immediately, because on a busy machine the timeout may already have expired.
-  return isFree && takeLock(lock, owner)
+  if (await breakStaleLock(lock)) return takeLock(lock, owner)
+  return false
+}
+
+/** Frees a lock whose holder has exited. Returns false if the lock stays as it is. */
+async function breakStaleLock(lock: string): Promise<boolean> {
+  // Remove only an empty owner directory, because the lock may be a symbolic link that another user created.
+  const entries = await readdir(lock).catch(() => [])
+  const holder = entries.find((name) => OWNER_NAME.test(name))
+  if (holder === undefined || isOwnerRunning(holder)) return false
+  try {
+    await rmdir(join(lock, holder))
+    return true
+  } catch (error) {
+    return moveStaleLock(lock, holder, error)
+  }
 }
 
 /**

@@ -10,27 +10,37 @@ export function pathGlob(pattern: string): (path: string) => boolean {
     let at = 0
     let token = 0
     // The backtracking point for the last star of each kind: the next token, and the end of the star's match.
-    let star = { token: -1, at: 0 }
-    let globstar = { token: -1, at: 0 }
+    let star = { token: NO_STAR, at: 0 }
+    let globstar = { token: NO_STAR, at: 0 }
     for (;;) {
-      const wanted = tokens[token]
-      if (wanted === STAR) {
-        star = { token: ++token, at }
-      } else if (wanted === GLOBSTAR) {
-        globstar = { token: ++token, at }
-        star = { token: -1, at: 0 }
-      } else if (at === path.length) {
-        return wanted === undefined
-      } else if (wanted === ANY ? path[at] !== '/' : wanted === path.charCodeAt(at)) {
-        at += wanted === ANY && path.codePointAt(at)! > 0xffff ? 2 : 1
+      const expectedToken = tokens[token]
+      if (expectedToken === STAR) {
         token++
-      } else if (star.token !== -1 && path[star.at] !== '/') {
-        at = ++star.at
+        star = { token, at }
+      } else if (expectedToken === GLOBSTAR) {
+        token++
+        globstar = { token, at }
+        star = { token: NO_STAR, at: 0 }
+      } else if (at === path.length) {
+        return expectedToken === undefined
+      } else if (expectedToken === ANY && path[at] !== '/') {
+        const isSurrogatePair = path.codePointAt(at)! > 0xffff
+        at += isSurrogatePair ? 2 : 1
+        token++
+      } else if (expectedToken === path.charCodeAt(at)) {
+        at++
+        token++
+      } else if (star.token !== NO_STAR && path[star.at] !== '/') {
+        // After a mismatch, the last `*` takes one more character, and matching resumes after it.
+        star.at++
+        at = star.at
         token = star.token
-      } else if (globstar.token !== -1) {
-        at = ++globstar.at
+      } else if (globstar.token !== NO_STAR) {
+        // Only `**` can take a slash.
+        globstar.at++
+        at = globstar.at
         token = globstar.token
-        star = { token: -1, at: 0 }
+        star = { token: NO_STAR, at: 0 }
       } else {
         return false
       }
@@ -38,6 +48,10 @@ export function pathGlob(pattern: string): (path: string) => boolean {
   }
 }
 
+/** The token index of a backtracking point that is not set. */
+const NO_STAR = -1
+
+/** Wildcard tokens are negative, so that they differ from every code unit. */
 const STAR = -1
 const GLOBSTAR = -2
 const ANY = -3

@@ -11,7 +11,8 @@ export async function* pipelined<T, R>(
     const result = request(item).then((value) => [item, value] as const)
     // A failure is thrown when its item is reached, or dropped if the consumer has stopped.
     result.catch(() => {})
-    if (pending.push(result) === inFlight) yield pending.shift()!
+    pending.push(result)
+    if (pending.length === inFlight) yield pending.shift()!
   }
   yield* pending
 }

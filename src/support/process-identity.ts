@@ -24,8 +24,8 @@ export function processScope(): ProcessScope | undefined {
 }
 
 export function isOwnScope({ boot, namespace }: ProcessScope): boolean {
-  const own = processScope()
-  return boot === own?.boot && namespace === own.namespace
+  const ownScope = processScope()
+  return boot === ownScope?.boot && namespace === ownScope.namespace
 }
 
 /** Returns the identity of the process that currently has this pid, or undefined if there is none. */
@@ -43,7 +43,9 @@ export function isRunning(identity: ProcessIdentity): boolean {
 
 /** The first thread of a killed JVM may be gone while the last one has not closed its files and sockets yet. */
 export function hasEnded({ state, threads }: ProcessState): boolean {
-  return state === 'X' || (state === 'Z' && threads <= 1)
+  const isDead = state === 'X'
+  const isZombie = state === 'Z'
+  return isDead || (isZombie && threads <= 1)
 }
 
 export interface ProcessState {
@@ -60,15 +62,15 @@ export function procStat(pid: number): ProcessState | undefined {
   return attempt(() => {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // The second field is the program name in parentheses, and may contain any character.
-    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
+    const fields = text.slice(text.lastIndexOf(')') + ') '.length).split(' ')
     return { state: fields[0]!, threads: Number(fields[THREADS_FIELD]), startedAt: fields[START_TIME_FIELD]! }
   })
 }
 
 function psStart(pid: number): string | undefined {
   if (process.platform === 'linux') return undefined
-  const started = attempt(() => execFileSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8' }))
-  return started?.trim() || undefined
+  const output = attempt(() => execFileSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8' }))
+  return output?.trim() || undefined
 }
 
 /** Also finds the processes of other users, which the hidepid option of /proc hides. */

@@ -5,10 +5,15 @@ export interface ShellWords {
   readonly open: boolean
 }
 
+/** An escaped character, a quotation that may lack its end, whitespace, or any other character. */
+const POSIX_PART = /\\.|'[^']*'?|"[^"]*"?|\s+|./gs
+
+const QUOTATION = /^(['"])(.*?)\1?$/s
+
 export function shellWords(line: string): ShellWords {
   const words: string[] = []
   let word: string | undefined
-  for (const [part] of line.matchAll(/\\.|'[^']*'?|"[^"]*"?|\s+|./gs)) {
+  for (const [part] of line.matchAll(POSIX_PART)) {
     if (/^\s/.test(part)) {
       if (word !== undefined) words.push(word)
       word = undefined
@@ -22,7 +27,7 @@ export function shellWords(line: string): ShellWords {
 
 function unquoted(part: string): string {
   const isEscaped = part.length > 1 && part.startsWith('\\')
-  return isEscaped ? part[1]! : part.replace(/^(['"])(.*?)\1?$/s, '$2')
+  return isEscaped ? part[1]! : part.replace(QUOTATION, '$2')
 }
 
 /** How an interactive shell of zkops splits a line, and how it writes a completed path. */
@@ -34,17 +39,24 @@ export interface LineSyntax {
 
 export const POSIX_SYNTAX: LineSyntax = { split: shellWords, escape: (path) => path.replace(/[\s\\'"]/g, '\\$&') }
 
+/** Has one group for each form of a word: in double quotes, in single quotes, and without quotes. */
+const ZKCLI_WORD = /"((?:\\"|[^"])*)"(?= |\t|$)|'([^']*)'(?= |\t|$)|((?:\\ |[^ \t])+)/g
+
+function zkCliWord([, doubleQuoted, singleQuoted, bareWord]: RegExpMatchArray): string {
+  if (doubleQuoted !== undefined) return doubleQuoted.replaceAll('\\"', '"')
+  if (singleQuoted !== undefined) return singleQuoted
+  return bareWord!.replaceAll('\\ ', ' ')
+}
+
 /** As in zkCli.sh, quotes count only around a whole word, so that JSON keeps its own. A backslash can escape a space. */
 export const ZKCLI_SYNTAX: LineSyntax = {
   split(line) {
-    const matches = [...line.matchAll(/"((?:\\"|[^"])*)"(?= |\t|$)|'([^']*)'(?= |\t|$)|((?:\\ |[^ \t])+)/g)]
-    const last = matches.at(-1)
+    const matches = [...line.matchAll(ZKCLI_WORD)]
+    const lastMatch = matches.at(-1)
     return {
-      words: matches.map(
-        ([, double, single, plain]) => double?.replaceAll('\\"', '"') ?? single ?? plain!.replaceAll('\\ ', ' '),
-      ),
-      open: last !== undefined && last.index + last[0].length === line.length,
-      isUnbalanced: matches.some(([, , , plain = '']) => /^['"]/.test(plain)),
+      words: matches.map(zkCliWord),
+      open: lastMatch !== undefined && lastMatch.index + lastMatch[0].length === line.length,
+      isUnbalanced: matches.some(([, , , bareWord = '']) => /^['"]/.test(bareWord)),
     }
   },
   escape: (path) => path.replaceAll(' ', '\\ '),

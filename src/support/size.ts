@@ -2,13 +2,16 @@ import { ZkopsError } from './errors.ts'
 
 const PREFIXES = 'KMGT'
 
+/** Captures the amount, the prefix of the unit and its suffix. A hexadecimal amount has no unit. */
+const SIZE = /^(0X[\dA-F]+$|\d+(?:\.\d+)?)\s*(?:([KMGT])(IB|I|B)?|B|BYTES?)?$/
+
 /**
  * Parses a size in bytes, in any letter case. `8G`, `8Gi` and `8GiB` are powers of 1024, as for the JVM; `8GB` is a
  * power of 1000. A number without a unit is decimal or `0x…`. Undefined for anything else.
  */
 export function sizeBytes(input: string): number | undefined {
   const text = input.trim().toUpperCase()
-  const match = /^(0X[\dA-F]+$|\d+(?:\.\d+)?)\s*(?:([KMGT])(IB|I|B)?|B|BYTES?)?$/.exec(text)
+  const match = SIZE.exec(text)
   if (match === null) return undefined
   const [, amount, prefix, suffix] = match
   const power = prefix === undefined ? 0 : PREFIXES.indexOf(prefix) + 1

@@ -24,7 +24,7 @@ export function coreCount(): number {
 export class Thread<Job extends object, Result extends object> {
   /** Resolves to false if the system cannot create another thread. */
   readonly started: Promise<boolean>
-  readonly #waiting: { resolve(result: Result): void; reject(error: unknown): void }[] = []
+  readonly #pendingJobs: { resolve(result: Result): void; reject(error: unknown): void }[] = []
   #worker: Worker | undefined
   #isReady = false
 
@@ -47,6 +47,7 @@ export class Thread<Job extends object, Result extends object> {
   }
 
   private constructor(source: string, workerData: unknown) {
+    // `new Worker` can throw. Inside the promise, that becomes a rejection, and then false.
     this.started = new Promise<boolean>((resolve) => {
       const { Worker } = process.getBuiltinModule('node:worker_threads')
       const resourceLimits = { maxYoungGenerationSizeMb: 2 }
@@ -56,26 +57,27 @@ export class Thread<Job extends object, Result extends object> {
       this.#worker = worker
       const fail = (error: unknown): void => {
         this.#isReady = false
-        for (const { reject } of this.#waiting.splice(0)) reject(error)
+        for (const { reject } of this.#pendingJobs.splice(0)) reject(error)
         resolve(false)
       }
       worker.on('error', fail).on('exit', () => fail(new Error('a worker thread has stopped')))
       worker.on('message', (result: Result | null) => {
         if (result === null) {
-          // The thread has started, but may have been closed in the meantime.
+          // The thread posts null once it has started. It may have been closed in the meantime.
           this.#isReady = this.#worker !== undefined
           resolve(this.#isReady)
         } else {
-          this.#waiting.shift()?.resolve(result)
+          this.#pendingJobs.shift()?.resolve(result)
         }
-        if (this.#waiting.length === 0) this.#worker?.unref()
+        // An idle thread must not keep the process alive.
+        if (this.#pendingJobs.length === 0) this.#worker?.unref()
       })
     }).catch(() => false)
   }
 
   /** The number of unfinished jobs. It is infinite unless the thread is running, so that the caller does the work. */
   get load(): number {
-    return this.#isReady ? this.#waiting.length : Number.POSITIVE_INFINITY
+    return this.#isReady ? this.#pendingJobs.length : Number.POSITIVE_INFINITY
   }
 
   /** Fails unless the thread is running. Jobs finish in the order in which they are passed. */
@@ -84,7 +86,7 @@ export class Thread<Job extends object, Result extends object> {
       if (!this.#isReady) throw new Error('the worker thread is not running')
       this.#worker!.postMessage(job, buffersOf(job))
       this.#worker!.ref()
-      this.#waiting.push({ resolve, reject })
+      this.#pendingJobs.push({ resolve, reject })
     })
   }
 

@@ -10,19 +10,17 @@ export interface Version {
   readonly prerelease: string | null
 }
 
+/** Captures major, minor, patch and suffix. Further numbers and the build date of `srvr` are ignored. */
 const VERSION = /^v?(\d{1,3})\.(\d{1,3})(?:\.(\d{1,4})(?:\.\d+)*)?([-+_~][\w.+~${}-]+)?(?:,\s*built on .*)?$/i
 /** The prefix in a `srvr` response, a server log, an image tag or the name of a distribution. */
 const PRODUCT = /^(?:apache[- ])?zookeeper(?:[ .]version)?[-:= ]\s*/i
+const WILDCARD_PATCH = /^(v?\d+\.\d+)\.[x*]$/i
 const PRERELEASE = /^-(alpha|beta|rc\d*|SNAPSHOT)(?![a-z])/i
 
 /** Parses `3.8`, `3.8.x`, `v3.8.4`, `3.10.0-SNAPSHOT`, `3.4.5-cdh5.7.0` or the version in a `srvr` response. */
 export function versionOf(text: string): Version | undefined {
-  const match = VERSION.exec(
-    text
-      .trim()
-      .replace(PRODUCT, '')
-      .replace(/^(v?\d+\.\d+)\.[x*]$/i, '$1'),
-  )
+  const versionText = text.trim().replace(PRODUCT, '').replace(WILDCARD_PATCH, '$1')
+  const match = VERSION.exec(versionText)
   if (match === null) return undefined
   const major = Number(match[1])
   const minor = Number(match[2])
@@ -36,5 +34,8 @@ export function versionOf(text: string): Version | undefined {
 
 /** Negative if `a` is older. A release line equals each of its releases, and labels are ignored. */
 export function compareVersions(a: Version, b: Version): number {
-  return a.major - b.major || a.minor - b.minor || (a.patch === null || b.patch === null ? 0 : a.patch - b.patch)
+  if (a.major !== b.major) return a.major - b.major
+  if (a.minor !== b.minor) return a.minor - b.minor
+  if (a.patch === null || b.patch === null) return 0
+  return a.patch - b.patch
 }

@@ -8,7 +8,11 @@ import { closeAndWait, onShutdown } from './shutdown.ts'
 /** The time that a process has to end by itself. */
 export const GRACE_MS = 4000
 
-/** Each line of the input replaces the previous one. The input ends with zkops. */
+/**
+ * Reads lines of the form `PIDS:PIDS_TO_SIGNAL:DIRECTORIES`, each of which replaces the previous one. When the input
+ * ends with zkops, it sends SIGTERM to the second list and removes the directories. It then polls the first list ten
+ * times a second, and kills the process groups that are still running after GRACE_MS.
+ */
 const SCRIPT = `while IFS=: read -r first second third; do pids=$first idle=$second directories=$third; done
 for pid in $idle; do kill -TERM -$pid; done
 for directory in $directories; do rm -rf -- "$(printf "$directory")"; done
@@ -19,6 +23,8 @@ while running=; for pid in $pids; do ! kill -0 $pid || running="$running $pid"; 
   sleep 0.1
 done`
 
+const NO_LEFTOVERS = '::\n'
+
 /** The leader of a process group, which ends by itself unless it `needsSignal`, or an absolute path. */
 export type Leftover = { readonly pid: number; readonly needsSignal?: boolean } | { readonly directory: string }
 
@@ -28,27 +34,32 @@ let watchdog: ChildProcess | undefined
 /** Call it before running a script on a member. Offline commands start no process, so they have no watchdog. */
 export function ensureWatchdog(): void {
   watchdog ??= start()
-  update()
+  sendLeftovers()
 }
 
 /** A watchdog, if there is one, cleans up after the end of zkops, unless the returned function has been called. */
 export function cleanUpAfterExit(leftover: Leftover): () => void {
   leftovers.add(leftover)
-  update()
+  sendLeftovers()
   return () => {
-    if (leftovers.delete(leftover)) update()
+    if (leftovers.delete(leftover)) sendLeftovers()
   }
 }
 
-const processIds = (): readonly number[] =>
-  [...leftovers].flatMap((leftover) => ('pid' in leftover ? leftover.pid : []))
-
-function update(): void {
-  const directories = [...leftovers].flatMap((leftover) =>
-    'pid' in leftover ? [] : printfFormat(Buffer.from(leftover.directory)),
-  )
-  const idle = [...leftovers].flatMap((leftover) => ('pid' in leftover && leftover.needsSignal ? leftover.pid : []))
-  watchdog?.stdin?.write(`${processIds().join(' ')}:${idle.join(' ')}:${directories.join(' ')}\n`)
+/** Sends the current leftovers to the script. */
+function sendLeftovers(): void {
+  const pids: number[] = []
+  const pidsToSignal: number[] = []
+  const directories: string[] = []
+  for (const leftover of leftovers) {
+    if ('pid' in leftover) {
+      pids.push(leftover.pid)
+      if (leftover.needsSignal) pidsToSignal.push(leftover.pid)
+    } else {
+      directories.push(printfFormat(Buffer.from(leftover.directory)))
+    }
+  }
+  watchdog?.stdin?.write(`${pids.join(' ')}:${pidsToSignal.join(' ')}:${directories.join(' ')}\n`)
 }
 
 function start(): ChildProcess {
@@ -56,12 +67,15 @@ function start(): ChildProcess {
   const child = withoutInheritedDescriptors(['pipe', 'ignore', 'ignore'], (stdio) =>
     spawn('/bin/sh', ['-c', SCRIPT], { stdio, detached: true, cwd: '/' }),
   )
+  // The watchdog must neither fail a command nor keep it from exiting.
+  const input = child.stdin as Socket | null
   child.on('error', () => {}).unref()
-  ;(child.stdin as Socket | null)?.on('error', () => {}).unref()
+  input?.on('error', () => {}).unref()
   onShutdown(async () => {
-    if (processIds().length > 0) return
+    const hasProcesses = [...leftovers].some((leftover) => 'pid' in leftover)
+    if (hasProcesses) return
     // The remaining directories may still be in use, and are removed by their exit handlers.
-    child.stdin?.write('::\n')
+    child.stdin?.write(NO_LEFTOVERS)
     watchdog = undefined
     await closeAndWait(child)
   })

@@ -3,6 +3,8 @@ import { ZkopsError } from './errors.ts'
 /** The characters that PathUtils.validatePath rejects. */
 const FORBIDDEN = /[\x00-\x1f\x7f-\x9f\ud800-\uf8ff\ufff0-\uffff]/
 
+const RELATIVE_NAME = /\/\.\.?(\/|$)/
+
 /** Parses a znode path and drops a trailing slash. Spaces are part of the name. Throws `usage`. */
 export function parseZnodePath(input: string): string {
   const path = withoutTrailingSlash(input)
@@ -13,7 +15,8 @@ export function parseZnodePath(input: string): string {
 /** Parses a glob over znode paths. Throws `usage` if no path can match it. */
 export function parsePathGlob(input: string): string {
   // A single leading star matches only the empty text before the first slash.
-  if (!/^(\*\*|\*?\\?\/)/.test(input)) {
+  const matchesLeadingSlash = /^(\*\*|\*?\\?\/)/.test(input)
+  if (!matchesLeadingSlash) {
     throw new ZkopsError('usage', `invalid path pattern "${input}": must start with "/" or "**"`, {
       hint: `Pass "/${input}" to match from the root, or "**/${input}" to match at any depth.`,
     })
@@ -32,7 +35,7 @@ export function checkStoredPath(path: string): void {
 /** Checks a path as a server does. Throws `usage`. */
 export function checkPath(path: string): void {
   checkStoredPath(path)
-  if (/\/\.\.?(\/|$)/.test(path)) throw invalid(path, 'must not contain "." or ".." as a name')
+  if (RELATIVE_NAME.test(path)) throw invalid(path, 'must not contain "." or ".." as a name')
   const at = path.search(FORBIDDEN)
   if (at === -1) return
   const code = path.codePointAt(at)!.toString(16).toUpperCase().padStart(4, '0')

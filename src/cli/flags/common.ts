@@ -7,7 +7,8 @@ import { ZkopsError } from '../../support/errors.ts'
 import { type ParsedId, parseId } from '../../support/id64.ts'
 import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'
 import { parseSizeBytes } from '../../support/size.ts'
-import { type ParsedTime, parseTime, parseTimeZone, type TimeZone } from '../../support/time.ts'
+import { type ParsedTime, parseTime } from '../../support/time.ts'
+import { parseTimeZone, type TimeZone } from '../../support/time-zone.ts'
 import { parsePathGlob, parseZnodePath } from '../../support/znode-path.ts'
 
 /** The parsed values of a set of flags. */

@@ -25,6 +25,8 @@ const SWITCH = /^(--(json|verbose|no-[\w-]+|sudo|yes|execute|dry-run|help|cluste
 /** The read-only mode of zkCli.sh, which every reading command has anyway. */
 const READ_ONLY = '-r'
 
+const SERVER_FLAG = /^(-server|-c|--connect)\b/
+
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map(
   entriesOf(WORDS).map(([spelling, meaning]) => [spelling.toLowerCase(), meaning]),
 )
@@ -38,20 +40,24 @@ export function findCommand(ids: readonly string[], argv: readonly string[]): Fo
   const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
   const isHelp = options.some((word) => HELP_FLAGS.includes(word))
   const positions = wordPositions(options)
+
+  // The longest name wins.
   for (let count = Math.min(positions.length, MAX_NAME_WORDS); count > 0; count--) {
     const name = positions.slice(0, count).map((at) => argv[at]!)
     const end = positions[count - 1]! + 1
     // After "health", a plain word is a mistyped command, and --help asks for the list of commands.
     const prefersTopic = isHelp || /^[a-z]+$/.test(argv[end] ?? '')
-    const resolved = resolveName(ids, name.join(':').toLowerCase().split(':'), prefersTopic)
-    if (resolved === undefined) continue
+    const command = resolveName(ids, name.join(':').toLowerCase().split(':'), prefersTopic)
+    if (command === undefined) continue
     const leading = argv.slice(0, end).filter((word, at) => !positions.includes(at) && word !== READ_ONLY)
-    return { ...resolved, name, leading, rest: argv.slice(end), isHelp }
+    return { ...command, name, leading, rest: argv.slice(end), isHelp }
   }
+
+  // No word names a command.
   const end = positions[0] ?? options.length
   const leading = argv.slice(0, end).filter((word) => word !== READ_ONLY)
   // As in zkCli.sh, servers without a command open the shell.
-  const opensShell = end === argv.length && !isHelp && leading.some((word) => /^(-server|-c|--connect)\b/.test(word))
+  const opensShell = end === argv.length && !isHelp && leading.some((word) => SERVER_FLAG.test(word))
   return { id: opensShell ? 'shell' : '', implied: [], name: [], leading, rest: argv.slice(end), isHelp }
 }
 
@@ -60,18 +66,26 @@ function wordPositions(argv: readonly string[]): number[] {
   const positions: number[] = []
   for (let at = 0; at < argv.length; at++) {
     const word = argv[at]!
-    if (!isFlag(word)) positions.push(at)
-    else if (SWITCH.test(word)) continue
-    else if (positions.length === 0 || word === '--log-level') at++
-    else break
+    if (!isFlag(word)) {
+      positions.push(at)
+    } else if (!SWITCH.test(word)) {
+      const endsName = positions.length > 0 && word !== '--log-level'
+      if (endsName) break
+      // Skip the value of the flag.
+      at++
+    }
   }
   return positions
 }
 
-function resolveName(ids: readonly string[], typed: readonly string[], prefersTopic: boolean): Resolved | undefined {
-  const words = [TOPICS.get(typed[0]!) ?? typed[0]!, ...typed.slice(1)]
+function resolveName(
+  ids: readonly string[],
+  typedWords: readonly string[],
+  prefersTopic: boolean,
+): Resolved | undefined {
+  const words = [TOPICS.get(typedWords[0]!) ?? typedWords[0]!, ...typedWords.slice(1)]
   const id = words.join(':')
-  const meaning = MEANINGS.get(typed.join(' ')) ?? MEANINGS.get(words.join(' '))
+  const meaning = MEANINGS.get(typedWords.join(' ')) ?? MEANINGS.get(words.join(' '))
   const namesTopic = isTopic(ids, id) && (prefersTopic || meaning === undefined)
   if (ids.includes(id) || namesTopic) return { id, implied: [] }
   if (meaning !== undefined) return resolveMeaning(ids, meaning)
@@ -82,18 +96,27 @@ function resolveName(ids: readonly string[], typed: readonly string[], prefersTo
 
 function resolveInTopic(ids: readonly string[], topic: string, word: string): Resolved | undefined {
   const meaning = MEANINGS.get(word)
-  const belongsToTopic =
-    typeof meaning === 'string' ? meaning.startsWith(`${topic} `) : /^(znode|ensemble)$/.test(topic)
-  if (meaning !== undefined && belongsToTopic) return resolveMeaning(ids, meaning)
+  if (meaning !== undefined && belongsToTopic(meaning, topic)) return resolveMeaning(ids, meaning)
   const synonyms = SYNONYMS.find((group) => group.includes(word)) ?? []
   const id = synonyms.map((synonym) => `${topic}:${synonym}`).find((candidate) => ids.includes(candidate))
   return id === undefined ? undefined : { id, implied: [] }
 }
 
+const isAdvice = (meaning: Meaning): meaning is Advice => typeof meaning !== 'string'
+
+/** Advice names no command, so it is offered under the two topics that cover zkCli.sh and zkServer.sh. */
+function belongsToTopic(meaning: Meaning, topic: string): boolean {
+  if (isAdvice(meaning)) return topic === 'znode' || topic === 'ensemble'
+  return meaning.startsWith(`${topic} `)
+}
+
 /** Splits a meaning into its command and the words after it. The id is empty if it does not begin with a command. */
 export function resolveMeaning(ids: readonly string[], meaning: Meaning): Resolved {
-  if (typeof meaning !== 'string') return { id: '', implied: [], advice: meaning }
+  if (isAdvice(meaning)) return { id: '', implied: [], advice: meaning }
   const words = meaning.split(' ').filter((word) => word !== '')
-  const length = words.findLastIndex((_, at) => ids.includes(words.slice(0, at + 1).join(':'))) + 1
-  return { id: words.slice(0, length).join(':'), implied: words.slice(length) }
+  for (let length = words.length; length > 0; length--) {
+    const id = words.slice(0, length).join(':')
+    if (ids.includes(id)) return { id, implied: words.slice(length) }
+  }
+  return { id: '', implied: words }
 }

@@ -1,7 +1,7 @@
 /* The differences between the members' clocks, and the time zone in which each member logs. */
 
 import type { ClockReading } from '../../../ensemble/survey/model.ts'
-import { offsetName, timeZoneOf } from '../../../support/time.ts'
+import { offsetName, timeZoneOf } from '../../../support/time-zone.ts'
 
 /** The measurement is less precise than clock synchronization, so a difference below this is not corrected. */
 const TOLERANCE_MS = 250

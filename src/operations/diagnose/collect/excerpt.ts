@@ -1,7 +1,7 @@
 /* Trims a member's logs to the requested period. */
 
 import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
-import { instantsAt, offsetName, type TimeZone, timeZoneOf } from '../../../support/time.ts'
+import { instantsAt, offsetName, type TimeZone, timeZoneOf } from '../../../support/time-zone.ts'
 import type { RawLog } from './read-logs.ts'
 
 export interface Excerpt extends Pick<RawLog, 'source' | 'name' | 'text' | 'isTruncated'> {

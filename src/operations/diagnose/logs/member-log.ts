@@ -2,7 +2,7 @@
 
 import { ZkopsError } from '../../../support/errors.ts'
 import { getOrInsert } from '../../../support/group.ts'
-import { timeZoneOf } from '../../../support/time.ts'
+import { timeZoneOf } from '../../../support/time-zone.ts'
 import { certainSources } from '../collect/log-sources.ts'
 import { type SurveyedMember, zoneOf } from '../collect/member.ts'
 import { loggingContainer, sourcesOnHost } from '../collect/read-logs.ts'
