@@ -12,31 +12,38 @@ import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { headedColumns } from '../common/table.ts'
 
-function rangesText(
-  timelines: readonly (Pick<TimelineSummary, 'timeline' | 'ranges'> & Partial<TimelineSummary>)[],
-  style: Style,
-): string {
-  const time = (date: Date | null): string => date?.toISOString() ?? '-'
-  const inactiveLabel = (timeline: number, toZxid: bigint): string => {
-    const isContinued = timelines.some(
-      ({ parent, forkZxid }) => parent === timeline && forkZxid != null && forkZxid >= toZxid,
-    )
-    return `${timeline} (${isContinued ? 'continued' : 'abandoned'})`
-  }
+type TimelineRanges = Pick<TimelineSummary, 'timeline' | 'ranges'> & Partial<TimelineSummary>
+type RestorableRange = TimelineSummary['ranges'][number]
 
-  const rows = timelines.flatMap(({ timeline, ranges, abandoned = [], live = true }) =>
-    [...abandoned, ...ranges].map(({ fromZxid, toZxid, fromTime, toTime, confirmedZxid }, i) => [
-      i >= abandoned.length && live ? String(timeline) : inactiveLabel(timeline, toZxid),
-      hex64(fromZxid),
-      hex64(toZxid),
-      time(fromTime),
-      time(toTime),
-      confirmedText(confirmedZxid, toZxid),
-    ]),
-  )
+function rangesText(timelines: readonly TimelineRanges[], style: Style): string {
+  const rows = timelines.flatMap(({ timeline, ranges, abandoned = [], live = true }) => {
+    const liveRow = (range: RestorableRange) => rangeRow(String(timeline), range)
+    const inactiveRow = (range: RestorableRange) => rangeRow(inactiveLabel(timeline, range, timelines), range)
+    return [...abandoned.map(inactiveRow), ...ranges.map(live ? liveRow : inactiveRow)]
+  })
   if (rows.length === 0) return 'No point is restorable.\n'
   const head = ['TIMELINE', 'FROM', 'TO', 'FROM TIME', 'TO TIME', 'CONFIRMED COMMITTED']
   return `${headedColumns(head, rows, style).join('\n')}\n`
+}
+
+/** A range is continued if another timeline branches off at or after its end. */
+function inactiveLabel(timeline: number, { toZxid }: RestorableRange, timelines: readonly TimelineRanges[]): string {
+  const isContinued = timelines.some(
+    ({ parent, forkZxid }) => parent === timeline && forkZxid != null && forkZxid >= toZxid,
+  )
+  return `${timeline} (${isContinued ? 'continued' : 'abandoned'})`
+}
+
+function rangeRow(label: string, { fromZxid, toZxid, fromTime, toTime, confirmedZxid }: RestorableRange): string[] {
+  const timeCell = (date: Date | null): string => date?.toISOString() ?? '-'
+  return [
+    label,
+    hex64(fromZxid),
+    hex64(toZxid),
+    timeCell(fromTime),
+    timeCell(toTime),
+    confirmedText(confirmedZxid, toZxid),
+  ]
 }
 
 function confirmedText(confirmedZxid: bigint, toZxid: bigint): string {
@@ -69,21 +76,26 @@ export function listText(
   const sum = (field: 'snapshots' | 'logs' | 'bytes'): number =>
     timelines.reduce((total, timeline) => total + timeline[field], 0)
   const content = `${plural(sum('snapshots'), 'snapshot')}, ${plural(sum('logs'), 'log')}, ${sizeText(sum('bytes'))}`
-  const forks = timelines.flatMap(({ timeline, parent, forkZxid }) =>
-    parent === null ? [] : [`Timeline ${timeline} branches from timeline ${parent} after ${hex64(forkZxid ?? 0n)}.\n`],
-  )
-  const replays = timelines.flatMap(({ timeline, live, replayedZxid, ranges }) => {
-    const state = replayedZxid === null ? 'has no recorded replay' : `has been replayed up to ${hex64(replayedZxid)}`
-    return live && replayedZxid !== ranges.at(-1)?.toZxid ? `Timeline ${timeline} ${state}.\n` : []
-  })
   return [
     `${printable(repository)}: ${content}${recipients.length === 0 ? '' : ', encrypted'}\n`,
     confirmedAt === null ? '' : `Last checked for new data: ${confirmedAt.toISOString()}\n`,
     `\n${rangesText(timelines, style)}`,
-    ...forks,
-    ...replays,
+    ...timelines.map(forkText),
+    ...timelines.map(incompleteReplayText),
     findingsText(findings, style),
   ].join('')
+}
+
+function forkText({ timeline, parent, forkZxid }: TimelineSummary): string {
+  if (parent === null) return ''
+  return `Timeline ${timeline} branches from timeline ${parent} after ${hex64(forkZxid ?? 0n)}.\n`
+}
+
+function incompleteReplayText({ timeline, live, replayedZxid, ranges }: BackupList['timelines'][number]): string {
+  const isFullyReplayed = replayedZxid === ranges.at(-1)?.toZxid
+  if (!live || isFullyReplayed) return ''
+  if (replayedZxid === null) return `Timeline ${timeline} has no recorded replay.\n`
+  return `Timeline ${timeline} has been replayed up to ${hex64(replayedZxid)}.\n`
 }
 
 export function verifyText(
