@@ -14,8 +14,7 @@ const SCOPE_TEXTS: Readonly<Record<ExplainedKey['place'], string>> = {
 
 export function explainText(result: ExplainResult, style: Style): string {
   if (!('keys' in result)) return valuesText(result.values, result.file, result.zookeeper, style)
-  const [only, ...others] = result.keys
-  if (only !== undefined && others.length === 0) return keyText(only, style)
+  if (result.keys.length === 1) return keyText(result.keys[0]!, style)
   const width = Math.max(...result.keys.map(({ key }) => key.length))
   return result.keys.map(({ key, what }) => `${key.padEnd(width)}  ${what}\n`).join('')
 }
@@ -48,15 +47,23 @@ function recommendedText(min: ExplainedKey['min'], max: ExplainedKey['max']): st
 
 /** Shows one default, or the default of each release line if they differ. */
 function defaultText(defaults: ExplainedKey['defaults']): string {
-  const shown = (value: string | null) => (value === '' ? 'empty' : (value ?? 'none'))
-  const groups = [...groupBy(Object.keys(defaults), (line) => defaults[line])]
-  return groups.map(([value, lines]) => shown(value) + (groups.length === 1 ? '' : ` (${lines.join(', ')})`)).join(', ')
+  const releasesByValue = groupBy(Object.keys(defaults), (release) => defaults[release])
+  const parts = [...releasesByValue].map(([value, releases]) => {
+    const text = defaultValueText(value)
+    return releasesByValue.size === 1 ? text : `${text} (${releases.join(', ')})`
+  })
+  return parts.join(', ')
+}
+
+function defaultValueText(value: string | null): string {
+  if (value === '') return 'empty'
+  return value ?? 'none'
 }
 
 /** Explicit settings precede defaults, which are only counted without --verbose. */
-function valuesText(all: readonly EffectiveValue[], file: string, zookeeper: string, style: Style): string {
-  const values = style.verbose ? all : all.filter(({ origin }) => origin !== 'default')
-  const hidden = all.length - values.length
+function valuesText(allValues: readonly EffectiveValue[], file: string, zookeeper: string, style: Style): string {
+  const values = style.verbose ? allValues : allValues.filter(({ origin }) => origin !== 'default')
+  const hiddenCount = allValues.length - values.length
   const width = widest(values.map(({ key }) => printable(key)))
   const lines = values.map((setting) => {
     const key = padded(printable(setting.key), width)
@@ -64,7 +71,7 @@ function valuesText(all: readonly EffectiveValue[], file: string, zookeeper: str
     const text = `${key}  ${value}  ${style.color.dim(originText(setting))}\n`
     return setting.used ? text : style.color.yellow(text)
   })
-  if (hidden > 0) lines.push(hiddenText(plural(hidden, 'default value'), style))
+  if (hiddenCount > 0) lines.push(hiddenText(plural(hiddenCount, 'default value'), style))
   return `${style.color.bold(printable(file))} as read by ZooKeeper ${zookeeper}\n${lines.join('')}`
 }
 

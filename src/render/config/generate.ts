@@ -11,58 +11,65 @@ import { stepsText } from './steps.ts'
 type Plan = PlanResult['plan']
 
 const UNDO_WIDTH = 100
+const COMMENT_OR_BLANK = /^\s*(#|$)/
 
 /** Lists each value with its reason. For later members, only values that were not already shown are listed. */
 export function explainedText(members: readonly ExplainedMember[], evidence: string | null, style: Style): string {
-  const shown = new Set<string>()
-  const read = evidence === null ? '' : `Read from ${printable(evidence)}\n`
-  const sections = members
-    .flatMap(({ id, values }) => {
-      const newValues = values.filter((value) => !shown.has(JSON.stringify(value)))
-      for (const value of newValues) shown.add(JSON.stringify(value))
-      if (newValues.length === 0) return []
-      const lines = newValues.map(({ key, value, place, why }) => {
-        const set = place === 'java.env' ? `${key}${value}` : `${key}=${value}`
-        return `  ${style.color.bold(printable(set))}\n      ${printable(why)} ${style.color.dim(`(${place})`)}\n`
-      })
-      return `Member ${id}${shown.size > newValues.length ? ' (differences only)' : ''}\n${lines.join('')}`
-    })
-    .join('')
-  return read + sections
+  const shownValues = new Set<string>()
+  let text = evidence === null ? '' : `Read from ${printable(evidence)}\n`
+  for (const { id, values } of members) {
+    const newValues = values.filter((value) => !shownValues.has(JSON.stringify(value)))
+    if (newValues.length === 0) continue
+    for (const value of newValues) shownValues.add(JSON.stringify(value))
+
+    const isLaterMember = shownValues.size > newValues.length
+    text += `Member ${id}${isLaterMember ? ' (differences only)' : ''}\n`
+    text += newValues.map((value) => explainedValueText(value, style)).join('')
+  }
+  return text
+}
+
+function explainedValueText({ key, value, place, why }: ExplainedMember['values'][number], { color }: Style): string {
+  const setting = place === 'java.env' ? `${key}${value}` : `${key}=${value}`
+  return `  ${color.bold(printable(setting))}\n      ${printable(why)} ${color.dim(`(${place})`)}\n`
 }
 
 /** Prints each change once, even if several members share it. Comments, which give the reasons, need --verbose. */
-export function groupedDiffsText(diffs: readonly FileDiff[], { color, verbose }: Style): string {
-  const shown = (lines: readonly string[]): string[] => lines.filter((line) => verbose || !/^\s*(#|$)/.test(line))
-  const changes = diffs.flatMap(({ file, before, after }) => {
-    const lines = lineDiff(shown(before), shown(after)).map(
-      ({ sign, text }) => `${(sign === '+' ? color.green : color.red)(sign + printable(text))}\n`,
-    )
-    return lines.length === 0 ? [] : { file, text: lines.join('') }
-  })
+export function groupedDiffsText(diffs: readonly FileDiff[], style: Style): string {
+  const changes = diffs
+    .map((diff) => ({ file: diff.file, text: diffText(diff, style) }))
+    .filter(({ text }) => text !== '')
   const groups = groupBy(changes, ({ file, text }) => `${basename(file)}\n${text}`)
-  return [...groups.values()]
-    .map((same) => {
-      const { file, text } = same[0]!
-      const title =
-        same.length === 1 ? file : `${basename(file)} in ${pathsText(same.map((change) => dirname(change.file)))}`
-      return `${color.bold(printable(title))}\n${text}`
-    })
-    .join('')
+  const sections = [...groups.values()].map((group) => {
+    const { file, text } = group[0]!
+    const directories = group.map((change) => dirname(change.file))
+    const title = group.length === 1 ? file : `${basename(file)} in ${pathsText(directories)}`
+    return `${style.color.bold(printable(title))}\n${text}`
+  })
+  return sections.join('')
+}
+
+function diffText({ before, after }: FileDiff, { color, verbose }: Style): string {
+  const isShown = (line: string): boolean => verbose || !COMMENT_OR_BLANK.test(line)
+  const lines = lineDiff(before.filter(isShown), after.filter(isShown)).map(({ sign, text }) => {
+    const paint = sign === '+' ? color.green : color.red
+    return `${paint(sign + printable(text))}\n`
+  })
+  return lines.join('')
 }
 
 /** One step for the new files and one for the replaced ones, unless --verbose is given. */
 export function groupedPlan(plan: Plan, output: string, style: Style): Plan {
   if (style.verbose) return plan
-  const steps = [...groupBy(plan.steps, ({ action }) => action).values()].map((same, i) => {
-    const step = { ...same[0]!, n: i + 1 }
-    if (same.length === 1) return step
-    const directories = same.map(({ target }) => topDirectory(target, output))
-    const kept = step.action === 'replace' ? 'the old files are kept; ' : ''
+  const steps = [...groupBy(plan.steps, ({ action }) => action).values()].map((group, i) => {
+    const step = { ...group[0]!, n: i + 1 }
+    if (group.length === 1) return step
+    const directories = group.map(({ target }) => topDirectory(target, output))
+    const backupNote = step.action === 'replace' ? 'the old files are kept; ' : ''
     return {
       ...step,
-      target: `${plural(same.length, 'file')} in ${pathsText(directories)}`,
-      detail: `(${kept}--verbose lists them)`,
+      target: `${plural(group.length, 'file')} in ${pathsText(directories)}`,
+      detail: `(${backupNote}--verbose lists them)`,
     }
   })
   const undo = plan.undo.length > UNDO_WIDTH ? 'with one command, which is printed after the change' : plan.undo
@@ -81,10 +88,11 @@ function topDirectory(file: string, output: string): string {
 
 /** Joins paths, and shortens the directories of three or more members with consecutive ids to a range. */
 function pathsText(paths: readonly string[]): string {
+  const memberIdOf = (directory: string): number => Number(basename(directory))
   const runs: string[][] = []
   for (const path of new Set(paths)) {
     const run = runs.at(-1)
-    if (run !== undefined && Number(basename(path)) === Number(basename(run.at(-1)!)) + 1) run.push(path)
+    if (run !== undefined && memberIdOf(path) === memberIdOf(run.at(-1)!) + 1) run.push(path)
     else runs.push([path])
   }
   return runs.flatMap((run) => (run.length > 2 ? `${run[0]} to ${run.at(-1)}` : run)).join(', ')

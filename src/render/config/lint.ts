@@ -10,7 +10,7 @@ import { printable, SEVERITY_COLORS, type Style } from '../common/style.ts'
 const MAX_NAMES = 7
 
 /** These notes state limitations of the result, so they are printed even without --verbose. */
-const LIMITS: ReadonlySet<string> = new Set([
+const LIMITATION_CODES: ReadonlySet<string> = new Set([
   'config.dynamic-file',
   'config.generated',
   'config.live-not-seen',
@@ -31,52 +31,65 @@ interface Entry {
  * once. A note is only counted, unless it `fails` the run.
  */
 export function lintText(result: LintResult, style: Style, fails: (finding: Finding) => boolean): string {
-  const groups = equalFindings(result.findings)
+  const groups = groupIdentical(result.findings)
   const isShown = ([finding]: readonly Finding[]): boolean =>
-    style.verbose || finding!.severity !== 'info' || LIMITS.has(finding!.code) || fails(finding!)
+    style.verbose || finding!.severity !== 'info' || LIMITATION_CODES.has(finding!.code) || fails(finding!)
   const verdicts = verdictEntries(result, style)
   const findings = groups.filter(isShown).map((group) => findingEntry(group, result.files, style))
-  const headings = [...verdicts, ...findings].map(({ files }) => headingOf(files, result))
-  const body = [...verdicts, ...findings]
-    .map(({ text }, i) => (headings[i] === headings[i - 1] ? text : `${style.color.bold(headings[i])}\n${text}`))
-    .join('')
+  const body = entriesText([...verdicts, ...findings], result, style)
   if (verdicts.length === 0) return body
-  const hidden = groups.filter((group) => !isShown(group)).flat()
+
+  const hiddenNotes = groups.filter((group) => !isShown(group)).flat()
   const summary = summaryOf(result, groups, style)
-  return `${body}\n${notCheckedText(hidden)}${hidden.length === 0 ? `${summary}\n` : hiddenText(summary, style)}`
+  if (hiddenNotes.length === 0) return `${body}\n${summary}\n`
+  return `${body}\n${notCheckedText(hiddenNotes)}${hiddenText(summary, style)}`
+}
+
+/** Consecutive entries about the same files share a heading. */
+function entriesText(entries: readonly Entry[], result: LintResult, { color }: Style): string {
+  let output = ''
+  let previousHeading: string | undefined
+  for (const { files, text } of entries) {
+    const heading = headingOf(files, result)
+    if (heading !== previousHeading) output += `${color.bold(heading)}\n`
+    output += text
+    previousHeading = heading
+  }
+  return output
 }
 
 /** Groups identical findings. Within a level, those about explicit settings precede those about defaults. */
-function equalFindings(findings: readonly Finding[]): readonly (readonly Finding[])[] {
+function groupIdentical(findings: readonly Finding[]): readonly (readonly Finding[])[] {
   const sorted = findings.toSorted((a, b) => byLevel(a, b) || lineOf(a) - lineOf(b))
   return [...groupBy(sorted, findingIdentity).values()]
 }
 
-function headingOf(files: readonly string[], { files: all, findings }: LintResult): string {
+function headingOf(files: readonly string[], { files: allFiles, findings }: LintResult): string {
   const noun = findings.some(({ code }) => code === 'config.separate-ensembles') ? 'files' : 'members'
-  const listed = files.slice(0, MAX_NAMES)
-  if (files.length > MAX_NAMES) listed.push('…')
-  const names = printable(listed.join(', '))
-  return files.length > 1 && files.length === all.length ? `all ${all.length} ${noun} (${names})` : names
+  const listedFiles = files.slice(0, MAX_NAMES)
+  if (files.length > MAX_NAMES) listedFiles.push('…')
+  const names = printable(listedFiles.join(', '))
+  return files.length > 1 && files.length === allFiles.length ? `all ${allFiles.length} ${noun} (${names})` : names
 }
 
 function verdictEntries({ verdicts, findings }: LintResult, style: Style): readonly Entry[] {
-  const empty = new Set(findings.filter(({ evidence }) => evidence?.noConfiguration).map(({ file }) => file))
-  const byFile = groupBy(verdicts, ({ file }) => (empty.has(file) ? undefined : file))
+  const emptyFiles = new Set(findings.filter(({ evidence }) => evidence?.noConfiguration).map(({ file }) => file))
+  const shownVerdicts = verdicts.filter(({ file }) => !emptyFiles.has(file))
+  const byFile = groupBy(shownVerdicts, ({ file }) => file)
   const byText = groupBy([...byFile.keys()].sort(), (file) => verdictText(byFile.get(file)!, style))
   return [...byText].map(([text, files]) => ({ files, text }))
 }
 
 function verdictText(verdicts: readonly FileVerdict[], { color }: Style): string {
   const releases = (subset: readonly FileVerdict[]): string => subset.map(({ zookeeper }) => zookeeper).join(', ')
-  const accepting = verdicts.filter(({ accepted }) => accepted)
-  const refusing = groupBy(verdicts, ({ accepted, serverError }) => (accepted ? undefined : (serverError ?? '')))
-  return [
-    accepting.length === 0 ? '' : `  ${color.green('accepted')} by ${releases(accepting)}\n`,
-    ...[...refusing].map(
-      ([error, subset]) => `  ${color.red('refused')} by ${releases(subset)}: ${printable(error)}\n`,
-    ),
-  ].join('')
+  const acceptances = verdicts.filter(({ accepted }) => accepted)
+  const refusals = verdicts.filter(({ accepted }) => !accepted)
+
+  let text = acceptances.length === 0 ? '' : `  ${color.green('accepted')} by ${releases(acceptances)}\n`
+  for (const [error, group] of groupBy(refusals, ({ serverError }) => serverError ?? '')) {
+    text += `  ${color.red('refused')} by ${releases(group)}: ${printable(error)}\n`
+  }
+  return text
 }
 
 /** If all members share a finding in an auxiliary file, it is listed under their configuration files. */
@@ -92,18 +105,19 @@ function findingEntry(group: readonly Finding[], configs: readonly string[], { c
     message,
     isCommon && !configs.includes(file) ? ` (in ${basename(file)})` : '',
   ]
-  const label = color[SEVERITY_COLORS[severity]](level.toLowerCase().padEnd(6))
-  const next = remedy === undefined ? '' : `         ${color.dim(printable(remedy))}\n`
-  const text = `  ${label} ${printable(parts.join(''))} ${color.dim(`[${code}]`)}\n${next}`
+  const label = color[SEVERITY_COLORS[severity]](level.toLowerCase().padEnd('medium'.length))
+  const remedyLine = remedy === undefined ? '' : `         ${color.dim(printable(remedy))}\n`
+  const text = `  ${label} ${printable(parts.join(''))} ${color.dim(`[${code}]`)}\n${remedyLine}`
   return { files: isCommon ? configs.toSorted() : files, text }
 }
 
 function notCheckedText(notes: readonly Finding[]): string {
-  const subjects = notes.flatMap(({ code, key }) => {
-    if (code === 'config.jvm-flags-not-checked') return 'JVM flags'
-    return code === 'config.not-checked' ? (key ?? 'data') : []
-  })
-  return subjects.length === 0 ? '' : `not checked: ${[...new Set(subjects)].join(', ')}\n`
+  const subjects = new Set<string>()
+  for (const { code, key } of notes) {
+    if (code === 'config.jvm-flags-not-checked') subjects.add('JVM flags')
+    if (code === 'config.not-checked') subjects.add(key ?? 'data')
+  }
+  return subjects.size === 0 ? '' : `not checked: ${[...subjects].join(', ')}\n`
 }
 
 function summaryOf(result: LintResult, groups: readonly (readonly Finding[])[], { color }: Style): string {
@@ -111,12 +125,13 @@ function summaryOf(result: LintResult, groups: readonly (readonly Finding[])[], 
     const count = groups.filter(([finding]) => finding!.severity === severity).length
     return plural(count, severity === 'info' ? 'note' : severity)
   })
-  const ignored = equalFindings(result.ignored).length
-  if (ignored > 0) counts.push(`${ignored} ignored`)
+  const ignoredCount = groupIdentical(result.ignored).length
+  if (ignoredCount > 0) counts.push(`${ignoredCount} ignored`)
   const verdict = result.accepted ? color.green('accepted') : color.red('refused')
   return `${verdict} by ${result.zookeeper}: ${plural(result.files.length, 'file')}, ${counts.join(', ')}`
 }
 
+/** A finding without a line is sorted after all others. */
 function lineOf({ evidence }: Finding): number {
   return typeof evidence?.line === 'number' ? evidence.line : Number.MAX_SAFE_INTEGER
 }

@@ -13,11 +13,12 @@ const NAMES: Readonly<Record<JobReadiness['job'], string>> = {
 /** Jobs that lack the same things share a line. */
 export function readinessText(jobs: readonly JobReadiness[], { color }: Style): string {
   const groups = [...groupBy(jobs, ({ lacks }) => lacks.map((lack) => `  ${printable(lack)}\n`).join(''))]
-  return groups
-    .sort(([a], [b]) => Number(a !== '') - Number(b !== ''))
-    .map(([lacks, same]) => {
+  const readyGroups = groups.filter(([lacks]) => lacks === '')
+  const blockedGroups = groups.filter(([lacks]) => lacks !== '')
+  return [...readyGroups, ...blockedGroups]
+    .map(([lacks, group]) => {
       const verdict = lacks === '' ? color.green('ready') : color.yellow('not ready')
-      return `${verdict}: ${same.map(({ job }) => NAMES[job]).join(', ')}\n${lacks}`
+      return `${verdict}: ${group.map(({ job }) => NAMES[job]).join(', ')}\n${lacks}`
     })
     .join('')
 }
