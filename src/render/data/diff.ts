@@ -12,23 +12,30 @@ const MAX_LINES = 20
 /** Larger text is not split into lines. */
 const MAX_BYTES = 256 << 10
 const MAX_INDENTED = 1 << 22
+const OBJECT_OR_ARRAY_START = /^\s*[{[]/
+const DIGITS_PER_BYTE = 2
+/** The width of `0x` and of the size that surround a hex excerpt. */
+const HEX_FRAME_WIDTH = 12
+const MIN_HEX_WIDTH = 3
+/** The share of an excerpt that precedes the first difference. */
+const CONTEXT_SHARE = 1 / 4
 
 /** Both values must be known. Null means null data. */
 export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, width: number): DiffLine[] {
   if (before !== null && after !== null && [before, after].every(isBinary)) {
-    return bounded(binaryDiff(before, after, width), width)
+    return truncateLines(binaryDiff(before, after, width), width)
   }
-  const left = prettyLines(before)
-  const right = prettyLines(after)
+  const jsonBefore = indentedJsonLines(before)
+  const jsonAfter = indentedJsonLines(after)
   // If two JSON values differ only in whitespace, compare their original text.
-  const pretty = left !== null && right !== null && left.join('\n') !== right.join('\n')
-  const lines = pretty ? lineDiff(left, right) : lineDiff(linesOf(before, width), linesOf(after, width))
-  return bounded(trimCommonPrefix(lines, width), width)
+  const isJsonChange = jsonBefore !== null && jsonAfter !== null && jsonBefore.join('\n') !== jsonAfter.join('\n')
+  const lines = isJsonChange ? lineDiff(jsonBefore, jsonAfter) : lineDiff(linesOf(before, width), linesOf(after, width))
+  return truncateLines(trimCommonPrefix(lines, width), width)
 }
 
 /** The lines that differ between two decoded values. */
 export function decodedDiff(before: readonly string[], after: readonly string[], width: number): DiffLine[] {
-  return bounded(trimCommonPrefix(lineDiff(before, after), width), width)
+  return truncateLines(trimCommonPrefix(lineDiff(before, after), width), width)
 }
 
 /** Formats one side of a diff, using the decoded lines in `decoded` if any. Empty if `data` is absent or unknown. */
@@ -40,7 +47,7 @@ export function dataSide(
 ): DiffLine[] {
   if (data === undefined) return []
   const lines = decoded ?? linesOf(data, width)
-  return bounded(
+  return truncateLines(
     lines.map((text) => ({ sign, text })),
     width,
   )
@@ -56,10 +63,13 @@ function linesOf(data: Uint8Array | null, width: number): string[] {
 
 /** Starts shortly before the first difference if that would otherwise be cut off. */
 function binaryDiff(before: Uint8Array, after: Uint8Array, width: number): DiffLine[] {
-  let same = 0
-  while (same < before.length && before[same] === after[same]) same++
-  if (same === before.length && same === after.length) return []
-  const from = 2 * same + 4 < hexWidth(width) ? 0 : Math.max(0, same - Math.floor(hexWidth(width) / 8))
+  const commonBytes = commonPrefixLength(before, after)
+  if (commonBytes === before.length && commonBytes === after.length) return []
+
+  const excerptBytes = hexWidth(width) / DIGITS_PER_BYTE
+  // The byte that differs and the next one must fit before the ellipsis.
+  const isDifferenceVisible = commonBytes + 2 < excerptBytes
+  const from = isDifferenceVisible ? 0 : Math.max(0, commonBytes - Math.floor(excerptBytes * CONTEXT_SHARE))
   return [
     { sign: '-', text: hexLine(before, from, width) },
     { sign: '+', text: hexLine(after, from, width) },
@@ -71,9 +81,8 @@ function hexLine(data: Uint8Array, from: number, width: number): string {
   return `0x${shortened(digits, hexWidth(width))} ${data.length} B`
 }
 
-/** Leaves space for the prefix and the size. */
 function hexWidth(width: number): number {
-  return Math.max(3, width - 12)
+  return Math.max(MIN_HEX_WIDTH, width - HEX_FRAME_WIDTH)
 }
 
 const isBinary = (data: Uint8Array): boolean => textOrNull(data) === null
@@ -82,27 +91,34 @@ function textOrNull(data: Uint8Array): string | null {
   return data.length <= MAX_BYTES && isUtf8(data) ? textOf(data) : null
 }
 
-function prettyLines(data: Uint8Array | null): string[] | null {
+function indentedJsonLines(data: Uint8Array | null): string[] | null {
   const text = data === null ? null : textOrNull(data)
-  const json = text !== null && /^\s*[{[]/.test(text) ? parseJson(text, MAX_INDENTED) : null
+  if (text === null || !OBJECT_OR_ARRAY_START.test(text)) return null
+  const json = parseJson(text, MAX_INDENTED)
   return json === null ? null : JSON.stringify(json.value, null, 2).split('\n')
 }
 
 /** For a pair of long lines, skips most of the common prefix so that the difference is visible. */
-function trimCommonPrefix(lines: readonly DiffLine[], width: number): DiffLine[] {
-  const [left, right] = lines
-  if (lines.length !== 2 || left!.sign === right!.sign) return [...lines]
-  let same = 0
-  while (same < left!.text.length && left!.text[same] === right!.text[same]) same++
-  const skip = same - Math.floor(width / 4)
-  if (Math.max(left!.text.length, right!.text.length) <= width || skip <= 0) return [...lines]
-  return lines.map(({ sign, text }) => ({ sign, text: `…${text.slice(skip)}` }))
+function trimCommonPrefix(lines: readonly DiffLine[], width: number): readonly DiffLine[] {
+  const isOneReplacedLine = lines.length === 2 && lines[0]!.sign !== lines[1]!.sign
+  if (!isOneReplacedLine || lines.every(({ text }) => text.length <= width)) return lines
+
+  const from = commonPrefixLength(lines[0]!.text, lines[1]!.text) - Math.floor(width * CONTEXT_SHARE)
+  if (from <= 0) return lines
+  return lines.map(({ sign, text }) => ({ sign, text: `…${text.slice(from)}` }))
 }
 
-function bounded(lines: readonly DiffLine[], width: number): DiffLine[] {
-  const shown = lines
+function commonPrefixLength<T>(a: ArrayLike<T>, b: ArrayLike<T>): number {
+  let length = 0
+  while (length < a.length && a[length] === b[length]) length++
+  return length
+}
+
+function truncateLines(lines: readonly DiffLine[], width: number): DiffLine[] {
+  const shownLines = lines
     .slice(0, MAX_LINES)
     .map(({ sign, text }) => ({ sign, text: shortened(printable(text.slice(0, width + 1)), width) }))
-  const more = lines.length - MAX_LINES
-  return more > 0 ? [...shown, { sign: lines.at(-1)!.sign, text: `(${more} more lines)` }] : shown
+  const omittedCount = lines.length - MAX_LINES
+  if (omittedCount > 0) shownLines.push({ sign: lines.at(-1)!.sign, text: `(${omittedCount} more lines)` })
+  return shownLines
 }

@@ -1,5 +1,4 @@
 import { basename } from 'node:path'
-import { epochOf } from '../../formats/zxid.ts'
 import type { FreeSpace } from '../../operations/data/free-space.ts'
 import type { DataLsResult, ListedFile } from '../../operations/data/ls.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -7,9 +6,7 @@ import { countOrDash, hexOrDash, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
-import { padded, widest } from '../common/width.ts'
-
-const DIAGRAM_WIDTH = 40
+import { diagramLines } from './ls-diagram.ts'
 
 /** Prints the files, a diagram of their zxid ranges, the files that a server would load, and the findings. */
 export function dataLsText(result: DataLsResult, style: Style, free: FreeSpace = {}): string {
@@ -20,7 +17,7 @@ export function dataLsText(result: DataLsResult, style: Style, free: FreeSpace =
       : `snapshots ${printable(snapshotDirectory)}\nlogs      ${printable(logDirectory)}\n`
   return [
     style.color.bold(locations),
-    ...table(files).map((line) => `${line}\n`),
+    ...tableLines(files).map((line) => `${line}\n`),
     totalLine(result, free),
     ...diagramLines(result, style),
     `a server loads: ${loadsText(loads)}\n`,
@@ -43,7 +40,7 @@ const HEAD = ['', 'file', 'kind', 'first zxid', 'last zxid', 'records', 'used', 
 const RIGHT = ['records', 'used', 'on disk']
 
 /** Omits the columns that are empty for every file. */
-function table(files: readonly ListedFile[]): string[] {
+function tableLines(files: readonly ListedFile[]): string[] {
   const rows = files.map((file) => [
     file.loaded ? '>' : ' ',
     printable(basename(file.file)),
@@ -68,56 +65,9 @@ function usableText({ usable }: ListedFile): string {
   return usable ? 'yes' : 'no'
 }
 
-const MARKS = {
-  unicode: { body: '━', point: '●', gapMark: '╳' },
-  ascii: { body: '=', point: 'o', gapMark: 'X' },
-} as const
-
-function barColor(usable: boolean | null, loaded: boolean): 'red' | 'green' | 'dim' {
-  if (usable === false) return 'red'
-  return loaded ? 'green' : 'dim'
-}
-
-/** Draws each log and snapshot on a shared zxid axis. A gap takes one unit, whatever its length. */
-function diagramLines({ files, chain }: DataLsResult, { unicode, color }: Style): string[] {
-  if (chain.length === 0) return []
-  const { body, point, gapMark } = unicode ? MARKS.unicode : MARKS.ascii
-  const drawn = files.filter(({ kind, firstZxid }) => (kind === 'log' || kind === 'snapshot') && firstZxid !== null)
-  const at = axis(drawn, chain)
-  const width = widest(drawn.map(({ file }) => printable(basename(file))))
-  const lines = drawn.map(({ file, kind, firstZxid, lastZxid, usable, loaded }) => {
-    const from = at(firstZxid!)
-    const bar = ' '.repeat(from) + (kind === 'snapshot' ? point : body.repeat(at(lastZxid!) - from + 1))
-    const paint = color[barColor(usable, loaded)]
-    return `  ${padded(printable(basename(file)), width)}  ${paint(bar)}\n`
-  })
-  const gapLines = chain.slice(1).map(({ fromZxid }, i) => {
-    const before = `${' '.repeat(at(chain[i]!.toZxid))}${color.red(gapMark)}`
-    return `  ${'gap'.padEnd(width)}  ${before} between ${hex64(chain[i]!.toZxid)} and ${hex64(fromZxid)}\n`
-  })
-  return ['\n', ...lines, ...gapLines, '\n']
-}
-
-/** Maps the first and last zxid of each file to a column. */
-function axis(files: readonly ListedFile[], chain: DataLsResult['chain']): (zxid: bigint) => number {
-  const zxids = [...new Set(files.flatMap(({ firstZxid, lastZxid }) => [firstZxid!, lastZxid ?? firstZxid!]))].sort(
-    (a, b) => (a < b ? -1 : 1),
-  )
-  const inGap = (zxid: bigint) => !chain.some(({ fromZxid, toZxid }) => zxid > fromZxid && zxid <= toZxid)
-  const locations = new Map<bigint, number>()
-  let position = 0
-  for (const [i, zxid] of zxids.entries()) {
-    const before = zxids[i - 1]
-    // The length of an earlier epoch is unknown.
-    const oneStep = before === undefined || epochOf(before) !== epochOf(zxid) || inGap(zxid)
-    position += oneStep ? 1 : Number(zxid - before)
-    locations.set(zxid, position)
-  }
-  return (zxid) => Math.min(DIAGRAM_WIDTH - 1, Math.floor((locations.get(zxid)! * DIAGRAM_WIDTH) / (position + 1)))
-}
-
 function loadsText({ snapshot, logs, lastZxid }: DataLsResult['loads']): string {
   if (lastZxid === null) return 'nothing'
-  const names = [...(snapshot === null ? [] : [snapshot]), ...logs].map((file) => printable(basename(file)))
+  const files = snapshot === null ? logs : [snapshot, ...logs]
+  const names = files.map((file) => printable(basename(file)))
   return `${names.join(' + ')}, up to ${hex64(lastZxid)}`
 }

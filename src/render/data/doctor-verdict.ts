@@ -1,0 +1,53 @@
+/* The verdict of `data doctor`: whether the server starts, and with what data. */
+
+import type { DoctorResult } from '../../operations/data/doctor/doctor.ts'
+import { PORT_IN_USE } from '../../operations/data/doctor/ports.ts'
+import { countText } from '../common/amounts.ts'
+import { printable, type Style } from '../common/style.ts'
+
+const FAILS_LATER = 'the server loads its data, but fails when it writes'
+const OTHER_CAUSES = 'for other causes of a failed start, run: zkops diagnose LOG'
+
+const WRITE_FAULTS: ReadonlySet<string> = new Set(['data.not-writable', 'data.disk-full'])
+
+export function verdictText(result: DoctorResult, { color }: Style): string {
+  const { prediction, loss, unknowns, findings } = result
+  const [firstUnknown] = unknowns
+  if (firstUnknown?.fact === 'dataDir') return `${color.yellow('no verdict')}: the dataDir is unknown\n`
+  const caveat = firstUnknown === undefined ? '' : color.yellow(uncertaintyText(firstUnknown))
+  const { outcome, message, nodes } = prediction
+  const logMessageLine = message === '' ? '' : `  expected log message: ${printable(message)}\n`
+  if (outcome === 'refuses') return `${caveat}${color.red(refusalText(result))}\n${logMessageLine}`
+
+  const failsLater = findings.some(({ code, severity }) => severity === 'error' && WRITE_FAULTS.has(code))
+  const paint = loss.length + unknowns.length > 0 ? color.yellow : color.green
+  const drops = loss.length > 0 ? ', but the server silently drops transactions' : ''
+  const tree = nodes === null ? '' : `, ${countText(nodes)} znodes (as counted by srvr)`
+  const digest = digestText(result)
+  const verdict = failsLater ? color.red(FAILS_LATER) : paint('the files load')
+  return `${caveat}${verdict}${drops}${tree}${digest}\n${logMessageLine}  ${printable(portsText(result))}; ${OTHER_CAUSES}\n`
+}
+
+function uncertaintyText({ fact, flag }: DoctorResult['unknowns'][number]): string {
+  const flagToPass = fact === 'release' ? '--zookeeper' : flag
+  return `uncertain (${fact} unknown, pass ${flagToPass}): `
+}
+
+function digestText({ prediction: { digestMatches }, findings }: DoctorResult): string {
+  if (digestMatches === null) return ''
+  if (digestMatches) return ', all digests match'
+  if (findings.some(({ code }) => code === 'data.digest-mismatch')) return ', digests do not match'
+  return ", only the snapshot's own digest differs, which is harmless"
+}
+
+function refusalText({ prediction }: DoctorResult): string {
+  const cause = prediction.reason === PORT_IN_USE ? ': its files load, but a port is in use' : ''
+  return `the server refuses to start${cause}`
+}
+
+function portsText({ ports: { checked, unchecked } }: DoctorResult): string {
+  const busyPorts = checked.filter(({ inUse }) => inUse)
+  if (busyPorts.length > 0) return `ports in use: ${busyPorts.map(({ port }) => port).join(', ')}`
+  if (unchecked !== null) return `ports not checked (${unchecked})`
+  return `ports free: ${checked.map(({ port }) => port).join(', ')}`
+}
