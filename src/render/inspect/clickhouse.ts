@@ -24,41 +24,55 @@ const BLOCKS = blockView<ClickHouseEntry>(NOUN, (entry) => {
 export const CLICKHOUSE_VIEW: View<ClickHouseEntry> = {
   noun: NOUN,
   lines(entries, style) {
-    const unhealthy = entries.filter(({ problems }) => problems > 0)
-    const listed = unhealthy.length === 0 && entries.length <= MAX_HEALTHY ? entries : unhealthy
+    const unhealthyEntries = entries.filter(({ problems }) => problems > 0)
+    const listedEntries = unhealthyEntries.length === 0 && entries.length <= MAX_HEALTHY ? entries : unhealthyEntries
     // There are few queues and databases, so the tables must not crowd them out.
-    const ordered = listed.toSorted((a, b) => Number(a.kind === 'table') - Number(b.kind === 'table'))
-    const blocks = BLOCKS.lines(ordered.slice(0, MAX_ROWS), style)
-    const omitted = listed.length - MAX_ROWS
+    const tablesLast = listedEntries.toSorted((a, b) => Number(a.kind === 'table') - Number(b.kind === 'table'))
+    const blocks = BLOCKS.lines(tablesLast.slice(0, MAX_ROWS), style)
+    const omittedCount = listedEntries.length - MAX_ROWS
 
     const lines = columns(summaryRows(entries).map((row) => row.map(printable)))
     if (blocks.length > 0) lines.push('', ...blocks)
-    if (omitted > 0) lines.push('', `${countText(omitted)} more with problems (see --json)`)
+    if (omittedCount > 0) lines.push('', `${countText(omittedCount)} more with problems (see --json)`)
     return lines
   },
 }
 
 function summaryRows(entries: readonly ClickHouseEntry[]): Rows {
-  const total = (label: string, kind: ClickHouseEntry['kind']): Rows => {
-    const all = entries.filter((entry) => entry.kind === kind)
-    const unhealthy = all.filter(({ problems }) => problems > 0).length
-    return all.length === 0 ? [] : [[label, `${countText(all.length)}, ${countText(unhealthy)} with problems`]]
+  const totalRow = (label: string, kind: ClickHouseEntry['kind']): Rows => {
+    const entriesOfKind = entries.filter((entry) => entry.kind === kind)
+    const unhealthyCount = entriesOfKind.filter(({ problems }) => problems > 0).length
+    return entriesOfKind.length === 0
+      ? []
+      : [[label, `${countText(entriesOfKind.length)}, ${countText(unhealthyCount)} with problems`]]
   }
   const replicas = entries.flatMap((entry) => (entry.kind === 'table' ? entry.replicas : []))
-  const active = replicas.filter((replica) => replica.active === true).length
-  // Replicas are usually named after their server, so this shows which servers are down.
-  const inactive = [...groupBy(replicas, ({ name }) => name)]
-    .map(([name, all]) => ({ name, all: all.length, down: all.filter((replica) => replica.active === false).length }))
-    .filter(({ down }) => down > 0)
-    .sort((a, b) => b.down - a.down)
-    .map(({ name, all, down }) => `${name} (in ${countText(down)} of ${countOf(all, 'table')})`)
+  const activeCount = replicas.filter((replica) => replica.active === true).length
+  const replicaRows =
+    replicas.length === 0 ? [] : [['replicas', `${countText(replicas.length)}, ${countText(activeCount)} active`]]
   return [
-    ...total('tables', 'table'),
-    ...(replicas.length === 0 ? [] : [['replicas', `${countText(replicas.length)}, ${countText(active)} active`]]),
-    ...listRow('inactive', inactive),
-    ...total('databases', 'database'),
-    ...total('DDL queues', 'ddl-queue'),
+    ...totalRow('tables', 'table'),
+    ...replicaRows,
+    ...listRow('inactive', inactiveReplicaNames(replicas)),
+    ...totalRow('databases', 'database'),
+    ...totalRow('DDL queues', 'ddl-queue'),
   ]
+}
+
+/** Replicas are usually named after their server, so this shows which servers are down. */
+function inactiveReplicaNames(replicas: readonly Replica[]): readonly string[] {
+  const counts = [...groupBy(replicas, ({ name }) => name)].map(([name, group]) => ({
+    name,
+    tableCount: group.length,
+    inactiveCount: group.filter((replica) => replica.active === false).length,
+  }))
+  return counts
+    .filter(({ inactiveCount }) => inactiveCount > 0)
+    .sort((a, b) => b.inactiveCount - a.inactiveCount)
+    .map(
+      ({ name, tableCount, inactiveCount }) =>
+        `${name} (in ${countText(inactiveCount)} of ${countOf(tableCount, 'table')})`,
+    )
 }
 
 function activeText(active: boolean | null): string {

@@ -21,41 +21,53 @@ export interface View<Entry> {
 }
 
 export function inspectionText<Entry>(result: InspectionResult<Entry>, view: View<Entry>, style: Style): string {
-  const { entries, history, findings, zxid, time, root, complete } = result
+  const { entries, history, findings, zxid, time, complete } = result
   const isInfo = ({ severity }: Finding): boolean => severity === 'info'
-  const scopeParts = [
-    root === '/' ? '' : ` at or below ${printable(root)}`,
-    findings.some(({ code }) => code === 'znode.not-readable') ? ' in the readable znodes' : '',
-    findings.some(({ code }) => code === 'inspect.not-listed') ? ', apart from those inside applications' : '',
-  ]
-  const emptyText = `No ${view.noun} found${scopeParts.join('')}.`
   const asOfText = `As of zxid ${hex64(zxid)}, ${timeText(time)}.`
   const sections = [
     findingLines(
       findings.filter((finding) => !isInfo(finding)),
       style,
     ),
-    entries.length === 0 ? [emptyText] : view.lines(entries, style),
+    entries.length === 0 ? [nothingFoundText(view.noun, result)] : view.lines(entries, style),
     history === undefined ? [] : historyLines(history, style),
     findingLines(findings.filter(isInfo), style),
     [complete ? style.color.dim(asOfText) : `${asOfText} ${style.color.yellow('The result is incomplete.')}`],
   ]
-  return `${sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n')}\n`
+  const paragraphs = sections.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'))
+  return `${paragraphs.join('\n\n')}\n`
+}
+
+function nothingFoundText(noun: string, { root, findings }: InspectionResult<unknown>): string {
+  let scope = root === '/' ? '' : ` at or below ${printable(root)}`
+  if (findings.some(({ code }) => code === 'znode.not-readable')) scope += ' in the readable znodes'
+  if (findings.some(({ code }) => code === 'inspect.not-listed')) scope += ', apart from those inside applications'
+  return `No ${noun} found${scope}.`
 }
 
 const MAX_FINDINGS = 10
 
 /** One stopped server can cause thousands of findings, so only the first of each code and severity are shown. */
 function findingLines(findings: readonly Finding[], style: Style): readonly string[] {
-  const lines = (subset: readonly Finding[]): readonly string[] =>
-    subset.length === 0 ? [] : [findingsText(subset, style).trimEnd()]
-  const essential = findings.filter((finding) => !isNote(finding)).toSorted(bySeverity)
-  const groups = [...groupBy(essential, ({ severity, code }) => `${severity} ${code}`)].flatMap(([title, group]) => {
-    const shown = !style.verbose && group.length > MAX_FINDINGS + 1 ? group.slice(0, MAX_FINDINGS) : group
-    const omitted = group.slice(shown.length).reduce((sum, { evidence }) => sum + Number(evidence?.omitted ?? 1), 0)
-    return omitted === 0 ? lines(shown) : [...lines(shown), `${title}: ${countText(omitted)} more (see --json)`]
-  })
-  return [...groups, ...lines(findings.filter(isNote))]
+  const essentialFindings = findings.filter((finding) => !isNote(finding)).toSorted(bySeverity)
+  const groups = groupBy(essentialFindings, ({ severity, code }) => `${severity} ${code}`)
+  const lines = [...groups].flatMap(([title, group]) => groupLines(title, group, style))
+
+  const notes = findings.filter(isNote)
+  if (notes.length > 0) lines.push(findingsText(notes, style).trimEnd())
+  return lines
+}
+
+function groupLines(title: string, group: readonly Finding[], style: Style): readonly string[] {
+  // A single further finding is printed, because counting it would also take a line.
+  const showsAll = style.verbose || group.length <= MAX_FINDINGS + 1
+  const shownCount = showsAll ? group.length : MAX_FINDINGS
+  const lines = [findingsText(group.slice(0, shownCount), style).trimEnd()]
+
+  // A finding with `evidence.omitted` already stands for that many others.
+  const omittedCount = group.slice(shownCount).reduce((sum, { evidence }) => sum + Number(evidence?.omitted ?? 1), 0)
+  if (omittedCount !== 0) lines.push(`${title}: ${countText(omittedCount)} more (see --json)`)
+  return lines
 }
 
 /** A view with a heading and indented rows for each entry. */
@@ -68,10 +80,11 @@ export function blockView<Entry extends { readonly path: string }>(
     lines: (entries, style) =>
       entries.flatMap((entry, index) => {
         const { title, rows } = block(entry)
-        const width = Math.max(0, ...rows.map(({ length }) => length))
-        const cells = rows.map((row) => Array.from({ length: width }, (_, i) => printable(row[i] ?? '')))
+        const columnCount = Math.max(0, ...rows.map(({ length }) => length))
+        const cells = rows.map((row) => Array.from({ length: columnCount }, (_, i) => printable(row[i] ?? '')))
         const heading = `${style.color.bold(printable(entry.path))}  ${printable(title)}`
-        return [...(index === 0 ? [] : ['']), heading, ...columns(cells).map((line) => `  ${line}`)]
+        const lines = [heading, ...columns(cells).map((line) => `  ${line}`)]
+        return index === 0 ? lines : ['', ...lines]
       }),
   }
 }
@@ -90,6 +103,11 @@ const MAX_NAMES = 10
 export function listRow<T>(label: string, items: readonly T[], nameOf: (item: T) => string = String): Rows {
   const more = items.length > MAX_NAMES ? ` and ${countText(items.length - MAX_NAMES)} more (see --json)` : ''
   return items.length === 0 ? [] : [[label, items.slice(0, MAX_NAMES).map(nameOf).join(', ') + more]]
+}
+
+/** A row with a single value; none if the value is null. */
+export function optionalRow<T>(label: string, value: T | null, format: (value: T) => string): Rows {
+  return value === null ? [] : [[label, format(value)]]
 }
 
 export function timeText(time: Date | null): string {

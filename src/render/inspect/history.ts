@@ -34,7 +34,7 @@ export function historyLines({ fromZxid, toZxid, events, locks }: History, style
 }
 
 function eventRow(event: AppEvent): readonly string[] {
-  const time = event.time?.toISOString().replace('T', ' ').slice(0, -1) ?? '-'
+  const time = event.time?.toISOString().replace('T', ' ').replace('Z', '') ?? '-'
   return [time, hex64(event.zxid), printable(event.path), printable(eventText(event))]
 }
 
@@ -79,8 +79,11 @@ function causeText({ cause, by }: AppEvent): string {
   return by === null ? CAUSES[cause] : `${cause} by session ${hex64(by)}`
 }
 
+/** Below ten minutes, a duration is shown to a tenth of a second. */
+const MAX_PRECISE_MS = 600_000
+
 function durationText(ms: number): string {
-  return ms >= 1000 && ms < 600_000 ? `${(ms / 1000).toFixed(1)} s` : spanText(ms)
+  return ms >= 1000 && ms < MAX_PRECISE_MS ? `${(ms / 1000).toFixed(1)} s` : spanText(ms)
 }
 
 function durationsText(durations: Durations | null): string {

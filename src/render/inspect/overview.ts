@@ -8,9 +8,14 @@ import { MAX_ROWS, type Rows, type View } from './common.ts'
 export const OVERVIEW_VIEW: View<ApplicationSummary> = {
   noun: 'known applications',
   lines(applications, style) {
-    const large = [...groupBy(applications, ({ type }) => type).values()].filter(({ length }) => length > MAX_ROWS)
-    const summarized = new Set(large.map(([first]) => first!.type))
-    const rows = [...applications.filter(({ type }) => !summarized.has(type)).map(row), ...large.flatMap(summaryRows)]
+    const largeGroups = [...groupBy(applications, ({ type }) => type).values()].filter(
+      ({ length }) => length > MAX_ROWS,
+    )
+    const summarizedTypes = new Set(largeGroups.map(([first]) => first!.type))
+    const rows = [
+      ...applications.filter(({ type }) => !summarizedTypes.has(type)).map(row),
+      ...largeGroups.flatMap(summaryRows),
+    ]
     return headedColumns(['PATH', 'KIND', 'ZNODES', 'DATA', 'APPLICATION'], rows, style, [2, 3])
   },
 }
@@ -23,19 +28,22 @@ function row({ kind, path, type, nodes, dataBytes, summary, checked }: Applicati
 
 /** If there are many applications of one type, only those with problems are listed. */
 function summaryRows(group: readonly ApplicationSummary[]): Rows {
-  const unhealthy = group.filter(({ problems }) => problems > 0)
-  const healthy = groupBy(group, ({ problems, checked }) => (problems === 0 ? checked : undefined))
-  const total = (rest: readonly ApplicationSummary[], state: string): Rows => {
-    if (rest.length === 0) return []
-    const sum = (field: 'nodes' | 'dataBytes'): number => rest.reduce((all, application) => all + application[field], 0)
-    const { kind, type } = rest[0]!
+  const withProblems = group.filter(({ problems }) => problems > 0)
+  const withoutProblems = group.filter(({ problems }) => problems === 0)
+  const partlyChecked = withoutProblems.filter(({ checked }) => !checked)
+  const fullyChecked = withoutProblems.filter(({ checked }) => checked)
+  const totalRow = (applications: readonly ApplicationSummary[], state: string): Rows => {
+    if (applications.length === 0) return []
+    const sum = (field: 'nodes' | 'dataBytes'): number =>
+      applications.reduce((total, application) => total + application[field], 0)
+    const { kind, type } = applications[0]!
     const sizes = [countText(sum('nodes')), sizeText(sum('dataBytes'))]
-    return [[`(${countText(rest.length)} paths)`, kind, ...sizes, `${type}: ${state} (see --json)`]]
+    return [[`(${countText(applications.length)} paths)`, kind, ...sizes, `${type}: ${state} (see --json)`]]
   }
   return [
-    ...unhealthy.slice(0, MAX_ROWS).map(row),
-    ...total(unhealthy.slice(MAX_ROWS), 'with problems'),
-    ...total(healthy.get(false) ?? [], 'not checked, or only in part'),
-    ...total(healthy.get(true) ?? [], 'no problems found'),
+    ...withProblems.slice(0, MAX_ROWS).map(row),
+    ...totalRow(withProblems.slice(MAX_ROWS), 'with problems'),
+    ...totalRow(partlyChecked, 'not checked, or only in part'),
+    ...totalRow(fullyChecked, 'no problems found'),
   ]
 }

@@ -2,13 +2,22 @@ import type { PatroniCluster, PatroniMember } from '../../apps/patroni/cluster.t
 import type { Switchover } from '../../apps/patroni/formats.ts'
 import { hostText } from '../../support/host-port.ts'
 import { sizeText } from '../common/amounts.ts'
-import { blockView, firstRows, joined, listRow, sinceText, timeText, type View } from './common.ts'
+import {
+  blockView,
+  firstRows,
+  joined,
+  listRow,
+  optionalRow,
+  type Rows,
+  sinceText,
+  timeText,
+  type View,
+} from './common.ts'
 
 const SHOWN_PROMOTIONS = 3
 
 export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', (cluster) => {
   const { scope, group, leader, leaderKnown, leaderSince, members, synchronousMode, switchover, timelines } = cluster
-  const unlisted = members === null ? 'not checked' : 'none'
   return {
     title: joined(
       `Patroni ${cluster.standbyCluster ? 'standby ' : ''}cluster ${scope}`,
@@ -18,10 +27,10 @@ export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', 
     ),
     rows: [
       ['leader', leaderKnown ? (leader ?? 'none') + sinceText(leaderSince) : 'not checked'],
-      ...(members?.length ? [] : [['members', unlisted]]),
-      ...firstRows(members ?? [], (member) => [`member ${member.name}`, memberText(member)]),
+      ...memberRows(members),
       ...listRow('left recently', cluster.absentMembers),
-      ...(switchover === null ? [] : [['switchover', switchoverText(switchover)]]),
+      ...optionalRow('switchover', switchover, switchoverText),
+      // A history entry names the timeline that the promotion ended.
       ...timelines
         .slice(-SHOWN_PROMOTIONS)
         .map(({ timeline, time, newLeader }) => [
@@ -31,6 +40,12 @@ export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', 
     ],
   }
 })
+
+function memberRows(members: PatroniCluster['members']): Rows {
+  if (members === null) return [['members', 'not checked']]
+  if (members.length === 0) return [['members', 'none']]
+  return firstRows(members, (member) => [`member ${member.name}`, memberText(member)])
+}
 
 function memberText(member: PatroniMember): string {
   const { host, port, role, state, timeline, lagBytes, replayLagBytes } = member

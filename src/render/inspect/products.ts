@@ -17,6 +17,11 @@ import {
   type View,
 } from './common.ts'
 
+/** A role with a start time has a holder, even if its name could not be read. */
+function unnamedHolder(since: Date | null): string {
+  return since === null ? 'none' : 'unknown'
+}
+
 function migrationText({ state, metadataOffset, updated }: Migration): string {
   if (state === 'pre-migration') return 'not started'
   return metadataOffset === null ? state : `${state}, metadata offset ${metadataOffset} at ${timeText(updated)}`
@@ -25,7 +30,7 @@ function migrationText({ state, metadataOffset, updated }: Migration): string {
 export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (cluster) => {
   const { clusterId, controller, controllerEpoch, controllerSince, brokers, topics } = cluster
   const partitions = topics.reduce((sum, topic) => sum + topic.partitions.length, 0)
-  const holder = controller ?? (controllerSince === null ? 'none' : 'unknown')
+  const holder = controller ?? unnamedHolder(controllerSince)
   return {
     title: `Kafka cluster ${clusterId ?? 'without a known id'}`,
     rows: [
@@ -48,8 +53,7 @@ export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (clust
 
 export const HBASE_VIEW: View<HbaseCluster> = blockView('HBase clusters', (cluster) => {
   const { clusterId, master, masterSince, meta } = cluster
-  const unnamed = masterSince === null ? 'none' : 'unknown'
-  const holder = master === null ? unnamed : serverText(master)
+  const holder = master === null ? unnamedHolder(masterSince) : serverText(master)
   return {
     title: `HBase cluster ${clusterId ?? 'without a known id'}, ${plural(cluster.regionServers.length, 'region server')}`,
     rows: [
@@ -68,10 +72,12 @@ export const HBASE_VIEW: View<HbaseCluster> = blockView('HBase clusters', (clust
 
 function electorRows(active: string | null, state: ElectorState): Rows {
   const { elected, electedSince, session, lastActive, lastActivation } = state
-  const lock = session === null && elected === null ? 'none' : `${elected ?? 'unknown'}, ${sessionText(session)}`
-  const breadcrumb = lastActive ?? (lastActivation === null ? 'none' : 'unknown')
+  const isVacant = session === null && elected === null
+  const missingActive = isVacant ? 'none' : 'not confirmed'
+  const lock = isVacant ? 'none' : `${elected ?? 'unknown'}, ${sessionText(session)}`
+  const breadcrumb = lastActive ?? unnamedHolder(lastActivation)
   return [
-    ['active', active ?? (lock === 'none' ? 'none' : 'not confirmed')],
+    ['active', active ?? missingActive],
     ['lock', lock + sinceText(electedSince)],
     ['breadcrumb', breadcrumb + sinceText(lastActivation)],
   ]
@@ -79,11 +85,15 @@ function electorRows(active: string | null, state: ElectorState): Rows {
 
 export const HDFS_VIEW: View<Nameservice> = blockView('HDFS nameservices', (nameservice) => {
   const { name, active } = nameservice
-  const address = active && `${active.id} at ${hostPort(active)}, ZKFC port ${active.zkfcPort}`
+  const address = active === null ? null : `${active.id} at ${hostPort(active)}, ZKFC port ${active.zkfcPort}`
   return { title: `HDFS nameservice ${name}`, rows: electorRows(address, nameservice) }
 })
 
-export const YARN_VIEW: View<YarnCluster> = blockView('YARN clusters', (cluster) => ({
-  title: `YARN cluster ${cluster.clusterId}`,
-  rows: electorRows(cluster.active?.id ?? null, cluster).slice(0, cluster.elector === 'curator' ? 2 : undefined),
-}))
+export const YARN_VIEW: View<YarnCluster> = blockView('YARN clusters', (cluster) => {
+  const rows = electorRows(cluster.active?.id ?? null, cluster)
+  const hasBreadcrumb = cluster.elector !== 'curator'
+  return {
+    title: `YARN cluster ${cluster.clusterId}`,
+    rows: hasBreadcrumb ? rows : rows.filter(([label]) => label !== 'breadcrumb'),
+  }
+})

@@ -7,15 +7,16 @@ import { ageText, blockView, firstRows, listRow, MAX_ROWS, type Rows, sinceText,
 
 export const SOLR_VIEW: View<SolrCluster> = blockView('Solr clusters', (cluster) => {
   const { liveNodes, downNodes, overseer, queues, collections } = cluster
-  const unlisted = liveNodes === null ? 'not checked' : 'none'
+  const [updateQueue, requestQueue] = queues
+  const noNodesText = liveNodes === null ? 'not checked' : 'none'
   return {
     title: `SolrCloud, ${collectionsText(collections)}`,
     rows: [
-      ...(liveNodes?.length ? listRow('live nodes', liveNodes) : [['live nodes', unlisted]]),
+      ...(liveNodes?.length ? listRow('live nodes', liveNodes) : [['live nodes', noNodesText]]),
       ...listRow('down nodes', downNodes),
       ['overseer', overseer === null ? 'none' : (overseer.node ?? 'not checked') + sinceText(overseer.since)],
-      ['queued updates', queueText(queues[0]!)],
-      ['queued requests', queueText(queues[1]!)],
+      ['queued updates', queueText(updateQueue!)],
+      ['queued requests', queueText(requestQueue!)],
       ...shardRows(collections ?? []),
     ],
   }
@@ -35,23 +36,24 @@ function rankOf({ problem, health }: SolrShard): number {
 
 /** The shards with problems come first. The others are listed only if all of them fit, or if there is one collection. */
 function shardRows(collections: readonly SolrCollection[]): Rows {
-  const all = collections.flatMap(({ name, shards, problem, readOnly }) => {
+  const rankedRows = collections.flatMap(({ name, shards, problem, readOnly }) => {
     if (shards === null) return [{ row: [name, problem === null ? 'not checked' : 'no state'], rank: RANK.problem }]
     return shards.map((shard) => ({
       row: [`${name}/${shard.name}`, shardText(shard) + (readOnly ? ', read-only' : '')],
       rank: rankOf(shard),
     }))
   })
-  const isLarge = all.length > MAX_ROWS && collections.length > 1
-  const listed = all.filter(({ rank }) => !isLarge || rank < RANK.healthy).sort((a, b) => a.rank - b.rank)
-  const others = all.length - listed.length
-  const rest = `${countOf(others, 'shard')} without findings (see --json, or pass a collection's path with --root)`
-  return [...firstRows(listed, ({ row }) => row), ...(others === 0 ? [] : [['', rest]])]
+  const isLarge = rankedRows.length > MAX_ROWS && collections.length > 1
+  const listedRows = rankedRows.filter(({ rank }) => !isLarge || rank < RANK.healthy).sort((a, b) => a.rank - b.rank)
+  const omittedCount = rankedRows.length - listedRows.length
+  const omissionNote = `${countOf(omittedCount, 'shard')} without findings (see --json, or pass a collection's path with --root)`
+  const rows = firstRows(listedRows, ({ row }) => row)
+  return omittedCount === 0 ? rows : [...rows, ['', omissionNote]]
 }
 
 function shardText({ state, health, leader, recordedLeader, replicas }: SolrShard): string {
   const node = replicas.find(({ name }) => name === leader)?.node
-  const active = replicas.filter((replica) => replica.state === 'active').length
+  const activeCount = replicas.filter((replica) => replica.state === 'active').length
 
   const parts: string[] = [state === 'active' ? (health ?? 'not checked') : state]
   if (leader === null) {
@@ -60,6 +62,6 @@ function shardText({ state, health, leader, recordedLeader, replicas }: SolrShar
     parts.push(node === undefined ? `leader ${leader}` : `leader ${leader} on ${node}`)
     if (leader !== recordedLeader) parts.push(`recorded leader ${recordedLeader ?? 'none'}`)
   }
-  if (health !== null) parts.push(`${active} of ${replicas.length} active`)
+  if (health !== null) parts.push(`${activeCount} of ${replicas.length} active`)
   return parts.join(', ')
 }
