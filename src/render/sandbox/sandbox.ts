@@ -15,8 +15,8 @@ export function sandboxText(status: SandboxStatus, style: Style): string {
     adminPort === null ? '-' : String(adminPort),
     logDir,
   ])
-  const paint = (text: string, column: number) => (column === 2 ? colorByState(text, text, style) : text)
   const head = ['server', 'role', 'state', 'pid', 'client', 'admin', 'transaction logs']
+  const paint = (text: string, column: number) => (head[column] === 'state' ? colorByState(text, text, style) : text)
   return [
     `${style.color.bold(status.name)}: ZooKeeper ${status.zookeeper} in ${status.dir}\n`,
     tableText(head, rows, style, paint),
