@@ -15,7 +15,8 @@ export type { PreparedZnodes, ZnodeChangeDetails }
 const MAX_LISTED = 20
 const SIGNS = { create: ['+', 'green'], delete: ['-', 'red'], set: ['~', 'yellow'], setacl: ['~', 'yellow'] } as const
 
-const more = (count: number, noun: string): string => (count > 0 ? `  and ${countText(count)} more ${noun}\n` : '')
+const omissionLine = (count: number, noun: string): string =>
+  count > 0 ? `  and ${countText(count)} more ${noun}\n` : ''
 
 /** Formats the preview above the plan: the first writes of each kind, or the diff of a single value. */
 export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style: Style, kind?: string): string {
@@ -25,12 +26,12 @@ export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style
   if (changes.length === 1 || kind === 'znode create') return ''
   const parts = (['create', 'set', 'setacl', 'delete'] as const).map((op) => {
     const [sign, color] = SIGNS[op]
-    const shown = changes.filter((change) => change.op === op).slice(0, MAX_LISTED)
-    const lines = shown.map(
+    const listedChanges = changes.filter((change) => change.op === op).slice(0, MAX_LISTED)
+    const lines = listedChanges.map(
       ({ path, bytes }) =>
         `${style.color[color](sign)} ${printable(path)}  ${op === 'setacl' ? 'ACL' : sizeText(bytes)}\n`,
     )
-    return lines.join('') + more(counts[op] - shown.length, 'znodes')
+    return lines.join('') + omissionLine(counts[op] - listedChanges.length, 'znodes')
   })
   return parts.join('')
 }
@@ -50,11 +51,11 @@ export function conflictsText(
   from: number,
   { color }: Style,
 ): string {
-  const shown = conflicts.slice(from, from + MAX_LISTED)
-  const lines = shown.map(
+  const listedConflicts = conflicts.slice(from, from + MAX_LISTED)
+  const lines = listedConflicts.map(
     ({ path, reason }) => `${color.yellow('conflict')}: ${printable(path)}: ${printable(reason)}\n`,
   )
-  return lines.join('') + more(conflictCount - from - shown.length, 'conflicts')
+  return lines.join('') + omissionLine(conflictCount - from - listedConflicts.length, 'conflicts')
 }
 
 export function exportText(

@@ -39,53 +39,62 @@ export function differenceLine(difference: ZnodeDifference, options: DiffStyle):
   const { change, path, fields, before, after } = difference
   const redacted = difference.secret && !options.showSecrets
   if (options.format === 'jsonl') {
-    const json = (side: ZnodeRecord | null) => side && contentJson(side, redacted, options.data)
+    const json = (side: ZnodeRecord | null) => (side === null ? null : contentJson(side, redacted, options.data))
     return jsonLine({ change, path, fields, before: json(before), after: json(after) } satisfies DifferenceLine)
   }
-  const formatters: Record<DiffField, (side: ZnodeRecord) => string> = {
-    data: (side) => valueText(side, redacted, options, (side === before ? after : before)?.data),
-    acl: ({ acl }) =>
-      `acl ${acl?.map(({ scheme, id, perms }) => printable(`${scheme}:${id}:${permsText(perms)}`)).join(',') ?? '(unreadable)'}`,
-    type: ({ type, ttlMs }) => (type === 'ttl' ? `ttl ${ttlMs} ms` : type),
+
+  const fieldText = (field: DiffField, side: ZnodeRecord, otherSide?: ZnodeRecord): string => {
+    if (field === 'data') return valueText(side, redacted, options, otherSide?.data)
+    if (field === 'acl') return aclText(side)
+    return side.type === 'ttl' ? `ttl ${side.ttlMs} ms` : side.type
   }
-  const presentSide = (before ?? after)!
-  const parts =
-    change === 'changed'
-      ? fields.map((field) => `${formatters[field](before!)} -> ${formatters[field](after!)}`)
-      : [formatters.type(presentSide), formatters.data(presentSide), formatters.acl(presentSide)].filter(
-          (text) => text !== `acl ${OPEN_ACL}`,
-        )
+
+  let parts: string[]
+  if (before !== null && after !== null) {
+    parts = fields.map((field) => `${fieldText(field, before, after)} -> ${fieldText(field, after, before)}`)
+  } else {
+    const znode = (before ?? after)!
+    const acl = aclText(znode)
+    parts = [fieldText('type', znode), fieldText('data', znode)]
+    if (acl !== `acl ${OPEN_ACL}`) parts.push(acl)
+  }
   const [sign, color] = SIGNS[change]
   return `${options.style.color[color](sign)} ${printable(path)}  ${parts.join('  ')}\n`
+}
+
+function aclText({ acl }: ZnodeRecord): string {
+  if (!acl) return 'acl (unreadable)'
+  const entries = acl.map(({ scheme, id, perms }) => printable(`${scheme}:${id}:${permsText(perms)}`))
+  return `acl ${entries.join(',')}`
 }
 
 function valueText(
   { data, redactedBytes }: ZnodeRecord,
   redacted: boolean,
   options: DiffStyle,
-  other: ZnodeRecord['data'],
+  otherValue: ZnodeRecord['data'],
 ): string {
   if (data === undefined) return redactedBytes === undefined ? '(unreadable)' : `(redacted) ${redactedBytes} B`
   if (redacted && data !== null) return `(redacted) ${data.length} B`
-  return dataText({ path: null, data }, options, other)
+  return dataText({ path: null, data }, options, otherValue)
 }
 
 function dataFields(
   { data, redactedBytes }: ZnodeRecord,
   redacted: boolean,
-  shown: boolean,
+  showsData: boolean,
 ): Pick<ContentJson, 'data' | 'dataBytes' | 'redacted'> {
   if (data === undefined) return redactedBytes === undefined ? {} : { dataBytes: redactedBytes, redacted: true }
   if (redacted && data !== null) return { dataBytes: data.length, redacted: true }
-  return shown ? { data: dataValue(data) } : { dataBytes: data?.length ?? null }
+  return showsData ? { data: dataValue(data) } : { dataBytes: data?.length ?? null }
 }
 
-function contentJson(record: ZnodeRecord, redacted: boolean, shown: boolean): ContentJson {
+function contentJson(record: ZnodeRecord, redacted: boolean, showsData: boolean): ContentJson {
   const { type, ttlMs, acl } = record
   return {
     type,
     ...(ttlMs === undefined ? {} : { ttlMs }),
-    ...dataFields(record, redacted, shown),
+    ...dataFields(record, redacted, showsData),
     acl: acl?.map(({ perms, scheme, id }) => ({ perms: permsText(perms), scheme, id })) ?? null,
   }
 }
@@ -98,8 +107,8 @@ export function diffSummaryText(
     ({ name, path, zxid, znodes }) =>
       `${printable(path)} in ${printable(name)} (${zxid === null ? '' : `${hex64(zxid)}, `}${countText(znodes)} znodes)`,
   )
-  const unknown = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
-  const counts = `${countText(added)} added, ${countText(removed)} removed, ${countText(changed)} changed${unknown}`
+  const caveat = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
+  const counts = `${countText(added)} added, ${countText(removed)} removed, ${countText(changed)} changed${caveat}`
   const paint = added + removed + changed + notCompared === 0 ? style.color.green : style.color.yellow
   return `${findingsText(findings, style)}${paint(counts)}: ${names.join(' and ')}\n`
 }

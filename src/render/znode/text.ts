@@ -27,8 +27,8 @@ export function listingText(listing: Listing, long: boolean, style: Style): stri
 
 /** The lines of the table; none if there are no children. */
 export function* longListingLines({ path, children }: Listing<Iterable<Znode>>, { color }: Style): Generator<string> {
-  const [first] = children
-  if (first === undefined) return
+  const [firstChild] = children
+  if (firstChild === undefined) return
   const lines = alignedLines(function* () {
     yield HEAD
     for (const child of children) yield [...rowOf(child), printable(nameIn(path, child))]
@@ -43,7 +43,7 @@ function nameIn(parent: string, { path }: Znode): string {
 
 /** Returns the cells that precede the name. */
 function rowOf({ type, dataBytes, children, stat }: Znode): string[] {
-  const time = (timeText(stat.mtime) ?? '-').replace('T', ' ').slice(0, 19)
+  const time = (timeText(stat.mtime) ?? '-').replace('T', ' ').slice(0, 'YYYY-MM-DD hh:mm:ss'.length)
   return [type, dataBytes === null ? 'null' : String(dataBytes), String(children), String(stat.version), time]
 }
 
@@ -84,7 +84,7 @@ export function statText(znode: Znode, { acls }: Pick<TreeSource, 'acls'>, { col
     ['type', ttlMs === null ? type : `${type}, ${ttlMs} ms`],
     ...entries.map((entry, i) => [i === 0 ? 'acl' : '', entry] as const),
   ]
-  const lines = rows.map(([name, value]) => `${color.dim(name.padEnd(14))} ${value}\n`)
+  const lines = rows.map(([name, value]) => `${color.dim(name.padEnd('ephemeralOwner'.length))} ${value}\n`)
   return `${color.bold(printable(znode.path))}\n${lines.join('')}`
 }
 
@@ -97,18 +97,18 @@ const BRANCHES = {
 export function treeText(branch: TreeBranch, style: Style): string {
   const { fork, last, bar } = style.unicode ? BRANCHES.unicode : BRANCHES.ascii
   const lines: string[] = []
-  const add = (subtree: TreeBranch, name: string, lead: string, indent: string) => {
+  const addSubtree = (subtree: TreeBranch, name: string, lead: string, indent: string) => {
     lines.push(`${lead}${printable(name)}${amounts(subtree, style)}\n`)
     const { children, omitted } = subtree
     for (const [i, child] of children.entries()) {
-      const end = i === children.length - 1 && omitted.children === 0
-      add(child, child.name, `${indent}${end ? last : fork}`, `${indent}${end ? '   ' : bar}`)
+      const isLast = i === children.length - 1 && omitted.children === 0
+      addSubtree(child, child.name, `${indent}${isLast ? last : fork}`, `${indent}${isLast ? '   ' : bar}`)
     }
     if (omitted.children === 0) return
-    const more = `${countText(omitted.children)} more, ${countOf(omitted.nodes, 'znode')}`
-    lines.push(`${indent}${last}${style.color.dim(`${style.unicode ? '…' : '...'} ${more}`)}\n`)
+    const omissionNote = `${countText(omitted.children)} more, ${countOf(omitted.nodes, 'znode')}`
+    lines.push(`${indent}${last}${style.color.dim(`${style.unicode ? '…' : '...'} ${omissionNote}`)}\n`)
   }
-  add(branch, branch.path, '', '')
+  addSubtree(branch, branch.path, '', '')
   return lines.join('')
 }
 

@@ -7,12 +7,16 @@ import { dataValue } from '../log/txn-json.ts'
 import { type TreeState, treeStateJson, type ValueJson } from './json.ts'
 
 const HEX_LINE = /.{1,64}/g
+/** A decoded value gets enough width to escape every byte, plus some for the labels of its decoder. */
+const ESCAPED_BYTE_WIDTH = 4
+const LABEL_WIDTH = 100
 
 /** Formats a value for a terminal: decoded if possible, or else as lines of text or as hex. Never prints raw bytes. */
 export function terminalValueText({ bytes, decoded }: ValueAt): string {
   if (bytes === null) return 'null\n'
   if (decoded?.kind === 'json') return `${escapeJsonControls(JSON.stringify(decoded.value, null, 2))}\n`
-  const decodedLine = decoded ? decodedText(decoded, bytes.length * 4 + 100) : null
+  const width = bytes.length * ESCAPED_BYTE_WIDTH + LABEL_WIDTH
+  const decodedLine = decoded ? decodedText(decoded, width) : null
   if (decodedLine !== null) return `${decodedLine}\n`
   if (bytes.length === 0) return ''
   if (isUtf8(bytes)) {
