@@ -16,10 +16,10 @@ export function collectionBlocks({ collections = [] }: DiagnoseResult, { color }
 
 function rowOf({ id, host, process, disks, clockOffsetMs, timeZone, logs }: CollectedMember): string[] {
   const sources = logs.map(({ source }) => source)
-  const shown = sources.length > 2 ? `${sources[0]} and ${sources.length - 1} more` : sources.join(', ')
-  const free = disks.map(({ freeBytes }) => sizeText(freeBytes)).join(', ')
+  const sourcesText = sources.length > 2 ? `${sources[0]} and ${sources.length - 1} more` : sources.join(', ')
+  const freeSpace = disks.map(({ freeBytes }) => sizeText(freeBytes)).join(', ')
   const clock = clockCell(clockOffsetMs)
-  return [String(id), host, process, free, clock, timeZone, shown].map((cell) => printable(cell || '-'))
+  return [String(id), host, process, freeSpace, clock, timeZone, sourcesText].map((cell) => printable(cell || '-'))
 }
 
 function clockCell(offsetMs: number | null): string {

@@ -10,27 +10,33 @@ export interface TimeRange {
 
 const MIN_MARGIN_MS = 60_000
 const MIN_GAP_MS = 3_600_000
+const MIN_RANGE_MS = 1000
+/** An incident is shown with a tenth of its duration on each side. */
+const MARGIN_DIVISOR = 10
+/** A pause of more than a quarter of a finding's duration separates two incidents. */
+const GAP_DIVISOR = 4
 
 /** Undefined if the logs have no times. */
 export function fullRange({ events, servers }: DiagnoseResult): TimeRange | undefined {
-  const timed = events.filter(({ time }) => time !== null)
-  if (timed.length === 0) return undefined
-  const from = Date.parse(timed[0]!.time!)
-  const ends = [timed.at(-1)!.until, timed.at(-1)!.time, ...servers.map(({ lastTime }) => lastTime)]
-  return { from, to: Math.max(from + 1000, ...ends.map((time) => Date.parse(time ?? '') || 0)) }
+  const timedEvents = events.filter(({ time }) => time !== null)
+  if (timedEvents.length === 0) return undefined
+  const from = Date.parse(timedEvents[0]!.time!)
+  const ends = [timedEvents.at(-1)!.until, timedEvents.at(-1)!.time, ...servers.map(({ lastTime }) => lastTime)]
+  const endsMs = ends.map((time) => Date.parse(time ?? '') || 0)
+  return { from, to: Math.max(from + MIN_RANGE_MS, ...endsMs) }
 }
 
 /** Undefined if there is no cause with a time, or if the incident fills most of the logs. */
 export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
-  const full = fullRange(result)
+  const logRange = fullRange(result)
   const cause = result.findings[0]
-  if (full === undefined || result.cause === null || cause?.time === undefined) return undefined
+  if (logRange === undefined || result.cause === null || cause?.time === undefined) return undefined
 
   const { from, to } = causeRange(result, cause)
-  const margin = Math.max(MIN_MARGIN_MS, (to - from) / 10)
-  const start = Math.max(full.from, from - margin)
-  const end = Math.min(full.to, Math.max(from, to) + margin)
-  const isLessThanHalf = 2 * (end - start) < full.to - full.from
+  const margin = Math.max(MIN_MARGIN_MS, (to - from) / MARGIN_DIVISOR)
+  const start = Math.max(logRange.from, from - margin)
+  const end = Math.min(logRange.to, Math.max(from, to) + margin)
+  const isLessThanHalf = 2 * (end - start) < logRange.to - logRange.from
   return end > start && isLessThanHalf ? { from: start, to: end } : undefined
 }
 
@@ -39,18 +45,20 @@ function causeRange(result: DiagnoseResult, cause: DiagnosisFinding): TimeRange 
   let from = Date.parse(cause.time!)
   let to = Date.parse(cause.until!)
   // One finding can cover incidents that are weeks apart. Use the incident that contains the quoted log line.
-  const quoted = result.events.find(({ file, line }) => file === cause.file && line === cause.line)
-  const at = Date.parse(quoted?.time ?? cause.until!)
-  const gap = Math.max(MIN_GAP_MS, (to - from) / 4)
-  const own = result.events.filter(
+  const quotedEvent = result.events.find(({ file, line }) => file === cause.file && line === cause.line)
+  const quotedMs = Date.parse(quotedEvent?.time ?? cause.until!)
+  const maxPauseMs = Math.max(MIN_GAP_MS, (to - from) / GAP_DIVISOR)
+  const causeEvents = result.events.filter(
     ({ code, time }) => code === cause.code && time! >= cause.time! && time! <= cause.until!,
   )
-  for (const [i, event] of own.slice(1).entries()) {
-    const before = Date.parse(own[i]!.until ?? own[i]!.time!)
-    const after = Date.parse(event.time!)
-    if (after - before <= gap) continue
-    if (after <= at) from = after
-    else to = Math.min(to, before)
+
+  // Narrow the range to the nearest long pause on each side of that line.
+  for (const [i, event] of causeEvents.slice(1).entries()) {
+    const pauseStart = Date.parse(causeEvents[i]!.until ?? causeEvents[i]!.time!)
+    const pauseEnd = Date.parse(event.time!)
+    if (pauseEnd - pauseStart <= maxPauseMs) continue
+    if (pauseEnd <= quotedMs) from = pauseEnd
+    else to = Math.min(to, pauseStart)
   }
   return { from, to }
 }

@@ -8,11 +8,13 @@ import { findingLocations } from '../common/findings.ts'
 import { jsonText } from '../common/json.ts'
 import { type Content, html, type Markup } from '../html/markup.ts'
 import { code, type Page, pageText, SEVERITY_TONES, section, table } from '../html/page.ts'
-import { fullRange, incidentRange } from './incident.ts'
+import { nextText, whenText } from './finding-text.ts'
+import { fullRange, incidentRange, type TimeRange } from './incident.ts'
 import { LANE_STYLE, laneChart } from './lanes.ts'
 import { currentStateText, routineCount } from './present.ts'
-import { causeHeading, NOTHING_EXAMINED, noCauseText, unexplainedText, zoneNotes } from './summary.ts'
-import { nextText, whenText, withoutRepeats } from './text.ts'
+import { withoutRepeats } from './repeats.ts'
+import { causeHeading, NOTHING_EXAMINED, noCauseText, unexplainedText } from './summary.ts'
+import { zoneNotes } from './time-notes.ts'
 import { type TimelineRow, timelineRows } from './timeline.ts'
 
 const MAX_ROWS = 1000
@@ -22,15 +24,11 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
   const result: DiagnoseResult = JSON.parse(withArchivePaths(jsonText(original), 'json'))
   const { findings, servers, events, leaderless } = result
   const notes = zoneNotes(result).map((note) => html`<p class="note">${note}</p>`)
-  const full = fullRange(result)
+  const logRange = fullRange(result)
   const incident = incidentRange(result)
   const rows = timelineRows(result)
-  const start = incident && new Date(incident.from).toISOString()
-  const found = start === undefined ? 0 : rows.findIndex(({ time }) => time !== null && time >= start)
-  const first = Math.max(0, found)
-  const members = currentStateText(result)?.members ?? []
+  const incidentRow = firstRowOf(incident, rows)
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
-  const steps = result.recovery.map(({ why, command, manual }) => html`<li>${why}: ${manual ?? code(command!)}</li>`)
   const chartTitle = incident ? 'Members during the incident' : 'Members over time'
 
   const page: Page = {
@@ -44,28 +42,43 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
     ],
     style: LANE_STYLE,
     sections: [
-      section(
-        'State now',
-        members.length === 0 ? null : html`<ul>${members.map((line) => html`<li>${line}</li>`)}</ul>`,
-      ),
-      full ? section(chartTitle, laneChart(result, incident ?? full), notes) : null,
+      section('State now', memberList(result)),
+      logRange ? section(chartTitle, laneChart(result, incident ?? logRange), notes) : null,
       section('Findings', findingList(findings.filter((finding) => !isHistory(finding)))),
-      section('Recovery', steps.length === 0 ? null : html`<ol>${steps}</ol>`),
+      section('Recovery', recoveryList(result)),
       section('Earlier incidents, which have recovered', findingList(findings.filter(isHistory))),
       section('Servers', serverTable(result)),
-      section('Timeline', timelineTable(rows.slice(first), incident === undefined ? 'last' : 'first')),
-      section('Before the incident', timelineTable(rows.slice(0, first), 'last')),
-      full && incident ? section('Members over the whole time', laneChart(result, full)) : null,
+      section('Timeline', timelineTable(rows.slice(incidentRow), incident === undefined ? 'last' : 'first')),
+      section('Before the incident', timelineTable(rows.slice(0, incidentRow), 'last')),
+      logRange && incident ? section('Members over the whole time', laneChart(result, logRange)) : null,
     ],
   }
   return pageText(page, pageInfo)
 }
 
+/** The index at which the incident begins, or else the start of the timeline. */
+function firstRowOf(incident: TimeRange | undefined, rows: readonly TimelineRow[]): number {
+  if (incident === undefined) return 0
+  const start = new Date(incident.from).toISOString()
+  const index = rows.findIndex(({ time }) => time !== null && time >= start)
+  return index === -1 ? 0 : index
+}
+
+function memberList(result: DiagnoseResult): Content {
+  const lines = currentStateText(result)?.members ?? []
+  return lines.length === 0 ? null : html`<ul>${lines.map((line) => html`<li>${line}</li>`)}</ul>`
+}
+
+function recoveryList({ recovery }: DiagnoseResult): Content {
+  const steps = recovery.map(({ why, command, manual }) => html`<li>${why}: ${manual ?? code(command!)}</li>`)
+  return steps.length === 0 ? null : html`<ol>${steps}</ol>`
+}
+
 function verdictOf(result: DiagnoseResult): Page['verdict'] {
-  const now = currentStateText(result)
+  const currentState = currentStateText(result)
   const cause = causeVerdict(result)
-  if (now === undefined) return cause
-  return { tone: cause.tone, label: now.verdict, sentence: `${cause.label} ${cause.sentence}` }
+  if (currentState === undefined) return cause
+  return { tone: cause.tone, label: currentState.verdict, sentence: `${cause.label} ${cause.sentence}` }
 }
 
 function causeVerdict(result: DiagnoseResult): Page['verdict'] {
@@ -87,6 +100,7 @@ function findingList(findings: readonly DiagnosisFinding[]): Content {
 
 function findingItem(finding: DiagnosisFinding): Markup {
   const { severity, message, source, file, line, excerpt, alternatives, consequenceOf, remedy, next } = finding
+  // The JSON round trip in `diagnosePage` has turned the zxid into a string, which `findingLocations` does not expect.
   const { zxid: _zxid, file: _file, ...rest } = finding
   const withoutZxid = file ? { ...rest, file } : rest
   const locations = source === 'log' ? [whenText(finding)] : findingLocations(withoutZxid)
@@ -118,16 +132,18 @@ function serverTable({ servers }: DiagnoseResult): Content {
 }
 
 function timelineTable(rows: readonly TimelineRow[], part: 'first' | 'last'): Content {
-  const noWrap = (text: string): Markup => html`<span style="white-space:nowrap">${text}</span>`
+  const shownRows = part === 'first' ? rows.slice(0, MAX_ROWS) : rows.slice(-MAX_ROWS)
+  const limitNote = rows.length > MAX_ROWS ? `; the ${part} ${MAX_ROWS} of ${countText(rows.length)} rows` : ''
   return table({
-    caption: `Repeats are collapsed${rows.length > MAX_ROWS ? `; the ${part} ${MAX_ROWS} of ${countText(rows.length)} rows` : ''}`,
+    caption: `Repeats are collapsed${limitNote}`,
     head: ['time', 'server', 'event', 'message', 'line'],
-    rows: (part === 'first' ? rows.slice(0, MAX_ROWS) : rows.slice(-MAX_ROWS)).map(({ time, event, text }) => [
-      time && noWrap(preciseClockText(time)),
-      event?.server ?? null,
-      event === undefined ? html`<span class="bad state">${text}</span>` : text,
-      event?.message ?? null,
-      event === undefined ? null : code(`${event.file.split('/').slice(-2).join('/')}:${event.line}`),
-    ]),
+    rows: shownRows.map(timelineCells),
   })
+}
+
+function timelineCells({ time, event, text }: TimelineRow): readonly Content[] {
+  const clock = time === null ? null : html`<span style="white-space:nowrap">${preciseClockText(time)}</span>`
+  if (event === undefined) return [clock, null, html`<span class="bad state">${text}</span>`, null, null]
+  const directoryAndName = event.file.split('/').slice(-2).join('/')
+  return [clock, event.server, text, event.message, code(`${directoryAndName}:${event.line}`)]
 }

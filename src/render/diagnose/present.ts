@@ -28,26 +28,26 @@ export function currentStateText({ present, findings }: DiagnoseResult): Current
   if (present === undefined || present.members.length === 0) return undefined
   const { hasQuorum, members } = present
   const byCondition = groupBy(members, ({ condition }) => condition)
-  const serving = byCondition.get('serving')?.length ?? 0
-  const isHealthy = serving === members.length
+  const servingCount = byCondition.get('serving')?.length ?? 0
+  const isHealthy = servingCount === members.length
   // Members that cannot be queried may still have a quorum.
-  const isHidden = members.some(({ condition }) => condition === 'unreachable') && hasQuorum !== true
-  const quorum = quorumText(isHidden ? null : hasQuorum)
+  const mayHaveUnseenQuorum = members.some(({ condition }) => condition === 'unreachable') && hasQuorum !== true
+  const quorum = quorumText(mayHaveUnseenQuorum ? null : hasQuorum)
 
   const lines = Object.entries(CONDITIONS).flatMap(([condition, text]) => {
-    const names = byCondition
-      .get(condition as MemberCondition)
-      ?.map(({ id, host }) => (id === null ? host : `server ${id} (${host})`))
-    return names === undefined ? [] : [`${names.join(', ')}: ${text}`]
+    const group = members.filter((member) => member.condition === condition)
+    if (group.length === 0) return []
+    const names = group.map(({ id, host }) => (id === null ? host : `server ${id} (${host})`))
+    return [`${names.join(', ')}: ${text}`]
   })
 
-  const stalled = findings.some(({ code }) => code === 'health.no-session') ? ', but new sessions hang' : ''
+  const stallNote = findings.some(({ code }) => code === 'health.no-session') ? ', but new sessions hang' : ''
   const negation = isHealthy ? '' : 'not '
   const certainty = byCondition.has('unknown') ? 'known to be ' : ''
   const verdict =
     members.length === 1
-      ? `The server is ${negation}serving${stalled}.`
-      : `${quorum}; ${serving} of ${members.length} members are ${certainty}serving${stalled}.`
+      ? `The server is ${negation}serving${stallNote}.`
+      : `${quorum}; ${servingCount} of ${members.length} members are ${certainty}serving${stallNote}.`
   return { verdict, members: isHealthy ? [] : lines, isHealthy }
 }
 

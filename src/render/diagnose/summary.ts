@@ -5,39 +5,6 @@ import type { DiagnoseResult, DiagnosisFinding, LeaderlessPeriod } from '../../o
 import { ELECTION_MS } from '../../operations/diagnose/waits.ts'
 import { clockText, countOf } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
-import { clockNotes } from './collection.ts'
-
-/** Returns notes on how the time zones of the logs were determined, on logs without dates, and on clock corrections. */
-export function zoneNotes(result: DiagnoseResult, showsKnown = true): readonly string[] {
-  const { logs } = result
-  const notes: string[] = []
-
-  const undated = logs.filter(({ timeZoneStatus }) => timeZoneStatus === null)
-  if (undated.length > 0) {
-    const subject = undated.length === 1 ? `${undated[0]!.file} has` : `${undated.length} logs have`
-    notes.push(`${subject} no dates: the events are in file order, and periods without a leader were not checked.`)
-  }
-
-  const assumed = logs.filter(({ timeZoneStatus }) => timeZoneStatus === 'assumed')
-  if (assumed.length > 0) {
-    const subset = assumed.length === 1 ? `${assumed[0]!.file} names` : `${assumed.length} logs name`
-    const subject = assumed.length === logs.length ? 'The logs name' : subset
-    notes.push(`${subject} no time zone, so UTC is assumed. Pass --time-zone if the servers use another.`)
-  }
-
-  if (showsKnown) notes.push(...knownZoneNotes(result), ...clockNotes(result))
-  return notes
-}
-
-function knownZoneNotes({ logs }: DiagnoseResult): readonly string[] {
-  const zones = (status: string): string =>
-    [...new Set(logs.filter((log) => log.timeZoneStatus === status).map((log) => log.timeZone))].join(', ')
-  const notes: string[] = []
-  if (zones('given')) notes.push(`Times without a zone were read as ${zones('given')} (--time-zone).`)
-  if (zones('inferred')) notes.push(`Time zone shown by the log lines or their wrappers: ${zones('inferred')}.`)
-  if (zones('collected')) notes.push(`Time zone of the members: ${zones('collected')}.`)
-  return notes
-}
 
 export const NOTHING_EXAMINED = 'Nothing was examined: no log, configuration, data directory or member could be read.'
 
@@ -60,20 +27,27 @@ export function noCauseText({ logs, servers, directories, configs, health, findi
 
 /** The latest change of leader. A planned restart and a kill leave the same records, so it is no finding. */
 export function failoverText({ events, leaderless }: DiagnoseResult): string | undefined {
-  const lost = events.findLast(({ kind }) => kind === 'leader-lost')?.time
-  const period = leaderless.find(({ to }) => to !== null && lost && lost <= to)
+  const lossTime = events.findLast(({ kind }) => kind === 'leader-lost')?.time
+  if (!lossTime) return undefined
+  const period = leaderless.find(({ to }) => to !== null && lossTime <= to)
   if (period === undefined) return undefined
-  const before = events.findLast(({ kind, time }) => kind === 'leading' && time! < lost!)
-  const after = events.filter(({ time }) => time! > lost!)
-  const next = after.find(({ serverName }) => serverName === before?.serverName)
-  const start = next?.kind === 'start' ? next : undefined
-  const elected = after.find(({ kind }) => kind === 'leading')
-  const parts = [
-    `no leader for ${secondsText(Date.parse(period.to!) - Date.parse(period.from))}`,
-    elected && `then ${elected.serverName} led`,
-    start && `the old leader, ${start.serverName}, was stopped or killed, and started at ${clockText(start.time!)}`,
-  ]
-  return printable(`Latest failover: ${clockText(period.from)} UTC; ${parts.filter(Boolean).join('; ')}.`)
+
+  const oldLeader = events.findLast(({ kind, time }) => kind === 'leading' && time! < lossTime)?.serverName
+  const laterEvents = events.filter(({ time }) => time! > lossTime)
+  const election = laterEvents.find(({ kind }) => kind === 'leading')
+  const nextOfOldLeader = laterEvents.find(({ serverName }) => serverName === oldLeader)
+
+  const parts = [`no leader for ${secondsText(durationMs(period))}`]
+  if (election !== undefined) parts.push(`then ${election.serverName} led`)
+  if (nextOfOldLeader?.kind === 'start') {
+    parts.push(`the old leader, ${oldLeader}, was stopped or killed, and started at ${clockText(nextOfOldLeader.time)}`)
+  }
+  return printable(`Latest failover: ${clockText(period.from)} UTC; ${parts.join('; ')}.`)
+}
+
+/** The period must have ended. */
+function durationMs({ from, to }: LeaderlessPeriod): number {
+  return Date.parse(to!) - Date.parse(from)
 }
 
 /** The longest time without a leader during an incident that is over, and the members whose start ended it. */
@@ -81,19 +55,20 @@ export function outageLines(
   { events, leaderless }: DiagnoseResult,
   { time, until }: DiagnosisFinding,
 ): readonly string[] {
-  const msOf = ({ from, to }: LeaderlessPeriod): number => Date.parse(to!) - Date.parse(from)
-  const during = leaderless.filter(({ from, to }) => to !== null && from <= until! && to >= time!)
-  const [period] = during.filter((outage) => msOf(outage) >= ELECTION_MS).sort((a, b) => msOf(b) - msOf(a))
+  const outages = leaderless.filter(({ from, to }) => to !== null && from <= until! && to >= time!)
+  const [period] = outages
+    .filter((outage) => durationMs(outage) >= ELECTION_MS)
+    .sort((a, b) => durationMs(b) - durationMs(a))
   if (period === undefined) return []
   const starts = events.filter(
     (event) => event.kind === 'start' && event.time! > period.from && event.time! < period.to!,
   )
-  const ended =
-    starts.length === 0
-      ? ''
-      : `, until ${listText([...new Set(starts.map(({ serverName }) => serverName))])} had started`
+  const startedServers = [...new Set(starts.map(({ serverName }) => serverName))]
+  const ending = starts.length === 0 ? '' : `, until ${listText(startedServers)} had started`
   return [
-    printable(`  outage:   no quorum for ${secondsText(msOf(period))} from ${clockText(period.from)} UTC${ended}`),
+    printable(
+      `  outage:   no quorum for ${secondsText(durationMs(period))} from ${clockText(period.from)} UTC${ending}`,
+    ),
   ]
 }
 

@@ -5,7 +5,7 @@ import { idAndPlaceOf, isClientName } from '../../serverlog/member-names.ts'
 import { clockText, countText, preciseClockText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
-import { timelineRows } from './timeline.ts'
+import { type TimelineRow, timelineRows } from './timeline.ts'
 
 export function routineLines({ routine }: DiagnoseResult, { color }: Style): readonly string[] {
   const rows = routine.map(({ count, message, file, line }) => [
@@ -31,7 +31,7 @@ export function serverLines(result: DiagnoseResult, { color }: Style): readonly 
       version,
       role,
       state,
-      lastTime && clockText(lastTime),
+      lastTime === null ? null : clockText(lastTime),
       dataDir,
       dataLogDir,
     ].map((cell) => printable(String(cell ?? '-'))),
@@ -62,22 +62,31 @@ export function clientLines({ clients, servers, findings }: DiagnoseResult, { co
   return block
 }
 
-export function timelineLines(result: DiagnoseResult, { color }: Style, maxRows: number): readonly string[] {
-  const all = timelineRows(result)
-  if (all.length === 0) return []
-  // Start just before the cause, because those rows are the most relevant.
-  const causeTime = result.findings[0]?.time
-  const causeAt = all.findIndex(({ time }) => time !== null && causeTime !== undefined && time >= causeTime)
-  const focus = causeAt === -1 ? all.length : causeAt
-  const from = maxRows >= all.length ? 0 : Math.max(0, focus - 1)
-  const isShown = (i: number): boolean => i >= from && i < from + maxRows
-  const rows = all.flatMap(({ time, event, text }, i) => {
-    if (!isShown(i)) return i === 0 || isShown(i - 1) ? [['...', '', '', '']] : []
-    const clock = time === null ? '-' : preciseClockText(time)
-    if (event === undefined) return [[clock, '', color.yellow(text), '']]
-    const unnamed = isClientName(event.serverName) ? 'client' : '-'
-    const name = event.server === null ? unnamed : printable(event.serverName)
-    return [[clock, name, text, color.dim(printable(`${event.file}:${event.line}`))]]
-  })
-  return [color.bold('Timeline (UTC)'), ...columns(rows).map((line) => `  ${line}`)]
+const OMISSION_ROW = ['...', '', '', '']
+
+export function timelineLines(result: DiagnoseResult, style: Style, maxRows: number): readonly string[] {
+  const rows = timelineRows(result)
+  if (rows.length === 0) return []
+  const from = maxRows >= rows.length ? 0 : rowBeforeCause(result, rows)
+  const end = from + maxRows
+
+  const cells = rows.slice(from, end).map((row) => timelineCells(row, style))
+  if (from > 0) cells.unshift(OMISSION_ROW)
+  if (end < rows.length) cells.push(OMISSION_ROW)
+  return [style.color.bold('Timeline (UTC)'), ...columns(cells).map((line) => `  ${line}`)]
+}
+
+/** The index at which a shortened timeline starts: just before the cause, or else at the last row. */
+function rowBeforeCause({ findings }: DiagnoseResult, rows: readonly TimelineRow[]): number {
+  const causeTime = findings[0]?.time
+  const causeAt = rows.findIndex(({ time }) => time !== null && causeTime !== undefined && time >= causeTime)
+  return causeAt === -1 ? rows.length - 1 : Math.max(0, causeAt - 1)
+}
+
+function timelineCells({ time, event, text }: TimelineRow, { color }: Style): readonly string[] {
+  const clock = time === null ? '-' : preciseClockText(time)
+  if (event === undefined) return [clock, '', color.yellow(text), '']
+  const placeholder = isClientName(event.serverName) ? 'client' : '-'
+  const name = event.server === null ? placeholder : printable(event.serverName)
+  return [clock, name, text, color.dim(printable(`${event.file}:${event.line}`))]
 }

@@ -47,22 +47,23 @@ function byTime(a: TimelineRow, b: TimelineRow): number {
 
 function collapseRepeats(events: readonly TimelineEvent[]): readonly Repeat[] {
   const repeats: Repeat[] = []
-  const open = new Map<string, { repeat: Repeat; round: number }>()
+  const latestByKey = new Map<string, { repeat: Repeat; round: number }>()
   for (const event of events) {
     const key = `${event.serverName} ${event.kind} ${event.code} ${event.peer}`
-    const last = open.get(key)
+    const previousRow = latestByKey.get(key)
     const until = event.until ?? event.time
-    const gap = Date.parse(event.time ?? '') - Date.parse(last?.repeat.until ?? '')
+    // Without times the gap is NaN, which exceeds no limit, so undated events count as repeats.
+    const gapMs = Date.parse(event.time ?? '') - Date.parse(previousRow?.repeat.until ?? '')
     const { maxGapMs, listedRounds } = isStateEvent(event) ? STATE_REPEATS : SYMPTOM_REPEATS
-    const round = last === undefined || gap > maxGapMs ? 1 : last.round + 1
+    const round = previousRow === undefined || gapMs > maxGapMs ? 1 : previousRow.round + 1
     if (round > listedRounds) {
-      last!.repeat.count += event.count ?? 1
-      last!.repeat.until = until
+      previousRow!.repeat.count += event.count ?? 1
+      previousRow!.repeat.until = until
       continue
     }
     const repeat = { event, count: event.count ?? 1, until }
     repeats.push(repeat)
-    open.set(key, { repeat, round })
+    latestByKey.set(key, { repeat, round })
   }
   return repeats
 }
@@ -72,8 +73,8 @@ function repeatText({ event, count, until }: Repeat): string {
   const cause = event.kind === 'start-failed' ? ` (${event.code})` : ''
   const description = `${event.kind}${peer}${cause}`
   if (count === 1) return description
-  const span = Date.parse(until ?? '') - Date.parse(event.time ?? '')
-  return `${description}, ${countText(count)} times${span > 0 ? ` in ${spanText(span)}` : ''}`
+  const spanMs = Date.parse(until ?? '') - Date.parse(event.time ?? '')
+  return `${description}, ${countText(count)} times${spanMs > 0 ? ` in ${spanText(spanMs)}` : ''}`
 }
 
 export function leaderlessText({ from, to }: LeaderlessPeriod): string {

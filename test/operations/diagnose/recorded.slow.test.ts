@@ -1,7 +1,7 @@
 /* Incidents that were provoked on real servers, from their logs alone and in every layout. */
 import { describe, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
-import { zoneNotes } from '../../../src/render/diagnose/summary.ts'
+import { zoneNotes } from '../../../src/render/diagnose/time-notes.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import {

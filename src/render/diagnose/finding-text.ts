@@ -1,0 +1,66 @@
+/* The text of one finding of a diagnosis. */
+
+import type { DiagnosisFinding } from '../../operations/diagnose/result.ts'
+import { isClientName, isNumberedName } from '../../serverlog/member-names.ts'
+import { clockText, countText } from '../common/amounts.ts'
+import { findingLocations, headline } from '../common/findings.ts'
+import { printable, type Style } from '../common/style.ts'
+
+export function briefLine(finding: DiagnosisFinding, style: Style): string {
+  const { source, consequenceOf, past } = finding
+  const locations = source === 'log' ? [] : [...findingLocations(finding)]
+  const when = source === 'log' && past ? whenText(finding) : undefined
+  if (when !== undefined) locations.push(when)
+  if (consequenceOf !== undefined) locations.push(`probably from ${consequenceOf}`)
+  return headline(finding, locations.join(', '), style)
+}
+
+export function findingLines(
+  finding: DiagnosisFinding,
+  style: Style,
+  { isCause }: { isCause: boolean },
+): readonly string[] {
+  const { severity, source, file, line, excerpt, alternatives, consequenceOf, remedy } = finding
+  const isIndependentFault = consequenceOf === undefined && severity !== 'info'
+  const isActionable = isCause || isIndependentFault || source === 'input'
+  const fileName = file === '-' ? '(standard input)' : file
+
+  const lines = [headline(finding, source === 'log' ? '' : findingLocations(finding).join(', '), style)]
+  const addDetail = (label: string, text: string | undefined): void => {
+    if (text) lines.push(`  ${style.color.bold(label.padEnd('evidence:'.length))} ${printable(text)}`)
+  }
+
+  if (source === 'log') addDetail('evidence:', `${fileName}:${line}: ${excerpt}`)
+  addDetail('when:', whenText(finding))
+  if (consequenceOf) addDetail('cause:', `probably ${consequenceOf}, above`)
+  if (alternatives) {
+    const codes = alternatives.join(', ')
+    addDetail('unsure:', `the log alone does not distinguish this from ${codes}; pass the data directory as well`)
+  }
+  if (isActionable) {
+    addDetail('remedy:', remedy)
+    if (isCause || source !== 'lint') addDetail('next:', nextText(finding))
+  }
+  return lines
+}
+
+export function nextText({ next, nextHost }: DiagnosisFinding): string | undefined {
+  if (nextHost === undefined) return next
+  return `${next}  # on the host of ${hostOwner(nextHost)}`
+}
+
+function hostOwner(name: string): string {
+  if (isNumberedName(name)) return name
+  return isClientName(name) ? 'that client' : 'that server'
+}
+
+export function whenText({ time, until, count = 1 }: DiagnosisFinding): string | undefined {
+  const times = count > 1 ? `${countText(count)} times` : undefined
+  if (time === undefined || until === undefined) return times
+  const from = clockText(time)
+  const to = clockText(until)
+  const date = from.slice(0, 'YYYY-MM-DD '.length)
+  const end = to.startsWith(date) ? to.slice(date.length) : to
+  const range = from === to ? from : `${from} to ${end}`
+  return `${range} UTC${times === undefined ? '' : `, ${times}`}`
+}
