@@ -11,7 +11,8 @@ import { withDefaultInput } from '../../input/default.ts'
 import type { TreeLocation } from '../../input/open.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type DiffSnapshotsResult, diffSnapshots } from '../../operations/snapshot/diff/diff.ts'
-import { changeWriter, diffSummaryText } from '../../render/snapshot/diff.ts'
+import { diffSummaryText } from '../../render/snapshot/diff.ts'
+import { changeWriter } from '../../render/snapshot/diff-writer.ts'
 import type { ChangeLine } from '../../render/snapshot/json.ts'
 
 export type JsonLine = ChangeLine

@@ -66,22 +66,25 @@ export interface DumpRenderer {
 }
 
 export function dumpRenderer(options: DumpRenderOptions, write: WriteBytes): DumpRenderer {
-  /** With `plain`, the kernel is bypassed because only `form.line` supports the requested output. */
-  const writer = (form: LineForm, plain: boolean | undefined): DumpRenderer['records'] => {
-    if (!plain) return lineWriter(form, write, options.data && !options.showSecrets)
+  // The kernel writes neither colours nor decoded values.
+  const hasColors = options.format === 'text' && options.style.color.level > 0
+  const canUseKernel = !hasColors && !options.decoded
+  const redacts = options.data && !options.showSecrets
+  const writer = (form: LineForm): DumpRenderer['records'] => {
+    if (canUseKernel) return lineWriter(form, write, redacts)
     return (batch) => {
       for (let row = 0; row < batch.count; row++) write(form.line(batch, row))
     }
   }
   switch (options.format) {
     case 'text':
-      return { records: writer(txnTextForm(options), options.decoded || options.style.color.level > 0) }
+      return { records: writer(txnTextForm(options)) }
     case 'jsonl':
-      return { records: writer(jsonLines(options), options.decoded) }
+      return { records: writer(jsonLines(options)) }
     case 'csv': {
       const form = txnCsvForm(options)
       write(form.header)
-      return { records: writer(form, options.decoded) }
+      return { records: writer(form) }
     }
     case 'toolkit':
       return toolkitRenderer(write)

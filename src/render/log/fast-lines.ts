@@ -1,7 +1,7 @@
 import { type LINE_FORMAT, LINE_STOP } from '../../formats/kernel/lines.ts'
 import { timeAt } from '../../formats/txnlog/scan.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
-import { nextSecretRecord } from '../common/redaction.ts'
+import { nextSecretRecord } from '../common/secret-records.ts'
 
 /** Receives the output. It must not retain the buffer after it returns. */
 export type WriteBytes = (text: string | Uint8Array) => void
@@ -22,7 +22,7 @@ export interface LineForm {
 
 /** `2026-11-23T13:36:34.` */
 export function isoSecond(seconds: number): string {
-  return new Date(seconds * 1000).toISOString().slice(0, 20)
+  return new Date(seconds * 1000).toISOString().slice(0, 'YYYY-MM-DDThh:mm:ss.'.length)
 }
 
 /**
@@ -54,7 +54,8 @@ function writeWithKernel(batch: DumpBatch, form: LineForm, write: WriteBytes, re
   if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
 
   let row = 0
-  let secretRow = redacts ? -1 : count
+  // The kernel stops before this row, because it cannot redact.
+  let secretRow = redacts ? nextSecretRecord(batch, 0) : count
   while (row < count) {
     if (secretRow < row) secretRow = nextSecretRecord(batch, row)
     row = lines.write(form.format, row, secretRow, batch.base, form.data)
@@ -72,8 +73,9 @@ function writeWithKernel(batch: DumpBatch, form: LineForm, write: WriteBytes, re
 
     const text = lines.take()
     if (text.length > 0) write(text)
-    // A line that does not fit in the empty buffer also falls back to `form.line`.
-    if (row < count && (stop !== LINE_STOP.full || text.length === 0)) {
+    // After a full buffer is drained, the kernel resumes, unless the line does not even fit in the empty buffer.
+    const canResume = stop === LINE_STOP.full && text.length > 0
+    if (row < count && !canResume) {
       write(form.line(batch, row++))
       if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
     }

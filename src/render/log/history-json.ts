@@ -9,13 +9,11 @@ import type { ZnodeState } from '../../datadir/history/znode-events.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { type CsvOptions, csvLine } from '../common/csv.ts'
+import type { CsvOptions } from '../common/csv.ts'
 import type { AuditJson, EventJson, HistoryJson, StateJson } from './json-types.ts'
 import { aclJson, type BodyOptions, dataJson, timeText } from './txn-json.ts'
 
 export type HistoryJsonOptions = BodyOptions & CsvOptions
-
-type Json = Record<string, unknown>
 
 export function eventJson(event: HistoryEvent, options: HistoryJsonOptions): EventJson {
   const { zxid, timeMs, session, cxid, file, offset, type, inMulti, path, change, kind, owner, ttlMs } = event
@@ -52,34 +50,13 @@ function auditJson({ audited }: HistoryEvent): AuditJson {
 function stateJson(state: ZnodeState | null, path: string, options: HistoryJsonOptions): StateJson | null {
   if (state === null) return null
   const { data, dataBytes, version, acl, aversion } = state
-  return {
-    ...(data === undefined ? {} : dataJson({ path: Buffer.from(path), data }, options)),
-    ...(dataBytes === undefined || data !== undefined ? {} : { dataBytes }),
-    ...(version === undefined ? {} : { version }),
-    ...(acl === undefined ? {} : { acl: aclJson(acl) }),
-    ...(aversion === undefined ? {} : { aversion }),
-  }
+  const json: StateJson = data === undefined ? {} : dataJson({ path: Buffer.from(path), data }, options)
+  if (data === undefined && dataBytes !== undefined) json.dataBytes = dataBytes
+  if (version !== undefined) json.version = version
+  if (acl !== undefined) json.acl = aclJson(acl)
+  if (aversion !== undefined) json.aversion = aversion
+  return json
 }
-
-const COLUMNS = [
-  'zxid',
-  'time',
-  'session',
-  'cxid',
-  'file',
-  'offset',
-  'type',
-  'inMulti',
-  'path',
-  'change',
-  'cause',
-  'kind',
-  'owner',
-  'ttlMs',
-  'version',
-] as const
-
-const STATE_COLUMNS = ['data', 'dataBytes', 'version', 'acl', 'aversion'] as const
 
 /** Builds the document of `log history --json` as the events arrive. */
 export function historyDocument(path: string, recursive: boolean, options: Omit<HistoryJsonOptions, 'decode'>) {
@@ -102,27 +79,4 @@ export function historyDocument(path: string, recursive: boolean, options: Omit<
       findings,
     }),
   }
-}
-
-/** The audit columns are present even without audit logs. */
-export const HISTORY_CSV_HEADER = csvLine([
-  ...COLUMNS,
-  ...STATE_COLUMNS.map((name) => `before.${name}`),
-  ...STATE_COLUMNS.map((name) => `after.${name}`),
-  'user',
-  'ip',
-  'audit.match',
-  'audit.ambiguous',
-])
-
-export function eventCsv(event: HistoryEvent, options: HistoryJsonOptions): string {
-  const json = eventJson(event, options)
-  const states = [json.before, json.after].flatMap((state) =>
-    STATE_COLUMNS.map((name) => (state as Json | null)?.[name]),
-  )
-  const audit = json.audit as Json | undefined
-  return csvLine(
-    [...COLUMNS.map((name) => json[name]), ...states, json.user, json.ip, audit?.match, audit?.ambiguous],
-    options,
-  )
 }

@@ -11,19 +11,15 @@
 
 import type { HistoryEvent, HistoryEvents } from '../../datadir/history/log-history.ts'
 import type { Cause, ZnodeEvent } from '../../datadir/history/znode-events.ts'
-import { publicFields } from '../../formats/payload/secrets.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
-import type { AclList } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { type DiffLine, lineDiff } from '../../support/line-diff.ts'
 import type { CsvOptions } from '../common/csv.ts'
-import { decodedLines } from '../common/decoded-text.ts'
 import { jsonLine } from '../common/json.ts'
-import { isRedacted } from '../common/redaction.ts'
 import { printable } from '../common/style.ts'
-import { dataDiff, dataSide, decodedDiff } from '../data/diff.ts'
-import { eventCsv, eventJson, HISTORY_CSV_HEADER, type HistoryJsonOptions } from './history-json.ts'
-import { aclEntries, dayAndClock, type TxnTextOptions } from './txn-text.ts'
+import { eventCsv, HISTORY_CSV_HEADER } from './history-csv.ts'
+import { changeDiff } from './history-diff.ts'
+import { eventJson, type HistoryJsonOptions } from './history-json.ts'
+import { dayAndClock, type TxnTextOptions, ZXID_WIDTH } from './txn-text.ts'
 
 export interface HistoryRenderOptions extends TxnTextOptions, CsvOptions {
   readonly format: 'text' | 'jsonl' | 'csv'
@@ -37,14 +33,17 @@ export function historyRenderer(
   options: HistoryRenderOptions,
   write: (text: string) => void,
 ): (part: HistoryEvents) => void {
-  const text = eventWriter(options)
+  const text = eventFormatter(options)
   if (options.format === 'csv') write(HISTORY_CSV_HEADER)
   return ({ events, decode }) => {
     for (const event of events) write(text(event, { ...options, decode }))
   }
 }
 
-function eventWriter({ format, style }: HistoryRenderOptions): (event: HistoryEvent, options: EventOptions) => string {
+function eventFormatter({
+  format,
+  style,
+}: HistoryRenderOptions): (event: HistoryEvent, options: EventOptions) => string {
   if (format === 'jsonl') return (event, options) => jsonLine(eventJson(event, options))
   if (format === 'csv') return eventCsv
   let head = ''
@@ -61,29 +60,27 @@ const INDENT = '    '
 
 function eventText(event: HistoryEvent, clock: string, options: EventOptions): string {
   const { color } = options.style
-  const change = color[CHANGE_COLORS[event.change]](event.change.padEnd(7))
-  const title = `${color.dim(`${clock} ${hex64(event.zxid).padEnd(11)}`)} ${change} ${printable(event.path)}`
+  const change = color[CHANGE_COLORS[event.change]](event.change.padEnd('created'.length))
+  const title = `${color.dim(`${clock} ${hex64(event.zxid).padEnd(ZXID_WIDTH)}`)} ${change} ${printable(event.path)}`
   const lines = changeDiff(event, options).map(({ sign, text }) =>
     color[sign === '-' ? 'red' : 'green'](`${sign} ${text}`),
   )
-  return [
-    title,
-    ...[originText(event), auditText(event), unrecordedText(event), versionChangeText(event), ...lines]
-      .filter((line) => line !== '')
-      .map((line) => INDENT + line),
-    '',
-  ].join('\n')
+  const details = [originText(event), auditText(event), unrecordedText(event), versionChangeText(event), ...lines]
+  const detailLines = details.filter((line) => line !== '').map((line) => `${INDENT}${line}\n`)
+  return `${title}\n${detailLines.join('')}`
 }
 
 function originText(event: ZnodeEvent): string {
   const { session, cxid, type, inMulti, cause, kind, ttlMs } = event
   if (cause !== undefined && cause !== 'explicit' && cause !== 'multi') return causeText(cause, event)
-  const traits = [
-    `${opName(type)}${inMulti ? ' in a multi' : ''}${event.withParent ? ' that also deleted its parent' : ''}`,
-    event.change === 'created' && kind !== 'persistent' && kind,
-    event.change === 'created' && ttlMs !== undefined && `${ttlMs} ms`,
-  ]
-  return `session ${hex64(session)}, cxid ${cxid}: ${traits.filter((trait) => trait !== false).join(', ')}`
+
+  let text = `session ${hex64(session)}, cxid ${cxid}: ${opName(type)}`
+  if (inMulti) text += ' in a multi'
+  if (event.withParent) text += ' that also deleted its parent'
+  if (event.change !== 'created') return text
+  if (kind !== 'persistent') text += `, ${kind ?? ''}`
+  if (ttlMs !== undefined) text += `, ${ttlMs} ms`
+  return text
 }
 
 function causeText(cause: Exclude<Cause, 'explicit' | 'multi'>, { session, cxid, ttlMs }: ZnodeEvent): string {
@@ -117,8 +114,8 @@ function unrecordedText({ unrecordedEnd }: ZnodeEvent): string {
 function versionChangeText({ change, before, after }: ZnodeEvent): string {
   if (change === 'data') {
     const version = fromTo(before?.version, after?.version, '')
-    const same = before?.data !== undefined && after?.data !== undefined && isSame(before.data, after.data)
-    return `version ${version}, ${fromTo(before?.dataBytes, after?.dataBytes, ' B')}${same ? ', the same data' : ''}`
+    const isUnchanged = before?.data !== undefined && after?.data !== undefined && isSame(before.data, after.data)
+    return `version ${version}, ${fromTo(before?.dataBytes, after?.dataBytes, ' B')}${isUnchanged ? ', the same data' : ''}`
   }
   if (change === 'acl') return `aversion ${fromTo(before?.aversion, after?.aversion, '')}`
   return ''
@@ -134,52 +131,4 @@ function fromTo(before: number | null | undefined, after: number | null | undefi
     return value === null ? 'null' : `${value}${unit}`
   }
   return `${formatValue(before)} -> ${formatValue(after)}`
-}
-
-function changeDiff(event: ZnodeEvent, options: EventOptions): readonly DiffLine[] {
-  const { change, before, after } = event
-  const acl = change === 'acl' || (change === 'created' && !isOpen(after?.acl)) ? aclDiff(before?.acl, after!.acl!) : []
-  if (change === 'acl') return acl
-  if (!options.data || options.dataWidth === 0) return acl
-  return [...dataLines(event, options), ...acl]
-}
-
-function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventOptions): readonly DiffLine[] {
-  const before = event.before?.data
-  const after = event.after === null ? undefined : (event.after.data ?? null)
-  const path = Buffer.from(event.path)
-  const redacted = [before, after].some((data) => isRedacted(path, data, { showSecrets }))
-  const decodedLinesOf = (data: Uint8Array | null | undefined): readonly string[] | null => {
-    if (isRedacted(path, data, { showSecrets })) {
-      const fields = decode && publicFields(data!)
-      return (fields && decodedLines(fields)) ?? ['(redacted)']
-    }
-    const value = data ? decode?.(path, data) : undefined
-    // Text and JSON need no decoding, because their lines can be compared directly.
-    return value && value.kind !== 'text' && value.kind !== 'json' ? decodedLines(value) : null
-  }
-  const left = decodedLinesOf(before)
-  const right = decodedLinesOf(after)
-
-  const hasBothValues = before !== undefined && after !== undefined
-  const areDecodedAlike = (left === null) === (right === null)
-  if (!redacted && hasBothValues && areDecodedAlike) {
-    const lines = left === null || right === null ? [] : decodedDiff(left, right, dataWidth)
-    // If the decoded values are equal, compare the raw bytes instead.
-    return lines.length > 0 ? lines : dataDiff(before, after, dataWidth)
-  }
-  return [...dataSide('-', before, left, dataWidth), ...dataSide('+', after, right, dataWidth)]
-}
-
-function aclDiff(before: AclList | undefined, after: AclList): DiffLine[] {
-  const entries = (acl: AclList) => (acl === null ? ['(null)'] : aclEntries(acl))
-  return lineDiff(before === undefined ? [] : entries(before), entries(after)).map(({ sign, text }) => ({
-    sign,
-    text: `acl ${text}`,
-  }))
-}
-
-/** The default open ACL is not printed. */
-function isOpen(acl: AclList | undefined): boolean {
-  return acl !== undefined && acl !== null && aclEntries(acl).join() === 'world:anyone:cdrwa'
 }

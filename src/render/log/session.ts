@@ -1,28 +1,15 @@
-/*
- * A session's history and the session list as text, JSON, JSON Lines and CSV.
- */
+/* The history of one session as text and JSON. */
 
 import type { Ephemeral, TxnPoint } from '../../datadir/history/ephemerals.ts'
 import type { HistoryLogEnd } from '../../datadir/history/read-history.ts'
 import type { SessionEnd } from '../../datadir/history/znode-events.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
 import type { SessionSummary } from '../../operations/log/session.ts'
-import type { ListedSession, SessionList } from '../../operations/log/session-list.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
-import { csvLine } from '../common/csv.ts'
-import { jsonLine } from '../common/json.ts'
 import { printable, type Style } from '../common/style.ts'
-import type {
-  EphemeralJson,
-  ListedSessionJson,
-  SessionJson,
-  SessionListJson,
-  SessionSummaryJson,
-  TxnJson,
-  ZxidTimeJson,
-} from './json-types.ts'
+import type { EphemeralJson, SessionJson, SessionSummaryJson, TxnJson, ZxidTimeJson } from './json-types.ts'
 import { type TxnJsonOptions, timeText, txnJson } from './txn-json.ts'
 
 /** Converts everything except the records. */
@@ -31,13 +18,16 @@ function summaryJson(sessionSummary: SessionSummary): SessionSummaryJson {
   const position = ({ file, offset }: Pick<TxnJson, 'file' | 'offset'>) => ({ file, offset })
   return {
     session: hex64(session),
-    created: created && { ...zxidTimeJson(created), timeoutMs: created.timeoutMs, ...position(created) },
-    ended: ended && { ...zxidTimeJson(ended), cxid: ended.cxid, how: endReasonText(ended.how), ...position(ended) },
+    created: created === null ? null : { ...zxidTimeJson(created), timeoutMs: created.timeoutMs, ...position(created) },
+    ended:
+      ended === null
+        ? null
+        : { ...zxidTimeJson(ended), cxid: ended.cxid, how: endReasonText(ended.how), ...position(ended) },
     txns,
     byType,
     errors,
-    first: first && zxidTimeJson(first),
-    last: last && zxidTimeJson(last),
+    first: first === null ? null : zxidTimeJson(first),
+    last: last === null ? null : zxidTimeJson(last),
     ephemerals: ephemerals.map(ephemeralJson),
     ephemeralsOmitted,
     recordsOmitted: sessionSummary.recordsOmitted,
@@ -63,98 +53,22 @@ export function sessionDocument(options: TxnJsonOptions) {
   }
 }
 
-/** `log session --list --json`. */
-export function sessionsJson({ sessions, omitted, fromZxid, toZxid, findings }: SessionList): SessionListJson {
-  return { sessions: Array.from(sessions, listedJson), sessionsOmitted: omitted, fromZxid, toZxid, findings }
-}
-
-function listedJson({
-  session,
-  created,
-  ended,
-  txns,
-  errors,
-  ephemerals,
-  first,
-  last,
-}: ListedSession): ListedSessionJson {
-  return {
-    session: hex64(session),
-    created: created && { ...zxidTimeJson(created), timeoutMs: created.timeoutMs },
-    ended: ended && { ...zxidTimeJson(ended), how: endReasonText(ended.how) },
-    txns,
-    errors,
-    ephemerals,
-    first: zxidTimeJson(first),
-    last: zxidTimeJson(last),
-  }
-}
-
-const CSV_HEADER = csvLine([
-  'session',
-  'created.zxid',
-  'created.time',
-  'timeoutMs',
-  'ended.zxid',
-  'ended.time',
-  'how',
-  'txns',
-  'errors',
-  'ephemerals',
-  'first.zxid',
-  'first.time',
-  'last.zxid',
-  'last.time',
-])
-
-/** Formats the list lazily, in chunks. */
-export function* sessionLines(
-  sessions: Iterable<ListedSession>,
-  format: 'text' | 'jsonl' | 'csv',
-  style: Style,
-): Iterable<string> {
-  if (format === 'text') return yield* sessionsText(sessions, style)
-  if (format === 'csv') yield CSV_HEADER
-  const line = format === 'csv' ? listedCsv : jsonLine
-  for (const session of sessions) yield line(listedJson(session))
-}
-
-function listedCsv({ session, created, ended, txns, errors, ephemerals, first, last }: ListedSessionJson): string {
-  const life = [created?.zxid, created?.time, created?.timeoutMs, ended?.zxid, ended?.time, ended?.how]
-  return csvLine([session, ...life, txns, errors, ephemerals, first.zxid, first.time, last.zxid, last.time])
-}
-
-/** Prints one line of 80 columns per session. */
-function* sessionsText(sessions: Iterable<ListedSession>, { color }: Style): Generator<string> {
-  yield `${color.bold(row('session', 'created (UTC)', 'timeout', ['txns', 'failed', 'eph.'], 'end'))}\n`
-  for (const { session, created, ended, txns, errors, ephemerals } of sessions) {
-    const startText = created === null ? '-' : (timeText(created.timeMs)?.slice(0, 19).replace('T', ' ') ?? '-')
-    const timeout = created === null ? '-' : `${created.timeoutMs} ms`
-    const end = ended === null ? '' : endReasonText(ended.how)
-    yield `${row(hex64(session), startText, timeout, [txns, errors, ephemerals], end)}\n`
-  }
-}
-
-const COUNT_WIDTHS = [8, 6, 5]
-
-function row(session: string, created: string, timeout: string, counts: (number | string)[], end: string): string {
-  const numbers = counts.map((count, i) => String(count).padStart(COUNT_WIDTHS[i]!)).join(' ')
-  return `${session.padEnd(18)} ${created.padEnd(19)} ${timeout.padStart(9)} ${numbers}  ${end}`.trimEnd()
-}
-
 /** Formats the summary that follows the session's records. */
 export function summaryText(sessionSummary: SessionSummary, { color }: Style): string {
   const { session, created, ended, txns, byType, errors, ephemerals, ephemeralsOmitted } = sessionSummary
   const startText = created === null ? 'before these logs' : `${zxidTimeText(created)}, timeout ${created.timeoutMs} ms`
-  const activityText = `${plural(txns, 'transaction')}, ${errors} failed: ${byType.map(({ type, count }) => `${type} ${count}`).join(', ')}`
-  const more = ephemeralsOmitted === 0 ? [] : [`  and ${ephemeralsOmitted} more`]
+  const typeCounts = byType.map(({ type, count }) => `${type} ${count}`).join(', ')
   const lines = [
     color.bold(`session ${hex64(session)}`),
     `created ${startText}`,
     `ended   ${endText(ended)}`,
-    activityText,
-    ...(ephemerals.length === 0 ? [] : ['ephemerals:', ...ephemerals.map(ephemeralText), ...more]),
+    `${plural(txns, 'transaction')}, ${errors} failed: ${typeCounts}`,
   ]
+  if (ephemerals.length > 0) {
+    lines.push('ephemerals:')
+    for (const ephemeral of ephemerals) lines.push(ephemeralText(ephemeral))
+    if (ephemeralsOmitted > 0) lines.push(`  and ${ephemeralsOmitted} more`)
+  }
   return txns === 0 ? '' : `${lines.join('\n')}\n`
 }
 
@@ -181,12 +95,13 @@ const REMOVALS = {
 function ephemeralJson({ path, created, removed }: Ephemeral): EphemeralJson {
   return {
     path,
-    created: created && zxidTimeJson(created),
-    removed: removed && { ...zxidTimeJson(removed), cause: removed.cause, session: hex64(removed.session) },
+    created: created === null ? null : zxidTimeJson(created),
+    removed:
+      removed === null ? null : { ...zxidTimeJson(removed), cause: removed.cause, session: hex64(removed.session) },
   }
 }
 
-function zxidTimeJson({ zxid, timeMs }: TxnPoint): ZxidTimeJson {
+export function zxidTimeJson({ zxid, timeMs }: TxnPoint): ZxidTimeJson {
   return { zxid: hex64(zxid), time: timeText(timeMs) }
 }
 
@@ -194,6 +109,6 @@ function zxidTimeText({ zxid, timeMs }: TxnPoint): string {
   return `${timeText(timeMs) ?? '(no time)'}, ${hex64(zxid)}`
 }
 
-function endReasonText(how: SessionEnd): 'closed' | 'expired' {
+export function endReasonText(how: SessionEnd): 'closed' | 'expired' {
   return how === 'session-closed' ? 'closed' : 'expired'
 }

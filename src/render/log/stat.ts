@@ -11,58 +11,69 @@ import { columns } from '../common/table.ts'
 
 const BAR_WIDTH = 24
 const MAX_SLICES = 8
+const MAX_FILES = 8
+const MIN_ROUNDED_RATE = 10
 /** The line width, excluding the margin. */
 const MAX_COLUMNS = 78
 
 /** `top` limits the rows of each list. */
 export function statText(result: StatLogResult, style: Style, top = Number.POSITIVE_INFINITY): string {
-  const { byType, files, depth, distinct } = result
-  const byPrefix = result.byPrefix.slice(0, top)
-  const paths = result.paths.slice(0, top)
-  const sessions = result.sessions.slice(0, top)
-  const largest = result.largest.slice(0, top)
-  const title = (name: string, shown: number, all: number | null, suffix = '') => {
-    const totalText = all === null ? '' : ` of ${countText(all)}`
-    const qualifier = [suffix, all === shown ? '' : `top ${shown}${totalText}`].filter((text) => text !== '').join(', ')
-    return qualifier === '' ? name : `${name} (${qualifier})`
-  }
-  const sections: (readonly [string, readonly string[]])[] = [
-    ['TYPES', typeRows(result, style)],
-    ['ERRORS', errorRows(result)],
-    [
-      title('PREFIXES', byPrefix.length, distinct.prefixes, `depth ${depth}`),
-      keyedRows(byPrefix.map((row) => [row.prefix, row])),
-    ],
-    [title('PATHS', paths.length, distinct.paths), keyedRows(paths.map((row) => [row.path, row]))],
-    [
-      title('SESSIONS', sessions.length, distinct.sessions),
-      keyedRows(sessions.map((row) => [hex64(row.session), row])),
-    ],
-    [
-      'LARGEST',
-      columns(
-        largest.map(({ bytes, zxid, type, path }) => [sizeText(bytes), hex64(zxid), type, printable(path ?? '')]),
-        [0],
-      ),
-    ],
-    ['FILES', fileRows(files, style)],
-  ]
-  const lists = sections
-    .filter(([, rows]) => rows.length > 0 && byType.length > 0)
-    .map(([head, rows]) => `\n${style.color.bold(head)}\n${rows.map((row) => `  ${row}\n`).join('')}`)
-  const findings = findingsText(result.findings, style)
-  return [headText(result), rateText(result, style), ...lists, notes(result), findings].join('')
+  const hasTransactions = result.byType.length > 0
+  return [
+    headText(result),
+    sectionText('RATE', rateRows(result, style), style),
+    hasTransactions ? listsText(result, style, top) : '',
+    notesText(result),
+    findingsText(result.findings, style),
+  ].join('')
+}
+
+type KeyedCount = readonly [key: string, counts: Estimated]
+
+function listsText(result: StatLogResult, style: Style, top: number): string {
+  const { distinct } = result
+  const prefixes = result.byPrefix.slice(0, top).map((row): KeyedCount => [row.prefix, row])
+  const paths = result.paths.slice(0, top).map((row): KeyedCount => [row.path, row])
+  const sessions = result.sessions.slice(0, top).map((row): KeyedCount => [hex64(row.session), row])
+  const prefixTitle = rankingTitle('PREFIXES', prefixes.length, distinct.prefixes, `depth ${result.depth}`)
+  return [
+    sectionText('TYPES', typeRows(result, style), style),
+    sectionText('ERRORS', errorRows(result), style),
+    sectionText(prefixTitle, keyedRows(prefixes), style),
+    sectionText(rankingTitle('PATHS', paths.length, distinct.paths), keyedRows(paths), style),
+    sectionText(rankingTitle('SESSIONS', sessions.length, distinct.sessions), keyedRows(sessions), style),
+    sectionText('LARGEST', largestRows(result.largest.slice(0, top)), style),
+    sectionText('FILES', fileRows(result.files, style), style),
+  ].join('')
+}
+
+function sectionText(title: string, rows: readonly string[], { color }: Style): string {
+  if (rows.length === 0) return ''
+  return `\n${color.bold(title)}\n${rows.map((row) => `  ${row}\n`).join('')}`
+}
+
+/** `PREFIXES (depth 2, top 10 of 1,234)`. */
+function rankingTitle(name: string, shownCount: number, total: number | null, scope?: string): string {
+  const qualifiers = scope === undefined ? [] : [scope]
+  if (total === null) qualifiers.push(`top ${shownCount}`)
+  else if (total !== shownCount) qualifiers.push(`top ${shownCount} of ${countText(total)}`)
+  return qualifiers.length === 0 ? name : `${name} (${qualifiers.join(', ')})`
+}
+
+function largestRows(records: StatLogResult['largest']): string[] {
+  const rows = records.map(({ bytes, zxid, type, path }) => [sizeText(bytes), hex64(zxid), type, printable(path ?? '')])
+  return columns(rows, [0])
 }
 
 /** Adds a column for the error bound only if some count is an estimate. */
-function keyedRows(rows: readonly (readonly [key: string, counts: Estimated])[]): string[] {
-  const estimates = rows.some(([, { maxMissed }]) => maxMissed !== undefined)
+function keyedRows(rows: readonly KeyedCount[]): string[] {
+  const hasEstimates = rows.some(([, { maxMissed }]) => maxMissed !== undefined)
   const cells = rows.map(([key, { count, bytes, maxMissed }]) => {
-    if (!estimates) return [countText(count), sizeText(bytes), printable(key)]
+    if (!hasEstimates) return [countText(count), sizeText(bytes), printable(key)]
     const errorBound = maxMissed === undefined ? '' : `+${countText(maxMissed)}`
     return [countText(count), errorBound, sizeText(bytes), printable(key)]
   })
-  return columns(cells, estimates ? [0, 2] : [0, 1])
+  return columns(cells, hasEstimates ? [0, 2] : [0, 1])
 }
 
 function headText({ txns, bytes, files, fromZxid, toZxid, firstTime, lastTime }: StatLogResult): string {
@@ -72,32 +83,40 @@ function headText({ txns, bytes, files, fromZxid, toZxid, firstTime, lastTime }:
   return `${counts}\n${hex64(fromZxid)} to ${hex64(toZxid)}, ${times}\n`
 }
 
-function rateText({ rates }: StatLogResult, style: Style): string {
+function rateRows({ rates }: StatLogResult, style: Style): string[] {
   const { mean, peakSecond, peakMinute, bucketSeconds, buckets, outside } = rates
-  if (mean === null || peakSecond === null || peakMinute === null) return ''
+  if (mean === null || peakSecond === null || peakMinute === null) return []
+  const counts = buckets.map(({ txns }) => txns)
+  const rows = [
+    `${meanRateText(mean)} per second on average; peak second: ${countText(peakSecond.txns)} at ${clockText(peakSecond.time)}`,
+    `peak minute: ${countText(peakMinute.txns)} at ${clockText(peakMinute.time).slice(0, -':ss'.length)}`,
+    `${style.color.cyan(sparkline(counts, style))}  (${spanText(bucketSeconds * 1000)} each)`,
+    ...histogramRows(buckets, style),
+  ]
+  if (outside > 0) rows.push(`${countText(outside)} transactions are far outside this range or have no timestamp`)
+  return rows
+}
+
+export function meanRateText(perSecond: number): string {
+  return countText(perSecond >= MIN_ROUNDED_RATE ? Math.round(perSecond) : perSecond)
+}
+
+/** Merges adjacent buckets into at most MAX_SLICES bars. */
+function histogramRows(buckets: StatLogResult['rates']['buckets'], style: Style): string[] {
   const bucketsPerSlice = Math.ceil(buckets.length / MAX_SLICES)
   const slices = Array.from({ length: Math.ceil(buckets.length / bucketsPerSlice) }, (_, i) => {
     const group = buckets.slice(i * bucketsPerSlice, (i + 1) * bucketsPerSlice)
     return { time: group[0]!.time, txns: group.reduce((sum, { txns }) => sum + txns, 0) }
   })
-  const highest = Math.max(...slices.map(({ txns }) => txns))
-  const rows = columns(
+  const maxTxns = Math.max(...slices.map(({ txns }) => txns))
+  return columns(
     slices.map(({ time, txns }) => [
       clockText(time),
       countText(txns),
-      style.color.cyan(bar(txns, highest, BAR_WIDTH, style)),
+      style.color.cyan(bar(txns, maxTxns, BAR_WIDTH, style)),
     ]),
     [1],
   )
-  const counts = buckets.map(({ txns }) => txns)
-  const lines = [
-    `${countText(mean >= 10 ? Math.round(mean) : mean)} per second on average; peak second: ${countText(peakSecond.txns)} at ${clockText(peakSecond.time)}`,
-    `peak minute: ${countText(peakMinute.txns)} at ${clockText(peakMinute.time).slice(0, -3)}`,
-    `${style.color.cyan(sparkline(counts, style))}  (${spanText(bucketSeconds * 1000)} each)`,
-    ...rows,
-    ...(outside === 0 ? [] : [`${countText(outside)} transactions are far outside this range or have no timestamp`]),
-  ]
-  return `\n${style.color.bold('RATE')}\n${lines.map((line) => `  ${line}\n`).join('')}`
 }
 
 function typeRows({ byType, byOp, txns }: StatLogResult, style: Style): string[] {
@@ -116,8 +135,8 @@ function typeRows({ byType, byOp, txns }: StatLogResult, style: Style): string[]
 
 function errorRows({ errors, failedOps }: StatLogResult): string[] {
   const rows = errors.map((error) => [countText(error.count), errorText(error)])
-  const inside = failedOps.map((error) => `${errorText(error)}: ${countText(error.count)}`)
-  return [...columns(rows, [0]), ...insideMulti(inside)]
+  const multiErrors = failedOps.map((error) => `${errorText(error)}: ${countText(error.count)}`)
+  return [...columns(rows, [0]), ...insideMulti(multiErrors)]
 }
 
 export const errorText = ({ code, name }: ErrorCount): string =>
@@ -138,8 +157,8 @@ function insideMulti(items: readonly string[]): string[] {
 
 /** If there are many files, only the largest are listed. */
 function fileRows(files: readonly StatFile[], style: Style): string[] {
-  const shown = [...files].sort((a, b) => b.usedBytes - a.usedBytes).slice(0, MAX_SLICES)
-  const inOrder = files.filter((file) => shown.includes(file))
+  const largestFiles = [...files].sort((a, b) => b.usedBytes - a.usedBytes).slice(0, MAX_FILES)
+  const inOrder = files.filter((file) => largestFiles.includes(file))
   const rows = inOrder.map(({ file, txns, usedBytes, apparentBytes, allocatedBytes }) => [
     countText(txns),
     sizeText(usedBytes),
@@ -147,14 +166,15 @@ function fileRows(files: readonly StatFile[], style: Style): string[] {
     sizeOrDash(allocatedBytes),
     printable(file),
   ])
-  const [head, ...rest] = columns([['txns', 'used', 'size', 'on disk', 'file'], ...rows], [0, 1, 2, 3])
-  const more = files.length - shown.length
-  return [style.color.dim(head!), ...rest, ...(more === 0 ? [] : [`and ${countText(more)} smaller files`])]
+  const [head, ...lines] = columns([['txns', 'used', 'size', 'on disk', 'file'], ...rows], [0, 1, 2, 3])
+  const omittedCount = files.length - largestFiles.length
+  if (omittedCount > 0) lines.push(`and ${countText(omittedCount)} smaller files`)
+  return [style.color.dim(head!), ...lines]
 }
 
-function notes({ amplification, exact, txns, maxMissed }: StatLogResult): string {
-  const amplified = amplificationText(amplification)
-  const lines = amplified === '' || txns === 0 ? [] : [`Amplification: ${amplified}.`]
+function notesText({ amplification, exact, txns, maxMissed }: StatLogResult): string {
+  const ratios = amplificationText(amplification)
+  const lines = ratios === '' || txns === 0 ? [] : [`Amplification: ${ratios}.`]
   if (!exact) {
     const maxError = Math.max(maxMissed.paths, maxMissed.prefixes, maxMissed.sessions)
     lines.push(`Estimates: +n is the maximum undercount; untracked entries have at most ${countText(maxError)}.`)

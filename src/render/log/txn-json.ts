@@ -27,10 +27,13 @@ export interface BodyOptions extends TxnJsonOptions {
 
 export function txnJson(batch: DumpBatch, row: number, options: TxnJsonOptions): TxnJson {
   const { header, body, digest } = txnAt(batch, row)
+  // The table has two words per record: its position, and the length of its payload.
+  const recordAt = batch.table[2 * row]!
+  const payloadBytes = batch.table[2 * row + 1]!
   return {
     file: batch.log.file,
-    offset: batch.table[2 * row]! + batch.base,
-    bytes: batch.table[2 * row + 1]! + RECORD_OVERHEAD,
+    offset: recordAt + batch.base,
+    bytes: payloadBytes + RECORD_OVERHEAD,
     zxid: hex64(header.zxid),
     time: timeText(header.timeMs),
     session: hex64(header.session),
@@ -60,13 +63,13 @@ function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJso
       // A valid TTL is at most 2^40 ms. A larger value is corrupt, and is rounded to the nearest double.
       return { type: name, ...createJson(body, options), ttlMs: Number(body.ttlMs) }
     case 'delete':
-      return { type: name, path: pathText(body.path) }
+      return { type: name, path: textOrNull(body.path) }
     case 'setData':
-      return { type: name, path: pathText(body.path), ...dataJson(body, options), version: body.version }
+      return { type: name, path: textOrNull(body.path), ...dataJson(body, options), version: body.version }
     case 'setACL':
-      return { type: name, path: pathText(body.path), acl: aclJson(body.acl), version: body.version }
+      return { type: name, path: textOrNull(body.path), acl: aclJson(body.acl), version: body.version }
     case 'check':
-      return { type: name, path: pathText(body.path), version: body.version }
+      return { type: name, path: textOrNull(body.path), version: body.version }
     case 'multi':
       return { type: name, ops: body.ops === null ? null : body.ops.map((op) => opJson(op, options)) }
     case 'error':
@@ -74,7 +77,7 @@ function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJso
     case 'createSession':
       return { type: name, timeoutMs: body.timeoutMs }
     case 'closeSession':
-      return { type: name, paths: body.paths === null ? null : body.paths.map(pathText) }
+      return { type: name, paths: body.paths === null ? null : body.paths.map(textOrNull) }
     case 'unknown':
       return { type: 'unknown', op: type, ...bytesJson('data', body.bytes, options) }
   }
@@ -98,18 +101,19 @@ interface Payload {
 function createJson(body: TxnBody & { kind: 'create' | 'createContainer' | 'createTTL' }, options: BodyOptions) {
   const { path, acl, parentCversion } = body
   const ephemeral = body.kind === 'create' && body.ephemeral
-  return { path: pathText(path), ...dataJson(body, options), acl: aclJson(acl), ephemeral, parentCversion }
+  return { path: textOrNull(path), ...dataJson(body, options), acl: aclJson(acl), ephemeral, parentCversion }
 }
 
 /** Returns `data`, plus `decoded` if there is a decoder. Omitted or redacted data is replaced by its size. */
 export function dataJson({ path, data }: Payload, options: BodyOptions): DataJson {
-  const { data: shown, decode } = options
-  if (!shown) return { dataBytes: data?.length ?? null }
+  const { data: showsData, decode } = options
+  if (!showsData) return { dataBytes: data?.length ?? null }
   if (isRedacted(path, data, options)) {
-    const decoded = decode && publicFields(data)
+    const decoded = decode === undefined ? null : publicFields(data)
     return decoded ? { ...redactedJson(data!), decoded } : redactedJson(data!)
   }
-  return { data: dataValue(data), ...(decode === undefined ? {} : { decoded: decode(path, data) }) }
+  if (decode === undefined) return { data: dataValue(data) }
+  return { data: dataValue(data), decoded: decode(path, data) }
 }
 
 export { dataValue, permsText }
@@ -119,12 +123,12 @@ export function aclJson(acls: AclList): AclJson {
   if (acls === null) return null
   return acls.map(({ perms, scheme, id }) => ({
     perms: permsText(perms),
-    scheme: pathText(scheme),
-    id: pathText(id),
+    scheme: textOrNull(scheme),
+    id: textOrNull(id),
   }))
 }
 
-function pathText(path: Text): string | null {
+function textOrNull(path: Text): string | null {
   return path === null ? null : textOf(path)
 }
 

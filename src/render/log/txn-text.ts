@@ -37,30 +37,38 @@ export const MAX_WIDTH = 2 ** 31 - 1
 
 /** The length of the longest type names, createContainer and deleteContainer. */
 const TYPE_WIDTH = 15
+export const ZXID_WIDTH = 11
+const SESSION_WIDTH = 18
+const CLOCK_WIDTH = 'hh:mm:ss.sss'.length
+const MAX_UTF8_BYTES = 4
 
 /** The formatter is stateful: it remembers the last file and date that it printed. */
 export function txnTextForm(textOptions: TxnTextOptions): LineForm {
   const { color } = textOptions.style
-  let last = ''
+  let lastHead = ''
   const changedHeader = (head: string): string => {
-    if (head === last) return ''
-    last = head
+    if (head === lastHead) return ''
+    lastHead = head
     return color.bold(head)
   }
   return {
     format: 'text',
     data: textOptions.data ? Math.min(textOptions.dataWidth, MAX_WIDTH) : 0,
-    second: (seconds) => new Date(seconds * 1000).toISOString().slice(11, 20),
-    head: ({ log, view, table }, row) =>
-      changedHeader(dayAndClock(log.file, view.getBigInt64(table[2 * row]! + FIELD.timeMs)).head),
+    second: (seconds) =>
+      new Date(seconds * 1000).toISOString().slice('YYYY-MM-DDT'.length, 'YYYY-MM-DDThh:mm:ss.'.length),
+    head: ({ log, view, table }, row) => {
+      // The table has two words per record: its position, and the length of its payload.
+      const recordAt = table[2 * row]!
+      return changedHeader(dayAndClock(log.file, view.getBigInt64(recordAt + FIELD.timeMs)).head)
+    },
     line: (batch, row) => {
       const options: LineOptions = { ...textOptions, decode: batch.decode }
       const { header, body } = txnAt(batch, row)
       const { head, clock } = dayAndClock(batch.log.file, header.timeMs)
-      const left = `${clock} ${hex64(header.zxid).padEnd(11)} ${hex64(header.session).padEnd(18)} `
+      const prefix = `${clock} ${hex64(header.zxid).padEnd(ZXID_WIDTH)} ${hex64(header.session).padEnd(SESSION_WIDTH)} `
       const name = typeName(header.type, body)
-      const line = `${color.dim(left)}${paint(name.padEnd(TYPE_WIDTH), name, options)} ${changeText(body, options)}`
-      const ops = body.kind === 'multi' ? (body.ops ?? []).map((op) => opLine(op, left.length, options)).join('') : ''
+      const line = `${color.dim(prefix)}${paint(name.padEnd(TYPE_WIDTH), name, options)} ${changeText(body, options)}`
+      const ops = body.kind === 'multi' ? (body.ops ?? []).map((op) => opLine(op, prefix.length, options)).join('') : ''
       return `${changedHeader(head)}${line.trimEnd()}\n${ops}`
     },
   }
@@ -70,14 +78,16 @@ export function txnTextForm(textOptions: TxnTextOptions): LineForm {
 export function dayAndClock(file: string, timeMs: bigint): { readonly head: string; readonly clock: string } {
   const time = timeText(timeMs)
   const date = time === null ? '(no time)' : `${time.slice(0, time.indexOf('T'))} (UTC)`
-  const clock = time === null ? '-'.padEnd(12) : time.slice(time.indexOf('T') + 1, -1)
+  const clock = time === null ? '-'.padEnd(CLOCK_WIDTH) : time.slice(time.indexOf('T') + 1, -1)
   return { head: `# ${printable(file)}  ${date}\n`, clock }
 }
 
 function opLine(op: SubTxn, indent: number, options: LineOptions): string {
   const name = op.type === OP.error ? 'error' : typeName(op.type, op.body)
   const text =
-    op.type === OP.error && op.body.kind !== 'error' ? `(not applied, ${bytes(op.data)})` : changeText(op.body, options)
+    op.type === OP.error && op.body.kind !== 'error'
+      ? `(not applied, ${lengthText(op.data)})`
+      : changeText(op.body, options)
   return `${' '.repeat(indent)}${paint(name.padEnd(TYPE_WIDTH), name, options)} ${text}`.trimEnd().concat('\n')
 }
 
@@ -96,37 +106,42 @@ function paint(text: string, name: string, { style: { color } }: TxnTextOptions)
 function changeText(body: TxnBody, options: LineOptions): string {
   switch (body.kind) {
     case 'create':
-      return join(path(body.path), body.ephemeral && 'ephemeral', dataText(body, options), aclText(body.acl))
+      return joinDetails(nameText(body.path), body.ephemeral && 'ephemeral', dataText(body, options), aclText(body.acl))
     case 'createContainer':
-      return join(path(body.path), dataText(body, options), aclText(body.acl))
+      return joinDetails(nameText(body.path), dataText(body, options), aclText(body.acl))
     case 'createTTL':
-      return join(path(body.path), `ttl ${body.ttlMs} ms`, dataText(body, options), aclText(body.acl))
+      return joinDetails(nameText(body.path), `ttl ${body.ttlMs} ms`, dataText(body, options), aclText(body.acl))
     case 'delete':
-      return path(body.path)
+      return nameText(body.path)
     case 'setData':
-      return join(path(body.path), `version ${body.version}`, dataText(body, options))
+      return joinDetails(nameText(body.path), `version ${body.version}`, dataText(body, options))
     case 'setACL':
-      return join(path(body.path), `aversion ${body.version}`, aclText(body.acl) || 'world:anyone:cdrwa')
+      return joinDetails(nameText(body.path), `aversion ${body.version}`, aclText(body.acl) || 'world:anyone:cdrwa')
     case 'check':
-      return join(path(body.path), `version ${body.version}`)
+      return joinDetails(nameText(body.path), `version ${body.version}`)
     case 'multi':
-      return `${body.ops?.length ?? 0} operations${body.ops?.some(({ type }) => type === OP.error) ? ', failed: nothing applied' : ''}`
+      return multiText(body.ops ?? [])
     case 'error':
       return `${errorName(body.code) ?? 'unknown code'} (${body.code})`
     case 'createSession':
       return `timeout ${body.timeoutMs} ms`
     case 'closeSession':
-      return body.paths === null || body.paths.length === 0 ? '' : `removes ${body.paths.map(path).join(' ')}`
+      return body.paths === null || body.paths.length === 0 ? '' : `removes ${body.paths.map(nameText).join(' ')}`
     case 'unknown':
-      return bytes(body.bytes)
+      return lengthText(body.bytes)
   }
 }
 
-function join(...parts: readonly (string | false)[]): string {
+function multiText(ops: readonly SubTxn[]): string {
+  const hasFailed = ops.some(({ type }) => type === OP.error)
+  return `${ops.length} operations${hasFailed ? ', failed: nothing applied' : ''}`
+}
+
+function joinDetails(...parts: readonly (string | false)[]): string {
   return parts.filter((part) => part !== '' && part !== false).join('  ')
 }
 
-function path(text: Text): string {
+function nameText(text: Text): string {
   return text === null ? '(null)' : printable(textOf(text))
 }
 
@@ -139,24 +154,33 @@ export function aclText(acls: AclList): string {
 
 /** `scheme:id:perms` for each entry. */
 export function aclEntries(acls: NonNullable<AclList>): string[] {
-  return acls.map(({ perms, scheme, id }) => `${path(scheme)}:${path(id)}:${permsText(perms)}`)
+  return acls.map(({ perms, scheme, id }) => `${nameText(scheme)}:${nameText(id)}:${permsText(perms)}`)
 }
 
+/** Formats a value and its size. With `comparedWith`, a long value is shown from just before its first difference. */
 export function dataText(
   { path, data: value }: { readonly path: Text; readonly data: Uint8Array | null },
-  { data: shown, dataWidth, decode, showSecrets }: LineOptions,
+  { data: showsData, dataWidth, decode, showSecrets }: LineOptions,
   comparedWith?: Uint8Array | null,
 ): string {
   if (value === null) return 'null'
-  if (!shown || dataWidth === 0) return bytes(value)
+  const size = lengthText(value)
+  if (!showsData || dataWidth === 0) return size
+
   if (isRedacted(path, value, { showSecrets })) {
-    const fields = decode && publicFields(value)
-    return `${fields ? `${decodedText(fields, dataWidth)} ` : ''}(redacted) ${bytes(value)}`
+    const fields = decode === undefined ? null : publicFields(value)
+    return fields === null ? `(redacted) ${size}` : `${decodedText(fields, dataWidth)} (redacted) ${size}`
   }
-  const from = comparedWith && (!decode || isUtf8(value)) ? excerptStart(value, comparedWith, dataWidth) : 0
-  if (from > 0) return `…${rawText(value.subarray(from), dataWidth)} ${bytes(value)}`
-  const decoded = decode?.(path, value) ?? null
-  return `${(decoded && decodedText(decoded, dataWidth)) ?? rawText(value, dataWidth)} ${bytes(value)}`
+
+  // A binary value that can be decoded is never cut into an excerpt.
+  if (comparedWith && (decode === undefined || isUtf8(value))) {
+    const from = excerptStart(value, comparedWith, dataWidth)
+    if (from > 0) return `…${rawText(value.subarray(from), dataWidth)} ${size}`
+  }
+
+  const payload = decode?.(path, value)
+  const payloadText = payload ? decodedText(payload, dataWidth) : null
+  return `${payloadText ?? rawText(value, dataWidth)} ${size}`
 }
 
 /** A shortened value shows this many bytes even in hexadecimal. */
@@ -165,20 +189,25 @@ export const minShownBytes = (width: number): number => Math.floor((width - 1) /
 /** Returns an offset shortly before the first difference, or 0 if the beginnings of the values show a difference. */
 function excerptStart(value: Uint8Array, other: Uint8Array, width: number): number {
   if (rawText(value, width) !== rawText(other, width)) return 0
-  const differs = value.findIndex((byte, i) => byte !== other[i])
-  const common = differs < 0 ? value.length : differs
-  if (common < minShownBytes(width)) return 0
-  const from = Math.max(0, common - Math.floor(width / 3))
+  const firstDifference = value.findIndex((byte, i) => byte !== other[i])
+  const commonBytes = firstDifference < 0 ? value.length : firstDifference
+  if (commonBytes < minShownBytes(width)) return 0
+  // A third of the excerpt precedes the difference.
+  const from = Math.max(0, commonBytes - Math.floor(width / 3))
   // A UTF-8 character must not be split.
-  return isUtf8(value) ? value.subarray(0, from + 1).findLastIndex((byte) => byte >> 6 !== 0b10) : from
+  return isUtf8(value) ? value.subarray(0, from + 1).findLastIndex(startsUtf8Character) : from
 }
+
+/** Continuation bytes have the form 10xxxxxx. */
+const startsUtf8Character = (byte: number): boolean => byte >> 6 !== 0b10
 
 function rawText(value: Uint8Array, width: number): string {
-  return isUtf8(value)
-    ? `"${shortened(printable(textOf(value.subarray(0, width * 4 + 4))), width)}"`
-    : `0x${shortened(Buffer.from(value.subarray(0, width)).toString('hex'), width)}`
+  if (!isUtf8(value)) return `0x${shortened(Buffer.from(value.subarray(0, width)).toString('hex'), width)}`
+  // One character more than fits is decoded, so that `shortened` adds its ellipsis.
+  const start = textOf(value.subarray(0, (width + 1) * MAX_UTF8_BYTES))
+  return `"${shortened(printable(start), width)}"`
 }
 
-function bytes(value: Uint8Array | null): string {
+function lengthText(value: Uint8Array | null): string {
   return `${value?.length ?? 0} B`
 }

@@ -26,26 +26,27 @@ export function toolkitRenderer(write: WriteBytes): {
 } {
   let currentLog: object | undefined
   let count = 0
-  const open = (log: object, header: { dbId: bigint; version: number }) => {
+  const beginLog = (log: object, header: { dbId: bigint; version: number }) => {
     if (currentLog === log) return
     currentLog = log
     count = 0
     write(`ZooKeeper Transactional Log File with dbid ${header.dbId} txnlog format version ${header.version}\n`)
   }
-  const lines = lineWriter(
+  const writeLines = lineWriter(
     { format: 'toolkit', data: 1, second: (seconds) => javaDate(seconds * 1000), line: toolkitLine },
     write,
   )
   return {
     records(batch) {
-      open(batch.log, batch.header)
+      beginLog(batch.log, batch.header)
       count += batch.count
+      // A flawed record is alone in its batch. It is printed twice: with the error, and then as usual.
       if (batch.flaw?.checksum) write(`CRC ERROR - ${toolkitLine(batch, 0)}`)
-      lines(batch)
+      writeLines(batch)
     },
     end({ log, end }) {
       if (end.kind !== 'records') return
-      open(log, end.header)
+      beginLog(log, end.header)
       if (logEndsLikeFile(end)) write(`EOF reached after ${count} txns.\n`)
     },
   }
@@ -55,8 +56,9 @@ export function toolkitRenderer(write: WriteBytes): {
 function toolkitLine(batch: DumpBatch, row: number): string {
   const { header, body } = txnAt(batch, row)
   const hex = (value: bigint) => BigInt.asUintN(64, value).toString(16)
-  const text = `${javaDate(Number(header.timeMs))} session 0x${hex(header.session)} cxid 0x${hex(BigInt(header.cxid))} zxid 0x${hex(header.zxid)} ${typeName(header.type)} ${bodyText(body)}`
-  return text.endsWith('\n') ? text : `${text}\n`
+  const ids = `session 0x${hex(header.session)} cxid 0x${hex(BigInt(header.cxid))} zxid 0x${hex(header.zxid)}`
+  const line = `${javaDate(Number(header.timeMs))} ${ids} ${typeName(header.type)} ${bodyText(body)}`
+  return line.endsWith('\n') ? line : `${line}\n`
 }
 
 /** Request.op2String. */
@@ -67,19 +69,19 @@ function typeName(type: number): string {
 function bodyText(body: TxnBody): string {
   switch (body.kind) {
     case 'create':
-      return `${text(body.path)},${value(body.data)},${aclList(body.acl)},${body.ephemeral},${body.parentCversion ?? -1}`
+      return `${pathText(body.path)},${dataText(body.data)},${aclList(body.acl)},${body.ephemeral},${body.parentCversion ?? -1}`
     case 'createContainer':
-      return `${text(body.path)},${value(body.data)},${aclList(body.acl)},${body.parentCversion}`
+      return `${pathText(body.path)},${dataText(body.data)},${aclList(body.acl)},${body.parentCversion}`
     case 'createTTL':
-      return `${text(body.path)},${value(body.data)},${aclList(body.acl)},${body.parentCversion},${body.ttlMs}`
+      return `${pathText(body.path)},${dataText(body.data)},${aclList(body.acl)},${body.parentCversion},${body.ttlMs}`
     case 'setData':
-      return `${text(body.path)},${value(body.data)},${body.version}`
+      return `${pathText(body.path)},${dataText(body.data)},${body.version}`
     case 'multi':
-      return (body.ops ?? []).map(({ type, data }) => `${typeName(type)}:${value(data)}`).join(';')
+      return (body.ops ?? []).map(({ type, data }) => `${typeName(type)}:${dataText(data)}`).join(';')
     case 'delete':
       return quoted(body.path)
     case 'setACL':
-      return `${quoted(body.path)},v{${(body.acl ?? []).map((entry) => `s{${acl(entry)}}`).join(',')}},${body.version}`
+      return `${quoted(body.path)},v{${(body.acl ?? []).map((entry) => `s{${aclEntry(entry)}}`).join(',')}},${body.version}`
     case 'error':
       return `${body.code}`
     case 'createSession':
@@ -92,20 +94,20 @@ function bodyText(body: TxnBody): string {
   }
 }
 
-function text(bytes: Text): string {
+function pathText(bytes: Text): string {
   return bytes === null ? 'null' : javaText(bytes)
 }
 
-function value(data: Uint8Array | null): string {
+function dataText(data: Uint8Array | null): string {
   return data === null ? '' : javaText(data)
 }
 
 /** java.util.List.toString; each data.ACL ends its own line. */
 function aclList(acls: AclList): string {
-  return acls === null ? 'null' : `[${acls.map((entry) => `${acl(entry)}\n`).join(', ')}]`
+  return acls === null ? 'null' : `[${acls.map((entry) => `${aclEntry(entry)}\n`).join(', ')}]`
 }
 
-function acl({ perms, scheme, id }: Acl): string {
+function aclEntry({ perms, scheme, id }: Acl): string {
   return `${perms},s{${quoted(scheme)},${quoted(id)}}`
 }
 

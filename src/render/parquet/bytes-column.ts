@@ -11,9 +11,15 @@ export interface Source {
 
 const PAGE_BYTES = 256 << 10
 const GROUP_CAPACITY = 32 << 20
+const INITIAL_CAPACITY = 64 << 10
+/** The buffer grows by the fast factor up to GROUP_CAPACITY, and by the slow one beyond it. */
+const FAST_GROWTH = 8
+const SLOW_GROWTH = 2
+const WORD_BYTES = 4
 const LENGTH_BYTES = 4
 /** Up to this length, a loop is faster than creating a view to copy from. */
 const SHORT_BYTES = 128
+/** The high bit of each byte of a word. */
 const NOT_ASCII = 0x80808080 | 0
 
 /**
@@ -21,10 +27,11 @@ const NOT_ASCII = 0x80808080 | 0
  * they would copy the start of values into the footer.
  */
 export class BytesColumn implements Column {
-  private readonly present = new Uint8Array(GROUP_ROWS)
-  private bytes = new Uint8Array(1 << 16)
+  /** 1 for each row that has a value. */
+  private readonly definitionLevels = new Uint8Array(GROUP_ROWS)
+  private bytes = new Uint8Array(INITIAL_CAPACITY)
   private view = new DataView(this.bytes.buffer)
-  private used = 0
+  private usedBytes = 0
   private pageStarts = [{ row: 0, at: 0 }]
   private pageEnd = PAGE_BYTES
   private readonly size: GroupSize
@@ -38,43 +45,45 @@ export class BytesColumn implements Column {
 
   /** Keeps no reference to `value`, so the caller may reuse it. */
   set(row: number, value: Uint8Array): void {
-    const valid = this.isText && value.some((byte) => byte > 0x7f) ? Buffer.from(textOf(value)) : value
-    this.reserve(valid.length)
-    this.bytes.set(valid, this.used + LENGTH_BYTES)
-    this.commit(row, valid.length)
+    const validBytes = this.isText && value.some((byte) => byte > 0x7f) ? Buffer.from(textOf(value)) : value
+    this.reserve(validBytes.length)
+    this.bytes.set(validBytes, this.usedBytes + LENGTH_BYTES)
+    this.commit(row, validBytes.length)
   }
 
   /** Like `set`, for the `length` bytes at `from`. */
   copy(row: number, source: Source, from: number, length: number): void {
     this.reserve(length)
     if (this.isText || length <= SHORT_BYTES) {
-      const isAscii = copyWords(source.view, from, length, this.view, this.used + LENGTH_BYTES)
+      const isAscii = copyWords(source.view, from, length, this.view, this.usedBytes + LENGTH_BYTES)
       if (this.isText && !isAscii) return this.set(row, source.bytes.subarray(from, from + length))
     } else {
-      this.bytes.set(source.bytes.subarray(from, from + length), this.used + LENGTH_BYTES)
+      this.bytes.set(source.bytes.subarray(from, from + length), this.usedBytes + LENGTH_BYTES)
     }
     this.commit(row, length)
   }
 
   private reserve(length: number): void {
-    const needed = this.used + LENGTH_BYTES + length
-    if (needed <= this.bytes.length) return
+    const neededBytes = this.usedBytes + LENGTH_BYTES + length
+    if (neededBytes <= this.bytes.length) return
     // Grow in large steps: unused memory is not resident, but replaced arrays are until they are garbage collected.
-    const larger = new Uint8Array(Math.max(2 * needed, Math.min(8 * needed, GROUP_CAPACITY)))
-    larger.set(this.bytes.subarray(0, this.used))
-    this.bytes = larger
-    this.view = new DataView(larger.buffer)
+    const newBuffer = new Uint8Array(
+      Math.max(SLOW_GROWTH * neededBytes, Math.min(FAST_GROWTH * neededBytes, GROUP_CAPACITY)),
+    )
+    newBuffer.set(this.bytes.subarray(0, this.usedBytes))
+    this.bytes = newBuffer
+    this.view = new DataView(newBuffer.buffer)
   }
 
   private commit(row: number, length: number): void {
-    const at = this.used
-    this.used = at + LENGTH_BYTES + length
-    if (this.used > this.pageEnd && at > 0) {
+    const at = this.usedBytes
+    this.usedBytes = at + LENGTH_BYTES + length
+    if (this.usedBytes > this.pageEnd && at > 0) {
       this.pageStarts.push({ row, at })
       this.pageEnd = at + PAGE_BYTES
     }
     this.view.setInt32(at, length, true)
-    this.present[row] = 1
+    this.definitionLevels[row] = 1
     this.size.bytes += length
   }
 
@@ -84,18 +93,18 @@ export class BytesColumn implements Column {
 
   chunks(rows: number): Chunk[] {
     const pages = this.pageStarts.map((start, i) => {
-      const end = this.pageStarts[i + 1] ?? { row: rows, at: this.used }
+      const end = this.pageStarts[i + 1] ?? { row: rows, at: this.usedBytes }
       return {
         values: this.bytes.subarray(start.at, end.at),
-        definitionLevels: this.present.subarray(start.row, end.row),
+        definitionLevels: this.definitionLevels.subarray(start.row, end.row),
       }
     })
     return [{ pages }]
   }
 
   clear(): void {
-    this.present.fill(0)
-    this.used = 0
+    this.definitionLevels.fill(0)
+    this.usedBytes = 0
     this.pageStarts.length = 1
     this.pageEnd = PAGE_BYTES
   }
@@ -105,7 +114,7 @@ export class BytesColumn implements Column {
 function copyWords(source: DataView, from: number, length: number, target: DataView, to: number): boolean {
   let bits = 0
   let i = 0
-  for (; i + 4 <= length; i += 4) {
+  for (; i + WORD_BYTES <= length; i += WORD_BYTES) {
     const word = source.getInt32(from + i, true)
     target.setInt32(to + i, word, true)
     bits |= word

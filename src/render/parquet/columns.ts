@@ -1,9 +1,11 @@
 /*
  * The column interface of a Parquet row group, and the fixed-width columns. Every column is nullable, and unset cells
  * are null. The cells of a column must be set in row order, each at most once. Columns are classes so that V8 can
- * inline their methods.
+ * inline their methods. Cells are little-endian, while the Jute values that they are copied from are big-endian.
  */
+
 import type { SchemaElement } from 'hyparquet-writer'
+import { INT_BYTES, LONG_BYTES } from '../../formats/jute/reader.ts'
 import type { Chunk, Statistics } from '../../formats/parquet/types.ts'
 
 export const GROUP_ROWS = 32_768
@@ -31,14 +33,16 @@ const TIMESTAMP: Type = {
 }
 /** The end of the year 9999. Query engines fail on a whole file if one timestamp overflows their own type. */
 const MAX_TIME_MS = 253_402_300_799_999
-const WORD = 2 ** 32
+/** To avoid bigints, a 64-bit value is handled as two words: `high * WORD_RANGE + low`. */
+const WORD_RANGE = 2 ** 32
 
 export function element(name: string, type: Type): SchemaElement {
   return { name, repetition_type: 'OPTIONAL', ...type }
 }
 
 abstract class FixedColumn implements Column {
-  protected readonly present = new Uint8Array(GROUP_ROWS)
+  /** 1 for each row that has a value. Only those rows take up a cell. */
+  protected readonly definitionLevels = new Uint8Array(GROUP_ROWS)
   protected count = 0
   private readonly type: Type
 
@@ -55,12 +59,15 @@ abstract class FixedColumn implements Column {
   }
 
   chunks(rows: number): Chunk[] {
-    const statistics = { null_count: BigInt(rows - this.count), ...(this.count > 0 && this.range()) }
-    return [{ pages: [{ values: this.values(), definitionLevels: this.present.subarray(0, rows) }], statistics }]
+    const range = this.count > 0 ? this.range() : {}
+    const statistics = { null_count: BigInt(rows - this.count), ...range }
+    return [
+      { pages: [{ values: this.values(), definitionLevels: this.definitionLevels.subarray(0, rows) }], statistics },
+    ]
   }
 
   clear(): void {
-    this.present.fill(0)
+    this.definitionLevels.fill(0)
     this.count = 0
   }
 }
@@ -73,7 +80,7 @@ export class BooleanColumn extends FixedColumn {
   }
 
   set(row: number, value: boolean): void {
-    this.present[row] = 1
+    this.definitionLevels[row] = 1
     this.cells[this.count++] = value ? 1 : 0
   }
 
@@ -88,19 +95,19 @@ export class BooleanColumn extends FixedColumn {
 }
 
 export class Int32Column extends FixedColumn {
-  private readonly cells = new DataView(new ArrayBuffer(4 * GROUP_ROWS))
+  private readonly cells = new DataView(new ArrayBuffer(INT_BYTES * GROUP_ROWS))
 
   constructor() {
     super({ type: 'INT32' })
   }
 
   set(row: number, value: number): void {
-    this.present[row] = 1
-    this.cells.setInt32(4 * this.count++, value, true)
+    this.definitionLevels[row] = 1
+    this.cells.setInt32(INT_BYTES * this.count++, value, true)
   }
 
   protected values(): Uint8Array {
-    return new Uint8Array(this.cells.buffer, 0, 4 * this.count)
+    return new Uint8Array(this.cells.buffer, 0, INT_BYTES * this.count)
   }
 
   protected range(): Statistics {
@@ -108,7 +115,7 @@ export class Int32Column extends FixedColumn {
     let min = cells.getInt32(0, true)
     let max = min
     for (let i = 1; i < count; i++) {
-      const value = cells.getInt32(4 * i, true)
+      const value = cells.getInt32(INT_BYTES * i, true)
       if (value < min) min = value
       if (value > max) max = value
     }
@@ -117,50 +124,50 @@ export class Int32Column extends FixedColumn {
 }
 
 export class Int64Column extends FixedColumn {
-  private readonly cells = new DataView(new ArrayBuffer(8 * GROUP_ROWS))
+  private readonly cells = new DataView(new ArrayBuffer(LONG_BYTES * GROUP_ROWS))
 
   constructor(type: Type = { type: 'INT64' }) {
     super(type)
   }
 
   set(row: number, value: bigint): void {
-    this.present[row] = 1
-    this.cells.setBigInt64(8 * this.count++, value, true)
+    this.definitionLevels[row] = 1
+    this.cells.setBigInt64(LONG_BYTES * this.count++, value, true)
   }
 
   /** `value` must be a non-negative safe integer. */
   setNumber(row: number, value: number): void {
-    this.setWords(row, (value / WORD) | 0, value | 0)
+    this.setWords(row, (value / WORD_RANGE) | 0, value | 0)
   }
 
   /** Copies a Jute long without creating a bigint. */
   copy(row: number, from: DataView, at: number): void {
-    this.setWords(row, from.getInt32(at), from.getInt32(at + 4))
+    this.setWords(row, from.getInt32(at), from.getInt32(at + INT_BYTES))
   }
 
   /** Like `copy`, for milliseconds since 1970. Servers store 0 for "never", which is null here. */
   copyTime(row: number, from: DataView, at: number): void {
     const high = from.getInt32(at)
-    const ms = high * WORD + from.getUint32(at + 4)
-    if (ms !== 0 && Math.abs(ms) <= MAX_TIME_MS) this.setWords(row, high, from.getInt32(at + 4))
+    const ms = high * WORD_RANGE + from.getUint32(at + INT_BYTES)
+    if (ms !== 0 && Math.abs(ms) <= MAX_TIME_MS) this.setWords(row, high, from.getInt32(at + INT_BYTES))
   }
 
   private setWords(row: number, high: number, low: number): void {
-    const at = 8 * this.count++
-    this.present[row] = 1
+    const at = LONG_BYTES * this.count++
+    this.definitionLevels[row] = 1
     this.cells.setInt32(at, low, true)
-    this.cells.setInt32(at + 4, high, true)
+    this.cells.setInt32(at + INT_BYTES, high, true)
   }
 
   protected values(): Uint8Array {
-    return new Uint8Array(this.cells.buffer, 0, 8 * this.count)
+    return new Uint8Array(this.cells.buffer, 0, LONG_BYTES * this.count)
   }
 
   protected range(): Statistics {
     const { cells, count } = this
     let minAt = 0
     let maxAt = 0
-    for (let at = 8; at < 8 * count; at += 8) {
+    for (let at = LONG_BYTES; at < LONG_BYTES * count; at += LONG_BYTES) {
       if (isLess(cells, at, minAt)) minAt = at
       if (isLess(cells, maxAt, at)) maxAt = at
     }
@@ -168,9 +175,10 @@ export class Int64Column extends FixedColumn {
   }
 }
 
+/** Compares the 64-bit cells at two offsets by their signed high words, and then by their unsigned low words. */
 function isLess(cells: DataView, a: number, b: number): boolean {
-  const highA = cells.getInt32(a + 4, true)
-  const highB = cells.getInt32(b + 4, true)
+  const highA = cells.getInt32(a + INT_BYTES, true)
+  const highB = cells.getInt32(b + INT_BYTES, true)
   return highA === highB ? cells.getUint32(a, true) < cells.getUint32(b, true) : highA < highB
 }
 

@@ -6,11 +6,14 @@ import { type Column, element, GROUP_ROWS, type GroupSize, STRING } from './colu
 /** The approximate heap size of an index, and of a dictionary entry without its text. */
 const INDEX_BYTES = 32
 const ENTRY_BYTES = 128
+const CHAR_BYTES = 2
+const GROWTH_FACTOR = 2
 
 class Dictionary {
   private readonly entries = new Map<string, number>()
   private indexes = new Int32Array(GROUP_ROWS)
   count = 0
+  /** Consecutive rows often have the same value, which saves the lookup. */
   private last: string | undefined
   private lastIndex = 0
 
@@ -22,12 +25,14 @@ class Dictionary {
       if (index === undefined) {
         index = this.entries.size
         this.entries.set(value, index)
-        bytes += ENTRY_BYTES + 2 * value.length
+        bytes += ENTRY_BYTES + CHAR_BYTES * value.length
       }
       this.last = value
       this.lastIndex = index
     }
-    if (this.count === this.indexes.length) this.indexes = copyInto(this.indexes, new Int32Array(2 * this.count))
+    if (this.count === this.indexes.length) {
+      this.indexes = copyInto(this.indexes, new Int32Array(GROWTH_FACTOR * this.count))
+    }
     this.indexes[this.count++] = this.lastIndex
     return bytes
   }
@@ -63,11 +68,11 @@ export class LabelColumn implements Column {
   }
 
   chunks(rows: number): Chunk[] {
-    const sorted = this.values
+    const sortedValues = this.values
       .distinct()
       .map((value) => Buffer.from(value))
       .sort(Buffer.compare)
-    const range = sorted.length > 0 && { min_value: sorted[0]!, max_value: sorted.at(-1)! }
+    const range = sortedValues.length === 0 ? {} : { min_value: sortedValues[0]!, max_value: sortedValues.at(-1)! }
     const chunk = this.values.chunk({ definitionLevels: this.present.subarray(0, rows) })
     return [{ ...chunk, statistics: { null_count: BigInt(rows - this.values.count), ...range } }]
   }
@@ -108,31 +113,33 @@ export class ListColumn implements Column {
   set(row: number, list: FlatList | null): void {
     if (list === null) return
     const { leaves } = this
-    const first = row + this.extraLevels
-    const items = list.length / leaves.length
-    if (items > 1) this.repeat(first, items)
-    const defined = this.fields ? DEFINED_FIELD : DEFINED_ITEM
+    const firstEntry = row + this.extraLevels
+    const itemCount = list.length / leaves.length
+    if (itemCount > 1) this.repeat(firstEntry, itemCount)
+    const definedLevel = this.fields ? DEFINED_FIELD : DEFINED_ITEM
     for (let field = 0; field < leaves.length; field++) {
       const { values, definitionLevels } = leaves[field]!
-      definitionLevels[first] = EMPTY_LIST
-      for (let i = field, level = first; i < list.length; i += leaves.length, level++) {
+      // The first item, if there is one, overwrites this level.
+      definitionLevels[firstEntry] = EMPTY_LIST
+      for (let i = field, entry = firstEntry; i < list.length; i += leaves.length, entry++) {
         const value = list[i] as string | null
-        definitionLevels[level] = value === null ? defined - 1 : defined
+        definitionLevels[entry] = value === null ? definedLevel - 1 : definedLevel
         this.size.bytes += value === null ? INDEX_BYTES : values.add(value)
       }
     }
   }
 
-  private repeat(first: number, items: number): void {
-    this.extraLevels += items - 1
-    const needed = GROUP_ROWS + this.extraLevels
-    if (needed > this.repetitionLevels.length) {
-      this.repetitionLevels = copyInto(this.repetitionLevels, new Uint8Array(2 * needed))
+  /** Makes space for the further items of a list, and marks them as belonging to the same row. */
+  private repeat(firstEntry: number, itemCount: number): void {
+    this.extraLevels += itemCount - 1
+    const neededEntries = GROUP_ROWS + this.extraLevels
+    if (neededEntries > this.repetitionLevels.length) {
+      this.repetitionLevels = copyInto(this.repetitionLevels, new Uint8Array(GROWTH_FACTOR * neededEntries))
       for (const leaf of this.leaves) {
-        leaf.definitionLevels = copyInto(leaf.definitionLevels, new Uint8Array(2 * needed))
+        leaf.definitionLevels = copyInto(leaf.definitionLevels, new Uint8Array(GROWTH_FACTOR * neededEntries))
       }
     }
-    for (let i = 1; i < items; i++) this.repetitionLevels[first + i] = 1
+    for (let i = 1; i < itemCount; i++) this.repetitionLevels[firstEntry + i] = 1
   }
 
   schema(name: string): SchemaElement[] {

@@ -12,9 +12,9 @@ const MAX_LEVELS = 12
 
 export function diskUsageText(usage: DiskUsage, style: Style): string {
   const section = (head: readonly string[], rows: readonly (readonly string[])[], right: readonly number[]) =>
-    rows.length === 0 ? '' : `\n${headedColumns(head, rows, style, right).join('\n')}\n`
-  return [
-    section(['DATA', 'ZNODES', '', 'PREFIX'], prefixRows(usage, usage, style), [0, 1]).slice(1),
+    rows.length === 0 ? '' : `${headedColumns(head, rows, style, right).join('\n')}\n`
+  const sections = [
+    section(['DATA', 'ZNODES', '', 'PREFIX'], prefixRows(usage, usage, style), [0, 1]),
     section(
       ['DEPTH', 'ZNODES', 'DATA'],
       levelRows(usage).map(({ depth, nodes, dataBytes }) => [depth, countText(nodes), sizeText(dataBytes)]),
@@ -30,26 +30,27 @@ export function diskUsageText(usage: DiskUsage, style: Style): string {
       usage.widest.map(({ path, children, listBytes }) => [countText(children), sizeText(listBytes), printable(path)]),
       [0, 1],
     ),
-  ].join('')
+  ]
+  return sections.filter((text) => text !== '').join('\n')
 }
 
 /** Bars show the share of bytes, or of znodes if the tree has no data. */
 function prefixRows(usage: Usage, rootUsage: Usage, style: Style): string[][] {
   const { path, nodes, dataBytes, children, omitted } = usage
   const measure = rootUsage.dataBytes > 0 ? 'dataBytes' : 'nodes'
-  const more = `${countText(omitted.children)} more below ${printable(path)}`
+  const omissionNote = `${countText(omitted.children)} more below ${printable(path)}`
   return [
     [sizeText(dataBytes), countText(nodes), bar(usage[measure], rootUsage[measure], BAR_WIDTH, style), printable(path)],
     ...children.flatMap((child) => prefixRows(child, rootUsage, style)),
-    ...(omitted.children === 0 ? [] : [[sizeText(omitted.dataBytes), countText(omitted.nodes), '', more]]),
+    ...(omitted.children === 0 ? [] : [[sizeText(omitted.dataBytes), countText(omitted.nodes), '', omissionNote]]),
   ]
 }
 
 export function levelRows({ levels }: DiskUsage): readonly { depth: string; nodes: number; dataBytes: number }[] {
   const rows = levels.slice(0, MAX_LEVELS).map((level) => ({ ...level, depth: String(level.depth) }))
-  const rest = levels.slice(MAX_LEVELS)
-  if (rest.length === 0) return rows
-  const sum = (field: 'nodes' | 'dataBytes') => rest.reduce((total, level) => total + level[field], 0)
+  const deepLevels = levels.slice(MAX_LEVELS)
+  if (deepLevels.length === 0) return rows
+  const sum = (field: 'nodes' | 'dataBytes') => deepLevels.reduce((total, level) => total + level[field], 0)
   const depth = `${MAX_LEVELS}-${levels.length - 1}`
   return [...rows, { depth, nodes: sum('nodes'), dataBytes: sum('dataBytes') }]
 }

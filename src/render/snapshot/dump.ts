@@ -11,15 +11,10 @@
  * Time (UTC) and zxid are those of the last change of the value. Control characters in paths and values are escaped.
  */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
-import { isSecretPath } from '../../formats/payload/secret-path.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
-import { type NODE_LINE_FORMAT, NODE_LINE_STOP } from '../../formats/snapshot/kernel/lines.ts'
 import { type NodeKind, nodeAt, nodeKind, ttlMs } from '../../formats/snapshot/node.ts'
 import { iterateSessions } from '../../formats/snapshot/sessions.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { getOrInsert } from '../../support/group.ts'
@@ -29,24 +24,25 @@ import { isRedacted } from '../common/redaction.ts'
 import { printable } from '../common/style.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import { dataValue, timeText } from '../log/txn-json.ts'
-import { aclText, dataText, type TxnTextOptions } from '../log/txn-text.ts'
+import { aclText, dataText, type TxnTextOptions, ZXID_WIDTH } from '../log/txn-text.ts'
 import { nodeAclFields, nodeAclJson, nodeJson, pathText, type SnapshotLine } from './json.ts'
+import { type NodeForm, nodeWriter } from './node-writer.ts'
+
+const TIME_WIDTH = 'YYYY-MM-DD hh:mm:ss.sss'.length
 
 function nodeText(batch: NodeDumpBatch, row: number, options: TxnTextOptions): string {
   const { path, data, aclRef, stat } = nodeAt(batch, row)
   const { color } = options.style
   const kind = nodeKind(stat.ephemeralOwner)
   const time = timeText(stat.mtimeMs)
-  const left = `${(time === null ? '-' : time.replace('T', ' ').slice(0, -1)).padEnd(23)} ${hex64(stat.mzxid).padEnd(11)} `
-  const parts = [
-    path.length === 0 ? '/' : printable(textOf(path)),
-    `version ${stat.version}`,
-    dataText({ path, data }, { ...options, decode: batch.decode }),
-    kind === 'ttl' && `ttl ${ttlMs(stat.ephemeralOwner)} ms`,
-    kind === 'ephemeral' && `owner ${hex64(stat.ephemeralOwner)}`,
-  ]
-  const details = parts.filter((part) => part !== false).join('  ')
-  return `${color.dim(left)}${paint(kind, options)} ${details}${nodeAclText(batch.acls, aclRef)}\n`
+  const clock = time === null ? '-' : time.replace('T', ' ').replace('Z', '')
+  const prefix = `${clock.padEnd(TIME_WIDTH)} ${hex64(stat.mzxid).padEnd(ZXID_WIDTH)} `
+
+  const value = dataText({ path, data }, { ...options, decode: batch.decode })
+  let details = `${printable(pathText(path))}  version ${stat.version}  ${value}`
+  if (kind === 'ttl') details += `  ttl ${ttlMs(stat.ephemeralOwner)} ms`
+  if (kind === 'ephemeral') details += `  owner ${hex64(stat.ephemeralOwner)}`
+  return `${color.dim(prefix)}${paint(kind, options)} ${details}${nodeAclText(batch.acls, aclRef)}\n`
 }
 
 /** Formats the ACL suffix of a line, which is empty for the open ACL. */
@@ -57,7 +53,7 @@ export function nodeAclText(acls: AclTable, aclRef: bigint): string {
 }
 
 function paint(kind: NodeKind, { style: { color } }: TxnTextOptions): string {
-  const text = kind.padEnd(10)
+  const text = kind.padEnd('persistent'.length)
   if (kind === 'persistent') return text
   return kind === 'ephemeral' ? color.yellow(text) : color.cyan(text)
 }
@@ -98,9 +94,9 @@ const EMPTY_TRAILING_COLUMNS = ',,,,,'
 function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const { decoded } = options
   const columns = COLUMNS.filter((column) => column !== 'decoded' || decoded)
-  const lists = new Map<bigint, string>()
-  const listOf = (acls: AclTable, ref: bigint): string =>
-    getOrInsert(lists, ref, () => {
+  const aclFieldsByRef = new Map<bigint, string>()
+  const aclFieldsOf = (acls: AclTable, ref: bigint): string =>
+    getOrInsert(aclFieldsByRef, ref, () => {
       const { acl, aclRef } = nodeAclJson(acls, ref)
       return `${csvField(acl)},${csvField(aclRef, options)}`
     })
@@ -112,15 +108,15 @@ function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsho
     const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
     const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
     const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`
-    return `node,${leadingFields},${valueFields},${listOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
+    return `node,${leadingFields},${valueFields},${aclFieldsOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
   }
 
   const kernelFormat = options.rawCsv ? 'rawCsv' : 'csv'
   const format = decoded ? undefined : kernelFormat
-  const nodes = nodeWriter({ ...options, format, acl: listOf, line }, write)
+  const writeNodes = nodeWriter({ ...options, format, acl: aclFieldsOf, line }, write)
   write(csvLine(columns))
   return (part) =>
-    part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(csvRow(columns, json, options)))
+    part.kind === 'nodes' ? writeNodes(part) : eachJson(part, (json) => write(csvRow(columns, json, options)))
 }
 
 /** The fields `data`, `decoded` if it was requested, and `dataBytes`. */
@@ -130,12 +126,12 @@ function csvValueFields(
   batch: NodeDumpBatch,
   options: SnapshotRenderOptions,
 ): string {
-  const shown = options.data && !isRedacted(path, data, options)
-  const value = shown ? csvField(dataValue(data), options) : ''
-  const bytes = shown || data === null ? '' : data.length
+  const showsValue = options.data && !isRedacted(path, data, options)
+  const value = showsValue ? csvField(dataValue(data), options) : ''
+  const bytes = showsValue || data === null ? '' : data.length
   if (!options.decoded) return `${value},${bytes}`
   if (!options.data) return `,,${bytes}`
-  const decoded = shown ? batch.decode?.(path, data) : publicFields(data)
+  const decoded = showsValue ? batch.decode?.(path, data) : publicFields(data)
   return `${value},${csvField(decoded, options)},${bytes}`
 }
 
@@ -156,7 +152,7 @@ export function snapshotRenderer(options: SnapshotRenderOptions, write: WriteByt
 
 function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const { color } = options.style
-  const nodes = nodeWriter(
+  const writeNodes = nodeWriter(
     {
       ...options,
       // The kernel writes neither colours nor decoded values.
@@ -177,7 +173,7 @@ function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
         write(`session ${hex64(part.sessions.id(i))}  timeout ${part.sessions.timeoutMs(i)} ms\n`)
       }
     } else if (part.kind === 'nodes') {
-      nodes(part)
+      writeNodes(part)
     } else if (part.kind === 'digest') {
       const { value, version, zxid } = part.digest
       write(`digest ${hex64(value)}  version ${version}  of ${hex64(zxid)}\n`)
@@ -190,8 +186,8 @@ function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
 function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const format = options.decoded ? undefined : 'jsonl'
   const line: NodeForm['line'] = (batch, row) => jsonLine(nodeJson(batch, row, options))
-  const nodes = nodeWriter({ ...options, format, acl: nodeAclFields, line }, write)
-  return (part) => (part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(jsonLine(json))))
+  const writeNodes = nodeWriter({ ...options, format, acl: nodeAclFields, line }, write)
+  return (part) => (part.kind === 'nodes' ? writeNodes(part) : eachJson(part, (json) => write(jsonLine(json))))
 }
 
 /** Emits every entry except znodes. */
@@ -206,53 +202,4 @@ function eachJson(part: SnapshotDumpPart, emit: (json: SnapshotLine) => void): v
   } else if (part.kind === 'sessions') {
     for (const { id, timeoutMs } of iterateSessions(part.sessions)) emit({ kind: 'session', id: hex64(id), timeoutMs })
   }
-}
-
-interface NodeForm extends TxnTextOptions {
-  /** If undefined, the kernel is bypassed and `line` formats every line. */
-  readonly format: keyof typeof NODE_LINE_FORMAT | undefined
-  /** Formats the ACL part of a line. */
-  acl(acls: AclTable, ref: bigint): string
-  /** Formats any znode. This is the general form of the kernel's fast path. */
-  line(batch: NodeDumpBatch, row: number): string
-}
-
-/** The kernel formats ordinary znodes directly from their bytes, and `form.line` formats the rest. */
-function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpBatch) => void {
-  let isStarted = false
-  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop can run for every znode, so it handles each stop of the kernel in place.
-  return (batch) => {
-    const { lines, count } = batch
-    if (lines === undefined || form.format === undefined) {
-      for (let row = 0; row < count; row++) write(form.line(batch, row))
-      return
-    }
-    if (!isStarted) lines.reset()
-    isStarted = true
-
-    let row = 0
-    let secret = form.data && !form.showSecrets ? -1 : count
-    while (row < count) {
-      if (secret < row) secret = nextSecretNode(batch, row)
-      row = lines.write(form.format, row, secret, form.data, form.dataWidth)
-      const stop = lines.stop()
-      const fits = stop === NODE_LINE_STOP.newAcl && lines.setAcl(row, form.acl(batch.acls, nodeAt(batch, row).aclRef))
-      if (fits) continue
-      const text = lines.take()
-      if (text.length > 0) write(text)
-      // A line that does not fit in the empty buffer also falls back to `form.line`.
-      if (row < count && (stop !== NODE_LINE_STOP.full || text.length === 0)) write(form.line(batch, row++))
-    }
-  }
-}
-
-/** Returns the first row from `row` on whose path may hold a secret, or `count` if there is none. */
-function nextSecretNode({ bytes, table, count }: NodeDumpBatch, row: number): number {
-  while (
-    row < count &&
-    !isSecretPath(bytes, table[row * ROW_WORDS + ROW.at]! + INT_BYTES, table[row * ROW_WORDS + ROW.dataAt]!)
-  ) {
-    row++
-  }
-  return row
 }

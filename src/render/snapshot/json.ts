@@ -95,7 +95,7 @@ export function nodeAclJson(acls: AclTable, aclRef: bigint): NodeAclJson {
 
 /** `{"acl":…}` without its braces and after a comma, for the kernels to insert into a line. */
 export function nodeAclFields(acls: AclTable, ref: bigint): string {
-  return `,${jsonLine(nodeAclJson(acls, ref)).slice(1, -2)}`
+  return `,${jsonLine(nodeAclJson(acls, ref)).slice('{'.length, -'}\n'.length)}`
 }
 
 function statJson(stat: NodeStat): StatJson {

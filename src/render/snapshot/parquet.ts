@@ -5,26 +5,21 @@ import type { ParquetOutput } from '../../formats/parquet/types.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, nodeKind, STAT, ttlMs } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
+import { aclColumn, referencedAcls } from '../parquet/acl-column.ts'
 import { BytesColumn } from '../parquet/bytes-column.ts'
 import { type GroupSize, Int32Column, Int64Column, timestampColumn } from '../parquet/columns.ts'
 import { LabelColumn } from '../parquet/string-columns.ts'
 import { type ParquetRenderer, parquetTable } from '../parquet/table.ts'
-import {
-  aclColumn,
-  referencedAcls,
-  type ValueColumns,
-  type ValueOptions,
-  valueColumns,
-} from '../parquet/value-columns.ts'
+import { type ValueColumns, type ValueOptions, valueColumns } from '../parquet/value-columns.ts'
 
 const ROOT = Buffer.from('/')
 
-function snapshotColumns(size: GroupSize, value: ValueColumns) {
+function snapshotColumns(size: GroupSize, valueWriter: ValueColumns) {
   return {
     kind: new LabelColumn(),
     path: new BytesColumn(size, 'text'),
     type: new LabelColumn(),
-    ...value.columns,
+    ...valueWriter.columns,
     acl: aclColumn(size),
     aclRef: new Int64Column(),
     czxid: new Int64Column(),
@@ -47,8 +42,8 @@ function snapshotColumns(size: GroupSize, value: ValueColumns) {
 
 export function snapshotParquet(options: ValueOptions, output: ParquetOutput): ParquetRenderer<SnapshotDumpPart> {
   const size = { bytes: 0 }
-  const value = valueColumns(size, options)
-  const columns = snapshotColumns(size, value)
+  const valueWriter = valueColumns(size, options)
+  const columns = snapshotColumns(size, valueWriter)
   const table = parquetTable(columns, size, output)
   const addRow = (kind: string): number => {
     const row = table.addRow()
@@ -65,11 +60,14 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
     const pathBytes = view.getInt32(at)
     if (pathBytes === 0) columns.path.set(row, ROOT)
     else columns.path.copy(row, batch, at + INT_BYTES, pathBytes)
-    value.copy(row, batch, at)
+    valueWriter.copy(row, batch, at)
+
     aclOf ??= referencedAcls(batch.acls)
     const acl = aclOf(view, aclAt)
     if (acl === undefined) columns.aclRef.copy(row, view, aclAt)
     else columns.acl.set(row, acl)
+
+    // The offsets in STAT are relative to the ACL reference.
     columns.czxid.copy(row, view, aclAt + STAT.czxid)
     columns.mzxid.copy(row, view, aclAt + STAT.mzxid)
     columns.pzxid.copy(row, view, aclAt + STAT.pzxid)
@@ -78,8 +76,10 @@ export function snapshotParquet(options: ValueOptions, output: ParquetOutput): P
     columns.version.set(row, view.getInt32(aclAt + STAT.version))
     columns.cversion.set(row, view.getInt32(aclAt + STAT.cversion))
     columns.aversion.set(row, view.getInt32(aclAt + STAT.aversion))
+
     const ownerAt = aclAt + STAT.ephemeralOwner
     columns.ephemeralOwner.copy(row, view, ownerAt)
+    // Most znodes have the owner 0. Testing its two words avoids a bigint for each of them.
     const isOwned = (view.getInt32(ownerAt) | view.getInt32(ownerAt + INT_BYTES)) !== 0
     const type = isOwned ? nodeKind(view.getBigInt64(ownerAt)) : 'persistent'
     columns.type.set(row, type)

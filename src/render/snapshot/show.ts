@@ -19,12 +19,12 @@ import { timeText } from '../log/txn-json.ts'
 /** The maximum number of logs that are listed by name. */
 const MAX_LOGS = 3
 
-export function snapshotShowText(shown: ShownTree, style: Style): string {
+export function snapshotShowText(tree: ShownTree, style: Style): string {
   const { color } = style
-  const { snapshot, zxid, timeMs, nodes, kinds, dataBytes, sessions, acls, digest, proof, parents } = shown
+  const { snapshot, zxid, timeMs, nodes, kinds, dataBytes, sessions, acls, digest, proof, parents } = tree
   const time = timeMs === null ? '' : `  ${clock(timeMs)}`
   const rows: readonly (readonly [string, string])[] = [
-    ['from', printable(sourceText(shown))],
+    ['from', printable(sourceText(tree))],
     ...(snapshot === null ? [] : [['snapshot', snapshotFormatText(snapshot)] as const]),
     ['znodes', `${countText(nodes)} as counted by srvr: ${kindsText(kinds)}, and the root a second time`],
     ['data', sizeText(dataBytes)],
@@ -40,12 +40,12 @@ export function snapshotShowText(shown: ShownTree, style: Style): string {
   return [
     `${color.bold(`tree ${zxid === null ? 'at an unknown zxid' : `at ${hex64(zxid)}`}`)}${time}\n`,
     ...rows.map(([name, text]) => `  ${color.dim(name.padEnd(9))} ${text}\n`),
-    findingsText(shown.findings, style),
+    findingsText(tree.findings, style),
   ].join('')
 }
 
 function clock(timeMs: number): string {
-  return `${(timeText(BigInt(timeMs)) ?? '-').replace('T', ' ').slice(0, -1)} UTC`
+  return `${(timeText(BigInt(timeMs)) ?? '-').replace('T', ' ').slice(0, -'Z'.length)} UTC`
 }
 
 function sourceText({ source: { snapshot, logs } }: ShownTree): string {
