@@ -1,5 +1,6 @@
-import { type PreChecks, prechecksText } from '../render/reconfig/change.ts'
-import { configDiffsText, rollTimingText } from '../render/roll/roll.ts'
+import { type PreChecks, prechecksText } from '../render/reconfig/prechecks.ts'
+import { configDiffsText } from '../render/roll/config-diffs.ts'
+import { rollTimingText } from '../render/roll/roll.ts'
 import type { Change, ChangeResult, PlanResult } from '../support/change.ts'
 import { ChangeCommand, type ExecutionFlags } from './change-command.ts'
 

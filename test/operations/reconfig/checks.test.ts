@@ -25,7 +25,7 @@ import { type Request, resolveRequest } from '../../../src/operations/reconfig/r
 import { stopsOf } from '../../../src/operations/reconfig/stop-removed.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { prechecksText } from '../../../src/render/reconfig/change.ts'
+import { prechecksText } from '../../../src/render/reconfig/prechecks.ts'
 
 // The members are mocks, so there is no data to compare.
 vi.mock('../../../src/znodes/members/gate.ts', () => ({

@@ -7,7 +7,7 @@ import { configRequest } from '../../../src/operations/roll/config-request.ts'
 import type { RollApplied, RollKindOf } from '../../../src/operations/roll/work.ts'
 import { planText } from '../../../src/render/common/plan.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { configDiffsText } from '../../../src/render/roll/roll.ts'
+import { configDiffsText } from '../../../src/render/roll/config-diffs.ts'
 import { fakeHosts, setting } from '../../helpers/mocks/fake-hosts.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 

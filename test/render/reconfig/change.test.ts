@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { notChecked, passed, warned, warningOf } from '../../../src/operations/reconfig/check-result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { prechecksText } from '../../../src/render/reconfig/change.ts'
+import { prechecksText } from '../../../src/render/reconfig/prechecks.ts'
 import { SETUP_GAPS } from '../../../src/support/setup-gaps.ts'
 
 const style = createStyle({ color: false, unicode: false })

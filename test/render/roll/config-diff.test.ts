@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import { diffOf } from '../../../src/operations/roll/config-diff.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { configDiffsText } from '../../../src/render/roll/roll.ts'
+import { configDiffsText } from '../../../src/render/roll/config-diffs.ts'
 
 const diff = (id: number, before: string, after: string) =>
   diffOf({ id, file: '/none/zoo.cfg', before: Buffer.from(before), after: Buffer.from(after) }, releaseOf('3.9')!)
