@@ -4,7 +4,7 @@ import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { ErrorCount, Estimated, StatLogResult } from '../../operations/log/stat/result.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { clockText, countText, sizeOrDash, sizeText, spanText } from '../common/amounts.ts'
-import { amplificationText, errorText } from '../log/stat.ts'
+import { amplificationText, errorText, meanRateText } from '../log/stat.ts'
 import { barOf, histogram } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'
 import { code, type Figure, findingsSection, type Page, pageText, section, sideBySide, table } from './page.ts'
@@ -48,14 +48,14 @@ function rangeText({ fromZxid, toZxid, firstTime, lastTime }: StatLogResult): Co
 
 function figuresOf({ txns, bytes, rates, errors, distinct }: StatLogResult): readonly Figure[] {
   const { mean, peakSecond } = rates
-  const failed = errors.reduce((sum, { count }) => sum + count, 0)
+  const failedCount = errors.reduce((sum, { count }) => sum + count, 0)
   const figures: Figure[] = [
     [countText(txns), 'transactions'],
     [sizeText(bytes), 'of records'],
   ]
-  if (mean !== null) figures.push([countText(mean >= 10 ? Math.round(mean) : mean), 'per second on average'])
+  if (mean !== null) figures.push([meanRateText(mean), 'per second on average'])
   if (peakSecond !== null) figures.push([countText(peakSecond.txns), 'peak per second'])
-  figures.push([countText(failed), 'failed requests'])
+  figures.push([countText(failedCount), 'failed requests'])
   if (distinct.sessions !== null) figures.push([countText(distinct.sessions), 'sessions'])
   return figures
 }
@@ -88,17 +88,17 @@ function typeTable({ byType, byOp, txns }: StatLogResult): readonly Content[] {
     `${((count / txns) * 100).toFixed(1)} %`,
     sizeText(bytes),
   ])
-  const inside = byOp.map(({ type, count }) => `${type} ${countText(count)}`).join(', ')
+  const multiOps = byOp.map(({ type, count }) => `${type} ${countText(count)}`).join(', ')
   return [
     table({ caption: 'Transactions by type', head: ['type', 'count', 'share', 'bytes'], rows, right: [1, 2, 3] }),
-    inside === '' ? null : html`<p class="note">Inside multi: ${inside}</p>`,
+    multiOps === '' ? null : html`<p class="note">Inside multi: ${multiOps}</p>`,
   ]
 }
 
 function errorTables({ errors, failedOps }: StatLogResult): readonly Content[] {
   const counts = (caption: string, list: readonly ErrorCount[]) => {
-    const highest = Math.max(...list.map(({ count }) => count))
-    const rows = list.map((error) => [[errorText(error), barOf(error.count, highest)], countText(error.count)])
+    const maxCount = Math.max(...list.map(({ count }) => count))
+    const rows = list.map((error) => [[errorText(error), barOf(error.count, maxCount)], countText(error.count)])
     return table({ caption, head: ['error', 'count'], rows, right: [1] })
   }
   if (errors.length + failedOps.length === 0) return [html`<p>No failed requests in these logs.</p>`]
@@ -107,17 +107,16 @@ function errorTables({ errors, failedOps }: StatLogResult): readonly Content[] {
 
 /** `distinct` is the total number of distinct keys, or null if that is unknown. */
 function ranking(title: string, list: readonly (readonly [string, Estimated])[], distinct: number | null): Content {
-  const highest = Math.max(...list.map(([, { count }]) => count))
+  const maxCount = Math.max(...list.map(([, { count }]) => count))
   const rows = list.map(([key, { count, bytes, maxMissed }]) => [
-    [code(key), barOf(count, highest)],
+    [code(key), barOf(count, maxCount)],
     [countText(count), maxMissed === undefined ? null : ` (+${countText(maxMissed)})`],
     sizeText(bytes),
   ])
-  const estimated = list.some(([, { maxMissed }]) => maxMissed !== undefined)
-  const caption = [
-    `Top ${list.length}${distinct === null ? '' : ` of ${countText(distinct)}`}, by transactions`,
-    ...(estimated ? ['(+n): maximum undercount'] : []),
-  ].join('; ')
+  const hasEstimates = list.some(([, { maxMissed }]) => maxMissed !== undefined)
+  const total = distinct === null ? '' : ` of ${countText(distinct)}`
+  const legend = hasEstimates ? '; (+n): maximum undercount' : ''
+  const caption = `Top ${list.length}${total}, by transactions${legend}`
   return table({ caption, head: [title, 'count', 'bytes'], rows, right: [1, 2] })
 }
 
@@ -140,9 +139,9 @@ function fileTable({ files, amplification }: StatLogResult): readonly Content[] 
     sizeOrDash(allocatedBytes),
   ])
   const head = ['file', 'transactions', 'used', 'size', 'on disk']
-  const amplified = amplificationText(amplification)
+  const amplificationNote = amplificationText(amplification)
   return [
     table({ caption: 'Logs in transaction order', head, rows, right: [1, 2, 3, 4] }),
-    amplified === '' ? null : html`<p class="note">${amplified}.</p>`,
+    amplificationNote === '' ? null : html`<p class="note">${amplificationNote}.</p>`,
   ]
 }
