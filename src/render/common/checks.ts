@@ -31,26 +31,37 @@ const CHECK_LABELS: ReadonlyMap<string, string> = new Map([
 
 /** Formats the checks after a change: failed checks, then skipped ones, then a count of the rest. */
 export function checksText(verified: readonly Check[], style: Style): string {
-  const lines = (checks: readonly Check[]): string =>
-    [false, null, true]
-      .flatMap((ok) => checks.filter((check) => check.ok === ok).map((check) => checkLine(check, style)))
-      .join('')
-  if (style.verbose) return lines(verified)
-
+  if (style.verbose) return checkListText(verified, style)
+  const reminders = verified.filter(({ check }) => isReminder(check))
   const checks = verified.filter(({ check }) => !isReminder(check))
-  const gaps = checks.filter(({ ok, detail }) => ok !== false && isSetupGap(detail))
-  const passed = checks.filter((check) => !gaps.includes(check) && isPlainPass(check))
-  const shown = checks.filter((check) => !gaps.includes(check) && !passed.includes(check))
+  return briefChecksText(checks, style) + reminders.map(reminderText).join('')
+}
 
-  const showsPass = shown.some(({ ok, check }) => ok && check !== 'warning')
-  const count = plural(passed.length, showsPass ? 'more check' : 'check')
-  const reasons = gaps.map(({ detail }) => detail)
-  const summary = `${style.color.green('verified')}: ${countsText([`${count} passed`], reasons, style)}`
+function checkListText(checks: readonly Check[], style: Style): string {
+  const failedChecks = checks.filter(({ ok }) => ok === false)
+  const skippedChecks = checks.filter(({ ok }) => ok === null)
+  const passedChecks = checks.filter(({ ok }) => ok === true)
+  return [...failedChecks, ...skippedChecks, ...passedChecks].map((check) => checkLine(check, style)).join('')
+}
 
-  // Only the first clause of a reminder is the same on every run.
-  const next = verified.flatMap(({ check, detail }) => (isReminder(check) ? (nextStepOf(detail) ?? []) : []))
-  const nextText = next.map((step) => `next: ${printable(step)}\n`).join('')
-  return `${lines(shown)}${shown.length === checks.length ? '' : summary}${nextText}`
+/** Counts the plain passes and the checks that this setup never runs, and lists all others. */
+function briefChecksText(checks: readonly Check[], style: Style): string {
+  const setupGaps = checks.filter(({ ok, detail }) => ok !== false && isSetupGap(detail))
+  const otherChecks = checks.filter((check) => !setupGaps.includes(check))
+  const listedChecks = otherChecks.filter((check) => !isPlainPass(check))
+  const list = checkListText(listedChecks, style)
+  if (listedChecks.length === checks.length) return list
+
+  const isAnyPassListed = listedChecks.some(({ ok, check }) => ok && check !== 'warning')
+  const passCount = plural(otherChecks.length - listedChecks.length, isAnyPassListed ? 'more check' : 'check')
+  const gapReasons = setupGaps.map(({ detail }) => detail)
+  return `${list}${style.color.green('verified')}: ${countsText([`${passCount} passed`], gapReasons, style)}`
+}
+
+/** A reminder begins with the same clause on every run, so only the step that follows it is printed. */
+function reminderText({ detail }: Check): string {
+  const step = nextStepOf(detail)
+  return step === undefined ? '' : `next: ${printable(step)}\n`
 }
 
 /** Prints the results of the checks, then the findings. */
@@ -70,10 +81,10 @@ const isPlainPass = ({ check, ok, detail }: Check): boolean =>
 
 function checkLine({ check, ok, detail }: Check, style: Style): string {
   if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
-  const sign = outcomeLabel(ok, style)
+  const outcome = outcomeLabel(ok, style)
   const label = CHECK_LABELS.get(check) ?? withoutLabels(check, style)
   const name = detail.startsWith(`${label}: `) ? '' : `${label}: `
-  return `${sign}: ${name}${printable(withoutLabels(detail, style))}\n`
+  return `${outcome}: ${name}${printable(withoutLabels(detail, style))}\n`
 }
 
 function outcomeLabel(ok: Check['ok'], { color }: Style): string {
@@ -82,7 +93,7 @@ function outcomeLabel(ok: Check['ok'], { color }: Style): string {
 }
 
 /** The step that closes a gap. A gap that is not listed has none. */
-const STEPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
+const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
   ['set exec in zkops.yaml', 'noHost', 'noExec', 'noFiles'],
   ['set config in zkops.yaml', 'noConfig'],
   ['pass the recovery directory', 'noRecovery'],
@@ -92,28 +103,30 @@ const STEPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
   ['install bash or nc on the members', 'noProbe'],
 ]
 
-/** These checks are reminders that never run. */
+/** PRE8 and POST8 test nothing. They only remind the user of something. */
 export const isReminder = (check: string): boolean => /^(PRE|POST)8\b/.test(check)
 
-/** Whether the setup is the only reason in a text. */
+/** Whether a text names a gap of the setup, and gives no other reason. */
 export function isSetupGap(text: string): boolean {
-  const rest = Object.values(SETUP_GAPS).reduce(
-    (left, gap) => left.replaceAll(reasonText(gap), '').replaceAll(gap, ''),
-    text,
-  )
-  return rest !== text && !hasReason(rest)
+  let withoutGaps = text
+  for (const gap of Object.values(SETUP_GAPS)) {
+    withoutGaps = withoutGaps.replaceAll(reasonText(gap), '').replaceAll(gap, '')
+  }
+  return withoutGaps !== text && !hasReason(withoutGaps)
 }
 
 /** `gaps` has the reason of each check that the setup never runs. */
 export function countsText(counts: readonly string[], gaps: readonly string[], style: Style): string {
   const isPresent = (gap: SetupGap): boolean => gaps.some((text) => text.includes(SETUP_GAPS[gap]))
-  const step = STEPS.find(([, ...closedGaps]) => closedGaps.some(isPresent))?.[0]
+  const step = STEPS_THAT_CLOSE_GAPS.find(([, ...closedGaps]) => closedGaps.some(isPresent))?.[0]
   const parts = [...counts]
   if (gaps.length > 0) parts.push(`${gaps.length} not checked`)
-  const all = parts.join(', ')
-  return hiddenText(step === undefined ? all : `${all}; to check more, ${step}`, style)
+  const summary = parts.join(', ')
+  return hiddenText(step === undefined ? summary : `${summary}; to check more, ${step}`, style)
 }
+
+const NUMBERED_LABEL = /(?<=^|[ (])(PRE|POST)\d+:? /g
 
 /** Removes labels such as PRE1 and POST4, which identify a check in JSON and with --verbose. */
 export const withoutLabels = (text: string, { verbose }: Style): string =>
-  verbose ? text : text.replace(`${VERIFIED_EARLIER}; `, '').replace(/(?<=^|[ (])(PRE|POST)\d+:? /g, '')
+  verbose ? text : text.replace(`${VERIFIED_EARLIER}; `, '').replace(NUMBERED_LABEL, '')

@@ -45,10 +45,12 @@ export function decodedText(decoded: Decoded | ProgramDecoded, width: number): s
   }
 }
 
+/** Escapes only what can be shown, and one more character so that `shortened` adds its ellipsis. */
 function boundedText(text: string, width: number): string {
   return shortened(printable(text.slice(0, width + 1)), width)
 }
 
+/** The trailing comma separates the uncompressed size from the stored size, which the caller appends. */
 function compressedText(decoded: Extract<Decoded, { kind: 'gzip' | 'zlib' | 'snappy' }>, width: number): string {
   if ('error' in decoded) return `${decoded.kind}, damaged: ${boundedText(decoded.error, width)}`
   const size = `${decoded.truncated ? 'first ' : ''}${decoded.bytes} B`
@@ -71,6 +73,7 @@ export function decodedLines(decoded: Decoded | ProgramDecoded): readonly string
     return [decoded.message ?? 'protobuf', ...fieldTexts(decoded.value ?? {}), ...writer]
   }
   const text = decodedText(decoded, COMPARED_WIDTH)
+  // The text of a compressed value ends with a comma, for the size that follows it in a dump.
   return text === null ? null : [text.replace(/,$/, '')]
 }
 

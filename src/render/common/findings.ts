@@ -84,22 +84,22 @@ export function hiddenText(count: string, { color }: Style): string {
 
 /**
  * The findings of a result, worst first. Without --verbose, repeated ones are grouped and notes are only counted.
- * `passed` is the number of passed checks to include in that count line.
+ * `passedCount` is the number of passed checks to include in that count line.
  */
-export function findingsText(findings: readonly Finding[], style: Style, passed: number = 0): string {
-  const sorted = findings.toSorted(bySeverity)
-  if (style.verbose) return sorted.map((finding) => findingText(finding, style)).join('')
-  const shown = sorted.filter((finding) => !isNote(finding))
-  const groups = groupBy(shown, (finding) =>
+export function findingsText(findings: readonly Finding[], style: Style, passedCount: number = 0): string {
+  const worstFirst = findings.toSorted(bySeverity)
+  if (style.verbose) return worstFirst.map((finding) => findingText(finding, style)).join('')
+  const shownFindings = worstFirst.filter((finding) => !isNote(finding))
+  const groups = groupBy(shownFindings, (finding) =>
     JSON.stringify([finding.severity, finding.code, finding.remedy, serversOf(finding)]),
   )
 
-  const notes = findings.length - shown.length
+  const noteCount = findings.length - shownFindings.length
   const counts: string[] = []
-  if (passed > 0) counts.push(`${plural(passed, 'check')} passed`)
-  if (notes > 0) counts.push(plural(notes, 'note'))
-  const hidden = counts.length === 0 ? '' : hiddenText(counts.join(', '), style)
-  return [...groups.values()].map((group) => groupText(group, style)).join('') + hidden
+  if (passedCount > 0) counts.push(`${plural(passedCount, 'check')} passed`)
+  if (noteCount > 0) counts.push(plural(noteCount, 'note'))
+  const countLine = counts.length === 0 ? '' : hiddenText(counts.join(', '), style)
+  return [...groups.values()].map((group) => groupText(group, style)).join('') + countLine
 }
 
 /**
@@ -117,7 +117,7 @@ export function findingText(finding: Finding, style: Style): string {
 function groupText(group: readonly Finding[], style: Style): string {
   const { remedy } = group[0]!
   const byMessage = [...groupBy(group, ({ message }) => message).values()]
-  const headlines = byMessage.map((same) => `${headline(same[0]!, locationsText(same), style)}\n`)
+  const headlines = byMessage.map((repeats) => `${headline(repeats[0]!, locationsText(repeats), style)}\n`)
   const detail = (label: string, text: string | undefined): string =>
     text === undefined ? '' : `  ${style.color.bold(label)} ${printable(text)}\n`
   return headlines.join('') + detail('servers:', serversOf(group[0]!)) + detail('remedy:', remedy)
@@ -153,12 +153,18 @@ export function findingLocations(finding: Finding): readonly string[] {
 export function serversOf({ evidence }: Finding): string | undefined {
   const servers = evidence?.servers
   if (typeof servers !== 'object' || servers === null) return undefined
-  const entries = Object.entries(servers)
-  const [range, behavior] = entries.at(-2) ?? []
-  const [later, laterBehavior] = entries.at(-1) ?? []
-  // "3.4-3.9" and "3.10+" with the same text read better as "3.4+".
-  if (range !== undefined && later?.endsWith('+') && laterBehavior === behavior) {
-    entries.splice(-2, 2, [range.replace(/-.*/, '+'), behavior])
-  }
-  return entries.map(([releases, text]) => `${releases} ${text}`).join('; ')
+  return mergeLatestReleases(Object.entries(servers))
+    .map(([releases, behavior]) => `${releases} ${behavior}`)
+    .join('; ')
+}
+
+type ReleaseBehavior = readonly [releases: string, behavior: unknown]
+
+/** If the last two entries have the same behaviour, their ranges "3.4-3.9" and "3.10+" become "3.4+". */
+function mergeLatestReleases(entries: readonly ReleaseBehavior[]): readonly ReleaseBehavior[] {
+  if (entries.length < 2) return entries
+  const [earlierReleases, earlierBehavior] = entries.at(-2)!
+  const [latestReleases, latestBehavior] = entries.at(-1)!
+  if (!latestReleases.endsWith('+') || latestBehavior !== earlierBehavior) return entries
+  return [...entries.slice(0, -2), [earlierReleases.replace(/-.*/, '+'), earlierBehavior]]
 }

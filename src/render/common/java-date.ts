@@ -49,8 +49,9 @@ const NAMES: Readonly<Record<string, string>> = {
 
 interface Zone {
   readonly format: Intl.DateTimeFormat
-  readonly names: readonly Intl.DateTimeFormat[]
-  readonly fixed: string | undefined
+  /** One for each of LOCALES. */
+  readonly nameFormats: readonly Intl.DateTimeFormat[]
+  readonly javaName: string | undefined
 }
 
 let zone: Zone | undefined
@@ -75,20 +76,27 @@ function localZone(): Zone {
       second: '2-digit',
       hour12: true,
     }),
-    names: LOCALES.map((locale) => new Intl.DateTimeFormat(locale, { timeZoneName: 'short' })),
-    fixed: NAMES[timeZone],
+    nameFormats: LOCALES.map((locale) => new Intl.DateTimeFormat(locale, { timeZoneName: 'short' })),
+    javaName: NAMES[timeZone],
   }
 }
 
-function zoneName({ names, fixed }: Zone, ms: number): string {
-  if (fixed !== undefined) return fixed
-  for (const format of names) {
+function zoneName({ nameFormats, javaName }: Zone, ms: number): string {
+  if (javaName !== undefined) return javaName
+  for (const format of nameFormats) {
     const name = nameIn(format, ms)
-    if (!/^(GMT|UTC)[+-]/.test(name)) return name
+    const isOffset = /^(GMT|UTC)[+-]/.test(name)
+    if (!isOffset) return name
   }
-  // Java pads hours and minutes to two digits.
-  const [, sign, hours, minutes = '00'] = /^GMT([+-])(\d+):?(\d\d)?$/.exec(nameIn(names[0]!, ms)) ?? []
-  return sign === undefined ? 'GMT' : `GMT${sign}${hours!.padStart(2, '0')}:${minutes}`
+  return paddedOffset(nameIn(nameFormats[0]!, ms))
+}
+
+/** Java prints ICU's `GMT+5` as `GMT+05:00`. */
+function paddedOffset(offset: string): string {
+  const match = /^GMT([+-])(\d+):?(\d\d)?$/.exec(offset)
+  if (match === null) return 'GMT'
+  const [, sign, hours, minutes = '00'] = match
+  return `GMT${sign}${hours!.padStart(2, '0')}:${minutes}`
 }
 
 function nameIn(format: Intl.DateTimeFormat, ms: number): string {

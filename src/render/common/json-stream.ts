@@ -38,25 +38,26 @@ function hasStreamedField(value: unknown): value is object {
 
 /** `newline` includes the indentation of the value. */
 function writeValue(value: unknown, newline: string, write: (text: string) => void): void {
-  const inner = `${newline}  `
+  const innerNewline = `${newline}  `
   if (value instanceof StreamedArray) {
-    let before = '['
+    let delimiter = '['
     for (const item of value.items()) {
-      write(before + inner)
-      writeValue(item, inner, write)
-      before = ','
+      write(delimiter + innerNewline)
+      writeValue(item, innerNewline, write)
+      delimiter = ','
     }
-    write(before === '[' ? '[]' : `${newline}]`)
+    const isEmpty = delimiter === '['
+    write(isEmpty ? '[]' : `${newline}]`)
   } else if (hasStreamedField(value)) {
-    let before = '{'
+    let delimiter = '{'
     for (const [key, field] of Object.entries(value)) {
       if (field === undefined) continue
-      write(`${before}${inner}${jsonText(key).slice(0, -1)}: `)
-      writeValue(field, inner, write)
-      before = ','
+      write(`${delimiter}${innerNewline}${jsonText(key).trimEnd()}: `)
+      writeValue(field, innerNewline, write)
+      delimiter = ','
     }
     write(`${newline}}`)
   } else {
-    write(jsonText(value).slice(0, -1).replaceAll('\n', newline))
+    write(jsonText(value).trimEnd().replaceAll('\n', newline))
   }
 }

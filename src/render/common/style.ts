@@ -45,6 +45,10 @@ export function shortened(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}…`
 }
 
+/**
+ * Has three alternatives: a control character or an invisible one (bidirectional, zero-width, line separator or
+ * annotation), a high surrogate without its low one, and a low surrogate without its high one.
+ */
 const UNSAFE =
   /[\u0000-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\ufff9-\ufffb]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g
 

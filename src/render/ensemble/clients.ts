@@ -26,7 +26,8 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
   const { members, clients } = result
   const memberRows = members.map((member) => [
     ...memberHead(member),
-    ...[countOrDash(member.connections), countOrDash(member.secure)],
+    countOrDash(member.connections),
+    countOrDash(member.secure),
     member.limit === 0 ? 'none' : countOrDash(member.limit),
   ])
   const clientRows = clients.map((client) => [
@@ -61,9 +62,9 @@ export function sessionsText(result: EnsembleSessions, style: Style): string {
   const { color } = style
   const { members, sessions } = result
   const memberRows = members.map((member) => [...memberHead(member), countOrDash(member.sessions)])
-  const rows = sessions.map((session) => rowOf(session, Date.parse(result.at)))
+  const rows = sessions.map((session) => sessionRow(session, Date.parse(result.at)))
   return [
-    `${color.bold(printable(result.ensemble))}: ${sentence(result)}\n`,
+    `${color.bold(printable(result.ensemble))}: ${sessionsSentence(result)}\n`,
     findingsText(result.findings, style),
     columnsText([[...MEMBER_COLUMNS, 'sessions'], ...memberRows], [3]),
     rows.length === 0 ? '' : `\n${columnsText([SESSION_COLUMNS, ...rows], [3, 5, 6])}`,
@@ -73,7 +74,7 @@ export function sessionsText(result: EnsembleSessions, style: Style): string {
   ].join('')
 }
 
-function sentence({ path, members, sessionCount, ephemeralsFrom }: EnsembleSessions): string {
+function sessionsSentence({ path, members, sessionCount, ephemeralsFrom }: EnsembleSessions): string {
   if (path !== null) {
     const name = printable(path.path)
     if (path.owner !== null) return `${name} is an ephemeral znode owned by session ${hex64(path.owner)}`
@@ -86,7 +87,7 @@ function sentence({ path, members, sessionCount, ephemeralsFrom }: EnsembleSessi
 
 const SESSION_COLUMNS = ['session', 'client', 'server', 'timeout', 'op', 'age', 'ephemerals'] as const
 
-function rowOf(session: SessionInfo, atMs: number): readonly string[] {
+function sessionRow(session: SessionInfo, atMs: number): readonly string[] {
   const { id, client, member, secure, timeoutMs, lastOperation, connectedSince, ephemerals } = session
   return [
     hex64(id),
@@ -100,6 +101,9 @@ function rowOf(session: SessionInfo, atMs: number): readonly string[] {
 }
 
 function pathsText({ paths, ephemerals }: SessionInfo): string {
-  const rest = (ephemerals ?? 0) - paths.length
-  return [...paths.map((path) => `  ${printable(path)}\n`), rest > 0 ? `  and ${countText(rest)} more\n` : ''].join('')
+  const omittedCount = (ephemerals ?? 0) - paths.length
+  return [
+    ...paths.map((path) => `  ${printable(path)}\n`),
+    omittedCount > 0 ? `  and ${countText(omittedCount)} more\n` : '',
+  ].join('')
 }

@@ -5,8 +5,8 @@ import { hostText } from '../../support/host-port.ts'
 import type { DifferingZnode, MemberCopy } from '../../znodes/members/differences.ts'
 import { countOrDash, countText, hexOrDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
+import { type Column, fittedTableText, type TableDisplay } from '../common/fitted-table.ts'
 import { printable, type Style } from '../common/style.ts'
-import { type Column, fittedTableText, type TableDisplay } from '../common/table.ts'
 import { dataText } from '../log/txn-text.ts'
 import { colorByState } from './status.ts'
 
@@ -24,38 +24,47 @@ const VALUE_WIDTH = 60
 
 export function divergenceText(result: Divergence, terminal: TableDisplay): string {
   const { style } = terminal
-  const { color } = style
-  const paint = color[VERDICT_COLORS[result.verdict]]
-  const { trees, zxid } = result
-  const isSame = result.verdict === 'same'
-  const scopeText = isSame && trees?.complete && trees.path !== '/' ? ` in ${printable(trees.path)}` : ''
-  const sentence = `${SENTENCES[result.verdict]}${scopeText}${isSame && zxid !== null ? ` up to ${hex64(zxid)}` : ''}`
-  const caveat = isSame && !result.aclsCompared ? color.yellow(', but ACLs were not compared') : ''
-  const compared = trees?.znodes ? znodesText(trees) : `compared at ${countText(result.compared)} zxids`
-  const shown = trees?.differences.slice(0, SHOWN_ZNODES) ?? []
-  const more = (trees?.differing ?? 0) - shown.length
+  const { trees } = result
+  const coverage = trees?.znodes ? znodesText(trees) : `compared at ${countText(result.compared)} zxids`
   return [
-    `${color.bold(printable(result.ensemble))}: ${paint(sentence)}${caveat}; ${compared}\n`,
-    ...shown.map((znode) => znodeText(znode, style)),
-    more > 0
-      ? `${countText(more)} more znodes differ; --json lists the first 1,000, and --path selects a subtree\n`
-      : '',
+    `${style.color.bold(printable(result.ensemble))}: ${verdictText(result, style)}; ${coverage}\n`,
+    trees ? differencesText(trees, style) : '',
     findingsText(result.findings, style),
     fittedTableText(result.members, memberColumns(style), terminal),
   ].join('')
 }
 
+function verdictText({ verdict, trees, zxid, aclsCompared }: Divergence, { color }: Style): string {
+  const paint = color[VERDICT_COLORS[verdict]]
+  if (verdict !== 'same') return paint(SENTENCES[verdict])
+  const subtree = trees?.complete && trees.path !== '/' ? ` in ${printable(trees.path)}` : ''
+  const limit = zxid === null ? '' : ` up to ${hex64(zxid)}`
+  const caveat = aclsCompared ? '' : color.yellow(', but ACLs were not compared')
+  return paint(SENTENCES.same + subtree + limit) + caveat
+}
+
+function differencesText({ differences, differing }: ComparedTrees, style: Style): string {
+  const entries = differences.slice(0, SHOWN_ZNODES).map((znode) => znodeText(znode, style))
+  const omittedCount = differing - entries.length
+  if (omittedCount > 0) {
+    entries.push(
+      `${countText(omittedCount)} more znodes differ; --json lists the first 1,000, and --path selects a subtree\n`,
+    )
+  }
+  return entries.join('')
+}
+
 function znodesText({ znodes, differing, notCompared }: ComparedTrees): string {
-  const hidden = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
-  return `${countText(znodes)} znodes read, ${countText(differing)} different${hidden}`
+  const caveat = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
+  return `${countText(znodes)} znodes read, ${countText(differing)} different${caveat}`
 }
 
 /** Members with the same copy share a line. */
 function znodeText({ path, parts, copies }: DifferingZnode, style: Style): string {
   const { color } = style
-  const lines = [...groupBy(copies, (copy) => copyText(copy, parts, style))].map(([text, same]) => {
-    const members = printable(same.map(({ member }) => member).join(', '))
-    return `    ${same.length === 1 ? 'server' : 'servers'} ${members}: ${text}\n`
+  const lines = [...groupBy(copies, (copy) => copyText(copy, parts, style))].map(([text, group]) => {
+    const members = printable(group.map(({ member }) => member).join(', '))
+    return `    ${group.length === 1 ? 'server' : 'servers'} ${members}: ${text}\n`
   })
   return `${color.yellow('~')} ${printable(path)}  ${color.dim(parts.join(', '))}\n${lines.join('')}`
 }
@@ -70,15 +79,14 @@ function copyText(copy: MemberCopy, parts: DifferingZnode['parts'], style: Style
     acl: `acl ${printable(acl)}, aversion ${stat.aversion}`,
     children: `numChildren ${stat.numChildren}, cversion ${stat.cversion}, pzxid ${hex64(stat.pzxid)}`,
   }
-  return [
-    ...(parts.includes('existence') && !parts.includes('data') ? [valueText(copy, style)] : []),
-    ...parts.map((part) => partDescriptions[part]),
-  ].join(', ')
+  const descriptions = parts.map((part) => partDescriptions[part])
+  if (parts.includes('existence') && !parts.includes('data')) descriptions.unshift(valueText(copy, style))
+  return descriptions.join(', ')
 }
 
 function valueText({ stat, data, sha256, redacted }: MemberCopy, style: Style): string {
   if (data !== undefined) {
-    const value = data && Buffer.from(data.value, data.encoding)
+    const value = data === null ? null : Buffer.from(data.value, data.encoding)
     return dataText({ path: null, data: value }, { data: true, dataWidth: VALUE_WIDTH, showSecrets: false, style })
   }
   const size = `${stat!.dataLength} B`

@@ -9,15 +9,15 @@
  *    id  host         state      req/s  …          members, then clients; this part scrolls
  *   q quit  s sort …
  */
-import { topKey } from '../../operations/ensemble/top/history.ts'
-import { type TopView, visibleClients, visibleMembers } from '../../operations/ensemble/top/view.ts'
-import type { TopMember, TopSample, TopUpdate } from '../../operations/ensemble/top/watch.ts'
+
+import type { TopView } from '../../operations/ensemble/top/view.ts'
+import type { TopUpdate } from '../../operations/ensemble/top/watch.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hostText } from '../../support/host-port.ts'
-import { countText, hexOrDash, sizeOrDash, spanText, sparkline } from '../common/amounts.ts'
+import { sparkline } from '../common/amounts.ts'
+import { fitted } from '../common/fitted-table.ts'
 import { asciiText, type Style } from '../common/style.ts'
-import { type Column, fitted, fittedTable } from '../common/table.ts'
-import { colorByState, ensembleSentence } from './status.ts'
+import { ensembleSentence } from './sentence.ts'
+import { latencyText, rateText, tableLines } from './top-tables.ts'
 
 export interface TopFrame {
   readonly lines: readonly string[]
@@ -32,6 +32,8 @@ export interface FrameSize {
   readonly rows: number
 }
 
+const FOOT_LINES = 1
+
 export function topFrame(
   update: TopUpdate | undefined,
   view: TopView,
@@ -44,14 +46,14 @@ export function topFrame(
     return { lines: lines.map((line) => fitted(line, columns, style)), page: 0, hiddenLines: 0 }
   }
   const head = headLines(update, view, columns, style)
-  const body = view.help ? HELP.map((line) => fitted(line, columns, style)) : bodyLines(update, view, columns, style)
-  const page = Math.max(0, rows - head.length - 1)
+  const body = view.help ? HELP.map((line) => fitted(line, columns, style)) : tableLines(update, view, columns, style)
+  const page = Math.max(0, rows - head.length - FOOT_LINES)
   const hiddenLines = Math.max(0, body.length - page)
   const from = Math.min(view.scroll, hiddenLines)
-  const visible = body.slice(from, from + page)
-  const space = Array.from({ length: page - visible.length }, () => '')
+  const visibleLines = body.slice(from, from + page)
+  const blankLines = Array.from({ length: page - visibleLines.length }, () => '')
   return {
-    lines: [...head, ...visible, ...space, footLine(view, hiddenLines - from, columns, style)],
+    lines: [...head, ...visibleLines, ...blankLines, footLine(view, hiddenLines - from, columns, style)],
     page,
     hiddenLines,
   }
@@ -59,27 +61,25 @@ export function topFrame(
 
 /** Renders a sample as plain text, for output that is not a full screen. */
 export function topText(update: TopUpdate, view: TopView, columns: number, style: Style): string {
-  return `${[...headLines(update, view, columns, style), ...bodyLines(update, view, columns, style)].join('\n')}\n\n`
+  return `${[...headLines(update, view, columns, style), ...tableLines(update, view, columns, style)].join('\n')}\n\n`
 }
 
 /** The time is omitted if it would leave fewer columns than this for the title. */
 const MIN_TITLE_WIDTH = 16
 
-function headLines({ sample, history, everyMs }: TopUpdate, view: TopView, columns: number, style: Style) {
-  const { color } = style
-  const marks = [view.filter === '' ? '' : `  filter: ${view.filter}`, view.paused ? '  PAUSED' : '']
-  const timeLabel = `${sample.at.slice(11, 19)}Z  every ${everyMs / 1000} s`
-  const name = asciiText(`zkops top  ${sample.ensemble}${marks.join('')}`)
-  const space = columns - timeLabel.length - 1
-  const title =
-    space < MIN_TITLE_WIDTH ? fitted(name, columns, style) : `${fitted(name, space, style).padEnd(space)} ${timeLabel}`
-  const curve = (label: string, value: string, values: readonly number[]) => {
-    const text = `${label.padEnd(11)}${value.padStart(9)}  `
-    const space = columns - text.length
-    return space <= 0 ? fitted(text, columns, style) : text + sparkline(values.slice(-space), style)
+const CURVE_LABEL_WIDTH = 11
+const CURVE_VALUE_WIDTH = 9
+
+function headLines(update: TopUpdate, view: TopView, columns: number, style: Style): readonly string[] {
+  const { sample, history } = update
+  const title = titleLine(update, view, columns, style)
+  const curve = (label: string, value: string, values: readonly number[]): string => {
+    const text = `${label.padEnd(CURVE_LABEL_WIDTH)}${value.padStart(CURVE_VALUE_WIDTH)}  `
+    const curveWidth = columns - text.length
+    return curveWidth <= 0 ? fitted(text, columns, style) : text + sparkline(values.slice(-curveWidth), style)
   }
   return [
-    view.paused ? color.yellow(title) : color.bold(title),
+    view.paused ? style.color.yellow(title) : style.color.bold(title),
     fitted(ensembleSentence(sample), columns, style),
     worstFinding(sample.findings, columns, style),
     curve('requests/s', rateText(sample.requestsPerS), history.requests),
@@ -87,6 +87,18 @@ function headLines({ sample, history, everyMs }: TopUpdate, view: TopView, colum
     curve('latency', latencyText(sample.latencyMs), history.latency),
     '',
   ]
+}
+
+function titleLine({ sample, everyMs }: TopUpdate, view: TopView, columns: number, style: Style): string {
+  const filterMark = view.filter === '' ? '' : `  filter: ${view.filter}`
+  const pauseMark = view.paused ? '  PAUSED' : ''
+  const title = asciiText(`zkops top  ${sample.ensemble}${filterMark}${pauseMark}`)
+
+  const timeOfDay = sample.at.slice('YYYY-MM-DDT'.length, 'YYYY-MM-DDThh:mm:ss'.length)
+  const timeLabel = ` ${timeOfDay}Z  every ${everyMs / 1000} s`
+  const titleWidth = columns - timeLabel.length
+  if (titleWidth < MIN_TITLE_WIDTH) return fitted(title, columns, style)
+  return fitted(title, titleWidth, style).padEnd(titleWidth) + timeLabel
 }
 
 function worstFinding(findings: readonly Finding[], columns: number, style: Style): string {
@@ -98,87 +110,6 @@ function worstFinding(findings: readonly Finding[], columns: number, style: Styl
   const text = asciiText(`${worst.severity}: ${member}${worst.message}`)
   const line = fitted(text, Math.max(1, columns - more.length), style) + more
   return style.color[worst.severity === 'error' ? 'red' : 'yellow'](fitted(line, columns, style))
-}
-
-function bodyLines(update: TopUpdate, view: TopView, columns: number, style: Style): readonly string[] {
-  const { sample, history } = update
-  const members = visibleMembers(sample.members, view)
-  const table = fittedTable(members, memberColumns(update, view, style), columns, style, {
-    keep: 7,
-    text: (space, member) => sparkline((history.members.get(topKey(member)) ?? []).slice(-space), style),
-  })
-  return view.clients ? [...table, '', ...clientLines(sample, view, columns, style)] : table
-}
-
-function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, style: Style): Column<TopMember>[] {
-  const direction = (sort === 'id') === reversed ? '↓' : '↑'
-  const arrow = style.unicode ? direction : '*'
-  const head = (text: string, name: string) => (name === sort ? `${text}${arrow}` : text)
-  const stale = ({ ageMs }: TopMember) => (ageMs !== null && ageMs > 2 * everyMs ? ` (${spanText(ageMs)} ago)` : '')
-  return [
-    { head: head('id', 'id'), keep: 0, right: true, text: ({ id }) => (id === null ? '?' : String(id)) },
-    { head: 'host', keep: 0, text: ({ host, clientPort }) => hostText(host, clientPort) },
-    {
-      head: 'state',
-      keep: 1,
-      text: (member) => `${member.state}${stale(member)}`,
-      paint: (text, { state }) => colorByState(state, text, style),
-    },
-    {
-      head: head('req/s', 'requests'),
-      keep: 2,
-      right: true,
-      minWidth: 7,
-      text: (member) => rateText(member.requestsPerS),
-    },
-    {
-      head: head('latency', 'latency'),
-      keep: 3,
-      right: true,
-      minWidth: 8,
-      text: (member) => latencyText(member.recentLatencyMs ?? member.latencyMs),
-    },
-    {
-      head: head('wait', 'waiting'),
-      keep: 5,
-      right: true,
-      minWidth: 5,
-      text: (member) => roundedText(member.outstanding),
-    },
-    { head: head('clients', 'clients'), keep: 4, right: true, text: (member) => roundedText(member.connections) },
-    { head: head('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (member) => roundedText(member.lag) },
-    { head: 'version', keep: 8, text: ({ version }) => version ?? '-' },
-    { head: 'zxid', keep: 9, text: ({ zxid }) => hexOrDash(zxid) },
-    { head: 'znodes', keep: 10, right: true, text: (member) => roundedText(member.znodes) },
-    { head: 'watches', keep: 11, right: true, text: (member) => roundedText(member.watches) },
-    { head: 'data', keep: 12, right: true, text: ({ dataBytes }) => sizeOrDash(dataBytes) },
-    { head: 'up', keep: 13, right: true, text: ({ uptimeMs }) => (uptimeMs === null ? '-' : spanText(uptimeMs)) },
-  ]
-}
-
-const CLIENT_COLUMNS: readonly Column<NonNullable<TopSample['clients']>[number]>[] = [
-  { head: 'client', keep: 0, text: ({ address }) => address },
-  { head: 'connections', keep: 1, right: true, text: ({ connections }) => countText(connections) },
-  { head: 'req/s', keep: 2, right: true, minWidth: 7, text: ({ requestsPerS }) => rateText(requestsPerS) },
-  { head: 'queued', keep: 3, right: true, text: ({ queued }) => countText(queued) },
-  { head: 'servers', keep: 4, text: ({ members }) => members.join(' ') },
-]
-
-function clientLines(sample: TopSample, view: TopView, columns: number, style: Style): readonly string[] {
-  const { clients, clientsLeftOut, clientsMissing } = sample
-  if (clients === null) return ['clients: querying …']
-  const why = (reason: 'not-told' | 'too-many', text: string) => {
-    const ids = clientsMissing.filter((missing) => missing.why === reason).map(({ member }) => member)
-    return ids.length === 0 ? [] : [`server ${ids.join(', ')}: ${text}`]
-  }
-  return [
-    ...fittedTable(visibleClients(clients, view), CLIENT_COLUMNS, columns, style),
-    ...[
-      ...(clientsLeftOut === 0 ? [] : [`and ${countText(clientsLeftOut)} more addresses`]),
-      ...why('not-told', 'does not report its connections (needs cons or the AdminServer)'),
-      ...why('too-many', 'too many connections to list (--most-connections)'),
-    ].map((line) => style.color.dim(fitted(asciiText(line), columns, style))),
-  ]
 }
 
 const HELP = [
@@ -201,16 +132,4 @@ function footLine({ typing, filter, help }: TopView, hiddenRows: number, columns
   const keys = help ? 'h back  q quit' : 'q quit  s sort  r reverse  / filter  p pause  c clients  h help'
   const more = hiddenRows === 0 ? '' : `  ${hiddenRows} more below`
   return style.color.dim(fitted(`${keys}${more}`, columns, style))
-}
-
-const roundedText = (value: number | null): string => (value === null ? '-' : countText(Math.round(value)))
-
-function rateText(value: number | null): string {
-  if (value === null) return '-'
-  return value < 9.95 ? value.toFixed(1) : countText(Math.round(value))
-}
-
-function latencyText(value: number | null): string {
-  if (value === null) return '-'
-  return `${value < 99.95 ? value.toFixed(1) : countText(Math.round(value))} ms`
 }

@@ -26,12 +26,12 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
   const listingText = (names: string[], rows: string[][], right: number[]): string =>
     rows.length === 0 ? '' : `\n${columnsText([names, ...rows], right)}`
   const isComplete = !result.findings.some(({ code }) => code === 'clients.not-told')
-  const listed = isComplete && paths?.length === 0 ? `\nno data or existence watches${scopeText}\n` : ''
+  const noWatchesNote = isComplete && paths?.length === 0 ? `\nno data or existence watches${scopeText}\n` : ''
   return [
     `${color.bold(printable(result.ensemble))}: ${sentence(members)}\n`,
     findingsText(result.findings, style),
     columnsText([head, ...memberRows], [3, 4, 5, 6, 7, 8]),
-    listed,
+    noWatchesNote,
     listingText(['watchers', 'path'], pathRows, [0]),
     omittedText(result.omittedPaths, style),
     listingText(['session', 'watches', 'client', 'server'], sessionRows, [1]),

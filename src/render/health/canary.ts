@@ -5,7 +5,7 @@ import { countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, STATUS_COLORS, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
-import { TLS_MISMATCH } from '../ensemble/status.ts'
+import { TLS_MISMATCH } from '../ensemble/sentence.ts'
 
 type Member = CanaryResult['members'][number]
 
@@ -14,11 +14,11 @@ export function canarySentence({ members, findings }: Pick<CanaryResult, 'member
   if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
   if (members.every(({ state }) => state === 'down')) return 'no member responds'
   if (members.every(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
-  const unreachable = findings.filter(({ code }) => code === 'canary.unreachable').length
-  const untested = unreachable === 0 ? '' : `; ${unreachable} not reachable from here`
-  const slow = new Set(findings.flatMap(({ code, member }) => (code === 'canary.slow' ? [member] : []))).size
-  const slowNote = slow === 0 ? '' : `, ${slow} of them too slowly`
-  return `${members.filter(({ ok }) => ok).length} of ${members.length} members passed${slowNote}${untested}`
+  const unreachableCount = findings.filter(({ code }) => code === 'canary.unreachable').length
+  const unreachableNote = unreachableCount === 0 ? '' : `; ${unreachableCount} not reachable from here`
+  const slowCount = new Set(findings.filter(({ code }) => code === 'canary.slow').map(({ member }) => member)).size
+  const slowNote = slowCount === 0 ? '' : `, ${slowCount} of them too slowly`
+  return `${members.filter(({ ok }) => ok).length} of ${members.length} members passed${slowNote}${unreachableNote}`
 }
 
 export function canaryText(result: CanaryResult, style: Style): string {
@@ -26,22 +26,24 @@ export function canaryText(result: CanaryResult, style: Style): string {
   const { status, verdict, members } = result
   const label = verdict === null || status === 'unknown' ? status : verdict
   const paint = color[STATUS_COLORS[status]]
+  // Only a run of several rounds has a verdict.
+  const table = verdict === null ? singleRoundRows(members) : multiRoundRows(members)
   return [
     `${color.bold(printable(result.ensemble))}: ${paint(label.toUpperCase())}: ${canarySentence(result)}\n`,
     findingsText(result.findings, style),
-    `${(verdict === null ? singleRoundRows(members) : multiRoundRows(members)).join('\n')}\n`,
+    `${table.join('\n')}\n`,
     `client: ${result.client}\n`,
   ].join('')
 }
 
-const head = ({ id, host, clientPort }: Member) => [
+const memberCells = ({ id, host, clientPort }: Member) => [
   id === null ? '?' : String(id),
   printable(hostText(host, clientPort)),
 ]
 
 function singleRoundRows(members: readonly Member[]): readonly string[] {
   const rows = members.map((member) => [
-    ...head(member),
+    ...memberCells(member),
     member.state,
     ...[member.createMs, member.readMs, member.watchMs, member.deleteMs].map(msText),
     member.reader ?? '-',
@@ -51,10 +53,12 @@ function singleRoundRows(members: readonly Member[]): readonly string[] {
 
 function multiRoundRows(members: readonly Member[]): readonly string[] {
   const rows = members.flatMap((member) => {
-    if (member.performance === null) return [[...head(member), '-', '0', '-', '-', '-', '-']]
+    if (member.performance === null) return [[...memberCells(member), '-', '0', '-', '-', '-', '-']]
     return Object.entries(member.performance).map(([step, { p50, p95, p99, max }], i) => [
-      ...(i === 0 ? head(member) : ['', '']),
-      ...[step, countText(member.rounds), msText(p50), msText(p95), msText(p99), msText(max)],
+      ...(i === 0 ? memberCells(member) : ['', '']),
+      step,
+      countText(member.rounds),
+      ...[p50, p95, p99, max].map(msText),
     ])
   })
   return columns([['id', 'host', 'step', 'rounds', 'p50', 'p95', 'p99', 'max'], ...rows], [3, 4, 5, 6, 7])

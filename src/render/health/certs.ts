@@ -14,10 +14,10 @@ export function certsText(result: CertsResult, style: Style): string {
   const { ports, stores, findings } = result
   const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const name = result.ensemble === null ? 'files' : printable(result.ensemble)
-  const shown = ports.filter(({ state }) => state === 'tls').length
-  const caller = result.caller.map((certificate) => ['-', 'zkops (client)', ...cells(certificate)])
-  const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows), ...caller]
-  const portsText = result.ensemble === null ? '' : `${shown} of ${ports.length} ports present certificates, `
+  const tlsPortCount = ports.filter(({ state }) => state === 'tls').length
+  const callerRows = result.caller.map((certificate) => ['-', 'zkops (client)', ...cells(certificate)])
+  const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows), ...callerRows]
+  const portsText = result.ensemble === null ? '' : `${tlsPortCount} of ${ports.length} ports present certificates, `
   return [
     `${color.bold(name)}: ${status}: ${portsText}${plural(stores.length, 'store')}\n`,
     findingsText(findings, style),
@@ -41,6 +41,6 @@ function storeRows({ member, file, state, certificates }: StoreCertificates): re
 }
 
 function cells({ subject, names, authority, validTo, daysLeft }: CertificateView): readonly string[] {
-  const subjectText = authority && names.length < 2 ? 'CA' : names.join(', ')
-  return [subject, subjectText, validTo.slice(0, 10), String(Math.floor(daysLeft))]
+  const namesText = authority && names.length < 2 ? 'CA' : names.join(', ')
+  return [subject, namesText, validTo.slice(0, 'YYYY-MM-DD'.length), String(Math.floor(daysLeft))]
 }

@@ -32,7 +32,8 @@ function basisText(basis: ForecastResult['basis']): string {
 
 function cells(forecast: Forecast): readonly string[] {
   const { what, member, subject, value, limit, unit, perDay, daysLeft, confidence } = forecast
-  const subjectText = [member === null ? [] : `server ${member}`, subject ?? []].flat().join(' ')
+  const server = member === null ? null : `server ${member}`
+  const subjectText = [server, subject].filter((part) => part !== null).join(' ')
   const text = (number: number) => amount(number, unit)
   const rate = perDay === null ? '?' : text(perDay)
   return [what, subjectText, text(value), text(limit), rate, leftText(daysLeft, perDay), confidence ?? '-']
@@ -44,8 +45,13 @@ function amount(number: number, unit: Forecast['unit']): string {
   return `${countText(Math.round(number))}${unit === '' ? '' : ` ${unit}`}`
 }
 
+const DAYS_PER_YEAR = 365
+/** Shorter periods are shown in the next smaller unit. */
+const MIN_SHOWN_YEARS = 10
+const MIN_SHOWN_DAYS = 2
+
 function leftText(daysLeft: number | null, perDay: number | null): string {
   if (daysLeft === null) return perDay === null ? '?' : 'unlimited'
-  if (daysLeft >= 3650) return `${countText(Math.floor(daysLeft / 365))} years`
-  return daysLeft < 2 ? `${Math.round(daysLeft * 24)} h` : `${countText(Math.floor(daysLeft))} d`
+  if (daysLeft >= MIN_SHOWN_YEARS * DAYS_PER_YEAR) return `${countText(Math.floor(daysLeft / DAYS_PER_YEAR))} years`
+  return daysLeft < MIN_SHOWN_DAYS ? `${Math.round(daysLeft * 24)} h` : `${countText(Math.floor(daysLeft))} d`
 }

@@ -12,7 +12,7 @@ import type { HealthMetric } from '../../operations/health/metrics.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostText } from '../../support/host-port.ts'
 import { printable } from '../common/style.ts'
-import { ensembleSentence } from '../ensemble/status.ts'
+import { ensembleSentence } from '../ensemble/sentence.ts'
 import { canarySentence } from './canary.ts'
 import { notCheckedLines } from './not-checked.ts'
 
@@ -20,12 +20,13 @@ export function healthNagios(result: HealthResult, maxBytes = Infinity): string 
   const notes = notCheckedLines(result.checks).map(
     (message): Finding => ({ code: 'health.not-checked', severity: 'info', message }),
   )
-  // The worst finding may be a consequence, such as no-spare, which names no member.
-  const down = result.members.filter(({ state }) => state === 'down')
-  const names = down.map(({ id, host, clientPort }) =>
+  // The summary lists the members that are down, because the worst finding, such as no-spare, may name none.
+  const downMembers = result.members.filter(({ state }) => state === 'down')
+  const names = downMembers.map(({ id, host, clientPort }) =>
     id === null ? hostText(host, clientPort) : `server ${id} (${host})`,
   )
-  const outage = down.length > 0 && down.length < result.members.length ? `; down: ${names.join(', ')}` : ''
+  const outage =
+    downMembers.length > 0 && downMembers.length < result.members.length ? `; down: ${names.join(', ')}` : ''
   return nagiosText(
     ensembleSentence(result) + outage,
     { ...result, findings: [...result.findings, ...notes] },
@@ -39,6 +40,9 @@ export function canaryNagios(result: CanaryResult, maxBytes = Infinity): string 
 
 /** NRPE 2 passes on 1,024 bytes, including a terminating null byte. */
 const NRPE_BYTES = 1023
+const MAX_SUMMARY_SHARE = 0.5
+/** How much of the packet after the summary the problems may take from the performance data. */
+const MAX_PROBLEM_SHARE = 0.75
 
 /** The member metrics that stay on the first line if not all fit. */
 const KEY_METRICS: readonly string[] = ['up', 'latency', 'outstanding', 'lag', 'connections', 'znodes']
@@ -46,28 +50,47 @@ const KEY_METRICS: readonly string[] = ['up', 'latency', 'outstanding', 'lag', '
 /** The first line and the problems fit into an NRPE 2 packet. Further performance data follows the details. */
 function nagiosText(sentence: string, { status, findings, metrics }: CheckOutcome, maxBytes: number): string {
   const problems = findings.filter(({ severity }) => severity !== 'info')
-  const [worst] = problems
-  const reason = worst === undefined || status === 'ok' ? '' : ` - ${findingLine(worst)}`
-  const packet = Math.min(NRPE_BYTES, maxBytes)
-  const summary = truncated(`ZOOKEEPER ${status.toUpperCase()}: ${sanitize(sentence + reason)}`, packet / 2)
-  const details = [...problems, ...findings.filter(({ severity }) => severity === 'info')].map(
-    (finding) => `${finding.severity} ${finding.code}: ${sanitize(findingLine(finding))}`,
-  )
+  const problemLines = problems.map(detailLine)
+  const noteLines = findings.filter(({ severity }) => severity === 'info').map(detailLine)
 
-  // The problems may take up to three quarters of the rest of the packet from the performance data.
-  const free = packet - sizeOf([summary, '|'])
-  const budget = free - Math.min(sizeOf(details.slice(0, problems.length)), (free * 3) / 4)
-  const fits = sizeOf(metrics.map(perfText)) <= budget
-  const perfdata = (fits ? metrics : metrics.toSorted((a, b) => rankOf(a) - rankOf(b))).map(perfText)
-  const leading = takeWithinBytes(perfdata, budget)
-  const first = leading.length === 0 ? summary : `${summary} | ${leading.join(' ')}`
+  const packetBytes = Math.min(NRPE_BYTES, maxBytes)
+  const summary = truncated(summaryText(status, sentence, problems[0]), packetBytes * MAX_SUMMARY_SHARE)
+  const freeBytes = packetBytes - sizeOf([summary, '|'])
+  const problemBytes = Math.min(sizeOf(problemLines), freeBytes * MAX_PROBLEM_SHARE)
+  const { leadingData, remainingData } = splitPerfdata(metrics, freeBytes - problemBytes)
 
-  const lines = takeWithinBytes([first, ...details], maxBytes)
-  const detailLines = lines.length === 1 ? [...lines, 'more performance data'] : lines
-  const trailing = takeWithinBytes(perfdata.slice(leading.length), maxBytes - sizeOf([...detailLines, '|']))
-  return trailing.length === 0 ? `${lines.join('\n')}\n` : `${detailLines.join('\n')} | ${trailing.join(' ')}\n`
+  const firstLine = leadingData.length === 0 ? summary : `${summary} | ${leadingData.join(' ')}`
+  const lines = takeWithinBytes([firstLine, ...problemLines, ...noteLines], maxBytes)
+  return withTrailingPerfdata(lines, remainingData, maxBytes)
 }
 
+function summaryText(status: CheckOutcome['status'], sentence: string, worstProblem: Finding | undefined): string {
+  const reason = worstProblem === undefined || status === 'ok' ? '' : ` - ${findingLine(worstProblem)}`
+  return `ZOOKEEPER ${status.toUpperCase()}: ${sanitize(sentence + reason)}`
+}
+
+function detailLine(finding: Finding): string {
+  return `${finding.severity} ${finding.code}: ${sanitize(findingLine(finding))}`
+}
+
+/** If not all metrics fit on the first line, the most important ones get its space. */
+function splitPerfdata(metrics: readonly HealthMetric[], firstLineBytes: number) {
+  const allFit = sizeOf(metrics.map(perfText)) <= firstLineBytes
+  const orderedMetrics = allFit ? metrics : metrics.toSorted((a, b) => rankOf(a) - rankOf(b))
+  const perfdata = orderedMetrics.map(perfText)
+  const leadingData = takeWithinBytes(perfdata, firstLineBytes)
+  return { leadingData, remainingData: perfdata.slice(leadingData.length) }
+}
+
+function withTrailingPerfdata(lines: readonly string[], perfdata: readonly string[], maxBytes: number): string {
+  // The second `|` must follow a detail line, so one is added if there is none.
+  const linesWithDetail = lines.length === 1 ? [...lines, 'more performance data'] : lines
+  const trailingData = takeWithinBytes(perfdata, maxBytes - sizeOf([...linesWithDetail, '|']))
+  if (trailingData.length === 0) return `${lines.join('\n')}\n`
+  return `${linesWithDetail.join('\n')} | ${trailingData.join(' ')}\n`
+}
+
+/** The metrics of the whole ensemble come first, then KEY_METRICS, then the others. */
 function rankOf({ name, host }: HealthMetric): number {
   if (host === null) return -1
   return KEY_METRICS.includes(name) ? KEY_METRICS.indexOf(name) : KEY_METRICS.length
@@ -77,16 +100,16 @@ function rankOf({ name, host }: HealthMetric): number {
 const sizeOf = (parts: readonly string[]): number => parts.reduce((sum, part) => sum + Buffer.byteLength(part) + 1, 0)
 
 function takeWithinBytes(parts: readonly string[], bytes: number): readonly string[] {
-  let used = 0
+  let usedBytes = 0
   return parts.filter((part) => {
-    used += sizeOf([part])
-    return used <= bytes
+    usedBytes += sizeOf([part])
+    return usedBytes <= bytes
   })
 }
 
 function truncated(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text
-  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(Math.floor(bytes) - 3))
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(Math.floor(bytes) - '...'.length))
   return `${text.slice(0, read)}...`
 }
 

@@ -27,7 +27,7 @@ export function networkText(check: NetworkCheck, style: Style): string {
     `${style.color.bold(printable(check.ensemble))}: ${sentence(check)}\n`,
     ...tables,
     ...namesText(check, style),
-    ...(check.findings.length === 0 ? [] : ['\n']),
+    check.findings.length === 0 ? '' : '\n',
     findingsText(check.findings, style),
   ].join('')
 }
@@ -36,12 +36,12 @@ function sentence(check: NetworkCheck): string {
   const { links, leader, findings } = check
   if (findings.some(({ code }) => code === 'network.cut-off')) return CUT_OFF
   const testedText = `${plural(links.length, 'port')} tested from ${sourcesText(check)}`
-  const lead = leader === null ? 'no stable leader' : `server ${printable(leader)} is the leader`
-  const idle = links.filter(
+  const leaderText = leader === null ? 'no stable leader' : `server ${printable(leader)} is the leader`
+  const idleCount = links.filter(
     ({ verdict, port, from }) => verdict === 'idle' && port === 'quorum' && from !== HERE,
   ).length
-  const caveat = idle === 0 ? '' : `; ${plural(idle, 'idle quorum port')} may also be rejected by a firewall`
-  return `${problemsText(check)}; ${testedText}; ${lead}${caveat}`
+  const caveat = idleCount === 0 ? '' : `; ${plural(idleCount, 'idle quorum port')} may also be rejected by a firewall`
+  return `${problemsText(check)}; ${testedText}; ${leaderText}${caveat}`
 }
 
 function sourcesText({ views }: NetworkCheck): string {
@@ -54,19 +54,19 @@ function sourcesText({ views }: NetworkCheck): string {
 
 function problemsText({ links, findings }: NetworkCheck): string {
   const faults = links.filter(({ verdict }) => verdict === 'fault').length
-  const unreached = findings.filter(({ code }) => code === 'network.member-unreached').length
-  const silent = links.filter(
+  const unreachedCount = findings.filter(({ code }) => code === 'network.member-unreached').length
+  const silentLinks = links.filter(
     ({ verdict, port, outcome }) => verdict === 'unjudged' && port === 'election' && outcome !== 'open',
   )
   const isTestedOnlyFromHere = links.every(({ from }) => from === HERE)
 
   const problems: string[] = []
   if (faults > 0) problems.push(`${faults} blocked`)
-  if (unreached > 0) {
-    problems.push(`${plural(unreached, 'member')} not reached`)
-  } else if (silent.length > 0 && isTestedOnlyFromHere) {
+  if (unreachedCount > 0) {
+    problems.push(`${plural(unreachedCount, 'member')} not reached`)
+  } else if (silentLinks.length > 0 && isTestedOnlyFromHere) {
     problems.push(
-      `unknown: ${plural(silent.length, 'election port')} without an answer, which only the members can test`,
+      `unknown: ${plural(silentLinks.length, 'election port')} without an answer, which only the members can test`,
     )
   }
   return problems.join(', ') || 'no blocked ports found'
@@ -74,18 +74,22 @@ function problemsText({ links, findings }: NetworkCheck): string {
 
 function matrix({ views, members, leader }: NetworkCheck, links: readonly JudgedLink[], { color }: Style): string {
   const sources = views.filter(({ looked: hasProbed }) => hasProbed).map(({ from }) => from)
-  const cellsOf = (from: string, to: string) => links.filter((link) => link.from === from && link.to === to)
+  const routeCell = (from: string, to: string): string => {
+    if (from === to) return '.'
+    const routeLinks = links.filter((link) => link.from === from && link.to === to)
+    return routeLinks.length === 0 ? '-' : routeLinks.map(cellText).join(' ')
+  }
   const rows = sources.map((from) => [
     `  ${printable(from === HERE ? 'here' : from)}`,
-    ...members.map(({ name }) => (from === name ? '.' : cellsOf(from, name).map(cellText).join(' ') || '-')),
+    ...members.map(({ name }) => routeCell(from, name)),
   ])
   const head = ['  from', ...members.map(({ name }) => printable(name === leader ? `${name} (leader)` : name))]
-  const [top, ...lines] = columns([head, ...rows])
-  const painted = lines.map((line, i) => {
-    const faulty = links.some(({ from, verdict }) => from === sources[i] && verdict === 'fault')
-    return faulty ? color.red(line) : line
+  const [headLine, ...lines] = columns([head, ...rows])
+  const paintedLines = lines.map((line, i) => {
+    const hasFault = links.some(({ from, verdict }) => from === sources[i] && verdict === 'fault')
+    return hasFault ? color.red(line) : line
   })
-  return `${[color.bold(top!), ...painted].join('\n')}\n`
+  return `${[color.bold(headLine!), ...paintedLines].join('\n')}\n`
 }
 
 const CELL = {
@@ -108,11 +112,11 @@ function cellText({ outcome, verdict, ms }: JudgedLink): string {
 function namesText({ names }: NetworkCheck, { color }: Style): readonly string[] {
   if (names.length === 0) return []
   const rows = names.flatMap(({ name, seen }) => {
-    const kinds = groupBy(seen, ({ addresses }) => addressesText(addresses))
-    return [...kinds].map(([addresses, sources], i) => [
+    const sourcesByAnswer = groupBy(seen, ({ addresses }) => addressesText(addresses))
+    return [...sourcesByAnswer].map(([addresses, sources], i) => [
       `  ${i === 0 ? printable(name) : ''}`,
       printable(addresses),
-      kinds.size === 1 ? 'everywhere' : `from ${printable(sources.map(({ from }) => from).join(', '))}`,
+      sourcesByAnswer.size === 1 ? 'everywhere' : `from ${printable(sources.map(({ from }) => from).join(', '))}`,
     ])
   })
   return [`\n${color.bold('names')}\n`, `${columns(rows).join('\n')}\n`]

@@ -22,14 +22,15 @@ export const isSetupLimit = ({ code, severity }: Finding): boolean =>
 
 /** At most one line. It names disk usage, because readers assume that a health check covers it. */
 export function notCheckedSummary({ checks, findings, toCheckMore }: HealthResult): readonly string[] {
-  const unchecked = checks.filter(({ code, status }) => {
-    const own = findings.filter((finding) => finding.code === code)
-    return own.some(isSetupLimit) || (status === 'unknown' && own.every(({ severity }) => severity === 'info'))
+  const uncheckedRules = checks.filter(({ code, status }) => {
+    const ruleFindings = findings.filter((finding) => finding.code === code)
+    if (ruleFindings.some(isSetupLimit)) return true
+    return status === 'unknown' && ruleFindings.every(({ severity }) => severity === 'info')
   })
-  if (unchecked.length === 0) return []
-  const disk = unchecked.find(isDiskUsage)
-  const members = disk?.notCheckedOn === undefined ? '' : ` of ${disk.notCheckedOn}`
-  const disks = disk === undefined ? '' : `, including disk-usage${members}`
+  if (uncheckedRules.length === 0) return []
+  const diskRule = uncheckedRules.find(isDiskUsage)
+  const members = diskRule?.notCheckedOn === undefined ? '' : ` of ${diskRule.notCheckedOn}`
+  const diskNote = diskRule === undefined ? '' : `, including disk-usage${members}`
   const step = toCheckMore === undefined ? '' : `; to check more, ${toCheckMore}`
-  return [`not checked: ${plural(unchecked.length, 'rule')}${disks}${step}`]
+  return [`not checked: ${plural(uncheckedRules.length, 'rule')}${diskNote}${step}`]
 }

@@ -19,25 +19,35 @@ interface Family {
   readonly samples: readonly Sample[]
 }
 
+interface CheckRun {
+  readonly atMs: number
+  readonly success: boolean
+  readonly tookMs: number
+}
+
 const STATUS = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const
 const STATUS_HELP =
   'Check status: 0 ok, 1 warning, 2 critical, 3 unknown or not checked; check="all" is the overall status.'
 
 export function healthPrometheus(result: HealthResult): string {
   const cluster = result.ensemble
-  const answered = result.members.some(({ via }) => via !== null)
+  const hasResponse = result.members.some(({ via }) => via !== null)
   const checks = result.checks.map(({ code, status }): Sample => [{ cluster, check: code }, STATUS[status]])
-  const count = (metricName: keyof QuorumView): readonly Sample[] =>
+  const ensembleSamples = (metricName: keyof QuorumView): readonly Sample[] =>
     result.metrics
       .filter(({ name, host }) => name === metricName && host === null)
       .map(({ value }) => [{ cluster }, value])
   return familiesText([
-    ...runFamilies(cluster, Date.parse(result.at), answered, result.tookMs),
+    ...runFamilies(cluster, { atMs: Date.parse(result.at), success: hasResponse, tookMs: result.tookMs }),
     gauge('check_status', STATUS_HELP, [[{ cluster, check: 'all' }, STATUS[result.status]], ...checks]),
-    gauge('ensemble_voters', 'Number of configured voters.', count('voters')),
-    gauge('ensemble_voters_needed', 'Number of voters required for a quorum.', count('needed')),
-    gauge('ensemble_voters_serving', 'Number of voters that are leading or following.', count('serving')),
-    gauge('ensemble_can_lose', 'Number of further voter failures that the ensemble tolerates.', count('canLose')),
+    gauge('ensemble_voters', 'Number of configured voters.', ensembleSamples('voters')),
+    gauge('ensemble_voters_needed', 'Number of voters required for a quorum.', ensembleSamples('needed')),
+    gauge('ensemble_voters_serving', 'Number of voters that are leading or following.', ensembleSamples('serving')),
+    gauge(
+      'ensemble_can_lose',
+      'Number of further voter failures that the ensemble tolerates.',
+      ensembleSamples('canLose'),
+    ),
     gauge(
       'backup_age_seconds',
       'Time since the backup repository last had everything that a member had logged.',
@@ -50,12 +60,12 @@ export function healthPrometheus(result: HealthResult): string {
 /** The output of a check that could not run. It replaces the previous file, which would still look healthy. */
 export function failedPrometheus(cluster: string, nowMs: number): string {
   return familiesText([
-    ...runFamilies(cluster, nowMs, false, 0),
+    ...runFamilies(cluster, { atMs: nowMs, success: false, tookMs: 0 }),
     gauge('check_status', STATUS_HELP, [[{ cluster, check: 'all' }, STATUS.unknown]]),
   ])
 }
 
-function runFamilies(cluster: string, atMs: number, success: boolean, tookMs: number): readonly Family[] {
+function runFamilies(cluster: string, { atMs, success, tookMs }: CheckRun): readonly Family[] {
   return [
     gauge('check_last_run_timestamp_seconds', 'Unix time of the last check.', [[{ cluster }, Math.round(atMs / 1000)]]),
     gauge('check_success', '1 if at least one member responded.', [[{ cluster }, success ? 1 : 0]]),
@@ -71,7 +81,9 @@ const gauge = (name: string, help: string, samples: readonly Sample[]): Family =
 })
 
 /** Maps each member metric to its Prometheus name, type, help text, and divisor for the base unit. */
-const NAMES: Readonly<Record<string, readonly [name: string, type: Family['type'], help: string, per: number]>> = {
+const MEMBER_METRICS: Readonly<
+  Record<string, readonly [name: string, type: Family['type'], help: string, divisor: number]>
+> = {
   up: ['member_up', 'gauge', '1 if the member responded.', 1],
   answer_time: ['member_answer_seconds', 'gauge', 'Response time of the member.', 1000],
   lag: ['member_lag_transactions', 'gauge', 'Number of transactions behind the leader.', 1],
@@ -99,16 +111,16 @@ function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly 
   })
   const memberSamples = (value: (member: MemberHealth) => number | null) =>
     members.flatMap((member): Sample[] => {
-      const sampled = value(member)
-      return sampled === null ? [] : [[labels(member), sampled]]
+      const sampleValue = value(member)
+      return sampleValue === null ? [] : [[labels(member), sampleValue]]
     })
-  const families = Object.entries(NAMES).map(([metric, [name, type, help, per]]): Family => {
+  const families = Object.entries(MEMBER_METRICS).map(([metricName, [name, type, help, divisor]]): Family => {
     const samples = memberSamples((member) => {
       const host = hostOf(member)
-      const found = metrics.find(
-        (candidate) => candidate.name === metric && candidate.host === host && candidate.member === member.id,
+      const metric = metrics.find(
+        (candidate) => candidate.name === metricName && candidate.host === host && candidate.member === member.id,
       )
-      return found === undefined ? null : found.value / per
+      return metric === undefined ? null : metric.value / divisor
     })
     return { name: `zkops_${name}`, type, help, samples }
   })
@@ -145,6 +157,10 @@ function familiesText(families: readonly Family[]): string {
 
 function labelsText(labels: Labels): string {
   return Object.entries(labels)
-    .map(([name, value]) => `${name}="${value.replace(/[\\"\n]/g, (char) => (char === '\n' ? '\\n' : `\\${char}`))}"`)
+    .map(([name, value]) => `${name}="${escapeLabel(value)}"`)
     .join(',')
+}
+
+function escapeLabel(value: string): string {
+  return value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')
 }

@@ -4,12 +4,15 @@ import { DAY_MS, HOUR_MS, spanText } from '../../support/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, STATUS_COLORS, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
-import { colorByState, ensembleSentence, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
+import { ensembleSentence } from '../ensemble/sentence.ts'
+import { colorByState, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
 import { isSetupLimit, notCheckedLines, notCheckedSummary } from './not-checked.ts'
 
 export function healthText(result: HealthResult, style: Style): string {
   const { color, verbose } = style
-  const passed = result.checks.flatMap(({ code, status }) => (status === 'ok' ? code.slice('health.'.length) : []))
+  const passedRules = result.checks
+    .filter(({ status }) => status === 'ok')
+    .map(({ code }) => code.slice('health.'.length))
   const findings = verbose ? result.findings : result.findings.filter((finding) => !isSetupLimit(finding))
   const notChecked = verbose ? notCheckedLines(result.checks) : notCheckedSummary(result)
   const isRecovered = result.silence === null && result.changes?.every(({ kind }) => kind === 'ended')
@@ -23,10 +26,10 @@ export function healthText(result: HealthResult, style: Style): string {
   return [
     `${color.bold(printable(result.ensemble))}: ${status}: ${ensembleSentence(result)}\n`,
     silence,
-    ...(result.changes === null ? [NO_STATE] : (result.changes ?? []).map(changeText)),
-    findingsText(findings, style, passed.length),
+    changesText(result),
+    findingsText(findings, style, passedRules.length),
     ...notChecked.map((line) => `${printable(line)}\n`),
-    verbose && passed.length > 0 ? `passed: ${passed.join(', ')}\n` : '',
+    verbose && passedRules.length > 0 ? `passed: ${passedRules.join(', ')}\n` : '',
     memberTable(result, style),
     result.next === undefined || isRecovered ? '' : `next: ${printable(result.next)}\n`,
   ].join('')
@@ -34,20 +37,29 @@ export function healthText(result: HealthResult, style: Style): string {
 
 const NO_STATE = 'No state is kept, so every run reports every fault. Pass --state with a writable file.\n'
 
+/** `changes` is absent unless it was requested, and null if there is no state to compare with. */
+function changesText({ changes = [] }: HealthResult): string {
+  return changes === null ? NO_STATE : changes.map(changeText).join('')
+}
+
 function changeText({ kind, code, member, subject, since, durationMs, times }: FaultChange): string {
   const place = [member && `server ${member}`, subject].filter(Boolean).join(', ')
+  const title = place === '' ? `${kind}: ${code}` : `${kind}: ${code} (${place})`
   const start = `${kind === 'event' ? 'seen at' : 'since'} ${since.replace(/\.\d+/, '')}`
   const singleSpan = kind === 'ended' ? 'lasted' : 'for'
   const span = times > 1 ? `${times} times in` : singleSpan
   const duration = durationMs === 0 ? '' : `, ${span} ${durationText(durationMs)}`
   const notice = kind === 'recurring' ? '; it comes and goes, and is not reported at every turn' : ''
-  return `${printable(`${kind}: ${code}${place && ` (${place})`}`)} ${start}${duration}${notice}\n`
+  return `${printable(title)} ${start}${duration}${notice}\n`
 }
+
+const MINUTE_MS = 60_000
 
 /** `40 s`, `12 min`, `1 h 55 min` or `3 d 4 h`. */
 function durationText(ms: number): string {
   const rest = ms % (ms < DAY_MS ? HOUR_MS : DAY_MS)
-  return rest === ms || rest < 60_000 ? spanText(ms) : `${spanText(ms)} ${spanText(rest)}`
+  const hasOneUnit = ms < HOUR_MS || rest < MINUTE_MS
+  return hasOneUnit ? spanText(ms) : `${spanText(ms)} ${spanText(rest)}`
 }
 
 /** `tableText` gives the same layout, but its library would take a tenth of the time of a check. */

@@ -1,8 +1,8 @@
 /* Renders Markdown pages for a terminal, pipe or pager: wrapped, indented, and coloured if colours are enabled. */
 import type { MarkedToken, Token, Tokens } from 'marked'
 import wrapAnsi from 'wrap-ansi'
+import type { TableDisplay } from '../common/fitted-table.ts'
 import type { Style } from '../common/style.ts'
-import type { TableDisplay } from '../common/table.ts'
 import { padded, widest } from '../common/width.ts'
 import { contentTokens, markdownTokens, markerOf, pageOf } from './tokens.ts'
 
@@ -33,14 +33,15 @@ function blockText(block: MarkedToken, width: number, style: Style): Lines {
   const { color } = style
   switch (block.type) {
     case 'heading': {
-      const text = inlineText(block.tokens, style, block.depth < 3)
+      const isMainHeading = block.depth <= 2
+      const text = inlineText(block.tokens, style, isMainHeading)
       return wrapped(text, width).map((line) => color.bold(line))
     }
     case 'paragraph':
     case 'text':
       return wrapped(inlineText(block.tokens, style), width)
     case 'blockquote':
-      return blocksText(block.tokens, width - 2, style).map((line) => `> ${line}`)
+      return blocksText(block.tokens, width - '> '.length, style).map((line) => `> ${line}`)
     // Code is never wrapped, so that commands can be copied.
     case 'code':
       return block.text.split('\n').map((line) => (line === '' ? '' : `${INDENT}${INDENT}${color.cyan(line)}`))
@@ -69,40 +70,55 @@ function listText(list: Tokens.List, width: number, style: Style): Lines {
 
 /** If the table is too wide, its widest columns wrap. If single words still do not fit, each row becomes a list. */
 function tableLines(rows: readonly Lines[], width: number, style: Style): Lines {
-  const cells = rows[0]!.map((_, c) => rows.map((row) => row[c]!))
-  const columns = cells.map((column) => Math.max(1, widest(column)))
-  const minWidths = cells.map((column) => Math.max(1, widest(column.flatMap((cell) => cell.split(' ')))))
-  const excessWidth = (widths: readonly number[]) =>
-    widths.reduce((sum, columnWidth) => sum + columnWidth + GAP.length, -GAP.length) - width
-  if (excessWidth(minWidths) > 0) return rowLists(rows, width, style)
-  while (excessWidth(columns) > 0) {
-    const shrinkable = columns.map((column, c) => (column > minWidths[c]! ? column : 0))
-    columns[shrinkable.indexOf(Math.max(...shrinkable))]!--
-  }
+  const [head = [], ...body] = rows
+  const columns = head.map((_, i) => rows.map((row) => row[i]!))
+  const widths = fittingWidths(columns, width)
+  if (widths === undefined) return rowLists(head, body, width, style)
+
   // Once the first column wraps, only a blank line shows where a row begins.
-  const separator = columns[0]! < widest(cells[0]!) ? [''] : []
-  return rows.flatMap((row, r) => {
-    const parts = row.map((cell, c) => wrapped(cell, columns[c]!))
-    const lines = Array.from({ length: Math.max(...parts.map(({ length }) => length)) }, (_, at) =>
-      parts
-        .map((part, c) => padded(part[at] ?? '', columns[c]!))
-        .join(GAP)
-        .trimEnd(),
-    )
-    return r === 0 ? lines.map((line) => style.color.bold(line)) : [...separator, ...lines]
+  const separator = widths[0]! < widest(columns[0]!) ? [''] : []
+  const headLines = rowLines(head, widths).map((line) => style.color.bold(line))
+  return [...headLines, ...body.flatMap((row) => [...separator, ...rowLines(row, widths)])]
+}
+
+/** Narrows the widest columns, but none below its longest word. Undefined if the table cannot fit. */
+function fittingWidths(columns: readonly Lines[], width: number): readonly number[] | undefined {
+  const widths = columns.map((cells) => Math.max(1, widest(cells)))
+  const minWidths = columns.map((cells) => Math.max(1, widest(cells.flatMap((cell) => cell.split(' ')))))
+  if (tableWidth(minWidths) > width) return undefined
+
+  while (tableWidth(widths) > width) {
+    const shrinkableColumns = [...widths.keys()].filter((i) => widths[i]! > minWidths[i]!)
+    const widestColumn = shrinkableColumns.reduce((a, b) => (widths[b]! > widths[a]! ? b : a))
+    widths[widestColumn]!--
+  }
+  return widths
+}
+
+function tableWidth(widths: readonly number[]): number {
+  return widths.reduce((sum, width) => sum + width, 0) + GAP.length * (widths.length - 1)
+}
+
+function rowLines(row: Lines, widths: readonly number[]): Lines {
+  const wrappedCells = row.map((cell, i) => wrapped(cell, widths[i]!))
+  const height = Math.max(...wrappedCells.map(({ length }) => length))
+  return Array.from({ length: height }, (_, lineIndex) => {
+    const parts = wrappedCells.map((lines, i) => padded(lines[lineIndex] ?? '', widths[i]!))
+    return parts.join(GAP).trimEnd()
   })
 }
 
 /** Prints each row's first cell as a heading, and the other cells below it, labelled with their column headers. */
-function rowLists([head, ...rows]: readonly Lines[], width: number, style: Style): Lines {
-  return rows.flatMap(([first = '', ...others], r) => [
-    ...(r === 0 ? [] : ['']),
-    ...wrapped(first, width).map((line) => style.color.bold(line)),
-    ...others.flatMap((text, c) => {
-      const labelled = text === '' || head![c + 1] === '' ? text : `${head![c + 1]}: ${text}`
-      return wrapped(labelled, width - INDENT.length).map((line) => INDENT + line)
-    }),
-  ])
+function rowLists(head: Lines, rows: readonly Lines[], width: number, style: Style): Lines {
+  const labels = head.slice(1)
+  return rows.flatMap(([title = '', ...cells], rowIndex) => {
+    const lines = wrapped(title, width).map((line) => style.color.bold(line))
+    for (const [i, cell] of cells.entries()) {
+      const text = cell === '' || labels[i] === '' ? cell : `${labels[i]}: ${cell}`
+      lines.push(...wrapped(text, width - INDENT.length).map((line) => INDENT + line))
+    }
+    return rowIndex === 0 ? lines : ['', ...lines]
+  })
 }
 
 /** A word that is wider than `width` gets a line of its own. */

@@ -2,17 +2,17 @@ import type { ReconfigShowResult } from '../../operations/reconfig/show.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { orDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
-import { type Column, fittedTableText, type TableDisplay } from '../common/table.ts'
+import { type Column, fittedTableText, type TableDisplay } from '../common/fitted-table.ts'
 
 /** Prints the servers in the newest configuration, which members agree with it, and the findings. */
-export function reconfigText(shown: ReconfigShowResult, terminal: TableDisplay): string {
+export function reconfigText(result: ReconfigShowResult, terminal: TableDisplay): string {
   const { style } = terminal
   const { color } = style
-  const { ensemble, servers, pending, findings } = shown
-  const table = servers.length === 0 ? '' : fittedTableText(servers, serverColumns(shown), terminal)
+  const { ensemble, servers, pending, findings } = result
+  const table = servers.length === 0 ? '' : fittedTableText(servers, serverColumns(result), terminal)
   const proposal = pending === null ? '' : `${color.yellow(`pending: ${hex64(pending)}`)}\n`
   const findingsOutput = findingsText(findings, style)
-  return `${color.bold(ensemble)}: ${headline(shown)}\n${table}${proposal}${findingsOutput === '' ? '' : `\n${findingsOutput}`}`
+  return `${color.bold(ensemble)}: ${headline(result)}\n${table}${proposal}${findingsOutput === '' ? '' : `\n${findingsOutput}`}`
 }
 
 function headline({ version, leader, quorumSystem, servers, byMember, findings }: ReconfigShowResult): string {
@@ -24,8 +24,8 @@ function headline({ version, leader, quorumSystem, servers, byMember, findings }
   // Exclude joiners, which have also adopted the configuration but are not members.
   const members = byMember.filter(({ id }) => servers.some((server) => server.id === id))
   const agreement = `${members.filter(({ agrees }) => agrees).length} of ${servers.length} members agree`
-  const lead = leader === null ? 'no leader found' : `leader ${leader}`
-  return `version ${hex64(version)}, ${voters} voters (${quorumSystem}), ${agreement}; ${lead}`
+  const leaderText = leader === null ? 'no leader found' : `leader ${leader}`
+  return `version ${hex64(version)}, ${voters} voters (${quorumSystem}), ${agreement}; ${leaderText}`
 }
 
 type Server = ReconfigShowResult['servers'][number]

@@ -9,7 +9,7 @@ import type { PlatformState } from '../../../src/net/platform/model.ts'
 import { judge, statusOf } from '../../../src/operations/health/judge.ts'
 import { chosenRules } from '../../../src/operations/health/limits.ts'
 import { healthView } from '../../../src/operations/health/view.ts'
-import { ensembleSentence } from '../../../src/render/ensemble/status.ts'
+import { ensembleSentence } from '../../../src/render/ensemble/sentence.ts'
 import { EXPECTED, limits, overview } from './rule-views.ts'
 
 const RULES = chosenRules(['no-spare', 'no-quorum', 'no-answer', 'member-down', 'member-unreachable'], [])

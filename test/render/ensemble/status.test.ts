@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import type { MemberHealth } from '../../../src/ensemble/member-status.ts'
 import type { EnsembleStatus } from '../../../src/operations/ensemble/status.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { ensembleSentence, ensembleStatusText, latencyText } from '../../../src/render/ensemble/status.ts'
+import { ensembleSentence } from '../../../src/render/ensemble/sentence.ts'
+import { ensembleStatusText, latencyText } from '../../../src/render/ensemble/status.ts'
 
 test.each([
   [0, '0 ms'],
