@@ -16,9 +16,10 @@ export class ArchiveReplay {
   readonly #source: Source
   readonly #stop = new AbortController()
   #running: Promise<void> | undefined
-  #finished: (VerificationResult & { readonly timeline: number }) | undefined
+  #pendingResult: (VerificationResult & { readonly timeline: number }) | undefined
   #failure: { readonly error: unknown } | undefined
-  #covered = ''
+  /** Identifies the history and the snapshot of the last completed replay. */
+  #replayedState = ''
   #dueMs = 0
 
   constructor(source: Source) {
@@ -35,31 +36,35 @@ export class ArchiveReplay {
   ): Promise<VerificationResult | undefined> {
     const state = `${timeline} ${history.headZxid} ${history.snapshots.length} ${listing.snapshots.at(-1)?.name}`
     const isDue = isUrgent || Date.now() >= this.#dueMs
-    if (this.#running === undefined && state !== this.#covered && isDue) {
-      const startedMs = Date.now()
-      this.#running = new SourceReplay(this.#source, { signal: this.#stop.signal, progress: noProgress })
-        .verify(listing, history, true)
-        .then((verified) => {
-          this.#finished = { ...verified, timeline }
-          if (verified.mark !== undefined) this.#covered = state
-        })
-        .catch((error) => {
-          this.#failure = { error }
-        })
-        .finally(() => {
-          this.#dueMs = Date.now() + Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * (Date.now() - startedMs))
-          this.#running = undefined
-        })
+    if (this.#running === undefined && state !== this.#replayedState && isDue) {
+      this.#start(timeline, history, listing, state)
     }
     if (this.#running !== undefined) await Promise.race([this.#running, sleep(waitMs, undefined, { ref: false })])
 
-    const finished = this.#finished
+    const result = this.#pendingResult
     const failure = this.#failure
-    this.#finished = undefined
+    this.#pendingResult = undefined
     this.#failure = undefined
     if (failure !== undefined) throw failure.error
-    if (finished?.mark !== undefined) this.mark = { timeline: finished.timeline, ...finished.mark }
-    return finished
+    if (result?.mark !== undefined) this.mark = { timeline: result.timeline, ...result.mark }
+    return result
+  }
+
+  #start(timeline: number, history: History, listing: Listing, state: string): void {
+    const startedMs = Date.now()
+    this.#running = new SourceReplay(this.#source, { signal: this.#stop.signal, progress: noProgress })
+      .verify(listing, history, true)
+      .then((verification) => {
+        this.#pendingResult = { ...verification, timeline }
+        if (verification.mark !== undefined) this.#replayedState = state
+      })
+      .catch((error) => {
+        this.#failure = { error }
+      })
+      .finally(() => {
+        this.#dueMs = Date.now() + Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * (Date.now() - startedMs))
+        this.#running = undefined
+      })
   }
 
   async stop(): Promise<void> {

@@ -12,8 +12,8 @@ import { hex64 } from '../../support/bigint.ts'
 import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { Archiver, type ArchiverOptions, LAST_PASS_MS, REPEAT_FINDING_MS } from './archiver.ts'
-import { EmptySourceError } from './ship/identify.ts'
 import { lastLoggedZxid } from './ship/records.ts'
+import { EmptySourceError } from './ship/timeline-matcher.ts'
 import { localSource } from './source/local.ts'
 import type { Source } from './source/source.ts'
 
@@ -30,14 +30,15 @@ export interface ArchiveOptions extends LayoutOptions, ArchiverOptions {
 /** Runs until the signal fires. Returns whether the last pass stored everything. Throws if it cannot start, or if the data is refused. */
 export async function archive(options: ArchiveOptions): Promise<boolean> {
   const settings = await backupSettings(options.repository)
+  // After the stop signal, the last pass has LAST_PASS_MS to finish before its work is aborted too.
   const work = new AbortController()
   options.signal.addEventListener('abort', () =>
     setTimeout(() => work.abort(options.signal.reason), LAST_PASS_MS).unref(),
   )
   const openSource = async (): Promise<Source> => {
-    const opened = await localSource(options, work.signal)
-    await opened.list()
-    return opened
+    const candidate = await localSource(options, work.signal)
+    await candidate.list()
+    return candidate
   }
 
   // An unattended archiver may start before the server creates its directories. In other cases, fail at once.
@@ -49,26 +50,15 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
     if (repository.isNew) options.onCreated(repository)
     options.onStart(source.label, repository.store.location)
     archiver = new Archiver(new Catalog(repository, true), source, options, work.signal)
-    for (let isLast = false; !isLast; ) {
-      isLast = options.signal.aborted
-      const started = performance.now()
-      try {
-        isComplete = (await archiver.pass(isLast)) && isLast
-      } catch (error) {
-        await archiver.detach()
-        if (isLast || !isTransient(error)) throw error
-        archiver.report(backupFinding('backup.retrying', 'error', `${error.message}; retrying`))
-      }
-      const rest = options.intervalMs - (performance.now() - started)
-      await sleep(Math.max(0, rest), undefined, { signal: options.signal }).catch(() => {})
-    }
+    isComplete = await runPasses(archiver, options)
   }
 
-  const open = (): Promise<void> =>
+  const runInRepository = (): Promise<void> =>
     withRepository(settings, { signal: work.signal, write: true, create: !options.noCreate }, run)
   try {
-    await retryUntilAvailable(open, options).catch((error) => {
+    await retryUntilAvailable(runInRepository, options).catch((error) => {
       if (!options.signal.aborted || !(error instanceof ZkopsError)) throw error
+      // A member without transactions leaves nothing unsaved.
       isComplete = error instanceof EmptySourceError
       failure = work.signal.aborted ? `it took more than ${LAST_PASS_MS / 1000} s` : error.message
     })
@@ -80,10 +70,28 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
   }
 }
 
+/** Runs a pass in each interval, and one more after the stop signal. Returns whether that one stored everything. */
+async function runPasses(archiver: Archiver, { signal, intervalMs }: ArchiveOptions): Promise<boolean> {
+  while (true) {
+    const isLast = signal.aborted
+    const startedMs = performance.now()
+    try {
+      const isComplete = await archiver.pass(isLast)
+      if (isLast) return isComplete
+    } catch (error) {
+      await archiver.detach()
+      if (isLast || !isTransient(error)) throw error
+      archiver.report(backupFinding('backup.retrying', 'error', `${error.message}; retrying`))
+    }
+    const remainingMs = intervalMs - (performance.now() - startedMs)
+    await sleep(Math.max(0, remainingMs), undefined, { signal }).catch(() => {})
+  }
+}
+
 async function unsavedFinding(source: Source, storedZxid: bigint | undefined, why: string): Promise<Finding> {
   const lastZxid = await lastLoggedZxid(source).catch(() => undefined)
-  const unsaved = unsavedText(storedZxid, lastZxid)
-  return backupFinding('backup.unsaved', 'error', `the last pass failed: ${why}; ${unsaved}`, {
+  const lossText = unsavedText(storedZxid, lastZxid)
+  return backupFinding('backup.unsaved', 'error', `the last pass failed: ${why}; ${lossText}`, {
     evidence: { storedZxid, lastZxid },
   })
 }
@@ -98,12 +106,13 @@ function unsavedText(storedZxid: bigint | undefined, lastZxid: bigint | undefine
 
 /** Retries startup on the errors that a running archiver retries, because an exiting sidecar makes its pod unready. */
 async function retryUntilAvailable<T>(
-  open: () => Promise<T>,
+  attempt: () => Promise<T>,
   { signal, intervalMs, onFinding }: ArchiveOptions,
 ): Promise<T> {
-  for (let reportedMs = 0; ; ) {
+  let reportedMs = 0
+  while (true) {
     try {
-      return await open()
+      return await attempt()
     } catch (error) {
       if (signal.aborted || !isTransient(error)) throw error
       if (Date.now() - reportedMs >= REPEAT_FINDING_MS) {

@@ -39,6 +39,9 @@ export const LAST_PASS_MS = 20_000
 /** The last pass waits this long for background work, which leaves time to store the logs. */
 const LAST_SNAPSHOT_WAIT_MS = LAST_PASS_MS / 2
 const LAST_REPLAY_WAIT_MS = LAST_PASS_MS / 4
+/** Any other pass waits for background work for only a fraction of the interval. */
+const WAITS_PER_INTERVAL = 5
+const OBJECT_PATHS = /\S*\/(timelines|manifests|tmp)\/\S+/g
 const REFRESH_MS = 600_000
 /** An idle archiver writes a new status after this many intervals. */
 const IDLE_INTERVALS = 3
@@ -83,8 +86,8 @@ export class Archiver {
     for (;;) {
       const attachment = await this.#attach()
       try {
-        const isComplete = await this.#store(attachment, isLast)
-        if (isComplete !== undefined) return isComplete
+        const outcome = await this.#store(attachment, isLast)
+        if (outcome !== 'member-changed') return outcome === 'complete'
       } catch (error) {
         if (!(error instanceof SourceChanged)) throw error
       }
@@ -98,28 +101,29 @@ export class Archiver {
     return timeline === undefined ? undefined : this.#catalog.history(timeline).headZxid
   }
 
-  /** Returns undefined if the member has changed, and has to be identified again. */
-  async #store(attachment: Attachment, isLast: boolean): Promise<boolean | undefined> {
+  /** A member that has changed has to be identified again. */
+  async #store(attachment: Attachment, isLast: boolean): Promise<'complete' | 'incomplete' | 'member-changed'> {
     const { shipper, snapshots } = attachment
     const startedMs = Date.now()
-    const usualWaitMs = this.#options.intervalMs / 5
+    const usualWaitMs = this.#options.intervalMs / WAITS_PER_INTERVAL
     snapshots.start(await this.#source.list())
     // A small snapshot is published in the same pass. A large one continues in the background.
-    const stored = await snapshots.collect(isLast ? LAST_SNAPSHOT_WAIT_MS : usualWaitMs)
+    const storedSnapshots = await snapshots.collect(isLast ? LAST_SNAPSHOT_WAIT_MS : usualWaitMs)
     const listing = await this.#source.list()
     const isSame = identityOf(listing) === attachment.identity && shipper.logs.isValid()
     const deadline = isLast ? Number.POSITIVE_INFINITY : performance.now() + this.#options.intervalMs
-    if (!isSame) return undefined
+    if (!isSame) return 'member-changed'
 
     const logs = await shipper.logs.ship(listing, deadline)
-    for (const entry of stored.entries) shipper.addSnapshot(entry)
+    for (const entry of storedSnapshots.entries) shipper.addSnapshot(entry)
     await shipper.commit(listing, logs.isAtEnd)
-    const findings = [...listing.findings, ...stored.findings, ...logs.findings]
+    const findings = [...listing.findings, ...storedSnapshots.findings, ...logs.findings]
+
     const { id } = shipper.timeline
     const waitMs = isLast ? LAST_REPLAY_WAIT_MS : usualWaitMs
-    const replayed = await this.#replay.advance(id, this.#catalog.history(id), listing, waitMs, isLast)
-    if (replayed?.mark !== undefined) {
-      await recordReplay(this.#catalog, 'archive', this.#replay.mark!, true)
+    const replayResult = await this.#replay.advance(id, this.#catalog.history(id), listing, waitMs, isLast)
+    if (replayResult?.mark !== undefined) {
+      await recordReplay(this.#catalog, 'archive', this.#replay.mark!, { isFirstOnly: true })
       this.#hasNewData = true
     }
     if (this.#hasNewData && snapshots.isIdle) {
@@ -131,7 +135,7 @@ export class Archiver {
     const isComplete = logs.complete && !hasError(listing.findings)
     if (isComplete) await this.#confirm(shipper.timeline.id, startedMs)
     await writeIndex(this.#catalog, 'archive')
-    return isComplete
+    return isComplete ? 'complete' : 'incomplete'
   }
 
   async close(): Promise<void> {
@@ -140,19 +144,21 @@ export class Archiver {
   }
 
   async detach(): Promise<void> {
-    const attached = this.#attached
+    const attachment = this.#attached
     this.#attached = undefined
-    attached?.stop.abort()
-    await attached?.snapshots.settled()
-    await attached?.shipper.logs.close()
+    attachment?.stop.abort()
+    await attachment?.snapshots.settled()
+    await attachment?.shipper.logs.close()
   }
 
   /** Reports a problem when it first appears. Errors are repeated periodically while they persist. */
   report(finding: Finding): void {
     // The names of objects differ between attempts.
-    const name = finding.message.replace(/\S*\/(timelines|manifests|tmp)\/\S+/g, '')
-    const last = this.#reported.get(name)
-    if (last !== undefined && (finding.severity !== 'error' || Date.now() - last < REPEAT_FINDING_MS)) return
+    const name = finding.message.replace(OBJECT_PATHS, '')
+    const reportedMs = this.#reported.get(name)
+    if (reportedMs !== undefined && (finding.severity !== 'error' || Date.now() - reportedMs < REPEAT_FINDING_MS)) {
+      return
+    }
     this.#reported.set(name, Date.now())
     this.#options.onFinding(finding)
   }
@@ -160,10 +166,11 @@ export class Archiver {
   async #attach(): Promise<Attachment> {
     const listing = await this.#source.list()
     const identity = identityOf(listing)
-    const current = this.#attached
-    const isDue = current?.snapshots.isIdle && Date.now() - current.sinceMs > REFRESH_MS
-    const isValid = current?.identity === identity && current.shipper.logs.isValid() && !current.shipper.permit.isStale
-    if (isValid && !isDue) return current
+    const attachment = this.#attached
+    const isRefreshDue = attachment?.snapshots.isIdle && Date.now() - attachment.sinceMs > REFRESH_MS
+    const isValid =
+      attachment?.identity === identity && attachment.shipper.logs.isValid() && !attachment.shipper.permit.isStale
+    if (isValid && !isRefreshDue) return attachment
     await this.detach()
     const stop = new AbortController()
     const shipper = await Shipper.attach(await this.#catalog.refresh(), this.#source, listing, {
@@ -214,7 +221,7 @@ function identityOf({ currentEpoch, acceptedEpoch, marker, logs, snapshots }: Li
 
 function eventOf(object: LogEntry | SnapshotEntry): ArchiveEvent {
   const { timeline, size: bytes, key } = object
-  const common = { time: new Date(), timeline, bytes, key }
-  if ('last' in object) return { ...common, kind: 'log', fromZxid: object.first.zxid, toZxid: object.last.zxid }
-  return { ...common, kind: 'snapshot', fromZxid: object.zxid, toZxid: object.endZxid }
+  const event = { time: new Date(), timeline, bytes, key }
+  if ('last' in object) return { ...event, kind: 'log', fromZxid: object.first.zxid, toZxid: object.last.zxid }
+  return { ...event, kind: 'snapshot', fromZxid: object.zxid, toZxid: object.endZxid }
 }

@@ -2,11 +2,12 @@
  * backup create: identifies the member, stores the snapshots and then the transactions that the repository lacks, and
  * publishes them in a manifest. The new objects are read back, and the newest state is replayed against its digests.
  */
-import { Catalog, timelineKey } from '../../backup/catalog.ts'
+
+import { Catalog } from '../../backup/catalog.ts'
 import { Compressor } from '../../backup/compressor.ts'
 import { checkObject } from '../../backup/download.ts'
-import { backupFinding } from '../../backup/findings.ts'
-import { encodeDocument, type LogEntry, type SnapshotEntry, type TimelineDocument } from '../../backup/format.ts'
+import type { LogEntry, SnapshotEntry } from '../../backup/format.ts'
+import type { History } from '../../backup/history.ts'
 import { damagedFindings, gapsOf } from '../../backup/history-findings.ts'
 import { multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { writeIndex } from '../../backup/manifest-index.ts'
@@ -14,7 +15,6 @@ import { replayState, replaysOf } from '../../backup/replay-marks.ts'
 import { type Repository, timestampedName, withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { countTransactions, spanOf } from '../../backup/spans.ts'
-import { listAll } from '../../backup/store/object-store.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import type { Check } from '../../support/change.ts'
@@ -24,8 +24,9 @@ import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import type { TaskContext } from '../../support/progress.ts'
+import { lostObjects, replaceTimelineDocument, retireLostObjects } from './lost-objects.ts'
 import { confirmCurrent, recordReplay } from './recorded-replay.ts'
-import { SourceReplay } from './replay-source.ts'
+import { SourceReplay, type VerificationResult } from './replay-source.ts'
 import { SourceChanged } from './ship/permit.ts'
 import { Shipper } from './ship/shipper.ts'
 import { openSource, type SourceOptions } from './source/open.ts'
@@ -103,29 +104,29 @@ interface Attempt extends CreateOptions {
 async function backUp(
   catalog: Catalog,
   source: Source,
-  first: Listing,
+  firstListing: Listing,
   options: Attempt,
 ): Promise<CreateResult | undefined> {
   const { repository } = catalog
-  const added: (LogEntry | SnapshotEntry)[] = []
-  const lost = await lostObjects(catalog)
-  const shipper = await Shipper.attach(catalog, source, first, {
+  const newObjects: (LogEntry | SnapshotEntry)[] = []
+  const lostEntries = await lostObjects(catalog)
+  const shipper = await Shipper.attach(catalog, source, firstListing, {
     ...options,
     kind: 'create',
     kernel: createKernel(),
     compressor: new Compressor({ parallel: true }),
-    lost: new Set(lost.map(({ key }) => key)),
+    lost: new Set(lostEntries.map(({ key }) => key)),
     onStore: (zxid, listing) => options.replay.advance(zxid, listing),
-    onCommit: (objects) => added.push(...objects),
+    onCommit: (objects) => newObjects.push(...objects),
   })
   const timeline = shipper.timeline.id
   const oldGaps = gapsOf(catalog.history(timeline))
-  const shipped = await shipFiles(shipper, source, first, options)
-  if (shipped === undefined) return undefined
-  const { listing, findings } = shipped
+  const shipment = await shipFiles(shipper, source, firstListing, options)
+  if (shipment === undefined) return undefined
+  const { listing, findings } = shipment
 
   await replaceTimelineDocument(catalog, shipper.timeline)
-  findings.push(...(await retire(catalog, timeline, lost)), ...damagedFindings(catalog, 'warning'))
+  findings.push(...(await retireLostObjects(catalog, timeline, lostEntries)), ...damagedFindings(catalog, 'warning'))
   const history = catalog.history(timeline)
   if (history.headZxid === undefined) {
     throw new ZkopsError('input.no-snapshots', `${source.label} contains no intact snapshot or transaction`, {
@@ -133,18 +134,13 @@ async function backUp(
     })
   }
 
-  const isReplayed =
-    added.length === 0 && replayState(history, replaysOf(catalog, timeline)).replayedZxid === history.headZxid
-  const [, replay] = await Promise.all([
-    mapConcurrent(added, PARALLEL_CHECKS, (object) => checkObject(repository, object, options.signal)),
-    isReplayed ? undefined : options.replay.verify(listing, history),
-  ])
-  if (replay?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...replay.mark })
+  const replay = await verifyStored(catalog, { timeline, history, listing, newObjects }, options)
+  // A failed replay has already reported the digest mismatch.
   const isFailed = replay?.mark?.failed === true
-  const stored = sourceFindings(catalog, timeline, source.label, listing, oldGaps).filter(
+  const historyFindings = sourceFindings(catalog, timeline, source.label, listing, oldGaps).filter(
     ({ code }) => code !== 'backup.digest' || !isFailed,
   )
-  findings.push(...(replay?.findings ?? []), ...stored, ...multipleTimelineFindings(catalog))
+  findings.push(...(replay?.findings ?? []), ...historyFindings, ...multipleTimelineFindings(catalog))
   if (!hasError(findings.filter(({ code }) => code !== 'backup.digest'))) {
     const status = { confirmedMs: options.startedMs, source: source.label, serverSeen: await source.isRunning() }
     const servedMs = source.isServing ? options.startedMs : undefined
@@ -156,7 +152,7 @@ async function backUp(
   const readBack = {
     check: 'objects',
     ok: true,
-    detail: `${plural(added.length, 'new object')} read back with the same SHA-256`,
+    detail: `${plural(newObjects.length, 'new object')} read back with the same SHA-256`,
   }
   const verified = replay === undefined ? [] : [readBack, replay.check]
   return {
@@ -164,7 +160,7 @@ async function backUp(
     created: repository.isNew,
     source: source.label,
     timeline,
-    added: summarizeAdded(added),
+    added: summarizeAdded(newObjects),
     ranges,
     gaps,
     verified,
@@ -172,20 +168,45 @@ async function backUp(
   }
 }
 
+interface StoredBackup {
+  readonly timeline: number
+  readonly history: History
+  readonly listing: Listing
+  readonly newObjects: readonly (LogEntry | SnapshotEntry)[]
+}
+
+/** Reads the new objects back, and replays the newest state. Undefined if an earlier backup has replayed that state. */
+async function verifyStored(
+  catalog: Catalog,
+  { timeline, history, listing, newObjects }: StoredBackup,
+  options: Attempt,
+): Promise<VerificationResult | undefined> {
+  const isReplayed =
+    newObjects.length === 0 && replayState(history, replaysOf(catalog, timeline)).replayedZxid === history.headZxid
+  const [, replay] = await Promise.all([
+    mapConcurrent(newObjects, PARALLEL_CHECKS, (object) => checkObject(catalog.repository, object, options.signal)),
+    isReplayed ? undefined : options.replay.verify(listing, history),
+  ])
+  if (replay?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...replay.mark })
+  return replay
+}
+
 /** Stores and publishes the new files. Returns undefined if the source has to be identified again. */
 async function shipFiles(
   shipper: Shipper,
   source: Source,
-  first: Listing,
+  firstListing: Listing,
   options: TaskContext,
 ): Promise<{ listing: Listing; findings: Finding[] } | undefined> {
   const findings = [...shipper.findings]
   try {
     // The logs are listed and read last, so that they reach the end of every fuzzy snapshot.
-    for (const file of shipper.newSnapshots(first)) {
-      const stored = await shipper.storeSnapshot(file)
-      if (stored !== undefined && 'code' in stored) findings.push(stored)
-      else if (stored !== undefined) shipper.addSnapshot(stored)
+    for (const file of shipper.newSnapshots(firstListing)) {
+      const outcome = await shipper.storeSnapshot(file)
+      if (outcome === undefined) continue
+      const isDamageFinding = 'code' in outcome
+      if (isDamageFinding) findings.push(outcome)
+      else shipper.addSnapshot(outcome)
     }
 
     const listing = await source.list()
@@ -210,46 +231,4 @@ function summarizeAdded(objects: readonly (LogEntry | SnapshotEntry)[]): Added {
     txns: countTransactions(logs.map(spanOf)),
     bytes: objects.reduce((sum, { size }) => sum + size, 0),
   }
-}
-
-/** The objects that a manifest lists, but that are missing or have the wrong size. */
-async function lostObjects(catalog: Catalog): Promise<(LogEntry | SnapshotEntry)[]> {
-  const sizes = new Map((await listAll(catalog.repository.store, 'timelines/')).map(({ key, size }) => [key, size]))
-  const isLost = ({ key, size }: LogEntry | SnapshotEntry): boolean => sizes.get(key) !== size
-  const objects = catalog.objects()
-  if (!objects.some(isLost)) return []
-  // An expiry may have deleted them since the manifests were read.
-  const before = new Set(objects.map(({ key }) => key))
-  return (await catalog.refresh()).objects().filter((object) => before.has(object.key) && isLost(object))
-}
-
-/** Replaces a deleted timeline document with one that has no parent, so that the repository passes verification. */
-async function replaceTimelineDocument(catalog: Catalog, timeline: TimelineDocument): Promise<void> {
-  const key = timelineKey(timeline.id)
-  if (catalog.damaged.has(key) && (await catalog.repository.store.putIfAbsent(key, encodeDocument(timeline)))) {
-    catalog.damaged.delete(key)
-  }
-}
-
-/** Retires the lost objects whose content has been stored again, and reports the others. */
-async function retire(
-  catalog: Catalog,
-  timeline: number,
-  lost: readonly (LogEntry | SnapshotEntry)[],
-): Promise<Finding[]> {
-  if (lost.length === 0) return []
-  const rest = catalog.history(timeline, { undecided: true, without: new Set(lost.map(({ key }) => key)) })
-  const isReplaced = (object: LogEntry | SnapshotEntry): boolean => {
-    if (object.timeline !== timeline) return false
-    if ('last' in object) return rest.reachFrom(object.first.zxid - 1n) >= object.last.zxid
-    return rest.snapshots.some(({ zxid }) => zxid === object.zxid)
-  }
-
-  const retired = lost.filter(isReplaced).map(({ key }) => key)
-  if (retired.length > 0) await catalog.commit('create', { retired })
-  const remedy = 'Back up another member, and run "zkops backup verify" to see which points are restorable.'
-  return lost.flatMap((object) => {
-    const message = `${catalog.repository.name(object.key)} is missing or truncated, and this member cannot replace it`
-    return isReplaced(object) ? [] : backupFinding('backup.damaged-object', 'error', message, { remedy })
-  })
 }

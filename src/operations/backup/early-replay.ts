@@ -59,10 +59,11 @@ class LimitedReader {
     for (const file of logs) {
       const log = new LiveLog(file, { kernel, juteMaxbuffer: ANY_JUTE_MAXBUFFER, signal: this.#signal })
       try {
-        if (!(yield* this.#records(log))) return
+        const isWithinLimit = yield* this.#records(log)
+        if (!isWithinLimit) return
         if (file === logs.at(-1)) {
           // The backup may store records that the server appends after this reader has reached the end.
-          await this.#until(() => false)
+          await this.#untilFinalLimit()
           yield* this.#records(log)
         }
         if (log.isStuck) return
@@ -82,6 +83,10 @@ class LimitedReader {
       if (count < batch.count) return false
     }
     return true
+  }
+
+  #untilFinalLimit(): Promise<void> {
+    return this.#until(() => false)
   }
 
   /** Also resolves when the limit is final. */

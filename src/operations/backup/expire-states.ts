@@ -10,14 +10,19 @@ import { maxOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 
+/** Timelines are numbered from 1. The state with id 0 holds the epoch that restores have reserved. */
+const REPOSITORY_STATE = 0
+const NO_SUCCESSOR = 0
+const NEVER_REPLAYED = -1n
+
 /** Returns the succession that retires a timeline, if it is still live. Throws `usage` and `refused.timeline`. */
 export function retirement(catalog: Catalog, timeline: number | undefined): Succession[] {
   if (timeline === undefined) return []
   const { location } = catalog.repository.store
   if (timeline > catalog.timelines.length) throw new ZkopsError('usage', `${location} has no timeline ${timeline}`)
-  const live = liveTimelines(catalog)
-  if (!live.includes(timeline)) return []
-  if (live.length > 1) return [{ timeline, zxid: endOf(catalog, timeline), by: 0 }]
+  const liveIds = liveTimelines(catalog)
+  if (!liveIds.includes(timeline)) return []
+  if (liveIds.length > 1) return [{ timeline, zxid: endOf(catalog, timeline), by: NO_SUCCESSOR }]
   throw new ZkopsError(
     'refused.timeline',
     `cannot retire timeline ${timeline}: it is the only live one in ${location}`,
@@ -38,21 +43,22 @@ export async function newStates(
   { statuses, cutoffMs, retiring }: Expiry,
   signal: AbortSignal,
 ): Promise<{ states: TimelineState[]; findings: Finding[] }> {
-  const states = [catalog.state(0)]
-  const live = liveTimelines(catalog).filter((id) => !retiring.some(({ timeline }) => timeline === id))
-  const findings = live.length > 1 ? multipleTimelineFindings(catalog) : []
+  const keepsEverything = cutoffMs === Number.NEGATIVE_INFINITY
+  const states = [catalog.state(REPOSITORY_STATE)]
+  const liveIds = liveTimelines(catalog).filter((id) => !retiring.some(({ timeline }) => timeline === id))
+  const findings = liveIds.length > 1 ? multipleTimelineFindings(catalog) : []
   // An old timeline is needed to restore any point in time before its successor began.
-  const hasSuccessor = live.length === 1 && coversWindow(catalog, live[0]!, cutoffMs)
+  const hasSuccessor = liveIds.length === 1 && coversWindow(catalog, liveIds[0]!, cutoffMs)
 
   for (const { id, createdMs } of catalog.timelines) {
     const history = catalog.history(id)
     const state = { ...catalog.state(id), acceptedEpoch: catalog.highestEpoch(id) }
     const confirmedMs = statuses.find(({ timeline }) => timeline === id)?.confirmedMs ?? 0
     const activeMs = Math.max(createdMs, history.timeOf(history.headZxid ?? 0n) ?? 0, confirmedMs)
-    const hasRival = live.length > 1 && live.includes(id)
-    if (cutoffMs === Number.NEGATIVE_INFINITY || hasRival) {
+    const hasRival = liveIds.length > 1 && liveIds.includes(id)
+    if (keepsEverything || hasRival) {
       states.push(state)
-    } else if (!live.includes(id) && hasSuccessor && activeMs < cutoffMs) {
+    } else if (!liveIds.includes(id) && hasSuccessor && activeMs < cutoffMs) {
       states.push({ ...state, closed: true })
     } else {
       const limits = { cutoffMs, limitZxid: replayedUpTo(catalog, id) }
@@ -71,7 +77,7 @@ export async function newStates(
 /** Whether a timeline began before the retention period, has been replayed and is restorable. */
 function coversWindow(catalog: Catalog, id: number, cutoffMs: number): boolean {
   const isOldEnough = catalog.timelines[id - 1]!.createdMs < cutoffMs
-  return isOldEnough && replayedUpTo(catalog, id) >= 0n && catalog.history(id).ranges.length > 0
+  return isOldEnough && replayedUpTo(catalog, id) > NEVER_REPLAYED && catalog.history(id).ranges.length > 0
 }
 
 /** Later backups store nothing below the floor zxid, so it is raised only if that frees an object. */
@@ -81,13 +87,13 @@ function withFloor(catalog: Catalog, state: TimelineState, floorZxid: bigint): T
   return freesObject ? { ...state, floorZxid } : state
 }
 
-/** The newest snapshot from which a replay has succeeded, or -1. Earlier releases recorded no replays, and set no limit. */
+/** The newest snapshot from which a replay has succeeded. Those of releases that recorded no replays count too. */
 function replayedUpTo(catalog: Catalog, timeline: number): bigint {
   const { snapshots } = catalog.content(timeline)
   const marks = replaysOf(catalog, timeline)
   const successfulMarks = marks.filter(
     ({ failed, fromZxid }) => !failed && !marks.some((other) => other.failed && other.toZxid === fromZxid),
   )
-  const unrecorded = snapshots.filter(({ seal }) => seal === undefined).map(({ zxid }) => zxid)
-  return [...successfulMarks.map(({ fromZxid }) => fromZxid), ...unrecorded].reduce(maxOf, -1n)
+  const legacySnapshotZxids = snapshots.filter(({ seal }) => seal === undefined).map(({ zxid }) => zxid)
+  return [...successfulMarks.map(({ fromZxid }) => fromZxid), ...legacySnapshotZxids].reduce(maxOf, NEVER_REPLAYED)
 }

@@ -10,7 +10,7 @@ export async function recordReplay(
   catalog: Catalog,
   kind: 'create' | 'archive',
   mark: ReplayMark,
-  isFirstOnly = false,
+  { isFirstOnly = false } = {},
 ): Promise<void> {
   const isKnown = replaysOf(catalog, mark.timeline)
     .filter(({ fromZxid, failed }) => fromZxid === mark.fromZxid && failed === mark.failed)
@@ -33,9 +33,8 @@ export async function confirmCurrent(
   const history = catalog.history(timeline)
   const marks = [...replaysOf(catalog, timeline), ...(replay?.timeline === timeline ? [replay] : [])]
   const { replayedZxid, failedZxid } = replayState(history, marks)
-  if (failedZxid === undefined && (replayedZxid === undefined || history.ranges.at(-1)?.toZxid !== history.headZxid)) {
-    return
-  }
+  const isHeadRestorable = replayedZxid !== undefined && history.ranges.at(-1)?.toZxid === history.headZxid
+  if (failedZxid === undefined && !isHeadRestorable) return
 
   const zxid = replayedZxid ?? 0n
   const servedMs = failedZxid === undefined ? status.servedMs : undefined

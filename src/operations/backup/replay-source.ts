@@ -76,18 +76,18 @@ export class SourceReplay {
   async verify(listing: Listing, history: History, isolate = false): Promise<VerificationResult> {
     // A discarded log may follow a snapshot sync that is not part of the stored history.
     if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n)) {
-      return skipped("a later leader discarded the member's last log")
+      return skippedResult("a later leader discarded the member's last log")
     }
 
     const base = history.bases.findLast(
       ({ snapshot }) => snapshot === null || listing.snapshots.some(({ zxid }) => zxid === snapshot.zxid),
     )
-    if (base === undefined) return skipped('no stored range starts at a snapshot of this member')
+    if (base === undefined) return skippedResult('no stored range starts at a snapshot of this member')
 
-    const start = base.snapshot?.zxid ?? 0n
-    const snapshots = base.snapshot === null ? [] : listing.snapshots.filter(({ zxid }) => zxid <= start)
-    const early = await this.#finishEarly(snapshots.at(-1), base.toZxid).finally(() => this.close())
-    if (early !== undefined) return toVerificationResult(early, start)
+    const startZxid = base.snapshot?.zxid ?? 0n
+    const snapshots = base.snapshot === null ? [] : listing.snapshots.filter(({ zxid }) => zxid <= startZxid)
+    const earlyResult = await this.#finishEarly(snapshots.at(-1), base.toZxid).finally(() => this.close())
+    if (earlyResult !== undefined) return toVerificationResult(earlyResult, startZxid)
 
     const request = {
       ...this.#context,
@@ -95,7 +95,7 @@ export class SourceReplay {
       until: { zxid: base.toZxid },
     }
     const bytes = (): number =>
-      history.between(start, base.toZxid).reduce((sum, { log }) => sum + log.rawBytes, base.snapshot?.rawBytes ?? 0)
+      history.between(startZxid, base.toZxid).reduce((sum, { log }) => sum + log.rawBytes, base.snapshot?.rawBytes ?? 0)
     const run = isolate && bytes() >= MIN_ISOLATE_BYTES ? replayInThread : replay
     const result = await this.#attempt(snapshots.slice(-1), listing, request, run)
     // The previous snapshot is needed to verify a tree whose digest is stale after a restart.
@@ -140,12 +140,12 @@ export class SourceReplay {
     let links: Links | undefined
     try {
       links = await linkFiles(this.#source, snapshots, listing)
-      if (links.purged !== undefined) return skipped(`${links.purged} was purged before it could be replayed`)
+      if (links.purged !== undefined) return skippedResult(`${links.purged} was purged before it could be replayed`)
       return toVerificationResult(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
     } catch (error) {
-      if (isDiskFull(error) || isCode(error, 'stopped.output')) return skipped('cannot write to TMPDIR')
+      if (isDiskFull(error) || isCode(error, 'stopped.output')) return skippedResult('cannot write to TMPDIR')
       if (!isKind(error, 'input')) throw error
-      return skipped('the files changed or could not be replayed')
+      return skippedResult('the files changed or could not be replayed')
     } finally {
       await links?.remove()
     }
@@ -154,8 +154,8 @@ export class SourceReplay {
 
 /** Links the snapshots and the logs that continue the first of them. */
 async function linkFiles(source: Source, snapshots: readonly SourceFile[], listing: Listing): Promise<Links> {
-  const from = listing.logs.findLastIndex(({ zxid }) => zxid <= (snapshots[0]?.zxid ?? 0n) + 1n)
-  const logs = listing.logs.slice(Math.max(0, from))
+  const firstLogIndex = listing.logs.findLastIndex(({ zxid }) => zxid <= (snapshots[0]?.zxid ?? 0n) + 1n)
+  const logs = listing.logs.slice(Math.max(0, firstLogIndex))
   const { directory: linkDirectory, remove } = await temporaryDirectory('zkops-backup-')
   const replayDirectories = { snapshots: [linkDirectory], logs: logs.length === 0 ? [] : [linkDirectory] }
   let bytes = 0
@@ -182,8 +182,11 @@ function toVerificationResult({ proof, findings }: ReplayResult, fromZxid: bigin
   return { check: { check: 'digests', ok: VERDICTS[verdict], detail: text }, findings, mark }
 }
 
-const replayInThread: typeof replay = async (request) => (await import('./replay-thread.ts')).replayInThread(request)
+const replayInThread: typeof replay = async (request) => {
+  const thread = await import('./replay-thread.ts')
+  return thread.replayInThread(request)
+}
 
-function skipped(why: string): VerificationResult {
+function skippedResult(why: string): VerificationResult {
   return { check: { check: 'digests', ok: null, detail: `${why}; run "zkops backup verify"` }, findings: [] }
 }

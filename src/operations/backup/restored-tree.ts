@@ -23,27 +23,32 @@ export interface RestoredTree {
  * `fetchPointInTime` does.
  */
 export async function restoredTree(catalog: Catalog, options: RestoredTreeOptions): Promise<RestoredTree> {
-  const first = await attempt(catalog, options)
-  const { base, timeline, zxid, history } = first.fetched
-  if (first.draft.refused?.code !== 'refused.digest') return first
+  const firstAttempt = await fetchAndDraft(catalog, options)
+  const { base, timeline, zxid, history } = firstAttempt.fetched
+  if (firstAttempt.draft.refused?.code !== 'refused.digest') return firstAttempt
   const hasExactSnapshot = history.snapshots.some(
     (snapshot) => snapshot.exact && snapshot.endZxid === zxid && snapshot !== base.snapshot,
   )
-  const suspect = (hasExactSnapshot ? history.between(zxid - 1n, zxid)[0]?.log : undefined) ?? base.snapshot
-  if (suspect === null) return first
+  // Omitting the last log selects the exact snapshot. Omitting the base snapshot selects the previous one.
+  const lastLog = hasExactSnapshot ? history.between(zxid - 1n, zxid)[0]?.log : undefined
+  const suspectObject = lastLog ?? base.snapshot
+  if (suspectObject === null) return firstAttempt
 
-  const second = await attempt(catalog, { ...options, timeline, at: { zxid }, without: [suspect.key] }).catch(
-    (error) => (error instanceof ZkopsError && !options.signal.aborted ? undefined : Promise.reject(error)),
-  )
-  if (second?.draft.refused !== null) {
-    await second?.fetched.remove()
-    return first
+  const fallback = await fetchAndDraft(catalog, {
+    ...options,
+    timeline,
+    at: { zxid },
+    without: [suspectObject.key],
+  }).catch((error) => (error instanceof ZkopsError && !options.signal.aborted ? undefined : Promise.reject(error)))
+  if (fallback === undefined || fallback.draft.refused !== null) {
+    await fallback?.fetched.remove()
+    return firstAttempt
   }
-  await first.fetched.remove()
-  return { ...second, fetched: { ...second.fetched, text: first.fetched.text } }
+  await firstAttempt.fetched.remove()
+  return { ...fallback, fetched: { ...fallback.fetched, text: firstAttempt.fetched.text } }
 }
 
-async function attempt(catalog: Catalog, options: RestoredTreeOptions): Promise<RestoredTree> {
+async function fetchAndDraft(catalog: Catalog, options: RestoredTreeOptions): Promise<RestoredTree> {
   let draft!: TreeDraft
   const fetched = await fetchPointInTime(catalog, {
     ...options,
@@ -60,8 +65,9 @@ async function attempt(catalog: Catalog, options: RestoredTreeOptions): Promise<
     await fetched.remove()
     throw error
   }
+  // The catalog now separates the two branches, so the point is fetched again.
   await fetched.remove()
-  return attempt(catalog, options)
+  return fetchAndDraft(catalog, options)
 }
 
 /** The file that shows a later backup where the restored data came from. */

@@ -62,22 +62,27 @@ export async function summaryOf(
   statuses: readonly BackupStatus[] = [],
 ): Promise<TimelineSummary> {
   const dateOf = (timeMs: number | null): Date | null => (timeMs === null ? null : new Date(timeMs))
-  const rangesOf = (history: History, spans: readonly Span[]): Promise<RestorableRange[]> =>
-    mapConcurrent(spans, PARALLEL_READS, async ({ fromZxid, toZxid }) => ({
-      fromZxid,
-      toZxid,
-      fromTime: dateOf(await earliestTimeOf(history, fromZxid, catalog.repository, signal)),
-      toTime: dateOf(history.timeOf(toZxid) && (await earliestTimeOf(history, toZxid, catalog.repository, signal))),
-      confirmedZxid: history.lastConfirmed(toZxid),
-    }))
-  const abandoned = await Promise.all(
+  const rangesOf = (branchHistory: History, spans: readonly Span[]): Promise<RestorableRange[]> =>
+    mapConcurrent(spans, PARALLEL_READS, async ({ fromZxid, toZxid }) => {
+      const fromMs = await earliestTimeOf(branchHistory, fromZxid, catalog.repository, signal)
+      const recordedMs = branchHistory.timeOf(toZxid)
+      const toMs = recordedMs ? await earliestTimeOf(branchHistory, toZxid, catalog.repository, signal) : recordedMs
+      return {
+        fromZxid,
+        toZxid,
+        fromTime: dateOf(fromMs),
+        toTime: dateOf(toMs),
+        confirmedZxid: branchHistory.lastConfirmed(toZxid),
+      }
+    })
+  const abandonedRanges = await Promise.all(
     abandonedBranches(catalog, timeline).map((branch) => rangesOf(branch.history, branch.ranges)),
   )
   const { parent, forkZxid } = catalog.timelines.find(({ id }) => id === timeline)!
   const { snapshots, logs } = catalog.content(timeline)
   const marks = replaysOf(catalog, timeline)
   // An archiver records its progress within one snapshot only in its status.
-  const progress = statuses
+  const archiverMarks = statuses
     .filter((status) => status.timeline === timeline && status.live !== undefined)
     .map(({ zxid }) => ({ timeline, fromZxid: zxid, toZxid: zxid }))
   return {
@@ -86,8 +91,8 @@ export async function summaryOf(
     forkZxid,
     live: liveTimelines(catalog).includes(timeline),
     ranges: await rangesOf(history, rangesExcludingFailures(history, marks)),
-    replayedZxid: replayState(history, [...marks, ...progress]).replayedZxid ?? null,
-    abandoned: abandoned.flat(),
+    replayedZxid: replayState(history, [...marks, ...archiverMarks]).replayedZxid ?? null,
+    abandoned: abandonedRanges.flat(),
     gaps: gapsOf(history),
     discarded: discardedOf(catalog, timeline, history),
     undecided: history.undecided,

@@ -16,6 +16,9 @@ import { noProgress, type TaskContext } from '../../support/progress.ts'
 import { findMixture } from './legacy-mixture.ts'
 import { type ReplayResult, replay } from './replay.ts'
 
+/** The directory of the fetched files, which means nothing to the reader of a finding. */
+const TEMPORARY_PATH = /\S*zkops-backup-\S*\//
+
 interface ReplayRange {
   readonly timeline: number
   readonly history: History
@@ -23,10 +26,10 @@ interface ReplayRange {
   readonly toZxid: bigint
 }
 
-function replayRangesOf(catalog: Catalog, without: ReadonlySet<string>): ReplayRange[] {
+function replayRangesOf(catalog: Catalog, excludedKeys: ReadonlySet<string>): ReplayRange[] {
   return catalog.timelines.flatMap(({ id: timeline }) =>
     catalog.branches(timeline).flatMap(({ content, forkZxid }) => {
-      const history = historyOf(content, { without })
+      const history = historyOf(content, { without: excludedKeys })
       return history.bases
         .map((base, i) => ({
           timeline,
@@ -42,9 +45,9 @@ function replayRangesOf(catalog: Catalog, without: ReadonlySet<string>): ReplayR
 /** Whether a failure in this range is recorded, and the ensemble has a later snapshot or has left the timeline. */
 function isSettled(catalog: Catalog, { timeline, base, toZxid }: ReplayRange): boolean {
   const marks = replaysOf(catalog, timeline)
-  const start = base.snapshot?.zxid ?? 0n
+  const startZxid = base.snapshot?.zxid ?? 0n
   const isInRange = (mark: ReplayMark): boolean =>
-    mark.fromZxid === start || (start < mark.toZxid && mark.toZxid <= toZxid)
+    mark.fromZxid === startZxid || (startZxid < mark.toZxid && mark.toZxid <= toZxid)
   if (!marks.some((mark) => mark.failed && isInRange(mark))) return false
 
   const isPassed = replayState(catalog.history(timeline), marks).failedZxid === undefined
@@ -57,28 +60,29 @@ function asWarnings({ proof, findings }: ReplayResult): ReplayResult {
   return { proof, findings: findings.map((finding) => ({ ...finding, severity: 'warning', remedy })) }
 }
 
-const check = (ok: boolean | null, detail: string): Check => ({ check: 'digest chain', ok, detail })
+const chainCheck = (ok: boolean | null, detail: string): Check => ({ check: 'digest chain', ok, detail })
 
-/** Adds any rollbacks that it finds to the catalog. `without` holds the keys of unreadable objects. */
+/** Adds any rollbacks that it finds to the catalog. `excludedKeys` are those of unreadable objects. */
 export async function checkChains(
   catalog: Catalog,
-  without: ReadonlySet<string>,
+  excludedKeys: ReadonlySet<string>,
   context: TaskContext,
 ): Promise<{ check: Check; findings: Finding[] }> {
   if (!catalog.repository.readable) {
-    return { check: check(null, 'the repository is encrypted; pass --identity to replay it'), findings: [] }
+    return { check: chainCheck(null, 'the repository is encrypted; pass --identity to replay it'), findings: [] }
   }
   const results: ReplayResult[] = []
-  const replayRanges = replayRangesOf(catalog, without)
+  const replayRanges = replayRangesOf(catalog, excludedKeys)
   context.progress.start('replaying snapshots', replayRanges.length)
   for (const [i, replayRange] of replayRanges.entries()) {
     const result = await replayFrom(catalog, replayRange.history, replayRange.base, replayRange.toZxid, context.signal)
-    const quiet = { ...context, progress: noProgress }
+    const quietContext = { ...context, progress: noProgress }
     // The objects may expire in the meantime.
-    const mixture = result && findMixture(catalog.repository, replayRange, result.proof, quiet)
+    const mixture =
+      result === undefined ? undefined : findMixture(catalog.repository, replayRange, result.proof, quietContext)
     const timeMs = await mixture?.catch(ignoreCodes('input.damaged-object'))
     if (timeMs !== undefined && catalog.addRollback({ timeline: replayRange.timeline, timeMs })) {
-      return checkChains(catalog, without, context)
+      return checkChains(catalog, excludedKeys, context)
     }
     if (result !== undefined) results.push(isSettled(catalog, replayRange) ? asWarnings(result) : result)
     context.progress.update(i + 1)
@@ -91,18 +95,20 @@ function summarizeReplays(results: readonly ReplayResult[]): { check: Check; fin
   const findings = results.flatMap((result) => result.findings)
   const sum = (field: 'txns' | 'checked', subset = results): number =>
     subset.reduce((total, { proof }) => total + proof[field], 0)
-  const replayed = `${plural(sum('txns'), 'transaction')} replayed`
-  if (hasError(findings)) return { check: check(false, `${replayed}; the digests do not match`), findings }
+  const replayedText = `${plural(sum('txns'), 'transaction')} replayed`
+  if (hasError(findings)) return { check: chainCheck(false, `${replayedText}; the digests do not match`), findings }
   if (findings.length > 0) {
-    const detail = `${replayed}; the digests match, except in ${plural(findings.length, 'range')} with a recorded mismatch`
-    return { check: check(true, detail), findings }
+    const detail = `${replayedText}; the digests match, except in ${plural(findings.length, 'range')} with a recorded mismatch`
+    return { check: chainCheck(true, detail), findings }
   }
 
-  const unproved = results.filter(({ proof }) => proof.verdict !== 'proved' && proof.txns > 0 && proof.checked === 0)
+  const unprovedResults = results.filter(
+    ({ proof }) => proof.verdict !== 'proved' && proof.txns > 0 && proof.checked === 0,
+  )
   const hasDigests = results.some(({ proof }) => proof.verdict === 'proved' || proof.checked > 0)
-  if (!hasDigests) return { check: check(null, `${replayed}, but the data has no digests`), findings }
-  const rest = unproved.length === 0 ? '' : `; ${sum('txns', unproved)} ${LIMITS.notComparable}`
-  return { check: check(true, `${replayed}, all ${sum('checked')} compared digests match${rest}`), findings }
+  if (!hasDigests) return { check: chainCheck(null, `${replayedText}, but the data has no digests`), findings }
+  const rest = unprovedResults.length === 0 ? '' : `; ${sum('txns', unprovedResults)} ${LIMITS.notComparable}`
+  return { check: chainCheck(true, `${replayedText}, all ${sum('checked')} compared digests match${rest}`), findings }
 }
 
 /** Returns undefined if the objects expire during the replay. */
@@ -125,24 +131,27 @@ async function replayFrom(
   try {
     const result = await attempt([base])
     // A restart can leave a stale digest in a snapshot. The tree is then verified from the previous snapshot and logs.
-    const previous = history.bases.findLast(
+    const previousBase = history.bases.findLast(
       (earlier) => earlier.afterZxid < base.afterZxid && earlier.toZxid >= base.fromZxid,
     )
-    const isStale = result.findings.length > 0 && result.proof.txns === 0 && previous !== undefined
-    const { proof, findings } = isStale ? await attempt([previous, base]) : result
+    const isStale = result.findings.length > 0 && result.proof.txns === 0 && previousBase !== undefined
+    const { proof, findings } = isStale ? await attempt([previousBase, base]) : result
     const where = base.snapshot === null ? {} : { file: catalog.repository.name(base.snapshot.key) }
     return {
       proof,
       findings: findings.map((finding) => ({
         ...finding,
         ...where,
-        message: finding.message.replace(/\S*zkops-backup-\S*\//, ''),
+        message: finding.message.replace(TEMPORARY_PATH, ''),
       })),
     }
   } catch (error) {
     if (!isCode(error, 'input.damaged-object', 'input.no-snapshots')) throw error
-    const live = (await new Catalog(catalog.repository).refresh()).objects()
-    if (error.code === 'input.damaged-object' && !live.some(({ key }) => catalog.repository.name(key) === error.file)) {
+    const currentObjects = (await new Catalog(catalog.repository).refresh()).objects()
+    if (
+      error.code === 'input.damaged-object' &&
+      !currentObjects.some(({ key }) => catalog.repository.name(key) === error.file)
+    ) {
       return undefined
     }
     throw new ZkopsError(

@@ -61,39 +61,43 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   if (repository.readable || options.drill !== undefined) await repository.decryption()
   const objects = catalog.objects()
   const bytes = objects.reduce((sum, { size }) => sum + size, 0)
-  const { damage, listed } = await findDamage(catalog, objects, bytes, options)
+  const { damage, storeListing } = await findDamage(catalog, objects, bytes, options)
 
   // In the meantime, objects may have expired and an archiver may have published new ones.
   const refreshedCatalog = await new Catalog(repository).refresh()
-  const live = new Set(refreshedCatalog.objects().map(({ key }) => key))
-  const without = new Set([...objects.map(({ key }) => key).filter((key) => !live.has(key)), ...damage.keys()])
-  for (const key of damage.keys()) if (DATA_KEY.test(key) && !live.has(key)) damage.delete(key)
-  const chain = await checkChains(catalog, without, options)
+  const currentKeys = new Set(refreshedCatalog.objects().map(({ key }) => key))
+  const excludedKeys = new Set([
+    ...objects.map(({ key }) => key).filter((key) => !currentKeys.has(key)),
+    ...damage.keys(),
+  ])
+  for (const key of damage.keys()) if (DATA_KEY.test(key) && !currentKeys.has(key)) damage.delete(key)
+  const chain = await checkChains(catalog, excludedKeys, options)
   const histories = catalog.timelines
-    .map(({ id }) => ({ id, history: catalog.history(id, { without }) }))
+    .map(({ id }) => ({ id, history: catalog.history(id, { without: excludedKeys }) }))
     .filter(({ id }) => catalog.history(id).headZxid !== undefined)
-  const current = liveTimelines(catalog)
+  const liveIds = liveTimelines(catalog)
 
   const findings = [
     ...[...damage.values()].map((message) => backupFinding('backup.damaged-object', 'error', message)),
     ...damagedFindings(refreshedCatalog, 'error').filter(({ message }) => ![...damage.values()].includes(message)),
     ...chain.findings,
     ...histories.flatMap(({ id, history }) =>
-      adjustFindings(timelineFindings(catalog, id, history), current.includes(id), chain.findings),
+      adjustFindings(timelineFindings(catalog, id, history), liveIds.includes(id), chain.findings),
     ),
     ...multipleTimelineFindings(catalog),
-    ...unreferencedFindings(refreshedCatalog, listed, without),
+    ...unreferencedFindings(refreshedCatalog, storeListing, excludedKeys),
   ]
   if (histories.length === 0) {
     findings.push(backupFinding('backup.not-restorable', 'error', 'the repository contains no completed backup'))
   }
+
   const detail =
     damage.size === 0
       ? `${plural(objects.length, 'object')} and all manifests match their SHA-256`
       : `${damage.size} damaged or missing`
   const verified = [{ check: 'objects', ok: damage.size === 0, detail }, chain.check]
   if (options.drill !== undefined) {
-    for (const id of timelinesToDrill(options.drill, current)) {
+    for (const id of timelinesToDrill(options.drill, liveIds)) {
       verified.push(await runDrill(catalog, { ...options, drill: { ...options.drill, timeline: id } }))
     }
   }
@@ -112,32 +116,34 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
 /** Every live timeline, if there are several and the user has selected neither a timeline nor a point in time. */
 function timelinesToDrill(
   { at, timeline }: Pick<DrillOptions, 'at' | 'timeline'>,
-  live: readonly number[],
+  liveIds: readonly number[],
 ): readonly (number | undefined)[] {
-  return (at ?? timeline) === undefined && live.length > 1 ? live : [timeline]
+  return at === undefined && timeline === undefined && liveIds.length > 1 ? liveIds : [timeline]
 }
 
 function unreferencedFindings(
   { manifests }: Catalog,
-  listed: readonly ObjectEntry[],
-  without: ReadonlySet<string>,
+  storeListing: readonly ObjectEntry[],
+  excludedKeys: ReadonlySet<string>,
 ): Finding[] {
-  const known = new Set(
+  const referencedKeys = new Set(
     [...manifests.values()].flatMap(({ logs, snapshots }) => [...logs, ...snapshots].map(({ key }) => key)),
   )
-  const unreferenced = listed.filter(({ key }) => DATA_KEY.test(key) && !known.has(key) && !without.has(key))
-  if (unreferenced.length === 0) return []
-  const message = `no manifest lists ${plural(unreferenced.length, 'object')}, such as ${unreferenced[0]!.key}`
+  const orphans = storeListing.filter(
+    ({ key }) => DATA_KEY.test(key) && !referencedKeys.has(key) && !excludedKeys.has(key),
+  )
+  if (orphans.length === 0) return []
+  const message = `no manifest lists ${plural(orphans.length, 'object')}, such as ${orphans[0]!.key}`
   return [backupFinding('backup.unreferenced', 'info', message)]
 }
 
 /** Omits a recorded digest mismatch that the replay has reported again, and downgrades the errors of old timelines. */
 function adjustFindings(findings: readonly Finding[], isLive: boolean, replayFindings: readonly Finding[]): Finding[] {
   const isMismatchReported = isLive ? hasError(replayFindings) : replayFindings.length > 0
-  const kept = findings.filter(({ code }) => code !== 'backup.digest' || !isMismatchReported)
-  if (isLive) return kept
+  const keptFindings = findings.filter(({ code }) => code !== 'backup.digest' || !isMismatchReported)
+  if (isLive) return keptFindings
   // The end of a timeline that the ensemble has left can never be completed, and must not fail every later check.
-  return kept.map((finding) => (finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding))
+  return keptFindings.map((finding) => (finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding))
 }
 
 /** Checks every object and document. Returns the message for each damaged key, and the listing of the store. */
@@ -146,27 +152,30 @@ async function findDamage(
   objects: readonly StoredObject[],
   bytes: number,
   options: TaskContext,
-): Promise<{ damage: Map<string, string>; listed: ObjectEntry[] }> {
+): Promise<{ damage: Map<string, string>; storeListing: ObjectEntry[] }> {
   const { repository } = catalog
   const damage = new Map([...catalog.damaged].map(([key, { message }]) => [key, message]))
-  const record = async (key: string, check: Promise<unknown>): Promise<void> => {
-    await check.catch((error) =>
-      isCode(error, 'input.damaged-object') ? damage.set(key, error.message) : Promise.reject(error),
-    )
+  const recordDamage = async (key: string, check: Promise<unknown>): Promise<void> => {
+    try {
+      await check
+    } catch (error) {
+      if (!isCode(error, 'input.damaged-object')) throw error
+      damage.set(key, error.message)
+    }
   }
 
-  let done = 0
+  let checkedBytes = 0
   options.progress.start('checking objects', bytes, 'bytes')
   await mapConcurrent(objects, PARALLEL_CHECKS, async (object) => {
-    await record(object.key, checkObject(repository, object, options.signal))
-    done += object.size
-    options.progress.update(done)
+    await recordDamage(object.key, checkObject(repository, object, options.signal))
+    checkedBytes += object.size
+    options.progress.update(checkedBytes)
   })
   options.progress.finish()
-  const listed = await listAll(repository.store, '')
-  const others = listed.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
-  await mapConcurrent(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository.store, key)))
-  return { damage, listed }
+  const storeListing = await listAll(repository.store, '')
+  const documents = storeListing.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
+  await mapConcurrent(documents, PARALLEL_CHECKS, ({ key }) => recordDamage(key, readDocument(repository.store, key)))
+  return { damage, storeListing }
 }
 
 async function runDrill(catalog: Catalog, { drill: settings, signal, progress }: VerifyOptions): Promise<Check> {

@@ -4,7 +4,7 @@ import {
   originFindings,
   originNote,
   restoreRefusal,
-} from '../../../src/operations/backup/restore-install.ts'
+} from '../../../src/operations/backup/restore-checks.ts'
 import { commonLauncher, tlsRefusal } from '../../../src/operations/install/generate.ts'
 import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
 import { absentRefusal, contradictionRefusal, siteRefusal } from '../../../src/operations/install/members.ts'

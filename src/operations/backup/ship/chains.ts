@@ -30,20 +30,21 @@ export const isIn = ({ fromZxid, toZxid }: Span, zxid: bigint): boolean => fromZ
 /** Returns whether the records continue the last run. */
 export function addRecords(chains: Chain[], records: Records, { snapshots }: Listing): boolean {
   const { fromZxid, toZxid, link } = records
-  const previous = link?.afterZxid ?? fromZxid - 1n
-  if (chains.at(-1)?.toZxid !== previous) {
-    const start = snapshots.some(({ zxid }) => zxid === previous) ? previous : fromZxid
+  const previousZxid = link?.afterZxid ?? fromZxid - 1n
+  if (chains.at(-1)?.toZxid !== previousZxid) {
+    const start = snapshots.some(({ zxid }) => zxid === previousZxid) ? previousZxid : fromZxid
     chains.push(snapshotChain(start))
   }
 
   const chain = chains.at(-1)!
-  const isNext = chain.runs.at(-1)?.toZxid === fromZxid - 1n
-  chain.runs.push({ fromZxid: isNext ? chain.runs.pop()!.fromZxid : fromZxid, toZxid })
+  const continuesRun = chain.runs.at(-1)?.toZxid === fromZxid - 1n
+  const continuedRun = continuesRun ? chain.runs.pop() : undefined
+  chain.runs.push({ fromZxid: continuedRun?.fromZxid ?? fromZxid, toZxid })
   chain.marks.push(...records.marks)
   if (link !== undefined) chain.links.push(link)
   chain.toZxid = toZxid
   chain.logZxid = records.logZxid
-  return isNext
+  return continuesRun
 }
 
 /** Whether a snapshot with this zxid belongs to the chain. */
@@ -57,8 +58,12 @@ export function isOnChain(chain: Chain, zxid: bigint): boolean {
 
 /** Adds a chain for each snapshot at or after `fromZxid` that belongs to no chain. The result is in zxid order. */
 export function withSnapshots(chains: readonly Chain[], { snapshots }: Listing, fromZxid: bigint): Chain[] {
-  const single = snapshots.filter(({ zxid }) => zxid >= fromZxid && !chains.some((chain) => isOnChain(chain, zxid)))
-  return [...chains, ...single.map(({ zxid }) => snapshotChain(zxid))].sort((a, b) => Number(a.toZxid - b.toZxid))
+  const loneSnapshots = snapshots.filter(
+    ({ zxid }) => zxid >= fromZxid && !chains.some((chain) => isOnChain(chain, zxid)),
+  )
+  return [...chains, ...loneSnapshots.map(({ zxid }) => snapshotChain(zxid))].sort((a, b) =>
+    Number(a.toZxid - b.toZxid),
+  )
 }
 
 function snapshotChain(zxid: bigint): Chain {

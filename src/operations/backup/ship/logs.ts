@@ -57,15 +57,15 @@ export class LogShipper {
   readonly #source: Source
   readonly #target: LogTarget
   readonly #context: ReadContext
-  #current: LiveLog | undefined
+  #currentLog: LiveLog | undefined
   /** The zxid in the name of the last log that was opened or skipped. */
-  #position = -1n
-  #previous: EpochStart['previous'] = 'none'
+  #logZxid = -1n
+  #previousRecord: EpochStart['previous'] = 'none'
   #lastZxid = 0n
-  #isCut = false
+  #isPastLimit = false
   #segment: Segment | undefined
   /** The previous segment, which is synced while the next one is filled. */
-  #ending: Promise<LogEntry> | undefined
+  #endingSegment: Promise<LogEntry> | undefined
   #tail: { readonly log: LiveLog; readonly offset: number; readonly findings: readonly Finding[] } | undefined
 
   constructor(source: Source, context: ReadContext, target: LogTarget) {
@@ -81,7 +81,7 @@ export class LogShipper {
 
   /** False after a truncation, resync or restore of the member, and past the limit. The position is then invalid. */
   isValid(): boolean {
-    return !this.#isCut && (this.#current?.refreshState() ?? 'same') === 'same'
+    return !this.#isPastLimit && (this.#currentLog?.refreshState() ?? 'same') === 'same'
   }
 
   /** Stores the new records. It stops early at `deadline`, a value of `performance.now()`. */
@@ -91,7 +91,7 @@ export class LogShipper {
     for (;;) {
       if (!(await this.#read(listing, deadline))) return { complete: false, isAtEnd: false, findings }
       // A server completes a log before it creates the next, and the listing is older than the read.
-      const index = logs.findIndex(({ zxid }) => zxid > this.#position)
+      const index = logs.findIndex(({ zxid }) => zxid > this.#logZxid)
       if (index < 0) break
       const log = logs[index]!
       const next = logs[index + 1]
@@ -102,33 +102,37 @@ export class LogShipper {
     const damage = await this.#tailDamage(listing, deadline)
     await this.#endSegment(listing)
     await this.#addEnded()
-    const complete = damage.length === 0 && !this.#isCut
-    const claim = complete && typeof this.#previous === 'object' ? idleLink(this.#previous, listing) : undefined
+    const complete = damage.length === 0 && !this.#isPastLimit
+    const previousRecord = this.#previousRecord
+    const hasLastRecord = previousRecord !== 'none' && previousRecord !== 'unknown'
+    const claim = complete && hasLastRecord ? idleLink(previousRecord, listing) : undefined
     if (claim !== undefined) this.#target.store?.addIdleLink(claim)
     return { complete, isAtEnd: true, findings: [...findings, ...damage] }
   }
 
   /** Opens a log, or skips it if the next one starts before the records that are needed. */
   async #enter(log: SourceFile, next: SourceFile | undefined): Promise<void> {
-    this.#position = log.zxid
+    this.#logZxid = log.zxid
     const isNeeded = next === undefined || next.zxid >= this.#target.fromZxid
     if (isNeeded) this.#context.progress.start(log.name, undefined, 'bytes')
-    this.#current = isNeeded ? await openLog(this.#source, log, this.#context.kernel, this.#context.signal) : undefined
-    if (this.#current === undefined) this.#previous = 'unknown'
+    this.#currentLog = isNeeded
+      ? await openLog(this.#source, log, this.#context.kernel, this.#context.signal)
+      : undefined
+    if (this.#currentLog === undefined) this.#previousRecord = 'unknown'
   }
 
   async close(): Promise<void> {
-    this.#current?.close()
-    this.#current = undefined
+    this.#currentLog?.close()
+    this.#currentLog = undefined
     await this.#segment?.abort()
-    await this.#ending?.catch(() => {})
+    await this.#endingSegment?.catch(() => {})
   }
 
   /** Returns false if the deadline came first. */
   async #read(listing: Listing, deadline: number): Promise<boolean> {
-    for await (const batch of this.#current?.read() ?? []) {
+    for await (const batch of this.#currentLog?.read() ?? []) {
       for (const run of runsOf(batch)) await this.#take(batch, run, listing)
-      this.#context.progress.update(this.#current!.offset)
+      this.#context.progress.update(this.#currentLog!.offset)
       if (performance.now() < deadline) continue
       await this.#endSegment(listing)
       await this.#addEnded()
@@ -139,63 +143,68 @@ export class LogShipper {
 
   async #take(batch: RecordBatch, { row, fromZxid, toZxid: end }: Run, listing: Listing): Promise<void> {
     const toZxid = minOf(end, this.#target.limit?.() ?? end)
-    this.#isCut ||= toZxid < end
+    this.#isPastLimit ||= toZxid < end
     const rowOf = (zxid: bigint): number => row + Number(zxid - fromZxid)
     // A server logs a request that it cannot parse under the previous zxid. Such a record changes nothing.
     if (toZxid <= this.#lastZxid || toZxid < fromZxid) return
 
-    const { store, wanted, onRecords } = this.#target
-    const from = maxOf(fromZxid, this.#lastZxid + 1n)
-    const marks = [...new Set([from, ...wanted(from, toZxid), toZxid])]
+    const { store, wanted: zxidsToMark, onRecords } = this.#target
+    const firstNewZxid = maxOf(fromZxid, this.#lastZxid + 1n)
+    const marks = [...new Set([firstNewZxid, ...zxidsToMark(firstNewZxid, toZxid), toZxid])]
       .sort(ascending)
       .map((zxid) => markAt(batch, rowOf(zxid)))
     let link: Claim | undefined
     if (beginsEpoch(this.#lastZxid, fromZxid)) {
-      const keepsTree = batch.view.getInt32(batch.table[2 * row]! + FIELD.type) === OP.createSession
-      link = linkAt({ previous: this.#previous, first: marks[0]!, keepsTree }, await this.#source.list())
+      // The table has two entries per record, of which the first is its offset.
+      const recordAt = batch.table[2 * row]!
+      const keepsTree = batch.view.getInt32(recordAt + FIELD.type) === OP.createSession
+      link = linkAt({ previous: this.#previousRecord, first: marks[0]!, keepsTree }, await this.#source.list())
     }
-    for (const span of onRecords({ fromZxid: from, toZxid, logZxid: this.#position, link, marks }, listing) ?? []) {
+
+    const spansToStore =
+      onRecords({ fromZxid: firstNewZxid, toZxid, logZxid: this.#logZxid, link, marks }, listing) ?? []
+    for (const span of spansToStore) {
       if (!this.#segment?.accepts(span.fromZxid)) await this.#endSegment(listing)
       this.#segment ??= new Segment(store!, markAt(batch, rowOf(span.fromZxid)))
       await this.#segment.append(batch, rowOf(span.fromZxid), rowOf(span.toZxid))
       await store!.onStore?.(span.toZxid, listing)
     }
-    this.#previous = marks.at(-1)!
+    this.#previousRecord = marks.at(-1)!
     this.#lastZxid = toZxid
   }
 
   async #endSegment(listing: Listing): Promise<void> {
     if (this.#segment === undefined) return
     await this.#addEnded()
-    this.#ending = this.#segment.end(isStandalone(listing, this.#lastZxid))
+    this.#endingSegment = this.#segment.end(isStandalone(listing, this.#lastZxid))
     // `addEnded` reports the failure.
-    this.#ending.catch(() => {})
+    this.#endingSegment.catch(() => {})
     this.#segment = undefined
   }
 
   async #addEnded(): Promise<void> {
-    const entry = await this.#ending
-    this.#ending = undefined
+    const entry = await this.#endingSegment
+    this.#endingSegment = undefined
     if (entry !== undefined) await this.#target.store!.addLog(entry)
   }
 
   /** Closes the current log. Its end is examined only if the next log does not continue it. */
   async #leave(nextName: bigint, listing: Listing): Promise<readonly Finding[]> {
-    const log = this.#current
+    const log = this.#currentLog
     if (log === undefined) return []
     // Objects that end where the server's logs end can expire together with a snapshot.
     await this.#endSegment(listing)
     const end = nextName === this.#lastZxid + 1n ? undefined : await log.end(false)
     log.close()
-    this.#current = undefined
+    this.#currentLog = undefined
     if (end?.tail !== 'damaged') return []
-    this.#previous = 'unknown'
+    this.#previousRecord = 'unknown'
     return end.findings.map((finding) => ({ ...finding, severity: 'warning' }))
   }
 
   /** Examines the end of the newest log once, and again whenever reading is stuck at a new offset. */
   async #tailDamage(listing: Listing, deadline: number): Promise<readonly Finding[]> {
-    const log = this.#current
+    const log = this.#currentLog
     if (log === undefined) return []
     const { offset } = log
     if (this.#tail?.log === log && this.#tail.offset === offset) return this.#tail.findings

@@ -25,14 +25,16 @@ export function positionOf(source: Source, listing: Listing, chain: Chain, timel
 
 /** The zxid before which the timeline has all logs and snapshots of the source, based on their file names. */
 export function firstUnstored(content: TimelineContent, { logs, snapshots }: Listing): bigint {
-  const first = maxOf(logs[0]?.zxid ?? 0n, content.floorZxid)
-  const stored = new Set(content.snapshots.map(({ zxid }) => zxid))
+  const firstLoggedZxid = maxOf(logs[0]?.zxid ?? 0n, content.floorZxid)
+  const storedSnapshotZxids = new Set(content.snapshots.map(({ zxid }) => zxid))
   // The last stored snapshot may have been rewritten since.
-  const last = snapshots.findLast(({ zxid }) => stored.has(zxid))?.zxid
+  const lastStoredZxid = snapshots.findLast(({ zxid }) => storedSnapshotZxids.has(zxid))?.zxid
+  const storedToZxid = historyOf(content, { undecided: true }).reachFrom(firstLoggedZxid - 1n)
+  const firstLogToRead = minOf(storedToZxid, logs.at(-1)?.zxid ?? 0n)
   return snapshots
     .map(({ zxid }) => zxid)
-    .filter((zxid) => zxid >= content.floorZxid && (zxid === last || !stored.has(zxid)))
-    .reduce(minOf, minOf(historyOf(content, { undecided: true }).reachFrom(first - 1n), logs.at(-1)?.zxid ?? 0n))
+    .filter((zxid) => zxid >= content.floorZxid && (zxid === lastStoredZxid || !storedSnapshotZxids.has(zxid)))
+    .reduce(minOf, firstLogToRead)
 }
 
 /** Reads the logs starting at `fromZxid`. If that is omitted, reads all logs and snapshots. */
@@ -43,36 +45,38 @@ export async function readOutline(
   context: ReadContext,
   fromZxid?: bigint,
 ): Promise<Outline> {
-  const stored = contents.map((content) => new StoredMarks(content))
-  const ends = contents.flatMap(({ snapshots }) => snapshots.map(({ endZxid }) => endZxid))
+  const storedMarks = contents.map((content) => new StoredMarks(content))
+  const snapshotEnds = contents.flatMap(({ snapshots }) => snapshots.map(({ endZxid }) => endZxid))
   const chains: Chain[] = []
   const reader = new LogShipper(source, context, {
     fromZxid: fromZxid ?? 0n,
     wanted: (from, to) => [
-      ...stored.flatMap((marks) => marks.between(from, to).map(({ zxid }) => zxid)),
-      ...ends.filter((zxid) => from <= zxid && zxid <= to),
+      ...storedMarks.flatMap((marks) => marks.between(from, to).map(({ zxid }) => zxid)),
+      ...snapshotEnds.filter((zxid) => from <= zxid && zxid <= to),
     ],
     onRecords: (records, files) => void addRecords(chains, records, files),
   })
   await reader.ship(listing).finally(() => reader.close())
+
   const facts: SnapshotFacts[] = []
-  const damaged = new Set<bigint>()
+  const unusableZxids = new Set<bigint>()
   for (const file of fromZxid === undefined ? listing.snapshots : []) {
-    const examined = await examine(source, file, context)
-    if (examined !== 'purged' && 'facts' in examined) facts.push(examined.facts)
-    else damaged.add(file.zxid)
+    const examination = await examine(source, file, context)
+    if (examination !== 'purged' && 'facts' in examination) facts.push(examination.facts)
+    else unusableZxids.add(file.zxid)
   }
 
-  const intact = { ...listing, snapshots: listing.snapshots.filter(({ zxid }) => !damaged.has(zxid)) }
-  const all = withSnapshots(chains, intact, fromZxid ?? 0n)
-  const subjects = all.map((chain): Subject => {
-    const isOwn = ({ zxid }: { readonly zxid: bigint }): boolean => isOnChain(chain, zxid) || zxid === chain.toZxid
+  const intactListing = { ...listing, snapshots: listing.snapshots.filter(({ zxid }) => !unusableZxids.has(zxid)) }
+  const allChains = withSnapshots(chains, intactListing, fromZxid ?? 0n)
+  const subjects = allChains.map((chain): Subject => {
+    const belongsToChain = ({ zxid }: { readonly zxid: bigint }): boolean =>
+      isOnChain(chain, zxid) || zxid === chain.toZxid
     return {
       chain,
-      names: intact.snapshots.filter(isOwn).map(({ zxid }) => zxid),
-      snapshots: facts.filter(isOwn),
+      names: intactListing.snapshots.filter(belongsToChain).map(({ zxid }) => zxid),
+      snapshots: facts.filter(belongsToChain),
       isStandalone: isStandalone(listing, chain.toZxid),
-      position: chain === all.at(-1) ? positionOf(source, listing, chain) : undefined,
+      position: chain === allChains.at(-1) ? positionOf(source, listing, chain) : undefined,
     }
   })
   return { fromZxid: fromZxid ?? 0n, subjects }

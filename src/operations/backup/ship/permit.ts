@@ -8,10 +8,11 @@ import { contains } from '../../../backup/spans.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import type { Listing, Source } from '../source/source.ts'
 import { addRecords, type Chain, isOnChain, type Records, withSnapshots } from './chains.ts'
+import { progressOf } from './conflicts.ts'
 import type { Identified } from './identify.ts'
 import type { ReadContext } from './logs.ts'
 import { positionOf, readOutline } from './outline.ts'
-import { type Proof, progressOf, prove, type Subject } from './proof.ts'
+import { type Proof, prove, type Subject } from './proof.ts'
 
 const NO_LIMIT = 1n << 64n
 
@@ -28,17 +29,17 @@ export class Permit {
   /** The chains that were read so far. */
   readonly #chains: Chain[] = []
   /** The earlier chains of the source that do not belong to the timeline. */
-  readonly #excluded: readonly Chain[]
+  readonly #excludedChains: readonly Chain[]
   readonly #proof: Proof | undefined
   /** The other timelines that the source was compared with. */
-  readonly #others: readonly number[]
+  readonly #otherTimelines: readonly number[]
   /** True if the proof does not cover later records, which may either confirm or contradict the history. */
   readonly #isFinal: boolean
   /** Members on a new timeline's parent that have a record of the new branch. They count towards its majority. */
   readonly #peers: Position[]
-  readonly #terms: Set<bigint>
-  readonly #seen: Set<string>
-  readonly #snapshots: readonly bigint[]
+  readonly #sharedEpochs: Set<bigint>
+  readonly #seenManifests: Set<string>
+  readonly #snapshotZxids: readonly bigint[]
   readonly #fromZxid: bigint
   /** The end of the source at the time of the proof. The first backup has no limit until its first manifest. */
   #headZxid: bigint
@@ -53,19 +54,19 @@ export class Permit {
     this.#source = source
     this.#context = context
     this.#timeline = timeline.id
-    this.#excluded = subjects
+    this.#excludedChains = subjects
       .slice(0, -1)
       .filter((subject) => !belongsToTimeline(subject, catalog, identified))
       .map(({ chain }) => chain)
-    this.#others = catalog.timelines
+    this.#otherTimelines = catalog.timelines
       .map(({ id }) => id)
       .filter((id) => id !== timeline.id && catalog.history(id).headZxid !== undefined)
-    this.#proof = outline && prove(subjects.at(-1)!, content)
+    this.#proof = outline === undefined ? undefined : prove(subjects.at(-1)!, content)
     this.#isFinal = mayChangeTimeline(catalog, source, identified) || (this.#proof?.isBehind ?? false)
     this.#peers = peersOnBranch(catalog, identified)
-    this.#terms = new Set(this.#proof?.terms)
-    this.#seen = new Set(catalog.manifests.keys())
-    this.#snapshots = listing.snapshots.map(({ zxid }) => zxid)
+    this.#sharedEpochs = new Set(this.#proof?.terms)
+    this.#seenManifests = new Set(catalog.manifests.keys())
+    this.#snapshotZxids = listing.snapshots.map(({ zxid }) => zxid)
     this.#fromZxid = outline?.fromZxid ?? 0n
     this.#headZxid = subjects.at(-1)?.chain.toZxid ?? NO_LIMIT
     this.#marks = new StoredMarks(content)
@@ -77,7 +78,9 @@ export class Permit {
   }
 
   allows(zxid: bigint): boolean {
-    return zxid >= this.#fromZxid && !this.#excluded.some((chain) => isOnChain(chain, zxid) || chain.toZxid === zxid)
+    return (
+      zxid >= this.#fromZxid && !this.#excludedChains.some((chain) => isOnChain(chain, zxid) || chain.toZxid === zxid)
+    )
   }
 
   wanted(fromZxid: bigint, toZxid: bigint): bigint[] {
@@ -86,11 +89,11 @@ export class Permit {
 
   /** Whether the records may be stored. The proof extends to later records of the same run. Throws `SourceChanged`. */
   admit(records: Records, listing: Listing): boolean {
-    const isNext = addRecords(this.#chains, records, listing)
-    if (this.#excluded.some(({ runs }) => contains(runs, records.toZxid))) return false
+    const continuesRun = addRecords(this.#chains, records, listing)
+    if (this.#excludedChains.some(({ runs }) => contains(runs, records.toZxid))) return false
     if (records.toZxid > this.#headZxid) {
       const differs = records.marks.some((mark) => this.#marks.compare(mark) === 'different')
-      const isProvenRun = isNext || records.fromZxid <= this.#headZxid
+      const isProvenRun = continuesRun || records.fromZxid <= this.#headZxid
       if (!isProvenRun || differs || this.#isFinal) throw new SourceChanged()
     }
     return true
@@ -104,14 +107,14 @@ export class Permit {
   /** Throws `SourceChanged` for a snapshot from a leader sync that happened after the proof. */
   admitSnapshot(entry: SnapshotEntry): SnapshotEntry {
     if (this.isAttached(entry.zxid)) return entry
-    if (!this.#snapshots.includes(entry.zxid)) throw new SourceChanged()
+    if (!this.#snapshotZxids.includes(entry.zxid)) throw new SourceChanged()
     return { ...entry, detached: true }
   }
 
   /** Returns the member's position if the repository does not contain it yet. */
   newPositions(listing: Listing): Position[] {
     this.#wasRead = true
-    const snapshots = listing.snapshots.filter(({ zxid }) => this.#snapshots.includes(zxid))
+    const snapshots = listing.snapshots.filter(({ zxid }) => this.#snapshotZxids.includes(zxid))
     const chain = withSnapshots(this.#chains, { ...listing, snapshots }, this.#fromZxid).at(-1)
     if (chain === undefined) return []
     if (this.#headZxid > chain.toZxid) this.#headZxid = chain.toZxid
@@ -120,14 +123,18 @@ export class Permit {
     const isKnown = this.#catalog
       .content(this.#timeline)
       .positions.some(
-        (stored) =>
-          stored.source === position.source &&
-          epochOf(stored.zxid) === epochOf(position.zxid) &&
-          stored.zxid >= position.zxid &&
-          progressOf(stored) >= progressOf(position),
+        (storedPosition) =>
+          storedPosition.source === position.source &&
+          epochOf(storedPosition.zxid) === epochOf(position.zxid) &&
+          storedPosition.zxid >= position.zxid &&
+          progressOf(storedPosition) >= progressOf(position),
       )
-    const ownPosition = { ...position, behind: (this.#proof?.isBehind && this.#proof.isNew) || undefined }
-    return isKnown ? [] : [...this.#peers.splice(0), ownPosition]
+    if (isKnown) return []
+
+    const lagsWithNewRecords = this.#proof?.isBehind && this.#proof.isNew
+    const ownPosition: Position = { ...position, behind: lagsWithNewRecords ? true : undefined }
+    // The positions of the peers are published only once.
+    return [...this.#peers.splice(0), ownPosition]
   }
 
   /** Reads other writers' new manifests. Sets `isStale` unless they only extend a shared epoch or a known timeline. */
@@ -135,10 +142,10 @@ export class Permit {
     const links = new Set(this.#catalog.content(this.#timeline).links.map(linkKey))
     const { manifests } = await this.#catalog.refresh(true)
     const isShared = (timeline: number, zxid: bigint): boolean =>
-      timeline === this.#timeline ? this.#terms.has(epochOf(zxid)) : this.#others.includes(timeline)
+      timeline === this.#timeline ? this.#sharedEpochs.has(epochOf(zxid)) : this.#otherTimelines.includes(timeline)
     for (const [key, manifest] of manifests) {
-      if (this.#seen.has(key)) continue
-      this.#seen.add(key)
+      if (this.#seenManifests.has(key)) continue
+      this.#seenManifests.add(key)
       const isHarmless =
         manifest.logs.every(({ timeline, last }) => isShared(timeline, last.zxid)) &&
         manifest.snapshots.every(({ timeline, zxid }) => isShared(timeline, zxid)) &&
@@ -151,29 +158,33 @@ export class Permit {
 
   /** Whether the proof is still valid given what other writers have published. `ownKey` is a manifest of this writer. */
   async holds(ownKey?: string): Promise<boolean> {
-    if (ownKey !== undefined) this.#seen.add(ownKey)
+    if (ownKey !== undefined) this.#seenManifests.add(ownKey)
     await this.refresh()
-    const listing = await (this.isStale ? this.#source.list() : undefined)
-    if (listing !== undefined) {
+    if (this.isStale) {
+      const listing = await this.#source.list()
       const content = this.#catalog.content(this.#timeline, ownKey)
       const subject = (await readOutline(this.#source, listing, [content], this.#context)).subjects.at(-1)
-      const proof = subject && prove({ ...subject, position: undefined }, content)
-      const isUnrelated = this.#proof === undefined && proof?.common === 0n && !isBlank(content)
-      return proof?.verdict === 'continues' && !isUnrelated && !this.#catalog.state(this.#timeline).closed
+      if (subject === undefined) return false
+      const proof = prove({ ...subject, position: undefined }, content)
+      const isUnrelated = this.#proof === undefined && proof.common === 0n && !isBlank(content)
+      return proof.verdict === 'continues' && !isUnrelated && !this.#catalog.state(this.#timeline).closed
     }
-    const last = this.#catalog.manifests.get(ownKey ?? '')?.logs.at(-1)
-    if (last !== undefined && !last.committed) this.#terms.add(epochOf(last.last.zxid))
+    if (ownKey === undefined) return true
+
+    // The timeline now has records of this source, so both had the same leader in that epoch.
+    const lastLog = this.#catalog.manifests.get(ownKey)?.logs.at(-1)
+    if (lastLog !== undefined && !lastLog.committed) this.#sharedEpochs.add(epochOf(lastLog.last.zxid))
     return true
   }
 }
 
 /** Whether later records of the source can change which timeline is live. */
 function mayChangeTimeline(catalog: Catalog, source: Source, { timeline, successions }: Identified): boolean {
-  const live = liveTimelines(catalog)
-  const isCopy = timeline.reason === 'unproven' && !live.includes(timeline.id)
+  const liveIds = liveTimelines(catalog)
+  const isCopy = timeline.reason === 'unproven' && !liveIds.includes(timeline.id)
   const mayLeave = catalog.facts.positions.some(
     (position) =>
-      position.source === source.label && position.timeline !== timeline.id && live.includes(position.timeline),
+      position.source === source.label && position.timeline !== timeline.id && liveIds.includes(position.timeline),
   )
   return isCopy || (mayLeave && successions.length === 0)
 }

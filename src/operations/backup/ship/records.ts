@@ -66,10 +66,11 @@ export function runsOf(batch: RecordBatch): Run[] {
 
 export function markAt(batch: RecordBatch, row: number): Mark {
   const { bytes, table } = batch
-  const payload = table[2 * row]! + FIELD.session
+  const recordOffset = table[2 * row]!
+  const payloadOffset = recordOffset + FIELD.session
   const { header, digest } = txnAt(batch, row)
   // Members may encode a body differently, but the leader assigns the session, cxid, zxid, time and type.
-  const hash = sha256(bytes.subarray(payload, payload + HASHED_BYTES)).slice(0, 8)
+  const hash = sha256(bytes.subarray(payloadOffset, payloadOffset + HASHED_BYTES)).slice(0, 8)
   return { zxid: header.zxid, timeMs: Number(header.timeMs), ...(digest ? { tree: treeTag(digest.value) } : {}), hash }
 }
 
@@ -104,8 +105,9 @@ export class Segment {
     let maxMs = this.#maxMs
     let largest = this.#largest
     for (let row = from; row <= to; row++) {
-      const at = table[2 * row]! + FIELD.timeMs
-      const timeMs = view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)
+      // The table holds the offset and the length of each record. The time is read in two halves to avoid a BigInt.
+      const timeOffset = table[2 * row]! + FIELD.timeMs
+      const timeMs = view.getInt32(timeOffset) * 2 ** 32 + view.getUint32(timeOffset + 4)
       minMs = Math.min(minMs, timeMs)
       maxMs = Math.max(maxMs, timeMs)
       largest = Math.max(largest, table[2 * row + 1]!)
@@ -115,7 +117,10 @@ export class Segment {
     this.#largest = largest
     this.#last = markAt(batch, to)
     if (this.#upload.rawBytes === 0) await this.#upload.write(writeLogHeader())
-    await this.#upload.write(bytes.subarray(table[2 * from], table[2 * to]! + table[2 * to + 1]! + RECORD_OVERHEAD))
+    const firstOffset = table[2 * from]
+    const lastOffset = table[2 * to]!
+    const lastLength = table[2 * to + 1]!
+    await this.#upload.write(bytes.subarray(firstOffset, lastOffset + lastLength + RECORD_OVERHEAD))
   }
 
   async end(committed: boolean): Promise<LogEntry> {

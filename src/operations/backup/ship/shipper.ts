@@ -16,14 +16,14 @@ import type {
 import { linkKey } from '../../../backup/links.ts'
 import { requirePresent } from '../../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../../backup/retention.ts'
-import { spanOf, subtractSpans, union } from '../../../backup/spans.ts'
+import { type Span, spanOf, subtractSpans, union } from '../../../backup/spans.ts'
 import { Upload, type UploadTarget } from '../../../backup/upload.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Listing, Source, SourceFile } from '../source/source.ts'
 import { type Identified, type IdentifyOptions, identify } from './identify.ts'
-import { LogShipper, type StoreListener } from './logs.ts'
+import { LogShipper, type LogTarget, type StoreListener } from './logs.ts'
 import { Permit, SourceChanged } from './permit.ts'
 import { contentHashOf, examine } from './snapshot.ts'
 
@@ -39,6 +39,8 @@ export interface ShipperOptions extends IdentifyOptions {
 const PUBLISH_AFTER_MS = { create: 600_000, archive: 2000 } as const
 /** The random backoff range, so that two writers that have both withdrawn a manifest retry at different times. */
 const BACKOFF_MS = [20, 300] as const
+/** Leaves a margin before an expiry may delete unpublished objects as orphans. */
+const MAX_PENDING_MS = ORPHAN_GRACE_MS / 2
 
 export class Shipper {
   readonly timeline: TimelineDocument
@@ -84,32 +86,41 @@ export class Shipper {
     this.#snapshots = snapshots.filter(isIntact)
     this.#links = new Set(links.map(linkKey))
     this.#successions = identified.successions
-    const present = union([{ fromZxid: 0n, toZxid: floorZxid - 1n }, ...logs.filter(isIntact).map(spanOf)])
-    const addLink = (claim: Omit<EpochLink, 'timeline'>): void => {
-      if (!this.#links.has(linkKey(claim))) this.#pending.links.push({ timeline: timeline.id, ...claim })
-      this.#links.add(linkKey(claim))
-    }
+    const storedSpans = union([{ fromZxid: 0n, toZxid: floorZxid - 1n }, ...logs.filter(isIntact).map(spanOf)])
+    this.logs = new LogShipper(source, options, this.#logTarget(outline?.fromZxid ?? 0n, storedSpans))
+  }
 
-    this.logs = new LogShipper(source, options, {
-      fromZxid: outline?.fromZxid ?? 0n,
+  /** Selects the records that the permit admits and that are not in `storedSpans`, and queues them for a manifest. */
+  #logTarget(startZxid: bigint, storedSpans: readonly Span[]): LogTarget {
+    const options = this.#options
+    return {
+      fromZxid: startZxid,
       limit: () => this.permit.limitZxid,
       wanted: (fromZxid, toZxid) => this.permit.wanted(fromZxid, toZxid),
       onRecords: (records, files) => {
         if (!this.permit.admit(records, files)) return []
-        if (records.link !== undefined) addLink(records.link)
-        return subtractSpans(records, present)
+        if (records.link !== undefined) this.#addLink(records.link)
+        return subtractSpans(records, storedSpans)
       },
       store: {
         ...this.#target,
         onStore: options.onStore,
-        addIdleLink: (claim) => (this.permit.allows(claim.afterZxid) ? addLink(claim) : undefined),
+        addIdleLink: (claim) => {
+          if (this.permit.allows(claim.afterZxid)) this.#addLink(claim)
+        },
         addLog: async (entry) => {
           this.#pending.logs.push(entry)
           this.#pendingSinceMs ??= Date.now()
           if (Date.now() - this.#pendingSinceMs >= PUBLISH_AFTER_MS[options.kind]) await this.commit()
         },
       },
-    })
+    }
+  }
+
+  #addLink(claim: Omit<EpochLink, 'timeline'>): void {
+    const key = linkKey(claim)
+    if (!this.#links.has(key)) this.#pending.links.push({ timeline: this.timeline.id, ...claim })
+    this.#links.add(key)
   }
 
   /**
@@ -121,10 +132,10 @@ export class Shipper {
     const isStored = ({ zxid }: SourceFile): boolean => this.#snapshots.some((snapshot) => snapshot.zxid === zxid)
     const isDetached = ({ zxid }: SourceFile): boolean =>
       this.#snapshots.some((snapshot) => snapshot.zxid === zxid && snapshot.detached)
-    const last = snapshots.findLast(isStored)
+    const newestStoredFile = snapshots.findLast(isStored)
     return snapshots
       .filter((file) => file.zxid >= floorZxid && this.permit.allows(file.zxid))
-      .filter((file) => !isStored(file) || file === last || isDetached(file))
+      .filter((file) => !isStored(file) || file === newestStoredFile || isDetached(file))
       .reverse()
   }
 
@@ -132,27 +143,27 @@ export class Shipper {
   async storeSnapshot(file: SourceFile, cancel?: AbortSignal): Promise<SnapshotEntry | Finding | undefined> {
     const contentHash = await contentHashOf(this.#source, file)
     const sameZxidSnapshots = this.#snapshots.filter(({ zxid }) => zxid === file.zxid)
-    const stored = sameZxidSnapshots.findLast((snapshot) => snapshot.seal === contentHash)
-    if (contentHash === undefined || stored !== undefined) {
-      if (stored?.detached) this.#detached.add(stored)
+    const storedSnapshot = sameZxidSnapshots.findLast((snapshot) => snapshot.seal === contentHash)
+    if (contentHash === undefined || storedSnapshot !== undefined) {
+      if (storedSnapshot?.detached) this.#detached.add(storedSnapshot)
       return undefined
     }
 
     let upload: Upload | undefined
     try {
-      const examined = await examine(this.#source, file, this.#options, (bytes) => {
+      const examination = await examine(this.#source, file, this.#options, (bytes) => {
         cancel?.throwIfAborted()
         upload ??= new Upload(this.#target, 'snapshot', file.zxid)
         return upload.write(bytes)
       })
-      if (examined === 'purged') return undefined
-      if ('problem' in examined) {
-        return backupFinding('backup.skipped-file', 'warning', `${file.name} was not backed up: ${examined.problem}`)
+      if (examination === 'purged') return undefined
+      if ('problem' in examination) {
+        return backupFinding('backup.skipped-file', 'warning', `${file.name} was not backed up: ${examination.problem}`)
       }
       const revision = Math.max(0, ...sameZxidSnapshots.map((snapshot) => (snapshot.revision ?? 0) + 1))
       const entry = {
         ...(await upload!.end()),
-        ...examined.facts,
+        ...examination.facts,
         seal: contentHash,
         ...(revision > 0 && { revision }),
       }
@@ -175,35 +186,42 @@ export class Shipper {
     const { permit } = this
     const timeline = this.timeline.id
     const { logs, links } = this.#pending
-    const waiting = this.#pending.snapshots.filter(({ zxid }) => !isAtEnd && !permit.isAttached(zxid))
-    const added = this.#pending.snapshots
-      .filter((snapshot) => !waiting.includes(snapshot))
+    const waitingSnapshots = this.#pending.snapshots.filter(({ zxid }) => !isAtEnd && !permit.isAttached(zxid))
+    const addedSnapshots = this.#pending.snapshots
+      .filter((snapshot) => !waitingSnapshots.includes(snapshot))
       .map((snapshot) => permit.admitSnapshot(snapshot))
-    const attached = [...this.#detached].filter(({ zxid }) => permit.isAttached(zxid))
+    const attachedSnapshots = [...this.#detached].filter(({ zxid }) => permit.isAttached(zxid))
+
     const positions = listing === undefined || !isAtEnd ? [] : permit.newPositions(listing)
-    const known = catalog.state(timeline).acceptedEpoch
+    const recordedEpoch = catalog.state(timeline).acceptedEpoch
     const acceptedEpoch = Math.max(listing?.acceptedEpoch ?? 0, listing?.currentEpoch ?? 0)
-    const states = acceptedEpoch > known ? [{ timeline, acceptedEpoch, floorZxid: 0n, closed: false }] : []
-    const hasData = logs.length + added.length > 0
+    const states = acceptedEpoch > recordedEpoch ? [{ timeline, acceptedEpoch, floorZxid: 0n, closed: false }] : []
+    const hasData = logs.length + addedSnapshots.length > 0
     // A timeline supersedes another only once it has data of its own.
     const successions = hasData || catalog.history(timeline).headZxid !== undefined ? this.#successions : []
-    if ([logs, links, added, attached, positions, states, successions].every(({ length }) => length === 0)) return
+    if (
+      [logs, links, addedSnapshots, attachedSnapshots, positions, states, successions].every(
+        ({ length }) => length === 0,
+      )
+    ) {
+      return
+    }
 
     await this.#requirePublishable()
-    const snapshots = [...added, ...attached.map((snapshot) => ({ ...snapshot, detached: false }))]
+    const snapshots = [...addedSnapshots, ...attachedSnapshots.map((snapshot) => ({ ...snapshot, detached: false }))]
     const manifest = { snapshots, logs, links, states, positions, ...(successions.length > 0 && { successions }) }
     await this.#publish(manifest)
 
-    this.#trackDetached(added, attached)
+    this.#trackDetached(addedSnapshots, attachedSnapshots)
     if (successions.length > 0) this.#successions = []
-    this.#pending = { snapshots: waiting, logs: [], links: [] }
-    if (waiting.length === 0) this.#pendingSinceMs = undefined
-    if (hasData) this.#options.onCommit([...added, ...logs])
+    this.#pending = { snapshots: waitingSnapshots, logs: [], links: [] }
+    if (waitingSnapshots.length === 0) this.#pendingSinceMs = undefined
+    if (hasData) this.#options.onCommit([...addedSnapshots, ...logs])
   }
 
   async #requirePublishable(): Promise<void> {
     const catalog = this.#catalog
-    if (Date.now() - (this.#pendingSinceMs ?? Date.now()) > ORPHAN_GRACE_MS / 2) {
+    if (this.#pendingSinceMs !== undefined && Date.now() - this.#pendingSinceMs > MAX_PENDING_MS) {
       throw new ZkopsError('stopped', 'the backup was suspended for so long that its objects may have been deleted', {
         hint: 'Run the command again.',
       })
@@ -224,12 +242,12 @@ export class Shipper {
     }
   }
 
-  #trackDetached(added: readonly SnapshotEntry[], attached: readonly SnapshotEntry[]): void {
-    for (const snapshot of attached) this.#detached.delete(snapshot)
+  #trackDetached(addedSnapshots: readonly SnapshotEntry[], attachedSnapshots: readonly SnapshotEntry[]): void {
+    for (const snapshot of attachedSnapshots) this.#detached.delete(snapshot)
     this.#snapshots = this.#snapshots.map((snapshot) =>
-      attached.includes(snapshot) ? { ...snapshot, detached: false } : snapshot,
+      attachedSnapshots.includes(snapshot) ? { ...snapshot, detached: false } : snapshot,
     )
-    for (const snapshot of added) if (snapshot.detached) this.#detached.add(snapshot)
+    for (const snapshot of addedSnapshots) if (snapshot.detached) this.#detached.add(snapshot)
   }
 }
 
@@ -241,8 +259,8 @@ function startFindings({ label }: Source, { timeline, successions }: Identified)
     reason === 'unproven'
       ? `because nothing proves that it continues timeline ${parent}`
       : `which branches from timeline ${parent} after ${fork}`
-  const started = backupFinding('backup.new-timeline', 'info', `${label} starts timeline ${id}, ${why}`)
-  if (reason !== 'diverged' || !successions.some(({ source }) => source === label)) return [started]
+  const startFinding = backupFinding('backup.new-timeline', 'info', `${label} starts timeline ${id}, ${why}`)
+  if (reason !== 'diverged' || !successions.some(({ source }) => source === label)) return [startFinding]
   const rollbackMessage = `${label} does not have the transactions after ${fork} of timeline ${parent}: the ensemble went back to older data. They stay restorable with --timeline ${parent}`
-  return [started, backupFinding('backup.rolled-back', 'warning', rollbackMessage)]
+  return [startFinding, backupFinding('backup.rolled-back', 'warning', rollbackMessage)]
 }

@@ -57,15 +57,16 @@ export class SnapshotQueue {
 
   async #run(): Promise<void> {
     for (let file = this.#waiting.shift(); file !== undefined && !this.#signal.aborted; file = this.#waiting.shift()) {
-      const stored = await this.#shipper.storeSnapshot(file, this.#signal)
-      if (stored === undefined) continue
-      if (!('code' in stored)) {
-        this.#entries.push(stored)
+      const outcome = await this.#shipper.storeSnapshot(file, this.#signal)
+      if (outcome === undefined) continue
+      const isDamageFinding = 'code' in outcome
+      if (!isDamageFinding) {
+        this.#entries.push(outcome)
       } else if (!this.#failedMs.has(file.name)) {
         this.#failedMs.set(file.name, Date.now())
       } else if (Date.now() - this.#failedMs.get(file.name)! > WRITE_TIMEOUT_MS) {
         this.#abandoned.add(file.name)
-        this.#findings.push(stored)
+        this.#findings.push(outcome)
       }
     }
   }

@@ -2,17 +2,12 @@
 
 import { statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { type Mark, type SnapshotEntry, type StoredObject, treeTag } from '../../../backup/format.ts'
+import { type SnapshotEntry, type StoredObject, treeTag } from '../../../backup/format.ts'
 import { snapshotSkipReason } from '../../../datadir/candidate-snapshot.ts'
 import { snapshotFile } from '../../../datadir/data-files.ts'
 import { readSnapshot, type SnapshotDone } from '../../../datadir/read/read-snapshot.ts'
-import { createKernel } from '../../../formats/kernel/create.ts'
 import { isIntactSnapshot, snapshotEndFindings } from '../../../formats/snapshot/end-findings.ts'
-import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { type NodeRows, pathAt, STAT } from '../../../formats/snapshot/node.ts'
-import { txnAt } from '../../../formats/txnlog/decode.ts'
-import { FIELD, OP } from '../../../formats/txnlog/ops.ts'
-import { ANY_JUTE_MAXBUFFER, type RecordBatch } from '../../../formats/txnlog/scan.ts'
+import { ANY_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
@@ -20,14 +15,11 @@ import { ignoreCodes, ignoreMissing } from '../../../support/errors.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
-import { openLog } from './records.ts'
+import { StatSummary } from './stat-summary.ts'
 
-const OLDEST_ZNODES = 16
 const LATEST_EPOCHS = 8
 /** The last bytes of a snapshot, compressed with gzip or not, contain checksums of its whole content. */
 const TRAILER_BYTES = 128
-/** A server sets the stat of this znode without a transaction. */
-const CONFIG = Buffer.from('/zookeeper/config')
 
 export type SnapshotFacts = Omit<SnapshotEntry, keyof StoredObject> & Pick<StoredObject, 'largest'>
 
@@ -36,7 +28,7 @@ export type Examined = { readonly facts: SnapshotFacts } | { readonly problem: s
 /** Identifies the content of a snapshot without reading all of it. Returns undefined if it has been purged. */
 export async function contentHashOf(source: Source, snapshot: SourceFile): Promise<string | undefined> {
   const file = await source.open(snapshot)
-  return file && trailerHash(file).catch(ignoreMissing(file))
+  return file === undefined ? undefined : trailerHash(file).catch(ignoreMissing(file))
 }
 
 async function trailerHash(file: string): Promise<string> {
@@ -59,9 +51,9 @@ export async function examine(
 ): Promise<Examined> {
   const file = await source.open(snapshot)
   if (file === undefined) return 'purged'
-  const named = snapshotFile(file)
+  const namedFile = snapshotFile(file)
   // This check reads five bytes, and avoids a full read of a snapshot that is still being written.
-  if (named.namedForm === 'none' && snapshotSkipReason(named)?.how === 'skips') {
+  if (namedFile.namedForm === 'none' && snapshotSkipReason(namedFile)?.how === 'skips') {
     return { problem: 'the file is incomplete' }
   }
 
@@ -74,14 +66,17 @@ export async function examine(
   }
 
   const stats = new StatSummary()
-  let done: SnapshotDone | undefined
+  let lastPart: SnapshotDone | undefined
   const options = { ...context, juteMaxbuffer: ANY_JUTE_MAXBUFFER, digest: true }
-  for await (const part of readSnapshot({ ...named, file: snapshot.name, open: () => ({ ...input, read }) }, options)) {
+  for await (const part of readSnapshot(
+    { ...namedFile, file: snapshot.name, open: () => ({ ...input, read }) },
+    options,
+  )) {
     if (part.kind === 'nodes') stats.add(part, part.count)
-    else if (part.kind === 'end') done = part
+    else if (part.kind === 'end') lastPart = part
   }
 
-  const { end, broken } = done!
+  const { end, broken } = lastPart!
   if (broken !== null || !isIntactSnapshot(end)) {
     const findings = snapshotEndFindings(end, {
       file,
@@ -108,137 +103,25 @@ function factsOf(
   end: SnapshotDone['end'],
   stats: StatSummary,
 ): SnapshotFacts {
-  const highest = [...stats.counters]
+  const lastZxidsOfEpochs = [...stats.counters]
     .map(([epoch, counter]) => (BigInt(epoch) << 32n) + BigInt(counter))
     .sort(ascending)
-  const stored = end.trailer!.digest
-  const endZxid = [lastZxid, ...highest].reduce(maxOf, zxid)
-  const tree = [end.summary.digest, end.summary.asciiDigest].find((digest) => digest === stored?.value)
+  const storedDigest = end.trailer!.digest
+  const endZxid = [lastZxid, ...lastZxidsOfEpochs].reduce(maxOf, zxid)
+  const matchingDigest = [end.summary.digest, end.summary.asciiDigest].find((digest) => digest === storedDigest?.value)
   return {
     zxid,
     endZxid,
-    exact: endZxid === zxid || (stored?.zxid === endZxid && tree !== undefined),
+    exact: endZxid === zxid || (storedDigest?.zxid === endZxid && matchingDigest !== undefined),
     timeMs: stats.timeMs,
     writtenMs: Math.max(stats.timeMs, Math.ceil(statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? Date.now())),
     znodes: end.nodes,
     largest: stats.largest,
-    tree: treeTag(tree ?? end.summary.digest),
-    applied: highest
+    tree: treeTag(matchingDigest ?? end.summary.digest),
+    applied: lastZxidsOfEpochs
       .filter((applied) => counterOf(applied) > 0n)
       .slice(-LATEST_EPOCHS)
       .map((applied) => ({ zxid: applied })),
     marks: stats.marks(),
-  }
-}
-
-/** Zxids are handled as pairs of 32-bit numbers here, because a BigInt per stat would dominate the run time. */
-class StatSummary {
-  /** The highest counter in each epoch. */
-  readonly counters = new Map<number, number>()
-  readonly acls = new AclVersions()
-  timeMs = 0
-  largest = 0
-  readonly #oldest: Mark[] = []
-  #oldestLimit = Number.POSITIVE_INFINITY
-  #latest: Mark | undefined
-  #latestOrder = 0
-
-  add(rows: NodeRows, count: number): void {
-    const { view, table } = rows
-    const long = (at: number): number => view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)
-    for (let row = 0; row < count; row++) {
-      const words = row * ROW_WORDS
-      const stat = table[words + ROW.aclAt]!
-      this.largest = Math.max(this.largest, stat - table[words + ROW.at]!)
-      if (table[words + ROW.flags]! & NODE_FLAG.system && CONFIG.equals(pathAt(rows, row))) continue
-      this.#note(view, stat + STAT.czxid)
-      this.#note(view, stat + STAT.mzxid)
-      this.#note(view, stat + STAT.pzxid)
-      const aversion = view.getInt32(stat + STAT.aversion)
-      if (aversion > 0) this.acls.add(pathAt(rows, row), aversion)
-      this.timeMs = Math.max(this.timeMs, long(stat + STAT.ctime), long(stat + STAT.mtime))
-      // Servers update quota statistics without a transaction.
-      if (table[words + ROW.flags]! & NODE_FLAG.system) continue
-      const created = long(stat + STAT.czxid)
-      const modified = long(stat + STAT.mzxid)
-      if (created > 0 && created < this.#oldestLimit) {
-        this.#addOldest({ zxid: view.getBigInt64(stat + STAT.czxid), timeMs: long(stat + STAT.ctime) })
-      }
-      if (modified > this.#latestOrder) {
-        this.#latestOrder = modified
-        this.#latest = { zxid: view.getBigInt64(stat + STAT.mzxid), timeMs: long(stat + STAT.mtime) }
-      }
-    }
-  }
-
-  marks(): Mark[] {
-    return this.#latest === undefined ? this.#oldest : [...this.#oldest, this.#latest]
-  }
-
-  #note(view: DataView, at: number): void {
-    const epoch = view.getInt32(at)
-    const counter = view.getUint32(at + 4)
-    if (epoch >= 0 && counter > (this.counters.get(epoch) ?? -1)) this.counters.set(epoch, counter)
-  }
-
-  #addOldest(mark: Mark): void {
-    const oldest = this.#oldest
-    if (oldest.some(({ zxid }) => zxid === mark.zxid)) return
-    oldest.splice(oldest.findLastIndex(({ zxid }) => zxid < mark.zxid) + 1, 0, mark)
-    if (oldest.length > OLDEST_ZNODES) this.#oldestLimit = Number(oldest.pop()!.zxid)
-  }
-}
-
-/** Limits memory use. Once the limit is reached, every unlisted znode is treated as changed. */
-const MAX_PATHS = 50_000
-const NO_ZXID = 1n << 63n
-
-const keyOf = (path: Uint8Array): string => Buffer.from(path).toString('latin1')
-
-/**
- * The nonzero ACL versions in a snapshot. An ACL change leaves no zxid in a stat, so without a digest, the logs are
- * needed to detect one in a fuzzy snapshot.
- */
-class AclVersions {
-  readonly #versions = new Map<string, number>()
-
-  add(path: Uint8Array, version: number): void {
-    if (this.#versions.size < MAX_PATHS) this.#versions.set(keyOf(path), version)
-  }
-
-  /** The zxid of the last ACL change that the snapshot at `zxid` may contain, or `zxid` if there is no later change. */
-  async lastChange(source: Source, zxid: bigint, signal: AbortSignal): Promise<bigint> {
-    if (this.#versions.size === 0) return zxid
-    const { logs, snapshots } = await source.list()
-    // A server writes one snapshot at a time.
-    const limit = snapshots.find((next) => next.zxid > zxid)?.zxid ?? NO_ZXID
-    const files = logs.filter((log, i) => log.zxid <= limit && (logs[i + 1]?.zxid ?? NO_ZXID) > zxid + 1n)
-    const kernel = createKernel()
-    let last = zxid
-    for (const file of files) {
-      const log = await openLog(source, file, kernel, signal)
-      try {
-        for await (const batch of log?.read() ?? []) {
-          last = this.#lastChangeIn(batch, last, limit)
-        }
-      } finally {
-        log?.close()
-      }
-    }
-    return last
-  }
-
-  /** The last ACL change after `afterZxid` and up to `limit` that the snapshot may contain, or else `afterZxid`. */
-  #lastChangeIn(batch: RecordBatch, afterZxid: bigint, limit: bigint): bigint {
-    const unlisted = this.#versions.size < MAX_PATHS ? 0 : Number.POSITIVE_INFINITY
-    let last = afterZxid
-    for (let row = 0; row < batch.count; row++) {
-      if (batch.view.getInt32(batch.table[2 * row]! + FIELD.type) !== OP.setACL) continue
-      const { header, body } = txnAt(batch, row)
-      if (body.kind !== 'setACL' || body.path === null) continue
-      if (header.zxid <= last || header.zxid > limit) continue
-      if (body.version <= (this.#versions.get(keyOf(body.path)) ?? unlisted)) last = header.zxid
-    }
-    return last
   }
 }

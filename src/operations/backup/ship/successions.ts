@@ -2,7 +2,8 @@
 import type { Catalog } from '../../../backup/catalog.ts'
 import type { Position, Succession, TimelineDocument } from '../../../backup/format.ts'
 import { endOf } from '../../../backup/live-timelines.ts'
-import { type Proof, progressOf, type Subject } from './proof.ts'
+import { progressOf } from './conflicts.ts'
+import type { Proof, Subject } from './proof.ts'
 
 export interface Candidate extends Proof {
   readonly timeline: TimelineDocument
@@ -36,24 +37,24 @@ interface Placement {
 function successionWith(catalog: Catalog, placement: Placement, candidate: Candidate): Succession | undefined {
   const { timeline, isNew, position } = placement
   const { id, reason, parent } = timeline
-  const { source, zxid: head } = position
+  const { source, zxid: headZxid } = position
   const { conflict, agreed } = candidate
-  const other = candidate.timeline.id
-  const supersedesOther = { timeline: other, zxid: endOf(catalog, other), by: id }
+  const otherId = candidate.timeline.id
+  const supersedesOther = { timeline: otherId, zxid: endOf(catalog, otherId), by: id }
   if (isNew && reason === 'restore') return supersedesOther
 
   // There is no conflict with the other timeline, so the one with the higher zxid is live.
-  if (isNew && reason === 'unproven' && other === parent) {
-    if (head > supersedesOther.zxid) return { ...supersedesOther, zxid: head }
-    return hasRegressed(catalog, other, position) ? undefined : { timeline: id, zxid: head, by: other }
+  if (isNew && reason === 'unproven' && otherId === parent) {
+    if (headZxid > supersedesOther.zxid) return { ...supersedesOther, zxid: headZxid }
+    return hasRegressed(catalog, otherId, position) ? undefined : { timeline: id, zxid: headZxid, by: otherId }
   }
 
-  const extendsOther = conflict === undefined && agreed === supersedesOther.zxid && head > agreed
+  const extendsOther = conflict === undefined && agreed === supersedesOther.zxid && headZxid > agreed
   if (extendsOther) return supersedesOther
-  if (hasLeft(catalog, placement, candidate) && !hasMovedBetween(catalog, source, [id, other])) {
+  if (hasLeft(catalog, placement, candidate) && !hasMovedBetween(catalog, source, [id, otherId])) {
     return { ...supersedesOther, source }
   }
-  return refutesSuccession(catalog, placement, candidate) ? { timeline: id, zxid: 0n, by: other } : undefined
+  return refutesSuccession(catalog, placement, candidate) ? { timeline: id, zxid: 0n, by: otherId } : undefined
 }
 
 function positionsOn(catalog: Catalog, timeline: number, source: string): Position[] {
@@ -67,19 +68,19 @@ function hasRegressed(catalog: Catalog, timeline: number, position: Position): b
 
 /** A member that lost transactions of a timeline has left it. */
 function hasLeft(catalog: Catalog, { timeline, position, chain }: Placement, candidate: Candidate): boolean {
-  const { timeline: other, conflict, isEligible } = candidate
+  const { timeline: otherTimeline, conflict, isEligible } = candidate
   // A single member can also be restarted from an old copy, but it logs nothing until it has synced.
-  const hasWritten = (position.timeMs ?? 0) > other.createdMs
+  const hasWritten = (position.timeMs ?? 0) > otherTimeline.createdMs
   const isSeparate = conflict !== undefined || (!isEligible && hasWritten)
-  if (isSeparate && hasRegressed(catalog, other.id, position)) return true
+  if (isSeparate && hasRegressed(catalog, otherTimeline.id, position)) return true
 
-  const divergedFromOther = timeline.reason === 'diverged' && timeline.parent === other.id
+  const divergedFromOther = timeline.reason === 'diverged' && timeline.parent === otherTimeline.id
   const isPastFork = (zxid: bigint): boolean =>
     divergedFromOther && zxid > timeline.forkZxid! && catalog.history(timeline.id).isDiscarded(zxid)
   const isLost = ({ zxid, hash }: Position): boolean =>
     (zxid >= (conflict ?? Infinity) || isPastFork(zxid)) &&
     !chain.marks.some((mark) => mark.zxid === zxid && mark.hash === (hash ?? mark.hash))
-  return positionsOn(catalog, other.id, position.source).some(isLost)
+  return positionsOn(catalog, otherTimeline.id, position.source).some(isLost)
 }
 
 /** A member that moves between two timelines a second time may be a clone with the same name. */

@@ -23,11 +23,12 @@ const NO_DATA: Vote = { currentEpoch: null, lastZxid: -1n }
 
 async function voteOf(source: Source, { logs, snapshots, currentEpoch }: Listing, signal: AbortSignal): Promise<Vote> {
   const log = logs.at(-1)
-  const path = log && (await source.open(log))
+  const path = log === undefined ? undefined : await source.open(log)
   const options = { juteMaxbuffer: ANY_JUTE_MAXBUFFER, signal, progress: noProgress }
-  const read = path === undefined ? undefined : await verifyLogs({ ...options, logPaths: [path] })
-  const logged = read?.files[0]?.lastZxid ?? (log?.zxid ?? 0n) - 1n
-  const lastZxid = maxOf(logged, snapshots.at(-1)?.zxid ?? -1n)
+  const verification = path === undefined ? undefined : await verifyLogs({ ...options, logPaths: [path] })
+  const zxidBeforeLog = log === undefined ? NO_DATA.lastZxid : log.zxid - 1n
+  const loggedZxid = verification?.files[0]?.lastZxid ?? zxidBeforeLog
+  const lastZxid = maxOf(loggedZxid, snapshots.at(-1)?.zxid ?? NO_DATA.lastZxid)
   return lastZxid < 0n ? NO_DATA : { currentEpoch, lastZxid }
 }
 
@@ -37,19 +38,20 @@ async function voteOf(source: Source, { logs, snapshots, currentEpoch }: Listing
  */
 export async function chooseSource({ servers, states, open }: Candidates, signal: AbortSignal): Promise<Source> {
   const serves = (id: number): boolean => servesInEnsemble(states.get(id))
-  const rank = ({ id, role }: InventoryServer): number => 2 * Number(!serves(id)) + Number(role === 'observer')
-  const compared: (Vote & { readonly id: number; readonly source: Source })[] = []
-  const opened: Source[] = []
-  let chosen: Source | undefined
+  const bestFirst = (a: InventoryServer, b: InventoryServer): number =>
+    Number(serves(b.id)) - Number(serves(a.id)) || Number(a.role === 'observer') - Number(b.role === 'observer')
+  const votes: (Vote & { readonly id: number; readonly source: Source })[] = []
+  const openSources: Source[] = []
+  let chosenSource: Source | undefined
   try {
-    for (const [i, server] of servers.toSorted((a, b) => rank(a) - rank(b)).entries()) {
-      const hasChoice = compared.length > 0 || i < servers.length - 1
+    for (const [i, server] of servers.toSorted(bestFirst).entries()) {
+      const hasChoice = votes.length > 0 || i < servers.length - 1
       try {
         const source = await open(server)
-        opened.push(source)
+        openSources.push(source)
         const listing = await source.list()
         const vote = hasChoice && !serves(server.id) ? await voteOf(source, listing, signal) : NO_DATA
-        compared.push({ ...vote, id: server.id, source })
+        votes.push({ ...vote, id: server.id, source })
         if (serves(server.id)) break
       } catch (error) {
         if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs')) {
@@ -58,16 +60,16 @@ export async function chooseSource({ servers, states, open }: Candidates, signal
         warn(`${error.message}. Server ${server.id} is passed over.`)
       }
     }
-    const { id, source } = compared.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
-    if (compared.length < states.size) warnUnlessServing(id, states.get(id))
-    chosen = source
+    const { id, source } = votes.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
+    if (votes.length < states.size) warnUnlessServing(id, states.get(id))
+    chosenSource = source
     return source
   } finally {
-    await Promise.all(opened.map((source) => source === chosen || source.close()))
+    await Promise.all(openSources.filter((source) => source !== chosenSource).map((source) => source.close()))
   }
 }
 
 function warnUnlessServing(id: number, state: string | undefined): void {
-  if (servesInEnsemble(state) || (state ?? 'unknown') === 'unknown') return
+  if (servesInEnsemble(state) || state === undefined || state === 'unknown') return
   warn(`server ${id} is not serving, so its files may lack the newest writes.`)
 }

@@ -48,12 +48,15 @@ export function isStandalone({ currentEpoch, marker, voters }: Listing, zxid: bi
   return voters === 1 || epochOf(zxid) === 0n || isStandaloneRestore
 }
 
+const DATA_FILE_NAME = /^\w+\.[0-9a-f]+(\.gz|\.snappy)?$/
+
 /** Selects the files that a server wrote, and compressed ones. Copies such as `log.5.bak` are left out. */
 export function sourceFiles(names: readonly string[], kind: SourceFile['kind']): SourceFile[] {
   const files = names.toSorted().flatMap((name) => {
-    const zxid = /^\w+\.[0-9a-f]+(\.gz|\.snappy)?$/.test(name) ? zxidFromName(name, kind) : undefined
+    const zxid = DATA_FILE_NAME.test(name) ? zxidFromName(name, kind) : undefined
     return zxid === undefined ? [] : [{ kind, name, zxid }]
   })
+  // Of several logs with one zxid, the first by name is kept, which is the uncompressed one.
   const sorted = files.sort((a, b) => ascending(a.zxid, b.zxid))
   return kind === 'log' ? sorted.filter(({ zxid }, i) => zxid !== sorted[i - 1]?.zxid) : sorted
 }

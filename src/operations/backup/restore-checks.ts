@@ -1,0 +1,105 @@
+/* Compares a backup with the members on which it is to be installed: its origin, their loss, and their readiness. */
+
+import { backupFinding } from '../../backup/findings.ts'
+import type { Position } from '../../backup/format.ts'
+import { siteName } from '../../change/install/site.ts'
+import { type Ensemble, peerAddress } from '../../config/ensemble.ts'
+import { flagOf, type RequiredProperty } from '../../datadir/write/server-needs.ts'
+import { nextStartOf, propertiesOf } from '../../ensemble/preflight/next-start.ts'
+import { epochOf } from '../../formats/zxid.ts'
+import type { MemberResponse } from '../../net/observe/model.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { maxOf } from '../../support/bigint.ts'
+import { type Loss, type Refusal, refusal } from '../../support/change.ts'
+import type { Finding } from '../../support/finding.ts'
+import { plural } from '../../support/plural.ts'
+import type { MemberSite } from '../install/members.ts'
+
+/** Covers the small files and the undo bundle. */
+const OVERHEAD_BYTES = 1 << 20
+
+/** Names the servers whose files were backed up, and the members that the restored tree lists. Pure. */
+export function originNote(
+  positions: readonly Position[],
+  timeline: number,
+  storedMembership: Ensemble | null,
+): string {
+  const sources = positions
+    .filter((position) => position.timeline === timeline)
+    .map(({ id, source }) => (id === undefined ? source : `server ${id} (${source})`))
+  const members = [...(storedMembership?.servers.values() ?? [])].map(
+    ({ id, addresses }) => `${id}=${addresses[0]?.host}`,
+  )
+  const from = [...new Set(sources)].sort().join(', ') || 'servers that the repository does not record'
+  return `the backup was taken from ${from}${members.length === 0 ? '' : `; its members were ${members.join(', ')}`}`
+}
+
+/** A move to other hosts is legitimate, so a backup of other members is not refused. */
+export function originFindings(
+  storedMembership: Ensemble | null,
+  presentMembership: Ensemble | null,
+): readonly Finding[] {
+  if (storedMembership === null || presentMembership === null) return []
+  const storedAddresses = addressesOf(storedMembership)
+  const presentAddresses = addressesOf(presentMembership)
+  if (storedAddresses.some((address) => presentAddresses.includes(address))) return []
+  return [
+    backupFinding('backup.other-members', 'warning', `the backup is of other members: ${storedAddresses.join(', ')}`),
+  ]
+}
+
+function addressesOf({ servers }: Ensemble): string[] {
+  return [...servers.values()].flatMap(({ addresses }) => addresses.map(peerAddress))
+}
+
+/** The members also have data that no backup has. Their zxids measure it only if they continue the backup's history. */
+export function lossOnMembers(
+  backupLoss: Loss,
+  zxid: bigint,
+  answers: readonly MemberResponse[],
+  isForeign: boolean,
+): Loss {
+  const servedZxids = answers.flatMap((answer) => answer.zxid ?? [])
+  if (isForeign || servedZxids.every((servedZxid) => servedZxid < zxid)) {
+    const znodes = Math.max(0, ...answers.map((answer) => answer.metrics.get('znode_count') ?? 0))
+    const size = znodes === 0 ? '' : ` of ${plural(znodes, 'znode')}`
+    return { ...backupLoss, uncounted: `the members' whole tree${size}, which stays in the undo bundles` }
+  }
+  const lastZxid = [...servedZxids, backupLoss.lastZxid ?? zxid].reduce(maxOf)
+  const uncounted = 'later writes on the members; all stay in the undo bundles'
+  if (lastZxid <= (backupLoss.lastZxid ?? zxid)) return { ...backupLoss, uncounted }
+  const txns = epochOf(lastZxid) === epochOf(zxid) ? Number(lastZxid - zxid) : 0
+  return { ...backupLoss, txns, firstZxid: backupLoss.firstZxid ?? zxid + 1n, lastZxid, uncounted }
+}
+
+/** Refuses a member that has no space for the tree, or whose settings would not load it. Pure. */
+export function restoreRefusal(
+  site: MemberSite,
+  bytes: number,
+  requiredProperties: readonly RequiredProperty[],
+): Refusal | null {
+  const { executor, survey } = site
+  // A server writes a second snapshot when it starts.
+  for (const [directory, neededBytes] of [
+    [survey.dataDir, 2 * bytes + OVERHEAD_BYTES],
+    [survey.dataLogDir, OVERHEAD_BYTES],
+  ] as const) {
+    const freeBytes = directory?.disk?.freeBytes ?? neededBytes
+    const why = `${directory?.path} on ${siteName(site)} has no space for the restored tree. Enlarge the volume, or free space with zkops data purge`
+    if (freeBytes < neededBytes) return refusal('disk', why, { neededBytes, freeBytes })
+  }
+
+  const nextStart = nextStartOf(executor.id, survey)
+  const isConfigUnknown = typeof nextStart === 'string'
+  if (isConfigUnknown) {
+    if (containerOf(executor) || survey.files.config?.status !== 'missing') return null
+    return refusal('config', `${siteName(site)} has no configuration: ${nextStart}`)
+  }
+
+  const properties = propertiesOf(nextStart)
+  const isSatisfied = ({ name, value }: RequiredProperty): boolean =>
+    properties.get(name) === value || Number(properties.get(name)) >= Number(value)
+  const missingProperty = requiredProperties.find((property) => !isSatisfied(property))
+  if (missingProperty === undefined || !survey.flagsComplete) return null
+  return refusal('config', `${siteName(site)} must run with ${flagOf(missingProperty)}: ${missingProperty.why}`)
+}

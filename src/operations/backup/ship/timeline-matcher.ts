@@ -1,0 +1,242 @@
+/* Compares one listing of a source with the timelines of a repository, and selects the one on which it is stored. */
+
+import type { Catalog } from '../../../backup/catalog.ts'
+import type { TimelineDocument } from '../../../backup/format.ts'
+import { findMixedBranches } from '../../../backup/legacy/branches.ts'
+import { isBlank } from '../../../backup/links.ts'
+import { liveTimelines } from '../../../backup/live-timelines.ts'
+import type { RestoreMarker } from '../../../backup/restore-marker.ts'
+import { epochOf } from '../../../formats/zxid.ts'
+import { hex64, maxOf } from '../../../support/bigint.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import type { Listing, Source } from '../source/source.ts'
+import type { Identified, IdentifyOptions } from './identify.ts'
+import { firstUnstored, readOutline } from './outline.ts'
+import { prove, type Subject } from './proof.ts'
+import { type Candidate, successionsOf } from './successions.ts'
+
+/** Restores raise the epoch by twice this amount, far more than elections do. */
+const EPOCH_JUMP = 0x8000
+
+/** The source has no transaction yet, so it cannot be identified. A wiped member is in this state until it has synced. */
+export class EmptySourceError extends ZkopsError {}
+
+export class TimelineMatcher {
+  readonly #catalog: Catalog
+  readonly #source: Source
+  readonly #listing: Listing
+  readonly #marker: RestoreMarker | undefined
+  readonly #liveIds: readonly number[]
+
+  constructor(catalog: Catalog, source: Source, listing: Listing) {
+    const { id } = catalog.repository
+    this.#catalog = catalog
+    this.#source = source
+    this.#listing = listing
+    const isFromOtherRepository = listing.marker?.repository != null && listing.marker.repository !== id
+    this.#marker = isFromOtherRepository ? undefined : listing.marker
+    this.#liveIds = liveTimelines(catalog)
+  }
+
+  async identify(options: IdentifyOptions): Promise<Identified> {
+    const catalog = this.#catalog
+    const specifiedId = options.timeline
+    if (
+      specifiedId !== undefined &&
+      (specifiedId > Math.max(1, catalog.timelines.length) || catalog.state(specifiedId).closed)
+    ) {
+      throw new ZkopsError('usage', `${catalog.repository.store.location} has no timeline ${specifiedId}`)
+    }
+    const usedTimelines = catalog.timelines.filter(({ id }) => catalog.history(id).headZxid !== undefined)
+    if (usedTimelines.length === 0) {
+      const firstTimeline = {
+        ...this.#document(),
+        parent: null,
+        forkZxid: null,
+        minEpoch: null,
+        reason: 'first',
+      } as const
+      return {
+        timeline: catalog.timelines.find(({ id }) => !catalog.state(id).closed) ?? firstTimeline,
+        isNew: catalog.timelines.every(({ id }) => catalog.state(id).closed),
+        outline: undefined,
+        successions: [],
+      }
+    }
+
+    const quickMatch = await this.#matchNewestLogs(usedTimelines, options)
+    return quickMatch ?? this.#matchAllFiles(usedTimelines, options)
+  }
+
+  /** In the usual case, the newest logs prove that the source continues the only live timeline. */
+  async #matchNewestLogs(
+    usedTimelines: readonly TimelineDocument[],
+    options: IdentifyOptions,
+  ): Promise<Identified | undefined> {
+    const catalog = this.#catalog
+    const onlyTimeline = usedTimelines.find(({ id }) => id === (options.timeline ?? this.#liveIds[0]))
+    if (onlyTimeline === undefined || this.#liveIds.length !== 1 || options.lost?.size) return undefined
+
+    const content = catalog.content(onlyTimeline.id)
+    const outline = await readOutline(
+      this.#source,
+      this.#listing,
+      [content],
+      options,
+      firstUnstored(content, this.#listing),
+    )
+    const proofs = outline.subjects.map((subject) => this.#candidate(onlyTimeline, subject))
+    const isProven = ({ verdict, agreed, isEligible }: Candidate): boolean =>
+      verdict === 'continues' && agreed > 0n && isEligible
+    if (proofs.length > 0 && proofs.every(isProven)) {
+      return { timeline: onlyTimeline, isNew: false, outline, successions: [] }
+    }
+    return undefined
+  }
+
+  async #matchAllFiles(usedTimelines: readonly TimelineDocument[], options: IdentifyOptions): Promise<Identified> {
+    const catalog = this.#catalog
+    const specifiedId = options.timeline
+    const outline = await readOutline(
+      this.#source,
+      this.#listing,
+      usedTimelines.map(({ id }) => catalog.content(id)),
+      options,
+    )
+    const subject = outline.subjects.at(-1)
+    if (subject === undefined) throw this.#unrelatedError([], { isEmpty: true })
+
+    const candidates = usedTimelines.map((timeline) =>
+      this.#candidate(timeline, specifiedId === undefined ? subject : { ...subject, position: undefined }),
+    )
+    const continuation =
+      specifiedId === undefined
+        ? this.#continuedCandidate(candidates)
+        : this.#specifiedCandidate(candidates, specifiedId)
+    const timeline = continuation?.timeline ?? this.#branch(candidates, subject)
+    const rollbacks = candidates.flatMap(
+      ({ timeline: { id } }) => findMixedBranches(catalog, id, subject.chain.marks) ?? [],
+    )
+    if (rollbacks.length > 0) await catalog.commit('create', { rollbacks })
+    return {
+      timeline,
+      isNew: continuation === undefined,
+      outline,
+      successions: successionsOf(catalog, timeline, continuation === undefined, candidates, subject),
+    }
+  }
+
+  /** A restore or an edit starts a separate history. This applies to the source as well as to the timeline. */
+  #candidate(timeline: TimelineDocument, subject: Subject): Candidate {
+    const { id, restore, minEpoch, startZxid = 0n } = timeline
+    const marker = this.#marker
+    const content = this.#catalog.content(id)
+    const proof = prove(subject, content)
+    const isAfterMarker = this.#isAfterMarker(timeline, proof.agreed)
+    const isEmpty = isBlank(content) && marker === undefined
+    // An edit keeps the stats, so it is detected only by a later record or by the absence of earlier ones.
+    const firstZxid = subject.chain.runs[0]?.fromZxid ?? subject.chain.toZxid + 1n
+    const isAfterStart = restore === marker?.id || minEpoch !== null || maxOf(firstZxid, proof.agreed) > startZxid
+    const lowestEpoch = minEpoch ?? this.#catalog.highestEpoch(id) - EPOCH_JUMP
+    const isInEpochs = this.#epoch() >= lowestEpoch && (isEmpty || !this.#hasJumped(timeline))
+    return { ...proof, timeline, isEligible: isAfterMarker && isAfterStart && isInEpochs }
+  }
+
+  /** Whether the timeline includes the restore or edit that the source's marker records, if it has one. */
+  #isAfterMarker({ id, restore }: TimelineDocument, agreed: bigint): boolean {
+    const marker = this.#marker
+    if (marker === undefined || restore === marker.id) return true
+    const sharesLaterRecord =
+      agreed > marker.zxid && this.#catalog.content(id).logs.some(({ last }) => last.zxid > marker.zxid)
+    const beganLater = restore === null && id > (marker.lastTimeline ?? id)
+    return sharesLaterRecord || beganLater
+  }
+
+  /** Prefers the timeline with the latest common record, then the live one. Extending others needs a common record. */
+  #continuedCandidate(candidates: readonly Candidate[]): Candidate | undefined {
+    const isRelated = ({ common, timeline }: Candidate): boolean =>
+      common > 0n || isBlank(this.#catalog.content(timeline.id)) || timeline.restore === this.#marker?.id
+    const isLive = ({ timeline }: Candidate): boolean => this.#liveIds.includes(timeline.id)
+    const isCopy = (candidate: Candidate): boolean => candidate.timeline.reason === 'unproven' && !isLive(candidate)
+    const bestLast = (a: Candidate, b: Candidate): number =>
+      Number(isCopy(b)) - Number(isCopy(a)) || Number(a.agreed - b.agreed) || Number(isLive(a)) - Number(isLive(b))
+    const mayExtend = (candidate: Candidate): boolean =>
+      candidate.agreed > 0n || !candidate.isNew || isLive(candidate) || candidate.timeline.restore === this.#marker?.id
+    return candidates
+      .filter((candidate) => candidate.verdict === 'continues' && candidate.isEligible && isRelated(candidate))
+      .filter(mayExtend)
+      .sort(bestLast)
+      .at(-1)
+  }
+
+  #specifiedCandidate(candidates: readonly Candidate[], id: number): Candidate | undefined {
+    const candidate = candidates.find(({ timeline }) => timeline.id === id)
+    if (candidate?.conflict === undefined) return candidate?.verdict === 'continues' ? candidate : undefined
+    throw this.#refusal(`transaction ${hex64(candidate.conflict)} differs from that of timeline ${id}`)
+  }
+
+  /** Returns the new timeline that the source starts. Throws if the source is unrelated to all existing timelines. */
+  #branch(candidates: readonly Candidate[], { chain }: Subject): TimelineDocument {
+    const marker = this.#marker
+    const isRestore = marker !== undefined && !candidates.some(({ timeline }) => timeline.restore === marker.id)
+    if (isRestore && marker.timeline !== undefined) {
+      return {
+        ...this.#document(),
+        parent: marker.timeline,
+        forkZxid: marker.zxid,
+        minEpoch: marker.acceptedEpoch ?? null,
+        reason: 'restore',
+      }
+    }
+
+    const rank = ({ verdict, isEligible }: Candidate): number => Number(verdict === 'unproven' && isEligible)
+    const parentCandidate = candidates
+      .filter(({ common }) => common > 0n)
+      .sort((a, b) => Number(a.common - b.common) || rank(a) - rank(b))
+      .at(-1)
+    if (parentCandidate === undefined) throw this.#unrelatedError(candidates, { isEmpty: chain.toZxid === 0n })
+
+    const { timeline, common, verdict, isEligible } = parentCandidate
+    const hasJumped = this.#hasJumped(timeline)
+    const forkReason = verdict === 'unproven' && isEligible ? 'unproven' : 'diverged'
+    const reason = isRestore || hasJumped ? 'restore' : forkReason
+    const minEpoch = hasJumped ? this.#epoch() - EPOCH_JUMP / 2 : null
+    // An epoch link gives the exact fork point.
+    const forkZxid =
+      chain.links.find(({ afterZxid }) => afterZxid + 1n === parentCandidate.conflict)?.afterZxid ?? common
+    return { ...this.#document(), parent: timeline.id, forkZxid, minEpoch, reason }
+  }
+
+  #document(): Pick<TimelineDocument, 'id' | 'createdMs' | 'restore' | 'startZxid'> {
+    const start = this.#marker ? { restore: this.#marker.id, startZxid: this.#marker.zxid } : { restore: null }
+    return { id: this.#catalog.timelines.length + 1, createdMs: Date.now(), ...start }
+  }
+
+  /** The highest epoch that the source has seen. */
+  #epoch(): number {
+    const { logs, snapshots, acceptedEpoch, currentEpoch } = this.#listing
+    const lastZxid = [...logs, ...snapshots].map(({ zxid }) => zxid).reduce(maxOf, 0n)
+    return Math.max(acceptedEpoch ?? 0, currentEpoch ?? 0, Number(epochOf(lastZxid)))
+  }
+
+  #hasJumped({ id, minEpoch }: TimelineDocument): boolean {
+    return this.#epoch() >= Math.max(this.#catalog.highestEpoch(id), minEpoch ?? 0) + EPOCH_JUMP
+  }
+
+  #unrelatedError(candidates: readonly Candidate[], { isEmpty }: { readonly isEmpty: boolean }): ZkopsError {
+    const conflict = candidates.findLast((candidate) => candidate.conflict !== undefined)?.conflict
+    if (conflict !== undefined) return this.#refusal(`its transaction ${hex64(conflict)} differs from the stored one`)
+    const { repository, timelines } = this.#catalog
+    const why = isEmpty ? 'it has no transactions' : 'they have no transaction or znode in common'
+    const message = `cannot tell whether ${this.#source.label} belongs to the ensemble in ${repository.store.location}: ${why}`
+    const ErrorClass = isEmpty ? EmptySourceError : ZkopsError
+    return new ErrorClass('refused.foreign-data', message, {
+      hint: `Use a separate repository for each ensemble. If this is the same ensemble, pass --timeline ${this.#liveIds.at(-1) ?? timelines.length}.`,
+    })
+  }
+
+  #refusal(why: string): ZkopsError {
+    const message = `${this.#source.label} belongs to a different ensemble than ${this.#catalog.repository.store.location}: ${why}`
+    return new ZkopsError('refused.foreign-data', message, { hint: 'Use a separate repository for each ensemble.' })
+  }
+}

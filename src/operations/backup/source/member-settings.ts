@@ -1,0 +1,44 @@
+/* Reads the number of voters, and whether the member logs its transactions, from its configuration. */
+
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { backupFinding } from '../../../backup/findings.ts'
+import { type Ensemble, readEnsemble, votersOf } from '../../../config/ensemble.ts'
+import { parseProperties } from '../../../config/java/properties.ts'
+import { type Setting, settingsOf } from '../../../config/member.ts'
+import { attempt } from '../../../support/errors.ts'
+import type { Listing } from './source.ts'
+
+/** Reads the settings of a member that affect its backups. `root` is set for the image of another host. */
+export function memberSettings(
+  config: string | null,
+  id: number | undefined,
+  root?: string,
+): Pick<Listing, 'voters' | 'findings'> {
+  const settingsIn = (file: string | null | undefined): readonly Setting[] => {
+    const bytes = file ? attempt(() => readFileSync(file)) : undefined
+    return bytes === undefined ? [] : settingsOf(file!, parseProperties(bytes))
+  }
+  const settings = settingsIn(config)
+  const settingOf = (name: string): string | undefined => settings.findLast(({ key }) => key === name)?.value
+  const dynamicConfigFile = settingOf('dynamicConfigFile')
+  const dynamicPath = root && dynamicConfigFile ? root + resolve('/', dynamicConfigFile) : dynamicConfigFile
+  const ensemble = readEnsemble([...settings, ...settingsIn(dynamicPath)])
+  const isStandalone = settings.length > 0 && ensemble.servers.size <= 1 && dynamicConfigFile === undefined
+  const voters = isStandalone ? 1 : effectiveVoters(ensemble)
+
+  const serverLine = id === undefined ? undefined : ensemble.servers.get(BigInt(id))
+  const role = serverLine?.role ?? settingOf('peerType')?.toLowerCase()
+  const syncEnabled = settingOf('observer.syncEnabled') ?? settingOf('syncEnabled') ?? 'true'
+  if (role !== 'observer' || syncEnabled.toLowerCase() === 'true') return { voters, findings: [] }
+  const message = `the member is an observer with syncEnabled=${syncEnabled} in ${config}, so it does not log its transactions`
+  return { voters, findings: [backupFinding('backup.not-logging', 'error', message)] }
+}
+
+function effectiveVoters(ensemble: Ensemble): number | undefined {
+  // A single voter with observers counts as two, because its members do not have the same logs.
+  const count = ensemble.servers.size > 1 ? Math.max(2, votersOf(ensemble).length) : 0
+  // With hierarchical groups, a majority need not be a quorum. A majority of 2N - 1 requires all N voters.
+  if (ensemble.groups.size > 0) return 2 * count - 1
+  return count === 0 ? undefined : count
+}
