@@ -10,6 +10,9 @@ import { refusedWhileUnsaved } from '../data/save-tree/other-remedies.ts'
 import type { SaveOptions } from '../data/save-tree/plan.ts'
 import type { JobChange, MemberRequest } from './rehearse.ts'
 
+/** For a server with more in memory than in its files, the doctor's first remedy saves the tree. */
+const SAVE_TREE_RANK = 1
+
 type Choice = Pick<RepairOptions, 'plan' | 'remedy' | 'acceptLoss'>
 
 export interface RepairRequest {
@@ -43,38 +46,41 @@ export async function chooseRepair(request: RepairRequest): Promise<JobChange> {
 }
 
 async function saveTree({ save }: RepairRequest): Promise<JobChange> {
-  return (await import('../data/save-tree/plan.ts')).planSaveTree(save())
+  const { planSaveTree } = await import('../data/save-tree/plan.ts')
+  return planSaveTree(save())
 }
 
-/** Asks for the password of `live`, and notes in the plan if its login was not used. */
+/** Asks for the password of the ensemble's login, and notes in the plan if that login was not used. */
 async function withLogin(
-  given: LiveOptions,
+  liveOptions: LiveOptions,
   { prompt }: RepairRequest,
   plan: (live: LiveOptions) => Promise<JobChange>,
 ): Promise<JobChange> {
-  const { live, notes = [] } = await (await import('../data/repair/login.ts')).withEnteredPassword(given, prompt)
+  const { withEnteredPassword } = await import('../data/repair/login.ts')
+  const { live, notes = [] } = await withEnteredPassword(liveOptions, prompt)
   const change = await plan(live)
   return { ...change, plan: withNotes(change.plan, notes) }
 }
 
 async function repairMember({ member, input, options }: MemberSubject, request: RepairRequest): Promise<JobChange> {
   const { plan, remedy } = request.choice
-  const given = { ...options, ...request.choice }
-  // For a server with more in memory than in its files, the doctor's first remedy saves the tree.
-  if (plan === 1) {
-    const { findings } = await diagnose({ ...given, ...(await memberToExamine(input, undefined)) })
+  const repairOptions = { ...options, ...request.choice }
+  if (plan === SAVE_TREE_RANK) {
+    const { findings } = await diagnose({ ...repairOptions, ...(await memberToExamine(input, undefined)) })
     if (findings.some(forbidsStop)) return saveTree(request)
   }
   const separatesHistories = remedy === 'data.set-aside' || remedy === 'data.resync-others'
-  const planner = separatesHistories
-    ? (await import('./histories.ts')).planHistoryRepair
-    : (await import('./outage.ts')).planMemberRepair
-  return withLogin(member.live, request, (live) => planner(given, { ...member, live }))
+  if (separatesHistories) {
+    const { planHistoryRepair } = await import('./histories.ts')
+    return withLogin(member.live, request, (live) => planHistoryRepair(repairOptions, { ...member, live }))
+  }
+  const { planMemberRepair } = await import('./outage.ts')
+  return withLogin(member.live, request, (live) => planMemberRepair(repairOptions, { ...member, live }))
 }
 
 async function repairLocal({ path, live, options }: LocalSubject, request: RepairRequest): Promise<JobChange> {
   const refused = await refusedWhileUnsaved(options)
-  if (refused !== undefined) return request.choice.plan === 1 ? saveTree(request) : refused
+  if (refused !== undefined) return request.choice.plan === SAVE_TREE_RANK ? saveTree(request) : refused
   const plan = async (others?: LiveOptions): Promise<JobChange> => {
     const { change, typed } = await planRepair({ ...options, ...request.choice, live: others })
     return guardLocalChange({ ...change, typed }, path)

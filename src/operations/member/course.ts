@@ -36,7 +36,8 @@ export interface Course {
 /** A plan that waits for consent has steps, but has not been applied to the copy. */
 export const changesFiles = ({ edits, plan }: RehearsedJob): boolean => hasEdits(edits) || plan.steps.length > 0
 
-const runs = ({ member, edits }: Situation): boolean => member.answer !== null || edits.survey.process !== undefined
+const isRunning = ({ member, edits }: Situation): boolean =>
+  member.answer !== null || edits.survey.process !== undefined
 
 export const startProblem = ({ after }: RehearsedJob): string | undefined =>
   after?.checks.find(({ ok }) => ok === false)?.detail
@@ -53,7 +54,7 @@ function shouldServe(situation: Situation): boolean {
 
 /** Whether the change leads to a start, be it by zkops or by the release of a pod. */
 export const needsStart = (situation: Situation): boolean =>
-  shouldServe(situation) && (changesFiles(situation) || !runs(situation))
+  shouldServe(situation) && (changesFiles(situation) || !isRunning(situation))
 
 /** Without --hold, the release of a pod is left to the operator. */
 export const awaitsRelease = (situation: Situation): boolean =>
@@ -61,17 +62,17 @@ export const awaitsRelease = (situation: Situation): boolean =>
 
 export function courseOf(situation: Situation): Course {
   const { view, member, service, refused, edits } = situation
-  const changes = changesFiles(situation)
+  const hasChanges = changesFiles(situation)
   const verifies = shouldServe(situation) && !awaitsRelease(situation)
-  const problem = changes && refused === null ? startProblem(situation) : undefined
+  const problem = hasChanges && refused === null ? startProblem(situation) : undefined
 
   const notes: string[] = []
   if (edits.directories.some(({ uid }) => uid === 0)) notes.push(ROOT_OWNED)
-  if (changes && member.ready) notes.push(...downtimeNotes(view, [member.id]))
+  if (hasChanges && member.ready) notes.push(...downtimeNotes(view, [member.id]))
   if (problem !== undefined) notes.push(`${member.name} stays stopped: ${problem}`)
 
   return {
-    stop: changes ? service?.stop : undefined,
+    stop: hasChanges ? service?.stop : undefined,
     start: verifies && needsStart(situation) ? service?.start : undefined,
     verifies,
     notes,
@@ -88,11 +89,11 @@ function uncleanStartRefusal(situation: Situation): Refusal | null {
   const problem = startProblem(situation)
   if (problem === undefined) return null
 
-  const changes = changesFiles(situation)
-  const stopsServingMember = changes && member.ready && starts && kind !== 'data undo'
-  const hasNoRemedy = !changes && kind === 'data repair'
+  const hasChanges = changesFiles(situation)
+  const stopsServingMember = hasChanges && member.ready && starts && kind !== 'data undo'
+  const hasNoRemedy = !hasChanges && kind === 'data repair'
   if (!stopsServingMember && !hasNoRemedy) return null
-  const advice = changes ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
+  const advice = hasChanges ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
   return refusal('no-help', `${name} would not start cleanly. ${advice}. The simulated start shows: ${problem}`)
 }
 
@@ -101,7 +102,7 @@ function unsafeStartRefusal(situation: Situation): Refusal | null {
   if (!needsStart(situation)) return null
   const { kind, view, member, needsQuorum } = situation
   const { id, name } = member
-  if (!view.members.some((listed) => listed.id === id)) {
+  if (!view.members.some((peer) => peer.id === id)) {
     return refusal('not-listed', `${name} is not in the membership. To change only its files, pass --no-start`)
   }
 
@@ -116,9 +117,9 @@ function unsafeStartRefusal(situation: Situation): Refusal | null {
 function missingServiceRefusal(situation: Situation): Refusal | null {
   const { member, pod, supervisor, service } = situation
   if (pod !== undefined || service !== undefined) return null
-  const needsStop = changesFiles(situation) && runs(situation)
+  const needsStop = changesFiles(situation) && isRunning(situation)
   if (!needsStop && !needsStart(situation)) return null
-  return noServiceRefusal(member.name, supervisor, runs(situation) ? '' : ', or pass --no-start')
+  return noServiceRefusal(member.name, supervisor, isRunning(situation) ? '' : ', or pass --no-start')
 }
 
 export function emptyStartRefusal(name: string, others: string): Refusal {
@@ -143,26 +144,27 @@ export function stoppedChecks(situation: Situation): readonly Check[] {
   const checks = isUndo
     ? [{ check: 'contents', ok: true, detail: 'the SHA-256 checksums match the originals' }]
     : (after?.checks ?? [])
-  const stopped = `${member.name} was left stopped`
+  const stoppedText = `${member.name} was left stopped`
   if (!startsAfter) {
-    return [...checks, { check: SERVES, ok: null, detail: `${stopped}, because its files have a fault` }]
+    return [...checks, { check: SERVES, ok: null, detail: `${stoppedText}, because its files have a fault` }]
   }
   if (pod !== undefined) return [...checks, { check: SERVES, ok: null, detail: releaseText(situation) }]
   const next = service === undefined ? '' : `; to start and verify it, run: zkops data repair${flags}`
-  return [...checks, { check: SERVES, ok: starts ? false : null, detail: stopped + next }]
+  return [...checks, { check: SERVES, ok: starts ? false : null, detail: stoppedText + next }]
 }
 
 /** The user has confirmed `planned`. The plan for the files of the stopped server must have no other remedy or loss. */
-export function replanRefusal(planned: RehearsedJob, now: RehearsedJob): Refusal | null {
+export function replanRefusal(planned: RehearsedJob, replanned: RehearsedJob): Refusal | null {
   const what = 'the files changed after the plan was made'
-  if (now.typed != null && now.typed !== planned.typed) {
-    return refusal('loss', `${what}, and ${now.typed} would now be lost`)
+  if (replanned.typed != null && replanned.typed !== planned.typed) {
+    return refusal('loss', `${what}, and ${replanned.typed} would now be lost`)
   }
-  if (now.refused !== null) return now.refused
+  if (replanned.refused !== null) return replanned.refused
   const isSame =
-    now.plan.base.remedy === planned.plan.base.remedy && now.plan.loses.uncounted === planned.plan.loses.uncounted
-  const noLongerStarts = planned.startsAfter && !now.startsAfter
-  if (changesFiles(now) && (!isSame || noLongerStarts)) {
+    replanned.plan.base.remedy === planned.plan.base.remedy &&
+    replanned.plan.loses.uncounted === planned.plan.loses.uncounted
+  const noLongerStarts = planned.startsAfter && !replanned.startsAfter
+  if (changesFiles(replanned) && (!isSame || noLongerStarts)) {
     return refusal('changed', `${what}, and need another remedy`)
   }
   return null

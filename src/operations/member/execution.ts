@@ -12,6 +12,7 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Election, leaderCheck, OLDER_DATA } from '../../ensemble/start-order.ts'
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import { openCopy } from './copy.ts'
 import { type Course, replanRefusal, SERVES, type Situation, stoppedChecks } from './course.ts'
 import { memberSteps } from './plan.ts'
 import { type MemberEnv, memberStopRefusal } from './refusals.ts'
@@ -20,7 +21,6 @@ import {
   type MemberJob,
   type MemberRequest,
   type OpenedMember,
-  openCopy,
   type RehearsedJob,
   rehearse,
 } from './rehearse.ts'
@@ -68,8 +68,8 @@ export class MemberExecution {
       steps: memberSteps(member, rehearsal, course),
       bootMs: env.waitMs,
       outage: false,
-      stopRefusal: (current) => memberStopRefusal(current, rehearsal, env),
-      startRefusal: (current, rehearsed) => this.startRefusal(current, rehearsed),
+      stopRefusal: (view) => memberStopRefusal(view, rehearsal, env),
+      startRefusal: (view, rehearsed) => this.startRefusal(view, rehearsed),
       replan: (fingerprint) => this.replan(fingerprint),
       verify: (rehearsed, running) => this.verify(rehearsed, running),
     }
@@ -89,37 +89,39 @@ export class MemberExecution {
     const { env, request } = this.draft
     const { rehearsed, baseline } = this.started!
     try {
-      const current = await startMember(env.member, await env.observer.poll(), [], this.work)
-      return await verifyMember(request.id, rehearsed, { view: current, baseline }, env)
+      const view = await startMember(env.member, await env.observer.poll(), [], this.work)
+      return await verifyMember(request.id, rehearsed, { view, baseline }, env)
     } catch (error) {
       nullOnFailure(error)
       return [{ check: SERVES, ok: false, detail: (error as Error).message }]
     }
   }
 
-  private async startRefusal(current: RollView, rehearsed: RehearsedJob): Promise<Refusal | null> {
+  private async startRefusal(view: RollView, rehearsed: RehearsedJob): Promise<Refusal | null> {
     const { env } = this.draft
-    const forgetful = rehearsed.needsQuorum ? forgetfulStartRefusal(current, env.member) : null
-    if (forgetful !== null) return forgetful
-    if (needsElection(current)) {
-      this.election = await observeElection(current, rehearsed, env)
+    const quorumRefusal = rehearsed.needsQuorum ? forgetfulStartRefusal(view, env.member) : null
+    if (quorumRefusal !== null) return quorumRefusal
+    if (needsElection(view)) {
+      this.election = await observeElection(view, rehearsed, env)
       return electionOutlook(this.election, rehearsed, env).refused
     }
     if (this.election === undefined) return null
 
     // The plan expected an election, so the member has not been compared with this leader.
     this.election = undefined
-    const { refused, loss } = await joinOutlook(current, rehearsed, env)
+    const { refused, loss } = await joinOutlook(view, rehearsed, env)
+    if (refused !== null) return refused
+    if (loss === undefined) return null
     const why = `a quorum has formed after the plan was made, so the start may lose ${loss}`
-    return refused ?? (loss === undefined ? null : refusal('changed', why))
+    return refusal('changed', why)
   }
 
   /** Rehearses the change again on the files of the stopped server, unless the first rehearsal still applies. */
   private async replan(fingerprint: string): Promise<RehearsedJob> {
-    const { job, request, env, copy, now, rehearsal, rehearsedMs } = this.draft
-    const isCurrent = !job.beforePut && !now.responds && fingerprint === copy.files.fingerprint
-    const discards = rehearsal.reliesOnOthers || rehearsal.typed != null
-    const hasStaleProof = discards && Date.now() - rehearsedMs > PROOF_LIFETIME_MS
+    const { job, request, env, copy, now: circumstances, rehearsal, rehearsedMs } = this.draft
+    const isCurrent = !job.beforePut && !circumstances.responds && fingerprint === copy.files.fingerprint
+    const discardsData = rehearsal.reliesOnOthers || rehearsal.typed != null
+    const hasStaleProof = discardsData && Date.now() - rehearsedMs > PROOF_LIFETIME_MS
     if (isCurrent && !hasStaleProof) return rehearsal
 
     request.progress.step(`checking the files of ${env.member.name} again`)
@@ -128,11 +130,11 @@ export class MemberExecution {
     const bundle = (await listBundles(copy.location.directory)).find(({ id }) => id === swap?.bundle.id)
     if (swap?.kind === 'create') await undoSwap(bundle!)
 
-    const stopped = await openCopy(request, copy.location.remote)
-    this.savedTree = await job.beforePut?.(stopped)
-    const again = await rehearse(job, stopped, request, { ...now, responds: false })
-    throwIfRefused(replanRefusal(rehearsal, again) ?? editRefusal(again.edits))
-    return again
+    const stoppedCopy = await openCopy(request, copy.location.remote)
+    this.savedTree = await job.beforePut?.(stoppedCopy)
+    const secondRehearsal = await rehearse(job, stoppedCopy, request, { ...circumstances, responds: false })
+    throwIfRefused(replanRefusal(rehearsal, secondRehearsal) ?? editRefusal(secondRehearsal.edits))
+    return secondRehearsal
   }
 
   private async verify(
@@ -140,7 +142,7 @@ export class MemberExecution {
     running: { readonly view: RollView; readonly baseline: Baseline } | undefined,
   ): Promise<readonly Check[]> {
     const { request, env, situation } = this.draft
-    this.started = running && { rehearsed, baseline: running.baseline }
+    this.started = running === undefined ? undefined : { rehearsed, baseline: running.baseline }
     if (this.savedTree !== undefined) return [{ check: 'the tree is saved', ok: true, detail: this.savedTree }]
     if (running === undefined) return stoppedChecks({ ...situation, ...rehearsed })
     return [

@@ -44,34 +44,37 @@ export function needsHoldFirst(set: PodSet, pod: SetPod): boolean {
   return pod.sleeps && set.isOpen && isUnfinished
 }
 
-async function notServing(set: MemberSet, pods: readonly SetPod[], work: PodWork): Promise<readonly SetPod[]> {
+async function podsNotServing(set: MemberSet, pods: readonly SetPod[], work: PodWork): Promise<readonly SetPod[]> {
   const members = await Promise.all(pods.map(({ name }) => queryServer({ executor: set.servers.get(name)! }, work)))
   return pods.filter((_, i) => !serves(members[i]!))
 }
 
 async function podsToHold(set: MemberSet, work: HoldWork): Promise<readonly SetPod[]> {
   const members = set.pods.filter(({ name }) => set.servers.has(name))
-  const unreadable = members.filter((pod) => needsHoldFirst(set, pod))
+  const unreadablePods = members.filter((pod) => needsHoldFirst(set, pod))
   // Without a quorum, a repair compares the files of all members before it starts one.
-  const mayStartOthers = work.hold && work.starts && work.kind === 'data repair' && unreadable.length > 0
-  if (mayStartOthers && (await notServing(set, members, work)).length === members.length) return unreadable
-  const own = podsOf(set, work.ids).filter((pod) => unreadable.includes(pod))
-  const silent = await notServing(set, own, work)
+  const mayStartOthers = work.hold && work.starts && work.kind === 'data repair' && unreadablePods.length > 0
+  if (mayStartOthers && (await podsNotServing(set, members, work)).length === members.length) return unreadablePods
+  const selectedPods = podsOf(set, work.ids).filter((pod) => unreadablePods.includes(pod))
+  const silentPods = await podsNotServing(set, selectedPods, work)
   // A server may go on serving during the grace period of its pod.
-  return own.filter((pod) => silent.includes(pod) || pod.isHeld)
+  return selectedPods.filter((pod) => silentPods.includes(pod) || pod.isHeld)
 }
 
 function holdPlan(holds: readonly SetHold[], { kind, target, starts }: HoldWork): Plan {
   const names = holds.flatMap(({ pods }) => podNamesOf(pods))
-  const first = holds.map(({ set, pods }) =>
+  const firstSteps = holds.map(({ set, pods }) =>
     pods.length === 0
       ? reversibleStep('reset', `StatefulSet ${set.name}`, 'clears what an interrupted hold has left')
       : reversibleStep('hold', podsText(podNamesOf(pods)), 'runs sleep in place of the server, which does not serve'),
   )
-  const steps = [...first, reversibleStep('plan', kind, 'reads the files, and shows a plan of its own')]
+  const steps = [...firstSteps, reversibleStep('plan', kind, 'reads the files, and shows a plan of its own')]
   if (starts && names.length > 0) steps.push(reversibleStep('release', podsText(names), 'also if that plan is refused'))
-  const scratch = holds.flatMap(({ set, pods }) => pods.flatMap(({ object }) => scratchMounts(object, set.container)))
-  const risk = scratch.length === 0 ? undefined : `the files in ${[...new Set(scratch)].join(', ')} (not on a claim)`
+  const scratchPaths = holds.flatMap(({ set, pods }) =>
+    pods.flatMap(({ object }) => scratchMounts(object, set.container)),
+  )
+  const risk =
+    scratchPaths.length === 0 ? undefined : `the files in ${[...new Set(scratchPaths)].join(', ')} (not on a claim)`
   return makePlan({
     kind,
     base: { ensemble: target.ensemble, pods: names },
@@ -81,17 +84,25 @@ function holdPlan(holds: readonly SetHold[], { kind, target, starts }: HoldWork)
   })
 }
 
-/** Undefined if the command can be planned at once. Throws `refused.executor` for a pod that must not be deleted. */
-export async function planFirstHold(sets: readonly MemberSet[], work: HoldWork): Promise<Change | undefined> {
-  const all = await Promise.all(sets.map(async (set) => ({ set, pods: await podsToHold(set, work) })))
-  const holds = all.filter(({ set, pods }) => pods.length > 0 || (work.hold && holdSteps(set, {}).length > 0))
-  if (holds.length === 0) return undefined
+/** `holdOf` is called only for its check: it throws for a pod that must not be deleted. */
+function assertDeletable(holds: readonly SetHold[]): void {
   for (const { set, pods } of holds) {
     for (const { name, object } of pods) {
       const server = set.servers.get(name)!
       if (object !== undefined) holdOf(containerOf(server)!, object, server)
     }
   }
+}
+
+/** Undefined if the command can be planned at once. Throws `refused.executor` for a pod that must not be deleted. */
+export async function planFirstHold(sets: readonly MemberSet[], work: HoldWork): Promise<Change | undefined> {
+  const candidateHolds = await Promise.all(sets.map(async (set) => ({ set, pods: await podsToHold(set, work) })))
+  const holds = candidateHolds.filter(
+    ({ set, pods }) => pods.length > 0 || (work.hold && holdSteps(set, {}).length > 0),
+  )
+  if (holds.length === 0) return undefined
+  assertDeletable(holds)
+
   const goalOf = (pods: readonly SetPod[]) => ({ hold: podNamesOf(pods), keepsTree: work.starts })
   const outlook = joinOutlooks(await Promise.all(holds.map(({ set, pods }) => holdOutlook(set, goalOf(pods), work))))
   const plan = withNotes(holdPlan(holds, work), outlook.notes)
@@ -100,8 +111,8 @@ export async function planFirstHold(sets: readonly MemberSet[], work: HoldWork):
 
   async function apply(): Promise<Applied> {
     for (const { set, pods } of holds) {
-      const unheld = pods.filter((pod) => !pod.isHeld)
-      if ((await notServing(set, unheld, work)).length === unheld.length) continue
+      const unheldPods = pods.filter((pod) => !pod.isHeld)
+      if ((await podsNotServing(set, unheldPods, work)).length === unheldPods.length) continue
       throw new ZkopsError('refused.changed', `a pod of ${set.name} has begun to serve since the plan was made`, {
         hint: 'Run the command again.',
       })

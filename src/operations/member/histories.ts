@@ -21,24 +21,25 @@ import { quoted } from '../../support/shell-words.ts'
 import { applicationPaths } from '../data/member-tree.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import { exportOffline } from '../znode/export.ts'
+import { readCopy } from './copy.ts'
 import { finishingFirst, repair, repairJob } from './jobs.ts'
 import { applyParts, type Part } from './parts.ts'
 import { planOnMember } from './prepare.ts'
-import { type JobChange, type MemberJob, type MemberRequest, readCopy } from './rehearse.ts'
+import type { JobChange, MemberJob, MemberRequest } from './rehearse.ts'
 
-type Given = Partial<RepairOptions>
+type UserOptions = Partial<RepairOptions>
 
-export function planHistoryRepair(given: Given, request: MemberRequest): Promise<JobChange> {
-  if (given.remedy === RESYNC_OTHERS) return planResyncOthers(given, request)
-  return planOnMember(setAsideJob(given, request), { ...request, starts: false })
+export function planHistoryRepair(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
+  if (userOptions.remedy === RESYNC_OTHERS) return planResyncOthers(userOptions, request)
+  return planOnMember(setAsideJob(userOptions, request), { ...request, starts: false })
 }
 
-function setAsideJob(given: Given, request: MemberRequest): MemberJob {
+function setAsideJob(userOptions: UserOptions, request: MemberRequest): MemberJob {
   const { id, live, progress } = request
   let output = resolve(`saved-${id}.jsonl`)
   for (let n = 2; existsSync(output); n++) output = resolve(`saved-${id}-${n}.jsonl`)
-  const job = finishingFirst('data repair', { ...given, remedy: SET_ASIDE }, async (_, options) => {
-    const { plan, ...planned } = await repair({ ...options, live: undefined, acceptLoss: true })
+  const job = finishingFirst('data repair', { ...userOptions, remedy: SET_ASIDE }, async (_, options) => {
+    const { plan, ...change } = await repair({ ...options, live: undefined, acceptLoss: true })
     const steps = [
       { n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${output}, unless it is empty`) },
       ...plan.steps,
@@ -47,8 +48,8 @@ function setAsideJob(given: Given, request: MemberRequest): MemberJob {
     const notes = [
       `to review those writes afterwards, run: zkops znode import ${quoted(output)}${targetFlags(live)} --dry-run`,
     ]
-    const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : planned.apply
-    return { ...planned, plan: { ...plan, steps, loses, notes }, findings: [], typed: null, apply }
+    const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : change.apply
+    return { ...change, plan: { ...plan, steps, loses, notes }, findings: [], typed: null, apply }
   })
   return {
     ...job,
@@ -70,56 +71,77 @@ function setAsideJob(given: Given, request: MemberRequest): MemberJob {
  * The member with the data stops first and starts first, so that no other member syncs from it with its old files, and
  * every quorum includes it. Each part is a change of its own, and the same command repeats them after an interruption.
  */
-async function planResyncOthers(given: Given, request: MemberRequest): Promise<JobChange> {
+async function planResyncOthers(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
   const { id: keeper, live, accept } = request
   const { servers, flags } = (await findTarget(live)).target
-  const ids = [keeper, ...servers.flatMap(({ id }) => (id === keeper ? [] : id))]
+  const otherIds = servers.map(({ id }) => id).filter((id) => id !== keeper)
+  const ids = [keeper, ...otherIds]
   const base = { remedy: RESYNC_OTHERS, member: keeper }
   const draft = { kind: 'data repair', base, loses: LOSES_NOTHING, undo: 'The files are kept in zkops-undo.' }
-  const keep = makePlan({ ...draft, steps: [reversibleStep('keep', `server ${keeper}`, 'its files')] })
-  const znodes = new Map<number, readonly string[]>()
+  const keeperPlan = makePlan({ ...draft, steps: [reversibleStep('keep', `server ${keeper}`, 'its files')] })
+
+  // The first plan for each member also records its znodes, while its copy is open and unchanged.
+  const znodesByMember = new Map<number, readonly string[]>()
   const planStop = (id: number): Promise<JobChange> => {
-    const own = { ...request, id, starts: false, keeper }
-    const job = id === keeper ? { kind: draft.kind, plan: async () => idleChange(keep) } : setAsideJob(given, own)
+    const stopRequest = { ...request, id, starts: false, keeper }
+    const job =
+      id === keeper
+        ? { kind: draft.kind, plan: async () => idleChange(keeperPlan) }
+        : setAsideJob(userOptions, stopRequest)
     const plan: MemberJob['plan'] = async (member, options) => {
-      if (!znodes.has(id)) znodes.set(id, applicationPaths((await readCopy(member, request)).tree))
+      if (!znodesByMember.has(id)) znodesByMember.set(id, applicationPaths((await readCopy(member, request)).tree))
       return job.plan(member, options)
     }
-    return planOnMember({ ...job, plan }, own)
+    return planOnMember({ ...job, plan }, stopRequest)
   }
   const planStart = (id: number): Promise<JobChange> =>
-    planOnMember(repairJob({ ...given, remedy: undefined, acceptLoss: false }), { ...request, id, keeper })
+    planOnMember(repairJob({ ...userOptions, remedy: undefined, acceptLoss: false }), { ...request, id, keeper })
 
   const stops: JobChange[] = []
   for (const id of ids) stops.push(await planStop(id))
-  const lost = [...new Set(ids.slice(1).flatMap((id) => znodes.get(id) ?? []))]
-  const started = request.starts ? ids : []
+  const lostPaths = [...new Set(otherIds.flatMap((id) => znodesByMember.get(id) ?? []))]
+  const idsToStart = request.starts ? ids : []
   const steps = [
     ...stops.flatMap(({ plan }) => plan.steps.map(({ n: _, ...step }) => step)),
-    ...started.map((id) => ({ action: 'start', target: `server ${id}`, detail: 'and verify it', reversible: false })),
+    ...idsToStart.map((id) => ({
+      action: 'start',
+      target: `server ${id}`,
+      detail: 'and verify it',
+      reversible: false,
+    })),
   ]
-  const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lost.slice(0, MAX_LOSS_ZNODES) } })
+  const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lostPaths.slice(0, MAX_LOSS_ZNODES) } })
   const refused =
     stops.find((stop) => stop.refused !== null)?.refused ??
-    keeperRefusal({ keeper, kept: znodes.get(keeper) ?? [], lost: given.acceptLoss ? [] : lost, accept, flags })
+    keeperRefusal({
+      keeper,
+      kept: znodesByMember.get(keeper) ?? [],
+      lost: userOptions.acceptLoss ? [] : lostPaths,
+      accept,
+      flags,
+    })
   if (refused !== null) return refusedPreview(plan, refused)
 
   // Each part changes what the next one finds, so all but the first are planned again.
-  const replanned = (planPart: () => Promise<JobChange>, stepCount: number): Part => ({
-    stepCount,
-    async apply() {
-      const part = await planPart()
-      throwIfRefused(part.refused)
-      return part.apply()
-    },
-  })
   const parts = [
-    ...ids.map((id, i) => replanned(async () => (i === 0 ? stops[0]! : planStop(id)), stops[i]!.plan.steps.length)),
-    ...started.map((id) => replanned(() => planStart(id), 1)),
+    ...ids.map((id, i) => deferredPart(async () => (i === 0 ? stops[0]! : planStop(id)), stops[i]!.plan.steps.length)),
+    ...idsToStart.map((id) => deferredPart(() => planStart(id), 1)),
   ]
   const apply = async (): Promise<Applied> => {
     const { applied } = await applyParts(parts, 'Start no member. Fix the cause, and run the same command again.')
     return { ...applied, journal: null, undo: null }
   }
-  return { plan, refused, findings: [], typed: lost.length === 0 ? null : `server.${keeper}`, apply }
+  return { plan, refused, findings: [], typed: lostPaths.length === 0 ? null : `server.${keeper}`, apply }
+}
+
+/** A part that is planned only when its turn comes. */
+function deferredPart(planPart: () => Promise<JobChange>, stepCount: number): Part {
+  return {
+    stepCount,
+    async apply() {
+      const change = await planPart()
+      throwIfRefused(change.refused)
+      return change.apply()
+    },
+  }
 }

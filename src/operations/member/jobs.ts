@@ -19,23 +19,24 @@ import { runningMembers } from '../data/repair/ensemble-proof.ts'
 import { planRepair, type RepairOptions } from '../data/repair/repair.ts'
 import { planSeed } from '../data/repair/seed.ts'
 import { listUndo, planUndo, type UndoListing } from '../data/repair/undo.ts'
-import { type JobChange, type MemberJob, type MemberRequest, type OpenedMember, openCopy } from './rehearse.ts'
+import { openCopy } from './copy.ts'
+import type { JobChange, MemberJob, MemberRequest, OpenedMember } from './rehearse.ts'
 
 export { changeOnPods } from './on-pods.ts'
 export { planOnMember } from './prepare.ts'
 
-type Given = Partial<RepairOptions>
-type WithLimit = Given & { readonly juteMaxbuffer: number }
+type UserOptions = Partial<RepairOptions>
+type WithLimit = UserOptions & { readonly juteMaxbuffer: number }
 
 const RESYNC = 'data.resync'
 const PATCH = 'log.patch'
 
 /** An interrupted change is finished before anything else, whichever command began it. */
-export function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): MemberJob {
+export function finishingFirst(kind: string, userOptions: UserOptions, plan: MemberJob['plan']): MemberJob {
   return {
     kind,
-    choice: given.remedy ?? given.plan,
-    options: given,
+    choice: userOptions.remedy ?? userOptions.plan,
+    options: userOptions,
     async plan(member, options) {
       const [bundle] = await unfinishedBundles(options.dir)
       if (bundle === undefined) return plan(member, options)
@@ -50,8 +51,8 @@ export async function repair(options: RepairOptions): Promise<JobChange> {
   return { ...change, typed }
 }
 
-export function repairJob(given: Given): MemberJob {
-  return finishingFirst('data repair', given, planRepairOnCopy)
+export function repairJob(userOptions: UserOptions): MemberJob {
+  return finishingFirst('data repair', userOptions, planRepairOnCopy)
 }
 
 async function planRepairOnCopy(member: OpenedMember, options: RepairOptions): Promise<JobChange> {
@@ -62,7 +63,7 @@ async function planRepairOnCopy(member: OpenedMember, options: RepairOptions): P
 
   if (options.remedy === PATCH && options.peers.length === 0) return repair(await withPeers(options, id))
   const change = await repair(options)
-  const isDefaultRemedy = (options.remedy ?? options.plan) === undefined
+  const isDefaultRemedy = options.remedy === undefined && options.plan === undefined
   const mayPatchInstead = hasPeers && isDefaultRemedy && change.refused?.code === 'refused.loss'
   if (!mayPatchInstead) return change
   const patch = await repair(await withPeers(options, id))
@@ -70,9 +71,10 @@ async function planRepairOnCopy(member: OpenedMember, options: RepairOptions): P
 }
 
 function isEnsembleMember({ host, survey }: OpenedMember, { role }: RepairOptions): boolean {
-  const next = nextStartOf(host.executor.id, survey)
-  if (typeof next === 'string') return role === 'quorum'
-  return next.list !== null && next.list?.servers.size !== 1
+  const nextStart = nextStartOf(host.executor.id, survey)
+  const isConfigUnknown = typeof nextStart === 'string'
+  if (isConfigUnknown) return role === 'quorum'
+  return nextStart.list !== null && nextStart.list?.servers.size !== 1
 }
 
 /** A resync creates what a replaced disk lacks. Any other repair is refused, because the disk may only be unmounted. */
@@ -86,8 +88,8 @@ function prepareReplacedDisk({ host, location: { layout } }: OpenedMember, optio
   }
 
   if (!lacksId && existsSync(layout.dataLogDir.value)) return null
-  const empty = lacksId ? host.dataDir : host.dataLogDir
-  const why = `${empty} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
+  const emptyDirectory = lacksId ? host.dataDir : host.dataLogDir
+  const why = `${emptyDirectory} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
   return refusal('other-command', why)
 }
 
@@ -104,23 +106,29 @@ async function withPeers(options: RepairOptions, ownId: number): Promise<RepairO
   return { ...options, peers: [...options.peers, ...logs.filter((path) => path !== null)] }
 }
 
-export function epochJob(given: WithLimit): MemberJob {
-  return finishingFirst('epoch repair', given, async ({ location }, options) => {
-    const work = withServerLimit({ ...options, juteMaxbuffer: given.juteMaxbuffer }, location)
+export function epochJob(userOptions: WithLimit): MemberJob {
+  return finishingFirst('epoch repair', userOptions, async ({ location }, options) => {
+    const work = withServerLimit({ ...options, juteMaxbuffer: userOptions.juteMaxbuffer }, location)
     const examination = await examine(options)
     options.onExamined?.(examination, null)
-    const running = await runningMembers(options.live!, examination, work)
-    return planEpochRepair({ ...work, config: undefined, directories: [options.dir], copy: location, running })
+    const peerEvidence = await runningMembers(options.live!, examination, work)
+    return planEpochRepair({
+      ...work,
+      config: undefined,
+      directories: [options.dir],
+      copy: location,
+      running: peerEvidence,
+    })
   })
 }
 
-export function seedJob(given: WithLimit): MemberJob {
-  return finishingFirst('data seed', given, ({ location }, options) => {
-    const work = withServerLimit({ ...options, juteMaxbuffer: given.juteMaxbuffer }, location)
+export function seedJob(userOptions: WithLimit): MemberJob {
+  return finishingFirst('data seed', userOptions, ({ location }, options) => {
+    const work = withServerLimit({ ...options, juteMaxbuffer: userOptions.juteMaxbuffer }, location)
     return planSeed({
       ...work,
       location: { ...location, snapshots: location.layout.snapshots },
-      zookeeper: given.server,
+      zookeeper: userOptions.server,
     })
   })
 }
@@ -146,7 +154,7 @@ export function undoJob(args: readonly string[]): MemberJob {
     kind: 'data undo',
     choice: ids[0],
     async plan({ files, location }, { dir }) {
-      const bundle = (await listBundles(dir)).findLast(({ id }) => id === (ids[0] ?? id))
+      const bundle = (await listBundles(dir)).findLast(({ id }) => ids.length === 0 || id === ids[0])
       if (bundle !== undefined) await fetchBundle(bundle, files, location.remote)
       return planUndo({ args: ids, root: dir })
     },
@@ -155,8 +163,8 @@ export function undoJob(args: readonly string[]): MemberJob {
 
 export async function listMemberUndo(request: MemberRequest): Promise<UndoListing> {
   const { location, files } = await openCopy({ ...request, onlyReads: true })
-  const hidden =
+  const deniedPath =
     files.manifests.size === 0 ? files.denied.find((path) => path.includes(`/${UNDO_DIRECTORY}`)) : undefined
-  if (hidden !== undefined) throw unreadable(location.remote.server, hidden, 'permission denied', ACCESS_HINT)
+  if (deniedPath !== undefined) throw unreadable(location.remote.server, deniedPath, 'permission denied', ACCESS_HINT)
   return listUndo({ args: [], root: location.directory })
 }

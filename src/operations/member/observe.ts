@@ -13,8 +13,9 @@ import { environmentValue } from '../../net/observe/query.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { dataReader } from '../data/stored-data.ts'
 import { defaultWaitMs, envOf } from '../roll/env.ts'
+import { openCopy } from './copy.ts'
 import type { MemberEnv } from './refusals.ts'
-import { type MemberRequest, type OpenedMember, openCopy } from './rehearse.ts'
+import type { MemberRequest, OpenedMember } from './rehearse.ts'
 
 /** Throws `usage`, `input.*`, `refused.*` and `server.*`. */
 export async function observeForChange(
@@ -30,7 +31,7 @@ export async function observeForChange(
   if (member === undefined) throw new ZkopsError('usage', `server ${id} is not a member of ${found.target.ensemble}`)
   const bytes = copy.location.remote.listing.files.reduce((sum, file) => sum + file.allocatedBytes, 0)
   const waitMs = request.waitMs ?? defaultWaitMs(view, found.target, bytes)
-  const base = await envOf({
+  const restartEnv = await envOf({
     found,
     observer,
     members: [member],
@@ -42,9 +43,9 @@ export async function observeForChange(
     progress,
   })
   const { dataDir, dataLogDir } = copy.host
-  await base.actions.observe([{ ...actionMember(member), dataDir, dataLogDir }], signal)
+  await restartEnv.actions.observe([{ ...actionMember(member), dataDir, dataLogDir }], signal)
   const { keeper, readData = dataReader(live, request) } = request
-  return { copy, env: { ...base, member, keeper, readData, flags: `${found.target.flags} --member ${id}` } }
+  return { copy, env: { ...restartEnv, member, keeper, readData, flags: `${found.target.flags} --member ${id}` } }
 }
 
 /** If no server reports a version and the inventory has none, the jars on the member's host decide. */
@@ -56,10 +57,10 @@ export async function knownVersions(
   // A server without a quorum reports its version only in its environment.
   const reportedBy = async (server: RollMember): Promise<string | undefined> =>
     server.version ?? environmentValue('zookeeper.version', server, access)
-  const ofPeers = () => Promise.all(observer.first.members.map(reportedBy))
-  const versions = await assumedVersions(await reportedBy(member), target.zookeeper, ofPeers)
-  const known = versions.filter((version) => version !== undefined)
-  return known.length > 0 ? known : (survey.installation?.versions ?? [])
+  const peerVersions = () => Promise.all(observer.first.members.map(reportedBy))
+  const versions = await assumedVersions(await reportedBy(member), target.zookeeper, peerVersions)
+  const reportedVersions = versions.filter((version) => version !== undefined)
+  return reportedVersions.length > 0 ? reportedVersions : (survey.installation?.versions ?? [])
 }
 
 /** On a new disk, no file shows the server's user. Unless a unit names it, that of a running peer is assumed. */

@@ -2,21 +2,17 @@
  * Runs a change to members that may be pods. A pod that cannot be read is held first, and is released afterwards unless
  * the change has taken over its hold. Whatever is left for the operator is shown as commands.
  */
-import { queryServer, serves } from '../../change/install/servers.ts'
+
 import { withRestarts } from '../../change/pods/checks.ts'
 import { type MemberSet, memberSets, podsOf, podsText } from '../../change/pods/members.ts'
-import { podWaitMs, reachGoal } from '../../change/pods/supervisor.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
-import { diagnoseCommand } from '../../ensemble/remedies.ts'
 import { type HoldGoal, holdLines, podNamesOf } from '../../net/platform/pod-hold.ts'
-import { readAgain } from '../../net/platform/pod-set.ts'
 import { type Change, type ChangeResult, type Check, type PlanResult, withNotes } from '../../support/change.ts'
-import { clock, pollUntil } from '../../support/clock.ts'
 import { isKind, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { SERVES } from './course.ts'
 import { type HoldWork, planFirstHold } from './first-hold.ts'
 import type { JobChange } from './rehearse.ts'
+import { releaseUnchanged } from './release-pods.ts'
 
 type Result = PlanResult | ChangeResult
 
@@ -48,25 +44,26 @@ export async function changeOnPods(
 ): Promise<Result> {
   const { id, hold, starts = true } = request
   // The planner reports a wrong target itself, and may need no access to the StatefulSet.
-  const unlessHolding = (error: unknown) => (hold ? Promise.reject(error) : nullOnFailure(error))
-  const target = (await findTarget(request.live).catch(unlessHolding))?.target
-  const ids = target?.servers.map((server) => server.id).filter((known) => known === (id ?? known)) ?? []
+  const ignoreUnlessHolding = (error: unknown) => (hold ? Promise.reject(error) : nullOnFailure(error))
+  const target = (await findTarget(request.live).catch(ignoreUnlessHolding))?.target
+  const ids = target?.servers.map((server) => server.id).filter((serverId) => id === undefined || serverId === id) ?? []
   if (target === undefined || ids.length === 0) return plan(dialog.change)
   const work: HoldWork = { ...request, kind, target, ids, hold, starts }
-  const sets = (await memberSets(ids, work).catch(unlessHolding)) ?? []
+  const sets = (await memberSets(ids, work).catch(ignoreUnlessHolding)) ?? []
   if (sets.length === 0 && !hold) return plan(dialog.change)
   if (sets.length === 0) {
     throw new ZkopsError('usage', '--hold requires a member that is a pod of a StatefulSet', {
       hint: 'Omit --hold, or check the namespace and context in exec.',
     })
   }
+
   const result = await holdAndChange(sets, work, dialog, plan).catch(async (error) => {
     nullOnFailure(error)
-    await showManualSteps(false, work, dialog)
+    await showManualSteps({ lacksHold: false }, work, dialog)
     throw error
   })
   const lacksHold = !hold && result.refused?.code === 'refused.running-server'
-  return { ...result, plan: withNotes(result.plan, await showManualSteps(lacksHold, work, dialog)) }
+  return { ...result, plan: withNotes(result.plan, await showManualSteps({ lacksHold }, work, dialog)) }
 }
 
 async function holdAndChange(
@@ -75,8 +72,8 @@ async function holdAndChange(
   dialog: PodDialog,
   plan: Planner,
 ): Promise<Result> {
-  const first = await planFirstHold(sets, work)
-  if (first !== undefined) return afterHold(first, work, dialog, plan)
+  const firstHold = await planFirstHold(sets, work)
+  if (firstHold !== undefined) return afterHold(firstHold, work, dialog, plan)
   let isPlanned = false
   try {
     return await plan((change) => {
@@ -86,70 +83,41 @@ async function holdAndChange(
   } catch (error) {
     if (isPlanned || !isKind(error, 'server')) throw error
     // The first crash of a loop may come while the files are read.
-    const late = await planFirstHold(await memberSets(work.ids, work), work)
-    if (late === undefined) throw error
-    return afterHold(late, work, dialog, plan)
+    const lateHold = await planFirstHold(await memberSets(work.ids, work), work)
+    if (lateHold === undefined) throw error
+    return afterHold(lateHold, work, dialog, plan)
   }
 }
 
-async function afterHold(first: Change, work: HoldWork, dialog: PodDialog, plan: Planner): Promise<Result> {
-  const held = await dialog.change(first)
-  if (!('outcome' in held) || held.outcome !== 'done') return held
+async function afterHold(firstHold: Change, work: HoldWork, dialog: PodDialog, plan: Planner): Promise<Result> {
+  const holdResult = await dialog.change(firstHold)
+  if (!('outcome' in holdResult) || holdResult.outcome !== 'done') return holdResult
   const result = await plan(dialog.change).catch(async (error) => {
     nullOnFailure(error)
-    await releaseUnchanged(false, work).catch(nullOnFailure)
+    await releaseUnchanged(work, { verifies: false }).catch(nullOnFailure)
     throw error
   })
   const isComplete = 'outcome' in result && (result.outcome === 'done' || result.outcome === 'nothing')
-  const checks = await releaseUnchanged(isComplete, work)
+  const checks = await releaseUnchanged(work, { verifies: isComplete })
   dialog.showChecks(checks)
-  const notes = first.plan.steps.slice(0, held.stepsDone).map((step) => `done first: ${step.action} ${step.target}`)
-  const noted = { ...result, plan: withNotes(result.plan, notes) }
-  return 'outcome' in noted ? { ...noted, verified: [...noted.verified, ...checks] } : noted
+  const notes = firstHold.plan.steps
+    .slice(0, holdResult.stepsDone)
+    .map((step) => `done first: ${step.action} ${step.target}`)
+  const resultWithNotes = { ...result, plan: withNotes(result.plan, notes) }
+  return 'outcome' in resultWithNotes
+    ? { ...resultWithNotes, verified: [...resultWithNotes.verified, ...checks] }
+    : resultWithNotes
 }
 
-/** Kubernetes was starting these pods before the hold, so their start needs no gate. */
-async function releaseUnchanged(verifies: boolean, work: HoldWork): Promise<readonly Check[]> {
-  const checks: Check[] = []
-  for (const set of await memberSets(work.ids, work)) {
-    const release = podNamesOf(set.pods.filter(({ isUnchanged }) => isUnchanged))
-    if (release.length === 0) continue
-    await reachGoal(set, { release }, work)
-    const own = podNamesOf(podsOf(set, work.ids)).filter((name) => verifies && release.includes(name))
-    for (const name of own) checks.push(await servesCheck(set, name, work))
-  }
-  return checks
-}
-
-const RELEASE_OUTCOMES = {
-  serves: { ok: true, text: 'serves' },
-  alone: { ok: null, text: 'runs, but too few members do for a quorum' },
-  crashes: { ok: false, text: 'has crashed again' },
-  silent: { ok: false, text: 'does not serve' },
-} as const
-
-async function servesCheck(set: MemberSet, name: string, work: HoldWork): Promise<Check> {
-  const { target, signal } = work
-  const voters = target.servers.filter(({ role }) => role !== 'observer')
-  const observe = async (): Promise<keyof typeof RELEASE_OUTCOMES> => {
-    const own = await queryServer({ executor: set.servers.get(name)! }, work)
-    if (serves(own)) return 'serves'
-    if ((await readAgain(set, signal)).pods.some((pod) => pod.name === name && pod.keepsCrashing)) return 'crashes'
-    if (own.answer === null) return 'silent'
-    const members = await Promise.all(voters.map((executor) => queryServer({ executor }, work)))
-    return 2 * members.filter(({ answer }) => answer !== null).length > voters.length ? 'silent' : 'alone'
-  }
-  const outcome = await pollUntil(clock.now() + podWaitMs(work), signal, observe, (now) => now !== 'silent')
-  const { ok, text } = RELEASE_OUTCOMES[outcome]
-  const next = ok ? '' : `. For the next step, run: ${diagnoseCommand(target)}`
-  return { check: SERVES, ok, detail: `pod ${name} was released, and ${text}${next}` }
-}
-
-/** Returns the same text as notes. */
-async function showManualSteps(lacksHold: boolean, work: HoldWork, dialog: PodDialog): Promise<readonly string[]> {
+/** Shows the commands that begin or end a hold by hand, and also returns them as notes for the plan. */
+async function showManualSteps(
+  { lacksHold }: { readonly lacksHold: boolean },
+  work: HoldWork,
+  dialog: PodDialog,
+): Promise<readonly string[]> {
   const notes: string[] = []
-  async function show(set: MemberSet, wanted: HoldGoal, title: string): Promise<void> {
-    const lines = holdLines(set, await withRestarts(set, wanted, work))
+  async function show(set: MemberSet, goal: HoldGoal, title: string): Promise<void> {
+    const lines = holdLines(set, await withRestarts(set, goal, work))
     if (lines.length === 0) return
     dialog.showCommands(title, lines)
     notes.push(`${title} ${lines.join(' && ')}`)

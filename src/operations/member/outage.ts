@@ -12,31 +12,40 @@ import { withRisks } from './plan.ts'
 import { type PreparedMember, prepareMember, type StartingMember } from './prepare.ts'
 import type { JobChange, MemberRequest } from './rehearse.ts'
 
-type Given = Partial<RepairOptions>
+type UserOptions = Partial<RepairOptions>
 
 /** Throws like `planOnMember`. */
-export async function planMemberRepair(given: Given, request: MemberRequest): Promise<JobChange> {
-  const shared = { ...request, readData: dataReader(request.live, request) }
-  const own = await prepareMember(repairJob(given), shared)
-  if (!own.starting?.isAutomatic) return own.change([])
-  const { needed, notes } = await neededMembers(own.starting, given, shared)
-  if (needed.length === 0) {
-    const change = own.change([])
+export async function planMemberRepair(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
+  const requestWithReader = { ...request, readData: dataReader(request.live, request) }
+  const selectedMember = await prepareMember(repairJob(userOptions), requestWithReader)
+  if (!selectedMember.starting?.isAutomatic) return selectedMember.change([])
+  const { needed: extraVoters, notes } = await neededMembers(selectedMember.starting, userOptions, requestWithReader)
+  if (extraVoters.length === 0) {
+    const change = selectedMember.change([])
     return { ...change, plan: withNotes(change.plan, notes) }
   }
-  // A member that already runs only has to be verified, which needs the quorum.
-  const parts = [own, ...needed].sort(
-    (a, b) =>
-      Number(b.starting!.needsStart) - Number(a.starting!.needsStart) ||
-      latestFirst(lastZxidOf(a.starting!), lastZxidOf(b.starting!)),
-  )
+
+  const parts = [selectedMember, ...extraVoters].sort((a, b) => startOrder(a.starting!, b.starting!))
+  // Each change is planned for the case that the members before it have started.
   const changes = parts.map((part, i) => part.change(parts.slice(0, i).map(({ starting }) => starting!)))
-  const ownChange = changes[parts.indexOf(own)]!
-  const plan = withNotes(combinedPlan(ownChange.plan, parts, changes, needed), notes)
-  const findings = parts.flatMap((part, i) => memberFindings(changes[i]!, part.starting!.id, part === own))
+  const selectedChange = changes[parts.indexOf(selectedMember)]!
+  const plan = withNotes(combinedPlan(selectedChange.plan, parts, changes, extraVoters), notes)
+  const findings = parts.flatMap((part, i) => memberFindings(changes[i]!, part.starting!.id, part === selectedMember))
   const refused = changes.find((change) => change.refused !== null)?.refused ?? null
   if (refused !== null) return refusedPreview(plan, refused, findings)
-  return { plan, refused, findings, typed: ownChange.typed, apply: () => applyInOrder(parts, changes, own) }
+  return {
+    plan,
+    refused,
+    findings,
+    typed: selectedChange.typed,
+    apply: () => applyInOrder(parts, changes, selectedMember),
+  }
+}
+
+/** A member that already runs comes last: it only has to be verified, which needs the quorum. */
+function startOrder(a: StartingMember, b: StartingMember): number {
+  if (a.needsStart !== b.needsStart) return a.needsStart ? -1 : 1
+  return latestFirst(lastZxidOf(a), lastZxidOf(b))
 }
 
 interface NeededMembers {
@@ -46,34 +55,38 @@ interface NeededMembers {
   readonly notes: readonly string[]
 }
 
-async function neededMembers(own: StartingMember, { server }: Given, request: MemberRequest): Promise<NeededMembers> {
-  let election: Election = withStarted(own.election, [own])
+async function neededMembers(
+  selectedMember: StartingMember,
+  { server }: UserOptions,
+  request: MemberRequest,
+): Promise<NeededMembers> {
+  let election: Election = withStarted(selectedMember.election, [selectedMember])
   const candidates = election.members
     .filter((member) => member.votes && member.state !== 'running' && lastZxidOf(member) !== undefined)
     .sort((a, b) => latestFirst(lastZxidOf(a), lastZxidOf(b)))
   // The remedy, the consent and the other choices of the user apply only to the member that was named.
   const job = repairJob({ server })
-  const needed: PreparedMember[] = []
+  const extraVoters: PreparedMember[] = []
   const notes: string[] = []
   for (const { id } of candidates) {
     if (canElect(election)) break
-    const other = await prepareMember(job, { ...request, id }).catch(nullOnFailure)
-    if (!other?.starting?.isAutomatic || !other.starting.needsStart) {
-      const why = other?.change([]).refused?.why
+    const voter = await prepareMember(job, { ...request, id }).catch(nullOnFailure)
+    if (!voter?.starting?.isAutomatic || !voter.starting.needsStart) {
+      const why = voter?.change([]).refused?.why
       notes.push(`server ${id} needs a repair of its own${why === undefined ? '' : `: ${why}`}`)
       continue
     }
-    needed.push(other)
-    election = withStarted(election, [other.starting])
+    extraVoters.push(voter)
+    election = withStarted(election, [voter.starting])
   }
-  return { needed: canElect(election) ? needed : [], notes }
+  return { needed: canElect(election) ? extraVoters : [], notes }
 }
 
 /** The findings about the inventory are the same in every part. */
-function memberFindings({ findings }: JobChange, id: number, isOwn: boolean): readonly Finding[] {
+function memberFindings({ findings }: JobChange, id: number, isSelected: boolean): readonly Finding[] {
   return findings.flatMap((finding) => {
     if (!finding.code.startsWith('inventory.')) return [{ ...finding, member: finding.member ?? String(id) }]
-    return isOwn ? [finding] : []
+    return isSelected ? [finding] : []
   })
 }
 
@@ -82,23 +95,23 @@ const changingSteps = ({ starting }: PreparedMember): readonly MemberStep[] =>
   starting!.steps.filter(({ kind }) => kind !== 'verify')
 
 function combinedPlan(
-  own: Plan,
+  selectedPlan: Plan,
   parts: readonly PreparedMember[],
   changes: readonly JobChange[],
-  needed: readonly PreparedMember[],
+  extraVoters: readonly PreparedMember[],
 ): Plan {
   const plans = changes.map(({ plan }) => plan)
   const verifications = parts.flatMap(({ starting }) => starting!.steps.filter(({ kind }) => kind === 'verify'))
   const steps = shownSteps([...parts.flatMap(changingSteps), ...verifications])
   const loses = withRisks(
-    own.loses,
+    selectedPlan.loses,
     plans.map((plan) => plan.loses.uncounted),
   )
-  const replacesFiles = parts.map((part) => changingSteps(part).some(({ kind }) => kind === 'stop'))
-  const { undo } = plans[replacesFiles.indexOf(true)] ?? own
-  const names = needed.map(({ starting }) => `server ${starting!.id}`).join(' and ')
+  const replacesFiles = (part: PreparedMember): boolean => changingSteps(part).some(({ kind }) => kind === 'stop')
+  const { undo } = plans.find((_, i) => replacesFiles(parts[i]!)) ?? selectedPlan
+  const names = extraVoters.map(({ starting }) => `server ${starting!.id}`).join(' and ')
   const notes = [`a quorum also needs ${names}. The member with the latest data starts first`]
-  return withNotes(makePlan({ ...own, steps, loses, undo }), [
+  return withNotes(makePlan({ ...selectedPlan, steps, loses, undo }), [
     ...new Set([...notes, ...plans.flatMap((plan) => plan.notes ?? [])]),
   ])
 }
@@ -106,20 +119,22 @@ function combinedPlan(
 async function applyInOrder(
   parts: readonly PreparedMember[],
   changes: readonly JobChange[],
-  own: PreparedMember,
+  selectedMember: PreparedMember,
 ): Promise<Applied> {
   const { results, applied } = await applyParts(
     parts.map((part, i) => ({ stepCount: shownSteps(changingSteps(part)).length, apply: changes[i]!.apply })),
     'Fix the cause, and run the same command again.',
   )
-  const journal = results[parts.indexOf(own)]?.journal ?? null
+  const journal = results[parts.indexOf(selectedMember)]?.journal ?? null
   if (applied.stopped !== undefined) return { ...applied, journal }
-  const earlier: Check[] = []
-  for (const { starting } of parts.slice(0, -1)) earlier.push(...(await starting!.verifyLater()))
+
+  // The last member completed the quorum, and was verified by its own change.
+  const earlierChecks: Check[] = []
+  for (const { starting } of parts.slice(0, -1)) earlierChecks.push(...(await starting!.verifyLater()))
   return {
     ...applied,
     journal,
     stepsDone: applied.stepsDone + parts.length,
-    verified: [...earlier, ...applied.verified],
+    verified: [...earlierChecks, ...applied.verified],
   }
 }

@@ -28,7 +28,7 @@ export async function applyParts(parts: readonly Part[], hint: string): Promise<
     results.push(result)
     if (result.stopped !== undefined) {
       const { step } = result.stopped
-      const stopped = { ...result.stopped, ...(step !== undefined && { step: stepsDone + step }) }
+      const stopped = step === undefined ? result.stopped : { ...result.stopped, step: stepsDone + step }
       return { results, applied: { ...result, stopped, stepsDone: stepsDone + result.stepsDone } }
     }
     stepsDone += part.stepCount

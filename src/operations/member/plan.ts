@@ -24,14 +24,14 @@ export function memberSteps({ name, address }: RollMember, rehearsed: RehearsedJ
   if (stop !== undefined) {
     steps.push({ kind: 'stop', command: stop, shown: [reversibleStep('stop', server, `runs: ${stop.text}`)] })
   }
-  const files = [
+  const fileSteps = [
     ...directories.map(({ path, uid }) => reversibleStep('make', path, `directory owned by user ${uid}`)),
     ...onMember(rehearsed.plan.steps, root).map(({ n: _, ...step }) => step),
     ...markers.map(({ path, content }) =>
       reversibleStep('write', path, content.trim() || 'lets the member vote once without data'),
     ),
   ]
-  steps.push({ kind: 'put', shown: files })
+  steps.push({ kind: 'put', shown: fileSteps })
   if (!verifies) return steps
   const commands = start === undefined ? [] : [start]
   const shown = commands.map(({ text }) => ({
@@ -49,8 +49,8 @@ export function memberSteps({ name, address }: RollMember, rehearsed: RehearsedJ
 
 /** Replaces `uncounted` with the distinct `risks`, if there are any. */
 export function withRisks(loss: Loss, risks: readonly (string | undefined)[]): Loss {
-  const distinct = new Set(risks.filter((risk) => risk !== undefined))
-  return distinct.size === 0 ? loss : { ...loss, uncounted: [...distinct].join('; ') }
+  const distinctRisks = new Set(risks.filter((risk) => risk !== undefined))
+  return distinctRisks.size === 0 ? loss : { ...loss, uncounted: [...distinctRisks].join('; ') }
 }
 
 function undoText({ steps, undo }: Plan, { swap }: RehearsedJob['edits']): string {
@@ -66,13 +66,13 @@ export function memberPlan(
   steps: readonly MemberStep[],
   outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[],
 ): Plan {
-  const local = onMember(rehearsed.plan, rehearsed.edits.root)
+  const localPlan = onMember(rehearsed.plan, rehearsed.edits.root)
   const plan = makePlan({
     kind,
-    base: { ...local.base, member: member.id },
+    base: { ...localPlan.base, member: member.id },
     steps: shownSteps(steps),
-    loses: withRisks(local.loses, [local.loses.uncounted, ...outlooks.map(({ loss }) => loss)]),
-    undo: undoText(local, rehearsed.edits),
+    loses: withRisks(localPlan.loses, [localPlan.loses.uncounted, ...outlooks.map(({ loss }) => loss)]),
+    undo: undoText(localPlan, rehearsed.edits),
   })
   return withNotes(plan, [...(rehearsed.plan.notes ?? []), ...outlooks.flatMap(({ notes }) => notes)])
 }

@@ -1,14 +1,10 @@
 /* Turns an offline command with --member into a change that stops, changes, starts and verifies that member. */
 
 import { interruptedJobNotes } from '../../change/install/interrupted.ts'
-import { editRefusal } from '../../change/member/edit-refusal.ts'
 import { othersServe } from '../../change/member/gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
-import { inputRefusal } from '../../change/member/put.ts'
 import type { MemberStep } from '../../change/member/steps.ts'
-import { holdRefusal } from '../../change/pods/checks.ts'
-import { podOutlook, podService } from '../../change/pods/supervisor.ts'
-import { startRefusal } from '../../change/restart/start-refusal.ts'
+import { podService } from '../../change/pods/supervisor.ts'
 import { actionMember } from '../../change/restart/view.ts'
 import { type Election, type ElectionMember, withStarted } from '../../ensemble/start-order.ts'
 import { serviceOf } from '../../ensemble/supervisor/model.ts'
@@ -19,19 +15,19 @@ import {
   type Check,
   emptyPlan,
   idleChange,
-  type Refusal,
   refusedChange,
   refusedPreview,
   withNotes,
 } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { awaitsRelease, changesFiles, courseOf, courseRefusal, needsStart, releaseRefusal } from './course.ts'
+import { awaitsRelease, changesFiles, courseOf, needsStart, releaseRefusal } from './course.ts'
 import { type MemberDraft, MemberExecution } from './execution.ts'
+import { checkGates, type Gates, podWorkOf } from './gates.ts'
 import { knownVersions, observeForChange, withPeerUser } from './observe.ts'
 import { memberPlan } from './plan.ts'
-import { identityRefusal, idleRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
+import { identityRefusal, type MemberEnv } from './refusals.ts'
 import { type JobChange, type MemberJob, type MemberRequest, type RehearsedJob, rehearse } from './rehearse.ts'
-import { electionOutlook, joinOutlook, NO_START, needsElection, observeElection, type StartOutlook } from './start.ts'
+import { electionOutlook, NO_START, needsElection, observeElection } from './start.ts'
 
 type StartedMember = Pick<ElectionMember, 'id' | 'data'>
 
@@ -66,31 +62,50 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   const { found, member, observer } = env
   const { executor, dataDir } = copy.host
   const view = observer.first
-  const unusable = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
-  if (unusable !== null) {
-    const change = refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), unusable)
-    return { starting: undefined, change: () => change }
+  const memberRefusal = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
+  if (memberRefusal !== null) {
+    const rejection = refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), memberRefusal)
+    return { starting: undefined, change: () => rejection }
   }
 
   const versions = await knownVersions(copy, env)
-  const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id), versions }
-  const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, now)
+  const circumstances = {
+    target: found.target,
+    responds: member.answer !== null,
+    othersServe: othersServe(view, id),
+    versions,
+  }
+  const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, circumstances)
   const rehearsedMs = Date.now()
   const { situation, movesPod } = await situationOf(job.kind, rehearsal, request, env)
   const course = courseOf(situation)
-  const draft: MemberDraft = { job, request, env, copy, now, rehearsal, rehearsedMs, situation, course, movesPod }
+  const draft: MemberDraft = {
+    job,
+    request,
+    env,
+    copy,
+    now: circumstances,
+    rehearsal,
+    rehearsedMs,
+    situation,
+    course,
+    movesPod,
+  }
 
   const gates = await checkGates(draft)
   const isPossible = gates.refused === null
   const willRun = course.verifies || needsStart(situation)
-  const votes = isPossible && willRun && needsElection(view)
-  const election = votes ? await observeElection(view, rehearsal, env) : undefined
+  const joinsElection = isPossible && willRun && needsElection(view)
+  const election = joinsElection ? await observeElection(view, rehearsal, env) : undefined
   if (isPossible && course.stop !== undefined) await requireReachableAfterStop(executor, copy.survey, signal)
 
-  const interrupted = member.ready ? [] : await interruptedJobNotes(found.target)
+  const interruptionNotes = member.ready ? [] : await interruptedJobNotes(found.target)
 
   const execution = new MemberExecution(draft, election)
-  const starting = election && {
+  const change: PreparedMember['change'] = (earlier) =>
+    changeOf({ ...draft, gates, interruptionNotes }, execution, earlier)
+  if (election === undefined) return { starting: undefined, change }
+  const starting = {
     id,
     data: election.members.find((candidate) => candidate.id === id)!.data,
     election,
@@ -99,7 +114,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
     isAutomatic: course.verifies && (situation.pod === undefined || movesPod),
     verifyLater: () => execution.verifyLater(),
   }
-  return { starting, change: (earlier) => changeOf({ ...draft, gates, interrupted }, execution, earlier) }
+  return { starting, change }
 }
 
 /** Determines what stops and starts the server: a service of its host, or the hold of its pod. */
@@ -122,95 +137,34 @@ async function situationOf(
   return { situation, movesPod }
 }
 
-const podWorkOf = (env: MemberEnv) => ({ ...env, target: env.found.target })
-
-/** The result of the checks that do not depend on which members start first. */
-interface Gates {
-  readonly refused: Refusal | null
-  /** What the hold of a pod and the joining of the ensemble add to the plan. */
-  readonly outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[]
-}
-
-async function checkGates(draft: MemberDraft): Promise<Gates> {
-  const { request, env, rehearsal, situation, course, movesPod } = draft
-  const { id, hold } = request
-  const { view, member } = situation
-  const unsafe = await safetyRefusal(draft)
-
-  const verbs = (['stop', 'start'] as const).filter((verb) => movesPod && unsafe === null && course[verb])
-  const pods = await podOutlook(verbs, [id], podWorkOf(env))
-  const blocked = unsafe ?? (movesPod ? holdRefusal(`the pod of ${member.name}`, hold, pods.refused) : null)
-
-  const joins = blocked === null && (course.verifies || id === request.keeper)
-  const join = joins ? await joinOutlook(view, rehearsal, env) : NO_START
-  return { refused: blocked ?? join.refused, outlooks: [pods, join] }
-}
-
-/** Checks the stop, the new files and the start, in this order, and returns the first refusal. */
-async function safetyRefusal({
-  request,
-  env,
-  copy,
-  rehearsal,
-  situation,
-  course,
-  movesPod,
-}: MemberDraft): Promise<Refusal | null> {
-  const { kind, view, member } = situation
-  const changes = changesFiles(rehearsal)
-  const serverRefusal = changes
-    ? await memberStopRefusal(view, rehearsal, env)
-    : await idleRefusal(kind, rehearsal, env)
-  if (serverRefusal !== null) return serverRefusal
-  if (rehearsal.refused !== null) return withRouteFlags(rehearsal.refused, request)
-
-  if (changes) {
-    const filesRefusal = editRefusal(rehearsal.edits) ?? (await inputRefusal(rehearsal.edits, request.signal))
-    if (filesRefusal !== null) return filesRefusal
-  }
-
-  const startsOnHost = course.start !== undefined && !movesPod
-  return courseRefusal(situation) ?? (startsOnHost ? startRefusal(member, copy.survey, env, 'stop') : null)
-}
-
 interface CheckedDraft extends MemberDraft {
   readonly gates: Gates
   /** The notes about interrupted jobs on the ensemble. */
-  readonly interrupted: readonly string[]
+  readonly interruptionNotes: readonly string[]
 }
 
 function changeOf(
-  { env, rehearsal, situation, course, gates, interrupted }: CheckedDraft,
+  { env, rehearsal, situation, course, gates, interruptionNotes }: CheckedDraft,
   execution: MemberExecution,
   earlier: readonly StartedMember[],
 ): JobChange {
   const { kind, member } = situation
   const { election, work } = execution
   const isJudged = election !== undefined && needsStart(situation)
-  const order = isJudged ? electionOutlook(withStarted(election, earlier), rehearsal, env) : NO_START
+  const startOrder = isJudged ? electionOutlook(withStarted(election, earlier), rehearsal, env) : NO_START
   const plan = withNotes(
-    memberPlan(kind, member, rehearsal, work.steps, [course, ...gates.outlooks, order]),
-    interrupted,
+    memberPlan(kind, member, rehearsal, work.steps, [course, ...gates.outlooks, startOrder]),
+    interruptionNotes,
   )
   const findings = [...env.found.findings, ...rehearsal.findings.map(withoutManualStart(rehearsal))]
 
-  const refused = gates.refused ?? order.refused ?? releaseRefusal(situation)
+  const refused = gates.refused ?? startOrder.refused ?? releaseRefusal(situation)
   if (refused !== null) {
     return changesFiles(rehearsal) ? refusedPreview(plan, refused, findings) : refusedChange(plan, refused, findings)
   }
   if (plan.steps.length === 0) return idleChange(plan, findings)
   const apply = (): Promise<Applied> => execution.apply(plan)
   return { plan, refused: null, findings, typed: rehearsal.typed, awaitsRelease: awaitsRelease(situation), apply }
-}
-
-/** The refusal of a loss ends with the command that accepts it, which must keep the user's other choices. */
-function withRouteFlags(refused: Refusal, { starts, hold, accept }: MemberRequest): Refusal {
-  if (refused.code !== 'refused.loss') return refused
-  let { why } = refused
-  if (!starts) why += ' --no-start'
-  if (hold) why += ' --hold'
-  for (const risk of accept) why += ` --accept ${risk}`
-  return { ...refused, why }
 }
 
 /** A resync that is proven to lose nothing needs no warning here, because the start has its own gate. */

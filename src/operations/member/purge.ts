@@ -7,8 +7,9 @@ import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { type Applied, makePlan, refusedPreview } from '../../support/change.ts'
 import { call } from '../../support/shell-words.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts'
+import { openCopy } from './copy.ts'
 import { onMember } from './plan.ts'
-import { type MemberRequest, openCopy } from './rehearse.ts'
+import type { MemberRequest } from './rehearse.ts'
 
 type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'hasDefaultRetention' | 'juteMaxbuffer'>
 
@@ -29,20 +30,23 @@ export async function planMemberPurge(
   const plan = makePlan(onMember(change.plan, root))
   const targets = plan.steps.map(({ target }) => target)
   if (targets.length === 0) return { ...change, plan }
-  const denied = files.denied.find((path) => targets.some((target) => dirname(target) === path))
-  const refused = leaseRefusal(files, host.dataDir) ?? (denied === undefined ? null : accessRefusal(copy, denied))
+  const deniedDirectory = files.denied.find((path) => targets.some((target) => dirname(target) === path))
+  let refused = leaseRefusal(files, host.dataDir)
+  if (deniedDirectory !== undefined) refused ??= accessRefusal(copy, deniedDirectory)
   if (refused !== null) return refusedPreview(plan, refused, change.findings)
-  const listed = new Map(location.remote.listing.files.map((file) => [file.path, file]))
-  const asListed = (path: string): readonly string[] => [
-    path,
-    `${listed.get(path)!.bytes} ${Math.floor(listed.get(path)!.modifiedMs / 1000)}`,
-  ]
+
+  const filesByPath = new Map(location.remote.listing.files.map((file) => [file.path, file]))
+  // The script on the host detects a changed file by its size and its modification time in seconds.
+  const pathAndStamp = (path: string): readonly string[] => {
+    const { bytes, modifiedMs } = filesByPath.get(path)!
+    return [path, `${bytes} ${Math.floor(modifiedMs / 1000)}`]
+  }
   const anchor = plan.base.anchor as string
   const apply = async (): Promise<Applied> => {
     await requireNoChange(copy, signal)
     const lines = [
-      call('begin_purge', ...asListed(anchor)),
-      ...targets.map((path) => call('purge', ...asListed(path))),
+      call('begin_purge', ...pathAndStamp(anchor)),
+      ...targets.map((path) => call('purge', ...pathAndStamp(path))),
       call('flush', ...new Set(targets.map((path) => dirname(path)))),
     ]
     await runOnHost(host, { lines }, signal)

@@ -34,16 +34,23 @@ export interface MemberEnv extends RestartEnv {
   readonly readData: DataReader
 }
 
+/** The server list of the member's next start. Null if it has none, and undefined if it cannot be read. */
+export function configuredMembers(id: number, survey: Survey) {
+  const nextStart = nextStartOf(id, survey)
+  const isConfigUnknown = typeof nextStart === 'string'
+  return isConfigUnknown ? undefined : nextStart.list
+}
+
 /** Opening the files has ruled out another myid. Without a myid, the host has to identify the member. */
 export async function identityRefusal({ survey }: MemberCopy, env: MemberEnv): Promise<Refusal | null> {
   const { member, observer, actions, accept, signal } = env
-  const next = nextStartOf(member.id, survey)
-  const foreign = otherEnsembleRefusal(
+  const ensembleRefusal = otherEnsembleRefusal(
     observer.first,
     member.id,
-    typeof next === 'string' ? undefined : (next.list ?? undefined),
+    configuredMembers(member.id, survey) ?? undefined,
   )
-  if (foreign !== null || survey.dataDir?.myid === member.id || observer.first.members.length === 1) return foreign
+  if (ensembleRefusal !== null) return ensembleRefusal
+  if (survey.dataDir?.myid === member.id || observer.first.members.length === 1) return null
   const members = [...new Set([...observer.first.members, member])].map(actionMember)
   return (await verifyExecutors({ actions, members, ids: [member.id], purpose: 'stop', accept, signal })).refused
 }
@@ -56,15 +63,17 @@ async function filesVerdict(
   env: MemberEnv,
 ): Promise<StopVerdict> {
   const { member, found, signal } = env
-  const own = {
+  const evidence = {
     ...evidenceOf(member.id, member.answer, survey),
     votes: member.role === 'participant',
     loaded: before?.loaded,
   }
-  const alone = judgeStop(own)
-  if (alone.answer !== 'no') return alone
-  const all = view.overview.members.map((peer) => surveyRunning(peer, found.target, { includeLocal: true, signal }))
-  return judgeStop(own, await Promise.all(all), view.membership)
+  const verdictWithoutPeers = judgeStop(evidence)
+  if (verdictWithoutPeers.answer !== 'no') return verdictWithoutPeers
+  const peerSurveys = view.overview.members.map((peer) =>
+    surveyRunning(peer, found.target, { includeLocal: true, signal }),
+  )
+  return judgeStop(evidence, await Promise.all(peerSurveys), view.membership)
 }
 
 export async function memberStopRefusal(
@@ -74,10 +83,11 @@ export async function memberStopRefusal(
 ): Promise<Refusal | null> {
   const member = view.members.find(({ id }) => id === env.member.id) ?? env.member
   // Time has passed since the files were listed, so the host of a running server is surveyed again.
-  const { survey: listed } = rehearsed.edits
-  const fresh = (member.answer ?? listed.process) && (await surveyOf(member, env))
-  const survey = fresh === undefined || fresh.failure !== undefined ? listed : fresh
-  const files = await filesVerdict(view, survey, rehearsed, env)
+  const { survey: earlierSurvey } = rehearsed.edits
+  const isRunning = member.answer !== null || earlierSurvey.process !== undefined
+  const freshSurvey = isRunning ? await surveyOf(member, env) : undefined
+  const survey = freshSurvey === undefined || freshSurvey.failure !== undefined ? earlierSurvey : freshSurvey
+  const stopVerdict = await filesVerdict(view, survey, rehearsed, env)
 
   const isKeeper = env.keeper === member.id
   if (isKeeper && member.ready) return refusal('no-help', `${member.name} serves, so resync the others one at a time`)
@@ -85,14 +95,14 @@ export async function memberStopRefusal(
     const why = `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${env.flags}`
     return refusal('no-help', `${member.name} ${why}`)
   }
-  if (env.keeper !== undefined) return unsavedRefusal(member.name, files, env.flags)
-  const aside = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member, env.flags) : null
-  if (aside !== null) return aside
+  if (env.keeper !== undefined) return unsavedRefusal(member.name, stopVerdict, env.flags)
+  const remedyRefusal = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member, env.flags) : null
+  if (remedyRefusal !== null) return remedyRefusal
   return stopRefusal(view, {
     ...env,
     member,
     survey,
-    files,
+    files: stopVerdict,
     isPortOpen: (await isPortOpen(member, env)) === true,
     isInCrashLoop: member.answer === null && (await isInCrashLoop(rehearsed, env.signal)),
   })
@@ -100,8 +110,8 @@ export async function memberStopRefusal(
 
 async function isInCrashLoop({ before, startsBefore, edits }: RehearsedJob, signal: AbortSignal): Promise<boolean> {
   if (before === undefined || startsBefore) return false
-  const found = await inspect(edits.host.executor, signal)
-  return found !== undefined && keepsRestarting(found.inspected, Date.now())
+  const container = await inspect(edits.host.executor, signal)
+  return container !== undefined && keepsRestarting(container.inspected, Date.now())
 }
 
 /** A repair that finds nothing in the files succeeds only if the member's memory agrees with them and with the others. */
@@ -109,8 +119,12 @@ export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: Me
   const { member, observer, flags } = env
   if (!member.ready) return null
   const view = observer.first
-  const unsaved = unsavedRefusal(member.name, await filesVerdict(view, rehearsed.edits.survey, rehearsed, env), flags)
-  if (unsaved !== null) return unsaved
+  const memoryRefusal = unsavedRefusal(
+    member.name,
+    await filesVerdict(view, rehearsed.edits.survey, rehearsed, env),
+    flags,
+  )
+  if (memoryRefusal !== null) return memoryRefusal
 
   const hasPeers = view.members.some(({ id, ready }) => ready && id !== member.id)
   const isIdleRepair = kind === 'data repair' && rehearsed.refused === null

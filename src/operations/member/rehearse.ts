@@ -5,29 +5,19 @@ import { join } from 'node:path'
 import { listBundles } from '../../change/files/undo-bundle.ts'
 import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
-import { selectorOf } from '../../config/inventory/target.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'
-import type { ReadOptions } from '../../datadir/read/read-logs.ts'
-import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { reportedReleaseLine } from '../../datadir/resolve/releases.ts'
 import { resolveServer } from '../../datadir/resolve/server.ts'
 import type { LiveOptions, Target } from '../../ensemble/inventory/target.ts'
-import type { Loaded } from '../../ensemble/stop/files.ts'
-import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
-import { completeCopy } from '../../input/member/bundles.ts'
-import { type MemberLocation, openMembers, type RemoteCopy } from '../../input/member/open.ts'
-import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
-import { type Change, type Check, emptyPlan, idleChange } from '../../support/change.ts'
+import type { MemberLocation } from '../../input/member/open.ts'
+import { type Change, emptyPlan, idleChange } from '../../support/change.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { type Examination, examine } from '../data/doctor/doctor.ts'
 import { copyOptions } from '../data/doctor/member.ts'
-import type { Prediction } from '../data/doctor/prediction.ts'
-import { loadedBy } from '../data/doctor/running.ts'
 import { hasQuarantinedLogs, unfinishedBundles } from '../data/doctor/unfinished.ts'
-import { type MemberTree, readMemberTree } from '../data/member-tree.ts'
-import { startChecks } from '../data/repair/apply.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import type { DataReader } from '../data/stored-data.ts'
+import { fetchDataFiles } from './copy.ts'
+import { type Outlook, StartSimulator, startsCleanly } from './start-simulator.ts'
 
 export interface MemberRequest extends TaskContext {
   readonly id: number
@@ -68,12 +58,6 @@ export interface MemberJob {
   beforePut?(member: OpenedMember): Promise<string>
 }
 
-/** What a simulated start shows. The tree itself is not kept. */
-interface Outlook extends Pick<Prediction, 'server' | 'lastZxid' | 'nodes'> {
-  readonly checks: readonly Check[]
-  readonly loaded: Loaded | undefined
-}
-
 export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
   /** The copy, with the change applied. */
   readonly copy: OpenedMember
@@ -100,49 +84,11 @@ export interface Circumstances {
   readonly versions: readonly string[]
 }
 
-type CopyRequest = Pick<MemberRequest, 'id' | 'live' | 'signal' | 'progress'> & { readonly onlyReads?: boolean }
-
-/** The files are fetched when they are read. Throws `usage`, `input.*`, `refused.*` and `server.*`. */
-export async function openCopy(
-  { id, live, signal, progress, onlyReads }: CopyRequest,
-  reuse?: RemoteCopy,
-): Promise<OpenedMember> {
-  const selection = { ...selectorOf(live), ids: [id] }
-  const options = {
-    juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER,
-    mayEvict: false,
-    mayBeMissing: true,
-    isChange: !onlyReads && reuse === undefined,
-    reuse,
-    signal,
-    progress,
-  }
-  const location = (await openMembers(selection, options))[0]!
-  return { ...(await completeCopy(location, signal)), location }
-}
-
-/** Reads the tree of a copy with the server's own limit on records. */
-export async function readCopy(
-  { location }: OpenedMember,
-  { signal, progress }: Pick<MemberRequest, 'signal' | 'progress'>,
-): Promise<{ readonly tree: MemberTree; readonly work: ReadOptions }> {
-  await location.remote.fetchAll()
-  const work = withServerLimit({ juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress }, location)
-  return { tree: await readMemberTree(location, work), work }
-}
-
-/** A simulation that lacks one of the data files would be wrong. Throws `input.*`. */
-async function fetchDataFiles({ remote }: MemberLocation): Promise<void> {
-  const hidden = remote.listing.files.find(({ path, isReadable }) => !isReadable && path.includes('/version-2/'))
-  if (hidden !== undefined) throw unreadable(remote.server, hidden.path, 'permission denied', ACCESS_HINT)
-  await remote.fetchAll()
-}
-
 async function repairOptionsOf(
   job: MemberJob,
   location: MemberLocation,
   { live, signal, progress }: MemberRequest,
-  now: Circumstances,
+  circumstances: Circumstances,
 ): Promise<RepairOptions> {
   const { releases } = await resolveServer(location.layout, { ...job.options, signal })
   return {
@@ -154,41 +100,7 @@ async function repairOptionsOf(
     progress,
     ...job.options,
     ...copyOptions(location),
-    server: job.options?.server ?? reportedReleaseLine(releases, now.versions),
-  }
-}
-
-/** Simulates starts on a copy. A start replays the whole tree, so those that the planner simulates are reused. */
-class StartSimulator {
-  /** The options for the planner, through which it reports its own simulations. */
-  readonly options: RepairOptions
-  /** The latest simulation on the present files of the copy. */
-  latest: Outlook | undefined
-  private readonly location: MemberLocation
-
-  constructor(location: MemberLocation, options: RepairOptions) {
-    this.location = location
-    this.options = {
-      ...options,
-      onExamined: (examination, reaches) => {
-        this.latest = outlookOf(examination, reaches)
-      },
-    }
-  }
-
-  /** Returns the latest simulation, or else runs one. Undefined if the data directory does not exist. */
-  async outlook(): Promise<Outlook | undefined> {
-    if (this.latest === undefined && existsSync(this.location.directory)) {
-      this.latest = outlookOf(await examine(this.options))
-    }
-    return this.latest
-  }
-
-  /** Ignores the survey's dataDir, which shows the directories before they are created and given to the server's user. */
-  async simulateWithNewDirectories(): Promise<void> {
-    const { remote } = this.location
-    const survey = { ...remote.survey, dataDir: undefined }
-    this.latest = outlookOf(await examine({ ...this.options, remote: { ...remote, survey } }))
+    server: job.options?.server ?? reportedReleaseLine(releases, circumstances.versions),
   }
 }
 
@@ -196,38 +108,38 @@ export async function rehearse(
   job: MemberJob,
   member: OpenedMember,
   request: MemberRequest,
-  now: Circumstances,
+  circumstances: Circumstances,
 ): Promise<RehearsedJob> {
   const { location } = member
   const { directory } = location
   await fetchDataFiles(location)
-  const simulator = new StartSimulator(location, await repairOptionsOf(job, location, request, now))
+  const simulator = new StartSimulator(location, await repairOptionsOf(job, location, request, circumstances))
 
   const bundles = await listBundles(directory)
   const isInterrupted = (await unfinishedBundles(directory)).length > 0
   const command = `${job.kind} ${job.choice ?? ''}`
-  const isPut = !isInterrupted && (await wasPut(now.target, request.id, command, bundles))
-  const isResumed = isPut && (starts(await simulator.outlook()) || job.kind === 'data undo')
-  const { apply, ...planned }: JobChange = isResumed
+  const isAlreadyApplied = !isInterrupted && (await wasPut(circumstances.target, request.id, command, bundles))
+  const isResumed = isAlreadyApplied && (startsCleanly(await simulator.outlook()) || job.kind === 'data undo')
+  const { apply, ...change }: JobChange = isResumed
     ? idleChange(emptyPlan(job.kind, { directory }))
     : await job.plan(member, simulator.options)
-  const before = now.responds ? await simulator.outlook() : simulator.latest
+  const before = circumstances.responds ? await simulator.outlook() : simulator.latest
 
   let journal: string | null = null
-  if (planned.refused === null && planned.plan.steps.length > 0) {
+  if (change.refused === null && change.plan.steps.length > 0) {
     simulator.latest = undefined
     journal = (await apply()).journal
   }
   const edits = await editsOf(member, bundles, journal)
   if (edits.directories.length > 0) await simulator.simulateWithNewDirectories()
-  const after = planned.refused === null ? await simulator.outlook() : simulator.latest
+  const after = change.refused === null ? await simulator.outlook() : simulator.latest
 
-  const { isEmpty, mayHaveDiscarded, hasVoted } = await remainingData(location, after, edits, now)
-  const isUnconfirmed = request.keeper === undefined && planned.typed == null
+  const { isEmpty, mayHaveDiscarded, hasVoted } = await remainingData(location, after, edits, circumstances)
+  const isUnconfirmed = request.keeper === undefined && change.typed == null
   return {
-    ...planned,
+    ...change,
     copy: member,
-    typed: planned.typed?.replace(member.root, ''),
+    typed: change.typed?.replace(member.root, ''),
     edits,
     command,
     isResumed,
@@ -235,8 +147,8 @@ export async function rehearse(
     hasVoted,
     before,
     after,
-    startsBefore: starts(before),
-    startsAfter: starts(after),
+    startsBefore: startsCleanly(before),
+    startsAfter: startsCleanly(after),
     reliesOnOthers: isUnconfirmed && (isEmpty || mayHaveDiscarded),
     needsQuorum: isUnconfirmed && isEmpty && !hasVoted,
   }
@@ -251,20 +163,14 @@ async function remainingData(
   { directory, layout }: MemberLocation,
   after: Outlook | undefined,
   edits: Rehearsal['edits'],
-  now: Circumstances,
+  circumstances: Circumstances,
 ): Promise<RemainingData> {
   // A server without data has the zxid 0, or -1 with db.autocreate=false.
   const loadsNoData = after?.lastZxid != null && BigInt.asIntN(64, after.lastZxid) <= 0n
   const isEmpty = loadsNoData && !existsSync(join(layout.dataLogDir.value, 'initialize'))
   // Without a quorum to prove it and without consent, a new change has discarded no transaction.
-  const mayHaveDiscarded = (now.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
+  const mayHaveDiscarded =
+    (circumstances.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
   const hasVoted = existsSync(directory) && ((await readMemberFiles(directory)).currentEpoch ?? 0n) > 0n
   return { isEmpty, mayHaveDiscarded, hasVoted }
-}
-
-const starts = (outlook: Outlook | undefined): boolean => outlook?.checks.every(({ ok }) => ok !== false) ?? false
-
-function outlookOf(examination: Examination, reaches: bigint | null = null): Outlook {
-  const { server, lastZxid, nodes } = examination.result.prediction
-  return { server, lastZxid, nodes, checks: startChecks(examination.result, reaches), loaded: loadedBy(examination) }
 }

@@ -5,7 +5,6 @@
 
 import { joinRefusal } from '../../change/member/gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
-import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import {
   type Election,
   type ElectionMember,
@@ -27,9 +26,10 @@ import { uncheckedNote } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { type OwnWrites, writesNotOn } from '../data/repair/live-history.ts'
 import { type MemberReading, storedDataOf } from '../data/stored-data.ts'
+import { readCopy } from './copy.ts'
 import { emptyStartRefusal } from './course.ts'
-import type { MemberEnv } from './refusals.ts'
-import { type RehearsedJob, readCopy } from './rehearse.ts'
+import { configuredMembers, type MemberEnv } from './refusals.ts'
+import type { RehearsedJob } from './rehearse.ts'
 
 /** What a start adds to a plan. */
 export interface StartOutlook {
@@ -47,19 +47,18 @@ export const needsElection = (view: RollView): boolean => view.members.length > 
 export async function observeElection(view: RollView, { copy }: RehearsedJob, env: MemberEnv): Promise<Election> {
   const { id } = env.member
   // Members without a leader report no membership.
-  const next = nextStartOf(id, copy.survey)
-  const list = view.membership ?? (typeof next === 'string' ? null : next.list) ?? null
-  const electorate = electorateOf(list, view.members)
+  const membership = view.membership ?? configuredMembers(id, copy.survey) ?? null
+  const electorate = electorateOf(membership, view.members)
   const ids = new Set([...view.members.map((member) => member.id), ...electorate.voters])
-  const others = await env.readData([...ids].filter((other) => other !== id))
-  const own = { id, hasProcess: copy.survey.process !== undefined, data: await ownData(copy, env) }
+  const peerReadings = await env.readData([...ids].filter((other) => other !== id))
+  const ownReading = { id, hasProcess: copy.survey.process !== undefined, data: await ownData(copy, env) }
   const stateOf = (reading: MemberReading): ElectionMember['state'] => {
     const member = view.members.find((candidate) => candidate.id === reading.id)
     if (member?.answer != null && !member.isOutsider) return 'running'
     return reading.hasProcess ? 'silent' : 'stopped'
   }
   const outsiderIds = view.members.filter(({ isOutsider }) => isOutsider).map((member) => member.id)
-  const readings = withoutForeignData([own, ...withoutOutsiderData(others, outsiderIds)])
+  const readings = withoutForeignData([ownReading, ...withoutOutsiderData(peerReadings, outsiderIds)])
   const members = readings.map((reading) => ({ ...reading, state: stateOf(reading) }))
   return electionOf(electorate, members)
 }
@@ -80,8 +79,8 @@ export function electionOutlook(election: Election, { isEmpty }: RehearsedJob, e
   if (isEmpty && !election.members.some(lastZxidOf)) {
     return { refused: emptyStartRefusal(member.name, 'no data was found on another member'), notes: [] }
   }
-  const own = election.members.filter(({ id }) => id === member.id)
-  const verdict = judgeStart(withStarted(election, own), member.id)
+  const startingMembers = election.members.filter(({ id }) => id === member.id)
+  const verdict = judgeStart(withStarted(election, startingMembers), member.id)
   return {
     refused: startOrderRefusal(verdict, accept, found.target.flags),
     loss: lossOf(verdict),
@@ -107,9 +106,9 @@ export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: 
     nullOnFailure(error)
     notes.push(uncheckedNote(`whether the leader has the writes of ${member.name}`, (error as Error).message))
   }
-  const next = nextStartOf(member.id, rehearsed.copy.survey)
-  const list = typeof next === 'string' ? undefined : next.list
-  const refused = joinRefusal(view, { ...env, list, conflicts: writes.conflicts })
+
+  const membership = configuredMembers(member.id, rehearsed.copy.survey)
+  const refused = joinRefusal(view, { ...env, list: membership, conflicts: writes.conflicts })
   if (writes.tail.length === 0) return { refused, notes }
   const znodes = `${plural(writes.tail.length, 'znode')}, such as ${writes.tail[0]}`
   notes.push(

@@ -24,26 +24,28 @@ export async function verifyMember(
 ): Promise<readonly Check[]> {
   const member = view.members.find((candidate) => candidate.id === id)!
   if (!member.ready) {
-    const others = view.members.filter(({ answer }) => answer === null).map(({ name }) => name)
+    const silentMembers = view.members.filter(({ answer }) => answer === null).map(({ name }) => name)
     // The first member of a new ensemble cannot have a quorum.
     const isFirst = edits.markers.some(({ path }) => path.endsWith('/initialize'))
-    const detail = `${member.name} runs, but has no quorum while ${others.join(' and ')} cannot be seen to run. For the next step, run: ${diagnoseCommand(env.found.target)}`
+    const detail = `${member.name} runs, but has no quorum while ${silentMembers.join(' and ')} cannot be seen to run. For the next step, run: ${diagnoseCommand(env.found.target)}`
     return [{ check: SERVES, ok: isFirst ? null : false, detail }]
   }
+
   // An only server has no peer to compare with, so it must serve what the simulated start has loaded.
   const isAlone = view.members.filter(({ ready }) => ready).length === 1
   const zxid = maxOf(0n, BigInt.asIntN(64, after?.lastZxid ?? 0n))
   // Releases differ in their built-in znodes.
-  const isSameRelease = after && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line
+  const isSameRelease =
+    after !== undefined && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line
   const znodes = isSameRelease ? (after.nodes ?? 0) : 0
   const data = isAlone ? { zxid: hex64(zxid), znodes, isExact: true } : undefined
-  const compared = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
+  const comparisons = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
   return [
     { check: SERVES, ok: true, detail: `${member.name} is ${member.state}` },
-    ...(isAlone ? checkOf('no data is missing', compared.data) : [await sameDataCheck(id, view, env)]),
-    ...checkOf('the client ports work', compared.ports),
-    ...checkOf('clients can log in', compared.login),
-    ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, compared[aspect.name], member.name, env.accept)),
+    ...(isAlone ? checkOf('no data is missing', comparisons.data) : [await sameDataCheck(id, view, env)]),
+    ...checkOf('the client ports work', comparisons.ports),
+    ...checkOf('clients can log in', comparisons.login),
+    ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, comparisons[aspect.name], member.name, env.accept)),
   ]
 }
 
@@ -65,10 +67,13 @@ export function checkOf(check: string, comparison: Comparison | undefined): read
   return [{ check, ok: comparison.answer === 'no' ? false : null, detail: comparison.why }]
 }
 
-/** If counts and digests do not decide, the trees are read. Only znodes that ACLs hide may remain uncompared. Without an id, all members must agree. */
+/**
+ * Checks that member `id` has the data of the others or, without an id, that all members agree. If counts and digests do
+ * not decide, the trees are read. Only znodes that ACLs hide may remain uncompared.
+ */
 export async function sameDataCheck(id: number | null, view: RollView, { found, signal }: RestartEnv): Promise<Check> {
-  const serving = view.members.filter(({ ready }) => ready).map((member) => member.id)
-  const members = view.overview.members.filter((member) => serving.includes(idOf(member)!))
+  const servingIds = view.members.filter(({ ready }) => ready).map((member) => member.id)
+  const members = view.overview.members.filter((member) => servingIds.includes(idOf(member)!))
   const request = { target: found.target, leaving: [], joiningOrPromoted: [], signal }
   let comparison = await compareMembers(members, { ...request, depth: 'small-trees' })
   if (comparison.verdict.verdict === 'unknown') {
@@ -78,7 +83,9 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
   const { trees } = comparison
   const check = id === null ? 'all members have the same tree' : "the member has the ensemble's data"
   const isOnlyUnreadable =
-    trees?.unreadable.count && trees.failures.size + trees.unservable.size + trees.differing.count === 0
+    trees != null &&
+    trees.unreadable.count > 0 &&
+    trees.failures.size + trees.unservable.size + trees.differing.count === 0
   if (answer === 'unknown' && isOnlyUnreadable) {
     return {
       check,
@@ -86,6 +93,6 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
       detail: `the readable znodes are equal; those that need a login were ${LIMITS.notCompared}`,
     }
   }
-  const isAnother = id !== null && differing.length > 0 && !differing.includes(id)
-  return { check: isAnother ? 'warning' : check, ok: answer === 'yes' || isAnother, detail }
+  const onlyOthersDiffer = id !== null && differing.length > 0 && !differing.includes(id)
+  return { check: onlyOthersDiffer ? 'warning' : check, ok: answer === 'yes' || onlyOthersDiffer, detail }
 }
