@@ -11,25 +11,32 @@
 
 import type { Ensemble, ServerLine } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { isDirectory, listLogs } from '../../datadir/data-files.ts'
+import { isDirectory } from '../../datadir/data-files.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { resolveMyid } from '../../datadir/resolve/server.ts'
 import { type MemberFaults, memberFaults } from '../../datadir/startup/member-start.ts'
-import { maxOf, minOf } from '../../support/bigint.ts'
+import { minOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
-import { noProgress } from '../../support/progress.ts'
 import type { DataVerdict } from '../../tree/verdict/verdict.ts'
-import { type CompareLogsResult, compareLogs } from '../log/diff/compare.ts'
+import type { CompareLogsResult } from '../log/diff/compare.ts'
 import { chooseMember } from './compare/choose.ts'
 import { judgeMembers } from './compare/judge-members.ts'
 import { withPrefixesExplained } from './compare/prefixes.ts'
 import { type ComparedTree, commonDigests, compareTrees } from './compare/trees.ts'
+import {
+  commonRange,
+  comparePairs,
+  earliestDifference,
+  holdsLogs,
+  oneSidedRuns,
+  pairSummary,
+  worstVerdict,
+} from './compare-logs.ts'
 import { configIn } from './config-znode.ts'
 import { type EpochOptions, type EpochRow, type MemberEpochs, othersThan, readMembers, rowOf } from './epoch/inspect.ts'
-import { withoutDeadBranches } from './snapshot-sync.ts'
 
 export interface ComparedPair {
   readonly a: string
@@ -123,88 +130,84 @@ export interface MemberPair {
 
 /** Throws `input.*` when a directory or a log cannot be opened, `usage` for fewer than two directories. */
 export async function compareData(options: CompareDataOptions): Promise<CompareDataResult> {
-  const read = await readMembers(options, 'whole')
-  if (read.length < 2) {
+  const memberStates = await readMembers(options, 'whole')
+  if (memberStates.length < 2) {
     throw new ZkopsError('usage', 'expected at least two directories to compare', { missing: 'files' })
   }
-  if ((await Promise.all(read.map(holdsLogs))).every((holds) => !holds)) {
+  const logPresence = await Promise.all(memberStates.map(holdsLogs))
+  if (!logPresence.includes(true)) {
     throw new ZkopsError('input.no-logs', 'none of the directories contains transaction logs (log.<zxid>) to compare', {
-      file: read[0]!.location.directory,
+      file: memberStates[0]!.location.directory,
       hint: "If the logs are in separate directories, pass them with --log-dir, or pass each member's zoo.cfg instead of its directory.",
     })
   }
-  return compareMembers(read, withServerLimit(options, ...read.map(({ location }) => location)))
+  return compareMembers(memberStates, withServerLimit(options, ...memberStates.map(({ location }) => location)))
 }
 
 /** A single member is chosen without a comparison. Throws `input.*`. */
 export async function compareMembers(
-  read: readonly MemberEpochs[],
+  memberStates: readonly MemberEpochs[],
   options: Omit<CompareDataOptions, 'directories'>,
 ): Promise<CompareDataResult> {
   const findings: Finding[] = []
   const survivors = options.survivors === true
-  const members = await describeMembers(read, options, findings)
-  const compared = await compareTrees(members, options)
-  const pairs = await comparePairs(members, compared.verdict, options, findings)
-  const judged = judgeMembers(members, pairs)
-  const { verdict, zxid, divergent } = compared.verdict
-  const { wouldWin, directories: rows } = judged
-  const choice = await chooseMember({ members, rows, compared, wouldWin, survivors })
+  const members = await describeMembers(memberStates, options, findings)
+  const treeComparison = await compareTrees(members, options)
+  const pairs = await comparePairs(members, treeComparison.verdict, options, findings)
+  const assessment = judgeMembers(members, pairs)
+
+  const { verdict, zxid, divergent } = treeComparison.verdict
+  const { wouldWin, directories: rows } = assessment
+  const choice = await chooseMember({ members, rows, compared: treeComparison, wouldWin, survivors })
   const commonZxid = members.map(({ reach }) => reach.lastZxid).reduce(minOf)
-  const trees = options.trees ? await commonDigests(compared, commonZxid, options, findings) : null
-  const [first] = pairs.flatMap(({ logs }) => logs.firstDifference ?? []).sort((x, y) => (x.zxid < y.zxid ? -1 : 1))
+  const trees = options.trees ? await commonDigests(treeComparison, commonZxid, options, findings) : null
+  const hasMemberWithoutLogs = findings.some(({ code }) => code === 'compare.no-logs')
+  // Equal trees show that the members agree, even if their logs do not overlap.
+  const isRefuted = ({ code }: Finding): boolean => verdict === 'same' && code === 'diff.nothing-common'
 
   const result: CompareDataResult = {
-    verdict: worst(pairs, findings.some(({ code }) => code === 'compare.no-logs') ? 'prefix' : 'identical'),
+    verdict: worstVerdict(pairs, hasMemberWithoutLogs ? 'prefix' : 'identical'),
     data: { verdict, zxid, odd: divergent.map((name) => members[Number(name)]!.directory) },
-    common: commonOf(pairs),
-    firstDifference: first === undefined ? null : { zxid: first.zxid, path: first.path },
-    only: pairs.flatMap(({ a, b, logs }) =>
-      logs.only.map((run) => {
-        const holder = run.where === a.location.logs ? a : b
-        const lacking = holder === a ? b : a
-        return { ...run, where: holder.directory, lacking: lacking.directory }
-      }),
-    ),
+    common: commonRange(pairs),
+    firstDifference: earliestDifference(pairs),
+    only: pairs.flatMap(oneSidedRuns),
     wouldWin: wouldWin?.directory ?? null,
     truth: choice.truth,
     why: choice.why,
     directories: rows,
-    pairs: pairs.map(({ a, b, logs: { verdict, common, compared, firstDifference } }) => {
-      return { a: a.directory, b: b.directory, verdict, common, different: compared.different, firstDifference }
-    }),
+    pairs: pairs.map(pairSummary),
     trees,
-    findings: [...findings, ...judged.findings, ...choice.findings].filter(
-      ({ code }) => verdict !== 'same' || code !== 'diff.nothing-common',
-    ),
+    findings: [...findings, ...assessment.findings, ...choice.findings].filter((finding) => !isRefuted(finding)),
   }
   return survivors ? result : withPrefixesExplained(result)
 }
 
 /** Adds the id, the role and the predicted start of each member, and appends its faults to `findings`. */
 async function describeMembers(
-  read: readonly MemberEpochs[],
+  memberStates: readonly MemberEpochs[],
   options: Omit<CompareDataOptions, 'directories'>,
   findings: Finding[],
 ): Promise<readonly ComparedMember[]> {
   const members: ComparedMember[] = []
-  const ensemble = await ensembleOf(read, options)
-  for (const member of read) {
-    const found = rowOf(member, othersThan(member, read))
-    findings.push(...found.findings)
+  const ensemble = await ensembleOf(memberStates, options)
+  for (const member of memberStates) {
+    const epochReport = rowOf(member, othersThan(member, memberStates))
+    findings.push(...epochReport.findings)
     const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
-    const role = myid === null ? null : (ensemble?.servers.get(BigInt(myid))?.role ?? null)
+    const serverLine = myid === null ? undefined : ensemble?.servers.get(BigInt(myid))
+    const role = serverLine?.role ?? null
     // A recovery builds a new snapshot, so no server starts on the files of a survivor.
     const { start = 'serves', faults = [] } = options.survivors ? {} : await memberFaults(member.location, options)
-    findings.push(...faults.filter(({ code }) => !found.findings.some((known) => known.code === code)))
-    members.push({ ...member, directory: member.location.directory, myid, role, row: found.row, start })
+    findings.push(...faults.filter(({ code }) => !epochReport.findings.some((finding) => finding.code === code)))
+    members.push({ ...member, directory: member.location.directory, myid, role, row: epochReport.row, start })
   }
   return members
 }
 
 /** Reads the membership from the most advanced member's snapshot (3.5 and later), or else from a given zoo.cfg. */
-async function ensembleOf(read: readonly MemberEpochs[], options: ReadOptions): Promise<Ensemble | null> {
-  for (const { location, reach } of [...read].sort((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))) {
+async function ensembleOf(memberStates: readonly MemberEpochs[], options: ReadOptions): Promise<Ensemble | null> {
+  const newestFirst = memberStates.toSorted((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))
+  for (const { location, reach } of newestFirst) {
     const membership = reach.snapshot === null ? null : await configIn(reach.snapshot, options)
     if (membership !== null) return membership
     if (await isDirectory(location.directory)) continue
@@ -212,81 +215,4 @@ async function ensembleOf(read: readonly MemberEpochs[], options: ReadOptions): 
     if (ensemble.servers.size > 0) return ensemble
   }
   return null
-}
-
-/** One member's transaction conflicts with each of the others, but is reported once. */
-const CONFLICTS: ReadonlySet<string> = new Set(['diff.different-txn', 'diff.digest-differs'])
-const CONFLICT_REMEDY =
-  'Do not wipe any member unless this result names a directory to continue with. First save the znodes that compare.exclusive lists.'
-
-async function comparePairs(
-  members: readonly ComparedMember[],
-  trees: DataVerdict,
-  options: ReadOptions,
-  findings: Finding[],
-): Promise<MemberPair[]> {
-  const pairs: MemberPair[] = []
-  const logged: ComparedMember[] = []
-  for (const member of members) {
-    if (await holdsLogs(member)) logged.push(member)
-    else if (members.length > 1) findings.push(noLogsFinding(member, members, trees))
-  }
-  for (const [i, a] of logged.entries()) {
-    for (const b of logged.slice(i + 1)) {
-      const names = [a, b].map((member) => `${members.indexOf(member)}`)
-      const pair = trees.pairs.find((candidate) => names.includes(candidate.a) && names.includes(candidate.b))
-      const sameAt = pair?.verdict === 'same' ? pair.zxid : undefined
-      const sides = [a, b].map(({ location }) => ({ where: location.logs, data: location.snapshots, sameAt }))
-      const logs = await compareLogs([sides[0]!, sides[1]!], { ...options, progress: noProgress })
-      pairs.push({ a, b, logs: withoutDeadBranches(logs) })
-      addDiffFindings(findings, logs)
-    }
-  }
-  return pairs
-}
-
-/** Gaps and copies are omitted, because log verify reports them once per log. */
-function addDiffFindings(findings: Finding[], logs: CompareLogsResult): void {
-  const differences = logs.findings.filter(({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-'))
-  for (const finding of differences) {
-    if (!CONFLICTS.has(finding.code)) {
-      findings.push(finding)
-    } else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid)) {
-      findings.push({ ...finding, remedy: CONFLICT_REMEDY })
-    }
-  }
-}
-
-async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
-  const { logs, logNamedDirectories } = await listLogs(location.logs)
-  return logs.length + logNamedDirectories.length > 0
-}
-
-/** A member that was just synced by a snapshot has no log, and lacks nothing. */
-function noLogsFinding(
-  { directory, reach }: ComparedMember,
-  all: readonly ComparedMember[],
-  trees: DataVerdict,
-): Finding {
-  const isCurrent = trees.verdict === 'same' && all.every((other) => other.reach.lastZxid === reach.lastZxid)
-  const message =
-    'the directory contains no transaction logs (log.<zxid>), so its history cannot be compared with the others'
-  return { code: 'compare.no-logs', severity: isCurrent ? 'info' : 'warning', message, file: directory }
-}
-
-const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as const
-
-/** Returns the worst verdict, no better than `bestVerdict`: a directory without logs is a prefix of any other. */
-function worst(pairs: readonly MemberPair[], bestVerdict: CompareLogsResult['verdict']): CompareLogsResult['verdict'] {
-  return VERDICTS_BY_SEVERITY.findLast(
-    (verdict) => verdict === bestVerdict || pairs.some(({ logs }) => logs.verdict === verdict),
-  )!
-}
-
-function commonOf(pairs: readonly MemberPair[]): CompareLogsResult['common'] {
-  const ranges = pairs.flatMap(({ logs }) => logs.common ?? [])
-  if (ranges.length === 0 || ranges.length < pairs.length) return null
-  const fromZxid = ranges.map((range) => range.fromZxid).reduce(maxOf)
-  const toZxid = ranges.map((range) => range.toZxid).reduce(minOf)
-  return toZxid < fromZxid ? null : { fromZxid, toZxid }
 }

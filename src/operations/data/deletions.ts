@@ -13,7 +13,8 @@ import { parentPath } from '../../support/znode-path.ts'
 import type { MissingWrite } from '../../tree/verdict/history.ts'
 import type { ZnodeState } from '../../tree/verdict/znode-state.ts'
 import { mayHaveDeleted } from '../../tree/verdict/znodes.ts'
-import { appliedWrites, type MemberTree, type Znodes } from './member-tree.ts'
+import { appliedWrites } from './later-writes.ts'
+import type { MemberTree, Znodes } from './member-tree.ts'
 
 const DELETE_OPS: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
 
@@ -24,15 +25,15 @@ export interface Deletions {
   readonly possible: readonly MissingWrite[]
 }
 
-/** `absent` holds the znodes of another member that this member lacks. Throws `input.*`. */
+/** `absentZnodes` are those of another member that this member lacks. Throws `input.*`. */
 export async function deletionsOf(
   member: MemberTree,
-  absent: ReadonlyMap<string, ZnodeState>,
+  absentZnodes: ReadonlyMap<string, ZnodeState>,
   options: ReadOptions,
 ): Promise<Deletions> {
-  if (absent.size === 0) return { logged: new Map(), possible: [] }
-  const { logged, unloggedTo } = await readDeletions(member, absent, options)
-  const possible = [...absent].flatMap(([path, { created, mzxid, ephemeral }]): MissingWrite[] => {
+  if (absentZnodes.size === 0) return { logged: new Map(), possible: [] }
+  const { logged, unloggedTo } = await readDeletions(member, absentZnodes, options)
+  const possible = [...absentZnodes].flatMap(([path, { created, mzxid, ephemeral }]): MissingWrite[] => {
     const deletedAt = maxOf(logged.get(path) ?? 0n, minOf(unloggedTo, ancestorPzxid(member.znodes, path)))
     return mayHaveDeleted({ czxid: created?.zxid ?? mzxid, ephemeral }, deletedAt) ? [{ path, zxid: deletedAt }] : []
   })
@@ -42,7 +43,9 @@ export async function deletionsOf(
 /** No deletion is newer than the pzxid of the nearest ancestor that remains. */
 function ancestorPzxid(znodes: Znodes, path: string): bigint {
   const parent = parentPath(path)
-  return znodes.get(parent)?.pzxid ?? (parent === '/' ? 0n : ancestorPzxid(znodes, parent))
+  const pzxid = znodes.get(parent)?.pzxid
+  if (pzxid != null) return pzxid
+  return parent === '/' ? 0n : ancestorPzxid(znodes, parent)
 }
 
 /** Up to `unloggedTo`, the member may have applied transactions that were purged or came in a snapshot. */
@@ -67,19 +70,22 @@ async function readDeletions(
   }
 
   const snapshotZxid = restored?.snapshotZxid ?? 0n
-  const sync = order.gaps.findLast(({ after, before }) => snapshots.some((zxid) => after < zxid && zxid < before))
-  const loggedFrom = sync?.before ?? firstZxid
+  // A gap with a snapshot inside is a snapshot sync, so the logs are complete only after the last such gap.
+  const lastSync = order.gaps.findLast(({ after, before }) => snapshots.some((zxid) => after < zxid && zxid < before))
+  const loggedFrom = lastSync?.before ?? firstZxid
   return { logged, unloggedTo: loggedFrom === undefined ? snapshotZxid : minOf(snapshotZxid, loggedFrom - 1n) }
 }
 
 /** Records the zxid at which the batch deletes any of `paths`. */
 function recordDeletions(logged: Map<string, bigint>, batch: LogBatch, paths: ReadonlyMap<string, unknown>): void {
   for (let i = 0; i < batch.count; i++) {
-    const at = batch.table[2 * i]!
-    if (!DELETE_OPS.has(batch.view.getInt32(at + FIELD.type))) continue
+    // The table has two entries per record, of which the first is its offset.
+    const recordAt = batch.table[2 * i]!
+    if (!DELETE_OPS.has(batch.view.getInt32(recordAt + FIELD.type))) continue
     const { header, body } = txnAt(batch, i)
     for (const write of appliedWrites(body)) {
-      const path = write.kind === 'delete' && write.path !== null ? textOf(write.path) : ''
+      if (write.kind !== 'delete' || write.path === null) continue
+      const path = textOf(write.path)
       if (paths.has(path)) logged.set(path, header.zxid)
     }
   }

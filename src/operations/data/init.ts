@@ -55,42 +55,54 @@ interface Step {
 /** Throws `usage`, `input.*`. */
 export async function planInit(options: InitOptions): Promise<Change> {
   const { config, myid, role } = options
-  const named = config === undefined ? undefined : namedConfig(config)
-  const data = options.directory ?? named?.dataDir
-  if (data === undefined) {
+  const configuredPaths = config === undefined ? undefined : namedConfig(config)
+  const dataDir = options.directory ?? configuredPaths?.dataDir
+  if (dataDir === undefined) {
     throw new ZkopsError(
       'usage',
       'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config',
       { missing: 'files' },
     )
   }
-  const logs = options.logDir ?? named?.dataLogDir ?? data
-  const roots = [...new Set([data, logs])]
+  const logDir = options.logDir ?? configuredPaths?.dataLogDir ?? dataDir
+  const roots = [...new Set([dataDir, logDir])]
   for (const root of roots) refuseRepository(root)
-  const runLocked = await changeLockFor(data)
+
+  const runLocked = await changeLockFor(dataDir)
   const owner = ownerFor(roots)
-  const directories = new Set(roots.flatMap((root) => missingDirectories(join(root, 'version-2'))))
-  const steps = [...directories].map((target): Step => {
-    return { action: 'make', target, detail: `directory owned by user ${owner.uid}`, content: null }
-  })
-  if (role === 'first' && !(await entriesOf(logs))?.includes('initialize')) {
-    const detail = 'bootstrap marker: lets the member vote once without data'
-    steps.push({ action: 'write', target: join(logs, 'initialize'), detail, content: '' })
-  }
-  steps.push({ action: 'write', target: join(data, 'myid'), detail: String(myid), content: `${myid}\n` })
+  const steps = await initSteps(dataDir, logDir, owner, options)
   const plan = makePlan({
     kind: 'data init',
-    base: { dataDir: data, dataLogDir: logs, myid, role, config: config ?? null },
+    base: { dataDir, dataLogDir: logDir, myid, role, config: config ?? null },
     steps: steps.map(({ action, target, detail }) => ({ action, target, detail, reversible: true })),
     loses: LOSES_NOTHING,
     undo: undoOf(steps),
   })
-  const refused = (await inUseRefusal(data, logs, role)) ?? unlistedIdRefusal(config, myid)
+
+  const refused = (await inUseRefusal(dataDir, logDir, role)) ?? unlistedIdRefusal(config, myid)
   if (refused !== undefined) return refusedChange(plan, refused)
-  const unwritable = outputRefusal(steps.map(({ target: path, content }) => ({ path, bytes: content?.length ?? 0 })))
-  if (unwritable !== null) return refusedPreview(plan, unwritable)
+  const writeRefusal = outputRefusal(steps.map(({ target: path, content }) => ({ path, bytes: content?.length ?? 0 })))
+  if (writeRefusal !== null) return refusedPreview(plan, writeRefusal)
   const findings = owner.uid === 0 ? [rootOwnedFinding(roots)] : []
-  return { plan, refused: null, findings, apply: () => runLocked(() => apply(steps, data, logs, owner, options)) }
+  return { plan, refused: null, findings, apply: () => runLocked(() => apply(steps, dataDir, logDir, owner, options)) }
+}
+
+async function initSteps(
+  dataDir: string,
+  logDir: string,
+  owner: Owner,
+  { myid, role }: InitOptions,
+): Promise<readonly Step[]> {
+  const directories = new Set([dataDir, logDir].flatMap((root) => missingDirectories(join(root, 'version-2'))))
+  const steps = [...directories].map((target): Step => {
+    return { action: 'make', target, detail: `directory owned by user ${owner.uid}`, content: null }
+  })
+  if (role === 'first' && !(await entriesOf(logDir))?.includes('initialize')) {
+    const detail = 'bootstrap marker: lets the member vote once without data'
+    steps.push({ action: 'write', target: join(logDir, 'initialize'), detail, content: '' })
+  }
+  steps.push({ action: 'write', target: join(dataDir, 'myid'), detail: String(myid), content: `${myid}\n` })
+  return steps
 }
 
 interface Owner {
@@ -120,18 +132,18 @@ function missingDirectories(dirPath: string): readonly string[] {
   return existsSync(dirPath) ? [] : [...missingDirectories(dirname(dirPath)), dirPath]
 }
 
-async function inUseRefusal(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
-  for (const root of new Set([data, logs])) {
-    const inside = (await entriesOf(root)) ?? []
-    if (inside.includes('myid')) {
+async function inUseRefusal(dataDir: string, logDir: string, role: InitOptions['role']): Promise<Refusal | undefined> {
+  for (const root of new Set([dataDir, logDir])) {
+    const entries = (await entriesOf(root)) ?? []
+    if (entries.includes('myid')) {
       return refusal('exists', `${join(root, 'myid')} exists: the directory is already initialized`)
     }
     const files = (await entriesOf(join(root, 'version-2'))) ?? []
     if (files.length > 0) return refusal('exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
-    if (role === 'joiner' && inside.includes('initialize')) {
+    if (role === 'joiner' && entries.includes('initialize')) {
       return refusal('exists', `${join(root, 'initialize')} exists: a joiner would vote without data`)
     }
-    const server = inside.length === 0 ? undefined : await runningServer(root)
+    const server = entries.length === 0 ? undefined : await runningServer(root)
     if (server !== undefined) return refusal('running-server', `a running server is using ${root}: ${server.why}`)
   }
   return undefined
@@ -155,14 +167,14 @@ function undoOf(steps: readonly Step[]): string {
 
 async function apply(
   steps: readonly Step[],
-  data: string,
-  logs: string,
+  dataDir: string,
+  logDir: string,
   owner: Owner,
   options: InitOptions,
 ): Promise<Applied> {
-  const lateRefusal = await inUseRefusal(data, logs, options.role)
+  const lateRefusal = await inUseRefusal(dataDir, logDir, options.role)
   if (lateRefusal !== undefined) throw new ZkopsError('refused.exists', lateRefusal.why)
-  for (const [done, { target, content }] of steps.entries()) {
+  for (const [stepsDone, { target, content }] of steps.entries()) {
     try {
       if (content === null) {
         await mkdir(target, { recursive: true })
@@ -175,18 +187,23 @@ async function apply(
     } catch (error) {
       const code = systemErrorCode(error instanceof ZkopsError ? error.cause : error)
       if (code === undefined) throw error
-      throw new ZkopsError('stopped.output', `cannot create ${target}: ${code}; ${done} steps were completed`, {
+      throw new ZkopsError('stopped.output', `cannot create ${target}: ${code}; ${stepsDone} steps were completed`, {
         file: target,
         cause: error,
         hint: 'Fix the cause and run the command again to resume.',
       })
     }
   }
-  const read = await readFile(join(data, 'myid'), 'utf8')
-  const marker = (await entriesOf(logs))?.includes('initialize') ?? false
+
+  const myidText = await readFile(join(dataDir, 'myid'), 'utf8')
+  const hasMarker = (await entriesOf(logDir))?.includes('initialize') ?? false
   const verified = [
-    { check: 'myid', ok: read === `${options.myid}\n`, detail: read.trim() },
-    { check: 'marker', ok: marker === (options.role === 'first'), detail: marker ? 'may vote without data' : 'none' },
+    { check: 'myid', ok: myidText === `${options.myid}\n`, detail: myidText.trim() },
+    {
+      check: 'marker',
+      ok: hasMarker === (options.role === 'first'),
+      detail: hasMarker ? 'may vote without data' : 'none',
+    },
   ]
   return { stepsDone: steps.length, verified, journal: null, undo: undoOf(steps) }
 }

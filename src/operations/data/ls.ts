@@ -9,7 +9,7 @@
 import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { snapshotSkipReason } from '../../datadir/candidate-snapshot.ts'
-import { logsFrom, type SnapshotFile, snapshotFile } from '../../datadir/data-files.ts'
+import { type SnapshotFile, snapshotFile } from '../../datadir/data-files.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
@@ -24,13 +24,12 @@ import type { Tail } from '../../formats/txnlog/tail.ts'
 import { openInput } from '../../input/open.ts'
 import { diskSize } from '../../io/disk-size.ts'
 import { ASK_DOCTOR } from '../../support/advice.ts'
-import { ascending } from '../../support/bigint.ts'
 import { isKind } from '../../support/errors.ts'
 import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
-import { gapBetween } from '../log/repair/chain.ts'
 import { verifyLogs } from '../log/verify.ts'
 import { type FreeSpace, freeSpaceAt } from './free-space.ts'
+import { chainFindings, chainOf, filesLoadedAtStartup } from './ls-chain.ts'
 
 export interface ListedFile extends DataEntry {
   readonly bytes: Count | null
@@ -94,8 +93,8 @@ export async function listData(request: DataLsOptions): Promise<DataLsResult> {
     findings.push(...problems, ...locationFindings(entry, location))
   }
   const ignoredData = ignoredDataFindings(location, entries, options)
-  const isSeen = !ignoredData.some(({ file }) => file === location.snapshots)
-  const loads = filesLoadedAtStartup(isSeen ? files : [])
+  const isReadByServer = !ignoredData.some(({ file }) => file === location.snapshots)
+  const loads = filesLoadedAtStartup(isReadByServer ? files : [])
   const chain = chainOf(files)
   return {
     directory: location.directory,
@@ -109,17 +108,17 @@ export async function listData(request: DataLsOptions): Promise<DataLsResult> {
       ...layoutFindings(location.layout),
       ...findings,
       ...ignoredData,
-      ...(isSeen ? chainFindings(chain, loads.snapshot, files) : []),
+      ...(isReadByServer ? chainFindings(chain, loads.snapshot, files) : []),
     ],
   }
 }
 
-type DescribedFile = Omit<ListedFile, 'loaded'>
+export type DescribedFile = Omit<ListedFile, 'loaded'>
 type DescribedEntry = { readonly file: DescribedFile; readonly problems: readonly Finding[] }
 
 async function describeEntry(entry: DataEntry, options: DataLsOptions): Promise<DescribedEntry> {
   const size = await diskSize(entry.file)
-  const common = {
+  const description = {
     ...entry,
     bytes: size?.apparentBytes ?? null,
     allocatedBytes: size?.allocatedBytes ?? null,
@@ -131,49 +130,51 @@ async function describeEntry(entry: DataEntry, options: DataLsOptions): Promise<
     usable: null,
   }
   try {
-    if (entry.kind === 'log') return await describeLog(common, options)
-    if (entry.kind === 'snapshot') return await describeSnapshot(common, options)
+    if (entry.kind === 'log') return await describeLog(description, options)
+    if (entry.kind === 'snapshot') return await describeSnapshot(description, options)
   } catch (error) {
     if (!isKind(error, 'input')) throw error
     const problem = { code: 'data.unreadable', severity: 'error', message: error.message, file: entry.file } as const
-    return { file: { ...common, usable: false }, problems: [problem] }
+    return { file: { ...description, usable: false }, problems: [problem] }
   }
-  return { file: common, problems: [] }
+  return { file: description, problems: [] }
 }
 
-async function describeLog(common: DescribedFile, options: DataLsOptions): Promise<DescribedEntry> {
-  const ends = options.verify ? undefined : await logEnds(common.file, payloadLimit(options.juteMaxbuffer))
+async function describeLog(description: DescribedFile, options: DataLsOptions): Promise<DescribedEntry> {
+  const ends = options.verify ? undefined : await logEnds(description.file, payloadLimit(options.juteMaxbuffer))
   if (ends !== undefined) {
-    const { tail, ...known } = ends
-    return { file: { ...common, ...known, end: tail }, problems: [] }
+    const { tail, ...extent } = ends
+    return { file: { ...description, ...extent, end: tail }, problems: [] }
   }
-  const { files, findings } = await verifyLogs({ ...options, logPaths: [common.file] })
+  const { files, findings } = await verifyLogs({ ...options, logPaths: [description.file] })
   const { usedBytes, firstZxid, lastZxid, records, tail } = files[0]!
   const usable = tail !== 'damaged' && !hasError(findings)
-  const file = { ...common, usedBytes, firstZxid, lastZxid, records, end: tail, usable }
+  const file = { ...description, usedBytes, firstZxid, lastZxid, records, end: tail, usable }
   return { file, problems: findings.filter(({ severity }) => severity !== 'info') }
 }
 
-async function describeSnapshot(common: DescribedFile, options: DataLsOptions): Promise<DescribedEntry> {
-  const zxids = { firstZxid: common.nameZxid, lastZxid: common.nameZxid }
-  const snapshot = snapshotFile(common.file)
+async function describeSnapshot(description: DescribedFile, options: DataLsOptions): Promise<DescribedEntry> {
+  const zxids = { firstZxid: description.nameZxid, lastZxid: description.nameZxid }
+  const snapshot = snapshotFile(description.file)
   if (!options.verify) {
     const problem = candidateProblem(snapshot)
     const usable = problem === undefined ? null : false
-    return { file: { ...common, ...zxids, usable }, problems: problem === undefined ? [] : [problem] }
+    return { file: { ...description, ...zxids, usable }, problems: problem === undefined ? [] : [problem] }
   }
   const { result, isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
   const usable = isIntact && result.serverAccepts
   const problems = result.findings.filter(({ severity }) => severity !== 'info')
-  return { file: { ...common, ...zxids, records: result.nodes, usedBytes: common.bytes, usable }, problems }
+  return { file: { ...description, ...zxids, records: result.nodes, usedBytes: description.bytes, usable }, problems }
 }
 
 function candidateProblem(snapshot: SnapshotFile): Finding | undefined {
-  const wrong = snapshotSkipReason(snapshot)
-  if (wrong === undefined) return undefined
+  const skipReason = snapshotSkipReason(snapshot)
+  if (skipReason === undefined) return undefined
   const { file } = snapshot
-  if (wrong.how === 'unreadable') return { code: 'data.unreadable', severity: 'error', message: wrong.why, file }
-  const message = `${wrong.why}: a server silently skips this snapshot and uses an older one`
+  if (skipReason.how === 'unreadable') {
+    return { code: 'data.unreadable', severity: 'error', message: skipReason.why, file }
+  }
+  const message = `${skipReason.why}: a server silently skips this snapshot and uses an older one`
   return { code: 'data.snapshot-incomplete', severity: 'warning', message, file }
 }
 
@@ -186,9 +187,13 @@ function ignoredDataFindings(
   const isDataDir = (config !== undefined && directory === undefined) || existsSync(join(snapshots, 'myid'))
   const hasDataFiles = entries.some(({ kind }) => kind === 'log' || kind === 'snapshot')
   const isNextToVersionDir = isDataDir && hasDataFiles && basename(resolve(snapshots)) !== 'version-2'
-  const misplaced = hasDataFiles ? /^version-2$/ : /^version-2/
-  const inside = entries.filter(({ kind, file }) => kind === 'folder' && misplaced.test(basename(file)))
-  return [...(isNextToVersionDir ? [snapshots] : []), ...inside.map(({ file }) => file)].map((file) => {
+  // Without any data files, a renamed directory such as version-2.old is reported too.
+  const versionDirectoryName = hasDataFiles ? /^version-2$/ : /^version-2/
+  const ignoredDirectories = entries
+    .filter(({ kind, file }) => kind === 'folder' && versionDirectoryName.test(basename(file)))
+    .map(({ file }) => file)
+  if (isNextToVersionDir) ignoredDirectories.unshift(snapshots)
+  return ignoredDirectories.map((file) => {
     const message = 'a server does not read this directory: it reads only version-2 in dataDir and dataLogDir'
     const remedy = 'Run zkops data doctor to predict the next start and get a repair that moves the files.'
     return makeFinding('data.elsewhere', 'error', message, { file, remedy })
@@ -209,56 +214,4 @@ function locationFindings({ file, kind, misplaced, stray }: DataEntry, location:
     findings.push(makeFinding('data.stray-copy', 'warning', message, { file, remedy: ASK_DOCTOR }))
   }
   return findings
-}
-
-function filesLoadedAtStartup(files: readonly DescribedFile[]): DataLsResult['loads'] {
-  const usable = files.filter(({ usable, misplaced }) => usable !== false && !misplaced)
-  const snapshot = usable.filter(({ kind }) => kind === 'snapshot').at(-1)
-  const all = files.filter(({ kind, misplaced }) => kind === 'log' && !misplaced)
-  const named = all.map(({ file, nameZxid }) => ({ file, nameZxid: nameZxid!, stray: false as const }))
-  const logs = logsFrom(named, (snapshot?.nameZxid ?? 0n) + 1n).map(({ file }) => file)
-  const zxids = all.filter(({ file }) => logs.includes(file)).map(({ lastZxid }) => lastZxid)
-  const known = [...zxids, snapshot?.nameZxid].filter((zxid) => zxid != null)
-  const lastZxid = known.sort(ascending).at(-1) ?? null
-  return { snapshot: snapshot?.file ?? null, logs, lastZxid }
-}
-
-function chainOf(files: readonly DescribedFile[]): ChainRun[] {
-  const runs: ChainRun[] = []
-  const logs = files
-    .flatMap(({ kind, firstZxid, lastZxid }) =>
-      kind === 'log' && firstZxid !== null && lastZxid !== null ? [{ fromZxid: firstZxid, toZxid: lastZxid }] : [],
-    )
-    .sort((a, b) => (a.fromZxid < b.fromZxid ? -1 : 1))
-  for (const log of logs) {
-    const last = runs.at(-1)
-    if (last === undefined || gapBetween(last.toZxid, log.fromZxid) !== undefined) runs.push(log)
-    else if (log.toZxid > last.toZxid) runs[runs.length - 1] = { fromZxid: last.fromZxid, toZxid: log.toZxid }
-  }
-  return runs
-}
-
-/** Reports gaps after the loaded snapshot. Earlier gaps do not affect a start. */
-function chainFindings(chain: readonly ChainRun[], loaded: string | null, files: readonly DescribedFile[]): Finding[] {
-  const from = files.find(({ file }) => file === loaded)?.nameZxid ?? 0n
-  const later = chain.filter(({ toZxid }) => toZxid > from)
-  return later.flatMap((run, i) => {
-    const after = i === 0 ? from : later[i - 1]!.toZxid
-    if (i === 0 && loaded === null) return [noSnapshot(run)]
-    const gap = run.fromZxid <= after ? undefined : gapBetween(after, run.fromZxid)
-    if (gap === undefined) return []
-    const what = i === 0 ? 'after the loaded snapshot' : 'between the logs'
-    const message = `transactions are missing ${what}`
-    const remedy =
-      'Run zkops log verify for details, and zkops data compare to find a member that has the transactions.'
-    const evidence = { after, before: run.fromZxid, txns: gap.txns === null ? null : Number(gap.txns) }
-    return [makeFinding('data.hole', 'error', message, { zxid: after, evidence, remedy })]
-  })
-}
-
-function noSnapshot({ fromZxid }: ChainRun): Finding {
-  const message =
-    'there are logs, but no usable snapshot: ZooKeeper 3.5 and later refuse to start ("No snapshot found, but there are log entries")'
-  const remedy = 'Find the snapshots: check for another directory, an unmounted disk or missing permissions.'
-  return makeFinding('data.no-snapshot', 'error', message, { zxid: fromZxid, remedy })
 }

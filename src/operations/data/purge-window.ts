@@ -12,7 +12,7 @@ import type { VerifyLogResult } from '../log/verify.ts'
 import type { PurgeOptions } from './purge.ts'
 
 interface AnchorOptions extends PurgeOptions {
-  /** The anchor must contain nothing after this zxid. Null if no log reaches back that far. */
+  /** The anchor must contain nothing after this zxid. Null if no log reaches back that far; undefined with --keep. */
   readonly since: bigint | null | undefined
 }
 
@@ -21,25 +21,25 @@ export async function anchorOf(
   snapshots: readonly SnapshotFile[],
   { keep, since, ...options }: AnchorOptions,
   findings: Finding[],
-): Promise<{ anchor?: SnapshotFile; consistentFrom?: bigint; counted: number }> {
-  let counted = 0
-  if (since === null) return { counted }
+): Promise<{ anchor?: SnapshotFile; consistentFrom?: bigint; validCount: number }> {
+  let validCount = 0
+  if (since === null) return { validCount }
   const isTooNew = (zxid: bigint): boolean => since !== undefined && zxid > since
   for (const snapshot of snapshots) {
     if (snapshot.stray || isTooNew(snapshot.nameZxid!)) continue
-    const examined = await examineSnapshot(snapshot, { ...options, digest: true })
-    const problem = badSnapshotFinding(snapshot, examined)
+    const examination = await examineSnapshot(snapshot, { ...options, digest: true })
+    const problem = badSnapshotFinding(snapshot, examination)
     if (problem !== undefined) {
       findings.push(problem)
       continue
     }
     // A fuzzy snapshot has transactions after the zxid in its name, and is consistent only from the last of them.
-    const consistentFrom = maxOf(snapshot.nameZxid!, examined.result.fuzzy?.toZxid ?? 0n)
+    const consistentFrom = maxOf(snapshot.nameZxid!, examination.result.fuzzy?.toZxid ?? 0n)
     if (isTooNew(consistentFrom)) continue
-    counted++
-    if (since !== undefined || counted === keep) return { anchor: snapshot, consistentFrom, counted }
+    validCount++
+    if (since !== undefined || validCount === keep) return { anchor: snapshot, consistentFrom, validCount }
   }
-  return { counted }
+  return { validCount }
 }
 
 function badSnapshotFinding(snapshot: SnapshotFile, { result, isIntact }: ExaminedSnapshot): Finding | undefined {
@@ -47,7 +47,8 @@ function badSnapshotFinding(snapshot: SnapshotFile, { result, isIntact }: Examin
   const nameMismatch = result.findings.find(({ code }) => code === 'snapshot.name-mismatch')
   const isLoadable = isIntact && result.verdict === 'valid' && result.serverAccepts
   if (isLoadable && nameMismatch === undefined) return undefined
-  const { message } = nameMismatch ?? result.findings[0] ?? { message: 'a server cannot load it' }
+  const cause = nameMismatch ?? result.findings[0]
+  const message = cause?.message ?? 'a server cannot load it'
   return {
     code: 'purge.bad-snapshot',
     severity: 'warning',
@@ -68,13 +69,13 @@ export function damageRefusal({ findings }: VerifyLogResult): Refusal | undefine
 
 /** Lists the gaps between the snapshot at `zxid` and the end of the logs, oldest first. */
 export function gapsAfter(zxid: bigint, { files, gaps }: VerifyLogResult): readonly ZxidGap[] {
-  const first = files.find(({ firstZxid }) => firstZxid !== null)?.firstZxid ?? zxid
-  return [{ after: zxid, before: first }, ...gaps].flatMap(
+  const firstLoggedZxid = files.find(({ firstZxid }) => firstZxid !== null)?.firstZxid ?? zxid
+  return [{ after: zxid, before: firstLoggedZxid }, ...gaps].flatMap(
     ({ after, before }) => gapBetween(maxOf(after, zxid), before) ?? [],
   )
 }
 
 /** Counts the valid snapshots, up to the number that the purge is to keep. */
 export async function countValid(snapshots: readonly SnapshotFile[], options: PurgeOptions): Promise<number> {
-  return (await anchorOf(snapshots, { ...options, keep: options.keep ?? 1, since: undefined }, [])).counted
+  return (await anchorOf(snapshots, { ...options, keep: options.keep ?? 1, since: undefined }, [])).validCount
 }

@@ -25,26 +25,29 @@ export interface MemberReading extends Pick<ElectionMember, 'id' | 'data'> {
 /** Reads members through their `exec`. A member that cannot be read has the reason in place of its data. */
 export type DataReader = (ids: readonly number[]) => Promise<readonly MemberReading[]>
 
+/** The readers in this file return the reason in place of a result that they cannot provide. */
+const isFailureReason = (outcome: object | string): outcome is string => typeof outcome === 'string'
+
 /** The reader lists the files at each call, but transfers and replays only those of a member that have changed. */
 export function dataReader({ ensemble, inventory }: LiveOptions, { signal, progress }: TaskContext): DataReader {
-  const known = new Map<string, StoredData>()
+  const dataByListing = new Map<string, StoredData>()
   // A dead host would cost the whole timeout at each call.
   const failures = new Map<number, string>()
-  const open = async (id: number): Promise<MemberLocation> => {
+  const openMember = async (id: number): Promise<MemberLocation> => {
     const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, mayEvict: false, mayBeMissing: true, signal, progress }
     const [location] = await openMembers({ ensemble, inventory, ids: [id] }, { ...options, isChange: true })
     return location!
   }
-  const read = async (id: number, location: MemberLocation): Promise<StoredData | string> => {
+  const readData = async (id: number, location: MemberLocation): Promise<StoredData | string> => {
     const problem = whyNotComparable(id, location)
     if (problem !== undefined) return problem
     const files = location.remote.listing.files.map(({ path, bytes, modifiedMs }) => [path, bytes, modifiedMs])
     const key = JSON.stringify([id, files])
-    if (!known.has(key)) {
+    if (!dataByListing.has(key)) {
       await completeCopy(location, signal)
-      known.set(key, await storedDataOf(location, { signal, progress }))
+      dataByListing.set(key, await storedDataOf(location, { signal, progress }))
     }
-    return known.get(key)!
+    return dataByListing.get(key)!
   }
   const reasonOf = (error: unknown): string => {
     signal.throwIfAborted()
@@ -52,17 +55,17 @@ export function dataReader({ ensemble, inventory }: LiveOptions, { signal, progr
     throw error
   }
   return async (ids) => {
-    const locations = await Promise.all(ids.map((id) => failures.get(id) ?? open(id).catch(reasonOf)))
+    const locations = await Promise.all(ids.map((id) => failures.get(id) ?? openMember(id).catch(reasonOf)))
     const readings: MemberReading[] = []
     // One tree is in memory at a time.
     for (const [i, location] of locations.entries()) {
       const id = ids[i]!
-      if (typeof location === 'string') {
+      if (isFailureReason(location)) {
         failures.set(id, location)
         readings.push({ id, hasProcess: false, data: location })
         continue
       }
-      const data = await read(id, location).catch(reasonOf)
+      const data = await readData(id, location).catch(reasonOf)
       readings.push({ id, hasProcess: location.remote.survey.process !== undefined, data })
       await location.remote.remove()
     }
@@ -77,8 +80,9 @@ function whyNotComparable(id: number, { layout, remote }: MemberLocation): strin
   if (!existsSync(join(layout.dataDir.value, 'myid'))) return 'its dataDir has no myid, and may not be mounted'
   const lacksLogs = !existsSync(layout.logs) && existsSync(layout.snapshots)
   if (lacksLogs) return 'its dataLogDir has no version-2, and may not be mounted'
-  const next = nextStartOf(id, remote.survey)
-  const isAlone = typeof next !== 'string' && next.list !== undefined && (next.list?.servers.size ?? 0) <= 1
+  const nextStart = nextStartOf(id, remote.survey)
+  if (isFailureReason(nextStart) || nextStart.list === undefined) return undefined
+  const isAlone = (nextStart.list?.servers.size ?? 0) <= 1
   return isAlone ? 'its zoo.cfg lists no other member, so it may have another history' : undefined
 }
 
@@ -109,19 +113,19 @@ function lastTransactionOf({ znodes }: MemberTree): bigint {
   return last
 }
 
-/** An older image of a member, and a log that ends early at the end of a record, show no sign. */
+/** Why the member may have lost transactions. A restored older copy, or a log cut between records, is not detected. */
 async function lossSignOf(
   { directory, logs }: MemberLocation,
   { restored }: MemberTree,
   juteMaxbuffer: number,
 ): Promise<string | undefined> {
-  const repaired = (await currentBundles(directory, ['new'])).flatMap(({ entries }) => entries)
-  const replaced = repaired.find(({ target, old }) => old !== null && basename(target).startsWith('log.'))
-  if (replaced !== undefined) return `its ${basename(replaced.target)} needed a repair`
+  const repairedFiles = (await currentBundles(directory, ['new'])).flatMap(({ entries }) => entries)
+  const replacedLog = repairedFiles.find(({ target, old }) => old !== null && basename(target).startsWith('log.'))
+  if (replacedLog !== undefined) return `its ${basename(replacedLog.target)} needed a repair`
   if (restored?.isIntact === false) return 'its logs are damaged or have a gap'
-  const newest = (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs.at(-1)
-  if (newest === undefined) return undefined
-  const ends = await logEnds(newest.file, payloadLimit(juteMaxbuffer))
-  if (ends === undefined) return `its ${basename(newest.file)} ends in an incomplete record`
-  return ends.lastZxid === null ? `its ${basename(newest.file)} is empty` : undefined
+  const newestLog = (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs.at(-1)
+  if (newestLog === undefined) return undefined
+  const ends = await logEnds(newestLog.file, payloadLimit(juteMaxbuffer))
+  if (ends === undefined) return `its ${basename(newestLog.file)} ends in an incomplete record`
+  return ends.lastZxid === null ? `its ${basename(newestLog.file)} is empty` : undefined
 }

@@ -8,7 +8,7 @@ import { type Examination, examine } from '../data/doctor/doctor.ts'
 import type { Prediction } from '../data/doctor/prediction.ts'
 import { loadedBy } from '../data/doctor/running.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
-import { startChecks } from '../data/repair/apply.ts'
+import { startChecks } from '../data/repair/start-checks.ts'
 
 /** What a simulated start shows. The tree itself is not kept. */
 export interface Outlook extends Pick<Prediction, 'server' | 'lastZxid' | 'nodes'> {

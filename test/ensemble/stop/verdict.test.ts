@@ -5,7 +5,7 @@ import { judgeMember } from '../../../src/ensemble/preflight/judge.ts'
 import { directoriesInUse } from '../../../src/ensemble/stop/directories.ts'
 import { membersToSave, snapshotRefusal } from '../../../src/ensemble/stop/forced-snapshot.ts'
 import { judgeStop } from '../../../src/ensemble/stop/verdict.ts'
-import { creationRefusal } from '../../../src/operations/data/save-tree/plan.ts'
+import { creationRefusal } from '../../../src/operations/data/save-tree/missing-paths.ts'
 import { BASE, DENIED, list, move, names, stop, surveyedMember } from '../../helpers/builders/preflight-member.ts'
 import { SEED } from '../../helpers/runner/sample.ts'
 

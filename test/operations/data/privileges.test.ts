@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { ServerPaths } from '../../../src/datadir/startup/server-paths.ts'
-import { withPrivileges } from '../../../src/operations/data/doctor/prerequisites.ts'
+import { withPrivileges } from '../../../src/operations/data/doctor/privileges.ts'
 import { commandProposal } from '../../../src/operations/data/doctor/proposals.ts'
 import { NOTHING } from '../../../src/operations/data/doctor/remedy.ts'
 import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'

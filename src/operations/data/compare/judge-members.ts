@@ -6,6 +6,7 @@ import { ascending, hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { type Finding, hasError, makeFinding } from '../../../support/finding.ts'
 import type { ComparedDirectory, ComparedMember, MemberPair } from '../compare.ts'
 
+const BEFORE_FIRST_ZXID = 0n
 const LAST_STANDALONE_ZXID = 0xffff_ffffn
 
 interface MemberAssessment {
@@ -18,35 +19,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
   // The observers are compared if there are no voters.
   const participants = members.filter(({ role }) => role !== 'observer')
   const voters = participants.length === 0 ? members : participants
-  const majority = Math.floor(voters.length / 2) + 1
-  const majorityOf = (reached: readonly bigint[]): bigint => reached.toSorted(ascending).at(-majority) ?? 0n
-  const rows = members.map((member): ComparedDirectory => {
-    const { directory, myid, role, row, reach, location } = member
-    const own = pairs.filter(({ a, b }) => a === member || b === member)
-    const others = voters.filter((other) => other !== member)
-    const pairWith = (other: ComparedMember) => own.find(({ a, b }) => a === other || b === other)
-    const ownVote = voters.includes(member) ? [reach.lastZxid] : []
-    const agreed = others.map(pairWith).flatMap((pair) => (pair === undefined ? [] : [agreement(pair)]))
-    const agreedTo = majorityOf([...ownVote, ...agreed])
-    const sharedTo = majorityOf([...ownVote, ...others.map((other) => maxSharedZxid(member, other, pairWith(other)))])
-    const lacks = own.some(({ logs }) =>
-      logs.only.some(({ kind, where }) => kind === 'hole' && where !== location.logs),
-    )
-    const damaged = hasError(reach.findings) || member.start !== 'serves'
-    const side = own[0]?.logs.sides.find(({ where }) => where === location.logs)
-    return {
-      ...row,
-      directory,
-      myid,
-      role,
-      snapshot: reach.snapshot?.file ?? null,
-      firstLoggedZxid: side?.firstZxid ?? null,
-      loggedRecords: side?.records ?? 0,
-      sound: !lacks && !damaged,
-      agreedTo: agreedTo === 0n ? null : agreedTo,
-      tail: uncommittedTail(reach.lastZxid, sharedTo),
-    }
-  })
+  const rows = members.map((member) => directoryRow(member, voters, pairs))
   const wouldWin = electionWinner(
     rows.filter((_, i) => voters.includes(members[i]!) && members[i]!.start !== 'refuses'),
   )
@@ -55,10 +28,64 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
     directories: rows,
     findings: [
       ...duplicateIdFindings(rows),
-      ...tailFindings(rows, majority, voters.length),
+      ...tailFindings(rows, majoritySize(voters), voters.length),
       ...discardedFindings(members, voters, pairs),
     ],
   }
+}
+
+const majoritySize = (voters: readonly ComparedMember[]): number => Math.floor(voters.length / 2) + 1
+
+function directoryRow(
+  member: ComparedMember,
+  voters: readonly ComparedMember[],
+  pairs: readonly MemberPair[],
+): ComparedDirectory {
+  const { directory, myid, role, row, reach, location } = member
+  const memberPairs = pairs.filter(({ a, b }) => a === member || b === member)
+  const { agreedTo, sharedTo } = majorityReach(member, voters, memberPairs)
+  const hasGap = memberPairs.some(({ logs }) =>
+    logs.only.some(({ kind, where }) => kind === 'hole' && where !== location.logs),
+  )
+  const isDamaged = hasError(reach.findings) || member.start !== 'serves'
+  const logSummary = memberPairs[0]?.logs.sides.find(({ where }) => where === location.logs)
+  return {
+    ...row,
+    directory,
+    myid,
+    role,
+    snapshot: reach.snapshot?.file ?? null,
+    firstLoggedZxid: logSummary?.firstZxid ?? null,
+    loggedRecords: logSummary?.records ?? 0,
+    sound: !hasGap && !isDamaged,
+    agreedTo: agreedTo === BEFORE_FIRST_ZXID ? null : agreedTo,
+    tail: uncommittedTail(reach.lastZxid, sharedTo),
+  }
+}
+
+/** A majority is known to have the member's transactions up to `agreedTo`, and may have had them up to `sharedTo`. */
+function majorityReach(
+  member: ComparedMember,
+  voters: readonly ComparedMember[],
+  memberPairs: readonly MemberPair[],
+): { readonly agreedTo: bigint; readonly sharedTo: bigint } {
+  const agreedZxids: bigint[] = []
+  const sharedZxids: bigint[] = []
+  for (const voter of voters) {
+    if (voter === member) {
+      agreedZxids.push(member.reach.lastZxid)
+      sharedZxids.push(member.reach.lastZxid)
+      continue
+    }
+    const pair = memberPairs.find(({ a, b }) => a === voter || b === voter)
+    if (pair !== undefined) agreedZxids.push(agreement(pair))
+    sharedZxids.push(maxSharedZxid(member, voter, pair))
+  }
+
+  // The Nth highest zxid is the highest that N voters have reached.
+  const reachedByMajority = (zxids: readonly bigint[]): bigint =>
+    zxids.toSorted(ascending).at(-majoritySize(voters)) ?? BEFORE_FIRST_ZXID
+  return { agreedTo: reachedByMajority(agreedZxids), sharedTo: reachedByMajority(sharedZxids) }
 }
 
 /** A majority may have had the member's transactions up to `sharedTo`. */
@@ -81,13 +108,17 @@ function duplicateIdFindings(rows: readonly ComparedDirectory[]): readonly Findi
 
 /** The zxid up to which both members have the same transactions. */
 function agreement({ logs }: MemberPair): bigint {
-  return logs.common === null ? 0n : [logs.common.toZxid, ...divergencePoints(logs)].reduce(minOf)
+  return logs.common === null ? BEFORE_FIRST_ZXID : [logs.common.toZxid, ...divergencePoints(logs)].reduce(minOf)
 }
 
 /** The last common zxid before each divergence. */
 function divergencePoints({ firstDifference, only, compared }: MemberPair['logs']): readonly bigint[] {
-  const parts = only.flatMap(({ kind, dead, after }) => (kind === 'branch' && !dead && after !== null ? [after] : []))
-  return compared.different > 0 && firstDifference !== null ? [...parts, firstDifference.zxid - 1n] : parts
+  const branchPoints = only.flatMap(({ kind, dead, after }) =>
+    kind === 'branch' && !dead && after !== null ? [after] : [],
+  )
+  return compared.different > 0 && firstDifference !== null
+    ? [...branchPoints, firstDifference.zxid - 1n]
+    : branchPoints
 }
 
 /**
@@ -97,8 +128,8 @@ function divergencePoints({ firstDifference, only, compared }: MemberPair['logs'
 function maxSharedZxid(member: ComparedMember, other: ComparedMember, pair: MemberPair | undefined): bigint {
   if (pair === undefined || pair.logs.common === null || pair.logs.compared.different > 0) return member.reach.lastZxid
   const last = minOf(member.reach.lastZxid, other.reach.lastZxid)
-  const bySnapshot = [member, other].some(({ reach }) => reach.snapshot?.nameZxid === reach.lastZxid)
-  return bySnapshot && divergencePoints(pair.logs).length === 0 ? last : agreement(pair)
+  const endsInSnapshot = [member, other].some(({ reach }) => reach.snapshot?.nameZxid === reach.lastZxid)
+  return endsInSnapshot && divergencePoints(pair.logs).length === 0 ? last : agreement(pair)
 }
 
 /** Returns undefined if the top two candidates are tied. */
@@ -109,14 +140,14 @@ function electionWinner(rows: readonly ComparedDirectory[]): ComparedDirectory |
 }
 
 function tailFindings(rows: readonly ComparedDirectory[], majority: number, voters: number): Finding[] {
-  const all = voters === rows.length ? 'directories' : 'voter directories'
+  const noun = voters === rows.length ? 'directories' : 'voter directories'
   return rows.flatMap(({ directory, role, tail }) => {
     if (tail === null) return []
     const meaning =
       role === 'observer'
         ? 'committed anyway, because observers receive only committed transactions: the voters have lost them, or other voters have them'
         : 'never committed, if these are all of the members, all were stopped, and none is damaged or was restored from a copy'
-    const message = `${hex64(tail.fromZxid)} to ${hex64(tail.toZxid)} are in fewer than ${majority} of the ${voters} ${all}: ${meaning}`
+    const message = `${hex64(tail.fromZxid)} to ${hex64(tail.toZxid)} are in fewer than ${majority} of the ${voters} ${noun}: ${meaning}`
     const evidence = { ...tail }
     return [makeFinding('compare.tail', 'warning', message, { file: directory, zxid: tail.fromZxid, evidence })]
   })
@@ -131,17 +162,17 @@ function discardedFindings(
   voters: readonly ComparedMember[],
   pairs: readonly MemberPair[],
 ): Finding[] {
-  const majority = Math.floor(voters.length / 2) + 1
+  const majority = majoritySize(voters)
   return members.flatMap(({ location, directory }): readonly Finding[] => {
-    const found = pairs.flatMap(({ a, b, logs }) => {
+    const deadRuns = pairs.flatMap(({ a, b, logs }) => {
       const run = logs.only.find(({ dead, where }) => dead && where === location.logs)
       const passedBy = a.location === location ? b : a
       return run === undefined ? [] : [{ run, passedBy }]
     })
-    const lacking = voters.filter((voter) => found.some(({ passedBy }) => passedBy === voter))
-    if (found.length === 0 || voters.length - lacking.length < majority) return []
-    const { fromZxid, toZxid, records } = found[0]!.run
-    const message = `this member discarded ${hex64(fromZxid)} to ${hex64(toZxid)} in a snapshot sync, and only ${lacking.length} of ${voters.length} voters are known never to have had them: committed transactions may have been lost`
+    const votersWithoutRun = voters.filter((voter) => deadRuns.some(({ passedBy }) => passedBy === voter))
+    if (deadRuns.length === 0 || voters.length - votersWithoutRun.length < majority) return []
+    const { fromZxid, toZxid, records } = deadRuns[0]!.run
+    const message = `this member discarded ${hex64(fromZxid)} to ${hex64(toZxid)} in a snapshot sync, and only ${votersWithoutRun.length} of ${voters.length} voters are known never to have had them: committed transactions may have been lost`
     const remedy =
       'Check whether one member was wiped while another was lagging. Run zkops log dump on the old log to see the lost writes.'
     const evidence = { fromZxid, toZxid, records }

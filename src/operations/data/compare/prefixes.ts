@@ -5,7 +5,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { CompareDataResult } from '../compare.ts'
 
 /** The findings that assume that all members stopped together. */
-const EXPLAINED = ['compare.tail', 'compare.exclusive', 'compare.wrong-winner', 'diff.behind']
+const EXPLAINED_CODES = ['compare.tail', 'compare.exclusive', 'compare.wrong-winner', 'diff.behind']
 
 /** Merges those findings into one if each history is a prefix of the next and the most advanced voter would lead. */
 export function withPrefixesExplained(result: CompareDataResult): CompareDataResult {
@@ -23,9 +23,20 @@ export function withPrefixesExplained(result: CompareDataResult): CompareDataRes
   if (!areAllIntact || !isWinnerLatest) return result
 
   const message = `each history is a prefix of the next, as in copies taken at different times or on members that lag: they end at ${hex64(shortest.lastZxid)} to ${hex64(longest.lastZxid)}, and ${longest.directory} has the most`
-  const tail = rows.findLast((row) => row.tail !== null)
-  const details = tail && { file: tail.directory, zxid: tail.tail!.fromZxid, evidence: { ...tail.tail } }
-  const code = tail === undefined ? 'compare.prefix' : 'compare.tail'
-  const finding: Finding = { code, severity: 'info', message, ...details }
-  return { ...result, findings: [...findings.filter((other) => !EXPLAINED.includes(other.code)), finding] }
+  const finding = prefixFinding(rows, message)
+  return { ...result, findings: [...findings.filter((other) => !EXPLAINED_CODES.includes(other.code)), finding] }
+}
+
+function prefixFinding(rows: CompareDataResult['directories'], message: string): Finding {
+  const row = rows.findLast(({ tail }) => tail !== null)
+  if (!row?.tail) return { code: 'compare.prefix', severity: 'info', message }
+  const { directory, tail } = row
+  return {
+    code: 'compare.tail',
+    severity: 'info',
+    message,
+    file: directory,
+    zxid: tail.fromZxid,
+    evidence: { ...tail },
+  }
 }

@@ -1,15 +1,10 @@
 /* Applies the verdict on the server's user and disks (datadir/access/) to a simulated start. */
+
 import { basename, dirname } from 'node:path'
 import { isGranted, localAccess } from '../../../datadir/access/local.ts'
 import { type AccessVerdict, type DataDirectory, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
 import { type Permission, READ } from '../../../datadir/access/permissions.ts'
-import {
-  type AccessFix,
-  accessFixes,
-  obstacleFindings,
-  readOnlyFinding,
-  unknownUser,
-} from '../../../datadir/access/remedies.ts'
+import { type AccessFix, accessFixes, obstacleFindings, unknownUser } from '../../../datadir/access/remedies.ts'
 import { isAssumedRoot, type ServerUser } from '../../../datadir/access/server-user.ts'
 import { isInstalledConfig, myidFile } from '../../../datadir/resolve/configs.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from '../../../datadir/resolve/fact.ts'
@@ -21,14 +16,14 @@ import { deniedRefusal, type Refusal, SHORT_LOGS } from '../../../datadir/startu
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { directoriesByUse } from '../../../datadir/startup/settings.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
-import { isReadOnly } from '../../../io/mounts.ts'
 import type { Executor } from '../../../net/remote/command.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { extractedArchiveOf } from '../../../support/extracted-archives.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { snapshotBytes } from '../../../tree/needs.ts'
+import { mismatchFindings, mountFindings } from './access-findings.ts'
 import { type DoctorArguments, doctorCommand, SUDO_ZKOPS } from './remedy.ts'
-import type { Trial } from './uncertainty.ts'
+import type { Trial } from './trials.ts'
 
 export interface AccessOptions {
   /** The name or uid of the server's user. */
@@ -54,69 +49,71 @@ export interface Access {
   readonly isRemote: boolean
 }
 
-interface Judged extends AccessVerdict {
+export interface AccessJudgement extends AccessVerdict {
   readonly user: ServerUser | undefined
   readonly directories: readonly DataDirectory[]
 }
 
-const NOT_JUDGED: Judged = { user: undefined, directories: [], obstacles: [], unknowns: [] }
+const NOT_JUDGED: AccessJudgement = { user: undefined, directories: [], obstacles: [], unknowns: [] }
 
 /** Throws `input.unreadable` if the start needs a file that the server may read, but the user of zkops may not. */
 export function examineAccess(trial: Trial, options: AccessOptions & DoctorArguments): Access {
-  const { serverPaths, settings } = trial
-  const judged = judge(trial, options)
-  const { user, obstacles } = judged
-  const roots = judged.directories.map(({ path }) => path)
+  const { serverPaths } = trial
+  const judgement = judgeAccess(trial, options)
+  const { user, obstacles } = judgement
+  const dataDirectories = judgement.directories.map(({ path }) => path)
   const unknowns = unknownUser(user)
-  const unread = obstacles.filter(({ code }) => code === 'data.unreadable' || code === 'data.unlistable')
-  const root = options.remote?.root ?? ''
-  const denied = new Set(unread.map(({ path }) => root + path))
+  const readObstacles = obstacles.filter(({ code }) => code === 'data.unreadable' || code === 'data.unlistable')
+  const copyRoot = options.remote?.root ?? ''
+  const denied = new Set(readObstacles.map(({ path }) => copyRoot + path))
   requireCallerAccess(trial, denied, options)
-  const fixes = user === undefined ? [] : accessFixes(obstacles, user, roots)
+
+  const fixes = user === undefined ? [] : accessFixes(obstacles, user, dataDirectories)
   const commands = fixes.map(({ command }) => command)
-  const stops = obstacles.filter(({ effect }) => effect === 'refuses')
-  const early = stops.find(({ code, path }) => code !== 'data.disk-full' && basename(dirname(path)) !== 'version-2')
-  const late = stops.find(({ code }) => code === 'data.not-writable' || code === 'data.disk-full')
-  const refusalOf = (obstacle: Obstacle): Refusal => {
-    const { code, path } = obstacle
-    if (code === 'data.disk-full') return { code, message: 'java.io.IOException: No space left on device', file: path }
-    if (code === 'data.unreadable' || obstacle !== early) return deniedRefusal(code, path)
-    return unwritableRefusal(code, path, serverPaths.logs.endsWith(path) ? 'data' : 'snap', settings.release)
-  }
   const remedy = commands.length === 0 ? undefined : `Run as root: ${commands.join(' && ')}`
   return {
     user: userFact(user),
     unknowns,
     obstacles,
     fixes,
-    refusals: { before: early ? refusalOf(early) : null, after: late ? refusalOf(late) : null },
+    refusals: refusalsOf(obstacles, trial),
     denied,
     isRemote: options.remote !== undefined,
     findings: [
       ...obstacleFindings(obstacles, 'the server', ([first]) => (first!.denial?.blocker ? remedy : undefined)),
-      ...mismatchFindings(judged, commands, root),
+      ...mismatchFindings(judgement, commands, copyRoot),
       ...unknowns.map((fact) => unknownFinding(fact)),
-      ...mountFindings(judged, serverPaths, options.assumeWritable ?? false),
+      ...mountFindings(judgement, serverPaths, options.assumeWritable ?? false),
     ],
   }
 }
 
-function judge({ serverPaths, settings, start }: Trial, { user, assumeWritable, remote }: AccessOptions): Judged {
+/** A server checks its directories before it loads data. It meets a full disk or an unwritable data file afterwards. */
+function refusalsOf(obstacles: readonly Obstacle[], { serverPaths, settings }: Trial): Access['refusals'] {
+  const fatalObstacles = obstacles.filter(({ effect }) => effect === 'refuses')
+  const isDataFile = (path: string): boolean => basename(dirname(path)) === 'version-2'
+  const beforeLoad = fatalObstacles.find(({ code, path }) => code !== 'data.disk-full' && !isDataFile(path))
+  const afterLoad = fatalObstacles.find(({ code }) => code === 'data.not-writable' || code === 'data.disk-full')
+
+  const refusalOf = (obstacle: Obstacle | undefined): Refusal | null => {
+    if (obstacle === undefined) return null
+    const { code, path } = obstacle
+    if (code === 'data.disk-full') return { code, message: 'java.io.IOException: No space left on device', file: path }
+    if (code === 'data.unreadable' || obstacle !== beforeLoad) return deniedRefusal(code, path)
+    return unwritableRefusal(code, path, serverPaths.logs.endsWith(path) ? 'data' : 'snap', settings.release)
+  }
+  return { before: refusalOf(beforeLoad), after: refusalOf(afterLoad) }
+}
+
+function judgeAccess(
+  { serverPaths, settings, start }: Trial,
+  { user, assumeWritable, remote }: AccessOptions,
+): AccessJudgement {
   // An extracted archive has neither the owners nor the disk of its server.
   if (extractedArchiveOf(serverPaths.dataDir) !== undefined && remote === undefined) return NOT_JUDGED
-  const { release, role, snapshotEnding } = settings
-  const { dataBytes, znodes } = treeSizeOf(start.tree)
-  const isLoaded = start.picked?.snapshot != null && snapshotEnding === ''
-  // A replay that stops at a log with records has not reached the last zxid.
-  const stop = start.replayed?.refusal ?? null
-  const isReplayed = stop === null || SHORT_LOGS.has(stop.code)
-  const facts = {
-    release,
-    role,
-    lastZxid: isReplayed ? (start.lastZxid ?? start.replayed?.lastZxid) : undefined,
-    snapshotZxid: (start.picked?.snapshot ?? start.picked?.unloaded.at(-1))?.nameZxid,
-    snapshotBytes: isLoaded ? snapshotBytes(dataBytes, znodes) : undefined,
-  }
+  const { release, role } = settings
+  const facts = startFacts(start, settings)
+
   if (remote !== undefined) {
     if (user !== undefined) {
       throw new ZkopsError('usage', '--user cannot be used with --member: run the doctor on the member')
@@ -126,11 +123,29 @@ function judge({ serverPaths, settings, start }: Trial, { user, assumeWritable, 
     const verdict = judgeStart({ ...facts, ...directoriesByUse(release, role, dataDir, dataLogDir) })
     return { ...verdict, user: remote.survey.user, directories: [dataLogDir, dataDir] }
   }
+
   const local = localAccess({ ...serverPaths, user, isInPlace: isConfiguredHere(serverPaths), assumeWritable })
   const { snapshots, logs } = local
   const { obstacles, unknowns } = judgeStart({ ...facts, snapshots, logs })
   const unreadable = startFiles(serverPaths).flatMap((path) => unreadableFile(path, local.permission(path, READ)))
   return { user: local.user, directories: [logs, snapshots], obstacles: [...unreadable, ...obstacles], unknowns }
+}
+
+/** The facts that determine which files the start writes, and their size. */
+function startFacts(start: Trial['start'], settings: Trial['settings']) {
+  const { release, role, snapshotEnding } = settings
+  const { dataBytes, znodes } = treeSizeOf(start.tree)
+  const isSizePredictable = start.picked?.snapshot != null && snapshotEnding === ''
+  // A replay that stops at a log with records has not reached the last zxid.
+  const replayRefusal = start.replayed?.refusal ?? null
+  const isReplayed = replayRefusal === null || SHORT_LOGS.has(replayRefusal.code)
+  return {
+    release,
+    role,
+    lastZxid: isReplayed ? (start.lastZxid ?? start.replayed?.lastZxid) : undefined,
+    snapshotZxid: (start.picked?.snapshot ?? start.picked?.unloaded.at(-1))?.nameZxid,
+    snapshotBytes: isSizePredictable ? snapshotBytes(dataBytes, znodes) : undefined,
+  }
 }
 
 /** The files other than data that a start reads. */
@@ -151,15 +166,15 @@ function requireCallerAccess(
   options: DoctorArguments,
 ): void {
   const { listings, picked, refusal } = start
-  const epochs = ['currentEpoch', 'acceptedEpoch'].map((name) => `${serverPaths.snapshots}/${name}`)
-  const opened = [
+  const epochFiles = ['currentEpoch', 'acceptedEpoch'].map((name) => `${serverPaths.snapshots}/${name}`)
+  const openedPaths = [
     ...[listings.snapshots, listings.logs].map(({ path }) => path),
     ...(picked?.unloaded ?? []).map(({ file }) => file),
     ...(refusal?.file === undefined ? [] : [refusal.file]),
-    ...(serverPaths.role === 'quorum' ? epochs : []),
+    ...(serverPaths.role === 'quorum' ? epochFiles : []),
   ]
   const isDenied = (path: string): boolean => denied.has(path) || denied.has(dirname(path))
-  const file = opened.find((path) => isGranted(path, READ) === false && !isDenied(path))
+  const file = openedPaths.find((path) => isGranted(path, READ) === false && !isDenied(path))
   if (file === undefined) return
   const { uid } = statOf(file) ?? statOf(dirname(file)) ?? {}
   const hint = `Run the command as its owner (uid ${uid}), or as root: ${SUDO_ZKOPS} ${doctorCommand(options)}`
@@ -174,53 +189,6 @@ function userFact(user: ServerUser | undefined): Fact<number | null> {
     user.uid,
     isAssumedRoot(user) ? `${user.source}; pass --user if the server runs as another` : user.source,
   )
-}
-
-/** States the assumed user if files belong to another, or if their group or an ACL decides. */
-function mismatchFindings(
-  { user, obstacles, unknowns }: Judged,
-  commands: readonly string[],
-  root: string,
-): readonly Finding[] {
-  if (user === undefined || user.doubt !== undefined) return []
-  const { uid, source } = user
-  const caller = process.geteuid?.() ?? 0
-  if (isAssumedRoot(user) && root === '' && caller !== 0) {
-    const message = `permissions were not checked: the server is assumed to run as root (${source})`
-    const remedy = `If it runs as another user, as after a copy by root, pass that user: --user ${caller}`
-    return [{ code: 'data.owner-mismatch', severity: 'info', message, remedy }]
-  }
-  const foreign = obstacles.flatMap(({ denial }) => (denial?.blocker?.uid === uid ? [] : (denial?.blocker?.path ?? [])))
-  const undecided = unknowns.flatMap(({ path, fact }) => (fact === 'permission' && statOf(root + path) ? [path] : []))
-  const blocked = [...new Set(foreign.length > 0 ? foreign : undecided)]
-  const [file] = blocked
-  if (file === undefined) return []
-  const assumption = `the server is assumed to run as uid ${uid} (${source})`
-  const warning = (message: string, remedy: string): readonly Finding[] => {
-    return [{ code: 'data.owner-mismatch', severity: 'warning', message, file, evidence: { uid, blocked }, remedy }]
-  }
-  if (foreign.length > 0) {
-    return warning(
-      `${assumption}, but this path has another owner`,
-      `If that is wrong, pass --user. Otherwise run: ${commands.join(' && ')}`,
-    )
-  }
-  return warning(`${assumption}; its access to this path depends on groups or an ACL`, `Run the doctor as uid ${uid}.`)
-}
-
-/** A read-only mount is an error unless there is evidence that the server uses another mount. */
-function mountFindings({ directories }: Judged, serverPaths: ServerPaths, assumeWritable: boolean): readonly Finding[] {
-  const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
-  const file = readOnlyDirectory(serverPaths) ?? view?.store.path
-  if (file === undefined) return []
-  const isServers = directories.some(({ store, isReadOnlyView }) => !isReadOnlyView && isReadOnly(store.path))
-  const isForInspection = serverPaths.layout.relocatedFrom !== undefined || (view !== undefined && !isServers)
-  if (assumeWritable) return [readOnlyFinding(file, 'info')]
-  return [readOnlyFinding(file, isForInspection ? 'warning' : 'error')]
-}
-
-export function readOnlyDirectory({ logs, snapshots, dataDir, layout }: ServerPaths): string | undefined {
-  return layout.readOnly ? [logs, snapshots, dataDir].find(isReadOnly) : undefined
 }
 
 /** Whether a configuration file refers to the data at its current path. */

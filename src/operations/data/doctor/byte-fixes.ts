@@ -22,19 +22,19 @@ export async function verifiedFixes(
   options: JudgeOptions,
 ): Promise<ReadonlyMap<string, readonly ByteFix[]> | null> {
   const fixes = new Map<string, readonly ByteFix[]>()
-  let next = start
-  for (let n = 0; next.refusal?.code === 'log.checksum'; n++) {
-    const { file, offset } = next.refusal
-    const fix = n === MAX_FIXES ? undefined : await fixAt(file!, offset!, options)
+  let simulation = start
+  for (let fixCount = 0; simulation.refusal?.code === 'log.checksum'; fixCount++) {
+    const { file, offset } = simulation.refusal
+    const fix = fixCount === MAX_FIXES ? undefined : await fixAt(file!, offset!, options)
     if (fix === undefined) return null
     fixes.set(file!, [...(fixes.get(file!) ?? []), fix])
-    const compared = next.replayed!.digests.compared
-    next = await predictStart(serverPaths, { ...options, fixes })
-    const { digests, snapshotDigest } = next.replayed!
-    if (digests.compared === compared || digests.mismatches > 0 || snapshotDigest === 'wrong') return null
+    const digestsComparedBefore = simulation.replayed!.digests.compared
+    simulation = await predictStart(serverPaths, { ...options, fixes })
+    const { digests, snapshotDigest } = simulation.replayed!
+    if (digests.compared === digestsComparedBefore || digests.mismatches > 0 || snapshotDigest === 'wrong') return null
   }
-  const serves = next.refusal === null || next.refusal.code.startsWith('data.epoch-')
-  return serves && (await lossesOf(next, options)).length === 0 ? fixes : null
+  const loadsData = simulation.refusal === null || simulation.refusal.code.startsWith('data.epoch-')
+  return loadsData && (await lossesOf(simulation, options)).length === 0 ? fixes : null
 }
 
 /** `offset` is the start of the record. */

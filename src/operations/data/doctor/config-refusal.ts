@@ -20,37 +20,41 @@ export async function configRefusal(
 ): Promise<Refusal | null> {
   const { config, role, layout } = serverPaths
   const invalidId = layout.config.status === 'given' ? null : myidRefusal(serverPaths, release)
-  if (config === null || invalidId !== null) return invalidId
+  if (invalidId !== null) return invalidId
+  if (config === null) return null
+
   const { member } = config
-  const at = { code: 'data.config', file: member.file }
+  const fault = { code: 'data.config', file: member.file }
   if (layout.config.status === 'given') {
-    const [verdicts] = (await allVerdicts([asServerUser(config, user)], [release], signal)).values()
+    const verdictsByConfig = await allVerdicts([asServerUser(config, user)], [release], signal)
+    const [verdicts] = verdictsByConfig.values()
     const { accepted, serverError } = verdicts!.get(release.name)!
-    if (!accepted) return { ...at, message: serverError ?? 'Invalid config, exiting abnormally' }
+    if (!accepted) return { ...fault, message: serverError ?? 'Invalid config, exiting abnormally' }
   } else if (member.ensemble.servers.size === 0) {
     return null
   }
-  const own = member.myid.state === 'id' ? member.myid.id : null
-  if (role !== 'quorum' || own === null || member.ensemble.servers.has(own)) return null
-  return { ...at, message: `java.lang.RuntimeException: My id ${own} not in the peer list` }
+  const myid = member.myid.state === 'id' ? member.myid.id : null
+  if (role !== 'quorum' || myid === null || member.ensemble.servers.has(myid)) return null
+  return { ...fault, message: `java.lang.RuntimeException: My id ${myid} not in the peer list` }
 }
 
 /** The parser reads myid in the same way on every host. A standalone server reads it too, except in 3.4. */
 function myidRefusal(serverPaths: ServerPaths, release: Release): Refusal | null {
   const { dataDir, role, config } = serverPaths
   if (role !== 'quorum' && !isSince(release, '3.5.0')) return null
-  const at = { code: 'data.config', file: myidFile(dataDir) }
+  const fault = { code: 'data.config', file: myidFile(dataDir) }
   const state = diskView({ flags: new Map() }).myid(dataDir)
-  if (typeof state === 'string') {
+  const hasNoContents = typeof state === 'string'
+  if (hasNoContents) {
     // A copy of the data may lack the file, and another user may be able to read it.
     const isRequired = role === 'quorum' && isConfiguredHere(serverPaths) && config!.member.ensemble.servers.size > 1
-    return state === 'missing' && isRequired ? { ...at, message: 'myid file is missing' } : null
+    return state === 'missing' && isRequired ? { ...fault, message: 'myid file is missing' } : null
   }
   try {
     readMyId(state, dataDir)
     return null
   } catch (error) {
     if (!(error instanceof JavaError)) throw error
-    return { ...at, message: error.message }
+    return { ...fault, message: error.message }
   }
 }

@@ -39,12 +39,14 @@ import { myidFindings } from './own-id.ts'
 import { peerLogDirectories, withPeers } from './peers.ts'
 import { PORT_IN_USE, type PortCheck, uncheckedPorts } from './ports.ts'
 import { type ChainLink, chainOf, type Prediction, predictionOf } from './prediction.ts'
-import { prerequisitesOf, withPrivileges } from './prerequisites.ts'
+import { prerequisitesOf } from './prerequisites.ts'
+import { withPrivileges } from './privileges.ts'
 import type { RemedyContext } from './proposals.ts'
 import { proposalsFor } from './remedies.ts'
 import type { Proposal, Remedy } from './remedy.ts'
 import type { RunningServer } from './running.ts'
-import { type Alternative, qualify, tryStarts } from './uncertainty.ts'
+import { type Alternative, tryStarts } from './trials.ts'
+import { qualify } from './uncertainty.ts'
 import { hasQuarantinedLogs, unfinishedRepairs } from './unfinished.ts'
 
 export interface DoctorOptions extends ServerPathOptions, AccessOptions, TaskContext {
@@ -129,36 +131,50 @@ export function remainingError({ findings, evidence }: DoctorResult): Finding | 
 }
 
 /** Throws `usage` for an unknown release, `input.missing` for a missing directory or configuration. */
-export async function diagnose(given: DoctorOptions): Promise<DoctorResult> {
-  const assumed = assumeRelease(given.server)
-  const layout = attemptUnless(ZkopsError, () => withLogDir(given).layout)
-  const options = { ...given, layout }
+export async function diagnose(request: DoctorOptions): Promise<DoctorResult> {
+  const assumedRelease = assumeRelease(request.server)
+  // If the layout cannot be resolved, examine reports the error.
+  const layout = attemptUnless(ZkopsError, () => withLogDir(request).layout)
+  const options = { ...request, layout }
   const running = options.running ?? (await runningLocally(options))
-  const comparison = running && (await import('./running.ts'))
-  const examination = await examine({ ...options, server: assumed.zookeeper }).catch((error) => {
-    throw comparison?.withStopWarning(error, running!) ?? error
-  })
+  const examineFiles = () => examine({ ...options, server: assumedRelease.zookeeper })
+  if (running === undefined) return completeDiagnosis(await examineFiles(), options, assumedRelease.findings)
 
+  const { withRunningServer, withStopWarning } = await import('./running.ts')
+  const examination = await examineFiles().catch((error) => {
+    throw withStopWarning(error, running)
+  })
+  const diagnosis = await completeDiagnosis(examination, { ...options, running }, assumedRelease.findings)
+  return withRunningServer(diagnosis, examination, running)
+}
+
+/** Adds the faults that follow the first one and, on request, the checks of the host. */
+async function completeDiagnosis(
+  examination: Examination,
+  options: DoctorOptions,
+  releaseFindings: readonly Finding[],
+): Promise<DoctorResult> {
   const { context, proposals } = examination
   const { unknowns, prediction } = examination.result
-  const later = unknowns.length > 0 ? undefined : await laterFaults(context, proposals, prediction.reason)
-  const result = options.checkHost ? await withPorts(examination, { ...options, running }) : examination.result
+  const nextFaults = unknowns.length > 0 ? undefined : await laterFaults(context, proposals, prediction.reason)
+  const result = options.checkHost ? await withPorts(examination, options) : examination.result
+
   const isNew = ({ code, file }: Finding): boolean =>
     !result.findings.some((finding) => finding.code === code && finding.file === file)
-  const followUps = (later?.proposals ?? []).map(withPrivileges(context.serverPaths))
-  const blank = options.checkHost && unknowns.length === 0 && isBlank(layout) ? [blankUnknown(options.dir)] : []
-  const diagnosis = {
+  const followUps = (nextFaults?.proposals ?? []).map(withPrivileges(context.serverPaths))
+  const blankUnknowns =
+    options.checkHost && unknowns.length === 0 && isBlank(options.layout) ? [blankUnknown(options.dir)] : []
+  return {
     ...result,
     findings: [
-      ...assumed.findings,
-      ...blank.map((fact) => unknownFinding(fact)),
+      ...releaseFindings,
+      ...blankUnknowns.map((fact) => unknownFinding(fact)),
       ...result.findings,
-      ...(later?.findings ?? []).filter(isNew),
+      ...(nextFaults?.findings ?? []).filter(isNew),
     ],
     followUps: followUps.map((proposal, i) => remedyOf(proposal, result.remedies.length + i)),
-    unknowns: [...unknowns, ...blank],
+    unknowns: [...unknowns, ...blankUnknowns],
   }
-  return comparison?.withRunningServer(diagnosis, examination, running!) ?? diagnosis
 }
 
 /** Adds the check of the ports to the result. Repairs are verified without it, because they change only files. */
@@ -169,10 +185,10 @@ export async function withPorts(
   const { result, start, settings } = examination
   const { examinePorts } = await import('./host-ports.ts')
   const { ports, findings, preventsStart } = await examinePorts(examination, options)
-  const checked = { ...result, ports, findings: [...result.findings, ...findings] }
-  if (!preventsStart || result.prediction.outcome === 'refuses') return checked
+  const resultWithPorts = { ...result, ports, findings: [...result.findings, ...findings] }
+  if (!preventsStart || result.prediction.outcome === 'refuses') return resultWithPorts
   const refusal = { code: PORT_IN_USE, message: 'Address already in use' }
-  return { ...checked, prediction: predictionOf(refused(start, refusal), settings) }
+  return { ...resultWithPorts, prediction: predictionOf(withRefusal(start, refusal), settings) }
 }
 
 /** The server is queried before its files are read, so that they must contain the zxid that it reports. */
@@ -197,69 +213,78 @@ export function withLogDir<T extends ServerPathOptions>(options: T): T & { reado
 }
 
 /** Like `diagnose`, but also returns the evidence. */
-export async function examine(given: DoctorOptions): Promise<Examination> {
-  const { peers, findings: peerFindings } = await peerLogDirectories(given.peers)
-  const options = { ...withLogDir(given), peers }
+export async function examine(request: DoctorOptions): Promise<Examination> {
+  const { peers, findings: peerFindings } = await peerLogDirectories(request.peers)
+  const options = { ...withLogDir(request), peers }
   const { signal, progress } = options
   const facts = await resolveServer(options.layout, options)
   const trials = await tryStarts(options, facts)
-  const { serverPaths, settings, start: started, losses } = trials.chosen
+  const { serverPaths, settings, start: dataOnlyStart, losses } = trials.chosen
   const judgeOptions = { settings, signal, progress }
 
   const access = examineAccess(trials.chosen, options)
-  const size = treeSizeOf(started.tree)
+  const size = treeSizeOf(dataOnlyStart.tree)
   const rejection = await configRefusal(serverPaths, settings.release, options)
-  const start = refused(started, rejection ?? started.refusal ?? heapRefusal(size, serverPaths.heapBytes))
-  const { loss, findings } = await withPeers(start.refusal === null ? losses : [], options.peers, judgeOptions)
+  const start = withRefusal(
+    dataOnlyStart,
+    rejection ?? dataOnlyStart.refusal ?? heapRefusal(size, serverPaths.heapBytes),
+  )
+  const { loss, findings: lossFindings } = await withPeers(
+    start.refusal === null ? losses : [],
+    options.peers,
+    judgeOptions,
+  )
+
   const unfinished = await unfinishedRepairs(serverPaths, options)
   const epochAndIdFindings = [
-    ...(await suspiciousEpochFindings(start, serverPaths, given.peers, judgeOptions)),
-    ...(await myidFindings(serverPaths, given.peers)),
+    ...(await suspiciousEpochFindings(start, serverPaths, request.peers, judgeOptions)),
+    ...(await myidFindings(serverPaths, request.peers)),
   ]
   const noLogs = await missingLogs(start, serverPaths, () => hasQuarantinedLogs(serverPaths.dataDir))
-  const harmful = [...epochAndIdFindings, ...noLogs.findings].filter((finding) => !isHarmless(finding))
+  const harmfulFindings = [...epochAndIdFindings, ...noLogs.findings].filter((finding) => !isHarmless(finding))
 
   const context: RemedyContext = {
     start,
     losses: loss,
-    harmfulCodes: new Set(harmful.map(({ code }) => code)),
+    harmfulCodes: new Set(harmfulFindings.map(({ code }) => code)),
     hasLostLogs: noLogs.losses.length > 0,
     serverPaths,
     given: options,
-    members: given.peers,
+    members: request.peers,
     options: judgeOptions,
     uid: access.user.value,
   }
-  const qualified = qualify(trials, [...unfinished.proposals, ...(await proposalsFor(context))], options)
-  const prerequisites = qualified.blocking.length > 0 ? [] : await prerequisitesOf(access, context, qualified.proposals)
-  const proposals = [...prerequisites, ...qualified.proposals].map(withPrivileges(serverPaths))
+  const qualification = qualify(trials, [...unfinished.proposals, ...(await proposalsFor(context))], options)
+  const prerequisites =
+    qualification.blocking.length > 0 ? [] : await prerequisitesOf(access, context, qualification.proposals)
+  const proposals = [...prerequisites, ...qualification.proposals].map(withPrivileges(serverPaths))
 
-  const effective = await startWithAccess(context, access, rejection)
+  const userOutcome = await startWithAccess(context, access, rejection)
   const result = {
-    prediction: effective.prediction,
-    loss: [...effective.loss, ...noLogs.losses],
+    prediction: userOutcome.prediction,
+    loss: [...userOutcome.loss, ...noLogs.losses],
     findings: [
       ...unfinished.findings,
-      ...qualified.findings,
+      ...qualification.findings,
       ...access.findings,
       ...findingsOf(start, loss, serverPaths, settings).filter(({ file = '' }) => !access.denied.has(file)),
       ...noLogs.findings,
       ...heapFindings(size, serverPaths.heapBytes),
-      ...(await historyFindings(started, judgeOptions, options.checkHistory)),
+      ...(await historyFindings(dataOnlyStart, judgeOptions, options.checkHistory)),
       ...epochAndIdFindings,
-      ...findings,
+      ...lossFindings,
       ...peerFindings,
     ],
     remedies: proposals.map(remedyOf),
     followUps: [],
-    chain: effective.chain,
+    chain: userOutcome.chain,
     evidence: { ...facts, user: access.user },
-    unknowns: [...qualified.unknowns, ...access.unknowns],
+    unknowns: [...qualification.unknowns, ...access.unknowns],
     alternatives: trials.alternatives,
     ports: uncheckedPorts('only the files were examined').ports,
   }
-  const unblocked = { ...context, start: started, losses }
-  return { result, start, serverPaths, settings, proposals, unknowns: qualified.blocking, context: unblocked }
+  const dataOnlyContext = { ...context, start: dataOnlyStart, losses }
+  return { result, start, serverPaths, settings, proposals, unknowns: qualification.blocking, context: dataOnlyContext }
 }
 
 /**
@@ -271,18 +296,18 @@ async function startWithAccess(
   { denied, refusals }: Access,
   rejection: Start['refusal'],
 ): Promise<Pick<DoctorResult, 'prediction' | 'loss' | 'chain'>> {
-  const restricted = { ...options, denied }
+  const restrictedOptions = { ...options, denied }
   const meetsDenial = denied.size > 0 && rejection === null
-  const effective = meetsDenial ? await predictStart(serverPaths, restricted) : start
-  const firstRefusal = rejection ?? refusals.before ?? effective.refusal ?? refusals.after
+  const userStart = meetsDenial ? await predictStart(serverPaths, restrictedOptions) : start
+  const firstRefusal = rejection ?? refusals.before ?? userStart.refusal ?? refusals.after
   return {
-    prediction: predictionOf(refused(effective, firstRefusal), options.settings),
-    loss: meetsDenial ? await lossesOf(effective, restricted) : losses,
-    chain: chainOf(effective),
+    prediction: predictionOf(withRefusal(userStart, firstRefusal), options.settings),
+    loss: meetsDenial ? await lossesOf(userStart, restrictedOptions) : losses,
+    chain: chainOf(userStart),
   }
 }
 
-const refused = (start: Start, refusal: Start['refusal']): Start =>
+const withRefusal = (start: Start, refusal: Start['refusal']): Start =>
   refusal === null ? start : { ...start, refusal, lastZxid: null }
 
 function remedyOf({ code, command, loses, why, prerequisite = false }: Proposal, index: number): Remedy {

@@ -12,14 +12,8 @@ import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { ignoreKinds } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import {
-  ENSEMBLE_DATA,
-  foreignDataFindings,
-  type MemberEpochs,
-  peerEpochs,
-  readMembers,
-  suspiciousEpochs,
-} from '../epoch/inspect.ts'
+import { type MemberEpochs, readMembers } from '../epoch/inspect.ts'
+import { ENSEMBLE_DATA, foreignDataFindings, peerEpochs, suspiciousEpochs } from '../epoch/suspicious.ts'
 import { quarantine, type RemedyContext } from './proposals.ts'
 import { startWithout } from './quarantine-loss.ts'
 import { NOTHING, type Proposal, repairCommand } from './remedy.ts'
@@ -34,7 +28,8 @@ export async function suspiciousEpochFindings(
 ): Promise<readonly Finding[]> {
   if (epochs === null) return []
   const others = await membersAt(peers, options)
-  const reach = { lastZxid: maxOf(0n, BigInt.asIntN(64, lastZxid ?? replayed?.lastZxid ?? 0n)), empty }
+  const signedZxid = BigInt.asIntN(64, lastZxid ?? replayed?.lastZxid ?? 0n)
+  const reach = { lastZxid: maxOf(0n, signedZxid), empty }
   const member = { location: { directory: dir }, files: await readEpochFiles(snapshots), reach }
   return refusal === null ? suspiciousEpochs(member, others) : foreignDataFindings(member, others)
 }
@@ -43,10 +38,10 @@ export async function suspiciousEpochFindings(
 async function membersAt(peers: readonly string[], options: JudgeOptions): Promise<readonly MemberEpochs[]> {
   const members: MemberEpochs[] = []
   for (const peer of peers) {
-    const read = await readMembers({ ...readOptions(options), directories: [peer] }, 'quick').catch(
+    const peerMembers = await readMembers({ ...readOptions(options), directories: [peer] }, 'quick').catch(
       ignoreKinds('input'),
     )
-    members.push(...(read ?? []))
+    members.push(...(peerMembers ?? []))
   }
   return members.filter(({ files }) => numberIn(files.accepted) !== null)
 }
@@ -57,14 +52,18 @@ export async function epochProposals(
   resync: readonly Proposal[] = [],
 ): Promise<readonly Proposal[]> {
   const { start, serverPaths, members, given, options } = context
-  // An earlier remedy quarantines a damaged snapshot.
-  if (![undefined, 'data.snapshot-failed'].includes(untrustedEpochReason(start)?.code)) return resync
+  // No epoch is derived from doubtful data. A damaged snapshot is exempt, because an earlier remedy quarantines it.
+  const doubt = untrustedEpochReason(start)?.code
+  if (doubt !== undefined && doubt !== 'data.snapshot-failed') return resync
+
   const { snapshots, logs } = serverPaths
   const peers = await membersAt(members, options)
   const others = peers.map(({ location }) => location)
   const directories = [rootOf(snapshots), ...others.map(({ directory }) => directory)]
-  const all = [{ snapshots, logs }, ...others]
-  const logDirs = all.some((member) => member.snapshots !== member.logs) ? all.map((member) => member.logs) : undefined
+  const locations = [{ snapshots, logs }, ...others]
+  const logDirs = locations.some((member) => member.snapshots !== member.logs)
+    ? locations.map((member) => member.logs)
+    : undefined
   const repair: Proposal = {
     code: 'epoch.repair',
     kind: 'change',

@@ -19,11 +19,12 @@ import { type AccessOptions, isConfiguredHere } from './access.ts'
 import type { DoctorOptions, Examination } from './doctor.ts'
 import { judgePorts, type Listener, type PortEvidence, type PortVerdict, uncheckedPorts } from './ports.ts'
 
+const UNSET_ID = -1n
 const RUNNING = 'the server is running'
 const ELSEWHERE = "this may not be the server's host"
 const HIDDEN = 'the host does not show its sockets'
 
-/** The kernel lists listening sockets first. */
+/** The kernel lists listening sockets (state 0A) first, so sed stops at the first socket in another state. */
 const LIST_SOCKETS = `[ -r /proc/self/net/tcp ] || exit 0
 for table in tcp tcp6; do sed -n "1d; / 0A /!q; p" "/proc/self/net/$table"; done |
 while read -r _ own peer _; do section socket "$own" "$peer"; done
@@ -38,20 +39,22 @@ export async function examinePorts(
   if (config === null) return uncheckedPorts('no zoo.cfg was found')
   const { member } = config
   const isMember = role === 'quorum'
-  const entry = isMember ? member.ensemble.servers.get(memberId(member) ?? -1n) : undefined
+  const entry = isMember ? member.ensemble.servers.get(memberId(member) ?? UNSET_ID) : undefined
   if (isMember && entry === undefined) return uncheckedPorts('the server.N entry of this member is unknown')
-  const lookUp = (key: string): string | null =>
-    (key.startsWith('admin.') ? properties.get(`zookeeper.${key}`) : undefined) ??
-    effectiveOf(member, key, settings.release)
-  const wanted = listeningPorts(lookUp, entry, settings.release)
-  const subject = { isMember, config: member.file, wanted }
+
+  const lookUp = (key: string): string | null => {
+    const systemProperty = key.startsWith('admin.') ? properties.get(`zookeeper.${key}`) : undefined
+    return systemProperty ?? effectiveOf(member, key, settings.release)
+  }
+  const wantedPorts = listeningPorts(lookUp, entry, settings.release)
+  const subject = { isMember, config: member.file, wanted: wantedPorts }
   if (remote === undefined) return examineLocalPorts(subject, examination, running)
 
   const { process, state } = remote.survey
   if (process !== undefined || running?.evidence.answer) return uncheckedPorts(RUNNING)
   const listeners = await remoteListeners(remote.server, signal)
   if (listeners === undefined) return uncheckedPorts(HIDDEN)
-  return unlessOwn(judgePorts({ ...subject, listeners }), () => state !== 'absent')
+  return uncheckedIfOwnServer(judgePorts({ ...subject, listeners }), () => state !== 'absent')
 }
 
 async function examineLocalPorts(
@@ -59,21 +62,29 @@ async function examineLocalPorts(
   examination: Examination,
   running: DoctorOptions['running'],
 ): Promise<PortVerdict> {
-  const { wanted } = subject
+  const { wanted: wantedPorts } = subject
   const { serverPaths } = examination
   const { dataDir } = serverPaths
   if (!isConfiguredHere(serverPaths) || extractedArchiveOf(dataDir) !== undefined) return uncheckedPorts(ELSEWHERE)
   const server = await runningServer(dataDir)
   if (running !== undefined || (server !== undefined && server.evidence !== 'port')) return uncheckedPorts(RUNNING)
 
-  const local = await Promise.all(wanted.map(withLocalAddress))
-  const foreign = wanted.find((_, i) => local[i] === undefined)
-  if (foreign !== undefined) return uncheckedPorts(`${foreign.host} is not an address of this host`)
-  const sockets = (await socketTable())?.filter(({ port }) => wanted.some((own) => own.port === port))
+  const localPorts = await Promise.all(wantedPorts.map(withLocalAddress))
+  const foreignPort = wantedPorts.find((_, i) => localPorts[i] === undefined)
+  if (foreignPort !== undefined) return uncheckedPorts(`${foreignPort.host} is not an address of this host`)
+  const sockets = (await socketTable())?.filter(({ port }) =>
+    wantedPorts.some((wantedPort) => wantedPort.port === port),
+  )
   if (sockets === undefined) return uncheckedPorts(HIDDEN)
   const listeners = await Promise.all(sockets.map((socket) => listenerOf(socket, examination)))
-  const verdict = judgePorts({ ...subject, wanted: local.filter((own) => own !== undefined), listeners })
-  return unlessOwn(verdict, (taken) => listeners.some(({ port, mayBeOwn }) => mayBeOwn && port === taken))
+  const verdict = judgePorts({
+    ...subject,
+    wanted: localPorts.filter((wantedPort) => wantedPort !== undefined),
+    listeners,
+  })
+  return uncheckedIfOwnServer(verdict, (takenPort) =>
+    listeners.some(({ port, mayBeOwn }) => mayBeOwn && port === takenPort),
+  )
 }
 
 /** Undefined if the host does not show them. A stopped container has no sockets that its next start would meet. */
@@ -85,15 +96,15 @@ async function remoteListeners(server: Executor, signal: AbortSignal): Promise<r
 }
 
 /** A server whose process is hidden still has its client port open. */
-function unlessOwn(verdict: PortVerdict, mayBeOwn: (port: number) => boolean): PortVerdict {
+function uncheckedIfOwnServer(verdict: PortVerdict, mayBeOwn: (port: number) => boolean): PortVerdict {
   const clientPort = verdict.ports.checked.find(({ kind }) => kind === 'client' || kind === 'secure client')
   if (!clientPort?.inUse || !mayBeOwn(clientPort.port)) return verdict
   return uncheckedPorts(`port ${clientPort.port} is in use, possibly by this server`)
 }
 
 /** Replaces a name with its address. Undefined if that is not an address of this machine. */
-async function withLocalAddress(own: ListeningPort): Promise<ListeningPort | undefined> {
-  if (hostKind(own.host) === 'wildcard') return own
+async function withLocalAddress(wantedPort: ListeningPort): Promise<ListeningPort | undefined> {
+  if (hostKind(wantedPort.host) === 'wildcard') return wantedPort
   const family = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4')
   const addresses = new BlockList()
   addresses.addSubnet('127.0.0.0', 8)
@@ -101,8 +112,10 @@ async function withLocalAddress(own: ListeningPort): Promise<ListeningPort | und
     addresses.addAddress(address, family(address))
   }
   // Java prefers IPv4.
-  const found = await lookup(unbracketed(own.host), { verbatim: false }).catch(() => undefined)
-  return found && addresses.check(found.address, family(found.address)) ? { ...own, host: found.address } : undefined
+  const resolution = await lookup(unbracketed(wantedPort.host), { verbatim: false }).catch(() => undefined)
+  return resolution && addresses.check(resolution.address, family(resolution.address))
+    ? { ...wantedPort, host: resolution.address }
+    : undefined
 }
 
 /** A server in another PID namespace is not visible, but its sockets have its user. */
@@ -110,6 +123,7 @@ async function listenerOf(
   { address, inode, uid }: Socket,
   { serverPaths, result }: Examination,
 ): Promise<Listener & { readonly mayBeOwn: boolean }> {
+  // The parser expects a local and a peer address, of which only the first is used here.
   const { local } = readSockets([{ kind: 'socket', detail: `${address} ${address}` }])[0]!
   const pid = socketOwnerPid(inode)
   if (pid === undefined) {

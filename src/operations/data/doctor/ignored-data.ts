@@ -18,6 +18,9 @@ import { quoted } from '../../../support/shell-words.ts'
 import { commandProposal, type RemedyContext, repairProposal } from './proposals.ts'
 import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
 
+/** Lower than the zxid of any file, including snapshot.0. */
+const NO_DATA = -1n
+
 interface IgnoredDirectory extends DirectoryListing {
   /** The highest zxid in a file name. */
   readonly zxid: bigint
@@ -31,38 +34,37 @@ function findIgnoredDirectories(
   if (refusal !== null || layout.dataDir.status === 'unknown') return []
   const serverDirectories = new Set([snapshots, logs].map((path) => resolve(path)))
   const adjacentDirectories = [dataDir, join(snapshots, 'version-2'), rootOf(logs), join(logs, 'version-2')]
-  const below = empty ? storesBelow(dataDir).stores.map(({ path }) => path) : []
-  const unused = layout.unusedLogs === undefined ? [] : [layout.unusedLogs]
-  return [...new Set([...adjacentDirectories, ...below, ...unused])]
+  const nestedDirectories = empty ? storesBelow(dataDir).stores.map(({ path }) => path) : []
+  const unusedLogDirectories = layout.unusedLogs === undefined ? [] : [layout.unusedLogs]
+  return [...new Set([...adjacentDirectories, ...nestedDirectories, ...unusedLogDirectories])]
     .filter((path) => !serverDirectories.has(resolve(path)))
     .map((path) => withZxid(listDirectory(path)))
-    .filter(({ zxid }) => zxid > (empty ? -1n : lastZxid!))
+    .filter(({ zxid }) => zxid > (empty ? NO_DATA : lastZxid!))
     .sort((a, b) => (a.zxid > b.zxid ? -1 : 1))
 }
 
 function withZxid(directory: DirectoryListing): IgnoredDirectory {
   const zxids = [...logsIn(directory, true), ...snapshotFilesIn(directory)].map(({ nameZxid }) => nameZxid)
-  return { ...directory, zxid: zxids.reduce(maxOf, -1n) }
+  return { ...directory, zxid: zxids.reduce(maxOf, NO_DATA) }
 }
 
 export function elsewhereFindings(start: Start, serverPaths: ServerPaths): readonly Finding[] {
   const { snapshots } = serverPaths
-  const found = findIgnoredDirectories(start, serverPaths).map(({ path: file, zxid }): Finding => {
+  const findings = findIgnoredDirectories(start, serverPaths).map(({ path: file, zxid }): Finding => {
     const message = `data up to at least ${hex64(zxid)} is in a directory that the server does not read: the server reads ${snapshots}`
     return dataFinding('data.elsewhere', 'error', message, { file, zxid })
   })
-  if (basename(resolve(snapshots)) === 'version-2') return found
+  if (basename(resolve(snapshots)) === 'version-2') return findings
   const message = 'this directory is treated as a copy of version-2: a server that uses it as dataDir would start empty'
-  return [...found, dataFinding('data.elsewhere', 'warning', message, { file: snapshots })]
+  return [...findings, dataFinding('data.elsewhere', 'warning', message, { file: snapshots })]
 }
 
 /** Proposes moving the files into place if nothing conflicts. Otherwise the two histories must be compared first. */
 export function relocationProposals(context: RemedyContext): readonly Proposal[] {
   const { start, serverPaths } = context
-  const [found] = findIgnoredDirectories(start, serverPaths)
-  if (found === undefined) return []
-  const { path, names } = found
-  const { snapshots, logs } = serverPaths
+  const [newestDirectory] = findIgnoredDirectories(start, serverPaths)
+  if (newestDirectory === undefined) return []
+  const { path } = newestDirectory
   if (path === serverPaths.layout.unusedLogs) {
     const command = doctorCommand({ ...context.given, logDir: rootOf(path) })
     return [commandProposal('doctor', command, NOTHING, 'the logs are in that directory, so dataLogDir must name it')]
@@ -71,10 +73,18 @@ export function relocationProposals(context: RemedyContext): readonly Proposal[]
     const command = `zkops data doctor ${quoted(dirname(path))}`
     return [commandProposal('doctor', command, NOTHING, 'the data is in that directory, so dataDir must point to it')]
   }
-  const moves = (names ?? []).flatMap((name): readonly Move[] => {
-    const kind = /^(log|snapshot)\.|^(current|accepted)Epoch$/.exec(name)
-    if (kind === null) return []
-    return [{ from: join(path, name), to: join(kind[1] === 'log' ? logs : snapshots, name) }]
+  return moveProposals(context, newestDirectory)
+}
+
+const DATA_FILE_NAME = /^(log|snapshot)\.|^(current|accepted)Epoch$/
+
+function moveProposals(context: RemedyContext, { path, names }: IgnoredDirectory): readonly Proposal[] {
+  const { start, serverPaths } = context
+  const { snapshots, logs } = serverPaths
+  const dataFiles = (names ?? []).filter((name) => DATA_FILE_NAME.test(name))
+  const moves = dataFiles.map((name): Move => {
+    const targetDirectory = name.startsWith('log.') ? logs : snapshots
+    return { from: join(path, name), to: join(targetDirectory, name) }
   })
   if (!start.empty || moves.some(({ to }) => existsSync(to))) {
     const command = `zkops data compare ${quoted(snapshots)} ${quoted(path)}`
@@ -87,10 +97,17 @@ export function relocationProposals(context: RemedyContext): readonly Proposal[]
       ),
     ]
   }
-  const missing = [...new Set(moves.map(({ to }) => dirname(to)))].filter((directory) => !existsSync(directory))
-  if (missing.length > 0) {
+  const missingDirectories = [...new Set(moves.map(({ to }) => dirname(to)))].filter(
+    (directory) => !existsSync(directory),
+  )
+  if (missingDirectories.length > 0) {
     return [
-      commandProposal('shell', `mkdir -p ${missing.map(quoted).join(' ')}`, NOTHING, 'creates the data directories'),
+      commandProposal(
+        'shell',
+        `mkdir -p ${missingDirectories.map(quoted).join(' ')}`,
+        NOTHING,
+        'creates the data directories',
+      ),
     ]
   }
   const why = 'moves the files to the directories that the server reads'

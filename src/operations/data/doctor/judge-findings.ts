@@ -66,27 +66,29 @@ function refusalFindings(start: Start, logLevelFindings: readonly Finding[]): re
   const { code, message, file, offset, zxid } = refusal
   // heapFindings reports this refusal with the sizes.
   if (code === 'data.heap') return []
-  const at = {
+  const location = {
     ...(file === undefined ? {} : { file }),
     ...(offset === undefined ? {} : { offset }),
     ...(zxid === undefined ? {} : { zxid }),
   }
   if (code.startsWith('data.')) {
-    return [dataFinding(code as keyof typeof DATA_FINDINGS, 'error', `the server does not start: ${message}`, at)]
+    return [dataFinding(code as keyof typeof DATA_FINDINGS, 'error', `the server does not start: ${message}`, location)]
   }
-  return [{ code, severity: 'error', message: `the server does not start: ${message}`, ...at }]
+  return [{ code, severity: 'error', message: `the server does not start: ${message}`, ...location }]
 }
 
 function directoryListingFindings({ listings, empty }: Start): readonly Finding[] {
   const distinctListings =
     listings.logs.path === listings.snapshots.path ? [listings.snapshots] : [listings.snapshots, listings.logs]
-  const hidden = distinctListings.filter(({ state, names }: DirectoryListing) => state === 'there' && names === null)
-  if (hidden.length > 0) {
+  const unlistableDirectories = distinctListings.filter(
+    ({ state, names }: DirectoryListing) => state === 'there' && names === null,
+  )
+  if (unlistableDirectories.length > 0) {
     const message = 'the directory cannot be listed: a server starts empty and overwrites its contents'
-    return hidden.map(({ path }) => dataFinding('data.unlistable', 'error', message, { file: path }))
+    return unlistableDirectories.map(({ path }) => dataFinding('data.unlistable', 'error', message, { file: path }))
   }
-  const at = { file: listings.snapshots.path }
-  return empty ? [dataFinding('data.empty-start', 'warning', 'the server starts with an empty database', at)] : []
+  const location = { file: listings.snapshots.path }
+  return empty ? [dataFinding('data.empty-start', 'warning', 'the server starts with an empty database', location)] : []
 }
 
 /** A compressed log makes the start fail only if the server opens it. */
@@ -106,27 +108,30 @@ const OUTCOME_MESSAGES = {
 } as const
 
 function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, requiredLength }: UnloadedSnapshot): Finding {
-  const at = { file, zxid: nameZxid }
+  const location = { file, zxid: nameZxid }
   const failure = `${OUTCOME_MESSAGES[how]}: ${why}`
-  if (how === 'unreadable') return dataFinding('data.unreadable', 'error', failure, at)
+  if (how === 'unreadable') return dataFinding('data.unreadable', 'error', failure, location)
   if (requiredLength !== undefined) {
     const message = `the snapshot is intact, but a znode of ${requiredLength} bytes exceeds jute.maxbuffer: ${OUTCOME_MESSAGES[how]}`
-    return dataFinding('data.snapshot-oversized', 'error', message, { ...at, evidence: { longest: requiredLength } })
+    return dataFinding('data.snapshot-oversized', 'error', message, {
+      ...location,
+      evidence: { longest: requiredLength },
+    })
   }
   const evidence = { server: how, nodesRead: nodes }
-  return dataFinding('data.snapshot-failed', how === 'fails' ? 'error' : 'warning', failure, { ...at, evidence })
+  return dataFinding('data.snapshot-failed', how === 'fails' ? 'error' : 'warning', failure, { ...location, evidence })
 }
 
 const MAX_LISTED_GAPS = 20
 
 function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
   if (replayed === null) return []
-  const { logs, gaps, gapsOmitted, repeated, digests, snapshotDigest } = replayed
-  const omitted = gapsOmitted > 0 ? { evidence: { omitted: gapsOmitted } } : {}
+  const { logs, gaps, gapsOmitted, repeated } = replayed
+  const omissionDetails = gapsOmitted > 0 ? { evidence: { omitted: gapsOmitted } } : {}
   const findings = gaps.slice(0, MAX_LISTED_GAPS).map(({ first, last, file, offset, atStart }) => {
     const where = atStart ? 'directly after the snapshot: no release detects this' : 'before this record'
     const message = `${hex64(first)} to ${hex64(last)} are missing ${where}`
-    return dataFinding('data.hole', 'error', message, { file, offset, zxid: last + 1n, ...omitted })
+    return dataFinding('data.hole', 'error', message, { file, offset, zxid: last + 1n, ...omissionDetails })
   })
 
   const logsWithoutDigests = logs.filter(({ dropsDigests }) => dropsDigests)
@@ -139,17 +144,24 @@ function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): 
     const message = `${repeated} records are replayed although their zxids are not higher than those of earlier records`
     findings.push(dataFinding('data.repeated', 'warning', message, { evidence: { records: repeated } }))
   }
-  const from = digests.firstMismatch?.zxid ?? null
-  if (refusal === null && (from !== null || snapshotDigest === 'wrong')) {
-    const where =
-      from === null ? "the snapshot's own digest does not match" : `digests do not match from ${hex64(from)} on`
-    const evidence = { compared: digests.compared, mismatches: digests.mismatches, losses: losses.length }
-    const at = { ...(from === null ? {} : { zxid: from }), evidence }
-    findings.push(
-      dataFinding('data.digest-mismatch', 'warning', `${where}: the tree differs from the one that was written`, at),
-    )
-  }
+  if (refusal === null) findings.push(...digestFindings(replayed, losses))
   return findings
+}
+
+function digestFindings(
+  { digests, snapshotDigest }: NonNullable<Start['replayed']>,
+  losses: readonly Loss[],
+): readonly Finding[] {
+  const evidence = { compared: digests.compared, mismatches: digests.mismatches, losses: losses.length }
+  const consequence = 'the tree differs from the one that was written'
+  if (digests.firstMismatch !== null) {
+    const { zxid } = digests.firstMismatch
+    const message = `digests do not match from ${hex64(zxid)} on: ${consequence}`
+    return [dataFinding('data.digest-mismatch', 'warning', message, { zxid, evidence })]
+  }
+  if (snapshotDigest !== 'wrong') return []
+  const message = `the snapshot's own digest does not match: ${consequence}`
+  return [dataFinding('data.digest-mismatch', 'warning', message, { evidence })]
 }
 
 function deletedFindings({ deleted }: Start, { snapshots }: ServerPaths): readonly Finding[] {
@@ -166,9 +178,9 @@ function deletedFindings({ deleted }: Start, { snapshots }: ServerPaths): readon
 }
 
 function saveFindings(start: Start, losses: readonly Loss[], { snapshots, logs }: ServerPaths): readonly Finding[] {
-  const wrong = start.refusal === null && (start.replayed?.digests.firstMismatch ?? null) !== null
-  if (losses.length === 0 && !wrong && start.deleted.leaked === 0) return []
-  const listings = snapshots === logs ? [snapshots] : [snapshots, logs]
+  const hasDigestMismatch = start.refusal === null && start.replayed?.digests.firstMismatch != null
+  if (losses.length === 0 && !hasDigestMismatch && start.deleted.leaked === 0) return []
+  const directories = snapshots === logs ? [snapshots] : [snapshots, logs]
   const message = 'the next start overwrites the evidence with a new snapshot and log: back up the files first'
-  return [dataFinding('data.save-first', 'warning', message, { file: snapshots, evidence: { folders: listings } })]
+  return [dataFinding('data.save-first', 'warning', message, { file: snapshots, evidence: { folders: directories } })]
 }

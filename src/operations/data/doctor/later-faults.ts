@@ -26,19 +26,19 @@ export async function laterFaults(
 ): Promise<LaterFaults> {
   const findings: Finding[] = []
   const proposals: Proposal[] = []
-  const first = remedies.find(({ prerequisite }) => !prerequisite)
+  const firstRemedy = remedies.find(({ prerequisite }) => !prerequisite)
   // The remedy for a rejected configuration changes no data, unless it selects other directories.
   const isConfigFault = reason === 'data.config' && context.start.refusal?.code !== 'data.mixed'
-  let options = isConfigFault ? context.options : optionsAfter(first, context.options)
+  let options = isConfigFault ? context.options : optionsAfter(firstRemedy, context.options)
   while (options !== undefined && proposals.length < MAX_FAULTS) {
     const start = await predictStart(context.serverPaths, options)
     const losses = await lossesOf(start, options)
-    const found = findingsOf(start, losses, context.serverPaths, options.settings)
-    if (!hasError(found)) break
-    findings.push(...found.filter(({ severity }) => severity === 'error'))
-    const [next] = await proposalsFor({ ...context, start, losses, options })
-    if (next !== undefined) proposals.push(next)
-    options = optionsAfter(next, options)
+    const startFindings = findingsOf(start, losses, context.serverPaths, options.settings)
+    if (!hasError(startFindings)) break
+    findings.push(...startFindings.filter(({ severity }) => severity === 'error'))
+    const [nextRemedy] = await proposalsFor({ ...context, start, losses, options })
+    if (nextRemedy !== undefined) proposals.push(nextRemedy)
+    options = optionsAfter(nextRemedy, options)
   }
   return { findings, proposals }
 }

@@ -8,11 +8,9 @@ import { isLog } from '../../../datadir/startup/unread-logs.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { planPatch } from '../../log/repair/patch.ts'
 import { verifiedFixes } from './byte-fixes.ts'
+import { damagedLogs, isCovered, isShort } from './log-chain.ts'
 import {
   commandProposal,
-  damagedLogs,
-  isCovered,
-  isShort,
   quarantine,
   type RemedyContext,
   repairProposal,
@@ -62,8 +60,11 @@ export async function brokenChainProposals(
   context: RemedyContext,
   rebuilds: readonly Proposal[],
 ): Promise<readonly Proposal[]> {
-  const lossless = [...(await framingRepairs(context, damagedLogs(context.start))), ...(await gapRepairs(context))]
-  return [...lossless, ...resyncProposals(context), ...rebuilds, ...truncateProposals(context)]
+  const losslessRepairs = [
+    ...(await framingRepairs(context, damagedLogs(context.start))),
+    ...(await gapRepairs(context)),
+  ]
+  return [...losslessRepairs, ...resyncProposals(context), ...rebuilds, ...truncateProposals(context)]
 }
 
 /** Returns the remedies for a log that makes the start fail. */
@@ -81,8 +82,8 @@ export async function gapRepairs(context: RemedyContext): Promise<readonly Propo
 
 async function patchProposals(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, serverPaths, given } = context
-  const from = start.picked?.snapshot?.nameZxid ?? 0n
-  const logs = logsFrom(start.logs, from + 1n).map(({ file }) => file)
+  const snapshotZxid = start.picked?.snapshot?.nameZxid ?? 0n
+  const logs = logsFrom(start.logs, snapshotZxid + 1n).map(({ file }) => file)
   const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
   const request = { ...readOptions(context.options), logPaths: logs, output }
   if (logs.length === 0) return []
@@ -96,12 +97,17 @@ async function patchProposals(context: RemedyContext): Promise<readonly Proposal
   return []
 }
 
+/** Captures the path without the suffix of the compression. */
+const COMPRESSED_LOG = /^((?:.*\/)?log\.[0-9a-f]+)\.(?:gz|snappy)$/
+
 /** For required logs that the server skips because a tool such as logrotate has compressed them. */
 export function decompressProposals({ losses, start, serverPaths, options }: RemedyContext): readonly Proposal[] {
-  const files = losses.flatMap(({ file }) => {
-    const plain = /^((?:.*\/)?log\.[0-9a-f]+)\.(?:gz|snappy)$/.exec(file)?.[1]
-    return plain === undefined || existsSync(plain) || start.logs.some((log) => log.file === file) ? [] : [file]
-  })
+  const isSkippedArchive = (file: string): boolean => {
+    const uncompressedFile = COMPRESSED_LOG.exec(file)?.[1]
+    if (uncompressedFile === undefined || existsSync(uncompressedFile)) return false
+    return !start.logs.some((log) => log.file === file)
+  }
+  const files = losses.map(({ file }) => file).filter(isSkippedArchive)
   if (files.length === 0) return []
   if (files.every((file) => file.endsWith('.gz'))) {
     const why = 'servers cannot read compressed logs; afterwards, run zkops data doctor again'

@@ -16,11 +16,14 @@ export async function copyToExamine(request: MemberOptions, directory: string | 
   const options = { ...request, juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, mayBeMissing: true }
   const member = await openMember(options, [directory])
   if (member === undefined) return undefined
-  const undo = join(member.directory, UNDO_DIRECTORY)
-  if (existsSync(undo)) {
-    const { files } = await (await import('../../../input/member/bundles.ts')).completeCopy(member, request.signal)
-    if (files.manifests.size === 0 && files.denied.some((path) => undo.endsWith(path))) {
-      warn(`cannot read ${undo}, so an interrupted repair is not detected. Run exec as the server's user or as root.`)
+  const undoDirectory = join(member.directory, UNDO_DIRECTORY)
+  if (existsSync(undoDirectory)) {
+    const { completeCopy } = await import('../../../input/member/bundles.ts')
+    const { files } = await completeCopy(member, request.signal)
+    if (files.manifests.size === 0 && files.denied.some((path) => undoDirectory.endsWith(path))) {
+      warn(
+        `cannot read ${undoDirectory}, so an interrupted repair is not detected. Run exec as the server's user or as root.`,
+      )
     }
   }
   return copyOptions(member)
@@ -39,8 +42,8 @@ export async function memberToExamine(request: MemberOptions, directory: string 
   const id = ids![0]!
   const { evidenceOf, queryMember } = await import('../../../ensemble/stop/observe.ts')
   // Opening the files reports a wrong selection, and needs no credentials.
-  const queried = await queryMember(names, id, request.signal).catch(ignoreKinds('usage', 'input'))
+  const reply = await queryMember(names, id, request.signal).catch(ignoreKinds('usage', 'input'))
   const copy = (await copyToExamine(request, directory))!
-  const evidence = evidenceOf(id, queried ?? null, copy.remote.survey)
+  const evidence = evidenceOf(id, reply ?? null, copy.remote.survey)
   return { ...copy, running: { evidence, flags: `${targetFlags(names)} --member ${id}` } }
 }

@@ -9,8 +9,11 @@ import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { quarantine, quarantineSnapshots, type RemedyContext, repairProposal } from './proposals.ts'
 import { type Move, NOTHING, type Proposal } from './remedy.ts'
 
+const endsIfReadable = (file: string, { settings }: RemedyContext['options']) =>
+  logEnds(file, settings.limit).catch(() => undefined)
+
 /** Renames opened logs that are not named after their first record, and copies that have no original. */
-function misnamed(start: Start, serverPaths: ServerPaths): readonly Move[] {
+function misnamedLogMoves(start: Start, serverPaths: ServerPaths): readonly Move[] {
   const moves: Move[] = []
   const gaps = start.replayed?.gaps ?? []
   for (const { log, firstZxid } of start.replayed?.logs ?? []) {
@@ -28,34 +31,35 @@ function misnamed(start: Start, serverPaths: ServerPaths): readonly Move[] {
 
 /** Finds logs that continue the replayed history, but that the server does not open because of their names. */
 async function unopenedSuccessors({ start, losses, serverPaths, options }: RemedyContext): Promise<readonly Move[]> {
-  const opened = new Set((start.replayed?.logs ?? []).map(({ log }) => log.file))
-  const next = (start.lastZxid ?? 0n) + 1n
+  const openedFiles = new Set((start.replayed?.logs ?? []).map(({ log }) => log.file))
+  const nextZxid = (start.lastZxid ?? 0n) + 1n
   const moves: Move[] = []
   for (const { file, firstZxid } of losses) {
-    if (firstZxid === null || opened.has(file) || !start.listings.logs.names?.includes(basename(file))) continue
-    const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? null
-    if (first === null || !mayContinue(first, next)) continue
-    const to = join(serverPaths.logs, makeLogName(first))
+    if (firstZxid === null || openedFiles.has(file) || !start.listings.logs.names?.includes(basename(file))) continue
+    const ends = await endsIfReadable(file, options)
+    const firstRecordZxid = ends?.firstZxid ?? null
+    if (firstRecordZxid === null || !mayContinue(firstRecordZxid, nextZxid)) continue
+    const to = join(serverPaths.logs, makeLogName(firstRecordZxid))
     if (!existsSync(to) && !moves.some((move) => move.to === to)) moves.push({ from: file, to })
   }
   return moves
 }
 
 /** Whether a log that begins at `first` leaves no gap before it. A new epoch can begin at any higher zxid. */
-function mayContinue(first: bigint, next: bigint): boolean {
-  return first > 0n && (first <= next || epochOf(first) !== epochOf(next))
+function mayContinue(first: bigint, nextZxid: bigint): boolean {
+  return first > 0n && (first <= nextZxid || epochOf(first) !== epochOf(nextZxid))
 }
 
 /** Finds replayed copies whose original log exists, opened or not, and has all of their records. */
 async function strayCopies({ start, options }: RemedyContext): Promise<readonly string[]> {
-  const read = start.replayed?.logs ?? []
+  const replayedLogs = start.replayed?.logs ?? []
   const copies: string[] = []
-  for (const { log, firstZxid, lastZxid } of read) {
+  for (const { log, firstZxid, lastZxid } of replayedLogs) {
     if (log.stray !== 'copy') continue
     const originalLog = start.logs.find(({ stray, nameZxid }) => stray === false && nameZxid === log.nameZxid)
-    const original =
-      read.find((other) => other.log.stray === false && other.firstZxid === firstZxid) ??
-      (originalLog && (await logEnds(originalLog.file, options.settings.limit).catch(() => undefined)))
+    const replayedOriginal = replayedLogs.find((other) => other.log.stray === false && other.firstZxid === firstZxid)
+    const isOriginalUnopened = replayedOriginal === undefined && originalLog !== undefined
+    const original = isOriginalUnopened ? await endsIfReadable(originalLog.file, options) : replayedOriginal
     const holdsAll = original?.firstZxid === firstZxid && (original.lastZxid ?? 0n) >= (lastZxid ?? 0n)
     if (firstZxid === null || holdsAll) copies.push(log.file)
   }
@@ -67,11 +71,11 @@ function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blo
   const snapshot = picked?.snapshot
   if (!snapshot) return { moves: [], blocked: [] }
   const { file, nameZxid, digest, lastZxid, stray } = snapshot
-  const known = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  const isNameTooHigh = known !== null && known < nameZxid && counterOf(nameZxid) !== 0n
+  const contentZxid = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
+  const isNameTooHigh = contentZxid !== null && contentZxid < nameZxid && counterOf(nameZxid) !== 0n
   if (!isNameTooHigh || stray) return { moves: [], blocked: [] }
   const suffix = /\.(gz|snappy)$/i.exec(file)?.[0] ?? ''
-  const to = join(dirname(file), makeSnapshotName(known, suffix))
+  const to = join(dirname(file), makeSnapshotName(contentZxid, suffix))
   return existsSync(to) ? { moves: [], blocked: [file] } : { moves: [{ from: file, to }], blocked: [] }
 }
 
@@ -81,13 +85,15 @@ export async function logSwapProposals(context: RemedyContext): Promise<readonly
   if (losses.length === 0 && start.refusal === null && !start.replayed?.repeated) return []
   const moves: Move[] = []
   for (const { file, nameZxid, stray } of start.logs) {
-    const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? nameZxid
-    if (stray === false && first > 0n && first !== nameZxid) {
-      moves.push({ from: file, to: join(serverPaths.logs, makeLogName(first)) })
+    const ends = await endsIfReadable(file, options)
+    const firstRecordZxid = ends?.firstZxid ?? nameZxid
+    if (stray === false && firstRecordZxid > 0n && firstRecordZxid !== nameZxid) {
+      moves.push({ from: file, to: join(serverPaths.logs, makeLogName(firstRecordZxid)) })
     }
   }
   const targets = new Set(moves.map(({ to }) => to))
-  if (!moves.every(({ from }) => targets.has(from))) return []
+  const isPermutation = moves.every(({ from }) => targets.has(from))
+  if (!isPermutation) return []
   return renames(
     context,
     'log.swapped',
@@ -99,7 +105,7 @@ export async function logSwapProposals(context: RemedyContext): Promise<readonly
 /** Proposes remedies for files that are misplaced in the chain, or wrongly part of it, because of their names. */
 export async function renameProposals(context: RemedyContext): Promise<readonly Proposal[]> {
   const copies = await strayCopies(context)
-  const logs = [...misnamed(context.start, context.serverPaths), ...(await unopenedSuccessors(context))]
+  const logs = [...misnamedLogMoves(context.start, context.serverPaths), ...(await unopenedSuccessors(context))]
   const { moves, blocked } = snapshotsNamedTooHigh(context.start)
   return [
     ...renames(context, 'data.snapshot-name', moves, REASONS.snapshot),

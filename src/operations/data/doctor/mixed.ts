@@ -8,7 +8,7 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { EPOCH_FILES } from '../../../datadir/startup/epoch/files.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
-import { logsIn, type NamedLog, snapshotsIn } from '../../../datadir/startup/listing.ts'
+import { type DirectoryListing, logsIn, type NamedLog, snapshotsIn } from '../../../datadir/startup/listing.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
@@ -37,13 +37,25 @@ export async function misplacedFilesProposal(
   const target = statSync(to)
   const isSame = context.serverPaths.layout.isOneDirectory ?? (source.dev === target.dev && source.ino === target.ino)
   if (isSame) return sameDirectoryProposal(context)
+  return moveProposal(context, code, { kind, from, to })
+}
 
+interface Misplacement {
+  readonly kind: 'snapshot' | 'log'
+  readonly from: DirectoryListing
+  readonly to: string
+}
+
+/** Proposes the moves, or a comparison if the files conflict with those in the target directory. */
+async function moveProposal(context: RemedyContext, code: string, { kind, from, to }: Misplacement): Promise<Proposal> {
   const names = (from.names ?? []).filter((name) => name.startsWith(`${kind}.`))
-  const all = names.map((name): Move => ({ from: join(from.path, name), to: join(to, name) }))
-  const taken = all.filter((move) => existsSync(move.to))
-  const other = taken.find(({ from, to }) => statSync(from).size >= LOG_HEADER_BYTES && !sameBytes(from, to))
-  if (other !== undefined) {
-    const command = `zkops ${kind} diff ${quoted(other.from)} ${quoted(other.to)}`
+  const allMoves = names.map((name): Move => ({ from: join(from.path, name), to: join(to, name) }))
+  const nameClashes = allMoves.filter((move) => existsSync(move.to))
+  const conflict = nameClashes.find(
+    (move) => statSync(move.from).size >= LOG_HEADER_BYTES && !sameBytes(move.from, move.to),
+  )
+  if (conflict !== undefined) {
+    const command = `zkops ${kind} diff ${quoted(conflict.from)} ${quoted(conflict.to)}`
     return commandProposal(
       'inspection',
       command,
@@ -51,17 +63,17 @@ export async function misplacedFilesProposal(
       'two files with the same name differ: determine which one belongs to this history',
     )
   }
-  const moves = all.filter((move) => !taken.includes(move))
-  const second = kind === 'log' ? await secondHistory(context, moves) : undefined
-  if (second !== undefined) {
+  const moves = allMoves.filter((move) => !nameClashes.includes(move))
+  const overlap = kind === 'log' ? await secondHistory(context, moves) : undefined
+  if (overlap !== undefined) {
     const command = `zkops log diff ${quoted(from.path)} ${quoted(to)}`
-    const why = `${second}: determine which history is correct, then quarantine the logs and snapshots of the other`
+    const why = `${overlap}: determine which history is correct, then quarantine the logs and snapshots of the other`
     return commandProposal('inspection', command, NOTHING, why)
   }
   const operation = {
     kind: 'rename',
-    moves: [...moves, ...companions(listings, kind)],
-    toQuarantine: taken.map((move) => move.from),
+    moves: [...moves, ...accompanyingMoves(context.start.listings, kind)],
+    toQuarantine: nameClashes.map((move) => move.from),
   } as const
   return repairProposal(
     context,
@@ -85,12 +97,12 @@ function sameDirectoryProposal({ serverPaths, given }: RemedyContext): Proposal 
 }
 
 /** Additional moves for the same repair: epoch files found only in the log directory, and the logs of a full swap. */
-function companions(listings: Start['listings'], kind: string): readonly Move[] {
+function accompanyingMoves(listings: Start['listings'], kind: string): readonly Move[] {
   const { snapshots, logs } = listings
   const epochs = EPOCH_FILES.filter((name) => logs.names?.includes(name) && !snapshots.names?.includes(name))
-  const swapped = kind === 'snapshot' && isSwapped(listings) ? logsIn(snapshots, true) : []
+  const swappedLogs = kind === 'snapshot' && isSwapped(listings) ? logsIn(snapshots, true) : []
   return [
-    ...swapped.map(({ file }) => ({ from: file, to: join(logs.path, basename(file)) })),
+    ...swappedLogs.map(({ file }) => ({ from: file, to: join(logs.path, basename(file)) })),
     ...epochs.map((name) => ({ from: join(logs.path, name), to: join(snapshots.path, name) })),
   ]
 }
@@ -113,13 +125,22 @@ export function directorySwapProposals({ start, serverPaths, given }: RemedyCont
   const file = serverPaths.config?.member.file
   const why = 'dataDir and dataLogDir are swapped'
   if (file === undefined) {
-    const other = { ...given, dir: given.logDir ?? serverPaths.logs, logDir: given.dir }
+    const swappedArguments = { ...given, dir: given.logDir ?? serverPaths.logs, logDir: given.dir }
     return [
-      commandProposal('doctor', doctorCommand(other), NOTHING, `${why}: this command passes them in the correct order`),
+      commandProposal(
+        'doctor',
+        doctorCommand(swappedArguments),
+        NOTHING,
+        `${why}: this command passes them in the correct order`,
+      ),
     ]
   }
-  const script =
-    's/^( *)dataDir( *[=:])/\\1swapped\\2/; s/^( *)dataLogDir( *[=:])/\\1dataDir\\2/; s/^( *)swapped( *[=:])/\\1dataLogDir\\2/'
+  const renameKey = (from: string, to: string): string => `s/^( *)${from}( *[=:])/\\1${to}\\2/`
+  const script = [
+    renameKey('dataDir', 'swapped'),
+    renameKey('dataLogDir', 'dataDir'),
+    renameKey('swapped', 'dataLogDir'),
+  ].join('; ')
   const command = `sed -E -i.before ${quoted(script)} ${quoted(file)}`
   return [commandProposal('shell', command, NOTHING, `${why}: this command swaps the two keys and moves no data files`)]
 }

@@ -24,22 +24,23 @@ export async function myidFindings(serverPaths: ServerPaths, peers: readonly str
   const { myid } = await readMemberFiles(dataDir).catch(() => ({ myid: null }))
   if (role !== 'quorum' || myid === null) return []
   const file = myidFile(dataDir)
-  const localMember = memberOnThisHost(serverPaths)
-  if (localMember !== undefined && localMember !== BigInt(myid)) {
-    const message = `myid is ${myid}, but this host has the address of server ${localMember}: the server cannot listen on the address of server ${myid}`
-    const remedy = `echo ${localMember} > ${quoted(file)}`
-    const evidence = { myid, here: Number(localMember) }
+  const localId = memberOnThisHost(serverPaths)
+  if (localId !== undefined && localId !== BigInt(myid)) {
+    const message = `myid is ${myid}, but this host has the address of server ${localId}: the server cannot listen on the address of server ${myid}`
+    const remedy = `echo ${localId} > ${quoted(file)}`
+    const evidence = { myid, here: Number(localId) }
     return [makeFinding('data.other-id', 'error', message, { file, evidence, remedy })]
   }
-  const same: Finding[] = []
+  const duplicates: Finding[] = []
   for (const peer of peers) {
-    const other = await readMemberFiles((await openInput({ directory: peer }, 'server')).snapshots).catch(() => null)
-    if (other?.myid !== myid) continue
+    const { snapshots } = await openInput({ directory: peer }, 'server')
+    const peerFiles = await readMemberFiles(snapshots).catch(() => null)
+    if (peerFiles?.myid !== myid) continue
     const message = `myid is ${myid}, the same as in ${peer}: two members with the same id cannot run together`
     const remedy = `No action is needed if ${peer} is a copy of this member. Otherwise write this host's id from the server list to ${file}.`
-    same.push({ code: 'data.other-id', severity: 'warning', message, file, evidence: { myid, peer }, remedy })
+    duplicates.push({ code: 'data.other-id', severity: 'warning', message, file, evidence: { myid, peer }, remedy })
   }
-  return same
+  return duplicates
 }
 
 /** Rewrites an invalid myid if its text or this host's address shows the id. */
@@ -52,10 +53,15 @@ export function myidProposals(serverPaths: ServerPaths): readonly Proposal[] {
 
 /** The id of the only member with this host's address; undefined if ambiguous or the files are from another host. */
 function memberOnThisHost({ config, dataDir }: ServerPaths): bigint | undefined {
-  const named = config && settingOf(config.member, 'dataDir')
-  if (!config || !named || resolve(dirname(config.member.file), named.value) !== resolve(dataDir)) return undefined
+  if (!config) return undefined
+  const dataDirSetting = settingOf(config.member, 'dataDir')
+  if (!dataDirSetting || resolve(dirname(config.member.file), dataDirSetting.value) !== resolve(dataDir)) {
+    return undefined
+  }
   const names = ownNames()
   const isThisHost = ({ host }: { readonly host: string }) => names.has(host) && !LOOPBACK.has(host)
-  const localMember = [...config.member.ensemble.servers.values()].filter(({ addresses }) => addresses.some(isThisHost))
-  return localMember.length === 1 ? localMember[0]!.id : undefined
+  const localServers = [...config.member.ensemble.servers.values()].filter(({ addresses }) =>
+    addresses.some(isThisHost),
+  )
+  return localServers.length === 1 ? localServers[0]!.id : undefined
 }

@@ -22,10 +22,10 @@ interface PeerLogDirectories {
 }
 
 /** Each peer is a directory or a zoo.cfg. Throws `input.*` if one is missing or unreadable. */
-export async function peerLogDirectories(named: readonly string[]): Promise<PeerLogDirectories> {
+export async function peerLogDirectories(peerPaths: readonly string[]): Promise<PeerLogDirectories> {
   const peers: string[] = []
   const findings: Finding[] = []
-  for (const peer of named) {
+  for (const peer of peerPaths) {
     const isTakenAsIs = !existsSync(peer) || zxidFromName(basename(peer), 'log') !== undefined
     const file = isTakenAsIs ? peer : rootOf((await openInput({ directory: peer }, 'server')).logs)
     const message = `${file} contains no transaction logs: this peer cannot supply the missing transactions`
@@ -54,30 +54,41 @@ export async function withPeers(
   options: JudgeOptions,
 ): Promise<WithPeers> {
   if (peers.length === 0) return { loss: losses, findings: [] }
-  const found: (string | null)[] = losses.map(() => null)
-  const parts: { readonly loss: number; readonly peer: string; readonly ranges: readonly Span[] }[] = []
+  const coverages: Coverage[] = []
   for (const peer of peers) {
-    const spans = await spansIn(peer, losses, options)
-    for (const [i, { records }] of losses.entries()) {
-      const count = spans[i]!.reduce((sum, { firstZxid, lastZxid }) => sum + lastZxid - firstZxid + 1n, 0n)
-      if (records !== null && count >= BigInt(records)) found[i] ??= peer
-      else if (count > 0n) parts.push({ loss: i, peer, ranges: spans[i]! })
-    }
+    const spansByLoss = await spansIn(peer, losses, options)
+    for (const [i, loss] of losses.entries()) coverages.push({ loss, peer, ranges: spansByLoss[i]! })
   }
-  const findings = parts.filter(({ loss }) => found[loss] === null)
+
+  const completeCoverages = coverages.filter(isComplete)
+  const supplierOf = (loss: Loss): string | null =>
+    completeCoverages.find((coverage) => coverage.loss === loss)?.peer ?? null
+  const partialCoverages = coverages.filter(({ loss, ranges }) => ranges.length > 0 && supplierOf(loss) === null)
   return {
-    loss: losses.map((loss, i) => ({ ...loss, peer: found[i]! })),
-    findings: findings.map(({ loss, peer, ranges }) => partialCoverageFinding(losses[loss]!, peer, ranges)),
+    loss: losses.map((loss) => ({ ...loss, peer: supplierOf(loss) })),
+    findings: partialCoverages.map(({ loss, peer, ranges }) => partialCoverageFinding(loss, peer, ranges)),
   }
+}
+
+/** The zxids of one loss that are in the logs of one peer. */
+interface Coverage {
+  readonly loss: Loss
+  readonly peer: string
+  readonly ranges: readonly Span[]
+}
+
+function isComplete({ loss: { records }, ranges }: Coverage): boolean {
+  const zxidCount = ranges.reduce((sum, { firstZxid, lastZxid }) => sum + lastZxid - firstZxid + 1n, 0n)
+  return records !== null && zxidCount >= BigInt(records)
 }
 
 const MAX_RANGES = 20
 
 function partialCoverageFinding({ file, firstZxid }: Loss, peer: string, ranges: readonly Span[]): Finding {
-  const shown = ranges.slice(0, MAX_RANGES)
-  const text = shown.map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`).join(', ')
-  const message = `${peer} has records with some of the lost zxids: ${text}${ranges.length > shown.length ? ', …' : ''}`
-  const evidence = { peer, ranges: shown, omitted: ranges.length - shown.length }
+  const shownRanges = ranges.slice(0, MAX_RANGES)
+  const text = shownRanges.map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`).join(', ')
+  const message = `${peer} has records with some of the lost zxids: ${text}${ranges.length > shownRanges.length ? ', …' : ''}`
+  const evidence = { peer, ranges: shownRanges, omitted: ranges.length - shownRanges.length }
   return dataFinding('data.peer-part', 'info', message, { file, zxid: firstZxid!, evidence })
 }
 
@@ -88,8 +99,9 @@ async function spansIn(
   options: JudgeOptions,
 ): Promise<readonly (readonly Span[])[]> {
   const spans: Span[][] = losses.map(() => [])
-  const listings = [join(peer, 'version-2'), peer].map(listDirectory).filter(({ names }) => names !== null)
-  for (const log of listings.slice(0, 1).flatMap((listing) => logsIn(listing, true))) {
+  const listing = [join(peer, 'version-2'), peer].map(listDirectory).find(({ names }) => names !== null)
+  if (listing === undefined) return spans
+  for (const log of logsIn(listing, true)) {
     for await (const batch of batchesOf(log, options)) {
       addLostZxids(spans, losses, batch)
     }
@@ -102,13 +114,13 @@ function addLostZxids(spans: readonly Span[][], losses: readonly Loss[], batch: 
   for (let row = 0; row < batch.count; row++) {
     const zxid = zxidAt(batch, row)
     for (const [i, { firstZxid, lastZxid }] of losses.entries()) {
-      if (firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!) add(spans[i]!, zxid)
+      if (firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!) addZxid(spans[i]!, zxid)
     }
   }
 }
 
 /** Records arrive in zxid order, except where two logs overlap. */
-function add(spans: Span[], zxid: bigint): void {
+function addZxid(spans: Span[], zxid: bigint): void {
   const last = spans.at(-1)
   if (last !== undefined && last.lastZxid + 1n === zxid) {
     last.lastZxid = zxid

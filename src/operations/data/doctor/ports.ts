@@ -48,13 +48,14 @@ export function uncheckedPorts(why: string): PortVerdict {
 
 export function judgePorts({ wanted, listeners, isMember, config }: PortEvidence): PortVerdict {
   if (wanted.length === 0) return uncheckedPorts('the configuration names no port')
-  const answers = wanted.map((own) => {
-    const holder = listeners.find((listener) => portsConflict(listener, own))
-    const isUnknown = !holder && listeners.some((listener) => portsConflict(listener, own) === undefined)
-    return { ...own, holder, isUnknown }
+  const portStates = wanted.map((wantedPort) => {
+    const holder = listeners.find((listener) => portsConflict(listener, wantedPort))
+    const isUnknown = !holder && listeners.some((listener) => portsConflict(listener, wantedPort) === undefined)
+    return { ...wantedPort, holder, isUnknown }
   })
-  const taken = answers.filter(({ holder }) => holder !== undefined)
-  const findings = taken.map(({ kind, port, holder }) => {
+
+  const portsInUse = portStates.filter(({ holder }) => holder !== undefined)
+  const findings = portsInUse.map(({ kind, port, holder }) => {
     const problem = `the ${kind} port ${port} is in use${holder?.owner ? ` by ${holder.owner}` : ''}`
     const remedy = `Free the port ("ss -ltnp" shows its process), or change ${SETTINGS[kind]}.`
     const details = { file: config, evidence: { kind, port }, remedy }
@@ -64,15 +65,23 @@ export function judgePorts({ wanted, listeners, isMember, config }: PortEvidence
     const effect = kind === 'quorum' ? ', so the member cannot lead' : ''
     return makeFinding(PORT_IN_USE, 'error', problem + effect, details)
   })
-  const doubt = answers.find(({ isUnknown }) => isUnknown)
-  const known = answers.filter(({ isUnknown }) => !isUnknown)
+
+  const undecidedPort = portStates.find(({ isUnknown }) => isUnknown)
+  const decidedPorts = portStates.filter(({ isUnknown }) => !isUnknown)
   return {
     ports: {
-      checked: known.map(({ kind, port, holder }) => ({ kind, port, inUse: holder !== undefined })),
-      unchecked: doubt ? `port ${doubt.port} is in use on an address that may be that of ${doubt.host}` : null,
+      checked: decidedPorts.map(({ kind, port, holder }) => ({ kind, port, inUse: holder !== undefined })),
+      unchecked: undecidedPort
+        ? `port ${undecidedPort.port} is in use on an address that may be that of ${undecidedPort.host}`
+        : null,
     },
     findings,
-    // A member binds its quorum port only when it leads.
-    preventsStart: taken.some(({ kind }) => kind !== 'quorum' && !(isMember && kind === 'AdminServer')),
+    preventsStart: portsInUse.some(({ kind }) => isNeededAtStart(kind, isMember)),
   }
+}
+
+/** A member binds its quorum port only when it leads, and runs without its AdminServer. */
+function isNeededAtStart(kind: PortKind, isMember: boolean): boolean {
+  if (kind === 'AdminServer') return !isMember
+  return kind !== 'quorum'
 }

@@ -47,9 +47,9 @@ export function predictionOf(start: Start, settings: LoaderSettings): Prediction
   const { release, role } = settings
   const { refusal, picked, replayed, lastZxid, tree } = start
   const serves = refusal === null
-  const compared = replayed?.digests.compared ?? 0
-  const wrong = (replayed?.digests.mismatches ?? 0) > 0 || (replayed?.snapshotDigest ?? 'right') !== 'right'
-  const known = compared > 0 || replayed?.snapshotDigest != null
+  const comparedDigests = replayed?.digests.compared ?? 0
+  const hasMismatch = (replayed?.digests.mismatches ?? 0) > 0 || (replayed?.snapshotDigest ?? 'right') !== 'right'
+  const hasComparedDigests = comparedDigests > 0 || replayed?.snapshotDigest != null
   return {
     server: release.name,
     role,
@@ -59,9 +59,10 @@ export function predictionOf(start: Start, settings: LoaderSettings): Prediction
     snapshot: picked?.snapshot ? basename(picked.snapshot.file) : null,
     logs: (replayed?.logs ?? []).map(({ log }) => basename(log.file)),
     lastZxid,
+    // srvr counts the root twice.
     nodes: serves && role === 'standalone' ? tree.counts().nodes + 1 : null,
     digest: serves ? start.digest : null,
-    digestMatches: serves && known ? !wrong : null,
+    digestMatches: serves && hasComparedDigests ? !hasMismatch : null,
     treeHeapBytes: serves ? treeHeapBytes(treeSizeOf(tree)) : null,
   }
 }
@@ -78,9 +79,9 @@ export function messageOf(
   const mismatchedSnapshotDigest = isLogged ? picked?.snapshot?.digest : undefined
   if (mismatchedSnapshotDigest) return `Digests are not matching. Value is Zxid. Value:${mismatchedSnapshotDigest.zxid}`
   const skippedSnapshots = picked?.unloaded ?? []
-  const reported =
+  const reportedSnapshot =
     skippedSnapshots.find(({ how }) => how === 'fails') ?? skippedSnapshots.find(({ message }) => message !== null)
-  if (reported?.message) return reported.message
+  if (reportedSnapshot?.message) return reportedSnapshot.message
   const note = epochs?.outcome === 'serves' ? epochs.notes[0] : undefined
   if (note !== undefined) return note
   if (isSince(release, '3.6.0')) return `highest zxid is ${hex64(lastZxid!)}`

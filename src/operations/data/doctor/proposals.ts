@@ -1,16 +1,15 @@
 /* Builds the individual remedies, each with its command, its loss and its reason. */
 
-import { existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { intactRecordsAfter } from '../../../datadir/startup/intact-records.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import type { NamedLog } from '../../../datadir/startup/listing.ts'
 import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
-import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
-import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'
+import { damagedLogs, lastVerifiedZxid } from './log-chain.ts'
 import {
   type CommandKind,
   type DoctorArguments,
@@ -20,61 +19,6 @@ import {
   type RepairOperation,
   repairCommand,
 } from './remedy.ts'
-
-/** The highest zxid of an intact record in the files that the start opens. */
-export function highestIntactZxid({ replayed, picked }: Start): bigint {
-  const zxids = (replayed?.logs ?? []).flatMap(({ lastZxid, end }) => [
-    lastZxid ?? 0n,
-    intactRecordsAfter(end)?.last ?? 0n,
-  ])
-  return zxids.reduce(maxOf, picked?.snapshot?.nameZxid ?? 0n)
-}
-
-/** The last zxid before the first damage or gap, or the snapshot's zxid if no record follows it. */
-export function lastVerifiedZxid({ picked, replayed }: Start): bigint {
-  const firstGap = replayed?.gaps[0]
-  const from = picked?.snapshot?.nameZxid ?? 0n
-  let last = from
-  for (const { log, lastZxid, tail } of replayed?.logs ?? []) {
-    if (lastZxid !== null && lastZxid > last) last = lastZxid
-    if (tail !== 'damaged') continue
-    // A copy that was read earlier may have higher zxids, but they are not verified.
-    last = minOf(last, maxOf(from, lastZxid ?? log.nameZxid - 1n))
-    break
-  }
-  last = replayed?.refusal?.after ?? last
-  return firstGap !== undefined && firstGap.first <= last ? firstGap.first - 1n : last
-}
-
-/** Whether the loaded snapshot has every transaction of the log, up to the start of the next log. */
-export function isCovered(file: string, { logs, picked, replayed }: Start): boolean {
-  const snapshotZxid = picked?.snapshot?.nameZxid
-  const at = logs.findIndex((log) => log.file === file)
-  if (snapshotZxid === undefined || at < 0) return false
-  const next = logs[at + 1]
-  if (next !== undefined) return next.nameZxid <= snapshotZxid + 1n
-  const end = replayed?.logs.find(({ log }) => log.file === file)?.end
-  // The damage is covered too if the snapshot has the intact records after it.
-  const later = end === undefined ? null : intactRecordsAfter(end)
-  return later !== null && later.last <= snapshotZxid
-}
-
-/** Lists the logs whose records are followed by anything other than padding or the end of the file. */
-export function damagedLogs({ replayed }: Start): readonly string[] {
-  return (replayed?.logs ?? []).filter(({ tail }) => tail === 'damaged').map(({ log }) => log.file)
-}
-
-/** Whether the log is shorter than its header. */
-export function isShort({ file }: Pick<NamedLog, 'file'>): boolean {
-  const stat = statSync(file, { throwIfNoEntry: false })
-  return stat?.isFile() === true && stat.size < LOG_HEADER_BYTES
-}
-
-/** Lists the logs at the end of the chain that are shorter than a header, and so cannot have held transactions. */
-export function trailingShortLogs(logs: readonly NamedLog[]): readonly NamedLog[] {
-  const from = logs.findLastIndex((log) => !isShort(log)) + 1
-  return logs.slice(from)
-}
 
 /** A predicted start, with the arguments that identified the directory. */
 export interface RemedyContext {
@@ -129,9 +73,9 @@ export function quarantine(
   return files.length === 0 ? [] : [repairProposal(context, code, { kind: 'quarantine', files }, loses, why)]
 }
 
-export function quarantineShortLogs(context: RemedyContext, code: string, short: readonly NamedLog[]): Proposal {
+export function quarantineShortLogs(context: RemedyContext, code: string, shortLogs: readonly NamedLog[]): Proposal {
   const why = 'quarantines the log: a newest log without a header cannot have contained transactions'
-  return repairProposal(context, code, { kind: 'quarantine', files: short.map(({ file }) => file) }, NOTHING, why)
+  return repairProposal(context, code, { kind: 'quarantine', files: shortLogs.map(({ file }) => file) }, NOTHING, why)
 }
 
 export function quarantineSnapshots(
@@ -217,8 +161,8 @@ export function lossRanges(losses: readonly Loss[]): string {
   const spans = losses.map(({ firstZxid, lastZxid }) =>
     firstZxid === null ? 'unknown' : `${hex64(firstZxid)}..${hex64(lastZxid!)}`,
   )
-  const listed = spans.slice(0, MAX_LISTED_RANGES).join(', ')
-  return spans.length > MAX_LISTED_RANGES ? `${listed}, …` : listed
+  const rangeList = spans.slice(0, MAX_LISTED_RANGES).join(', ')
+  return spans.length > MAX_LISTED_RANGES ? `${rangeList}, …` : rangeList
 }
 
 export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Proposal {
@@ -256,7 +200,7 @@ export async function fromOlderSnapshot(context: RemedyContext, code: string): P
   const { start, serverPaths, options } = context
   const file = start.picked?.snapshot?.file
   if (file === undefined) return []
-  const older = await predictStart(serverPaths, options, file)
-  if (older.lastZxid !== start.lastZxid || older.risks.danglingCount > 0) return []
-  return (await lossesOf(older, options)).length > 0 ? [] : quarantineSnapshots(context, code, [file])
+  const olderStart = await predictStart(serverPaths, options, file)
+  if (olderStart.lastZxid !== start.lastZxid || olderStart.risks.danglingCount > 0) return []
+  return (await lossesOf(olderStart, options)).length > 0 ? [] : quarantineSnapshots(context, code, [file])
 }

@@ -10,25 +10,25 @@ export async function startWithout(
   { serverPaths, options }: RemedyContext,
   files: readonly string[],
 ): Promise<{ readonly start: Start; readonly losses: readonly Loss[] }> {
-  const reduced = { ...options, absent: new Set([...(options.absent ?? []), ...files]) }
-  const start = await predictStart(serverPaths, reduced)
-  return { start, losses: await lossesOf(start, reduced) }
+  const optionsWithoutFiles = { ...options, absent: new Set([...(options.absent ?? []), ...files]) }
+  const start = await predictStart(serverPaths, optionsWithoutFiles)
+  return { start, losses: await lossesOf(start, optionsWithoutFiles) }
 }
 
 export async function withQuarantineLosses(
   proposals: readonly Proposal[],
   context: RemedyContext,
 ): Promise<readonly Proposal[]> {
-  const measured: Proposal[] = []
+  const checkedProposals: Proposal[] = []
   for (const proposal of proposals) {
     const { operation, loses } = proposal
     const isUnchecked = operation?.kind === 'quarantine' && loses === NOTHING
     const losses = isUnchecked ? (await startWithout(context, operation.files)).losses : []
-    measured.push(
+    checkedProposals.push(
       losses.length === 0 ? proposal : { ...proposal, loses: lossRanges(losses) + SKIPPED, losesAtStart: true },
     )
   }
-  return measured
+  return checkedProposals
 }
 
 /** Whether the remedy itself removes no data, although it may let a start drop some. */

@@ -12,6 +12,7 @@ import type { Start } from '../../../datadir/startup/predict.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { epochProposals } from './epochs.ts'
 import { relocationProposals } from './ignored-data.ts'
+import { damagedLogs, trailingShortLogs } from './log-chain.ts'
 import {
   badLogProposals,
   brokenChainProposals,
@@ -28,7 +29,6 @@ import {
   backupProposal,
   commandProposal,
   createDirectoryProposal,
-  damagedLogs,
   forDigestMismatch,
   forRisks,
   fromOlderSnapshot,
@@ -42,7 +42,6 @@ import {
   raiseLimitProposal,
   rebuildProposals,
   resyncProposals,
-  trailingShortLogs,
   truncateProposals,
 } from './proposals.ts'
 import { withQuarantineLosses } from './quarantine-loss.ts'
@@ -63,8 +62,8 @@ export async function proposalsFor(context: RemedyContext): Promise<readonly Pro
   if (skippedSnapshots.some(({ requiredLength }) => requiredLength !== undefined)) {
     return [raiseLimitProposal(context, context.start.oversized!.longest, 'snapshot')]
   }
-  const swapped = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(context) : []
-  if (swapped.length > 0) return [...swapped, ...resyncProposals(context)]
+  const swapProposals = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(context) : []
+  if (swapProposals.length > 0) return [...swapProposals, ...resyncProposals(context)]
   if (refusal === null) return forStart(context)
   const proposals = await withQuarantineLosses(await forRefusal(refusal, context), context)
   // Log repairs need a snapshot to start from, so a missing snapshot is fixed first.
@@ -93,8 +92,11 @@ async function forRefusal(refusal: Refusal, context: RemedyContext): Promise<rea
     case 'data.snapshot-refused':
       return [...quarantineSnapshots(context, code, [file!]), ...resyncProposals(context)]
     case 'data.acl-missing': {
-      const used = start.picked?.snapshot?.file
-      return [...quarantineSnapshots(context, code, used === undefined ? [] : [used]), ...resyncProposals(context)]
+      const loadedSnapshot = start.picked?.snapshot?.file
+      return [
+        ...quarantineSnapshots(context, code, loadedSnapshot === undefined ? [] : [loadedSnapshot]),
+        ...resyncProposals(context),
+      ]
     }
     case 'data.no-snapshot':
     case 'data.no-valid-snapshot':
@@ -109,19 +111,23 @@ async function forEpochRefusal(context: RemedyContext): Promise<readonly Proposa
   const { start } = context
   if (damagedLogs(start).length > 0 || hasGaps(start)) return brokenChainProposals(context, [])
   const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
-  const move = quarantineSnapshots(context, 'data.snapshot-failed', skippedSnapshots)
-  return [...move, ...(await renameProposals(context)), ...(await epochProposals(context, resyncProposals(context)))]
+  const quarantines = quarantineSnapshots(context, 'data.snapshot-failed', skippedSnapshots)
+  return [
+    ...quarantines,
+    ...(await renameProposals(context)),
+    ...(await epochProposals(context, resyncProposals(context))),
+  ]
 }
 
 const hasGaps = ({ replayed }: Start): boolean => replayed !== null && replayed.gaps.length > 0
 
 async function forShortLog({ code, file }: Refusal, context: RemedyContext): Promise<readonly Proposal[]> {
-  const short = trailingShortLogs(context.start.logs)
-  const isTrailing = (path: string): boolean => short.some((log) => log.file === path)
+  const shortLogs = trailingShortLogs(context.start.logs)
+  const isTrailing = (path: string): boolean => shortLogs.some((log) => log.file === path)
   if (!isTrailing(file!)) return badLogProposals(context, file!)
   // Repair the damaged logs first, because a start would silently drop their recoverable records.
-  const damaged = damagedLogs(context.start).filter((path) => !isTrailing(path))
-  return [...(await framingRepairs(context, damaged)), quarantineShortLogs(context, code, short)]
+  const damagedFiles = damagedLogs(context.start).filter((path) => !isTrailing(path))
+  return [...(await framingRepairs(context, damagedFiles)), quarantineShortLogs(context, code, shortLogs)]
 }
 
 async function forDamagedLog({ code, file }: Refusal, context: RemedyContext): Promise<readonly Proposal[]> {
@@ -181,18 +187,22 @@ async function forSetupRefusal({ code, file }: Refusal, context: RemedyContext):
 async function forStart(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, losses, harmfulCodes } = context
   if (start.empty && start.logs.length > 0) return withoutSnapshot(context)
-  const [mixed] = losses.length === 0 ? [] : mixedDirectories(start.listings)
-  if (mixed !== undefined) {
+  const [mixedDirectory] = losses.length === 0 ? [] : mixedDirectories(start.listings)
+  if (mixedDirectory !== undefined) {
     const swapProposals = directorySwapProposals(context)
-    return swapProposals.length > 0 ? swapProposals : [await misplacedFilesProposal(context, 'data.mixed', mixed.path)]
+    return swapProposals.length > 0
+      ? swapProposals
+      : [await misplacedFilesProposal(context, 'data.mixed', mixedDirectory.path)]
   }
   // The member's epoch would win an election, although it has no data or the others have newer data.
   if (harmfulCodes.has('epoch.without-data') || harmfulCodes.has('epoch.current-ahead')) return resyncProposals(context)
   const relocations = relocationProposals(context)
   if (relocations.length > 0) return relocations
 
-  const lossless = await losslessRepairs(context)
-  return losses.length === 0 ? forStartWithoutLoss(context, lossless) : forStartWithLoss(context, lossless)
+  const losslessProposals = await losslessRepairs(context)
+  return losses.length === 0
+    ? forStartWithoutLoss(context, losslessProposals)
+    : forStartWithLoss(context, losslessProposals)
 }
 
 /** The damaged logs in which the start skips bytes that held transactions. */
@@ -202,10 +212,10 @@ function logsWithSkippedRecords({ start, losses }: RemedyContext): readonly stri
 
 async function losslessRepairs(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, losses, harmfulCodes } = context
-  const failed = (start.picked?.unloaded ?? []).filter(({ how }) => how === 'fails').map(({ file }) => file)
+  const failedSnapshots = (start.picked?.unloaded ?? []).filter(({ how }) => how === 'fails').map(({ file }) => file)
   const snapshotNamedDirectories = (start.picked?.unloaded ?? []).map(({ file }) => file).filter(isDirectorySync)
   const repairs = [
-    ...quarantineSnapshots(context, 'data.snapshot-failed', failed),
+    ...quarantineSnapshots(context, 'data.snapshot-failed', failedSnapshots),
     ...quarantineDirectories(context, 'snapshot.directory', snapshotNamedDirectories),
     ...(await renameProposals(context)),
     ...decompressProposals(context),
@@ -218,9 +228,9 @@ async function losslessRepairs(context: RemedyContext): Promise<readonly Proposa
 
 async function forStartWithoutLoss(
   context: RemedyContext,
-  lossless: readonly Proposal[],
+  losslessProposals: readonly Proposal[],
 ): Promise<readonly Proposal[]> {
-  const repairs = [...lossless, ...(await forRisks(context))]
+  const repairs = [...losslessProposals, ...(await forRisks(context))]
   if (context.harmfulCodes.has('data.no-logs')) {
     return [...repairs, ...missingLogsProposals(context), backupProposal(context.serverPaths)]
   }
@@ -231,10 +241,10 @@ async function forStartWithLoss(context: RemedyContext, repairs: readonly Propos
   const { start, losses } = context
   // Transactions also fail on a snapshot whose content is older than the zxid in its name.
   const suspectsSnapshot = repairs.length === 0 && losses.every(({ path }) => path !== undefined)
-  const lossless = suspectsSnapshot ? await fromOlderSnapshot(context, 'data.snapshot-name') : repairs
+  const losslessProposals = suspectsSnapshot ? await fromOlderSnapshot(context, 'data.snapshot-name') : repairs
 
-  const proposals = [...lossless, ...resyncProposals(context), ...rebuildProposals(context)]
+  const proposals = [...losslessProposals, ...resyncProposals(context), ...rebuildProposals(context)]
   if (hasGaps(start) || logsWithSkippedRecords(context).length > 0) proposals.push(...truncateProposals(context))
-  if (lossless.length === 0) proposals.push(backupProposal(context.serverPaths))
+  if (losslessProposals.length === 0) proposals.push(backupProposal(context.serverPaths))
   return proposals
 }

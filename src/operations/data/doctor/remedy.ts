@@ -88,15 +88,22 @@ export interface DoctorArguments {
 }
 
 /** Builds the `data repair` command for a remedy, with the doctor's arguments. */
-export function repairCommand(given: DoctorArguments, code: string, peers: readonly string[] = []): string {
-  const named = peers.map((peer) => `--peer ${quoted(peer)}`)
-  return ['zkops data repair', quoted(given.dir), '--remedy', code, ...flagsOf(given), ...named].join(' ')
+export function repairCommand(doctorArguments: DoctorArguments, code: string, peers: readonly string[] = []): string {
+  const peerFlags = peers.map((peer) => `--peer ${quoted(peer)}`)
+  return [
+    'zkops data repair',
+    quoted(doctorArguments.dir),
+    '--remedy',
+    code,
+    ...flagsOf(doctorArguments),
+    ...peerFlags,
+  ].join(' ')
 }
 
 /** Builds the `data doctor` command, optionally with an additional JVM flag. */
-export function doctorCommand(given: DoctorArguments, jvmFlag?: string): string {
-  const jvmFlags = [...given.jvmFlags, ...(jvmFlag === undefined ? [] : [jvmFlag])]
-  return ['zkops data doctor', quoted(given.dir), ...flagsOf({ ...given, jvmFlags })].join(' ')
+export function doctorCommand(doctorArguments: DoctorArguments, jvmFlag?: string): string {
+  const jvmFlags = [...doctorArguments.jvmFlags, ...(jvmFlag === undefined ? [] : [jvmFlag])]
+  return ['zkops data doctor', quoted(doctorArguments.dir), ...flagsOf({ ...doctorArguments, jvmFlags })].join(' ')
 }
 
 /** Builds the command that creates a first snapshot from the logs, for a server of `releaseLine`. */
@@ -106,9 +113,11 @@ export function seedCommand({ dir, config, logDir }: DoctorArguments, releaseLin
 }
 
 function flagsOf({ dir, config, logDir, server, role, user, jvmFlags }: DoctorArguments): readonly string[] {
-  const named = { config: config === dir ? undefined : config, 'log-dir': logDir, zookeeper: server, role, user }
+  const flagValues = { config: config === dir ? undefined : config, 'log-dir': logDir, zookeeper: server, role, user }
   return [
-    ...Object.entries(named).flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag} ${quoted(value)}`])),
+    ...Object.entries(flagValues).flatMap(([flag, value]) =>
+      value === undefined ? [] : [`--${flag} ${quoted(value)}`],
+    ),
     ...jvmFlags.map((flag) => `--jvm-flag=${quoted(flag)}`),
   ]
 }

@@ -9,14 +9,15 @@ import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { findGaps, isTornRecord } from '../../log/repair/gaps.ts'
 import { type SalvagedLog, salvageAll } from '../../log/repair/salvaged.ts'
-import { damagedLogs, isCovered, type RemedyContext, repairProposal } from './proposals.ts'
+import { damagedLogs, isCovered } from './log-chain.ts'
+import { type RemedyContext, repairProposal } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 
 /** True if every record is verified, and the only remainder is an incomplete record at the end. */
 export async function isRepairable(files: readonly string[], options: ReadOptions): Promise<boolean> {
-  const salvaged = await salvageAll(files.map(logFile), options)
-  if (findGaps(salvaged).length > 0) return false
-  for (const log of salvaged) if (!(await isFullyRecoverable(log, options))) return false
+  const salvagedLogs = await salvageAll(files.map(logFile), options)
+  if (findGaps(salvagedLogs).length > 0) return false
+  for (const log of salvagedLogs) if (!(await isFullyRecoverable(log, options))) return false
   return true
 }
 
@@ -24,12 +25,15 @@ async function isFullyRecoverable(
   { survey, chain, rejected }: SalvagedLog,
   { juteMaxbuffer, signal }: ReadOptions,
 ): Promise<boolean> {
-  const end = chain.at(-1)?.to
-  if (end === undefined) return false
+  const recordsEnd = chain.at(-1)?.to
+  if (recordsEnd === undefined) return false
   for (const range of rejected) {
     // Zeros between consecutive records lose no data, and every server writes the same header.
-    if (range.from < end && !range.zero && range.to > LOG_HEADER_BYTES) return false
-    if (range.from >= end && !(await isTornRecord(survey.log.file, range, payloadLimit(juteMaxbuffer), signal))) {
+    if (range.from < recordsEnd && !range.zero && range.to > LOG_HEADER_BYTES) return false
+    if (
+      range.from >= recordsEnd &&
+      !(await isTornRecord(survey.log.file, range, payloadLimit(juteMaxbuffer), signal))
+    ) {
       return false
     }
   }
@@ -50,15 +54,16 @@ export async function trimProposals(context: RemedyContext): Promise<readonly Pr
   const { start, options } = context
   const snapshotZxid = start.picked?.snapshot?.nameZxid
   const [file] = damagedLogs(start)
-  const read = start.replayed?.logs.find(({ log }) => log.file === file)
+  const replayedLog = start.replayed?.logs.find(({ log }) => log.file === file)
   if (snapshotZxid === undefined || file === undefined) return []
   if (isDirectorySync(file) || isCovered(file, start)) return []
-  // The replay reached the snapshot's zxid, so the damage is after it.
-  if ((read!.lastZxid ?? read!.log.nameZxid - 1n) >= snapshotZxid) return []
-  const [salvaged] = await salvageAll([logFile(file)], readOptions(options))
+  const zxidBeforeDamage = replayedLog!.lastZxid ?? replayedLog!.log.nameZxid - 1n
+  if (zxidBeforeDamage >= snapshotZxid) return []
+
+  const [salvagedLog] = await salvageAll([logFile(file)], readOptions(options))
   // Servers cannot read a compressed log, and its record offsets are not file offsets.
-  if (salvaged!.survey.bytes !== statSync(file).size) return []
-  const run = salvaged!.chain.findLast(({ firstZxid }) => firstZxid <= snapshotZxid + 1n)
+  if (salvagedLog!.survey.bytes !== statSync(file).size) return []
+  const run = salvagedLog!.chain.findLast(({ firstZxid }) => firstZxid <= snapshotZxid + 1n)
   if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < snapshotZxid) return []
   const why = 'removes the damaged start of the log: the loaded snapshot contains all of those transactions'
   const operation = { kind: 'trim', file, offset: run.from, firstZxid: run.firstZxid } as const

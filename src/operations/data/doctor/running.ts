@@ -26,7 +26,7 @@ export function loadedBy({ context: { start, losses }, serverPaths }: Examinatio
 }
 
 /** A simulation for another release, other limits or other logs says nothing about the running server. */
-function isOwnStart(
+function simulatesRunningServer(
   { settings, serverPaths: { layout }, result }: Examination,
   { answer, survey }: StopEvidence,
 ): boolean {
@@ -34,8 +34,8 @@ function isOwnStart(
   const isOtherRelease = result.evidence.releases.status === 'given' && !answer?.version?.startsWith(`${release.line}.`)
   const hasOtherLimit =
     result.prediction.outcome === 'refuses' && survey?.flags.some((flag) => flag.includes('jute.maxbuffer'))
-  const logs = (layout.root ?? '') + survey?.dataLogDir?.path
-  return !isOtherRelease && !hasOtherLimit && isSamePath(logs, layout.dataLogDir.value)
+  const serverLogDir = (layout.root ?? '') + survey?.dataLogDir?.path
+  return !isOtherRelease && !hasOtherLimit && isSamePath(serverLogDir, layout.dataLogDir.value)
 }
 
 export function withRunningServer(
@@ -44,23 +44,28 @@ export function withRunningServer(
   running: RunningServer,
 ): DoctorResult {
   const { evidence, flags } = running
-  const stop = judgeStop({ ...evidence, loaded: isOwnStart(examination, evidence) ? loadedBy(examination) : undefined })
-  const moved = judgeMember({ ...evidence, expected: null, storesMembership: false }).find(
+  const stopVerdict = judgeStop({
+    ...evidence,
+    loaded: simulatesRunningServer(examination, evidence) ? loadedBy(examination) : undefined,
+  })
+  const directoryCheck = judgeMember({ ...evidence, expected: null, storesMembership: false }).find(
     ({ question }) => question === 'data-directory',
   )
-  const isDirectoryChanged = moved?.answer === 'no' && moved.fault === 'moved-data'
-  if (evidence.answer !== null && isDirectoryChanged && !moved.stop) {
-    const findings = [saveFinding('data.directory-changed', 'error', moved.problem), ...result.findings]
+  const isDirectoryChanged = directoryCheck?.answer === 'no' && directoryCheck.fault === 'moved-data'
+  if (evidence.answer !== null && isDirectoryChanged && !directoryCheck.stop) {
+    const findings = [saveFinding('data.directory-changed', 'error', directoryCheck.problem), ...result.findings]
     // The remedies would repair a directory that the server does not use.
     return { ...result, findings, remedies: [], followUps: [] }
   }
-  if (stop.answer === 'yes') return result
-  if (stop.answer === 'unknown') {
+
+  if (stopVerdict.answer === 'yes') return result
+  if (stopVerdict.answer === 'unknown') {
     if (evidence.survey?.process === undefined) return result
-    const message = `not checked whether the running server has more than its files: ${stop.why}`
+    const message = `not checked whether the running server has more than its files: ${stopVerdict.why}`
     return { ...result, findings: [...result.findings, saveFinding('data.not-compared', 'info', message)] }
   }
-  const { problem, remedy, command } = stopWarning('the server', stop, flags)
+
+  const { problem, remedy, command } = stopWarning('the server', stopVerdict, flags)
   const finding = saveFinding(SAVE_TREE, 'error', problem, { remedy, evidence: { safeToStop: false } })
   const why = 'makes the running server write a snapshot, and verifies it'
   return {
@@ -75,8 +80,8 @@ const SAVE_FIRST = 'Save the tree first, and then run the doctor again.'
 
 /** Puts the warning before an error about a directory that was deleted under the server. */
 export function withStopWarning(error: unknown, { evidence, flags }: RunningServer): unknown {
-  const stop = judgeStop(evidence)
-  if (stop.answer !== 'no' || !isKind(error, 'input')) return error
-  const { problem, remedy } = stopWarning('the server', stop, flags)
+  const stopVerdict = judgeStop(evidence)
+  if (stopVerdict.answer !== 'no' || !isKind(error, 'input')) return error
+  const { problem, remedy } = stopWarning('the server', stopVerdict, flags)
   return new ZkopsError(error.code, `${problem}; ${error.message}`, { hint: remedy })
 }

@@ -9,15 +9,14 @@ import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { verifyLogs } from '../../log/verify.ts'
 import { restoreTree } from '../member-tree.ts'
+import { isShort, trailingShortLogs } from './log-chain.ts'
 import {
   commandProposal,
-  isShort,
   quarantineDirectories,
   quarantineShortLogs,
   quarantineSnapshots,
   type RemedyContext,
   resyncProposals,
-  trailingShortLogs,
 } from './proposals.ts'
 import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
 import { isRepairable, readOptions } from './repairable.ts'
@@ -25,9 +24,9 @@ import { isRepairable, readOptions } from './repairable.ts'
 /** Covers both unusable and missing snapshots. */
 export async function withoutSnapshot(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, serverPaths, options } = context
-  const short = trailingShortLogs(start.logs)
-  if (short.length === start.logs.length && short.length > 0 && start.refusal?.code === 'data.no-snapshot') {
-    return [...resyncProposals(context), quarantineShortLogs(context, 'log.empty', short)]
+  const shortLogs = trailingShortLogs(start.logs)
+  if (shortLogs.length === start.logs.length && shortLogs.length > 0 && start.refusal?.code === 'data.no-snapshot') {
+    return [...resyncProposals(context), quarantineShortLogs(context, 'log.empty', shortLogs)]
   }
   const { digests, lastZxidBlock } = options.settings
   if (lastZxidBlock && !digests && start.refusal?.code === 'data.no-valid-snapshot') {
@@ -39,12 +38,12 @@ export async function withoutSnapshot(context: RemedyContext): Promise<readonly 
   // A server tries at most 100 snapshots, even if an older one is intact.
   const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
   const { snapshots } = start.listings
-  const seen = snapshotsIn(snapshots, options.settings.longNames).length
-  if (seen > skippedSnapshots.length && skippedSnapshots.length > 0) {
+  const recognizedCount = snapshotsIn(snapshots, options.settings.longNames).length
+  if (recognizedCount > skippedSnapshots.length && skippedSnapshots.length > 0) {
     return [...quarantineSnapshots(context, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(context)]
   }
   // A newer release has compressed the snapshots.
-  if (snapshotsIn(snapshots, true).length > seen) {
+  if (snapshotsIn(snapshots, true).length > recognizedCount) {
     return [...(await forOldRelease(context)), ...resyncProposals(context)]
   }
   return fromLogsAlone(context)
@@ -55,13 +54,13 @@ async function fromLogsAlone(context: RemedyContext): Promise<readonly Proposal[
   const { start } = context
   const directories = start.logs.map(({ file }) => file).filter(isDirectorySync)
   if (directories.length > 0) return quarantineDirectories(context, 'log.directory', directories)
-  const empty = start.logs.filter(isShort)
-  if (empty.length > 0) return [quarantineShortLogs(context, 'log.empty', empty), ...resyncProposals(context)]
-  const first = start.logs[0]?.nameZxid
-  const complete = first !== undefined && isInitialZxid(first)
-  if (!complete) return resyncProposals(context)
-  const damaged = await fromDamagedLogs(context)
-  if (damaged !== undefined) return [...resyncProposals(context), ...damaged]
+  const shortLogs = start.logs.filter(isShort)
+  if (shortLogs.length > 0) return [quarantineShortLogs(context, 'log.empty', shortLogs), ...resyncProposals(context)]
+  const firstZxid = start.logs[0]?.nameZxid
+  const isFromBeginning = firstZxid !== undefined && isInitialZxid(firstZxid)
+  if (!isFromBeginning) return resyncProposals(context)
+  const damageProposals = await fromDamagedLogs(context)
+  if (damageProposals !== undefined) return [...resyncProposals(context), ...damageProposals]
   return [await seedProposal(context), ...resyncProposals(context)]
 }
 
@@ -69,11 +68,13 @@ async function seedProposal({ start, given, options }: RemedyContext): Promise<P
   const { line } = options.settings.release
   const command = seedCommand(given, line)
   const why = 'the logs begin with the first transaction, so a snapshot can be built from them'
-  let last = 0n
-  for (const log of start.logs) last = maxOf(last, (await lastIntactZxid(log, options)) ?? 0n)
-  const newest = snapshotFilesIn(start.listings.snapshots)[0]?.nameZxid ?? 0n
-  const isAhead = newest > last && counterOf(newest) !== 0n
-  const loses = isAhead ? `${hex64(last + 1n)}..${hex64(newest)}, which exist only in an unusable snapshot` : NOTHING
+  let lastLoggedZxid = 0n
+  for (const log of start.logs) lastLoggedZxid = maxOf(lastLoggedZxid, (await lastIntactZxid(log, options)) ?? 0n)
+  const snapshotZxid = snapshotFilesIn(start.listings.snapshots)[0]?.nameZxid ?? 0n
+  const isAhead = snapshotZxid > lastLoggedZxid && counterOf(snapshotZxid) !== 0n
+  const loses = isAhead
+    ? `${hex64(lastLoggedZxid + 1n)}..${hex64(snapshotZxid)}, which exist only in an unusable snapshot`
+    : NOTHING
   return { code: 'data.seed', kind: 'change', command, loses, why, operation: { kind: 'seed', zookeeper: line } }
 }
 
@@ -83,23 +84,28 @@ async function fromDamagedLogs({
   serverPaths,
   options,
 }: RemedyContext): Promise<readonly Proposal[] | undefined> {
-  const common = readOptions(options)
+  const reading = readOptions(options)
   const logs = start.logs.map(({ file }) => file).filter((file) => !isDirectorySync(file))
-  const { verdict, files, gaps } = await verifyLogs({ logPaths: logs, ...common })
+  const { verdict, files, gaps } = await verifyLogs({ logPaths: logs, ...reading })
   if (verdict !== 'damaged') return undefined
-  const damaged = files.filter(({ tail }) => tail === 'damaged').map(({ file }) => file)
-  if (damaged.length > 0 && (await isRepairable(damaged, common))) {
+  const damagedFiles = files.filter(({ tail }) => tail === 'damaged').map(({ file }) => file)
+  if (damagedFiles.length > 0 && (await isRepairable(damagedFiles, reading))) {
     const why =
       'checksums verify every record: writes intact logs, from which zkops data seed can then build a snapshot'
     const command = `zkops log salvage ${quoted(serverPaths.logs)} --output ${quoted(restoredPath(serverPaths))}`
     return [commandProposal('change', command, NOTHING, why)]
   }
-  const read = files.slice(0, damaged.length === 0 ? undefined : files.findIndex(({ file }) => file === damaged[0]) + 1)
-  const last = read.findLast(({ lastZxid }) => lastZxid !== null)?.lastZxid ?? 0n
-  const after = minOf(last, gaps.find(({ expectedNormal }) => !expectedNormal)?.after ?? last)
+
+  const firstDamagedIndex = files.findIndex(({ tail }) => tail === 'damaged')
+  const replayableFiles = damagedFiles.length === 0 ? files : files.slice(0, firstDamagedIndex + 1)
+  const lastLoggedZxid = replayableFiles.findLast(({ lastZxid }) => lastZxid !== null)?.lastZxid ?? 0n
+  const lastKeptZxid = minOf(
+    lastLoggedZxid,
+    gaps.find(({ expectedNormal }) => !expectedNormal)?.after ?? lastLoggedZxid,
+  )
   const command = buildCommand(serverPaths, '--accept-loss')
   const why = 'builds a directory from the logs before the damage, to replace this one'
-  return [commandProposal('change', command, `every transaction after ${hex64(after)}`, why)]
+  return [commandProposal('change', command, `every transaction after ${hex64(lastKeptZxid)}`, why)]
 }
 
 async function forOldRelease({ serverPaths, options }: RemedyContext): Promise<readonly Proposal[]> {

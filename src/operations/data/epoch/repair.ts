@@ -42,7 +42,8 @@ import { groupBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
-import { ENSEMBLE_DATA, type EpochOptions, type MemberEpochs, othersThan, peerEpochs, readEpochs } from './inspect.ts'
+import { type EpochOptions, type MemberEpochs, othersThan, readEpochs } from './inspect.ts'
+import { ENSEMBLE_DATA, peerEpochs } from './suspicious.ts'
 import { type EpochWrite, epochWrites } from './values.ts'
 
 interface Target extends EpochWrite {
@@ -77,13 +78,13 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
     locks.set(await readEpochs(location, { ...options, depth: 'whole' }), runLocked)
   }
   const members = [...locks.keys()]
-  const selected = members.slice(0, options.firstOnly ? 1 : undefined)
-  const targets = selected.flatMap((member): Target[] => {
+  const selectedMembers = options.firstOnly ? members.slice(0, 1) : members
+  const targets = selectedMembers.flatMap((member): Target[] => {
     const writes = epochWrites(member, othersThan(member, members))
     return writes.map((write) => ({ ...write, member, file: join(member.location.snapshots, write.name) }))
   })
-  const touched = members.filter((member) => targets.some((target) => target.member === member))
-  const { objections, notes } = await judgeOrigins(touched, members, options.running)
+  const changedMembers = members.filter((member) => targets.some((target) => target.member === member))
+  const { objections, notes } = await judgeOrigins(changedMembers, members, options.running)
   const plan = makePlan({
     kind: 'epoch repair',
     base: {
@@ -94,19 +95,15 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
     undo: 'The original files are kept in zkops-undo in the data directory; zkops data undo restores them.',
   })
 
-  const unknown = unknownLayoutRefusal(selected, touched)
-  if (unknown !== undefined) return refusedChange(plan, unknown)
+  const layoutRefusal = unknownLayoutRefusal(selectedMembers, changedMembers)
+  if (layoutRefusal !== undefined) return refusedChange(plan, layoutRefusal)
   if (members.every(({ location }) => isBlank(location.layout))) throw blankError(members[0]!.location.directory)
-  for (const member of touched) {
-    const root = rootOf(member.location.snapshots)
-    const refused =
-      (await runningRefusalAt(member.location)) ??
-      (await unfinishedRefusal(root)) ??
-      (await unverifiedZxidRefusal(member, options))
+  for (const member of changedMembers) {
+    const refused = await memberRefusal(member, options)
     if (refused !== undefined) return refusedChange(plan, refused)
   }
 
-  const directories = touched.flatMap(({ location }) => [location.snapshots, location.logs])
+  const directories = changedMembers.flatMap(({ location }) => [location.snapshots, location.logs])
   const change = {
     plan: withNotes(plan, notes),
     refused: null,
@@ -115,23 +112,33 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
     apply: () => apply(targets, locks, options.signal),
   }
   if (objections.length === 0) return change
-  const typed = options.directories[0] ?? options.config!
-  if (options.acceptLoss) return { ...change, plan: withNotes(change.plan, objections), typed }
-  const command = `${options.command ?? commandOf(options)} --accept-loss --confirm ${quoted(typed)}`
+
+  const confirmation = options.directories[0] ?? options.config!
+  if (options.acceptLoss) return { ...change, plan: withNotes(change.plan, objections), typed: confirmation }
+  const command = `${options.command ?? commandOf(options)} --accept-loss --confirm ${quoted(confirmation)}`
   const why = `${objections.join('; ')}. The data may be from another ensemble: zkops data doctor proposes a quarantine or a resync. If this is a deliberate restore, to accept the loss, run: ${command}`
   return refusedPreview(plan, refusal('loss', why))
 }
 
+async function memberRefusal(member: MemberEpochs, options: EpochOptions): Promise<Refusal | undefined> {
+  const { location } = member
+  return (
+    (await runningRefusalAt(location)) ??
+    (await unfinishedRefusal(rootOf(location.snapshots))) ??
+    (await unverifiedZxidRefusal(member, options))
+  )
+}
+
 /** A freshly restored member has no logs yet, which matters only if its files are changed. */
 function unknownLayoutRefusal(
-  selected: readonly MemberEpochs[],
-  touched: readonly MemberEpochs[],
+  selectedMembers: readonly MemberEpochs[],
+  changedMembers: readonly MemberEpochs[],
 ): Refusal | undefined {
-  for (const member of selected) {
+  for (const member of selectedMembers) {
     const { layout } = member.location
-    if (layout === undefined || (isFreshRestore(layout) && !touched.includes(member))) continue
-    const unknown = unknownRefusal(layout.unknowns)
-    if (unknown !== undefined) return unknown
+    if (layout === undefined || (isFreshRestore(layout) && !changedMembers.includes(member))) continue
+    const layoutRefusal = unknownRefusal(layout.unknowns)
+    if (layoutRefusal !== undefined) return layoutRefusal
   }
   return undefined
 }
@@ -144,13 +151,13 @@ async function locationsOf({ copy, directories, ...options }: EpochRepairOptions
 
 /** Checks that the data of each repaired member is from its own ensemble. */
 async function judgeOrigins(
-  repaired: readonly MemberEpochs[],
+  changedMembers: readonly MemberEpochs[],
   members: readonly MemberEpochs[],
   running: RunningMembers | undefined,
 ): Promise<Record<'objections' | 'notes', readonly string[]>> {
   const objections: string[] = []
   const notes = running?.epochs.length === 0 ? ['no other member serves, so their epochs were not checked'] : []
-  for (const member of repaired) {
+  for (const member of changedMembers) {
     const { files, reach, location } = member
     const epochs = [...peerEpochs(othersThan(member, members)), ...(running?.epochs ?? [])]
     const acceptance = epochAcceptance(files, reach.lastZxid, epochs)
@@ -175,10 +182,10 @@ async function unverifiedZxidRefusal(
   options: EpochOptions,
 ): Promise<Refusal | undefined> {
   const { start } = await predictMember(location, options)
-  const reached = start.replayed?.lastZxid
+  const replayedZxid = start.replayed?.lastZxid
   const objection = untrustedEpochReason(start)
-  if (objection === undefined && reached === reach.lastZxid) return undefined
-  const why = `${location.directory}: ${objection?.message ?? `replaying the logs reaches only ${hex64(reached!)}`}`
+  if (objection === undefined && replayedZxid === reach.lastZxid) return undefined
+  const why = `${location.directory}: ${objection?.message ?? `replaying the logs reaches only ${hex64(replayedZxid!)}`}`
   const counterexample = objection?.file === undefined ? null : { finding: objection.code, file: objection.file }
   return { code: 'refused.unproven', why, counterexample }
 }
@@ -186,7 +193,11 @@ async function unverifiedZxidRefusal(
 async function apply(targets: readonly Target[], locks: ReadonlyMap<MemberEpochs, RunLocked>, signal: AbortSignal) {
   const byMember = groupBy(targets, ({ member }) => member)
   const bundles: Bundle[] = []
-  for (const [member, own] of byMember) bundles.push(await locks.get(member)!(() => write(member, own, signal)))
+  for (const [member, memberTargets] of byMember) {
+    const runLocked = locks.get(member)!
+    bundles.push(await runLocked(() => writeEpochFiles(member, memberTargets, signal)))
+  }
+
   const verified: Check[] = []
   for (const { file, value } of targets) {
     verified.push({ check: file, ok: (await readFile(file, 'utf8')) === String(value), detail: `contains ${value}` })
@@ -202,7 +213,7 @@ async function apply(targets: readonly Target[], locks: ReadonlyMap<MemberEpochs
   return { stepsDone: targets.length, verified, journal: bundles.at(-1)?.directory ?? null, undo }
 }
 
-async function write(member: MemberEpochs, targets: readonly Target[], signal: AbortSignal): Promise<Bundle> {
+async function writeEpochFiles(member: MemberEpochs, targets: readonly Target[], signal: AbortSignal): Promise<Bundle> {
   throwIfRefused(await runningRefusalAt(member.location))
   const changes: FileChange[] = []
   for (const { file, value } of targets) {

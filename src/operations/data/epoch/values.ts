@@ -14,7 +14,8 @@
 import { type EpochFiles, numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { signedEpochOf } from '../../../datadir/startup/epoch/start.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import { highestKnownEpoch, type MemberEpochs } from './inspect.ts'
+import type { MemberEpochs } from './inspect.ts'
+import { highestKnownEpoch } from './suspicious.ts'
 
 export interface EpochWrite {
   readonly name: 'currentEpoch' | 'acceptedEpoch'

@@ -1,17 +1,21 @@
 /* Selects the remedy that data repair applies. */
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { withPrivileges } from '../doctor/prerequisites.ts'
+import { withPrivileges } from '../doctor/privileges.ts'
 import { repairProposal, resyncProposals } from '../doctor/proposals.ts'
 import { NOTHING, type Proposal, type RepairOperation } from '../doctor/remedy.ts'
 import type { RepairOptions } from './repair.ts'
 
-const DISCARDING: ReadonlySet<RepairOperation['kind'] | undefined> = new Set(['truncate', 'rebuild', 'resync'] as const)
+const DISCARDING_KINDS: ReadonlySet<RepairOperation['kind'] | undefined> = new Set([
+  'truncate',
+  'rebuild',
+  'resync',
+] as const)
 
 function choiceHint(proposals: readonly Proposal[]): string {
   if (proposals.length === 0) return 'zkops data doctor proposes no remedies.'
-  const known = proposals.map(({ code }, i) => `${i + 1} (${code ?? 'another command'})`).join(', ')
-  return `Choose one of the proposed remedies: ${known}.`
+  const choices = proposals.map(({ code }, i) => `${i + 1} (${code ?? 'another command'})`).join(', ')
+  return `Choose one of the proposed remedies: ${choices}.`
 }
 
 /** Undefined when there is nothing to repair. */
@@ -20,13 +24,14 @@ export function choose(examination: Examination, options: RepairOptions): Propos
   const { plan, remedy } = options
   if (plan !== undefined) return chooseByRank(plan, proposals)
   if (remedy !== undefined) return chooseByCode(remedy, examination, options)
-  const first = proposals.find(({ operation }) => operation !== null) ?? proposals[0]
-  return first === undefined || options.acceptLoss ? first : (losslessAlternative(first, proposals) ?? first)
+  const firstRemedy = proposals.find(({ operation }) => operation !== null) ?? proposals[0]
+  if (firstRemedy === undefined || options.acceptLoss) return firstRemedy
+  return losslessAlternative(firstRemedy, proposals) ?? firstRemedy
 }
 
 function chooseByRank(rank: number, proposals: readonly Proposal[]): Proposal {
-  const found = proposals[rank - 1]
-  if (found !== undefined) return found
+  const proposal = proposals[rank - 1]
+  if (proposal !== undefined) return proposal
   throw new ZkopsError('usage', `invalid --plan ${rank}: no such remedy`, { hint: choiceHint(proposals) })
 }
 
@@ -39,24 +44,25 @@ function chooseByCode(
     if (options.remote === undefined) throw new ZkopsError('usage', `--remedy ${remedy} requires --member`)
     return repairProposal({ given: options }, remedy, { kind: 'resync' }, NOTHING, 'the tree is exported')
   }
+  const hasCode = ({ code }: Proposal): boolean => code === remedy
+  const proposal = proposals.find(hasCode)
+  if (proposal !== undefined) return proposal
+
+  // A resync can always be requested, because some faults show only in a comparison with other members.
+  const resync = resyncProposals({ serverPaths, given: options }).map(withPrivileges(serverPaths)).find(hasCode)
+  if (resync !== undefined) return resync
+
   // A remedy that was already applied is no longer proposed, and leaves nothing to do.
-  const found =
-    proposals.find(({ code }) => code === remedy) ??
-    // A resync can always be requested, because some faults show only in a comparison with other members.
-    resyncProposals({ serverPaths, given: options })
-      .map(withPrivileges(serverPaths))
-      .find(({ code }) => code === remedy)
-  if (found === undefined && proposals.length > 0) {
-    const hint = choiceHint(proposals)
-    throw new ZkopsError('usage', `invalid --remedy "${remedy}": not proposed for this directory`, { hint })
-  }
-  return found
+  if (proposals.length === 0) return undefined
+  const hint = choiceHint(proposals)
+  throw new ZkopsError('usage', `invalid --remedy "${remedy}": not proposed for this directory`, { hint })
 }
 
 /** Finds a higher-ranked remedy that loses nothing, if `chosen` discards data. */
 export function losslessAlternative(chosen: Proposal, proposals: readonly Proposal[]): Proposal | undefined {
-  if (!DISCARDING.has(chosen.operation?.kind)) return undefined
+  if (!DISCARDING_KINDS.has(chosen.operation?.kind)) return undefined
+  if (!proposals.includes(chosen)) return undefined
   return proposals
-    .slice(0, Math.max(0, proposals.indexOf(chosen)))
+    .slice(0, proposals.indexOf(chosen))
     .find(({ loses, prerequisite }) => loses === NOTHING && !prerequisite)
 }

@@ -20,6 +20,9 @@ import type { RunningMembers } from '../epoch/repair.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
 
+const UNKNOWN_ID = -1
+const UNKNOWN_ZXID = -1n
+
 /** Checks whether the rest of the ensemble has all of a member's writes. */
 export type EnsembleProof = (member: {
   /** The last zxid in the member's files. */
@@ -39,27 +42,31 @@ export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsemblePro
     const { name, overview, target } = await observeTarget(live, work.signal)
     if (myid === null) return unsafeResult(`cannot identify this member of ${name}: ${dataDir} has no myid`)
     const { membership, members } = overview
-    const known = await ownMembership(examination, work)
-    if (known === null) {
+    const ownEnsemble = await ownMembership(examination, work)
+    if (ownEnsemble === null) {
       return unsafeResult(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
     }
-    const voters = membership ?? known
-    const mismatch = whyOtherEnsemble(members, voters, known, { name, dir })
+    const liveEnsemble = membership ?? ownEnsemble
+    const mismatch = whyOtherEnsemble(members, liveEnsemble, ownEnsemble, { name, dir })
     if (mismatch !== undefined) return unsafeResult(mismatch)
-    if (voters.servers.get(BigInt(myid)) === undefined) return unsafeResult(`server ${myid} is not a member of ${name}`)
+    if (liveEnsemble.servers.get(BigInt(myid)) === undefined) {
+      return unsafeResult(`server ${myid} is not a member of ${name}`)
+    }
 
-    const current = members.filter((member) => idOf(member) !== myid && isCurrentPeer(member, known, lastZxid))
-    if (!isQuorum(voters, new Set(idsOf(current)))) {
+    const currentPeers = members.filter(
+      (member) => idOf(member) !== myid && isCurrentPeer(member, ownEnsemble, lastZxid),
+    )
+    if (!isQuorum(liveEnsemble, new Set(idsOf(currentPeers)))) {
       return unsafeResult(
-        `${name} has ${votersOf(voters).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${serverListText(current)} (no quorum)`,
+        `${name} has ${votersOf(liveEnsemble).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${serverListText(currentPeers)} (no quorum)`,
       )
     }
 
     try {
       const tree = await readMemberTree(examination.serverPaths, work)
-      const objections = await objectionsTo(current, tree, myid, lastZxid, target, work)
+      const objections = await objectionsTo(currentPeers, tree, myid, lastZxid, target, work)
       const claim = `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}`
-      return judgeObjections(current, objections, voters, claim)
+      return judgeObjections(currentPeers, objections, liveEnsemble, claim)
     } catch (error) {
       return comparisonFailure(error, name)
     }
@@ -68,45 +75,46 @@ export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsemblePro
 
 const unsafeResult = (evidence: string): EnsembleEvidence => ({ safe: false, evidence })
 
-/** `voters` is the membership of the running servers, and `known` is that in the member's own files. */
+/** `liveEnsemble` is the membership of the running servers, and `ownEnsemble` is that in the member's own files. */
 function whyOtherEnsemble(
   members: readonly ObservedMember[],
-  voters: Ensemble,
-  known: Ensemble,
+  liveEnsemble: Ensemble,
+  ownEnsemble: Ensemble,
   { name, dir }: { readonly name: string; readonly dir: string },
 ): string | undefined {
-  const foreignMember = members.find((member) => isInEnsemble(member, known) === false)
-  if (foreignMember === undefined && similarity(voters, known) > 0) return undefined
+  const foreignMember = members.find((member) => isInEnsemble(member, ownEnsemble) === false)
+  if (foreignMember === undefined && similarity(liveEnsemble, ownEnsemble) > 0) return undefined
   const memberLabel = foreignMember === undefined ? name : memberName(foreignMember)
   return `${memberLabel} belongs to a different ensemble than ${dir}, which lists other member addresses`
 }
 
-/** Whether the server leads or follows in the `known` ensemble under its expected id, and has reached `lastZxid`. */
-function isCurrentPeer(member: ObservedMember, known: Ensemble, lastZxid: bigint): boolean {
-  if (isInEnsemble(member, known) !== true || !isInQuorum(member)) return false
+/** Whether the server leads or follows in `ownEnsemble` under its expected id, and has reached `lastZxid`. */
+function isCurrentPeer(member: ObservedMember, ownEnsemble: Ensemble, lastZxid: bigint): boolean {
+  if (isInEnsemble(member, ownEnsemble) !== true || !isInQuorum(member)) return false
   const hasExpectedId = (member.answer?.id ?? idOf(member)) === idOf(member)
-  return hasExpectedId && (member.answer?.zxid ?? -1n) >= lastZxid
+  const zxid = member.answer?.zxid ?? UNKNOWN_ZXID
+  return hasExpectedId && zxid >= lastZxid
 }
 
 /** The `claim` is proven if the peers without an objection form a quorum, and there is none against the leader. */
 function judgeObjections(
   peers: readonly ObservedMember[],
   objections: ReadonlyMap<ObservedMember, Objection>,
-  voters: Ensemble,
+  liveEnsemble: Ensemble,
   claim: string,
 ): EnsembleEvidence {
   const holders = peers.filter((member) => !objections.has(member))
   const lackingLeader = peers.find((member) => stateOf(member) === 'leading' && objections.has(member))
-  if (lackingLeader === undefined && isQuorum(voters, new Set(idsOf(holders)))) {
+  if (lackingLeader === undefined && isQuorum(liveEnsemble, new Set(idsOf(holders)))) {
     return { safe: true, evidence: `${claim}: ${serverListText(holders)}` }
   }
 
-  const all = [...objections.values()]
-  const lacking = all.every((objection) => objection.lacking)
-    ? all.flatMap((objection) => objection.lacking!)
+  const allObjections = [...objections.values()]
+  const missingWrites = allObjections.every((objection) => objection.lacking)
+    ? allObjections.flatMap((objection) => objection.lacking!)
     : undefined
-  const { evidence } = lackingLeader === undefined ? all[0]! : objections.get(lackingLeader)!
-  return { ...unsafeResult(evidence), lacking }
+  const { evidence } = lackingLeader === undefined ? allObjections[0]! : objections.get(lackingLeader)!
+  return { ...unsafeResult(evidence), lacking: missingWrites }
 }
 
 function comparisonFailure(error: unknown, name: string): EnsembleEvidence {
@@ -131,23 +139,25 @@ export async function runningMembers(
 const isInQuorum = (member: ObservedMember): boolean => ['leading', 'following'].includes(stateOf(member))
 
 const idsOf = (members: readonly ObservedMember[]): bigint[] =>
-  members.map((member) => BigInt(idOf(member) ?? -1)).sort(ascending)
+  members.map((member) => BigInt(idOf(member) ?? UNKNOWN_ID)).sort(ascending)
 
 const serverListText = (members: readonly ObservedMember[]): string =>
   members.length === 0 ? 'none' : `server ${idsOf(members).join(', ')}`
 
 /**
- * Whether the server belongs to the `known` ensemble; undefined if that cannot be determined. The check uses the
+ * Whether the server belongs to `ownEnsemble`; undefined if that cannot be determined. The check uses the
  * membership that the server reports, or its quorum port in 3.4. If it reports neither, its host must match.
  */
-function isInEnsemble(member: ObservedMember, known: Ensemble): boolean | undefined {
+function isInEnsemble(member: ObservedMember, ownEnsemble: Ensemble): boolean | undefined {
   const { answer, address } = member
   if (answer === null) return undefined
-  if (answer.membership !== null) return similarity(answer.membership, known) > 0
-  const addresses = known.servers.get(BigInt(idOf(member) ?? -1))?.addresses ?? []
+  if (answer.membership !== null) return similarity(answer.membership, ownEnsemble) > 0
+  const addresses = ownEnsemble.servers.get(BigInt(idOf(member) ?? UNKNOWN_ID))?.addresses ?? []
   const port = answer.settings.get('quorumPort')
   if (port !== undefined) return addresses.some(({ quorumPort }) => quorumPort === Number(port))
-  return addresses.some(({ host }) => normalizeHost(host) === normalizeHost(address.host)) || undefined
+  // A host can have several names, so a different name proves nothing.
+  const hasSameHost = addresses.some(({ host }) => normalizeHost(host) === normalizeHost(address.host))
+  return hasSameHost ? true : undefined
 }
 
 /**
@@ -156,11 +166,11 @@ function isInEnsemble(member: ObservedMember, known: Ensemble): boolean | undefi
  * `input.*` if a snapshot cannot be read.
  */
 async function ownMembership({ serverPaths, start }: Examination, work: ReadOptions): Promise<Ensemble | null> {
-  const configured = serverPaths.config?.member.ensemble
-  if (configured !== undefined && configured.servers.size > 0) return configured
+  const configuredEnsemble = serverPaths.config?.member.ensemble
+  if (configuredEnsemble !== undefined && configuredEnsemble.servers.size > 0) return configuredEnsemble
   for (const snapshot of snapshotFilesIn(start.listings.snapshots)) {
-    const found = await configIn(snapshot, work)
-    if (found !== null) return found
+    const membership = await configIn(snapshot, work)
+    if (membership !== null) return membership
   }
   return null
 }

@@ -19,10 +19,11 @@ import { lossOf, quarantineStep, type RepairPlan, refusedPlan, replacementChange
 
 /** Refuses new logs that would overwrite a log which they do not replace. */
 export function nameConflict(names: readonly string[], logs: readonly string[], into: string): RepairPlan | undefined {
-  const own = new Set(logs.map((file) => basename(file)))
-  const name = names.find((newName) => !own.has(newName) && existsSync(join(into, newName)))
+  const replacedNames = new Set(logs.map((file) => basename(file)))
+  const name = names.find((newName) => !replacedNames.has(newName) && existsSync(join(into, newName)))
+  if (name === undefined) return undefined
   const why = `${name} already exists: two logs begin with the same zxid`
-  return name === undefined ? undefined : refusedPlan(refusal('same-name', why, { name }), LOSES_NOTHING)
+  return refusedPlan(refusal('same-name', why, { name }), LOSES_NOTHING)
 }
 
 /** Repairs only the framing around verified records. */
@@ -31,14 +32,14 @@ export async function planFraming(
   { serverPaths }: Examination,
   work: ReadOptions,
 ): Promise<RepairPlan> {
-  const salvaged = await salvageAll(logs.map(logFile), work)
-  const drafts = draftsOf(salvaged)
+  const salvagedLogs = await salvageAll(logs.map(logFile), work)
+  const drafts = draftsOf(salvagedLogs)
   const names = drafts.map(({ name }) => name)
   const conflict = nameConflict(names, logs, serverPaths.logs)
   if (conflict !== undefined) return conflict
   return writingPlan({
     steps: stepsOf(drafts, [], serverPaths.logs),
-    findings: salvaged.flatMap(salvageFindings).filter(({ code }) => code === 'log.mended'),
+    findings: salvagedLogs.flatMap(salvageFindings).filter(({ code }) => code === 'log.mended'),
     reaches: drafts.at(-1)?.lastZxid ?? null,
     stageChanges: async (stagingDir) => {
       const output = join(stagingDir, 'logs')
@@ -62,7 +63,7 @@ export function planByteFixes(
         return reversibleStep('write', target, detail)
       }),
     ),
-    stageChanges: copies(drafts, [...fixes.keys()], serverPaths.logs, signal),
+    stageChanges: stageCopies(drafts, [...fixes.keys()], serverPaths.logs, signal),
   })
 }
 
@@ -84,12 +85,12 @@ export function planTrim(
   return writingPlan({
     steps,
     mayLeaveDamage: true,
-    stageChanges: copies([{ name, pieces }], [file], serverPaths.logs, signal),
+    stageChanges: stageCopies([{ name, pieces }], [file], serverPaths.logs, signal),
   })
 }
 
 /** Returns a step that writes the replacements for `logs` in the directory `into`. */
-function copies(
+function stageCopies(
   drafts: readonly FileDraft[],
   logs: readonly string[],
   into: string,
@@ -125,8 +126,8 @@ export async function planLogPatch(
   stagingDir: string,
 ): Promise<RepairPlan> {
   const { serverPaths } = examination
-  const plan = (output: string) => planPatch({ ...work, logPaths: logs, peers, output })
-  const change = await plan(join(stagingDir, 'logs'))
+  const planPatchInto = (output: string) => planPatch({ ...work, logPaths: logs, peers, output })
+  const change = await planPatchInto(join(stagingDir, 'logs'))
   const writeSteps = change.plan.steps.filter(({ action }) => action === 'write')
   const names = writeSteps.map(({ target }) => basename(target))
   const conflict = nameConflict(names, logs, serverPaths.logs)
@@ -134,27 +135,28 @@ export async function planLogPatch(
   if (conflict !== undefined) return conflict
   const isLossless = !change.findings.some(({ code }) => code === 'log.lost')
   const { loses } = change.plan
-  const open = loses.firstZxid !== null && loses.lastZxid === null
-  const known = open ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
+  const isOpenEnded = loses.firstZxid !== null && loses.lastZxid === null
+  const boundedLoss = isOpenEnded ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
   return writingPlan({
     steps: writeSteps.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
     // Dropping bytes that are not records loses nothing.
-    loses: isLossless ? LOSES_NOTHING : known,
+    loses: isLossless ? LOSES_NOTHING : boundedLoss,
     findings: change.findings.filter(({ code }) => code === 'log.patched' || code === 'log.lost'),
     mustStartCleanly: isLossless,
     stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
-      await (await plan(output)).apply()
+      const patch = await planPatchInto(output)
+      await patch.apply()
       return replacementChanges(logs, names, output, serverPaths.logs)
     },
   })
 }
 
 /** The loss of every transaction that is known to have existed after the truncation point. */
-export function cutLoss(cut: bigint, known: Loss, named: readonly bigint[]): Loss {
-  const zxids = [known.lastZxid ?? 0n, ...named, cut + 1n]
+export function cutLoss(cutZxid: bigint, countedLoss: Loss, knownZxids: readonly bigint[]): Loss {
+  const zxids = [countedLoss.lastZxid ?? 0n, ...knownZxids, cutZxid + 1n]
   const last = zxids.reduce(maxOf)
-  const { txns, znodes, bytes } = known
-  const all = lossOf(cut + 1n, last, { znodes, bytes })
-  return { ...all, txns: Math.max(all.txns, txns) }
+  const { txns, znodes, bytes } = countedLoss
+  const rangeLoss = lossOf(cutZxid + 1n, last, { znodes, bytes })
+  return { ...rangeLoss, txns: Math.max(rangeLoss.txns, txns) }
 }

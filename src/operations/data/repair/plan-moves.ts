@@ -10,76 +10,82 @@ import type { Start } from '../../../datadir/startup/predict.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, refusal, reversibleStep } from '../../../support/change.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { isShort } from '../doctor/proposals.ts'
+import { isShort } from '../doctor/log-chain.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
-import { type SimulationResult, simulate } from './apply.ts'
 import { quarantinedZxids } from './named-zxids.ts'
 import { lossOf, movingPlan, quarantineStep, type RepairPlan, refusedPlan, removal } from './plan.ts'
+import { type SimulationResult, simulate } from './simulate.ts'
 
 type MoveOperation = RepairOperation & { readonly kind: 'quarantine' | 'rename' }
 
+/** Every start reaches this zxid. */
+const ANY_ZXID = 0n
 const BAD_SNAPSHOT: ReadonlySet<unknown> = new Set(['data.snapshot-refused', 'data.acl-missing'])
 
 /** Simulates a start with the files moved, to determine the effect in advance. */
 export async function planMoves(
-  given: MoveOperation,
+  proposedOperation: MoveOperation,
   examination: Examination,
   work: ReadOptions,
 ): Promise<RepairPlan> {
-  const { operation, after } = await includeOlderBadSnapshots(given, examination, work)
+  const { operation, simulation } = await includeOlderBadSnapshots(proposedOperation, examination, work)
   const renames = operation.kind === 'rename' ? operation.moves : []
-  const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
-  if (taken !== undefined) return refusedPlan(refusal('target-exists', `${taken.to} already exists`), LOSES_NOTHING)
+  const blockedRename = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
+  if (blockedRename !== undefined) {
+    return refusedPlan(refusal('target-exists', `${blockedRename.to} already exists`), LOSES_NOTHING)
+  }
 
-  const wanted = await requiredZxid(operation, examination)
+  const targetZxid = await requiredZxid(operation, examination)
   const toQuarantine = operation.kind === 'quarantine' ? operation.files : operation.toQuarantine
   const renameSteps = renames.map(({ from, to }) => reversibleStep('rename', from, `to ${to}`))
   const steps = [...renameSteps, ...toQuarantine.map((file) => quarantineStep(file, sizeOf(file)))]
-  const common = movingPlan(steps, changesOf(operation))
+  const plan = movingPlan(steps, changesOf(operation))
   // Files without data may be quarantined even if that alone does not fix the start.
   const areAllEmpty =
     operation.kind === 'quarantine' && operation.files.every((file) => isShort({ file }) || isDirectorySync(file))
-  if (!removesFault(examination.start, after) && !areAllEmpty) {
-    const where = after.file === null ? '' : ` (${after.file})`
-    const why = `a server would still not start after this repair: ${after.reason}${where}`
-    return { ...common, refused: refusal('no-help', why, { reason: after.reason, file: after.file }) }
+  if (!removesFault(examination.start, simulation) && !areAllEmpty) {
+    const where = simulation.file === null ? '' : ` (${simulation.file})`
+    const why = `a server would still not start after this repair: ${simulation.reason}${where}`
+    return { ...plan, refused: refusal('no-help', why, { reason: simulation.reason, file: simulation.file }) }
   }
   // Another fault prevents the start. It is reported after the repair.
-  if (!after.serves) {
-    const uncounted = `transactions that cannot be checked until ${after.reason} is repaired`
-    return areAllEmpty ? common : { ...common, loses: { ...LOSES_NOTHING, uncounted } }
+  if (!simulation.serves) {
+    const uncounted = `transactions that cannot be checked until ${simulation.reason} is repaired`
+    return areAllEmpty ? plan : { ...plan, loses: { ...LOSES_NOTHING, uncounted } }
   }
-  return { ...common, ...outcomeOfMoves(examination.result.loss, after, wanted) }
+  return { ...plan, ...outcomeOfMoves(examination.result.loss, simulation, targetZxid) }
 }
 
 /** Whether the server starts after the moves, or at least fails on a different fault. */
-function removesFault(start: Start, after: SimulationResult): boolean {
+function removesFault(start: Start, simulation: SimulationResult): boolean {
   // The epoch files are repaired last, once the data is intact.
-  if (after.serves || after.reason?.startsWith('data.epoch-')) return true
+  if (simulation.serves || simulation.reason?.startsWith('data.epoch-')) return true
   const faultyFile = start.refusal?.file ? basename(start.refusal.file) : null
-  return after.reason !== start.refusal?.code || after.file !== faultyFile
+  return simulation.reason !== start.refusal?.code || simulation.file !== faultyFile
 }
 
-/** The moves lose what the start newly drops, and the zxids up to `wanted` that it does not reach. */
+/** The moves lose what the start newly drops, and the zxids up to `targetZxid` that it does not reach. */
 function outcomeOfMoves(
-  before: readonly Loss[],
-  after: SimulationResult,
-  wanted: bigint,
+  earlierLosses: readonly Loss[],
+  simulation: SimulationResult,
+  targetZxid: bigint,
 ): Pick<RepairPlan, 'loses' | 'reaches' | 'leavesGap' | 'mustStartCleanly'> {
-  const last = after.lastZxid ?? wanted
+  const reachedZxid = simulation.lastZxid ?? targetZxid
   const isNew = (loss: Loss) =>
-    !before.some((known) => known.firstZxid === loss.firstZxid && known.lastZxid === loss.lastZxid)
-  const added = after.losses.filter(isNew)
-  const lossBounds = added.flatMap(({ firstZxid, lastZxid }) => (firstZxid === null ? [] : [firstZxid, lastZxid!]))
-  const unreachedRange = last < wanted ? [last + 1n, wanted] : []
+    !earlierLosses.some(
+      (earlierLoss) => earlierLoss.firstZxid === loss.firstZxid && earlierLoss.lastZxid === loss.lastZxid,
+    )
+  const newLosses = simulation.losses.filter(isNew)
+  const lossBounds = newLosses.flatMap(({ firstZxid, lastZxid }) => (firstZxid === null ? [] : [firstZxid, lastZxid!]))
+  const unreachedRange = reachedZxid < targetZxid ? [reachedZxid + 1n, targetZxid] : []
   const lostZxids = [...lossBounds, ...unreachedRange].sort(ascending)
-  const lossless = lostZxids.length === 0 && added.length === 0
-  const loses = lossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? wanted)
+  const isLossless = lostZxids.length === 0 && newLosses.length === 0
+  const loses = isLossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? targetZxid)
   return {
     loses,
-    reaches: after.lastZxid,
-    leavesGap: after.losses.some(({ firstZxid }) => firstZxid === null || firstZxid <= last),
-    mustStartCleanly: lossless && after.losses.length === 0,
+    reaches: simulation.lastZxid,
+    leavesGap: simulation.losses.some(({ firstZxid }) => firstZxid === null || firstZxid <= reachedZxid),
+    mustStartCleanly: isLossless && simulation.losses.length === 0,
   }
 }
 
@@ -88,14 +94,16 @@ async function includeOlderBadSnapshots(
   operation: MoveOperation,
   examination: Examination,
   work: ReadOptions,
-): Promise<{ operation: MoveOperation; after: SimulationResult }> {
-  const after = await simulate(examination, changesOf(operation), work)
-  const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file
-  const next = join(examination.serverPaths.snapshots, name ?? '')
-  const isAnotherBadSnapshot = [examination.start.refusal?.code, after.reason].every((code) => BAD_SNAPSHOT.has(code))
-  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot) return { operation, after }
-  if (name === null || operation.files.includes(next)) return { operation, after }
-  return includeOlderBadSnapshots({ ...operation, files: [...operation.files, next] }, examination, work)
+): Promise<{ operation: MoveOperation; simulation: SimulationResult }> {
+  const simulation = await simulate(examination, changesOf(operation), work)
+  const name = simulation.reason === 'data.acl-missing' ? simulation.snapshot : simulation.file
+  const nextSnapshot = join(examination.serverPaths.snapshots, name ?? '')
+  const isAnotherBadSnapshot = [examination.start.refusal?.code, simulation.reason].every((code) =>
+    BAD_SNAPSHOT.has(code),
+  )
+  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot) return { operation, simulation }
+  if (name === null || operation.files.includes(nextSnapshot)) return { operation, simulation }
+  return includeOlderBadSnapshots({ ...operation, files: [...operation.files, nextSnapshot] }, examination, work)
 }
 
 function changesOf(operation: MoveOperation): readonly FileChange[] {
@@ -114,16 +122,18 @@ function changesOf(operation: MoveOperation): readonly FileChange[] {
 async function requiredZxid(operation: MoveOperation, examination: Examination): Promise<bigint> {
   const { start } = examination
   // A member that fails the epoch check has loaded its data by then.
-  const currentZxid = maxOf(0n, start.lastZxid ?? (start.epochs && start.replayed?.lastZxid) ?? 0n)
+  const zxidAtEpochCheck = start.epochs === null ? undefined : start.replayed?.lastZxid
+  const currentZxid = maxOf(0n, start.lastZxid ?? zxidAtEpochCheck ?? 0n)
+  // The current zxid depends on the loaded snapshot, so it is not required if that snapshot is the faulty file.
   if (operation.kind === 'rename') {
-    return operation.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : currentZxid
+    return operation.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? ANY_ZXID : currentZxid
   }
-  const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => operation.files.includes(file))
-  const isLoadedSnapshotMoved = moved.some(
+  const movedSnapshots = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => operation.files.includes(file))
+  const isLoadedSnapshotMoved = movedSnapshots.some(
     ({ file }) => file === start.picked?.snapshot?.file && start.refusal === null,
   )
-  if (isLoadedSnapshotMoved) return 0n
-  const zxids = [...moved.map(({ nameZxid }) => nameZxid), ...(await quarantinedZxids(examination))]
+  if (isLoadedSnapshotMoved) return ANY_ZXID
+  const zxids = [...movedSnapshots.map(({ nameZxid }) => nameZxid), ...(await quarantinedZxids(examination))]
   return zxids.reduce(maxOf, currentZxid)
 }
 

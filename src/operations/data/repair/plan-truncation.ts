@@ -12,7 +12,7 @@ import { hex64 } from '../../../support/bigint.ts'
 import { planChop } from '../../log/repair/chop.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { highestIntactZxid, lastVerifiedZxid } from '../doctor/proposals.ts'
+import { highestIntactZxid, lastVerifiedZxid } from '../doctor/log-chain.ts'
 import { namedZxids } from './named-zxids.ts'
 import { quarantineStep, type RepairPlan, refusedPlan, replacementChanges, writingPlan } from './plan.ts'
 import { cutLoss, nameConflict } from './plan-log-rewrite.ts'
@@ -37,89 +37,110 @@ export async function planTruncation(
   directory: string,
 ): Promise<RepairPlan> {
   const { start, serverPaths } = examination
-  const cut = lastVerifiedZxid(start)
-  const affected = await affectedLogs(examination, cut, work.signal)
-  const { truncated, dropped, covered, dangling, copies } = affected
-  const snapshots = snapshotsIn(start.listings.snapshots, true).filter(({ nameZxid }) => nameZxid > cut)
+  const cutZxid = lastVerifiedZxid(start)
+  const logGroups = await affectedLogs(examination, cutZxid, work.signal)
+  const { truncated, dropped, covered, dangling, copies } = logGroups
+  const newerSnapshots = snapshotsIn(start.listings.snapshots, true).filter(({ nameZxid }) => nameZxid > cutZxid)
 
-  const plan = (logPaths: readonly string[], output: string) => planChop({ ...work, logPaths, toZxid: cut, output })
-  const touched = start.logs
+  const planChopInto = (logPaths: readonly string[], output: string) =>
+    planChop({ ...work, logPaths, toZxid: cutZxid, output })
+  const logsWithLoss = start.logs
     .map(({ file }) => file)
     .filter((file) => truncated.includes(file) || dropped.includes(file))
-  const { loses } = (await plan(touched, join(directory, 'all'))).plan
-  const cuts = truncated.length === 0 ? undefined : await plan(truncated, join(directory, 'logs'))
-  if (cuts?.refused) return refusedPlan(cuts.refused, loses, cuts.findings)
-  const writeSteps = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
+  // The first plan only measures the loss in all of these logs. The second one provides the files to write.
+  const lossPreview = await planChopInto(logsWithLoss, join(directory, 'all'))
+  const { loses } = lossPreview.plan
+  const truncation = truncated.length === 0 ? undefined : await planChopInto(truncated, join(directory, 'logs'))
+  if (truncation?.refused) return refusedPlan(truncation.refused, loses, truncation.findings)
+  const writeSteps = (truncation?.plan.steps ?? []).map(({ n: _, ...step }) => step)
   const names = writeSteps.map(({ target }) => basename(target))
-  const all = [...truncated, ...covered, ...dropped, ...dangling, ...copies.keys()]
-  const conflict = nameConflict(names, all, serverPaths.logs)
+  const replacedLogs = [...truncated, ...covered, ...dropped, ...dangling, ...copies.keys()]
+  const conflict = nameConflict(names, replacedLogs, serverPaths.logs)
   if (conflict !== undefined) return conflict
 
-  const { runs, znodes } = await omittedRecords([...covered, ...touched].map(logFile), cut, work)
-  const known = [...runs.map(({ lastZxid }) => lastZxid), ...(await namedZxids(examination)), ...copies.values()]
-  if (covered.length > 0) known.push(highestIntactZxid(start))
+  const { runs, znodes } = await omittedRecords([...covered, ...logsWithLoss].map(logFile), cutZxid, work)
+  const knownZxids = [...runs.map(({ lastZxid }) => lastZxid), ...(await namedZxids(examination)), ...copies.values()]
+  if (covered.length > 0) knownZxids.push(highestIntactZxid(start))
 
   return writingPlan({
     steps: [
       ...writeSteps.map((step) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
-      ...quarantineSteps(affected, cut),
-      ...snapshots.map(({ file }) => quarantineStep(file, `contains transactions after ${hex64(cut)}`)),
+      ...quarantineSteps(logGroups, cutZxid),
+      ...newerSnapshots.map(({ file }) => quarantineStep(file, `contains transactions after ${hex64(cutZxid)}`)),
     ],
-    loses: cutLoss(cut, { ...loses, txns: Math.max(loses.txns, lossAfter(cut, known).txns), znodes }, known),
-    reaches: cut,
+    loses: cutLoss(
+      cutZxid,
+      { ...loses, txns: Math.max(loses.txns, lossAfter(cutZxid, knownZxids).txns), znodes },
+      knownZxids,
+    ),
+    reaches: cutZxid,
     mustReachExactly: true,
     stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
-      if (truncated.length > 0) await (await plan(truncated, output)).apply()
-      return replacementChanges([...all, ...snapshots.map(({ file }) => file)], names, output, serverPaths.logs)
+      if (truncated.length > 0) {
+        const chop = await planChopInto(truncated, output)
+        await chop.apply()
+      }
+      return replacementChanges(
+        [...replacedLogs, ...newerSnapshots.map(({ file }) => file)],
+        names,
+        output,
+        serverPaths.logs,
+      )
     },
   })
 }
 
-async function affectedLogs({ start, settings }: Examination, cut: bigint, signal: AbortSignal): Promise<AffectedLogs> {
-  const replayed = new Map((start.replayed?.logs ?? []).map((read) => [read.log.file, read]))
+async function affectedLogs(
+  { start, settings }: Examination,
+  cutZxid: bigint,
+  signal: AbortSignal,
+): Promise<AffectedLogs> {
+  const replayedLogs = new Map((start.replayed?.logs ?? []).map((replayedLog) => [replayedLog.log.file, replayedLog]))
   const dangling = start.logs.map(({ file }) => file).filter((file) => !existsSync(file))
-  const affected: AffectedLogs = { truncated: [], dropped: [], covered: [], dangling, copies: new Map() }
+  const logGroups: AffectedLogs = { truncated: [], dropped: [], covered: [], dangling, copies: new Map() }
   for (const log of start.logs.filter(({ file }) => !dangling.includes(file))) {
-    const read = replayed.get(log.file)
-    const treatment = treatmentOf(log, read, start, cut)
+    const replayedLog = replayedLogs.get(log.file)
+    const treatment = treatmentOf(log, replayedLog, start, cutZxid)
     if (treatment === 'additional') {
-      const last = read === undefined ? await lastIntactZxid(log, { settings, signal }) : read.lastZxid
-      if (last !== null && last > cut) affected.copies.set(log.file, last)
+      const last = replayedLog === undefined ? await lastIntactZxid(log, { settings, signal }) : replayedLog.lastZxid
+      if (last !== null && last > cutZxid) logGroups.copies.set(log.file, last)
     } else if (treatment !== 'kept') {
-      affected[treatment].push(log.file)
+      logGroups[treatment].push(log.file)
     }
   }
-  return affected
+  return logGroups
 }
 
 /** An `additional` log is an old one that the start does not open, or a copy. It stays unless it has later records. */
 type Treatment = 'kept' | 'additional' | 'truncated' | 'dropped' | 'covered'
 
-/** `read` is undefined for a log that the start does not open. */
-function treatmentOf(log: NamedLog, read: ReadLog | undefined, start: Start, cut: bigint): Treatment {
-  if (read === undefined) return log.nameZxid <= cut ? 'additional' : 'dropped'
-  if (log.nameZxid <= cut && isCopy(log, start.logs)) return 'additional'
-  if (read.firstZxid === null || read.firstZxid > cut) return 'dropped'
+/** `replayedLog` is undefined for a log that the start does not open. */
+function treatmentOf(log: NamedLog, replayedLog: ReadLog | undefined, start: Start, cutZxid: bigint): Treatment {
+  if (replayedLog === undefined) return log.nameZxid <= cutZxid ? 'additional' : 'dropped'
+  if (log.nameZxid <= cutZxid && isCopy(log, start.logs)) return 'additional'
+  if (replayedLog.firstZxid === null || replayedLog.firstZxid > cutZxid) return 'dropped'
 
-  const isDamagedAtCut = read.tail === 'damaged' && read.lastZxid === cut
-  if (read.lastZxid! > cut || isDamagedAtCut) return 'truncated'
+  const isDamagedAtCut = replayedLog.tail === 'damaged' && replayedLog.lastZxid === cutZxid
+  if (replayedLog.lastZxid! > cutZxid || isDamagedAtCut) return 'truncated'
 
   const preventsStart = log.file === start.refusal?.file
-  return preventsStart && cut === start.picked?.snapshot?.nameZxid ? 'covered' : 'kept'
+  return preventsStart && cutZxid === start.picked?.snapshot?.nameZxid ? 'covered' : 'kept'
 }
 
 function isCopy({ stray, nameZxid }: NamedLog, logs: readonly NamedLog[]): boolean {
   return stray === 'copy' && logs.some((other) => other.stray === false && other.nameZxid === nameZxid)
 }
 
-function quarantineSteps({ copies, dangling, covered, dropped }: AffectedLogs, cut: bigint): RepairPlan['steps'] {
+function quarantineSteps({ copies, dangling, covered, dropped }: AffectedLogs, cutZxid: bigint): RepairPlan['steps'] {
   return [
     ...[...copies.keys()].map((file) =>
-      quarantineStep(file, `a server would replay transactions after ${hex64(cut)} from this file`),
+      quarantineStep(file, `a server would replay transactions after ${hex64(cutZxid)} from this file`),
     ),
     ...dangling.map((file) => quarantineStep(file, 'broken symbolic link')),
-    ...covered.map((file) => quarantineStep(file, `damaged, and the snapshot contains everything up to ${hex64(cut)}`)),
-    ...dropped.map((file) => quarantineStep(file, `begins after ${hex64(cut)}`)),
+    ...covered.map((file) =>
+      quarantineStep(file, `damaged, and the snapshot contains everything up to ${hex64(cutZxid)}`),
+    ),
+    ...dropped.map((file) => quarantineStep(file, `begins after ${hex64(cutZxid)}`)),
   ]
 }

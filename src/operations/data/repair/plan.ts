@@ -68,12 +68,17 @@ export function refusedPlan(refused: Refusal, loses: Loss, findings: readonly Fi
 export const removal = (target: string): FileChange => ({ kind: 'remove', target })
 
 /** Puts the new files from `from` into `into`, and removes the old files whose names are not reused. */
-export function replacementChanges(old: readonly string[], names: string[], from: string, into: string): FileChange[] {
+export function replacementChanges(
+  oldFiles: readonly string[],
+  names: string[],
+  from: string,
+  into: string,
+): FileChange[] {
   return [
     ...names.map(
       (name): FileChange => ({ kind: 'put', target: join(into, name), source: join(from, name), own: true }),
     ),
-    ...old.filter((file) => !names.includes(basename(file))).map(removal),
+    ...oldFiles.filter((file) => !names.includes(basename(file))).map(removal),
   ]
 }
 
@@ -85,8 +90,8 @@ export function quarantineStep(file: string, why: string): Step {
 export function lossOf(first: bigint, last: bigint, overrides: Partial<Loss> = {}): Loss {
   // Counter 0 marks the start of an epoch, and is not a transaction.
   const firstTxn = counterOf(first) === 0n ? first + 1n : first
-  const known = epochOf(first) === epochOf(last) ? Number(last - firstTxn) + 1 : 0
-  return { txns: known, firstZxid: first, lastZxid: last, znodes: [], bytes: 0, ...overrides }
+  const txnCount = epochOf(first) === epochOf(last) ? Number(last - firstTxn) + 1 : 0
+  return { txns: txnCount, firstZxid: first, lastZxid: last, znodes: [], bytes: 0, ...overrides }
 }
 
 /** Builds a loss that consists of exactly these writes. Of several writes to one znode, only the last is counted. */
@@ -104,7 +109,8 @@ export function recheckProof(
 ): () => Promise<string | undefined> {
   return async () => {
     const { safe, evidence, lacking } = await proof(member)
-    const paths = new Set(accepted.map(({ path }) => path))
-    return safe || lacking?.every(({ path }) => paths.has(path)) ? undefined : evidence
+    const acceptedPaths = new Set(accepted.map(({ path }) => path))
+    const isLossAccepted = lacking?.every(({ path }) => acceptedPaths.has(path))
+    return safe || isLossAccepted ? undefined : evidence
   }
 }

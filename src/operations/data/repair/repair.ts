@@ -41,19 +41,15 @@ import {
   withPorts,
 } from '../doctor/doctor.ts'
 import { isHarmless } from '../doctor/harmless.ts'
-import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
+import type { Proposal } from '../doctor/remedy.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
-import { planEpochRepair } from '../epoch/repair.ts'
-import { type ApplyOptions, applyPlan, finishBundle, locationOf, stagingDirectory } from './apply.ts'
+import { planEpochRepair, type RunningMembers } from '../epoch/repair.ts'
+import { type ApplyOptions, applyPlan, finishBundle, locationOf } from './apply.ts'
 import { choose, losslessAlternative } from './choose.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
-import { type RepairPlan, recheckProof } from './plan.ts'
-import { planByteFixes, planFraming, planLogPatch, planTrim } from './plan-log-rewrite.ts'
-import { planMoves } from './plan-moves.ts'
-import { planRebuild, planResync } from './plan-replacement.ts'
-import { planSnapshotOnly } from './plan-snapshot-only.ts'
-import { planTruncation } from './plan-truncation.ts'
+import type { RepairPlan } from './plan.ts'
+import { planOperation } from './plan-operation.ts'
 import { planSeed } from './seed.ts'
 
 export interface RepairOptions extends ApplyOptions {
@@ -75,51 +71,61 @@ export interface RepairChange {
 }
 
 /** Throws `usage` for a remedy that was not proposed, and `input.*`. */
-export async function planRepair(given: RepairOptions): Promise<RepairChange> {
-  const change = await planChange(given)
+export async function planRepair(request: RepairOptions): Promise<RepairChange> {
+  const change = await planChange(request)
   return { change, typed: change.typed ?? null }
 }
 
-async function planChange(given: RepairOptions): Promise<OfflineChange> {
-  const options = withLogDir(given)
+async function planChange(request: RepairOptions): Promise<OfflineChange> {
+  const options = withLogDir(request)
   const { dataDir, snapshots, logs } = findServerPaths(options, releaseFor(options.server))
   const runLocked = await changeLockFor(dataDir, [snapshots, logs])
   const examination = await examine(options)
   options.onExamined?.(examination, null)
-  const unfinished = await planFinish(examination, options)
-  if (unfinished !== undefined) return { ...unfinished, apply: () => runLocked(unfinished.apply) }
+  const resumption = await planFinish(examination, options)
+  if (resumption !== undefined) return { ...resumption, apply: () => runLocked(resumption.apply) }
   const noRepair = emptyPlan('data repair', baseOf(examination, null, null))
-  const unknown = unknownRefusal(examination.unknowns)
-  if (unknown !== undefined) return refusedChange(noRepair, unknown)
+  const layoutRefusal = unknownRefusal(examination.unknowns)
+  if (layoutRefusal !== undefined) return refusedChange(noRepair, layoutRefusal)
 
-  const chosen = choose(examination, options)
-  if (chosen === undefined) {
+  const proposal = choose(examination, options)
+  if (proposal === undefined) {
     if (isBlank(options.layout)) throw blankError(options.dir)
     return planWithoutRemedy(noRepair, examination, options)
   }
-  if (chosen.operation === null) {
+  if (proposal.operation === null) {
     const faults = examination.result.findings.filter((finding) => !isHarmless(finding))
-    return refusedChange(noRepair, refusal('other-command', otherCommandText(chosen, examination, options)), faults)
+    return refusedChange(noRepair, refusal('other-command', otherCommandText(proposal, examination, options)), faults)
   }
 
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: ReadOptions = { juteMaxbuffer, signal: options.signal, progress: options.progress }
   const location = locationOf(serverPaths)
-  if (chosen.operation.kind === 'epochs') {
-    const { directories, logDirs } = chosen.operation
+  if (proposal.operation.kind === 'epochs') {
+    const { directories, logDirs } = proposal.operation
     const { live, acceptLoss } = options
-    const running = live && (await (await import('./ensemble-proof.ts')).runningMembers(live, examination, work))
-    const consent = { acceptLoss, running, command: commandOf(chosen, options) }
-    const copy = options.remote && location
+    const running = await queryRunningMembers(live, examination, work)
+    const consent = { acceptLoss, running, command: commandOf(proposal, options) }
+    const copy = options.remote === undefined ? undefined : location
     return planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
   }
-  if (chosen.operation.kind === 'seed') {
-    const { zookeeper } = chosen.operation
+  if (proposal.operation.kind === 'seed') {
+    const { zookeeper } = proposal.operation
     return planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
   }
-  const repairPlan = await planOperation(chosen.operation, examination, work, options)
-  return planWithConsent(chosen, repairPlan, examination, options, { ...work, runLocked })
+  const repairPlan = await planOperation(proposal.operation, examination, work, options)
+  return planWithConsent(proposal, repairPlan, examination, options, { ...work, runLocked })
+}
+
+async function queryRunningMembers(
+  live: LiveOptions | undefined,
+  examination: Examination,
+  work: ReadOptions,
+): Promise<RunningMembers | undefined> {
+  if (live === undefined) return undefined
+  const { runningMembers } = await import('./ensemble-proof.ts')
+  return runningMembers(live, examination, work)
 }
 
 /** Without a remedy, the repair succeeds only if there is no error either. */
@@ -138,8 +144,8 @@ async function planWithoutRemedy(
 }
 
 /** A copy of the files changes nothing, so it must not be the only advice. */
-function otherCommandText(chosen: Proposal, { proposals }: Examination, options: RepairOptions): string {
-  const { kind, loses, command, why } = chosen
+function otherCommandText(proposal: Proposal, { proposals }: Examination, options: RepairOptions): string {
+  const { kind, loses, command, why } = proposal
   if (kind !== 'copy') return `the remedy is another command, which loses ${loses}. Run: ${command} (${why})`
   const repair = proposals.find(({ operation }) => operation !== null)
   const next =
@@ -159,100 +165,47 @@ function commandOf({ command }: Proposal, { live }: RepairOptions): string {
   return command + (live === undefined ? '' : targetFlags(live))
 }
 
-async function planOperation(
-  operation: Exclude<RepairOperation, { readonly kind: 'epochs' | 'seed' }>,
-  examination: Examination,
-  work: ReadOptions,
-  options: RepairOptions,
-): Promise<RepairPlan> {
-  // --member always selects an ensemble, but a standalone server has no other member to query.
-  const isAlone = options.remote !== undefined && examination.serverPaths.role === 'standalone'
-  // The check is imported only for a live ensemble, because nothing else in a repair needs the network.
-  const liveProof = options.live && (await import('./ensemble-proof.ts')).ensembleProof(options.live, work)
-  const proof = isAlone ? undefined : (liveProof ?? options.proof)
-  const stagingDir = stagingDirectory(examination.serverPaths.dataDir)
-  switch (operation.kind) {
-    case 'quarantine':
-    case 'rename':
-      return applyEnsembleCheck(await planMoves(operation, examination, work), examination, proof)
-    case 'fix-framing':
-      return planFraming(operation.logs, examination, work)
-    case 'trim':
-      return planTrim(operation, examination, work)
-    case 'fix-bytes':
-      return planByteFixes(operation.fixes, examination, work)
-    case 'patch':
-      return planLogPatch(operation.logs, operation.peers, examination, work, stagingDir)
-    case 'truncate':
-      return applyEnsembleCheck(await planTruncation(examination, work, stagingDir), examination, proof)
-    case 'rebuild':
-      return planRebuild(examination, work, stagingDir)
-    case 'snapshot-only':
-      return planSnapshotOnly(examination, options.remote !== undefined)
-    case 'resync':
-      return planResync(examination, work, proof)
-  }
-}
-
-/** Discarded transactions do not count as lost if a quorum of the other members has them. */
-async function applyEnsembleCheck(
-  repairPlan: RepairPlan,
-  examination: Examination,
-  proof: EnsembleProof | undefined,
-): Promise<RepairPlan> {
-  const { loses, findings } = repairPlan
-  if (proof === undefined || !isLoss(loses)) return repairPlan
-  // A leader sends only the end of a history again, and the proof needs the last zxid of that end.
-  if (repairPlan.leavesGap || loses.lastZxid === null) return repairPlan
-
-  const member = { lastZxid: loses.lastZxid, examination }
-  const { safe, evidence: message } = await proof(member)
-  const { dir: file } = examination.serverPaths
-  const finding: Finding = { code: 'data.ensemble', severity: safe ? 'info' : 'warning', message, file }
-  const withEvidence = { ...repairPlan, findings: [...findings, finding] }
-  return safe ? { ...withEvidence, loses: LOSES_NOTHING, stillSafe: recheckProof(proof, member) } : withEvidence
-}
-
 /** Builds the plan, which is refused if it has a loss that the user has not accepted. */
 async function planWithConsent(
-  chosen: Proposal,
+  proposal: Proposal,
   repairPlan: RepairPlan,
   examination: Examination,
   options: RepairOptions,
   { runLocked, ...work }: ReadOptions & { readonly runLocked: RunLocked },
 ): Promise<OfflineChange> {
-  const { code } = chosen
-  const command = commandOf(chosen, options)
+  const command = commandOf(proposal, options)
   const { steps, loses } = repairPlan
   const findings = [
     ...examination.result.findings.filter(({ code }) => code === 'epoch.foreign-data'),
     ...repairPlan.findings,
   ]
-  const typed = isLoss(loses) ? (repairPlan.typed ?? rangeOf(loses, examination.serverPaths.dir)) : null
+  const confirmation = isLoss(loses) ? (repairPlan.typed ?? rangeOf(loses, examination.serverPaths.dir)) : null
   const plan = makePlan({
     kind: 'data repair',
-    base: baseOf(examination, code, repairPlan.reaches),
+    base: baseOf(examination, proposal.code, repairPlan.reaches),
     steps,
     loses,
     undo: 'The original files are kept in zkops-undo next to version-2; zkops data undo restores them.',
   })
   const { serverPaths } = examination
-  const refused = repairPlan.refused ?? (await runningRefusalAt(locationOf(serverPaths))) ?? null
-  if (refused !== null) return { ...refusedChange(plan, refused, findings), typed }
+  const refused = repairPlan.refused ?? (await runningRefusalAt(locationOf(serverPaths)))
+  if (refused !== undefined) return { ...refusedChange(plan, refused, findings), typed: confirmation }
 
-  const discardsHistory = ['resync', 'truncate', 'quarantine', 'rename'].includes(chosen.operation?.kind ?? '')
-  const hasUncheckedPeers = serverPaths.role === 'quorum' && (options.live ?? options.proof) === undefined
-  const provable = discardsHistory && !repairPlan.leavesGap && hasUncheckedPeers
+  const discardsHistory = ['resync', 'truncate', 'quarantine', 'rename'].includes(proposal.operation?.kind ?? '')
+  const hasUncheckedPeers = serverPaths.role === 'quorum' && options.live === undefined && options.proof === undefined
+  const isProvable = discardsHistory && !repairPlan.leavesGap && hasUncheckedPeers
   // A refused plan is still shown, so that the user can consent to it.
-  const consentRefusal = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, command, provable)
+  const consentRefusal =
+    confirmation === null || options.acceptLoss ? null : needsConsent(loses, confirmation, command, isProvable)
   const apply = () => {
     throwIfRefused(consentRefusal)
     return runLocked((unchanged) => applyPlan(repairPlan, examination, options, { ...work, unchanged }))
   }
-  const better = losslessAlternative(chosen, examination.proposals)
-  const notes = better === undefined ? [] : [`another remedy loses nothing: ${better.command} (${better.why})`]
+  const alternative = losslessAlternative(proposal, examination.proposals)
+  const notes =
+    alternative === undefined ? [] : [`another remedy loses nothing: ${alternative.command} (${alternative.why})`]
   const directories = [serverPaths.snapshots, serverPaths.logs]
-  return { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply, typed }
+  return { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply, typed: confirmation }
 }
 
 function baseOf({ serverPaths, result }: Examination, remedy: string | null, reaches: bigint | null) {

@@ -15,7 +15,7 @@ import { type OfflineChange, runningRefusalAt } from '../../../change/files/guar
 import { prepareSwap } from '../../../change/files/prepare-swap.ts'
 import { applySwap } from '../../../change/files/swap-files.ts'
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
-import { rootOf } from '../../../datadir/data-files.ts'
+import { rootOf, type SnapshotFile } from '../../../datadir/data-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
@@ -60,13 +60,16 @@ export interface SeedOptions extends ReadOptions {
 
 /** Throws `input.*` for an unreadable file or directory. */
 export async function planSeed(options: SeedOptions): Promise<OfflineChange> {
-  const running = await runningRefusalAt(options.location)
-  if (running === undefined) return planOnStopped(options, stagingDirectory(rootOf(options.location.snapshots)))
+  const serverRefusal = await runningRefusalAt(options.location)
+  if (serverRefusal === undefined) return planOnStopped(options, stagingDirectory(rootOf(options.location.snapshots)))
   // A user must learn that the seed is impossible before stopping the server for it.
   const scratch = await temporaryDirectory('zkops-seed-')
   const { plan, refused } = await planOnStopped(options, scratch.directory).finally(() => scratch.remove())
-  if (refused === null || !LACKS_TRANSACTIONS.has(refused.code)) return refusedChange(plan, running)
-  return refusedChange(plan, { ...refused, why: `do not stop the server for a seed: ${refused.why}; ${running.why}` })
+  if (refused === null || !LACKS_TRANSACTIONS.has(refused.code)) return refusedChange(plan, serverRefusal)
+  return refusedChange(plan, {
+    ...refused,
+    why: `do not stop the server for a seed: ${refused.why}; ${serverRefusal.why}`,
+  })
 }
 
 const LACKS_TRANSACTIONS: ReadonlySet<string> = new Set(['refused.hole', 'refused.incomplete', 'refused.no-logs'])
@@ -86,37 +89,34 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
     logs: location.logs,
   })
   const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(noSeed, refused, findings)
-  const blocked = await unfinishedRefusal(root)
-  if (blocked !== undefined) return refuse(blocked)
-  for (const snapshot of snapshots) {
-    const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
-    if (!isIntact) continue
-    const why = `${snapshot.file} is intact: there is nothing to seed`
-    return refuse(refusal('has-snapshot', why, { file: snapshot.file }))
-  }
-  const unknown = unknownRefusal(location.layout?.unknowns)
-  if (unknown !== undefined) return refuse(unknown)
+  const obstacle =
+    (await unfinishedRefusal(root)) ??
+    (await intactSnapshotRefusal(snapshots, options)) ??
+    unknownRefusal(location.layout?.unknowns)
+  if (obstacle !== undefined) return refuse(obstacle)
 
-  const built = await build(options, join(staging, 'built'))
-  if (built.refused !== null) return refuse(built.refused, built.findings)
-  const { fromZxid, toZxid } = built.plan.base.proof as BuildProof
-  const incomplete = incompleteLogsRefusal(location, fromZxid)
-  if (incomplete !== undefined) return refuse(incomplete)
-  const [step] = built.plan.steps
-  const name = basename(step!.target)
-  const toQuarantine = snapshots.filter(({ file }) => basename(file) !== name).map(({ file }) => file)
+  const snapshotBuild = await planBuildFromLogs(options, join(staging, 'built'))
+  if (snapshotBuild.refused !== null) return refuse(snapshotBuild.refused, snapshotBuild.findings)
+  const { fromZxid, toZxid } = snapshotBuild.plan.base.proof as BuildProof
+  const logsRefusal = incompleteLogsRefusal(location, fromZxid)
+  if (logsRefusal !== undefined) return refuse(logsRefusal)
+
+  const [step] = snapshotBuild.plan.steps
+  const snapshotName = basename(step!.target)
+  const toQuarantine = snapshots.filter(({ file }) => basename(file) !== snapshotName).map(({ file }) => file)
   // A damaged snapshot may be the only trace of transactions after the end of the logs.
   const loses = lossAfter(
     toZxid,
     snapshots.map(({ nameZxid }) => nameZxid),
   )
-  const typed = isLoss(loses) ? rangeOf(loses, location.directory) : null
-  const refused = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, commandOf(options))
+  const confirmation = isLoss(loses) ? rangeOf(loses, location.directory) : null
+  const refused =
+    confirmation === null || options.acceptLoss ? null : needsConsent(loses, confirmation, commandOf(options))
   const plan = makePlan({
     kind: 'data seed',
-    base: { ...noSeed.base, proof: built.plan.base.proof },
+    base: { ...noSeed.base, proof: snapshotBuild.plan.base.proof },
     steps: [
-      reversibleStep('write', join(location.snapshots, name), step!.detail),
+      reversibleStep('write', join(location.snapshots, snapshotName), step!.detail),
       ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
     ],
     loses,
@@ -125,14 +125,28 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
   return {
     plan,
     refused,
-    typed,
+    typed: confirmation,
     directories: [location.snapshots, location.logs],
-    findings: [...logOnlyFindings(location.layout), ...built.findings],
+    findings: [...logOnlyFindings(location.layout), ...snapshotBuild.findings],
     apply: async () => {
       throwIfRefused(refused)
-      return runLocked((unchanged) => apply(plan, name, toQuarantine, root, { ...options, unchanged }))
+      return runLocked((assertUnchanged) =>
+        apply(plan, snapshotName, toQuarantine, root, { ...options, unchanged: assertUnchanged }),
+      )
     },
   }
+}
+
+async function intactSnapshotRefusal(
+  snapshots: readonly SnapshotFile[],
+  options: ReadOptions,
+): Promise<Refusal | undefined> {
+  for (const snapshot of snapshots) {
+    const { file } = snapshot
+    const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
+    if (isIntact) return refusal('has-snapshot', `${file} is intact: there is nothing to seed`, { file })
+  }
+  return undefined
 }
 
 function commandOf({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: SeedOptions): string {
@@ -143,10 +157,10 @@ function commandOf({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: 
 }
 
 /** Plans a build from the logs alone, by passing an empty snapshot directory. */
-async function build({ location, zookeeper, ...work }: SeedOptions, output: string): Promise<Change> {
-  const empty = await temporaryDirectory('zkops-seed-')
+async function planBuildFromLogs({ location, zookeeper, ...work }: SeedOptions, output: string): Promise<Change> {
+  const emptySnapshots = await temporaryDirectory('zkops-seed-')
   try {
-    const common = {
+    const buildOptions = {
       ...work,
       at: {},
       output,
@@ -157,9 +171,9 @@ async function build({ location, zookeeper, ...work }: SeedOptions, output: stri
       keepEpoch: true,
       allTheSame: `zkops snapshot build ${quoted(location.logs)} --accept-loss --output DIR builds a snapshot from the usable records anyway`,
     } as const
-    return await planBuild({ ...common, location: empty.directory, logDir: location.logs })
+    return await planBuild({ ...buildOptions, location: emptySnapshots.directory, logDir: location.logs })
   } finally {
-    await empty.remove()
+    await emptySnapshots.remove()
   }
 }
 
@@ -173,26 +187,27 @@ function incompleteLogsRefusal({ logs }: DataLocation, fromZxid: bigint | null):
 
 async function apply(
   plan: Plan,
-  name: string,
+  snapshotName: string,
   toQuarantine: readonly string[],
   root: string,
-  { unchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
+  { unchanged: assertUnchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { location, signal } = options
   throwIfRefused(await runningRefusalAt(location))
   return withStaging(root, async (stagingDir) => {
     const output = join(stagingDir, 'built')
-    const { verified } = await (await build(options, output)).apply()
+    const snapshotBuild = await planBuildFromLogs(options, output)
+    const { verified } = await snapshotBuild.apply()
     // The build may have taken a long time, so check again.
     throwIfRefused(await runningRefusalAt(location))
-    await unchanged()
+    await assertUnchanged()
     await createLikeParent(location.snapshots)
-    const changes = replacementChanges(toQuarantine, [name], join(output, 'version-2'), location.snapshots)
+    const changes = replacementChanges(toQuarantine, [snapshotName], join(output, 'version-2'), location.snapshots)
     const bundle = await prepareSwap(root, 'data seed', changes, signal)
     await applySwap(bundle)
     const reach = await reachOf(location, { ...options, depth: 'whole' })
-    const ok = reach.snapshot !== null && basename(reach.snapshot.file) === name
-    const check = { check: 'the next start', ok, detail: `loads ${name} and reaches ${hex64(reach.lastZxid)}` }
+    const ok = reach.snapshot !== null && basename(reach.snapshot.file) === snapshotName
+    const check = { check: 'the next start', ok, detail: `loads ${snapshotName} and reaches ${hex64(reach.lastZxid)}` }
     return {
       stepsDone: plan.steps.length,
       verified: [...verified, check, ...accessChecks(location, reach.lastZxid)],

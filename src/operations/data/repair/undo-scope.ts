@@ -16,7 +16,7 @@ interface UndoFlags extends Selector {
 /** `server` is the member in --member or --connect, or that of this host. Throws `usage`. */
 export function undoScope(args: readonly string[], flags: UndoFlags): 'ensemble' | 'server' | 'directory' {
   if (flags.member !== undefined) return 'server'
-  if ((flags.ensemble ?? flags.inventory) !== undefined) return 'ensemble'
+  if (flags.ensemble !== undefined || flags.inventory !== undefined) return 'ensemble'
   requireLocalPaths(flags, [flags.config, ...args.filter((arg) => !isBundleId(arg))])
   const here = rootOf('.')
   const isInDataDirectory = existsSync(join(here, UNDO_DIRECTORY)) || !isBlankDirectory(here)

@@ -3,13 +3,11 @@
  * changes that can be undone.
  */
 
-import { existsSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { changeLockFor } from '../../../change/files/change-lock.ts'
 import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import {
   type Bundle,
-  isBundleId,
   isEnsembleBundle,
   listBundles,
   rootOfBundle,
@@ -21,9 +19,6 @@ import {
 } from '../../../change/files/undo-bundle.ts'
 import { removeBundle, undoObstacle, undoSwap } from '../../../change/files/undo-files.ts'
 import { bundleState, findChangedSibling } from '../../../change/files/undo-state.ts'
-import { rootOf } from '../../../datadir/data-files.ts'
-import { blankError, isBlank, isBlankDirectory } from '../../../datadir/resolve/blank.ts'
-import { serverLayout, singleLayout } from '../../../input/directories.ts'
 import {
   emptyPlan,
   idleChange,
@@ -38,14 +33,7 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { plural } from '../../../support/plural.ts'
 import { quoted } from '../../../support/shell-words.ts'
-
-export interface UndoTarget {
-  /** A bundle id, a bundle directory or the data directory, in any order. */
-  readonly args: readonly string[]
-  readonly config?: string | undefined
-  /** The data directory, if it needs no resolving. */
-  readonly root?: string
-}
+import { resolveUndoTarget, type UndoTarget } from './undo-target.ts'
 
 export interface UndoListing {
   readonly directory: string
@@ -86,10 +74,12 @@ export async function listUndo(undoTarget: UndoTarget): Promise<UndoListing> {
 
 async function listedState(bundle: Bundle): Promise<UndoListing['bundles'][number]['state']> {
   const { state } = await bundleState(bundle)
-  const changed =
-    state === 'other' || ((await staleOutsideTarget(bundle)) ?? (await findChangedSibling(bundle))) !== undefined
+  const isChanged =
+    state === 'other' ||
+    (await staleOutsideTarget(bundle)) !== undefined ||
+    (await findChangedSibling(bundle)) !== undefined
   if (isEnsembleBundle(bundle.id)) return 'done'
-  if (changed) return 'changed'
+  if (isChanged) return 'changed'
   return state === 'new' ? 'done' : 'unfinished'
 }
 
@@ -99,9 +89,10 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
   const runLocked = await changeLockFor(directory, [], { undoing: true })
   const bundles = await listBundles(directory)
   const bundle = id === undefined ? bundles.at(-1) : bundles.find((candidate) => candidate.id === id)
-  // Changes are undone newest first, so a newer bundle must not be skipped.
+  // Changes are undone newest first, so a newer bundle must not be skipped. Ids sort by time.
+  const selectedId = id ?? bundle?.id
   const blocker = (await unreadableBundles(directory)).findLast(
-    (unreadable) => unreadable.id >= (id ?? bundle?.id ?? ''),
+    (other) => selectedId === undefined || other.id >= selectedId,
   )
   if (blocker !== undefined) {
     throw new ZkopsError('input.undo-bundle', blocker.why, { file: blocker.directory, hint: blocker.hint })
@@ -112,6 +103,7 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
       hint: `List the bundles: zkops data undo --list ${quoted(directory)}`,
     })
   }
+
   const plan = makePlan({
     kind: 'data undo',
     base: { directory, bundle: bundle.id, of: bundle.kind, time: bundle.time },
@@ -126,9 +118,9 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
   })
   const refused = await refusalOf(bundle)
   if (refused !== undefined) {
-    const later = bundles.at(-1)!
-    const isOlder = refused.code === 'refused.changed' && later !== bundle
-    const why = `${refused.why}; undo the newest change first: ${undoCommand(later)}`
+    const newestBundle = bundles.at(-1)!
+    const isOlder = refused.code === 'refused.changed' && newestBundle !== bundle
+    const why = `${refused.why}; undo the newest change first: ${undoCommand(newestBundle)}`
     return refusedChange(plan, isOlder ? { ...refused, why } : refused)
   }
   const directories = bundle.folders.map(({ folder }) => folder)
@@ -140,8 +132,8 @@ async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
     return refusal('other-command', `${bundle.kind} has changed all members. To undo it, run: ${undoCommand(bundle)}`)
   }
   const bundleDirectories = bundle.folders.map(({ folder }) => folder)
-  const server = await runningServerRefusal(rootOfBundle(bundle), bundleDirectories)
-  if (server !== undefined) return server
+  const serverRefusal = await runningServerRefusal(rootOfBundle(bundle), bundleDirectories)
+  if (serverRefusal !== undefined) return serverRefusal
   const obstacle = await undoObstacle(bundle)
   if (obstacle === undefined) return undefined
   const why = `${obstacle.why}. A change can be undone only until its files are written again, as by a server. The original files remain in ${bundle.directory}`
@@ -159,50 +151,4 @@ async function apply(bundle: Bundle) {
     ? `the SHA-256 checksums match the originals (${plural(bundle.entries.length, 'file')})`
     : `a file differs from its original, which remains in ${bundle.directory}`
   return { stepsDone, verified: [{ check: 'contents', ok, detail }], journal: null, undo: null }
-}
-
-interface UndoArguments {
-  readonly directory: string | undefined
-  /** Undefined selects the newest bundle. */
-  readonly id: string | undefined
-}
-
-function parseUndoArguments({ args, config }: UndoTarget): UndoArguments {
-  let directory = config
-  let id: string | undefined
-  const pathArguments = args.filter((arg) => !isBundleId(arg))
-  if (pathArguments.length > 1 || args.length - pathArguments.length > 1) {
-    throw new ZkopsError(
-      'usage',
-      `invalid arguments "${args.join(' ')}": expected at most one bundle and one data directory`,
-      {
-        hint: 'List the bundles: zkops data undo --list DIR',
-      },
-    )
-  }
-  for (const arg of args) {
-    if (isBundleId(arg)) {
-      id = arg
-    } else if (basename(dirname(resolve(arg))) === UNDO_DIRECTORY && isBundleId(basename(resolve(arg)))) {
-      id = basename(resolve(arg))
-      directory = dirname(dirname(resolve(arg)))
-    } else {
-      directory = arg
-    }
-  }
-  return { directory, id }
-}
-
-async function resolveUndoTarget(undoTarget: UndoTarget): Promise<UndoArguments & { readonly directory: string }> {
-  const { directory, id } = parseUndoArguments(undoTarget)
-  if (undoTarget.root !== undefined) return { directory: undoTarget.root, id }
-
-  // A repair can change the files from which a layout is inferred, so a directory with bundles is used directly.
-  const own = rootOf(directory ?? '.')
-  if (existsSync(join(own, UNDO_DIRECTORY))) return { directory: own, id }
-
-  const layout = directory === undefined ? undefined : singleLayout(serverLayout({ directory }))
-  const isWrongPath = layout === undefined ? isBlankDirectory(own) : isBlank(layout)
-  if (isWrongPath && id === undefined) throw blankError(resolve(own))
-  return { directory: layout?.dataDir.value ?? own, id }
 }

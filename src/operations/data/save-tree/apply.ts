@@ -1,9 +1,7 @@
 /* Causes snapshots until a simulated start shows that each member's files have what it serves. */
 
-import { randomUUID } from 'node:crypto'
 import { basename } from 'node:path'
 import { filesOf } from '../../../datadir/access/obstacles.ts'
-import { accessOf } from '../../../ensemble/access.ts'
 import type { SessionAccess } from '../../../ensemble/session.ts'
 import {
   isServing,
@@ -14,66 +12,13 @@ import {
 } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../../ensemble/stop/verdict.ts'
-import { overHttpOrHttps } from '../../../net/admin/admin-server.ts'
-import { adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
-import { withSession } from '../../../net/client/session.ts'
-import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
 import { clock } from '../../../support/clock.ts'
-import { ignoreCodes, isCode, isKind, ZkopsError } from '../../../support/errors.ts'
-import { hostPort } from '../../../support/host-port.ts'
+import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { loadedBy } from '../doctor/running.ts'
 import { observeMembers, type SaveContext, simulateStart } from './members.ts'
-
-export const WRITES_PER_SECOND = 10_000
-/** Stays below a follower's share of the default globalOutstandingLimit, at which other clients are throttled. */
-const WINDOW = 200
-const IMPOSSIBLE_VERSION = -2
-const SNAPSHOT_TIMEOUT_MS = 600_000
-
-/** The command needs a login. It does not roll the log, so it cannot replace a deleted one that is still in use. */
-export function allowsAdminSnapshot({ answer, release, survey }: RunningMember, { found }: SaveContext): boolean {
-  const openLogs = survey?.process?.openLogs ?? []
-  const hasLog = openLogs.length > 0 && openLogs.every(({ isDeleted }) => !isDeleted)
-  return hasLog && release.minor >= 9 && answer?.via === 'admin' && found.target.admin?.auth != null
-}
-
-/** A refusal is no failure, because the failing writes remain. */
-export async function requestSnapshot(
-  { observed }: RunningMember,
-  { found, signal, progress }: SaveContext,
-): Promise<void> {
-  const access = await accessOf(found.target)
-  const deadline = performance.now() + SNAPSHOT_TIMEOUT_MS
-  const options = { auth: access.admin?.auth ?? null, routes: access.routes, deadline, signal }
-  try {
-    await overHttpOrHttps(access, (tls) => adminSnapshot({ ...observed.address.admin!, tls }, () => {}, options))
-  } catch (error) {
-    if (!isKind(error, 'server')) throw error
-    progress.step(error.message)
-  }
-}
-
-/** Deletes a znode that does not exist, `count` times. Throws `server.*`. */
-async function sendFailingWrites(
-  { observed }: RunningMember,
-  count: number,
-  access: SessionAccess,
-  signal: AbortSignal,
-): Promise<void> {
-  const at = sessionEndpoint(observed, access.tls)
-  if (at === null) throw noClientPort(observed)
-  const connect = hostPort({ host: observed.address.host, port: at.port })
-  const path = `/zkops-save-tree-${randomUUID().slice(0, 8)}/none`
-  await withSession({ ...access, connect, signal }, async (session) => {
-    const fail = (): Promise<void> => session.delete(path, IMPOSSIBLE_VERSION).catch(ignoreCodes('server.no-node'))
-    for (let sent = 0; sent < count; sent += WINDOW) {
-      const writes = Array.from({ length: Math.min(WINDOW, count - sent) }, fail)
-      await Promise.all([...writes, clock.sleep((1000 * WINDOW) / WRITES_PER_SECOND, signal)])
-    }
-  })
-}
+import { sendFailingWrites } from './triggers.ts'
 
 const SETTLE_MS = 1000
 /** The directories and the space are checked again after each batch. */
@@ -82,49 +27,68 @@ const MIN_BATCH_WRITES = 10
 
 /** Throws `stopped.*` and `server.*`. */
 export async function forceSnapshots(
-  unsaved: readonly RunningMember[],
+  unsavedMembers: readonly RunningMember[],
   access: SessionAccess,
   context: SaveContext,
 ): Promise<readonly Check[]> {
   const { signal, progress } = context
-  const limit = maxFailedWrites(unsaved)
-  const batch = Math.max(MIN_BATCH_WRITES, Math.ceil(Math.min(...unsaved.map(snapCountOf)) / BATCHES_PER_SNAP_COUNT))
+  const maxWrites = maxFailedWrites(unsavedMembers)
+  const batchSize = Math.max(
+    MIN_BATCH_WRITES,
+    Math.ceil(Math.min(...unsavedMembers.map(snapCountOf)) / BATCHES_PER_SNAP_COUNT),
+  )
   // The newest snapshot that was examined, for each member that is not saved yet.
-  const examined = new Map(unsaved.map((member) => [member.id, newestSnapshot(member)]))
+  const examinedSnapshots = new Map(unsavedMembers.map((member) => [member.id, snapshotSignature(member)]))
   const checks: Check[] = []
-  for (let sent = 0; ; ) {
+  let sentWrites = 0
+  while (true) {
     const members = await observeMembers(context)
-    const pending = unsaved.filter(({ id }) => examined.has(id)).map((before) => sameServer(before, members))
-    const changed = pending.filter(
-      (member) => newestSnapshot(member) !== examined.get(member.id) && judgeStop(member).answer !== 'no',
+    const pendingMembers = unsavedMembers
+      .filter(({ id }) => examinedSnapshots.has(id))
+      .map((before) => sameServer(before, members))
+    const changedMembers = pendingMembers.filter(
+      (member) => snapshotSignature(member) !== examinedSnapshots.get(member.id) && judgeStop(member).answer !== 'no',
     )
-    for (const member of changed) {
-      const verified = await verify(member, context)
-      if (verified === undefined) examined.set(member.id, newestSnapshot(member))
-      else examined.delete(member.id)
-      checks.push(...(verified ?? []))
+    for (const member of changedMembers) {
+      const memberChecks = await verify(member, context)
+      if (memberChecks === undefined) examinedSnapshots.set(member.id, snapshotSignature(member))
+      else examinedSnapshots.delete(member.id)
+      checks.push(...(memberChecks ?? []))
     }
-    if (examined.size === 0) return checks
-    if (changed.length > 0) {
+    if (examinedSnapshots.size === 0) return checks
+    if (changedMembers.length > 0) {
       // A snapshot that did not load may still be growing.
       await clock.sleep(SETTLE_MS, signal)
       continue
     }
 
-    const obstacle = members.some((member) => isServing(member) && missingStores(member).length > 0)
-      ? 'version-2 was deleted again'
-      : snapshotRefusal(members, pending, batch)?.why
-    if (obstacle !== undefined) throw new ZkopsError('stopped.changed', obstacle)
-    if (sent >= limit) {
-      throw new ZkopsError('stopped.verify', `server ${pending[0]!.id} has no complete snapshot after ${sent} writes`)
+    assertWritesAreSafe(members, pendingMembers, batchSize)
+    if (sentWrites >= maxWrites) {
+      throw new ZkopsError(
+        'stopped.verify',
+        `server ${pendingMembers[0]!.id} has no complete snapshot after ${sentWrites} writes`,
+      )
     }
-    progress.start('sending writes that fail', limit, 'items')
-    progress.update(sent)
-    const entry =
-      [...pending, ...members].find((member) => isServing(member) && !member.answer!.refusesClients) ?? pending[0]!
-    await sendFailingWrites(entry, batch, access, signal)
-    sent += batch
+    progress.start('sending writes that fail', maxWrites, 'items')
+    progress.update(sentWrites)
+    const recipient =
+      [...pendingMembers, ...members].find((member) => isServing(member) && !member.answer!.refusesClients) ??
+      pendingMembers[0]!
+    await sendFailingWrites(recipient, batchSize, access, signal)
+    sentWrites += batchSize
   }
+}
+
+function assertWritesAreSafe(
+  members: readonly RunningMember[],
+  unsavedMembers: readonly RunningMember[],
+  writeCount: number,
+): void {
+  if (members.some((member) => isServing(member) && missingStores(member).length > 0)) {
+    throw new ZkopsError('stopped.changed', 'version-2 was deleted again')
+  }
+  const obstacle = snapshotRefusal(members, unsavedMembers, writeCount)
+  if (obstacle !== undefined) throw new ZkopsError('stopped.changed', obstacle.why)
 }
 
 /** After a restart, the files would match a tree that has lost the data. */
@@ -137,7 +101,7 @@ function sameServer(before: RunningMember, members: readonly RunningMember[]): R
     )
   }
   const processOf = ({ survey }: RunningMember): string => `${survey!.process?.pid} ${survey!.identity}`
-  const hasKeptZxid = (now.answer?.zxid ?? Infinity) >= (before.answer?.zxid ?? 0n)
+  const hasKeptZxid = now.answer?.zxid == null || now.answer.zxid >= (before.answer?.zxid ?? 0n)
   if (processOf(before) === processOf(now) && hasKeptZxid) return now
   throw new ZkopsError(
     'stopped.changed',
@@ -145,7 +109,8 @@ function sameServer(before: RunningMember, members: readonly RunningMember[]): R
   )
 }
 
-function newestSnapshot({ used }: RunningMember): string {
+/** Changes whenever the member starts a snapshot or writes more of it. */
+function snapshotSignature({ used }: RunningMember): string {
   const file = filesOf(used!.snapshots, 'snapshot')[0]?.file
   return `${file?.name} ${file?.bytes} ${file?.modifiedMs}`
 }
@@ -167,15 +132,16 @@ async function verify(member: RunningMember, context: SaveContext): Promise<read
   if (!picked?.snapshot || picked.unloaded.length > 0 || judgeStop({ ...member, loaded }).answer === 'no') {
     return undefined
   }
+
   const { outcome, message } = examination.result.prediction
-  const differs = examination.result.findings.some(({ code }) => code === 'data.digest-mismatch')
-  const start = { check: `server ${id} would start`, ok: outcome === 'serves', detail: message }
-  if (lastZxid === null) return [start]
+  const digestDiffers = examination.result.findings.some(({ code }) => code === 'data.digest-mismatch')
+  const startCheck = { check: `server ${id} would start`, ok: outcome === 'serves', detail: message }
+  if (lastZxid === null) return [startCheck]
   // The server counts the root twice. Under writes, its count may be from another zxid.
   const nodes = tree.counts().nodes + 1
-  const served = answer?.metrics.get('znode_count')
-  const isEqual = !differs && (lastZxid !== answer?.zxid || nodes === (served ?? nodes))
+  const servedNodes = answer?.metrics.get('znode_count')
+  const countDiffers = lastZxid === answer?.zxid && servedNodes !== undefined && nodes !== servedNodes
   const detail = `a start loads ${basename(picked.snapshot.file)} and reaches ${hex64(lastZxid)} with ${nodes} znodes`
-  const ok = isEqual && answer?.zxid != null
-  return [{ check, ok, detail: ok ? detail : `${detail}, which the running server does not confirm` }, start]
+  const ok = !digestDiffers && !countDiffers && answer?.zxid != null
+  return [{ check, ok, detail: ok ? detail : `${detail}, which the running server does not confirm` }, startCheck]
 }

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { compareData } from '../../../../src/operations/data/compare.ts'
 import { readMemberTree } from '../../../../src/operations/data/member-tree.ts'
-import { compareWithServer, type ServerTree } from '../../../../src/operations/data/repair/live-history.ts'
+import { compareWithServer, type ServerTree } from '../../../../src/operations/data/repair/server-comparison.ts'
 import { membersAgree } from '../../../../src/operations/data/snapshot-sync.ts'
 import { findDivergence } from '../../../../src/operations/ensemble/divergence.ts'
 import { noProgress } from '../../../../src/support/progress.ts'

@@ -1,0 +1,77 @@
+/* Reports what the check of permissions assumed about the server's user and mounts. */
+
+import { readOnlyFinding } from '../../../datadir/access/remedies.ts'
+import { isAssumedRoot } from '../../../datadir/access/server-user.ts'
+import { statOf } from '../../../datadir/resolve/stores.ts'
+import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
+import { isReadOnly } from '../../../io/mounts.ts'
+import type { Finding } from '../../../support/finding.ts'
+import type { AccessJudgement } from './access.ts'
+
+/** States the assumed user if files belong to another, or if their group or an ACL decides. */
+export function mismatchFindings(
+  { user, obstacles, unknowns }: AccessJudgement,
+  commands: readonly string[],
+  copyRoot: string,
+): readonly Finding[] {
+  if (user === undefined || user.doubt !== undefined) return []
+  const { uid, source } = user
+  const callerUid = process.geteuid?.() ?? 0
+  const isLocal = copyRoot === ''
+  if (isAssumedRoot(user) && isLocal && callerUid !== 0) {
+    const message = `permissions were not checked: the server is assumed to run as root (${source})`
+    const remedy = `If it runs as another user, as after a copy by root, pass that user: --user ${callerUid}`
+    return [{ code: 'data.owner-mismatch', severity: 'info', message, remedy }]
+  }
+
+  const blockers = obstacles.flatMap(({ denial }) => denial?.blocker ?? [])
+  const foreignPaths = blockers.filter((blocker) => blocker.uid !== uid).map(({ path }) => path)
+  const undecidedPaths = unknowns
+    .filter(({ path, fact }) => fact === 'permission' && statOf(copyRoot + path))
+    .map(({ path }) => path)
+  const blockedPaths = [...new Set(foreignPaths.length > 0 ? foreignPaths : undecidedPaths)]
+  const [file] = blockedPaths
+  if (file === undefined) return []
+  const assumption = `the server is assumed to run as uid ${uid} (${source})`
+  const warning = (message: string, remedy: string): readonly Finding[] => {
+    return [
+      {
+        code: 'data.owner-mismatch',
+        severity: 'warning',
+        message,
+        file,
+        evidence: { uid, blocked: blockedPaths },
+        remedy,
+      },
+    ]
+  }
+  if (foreignPaths.length > 0) {
+    return warning(
+      `${assumption}, but this path has another owner`,
+      `If that is wrong, pass --user. Otherwise run: ${commands.join(' && ')}`,
+    )
+  }
+  return warning(`${assumption}; its access to this path depends on groups or an ACL`, `Run the doctor as uid ${uid}.`)
+}
+
+/** A read-only mount is an error unless there is evidence that the server uses another mount. */
+export function mountFindings(
+  { directories }: AccessJudgement,
+  serverPaths: ServerPaths,
+  assumeWritable: boolean,
+): readonly Finding[] {
+  const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
+  const file = readOnlyDirectory(serverPaths) ?? view?.store.path
+  if (file === undefined) return []
+  const isServerMountReadOnly = directories.some(
+    ({ store, isReadOnlyView }) => !isReadOnlyView && isReadOnly(store.path),
+  )
+  const isForInspection =
+    serverPaths.layout.relocatedFrom !== undefined || (view !== undefined && !isServerMountReadOnly)
+  if (assumeWritable) return [readOnlyFinding(file, 'info')]
+  return [readOnlyFinding(file, isForInspection ? 'warning' : 'error')]
+}
+
+export function readOnlyDirectory({ logs, snapshots, dataDir, layout }: ServerPaths): string | undefined {
+  return layout.readOnly ? [logs, snapshots, dataDir].find(isReadOnly) : undefined
+}

@@ -1,0 +1,162 @@
+/* Simulates a start for each release and role that the server may have, and groups the outcomes. */
+
+import { SWAPS_DIRECTORIES } from '../../../config/patch-releases.ts'
+import { type Release, releaseRanges, releasesIn } from '../../../config/release.ts'
+import type { Unknown } from '../../../datadir/resolve/fact.ts'
+import { assumedReleaseLine } from '../../../datadir/resolve/releases.ts'
+import { type ServerFacts, systemProperties } from '../../../datadir/resolve/server.ts'
+import { storeAt } from '../../../datadir/resolve/stores.ts'
+import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
+import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
+import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
+import { findServerPaths, type ServerPathOptions, type ServerPaths } from '../../../datadir/startup/server-paths.ts'
+import { type LoaderSettings, loaderSettings, type Role } from '../../../datadir/startup/settings.ts'
+import { hex64 } from '../../../support/bigint.ts'
+import { releaseFor } from '../../config/lint.ts'
+import { findingsOf } from './judge-findings.ts'
+
+/** One simulated start. */
+export interface Trial {
+  readonly serverPaths: ServerPaths
+  readonly settings: LoaderSettings
+  readonly start: Start
+  readonly losses: readonly Loss[]
+}
+
+export interface Alternative {
+  readonly servers: readonly string[]
+  readonly role: Role
+  readonly outcome: 'serves' | 'refuses'
+  readonly lastZxid: bigint | null
+  readonly losesData: boolean
+}
+
+export interface Trials {
+  /** Uses the default release, or else the newest possible one, unless only a different release has a fault. */
+  readonly chosen: Trial
+  /** Empty if every possible server starts in the same way. */
+  readonly alternatives: readonly Alternative[]
+  readonly unknown: Unknown | undefined
+}
+
+type Options = ServerPathOptions & Pick<ServerPaths, 'layout'> & Omit<JudgeOptions, 'settings'>
+
+type Outcome = Omit<Alternative, 'servers'>
+
+/** Simulates the start for each possible release and role, so that the verdict does not depend on an assumption. */
+export async function tryStarts(options: Options, { releases, role }: ServerFacts): Promise<Trials> {
+  const assumedRelease = releaseFor(assumedReleaseLine(releases.value))
+  const firstTrial = await tryStart(options, assumedRelease)
+  if (firstTrial.serverPaths.layout.unknowns.length > 0 || isRoutine(firstTrial)) return withoutAlternatives(firstTrial)
+
+  const isReleaseGiven = releases.status === 'given'
+  const releaseTrials =
+    isReleaseGiven && isFaulty(firstTrial)
+      ? withoutAlternatives(firstTrial)
+      : await tryReleases(options, firstTrial, releases.value)
+  // For a specified release line, its newest release is predicted. Faults of the others are reported as unknown.
+  const byRelease = isReleaseGiven ? { ...releaseTrials, chosen: firstTrial } : releaseTrials
+  if (byRelease.unknown !== undefined || role.status !== 'unknown') return byRelease
+  const otherRole = role.value === 'quorum' ? 'standalone' : 'quorum'
+  return compareRoles(firstTrial, await tryStart({ ...options, role: otherRole }, assumedRelease), assumedRelease)
+}
+
+const withoutAlternatives = (chosen: Trial): Trials => ({ chosen, alternatives: [], unknown: undefined })
+
+/** The role matters only if the two starts have different outcomes. */
+function compareRoles(firstTrial: Trial, otherTrial: Trial, release: Release): Trials {
+  const alternatives = [firstTrial, otherTrial].map((trial) => ({ servers: [release.name], ...outcomeOf(trial) }))
+  if (outcomeText(alternatives[0]!) === outcomeText(alternatives[1]!)) return withoutAlternatives(firstTrial)
+  const why = alternatives
+    .map((alternative) => `as ${alternative.role}, the server ${outcomeText(alternative)}`)
+    .join('; ')
+  const unknown: Unknown = { fact: 'role', why, flag: '--role', hint: 'Pass --role standalone or --role quorum.' }
+  return { chosen: isFaulty(firstTrial) ? firstTrial : otherTrial, alternatives, unknown }
+}
+
+/** Newest first. The release that swaps the two directories is possible only if the epoch files show that swap. */
+function possibleReleases(names: readonly string[], { logs, snapshots }: ServerPaths): readonly Release[] {
+  const isSwapped = storeAt(logs).hasEpochs && !storeAt(snapshots).hasEpochs
+  const releases = names.flatMap((name) => releasesIn(releaseFor(name)).toReversed())
+  return releases.filter(({ name }) => isSwapped || name !== SWAPS_DIRECTORIES)
+}
+
+async function tryReleases(options: Options, firstTrial: Trial, names: readonly string[]): Promise<Trials> {
+  let chosen = firstTrial
+  // One start is simulated for each behaviour. Null marks releases that cannot have written the files.
+  const outcomes = new Map<string, Outcome | null>([[behaviourKey(firstTrial.settings), outcomeOf(firstTrial)]])
+  const groups = new Map<string, Alternative>()
+  for (const release of possibleReleases(names, firstTrial.serverPaths)) {
+    const { role } = firstTrial.serverPaths
+    const key = behaviourKey(
+      loaderSettings(release, role, systemProperties(firstTrial.serverPaths, options.jvmFlags, release)),
+    )
+    if (!outcomes.has(key)) {
+      const trial = await tryStart(options, release)
+      // A release cannot have written a transaction type that it does not support.
+      const isPossible = trial.start.refusal?.code !== 'log.unknown-type'
+      outcomes.set(key, isPossible ? outcomeOf(trial) : null)
+      if (isPossible && isFaulty(trial) && !isFaulty(chosen)) chosen = trial
+    }
+    const outcome = outcomes.get(key)
+    if (outcome == null) continue
+    const servers = [release.name, ...(groups.get(outcomeText(outcome))?.servers ?? [])]
+    groups.set(outcomeText(outcome), { servers, ...outcome })
+  }
+  return compareOutcomes(chosen, groups)
+}
+
+/** `groups` has the releases for each description of an outcome. The release matters only if one of them has a fault. */
+function compareOutcomes(chosen: Trial, groups: ReadonlyMap<string, Alternative>): Trials {
+  if (groups.size < 2 || !isFaulty(chosen)) return withoutAlternatives(chosen)
+  const why = [...groups]
+    .map(([text, { servers }]) => `with ${releaseRanges(servers.map(releaseFor))} the server ${text}`)
+    .join('; ')
+  const hint = 'Pass the exact release that will start on this data with --zookeeper.'
+  // Scripts may compare this field, so it keeps the released spelling of --zookeeper.
+  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--server', hint } }
+}
+
+async function tryStart(options: Options, release: Release): Promise<Trial> {
+  const serverPaths = findServerPaths(options, release)
+  const settings = loaderSettings(release, serverPaths.role, serverPaths.properties)
+  const judgeOptions = { settings, signal: options.signal, progress: options.progress }
+  const start = await predictStart(serverPaths, judgeOptions)
+  return { serverPaths, settings, start, losses: await lossesOf(start, judgeOptions) }
+}
+
+/** Releases that share a format differ only on irregular files and in a few settings, so intact data is loaded once. */
+function isRoutine(trial: Trial): boolean {
+  const { start, losses, serverPaths, settings } = trial
+  if (isFaulty(trial)) return false
+  if (start.empty) return true
+  const isTuned = [...serverPaths.properties.keys()].some((key) => /jute\.maxbuffer|trust\.empty/.test(key))
+  return !isTuned && findingsOf(start, losses, serverPaths, settings).length === 0
+}
+
+function isFaulty({ start, losses }: Trial): boolean {
+  return start.refusal !== null || losses.length > 0
+}
+
+function outcomeOf({ start, losses, settings }: Trial): Outcome {
+  const outcome = start.refusal === null ? 'serves' : 'refuses'
+  return { role: settings.role, outcome, lastZxid: start.lastZxid, losesData: losses.length > 0 }
+}
+
+function outcomeText({ lastZxid, losesData }: Outcome): string {
+  if (lastZxid === null) return 'refuses to start'
+  return losesData ? `serves ${hex64(lastZxid)} and loses transactions` : `serves ${hex64(lastZxid)}`
+}
+
+/** From 3.6 on, the loader settings describe all differences between the starts of releases. */
+const LAST_DISTINCT_MINOR = 6
+
+/** Releases with the same key start in the same way. Replay rules affect znode metadata, not the outcome. */
+function behaviourKey(settings: LoaderSettings): string {
+  const { name, minor } = settings.release
+  return JSON.stringify({
+    ...settings,
+    rules: undefined,
+    release: name === SWAPS_DIRECTORIES ? name : Math.min(minor, LAST_DISTINCT_MINOR),
+  })
+}

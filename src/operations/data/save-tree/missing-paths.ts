@@ -1,0 +1,52 @@
+/* Recreates the directories and the myid file that were deleted under a running server. */
+
+import { missingStores } from '../../../ensemble/stop/forced-snapshot.ts'
+import type { RunningMember } from '../../../ensemble/stop/observe.ts'
+import { isInQuorum } from '../../../net/observe/model.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import { quoted } from '../../../support/shell-words.ts'
+import { hostOf } from './members.ts'
+
+interface MissingPath {
+  readonly path: string
+  readonly command: string
+}
+
+export function missingPaths(member: RunningMember): readonly MissingPath[] {
+  const { id, survey, used } = member
+  const directories = missingStores(member).flatMap(({ path, status, store }) => [
+    ...(status === 'missing' ? [{ path, command: `mkdir -p -m 750 ${quoted(path)}` }] : []),
+    { path: store.path, command: `mkdir ${quoted(store.path)}` },
+  ])
+  const myid = survey?.files.myid
+  // Only a member that the user or the server has named gets an id.
+  const isNamed = member.observed.address.id !== null || member.answer?.id === id
+  const lacksMyid = used !== undefined && myid?.status === 'missing'
+  if (!lacksMyid || !isInQuorum(member) || !isNamed) return directories
+  return [...directories, { path: myid.path, command: `echo ${id} >${quoted(myid.path)}` }]
+}
+
+/** Only root and the server's user can create a directory that the server may write to. */
+export function creationRefusal(member: RunningMember, callerUid: number): Refusal | undefined {
+  const uid = member.survey?.process?.uid
+  if (uid !== undefined && (callerUid === uid || callerUid === 0)) return undefined
+  const commands = missingPaths(member).map(({ command }) => command)
+  return refusal(
+    'other-user',
+    `cannot create files for server ${member.id} as uid ${callerUid}. Run "${commands.join(' && ')}" as the server's user on its host, and retry`,
+  )
+}
+
+export async function callerUidOn(member: RunningMember, signal: AbortSignal): Promise<number> {
+  return Number.parseInt((await hostOf(member, signal).run('id -u')).stdout.toString(), 10)
+}
+
+/** Creates the deleted directories and myid again, and overwrites nothing. Throws `stopped.command`. */
+export async function createMissing(member: RunningMember, signal: AbortSignal): Promise<void> {
+  const uid = member.survey!.process!.uid!
+  const commands = missingPaths(member).flatMap(({ path, command }) => [command, `chown -h ${uid} ${quoted(path)}`])
+  const { exitCode, problem } = await hostOf(member, signal).run(`(umask 022 && set -C && ${commands.join(' && ')})`)
+  if (exitCode === 0) return
+  throw new ZkopsError('stopped.command', `cannot create the directories of server ${member.id}: ${problem}`)
+}
