@@ -4,10 +4,20 @@ import { quoted } from '../support/shell-words.ts'
 import { redactSecretArguments, secretArguments } from './secret-arguments.ts'
 
 /** The errors and refusals that a missing permission on the host can cause. */
-const NEEDS_RIGHTS =
-  /^(?:input\.unreadable|refused\.(?:executor|no-executor|unverified-executor|other-user|not-writable|service|launcher|superuser-unknown))$/
+const PERMISSION_CODES = [
+  'input.unreadable',
+  'refused.executor',
+  'refused.no-executor',
+  'refused.unverified-executor',
+  'refused.other-user',
+  'refused.not-writable',
+  'refused.service',
+  'refused.launcher',
+  'refused.superuser-unknown',
+]
+const TARGET_FLAG = /^-(?:c|-connect|-member)\b/
 /** These commands act on the hosts of all members. Lacking a way to restart one is a usage error. */
-const RESTARTS = /^(?:roll:|reconfig:enable)/
+const RESTARTING_COMMAND = /^(?:roll:|reconfig:enable)/
 
 interface Attempt {
   /** The id of the command. */
@@ -22,12 +32,13 @@ export function accessHint(
   attempt: Attempt,
 ): string | undefined {
   const { command, argv, takesSudo } = attempt
-  const restarts = RESTARTS.test(command)
-  if (!NEEDS_RIGHTS.test(code) && !(code === 'usage' && restarts)) return undefined
+  const restarts = RESTARTING_COMMAND.test(command)
+  const mayLackAccess = PERMISSION_CODES.includes(code) || (code === 'usage' && restarts)
+  if (!mayLackAccess) return undefined
 
-  const isSelected = argv.some((word) => /^-(?:c|-connect|-member)\b/.test(word))
+  const hasTargetFlag = argv.some((word) => TARGET_FLAG.test(word))
   const needsAllHosts = restarts || argv.includes('--install')
-  if (widerAddress !== undefined && !isSelected && needsAllHosts) {
+  if (widerAddress !== undefined && !hasTargetFlag && needsAllHosts) {
     return `To reach the hosts of the other members too, run: ${lineWith(['--connect', widerAddress, '--sudo'], attempt)}`
   }
   if (!lacksRoot) return undefined
@@ -36,8 +47,8 @@ export function accessHint(
 }
 
 function lineWith(flags: readonly string[], { command, argv }: Attempt): string {
-  const kept = argv.filter((word) => word !== '--sudo')
-  const end = kept.includes('--') ? kept.indexOf('--') : kept.length
-  const words = ['zkops', ...command.split(':'), ...kept.toSpliced(end, 0, ...flags)]
+  const typedWords = argv.filter((word) => word !== '--sudo')
+  const end = typedWords.includes('--') ? typedWords.indexOf('--') : typedWords.length
+  const words = ['zkops', ...command.split(':'), ...typedWords.toSpliced(end, 0, ...flags)]
   return redactSecretArguments(words.map(quoted).join(' '), secretArguments({ argv, environment: {} }))
 }

@@ -20,13 +20,11 @@ import { ExitCode } from './exit-codes.ts'
 import { resetStartTime } from './flags/common.ts'
 import { type InputFlags, inputOf } from './flags/input.ts'
 import type { Program, QuickConfig } from './program.ts'
+import { abortOnSignals } from './signals.ts'
 import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
 import { plainProgress, terminalProgress } from './terminal/progress.ts'
 import { escapingSink, openSink, type Sink, writeAll } from './terminal/stdout.ts'
 import { type Terminal, terminalOf } from './terminal/terminal.ts'
-
-/** timeout(1) signals both the process and its group. Such a duplicate is not a request to skip the cleanup. */
-const DUPLICATE_SIGTERM_MS = 2000
 
 const LOG_LEVELS = ['error', 'warning', 'info'] as const
 /** Output formats that do not escape control characters in data. */
@@ -40,7 +38,7 @@ type OutputFlags = Readonly<{
   changes?: boolean
 }>
 
-/** Cron mails every line, and a monitor reads the first. */
+/** Such runs must print no extra line, because cron mails every line, and a monitor reads the first. */
 const isUnattended = ({ quiet, changes, format }: OutputFlags): boolean =>
   quiet === true || changes === true || format === 'nagios' || format === 'prometheus'
 
@@ -132,23 +130,8 @@ export abstract class ZkopsCommand extends Command {
 
   // Skips oclif's init, which only sets a user agent and prints deprecation notes from the full configuration.
   protected override async init(): Promise<void> {
-    let firstSignalMs = 0
-    const stop = (name: NodeJS.Signals) => {
-      if (name === 'SIGINT' && this.interruptPart()) return
-      if (this.controller.signal.aborted) {
-        // A closing terminal sends SIGHUP more than once.
-        if (name === 'SIGHUP') return
-        if (name === 'SIGTERM' && performance.now() - firstSignalMs < DUPLICATE_SIGTERM_MS) return
-        exitProcess(ExitCode.Interrupted)
-      }
-      firstSignalMs = performance.now()
-      this.controller.abort(interrupted())
-    }
-
     setCommandSignal(this.signal)
-    process.on('SIGINT', stop)
-    process.on('SIGTERM', stop)
-    process.on('SIGHUP', stop)
+    abortOnSignals(this.controller, () => this.interruptPart())
     onWarning((text) =>
       this.note(`${this.stderrTerminal.style.color.yellow('warning:')} ${printable(text)}`, 'warning'),
     )
@@ -156,9 +139,11 @@ export abstract class ZkopsCommand extends Command {
 
   // oclif's generic signature of parse() cannot be expressed here, so the override reuses its type.
   protected override parse: Command['parse'] = async (options, argv) => {
-    const { args: named, flags, baseFlags, strict, enableJsonFlag } = (options ?? this.ctor) as Command.Class
+    const { args: declaredArgs, flags, baseFlags, strict, enableJsonFlag } = (options ?? this.ctor) as Command.Class
     // A missing argument must not be read from stdin, which may be a script or the input of a shell loop.
-    const args = Object.fromEntries(Object.entries(named).map(([name, arg]) => [name, { ...arg, ignoreStdin: true }]))
+    const args = Object.fromEntries(
+      Object.entries(declaredArgs).map(([name, arg]) => [name, { ...arg, ignoreStdin: true }]),
+    )
     // The fields are listed because oclif spreads the class, which drops inherited properties.
     const input = { args, flags, baseFlags, strict, enableJsonFlag }
     const output = await super.parse(input as unknown as typeof options, argv)
@@ -166,18 +151,21 @@ export abstract class ZkopsCommand extends Command {
     const { 'log-level': logLevel = 'info', verbose = false, format = '' } = output.flags as OutputFlags
     this.globals = { ...this.globals, verbose, logLevel }
     warnAssumedUtc(output.flags)
-    onChosenTarget((chosen) => {
-      const shouldAnnounce =
-        chosen.isImplicit && this.chosenTarget === undefined && !isUnattended(output.flags as OutputFlags)
-      if (shouldAnnounce && !this.isInShell) this.note(`Using ${printable(chosen.description)}.`)
-      this.chosenTarget = chosen
-    })
+    onChosenTarget((target) => this.recordTarget(target, output.flags as OutputFlags))
 
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     const { archiveInputs } = this.constructor as typeof ZkopsCommand
     await extractInputs(archiveInputs, output, this.signal, () => this.progress)
     this.sink = rewritingSink(this.output, this.jsonEnabled() || format === 'jsonl' ? 'json' : 'text')
     return output
+  }
+
+  /** Tells the user, once, about a target that the command line does not name. */
+  private recordTarget(target: ChosenTarget, flags: OutputFlags): void {
+    const isFirstTarget = this.chosenTarget === undefined
+    const isSilent = isUnattended(flags) || this.isInShell
+    if (target.isImplicit && isFirstTarget && !isSilent) this.note(`Using ${printable(target.description)}.`)
+    this.chosenTarget = target
   }
 
   /** Converts the flags to options for `openInput` and the readers. */
@@ -316,7 +304,8 @@ export abstract class StreamCommand extends ZkopsCommand {
   protected override async init(): Promise<void> {
     await super.init()
     const end = this.argv.indexOf('--')
-    if (!(end === -1 ? this.argv : this.argv.slice(0, end)).includes('--json')) return
+    const optionWords = end === -1 ? this.argv : this.argv.slice(0, end)
+    if (!optionWords.includes('--json')) return
     const name = this.id?.replaceAll(':', ' ')
     throw new ZkopsError('usage.stream', `${name} writes a stream, so it takes no --json: use ${this.jsonAlternative}`)
   }

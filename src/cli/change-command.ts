@@ -29,13 +29,13 @@ export abstract class ChangeCommand extends ZkopsCommand {
     execute: Flags.boolean({ summary: 'Apply the plan without asking for confirmation.', helpGroup: 'CHANGE' }),
   }
 
-  /** Shows, confirms and applies the plan. A failed check gives exit code 1. `typed` is the text required to confirm. */
+  /** Shows, confirms and applies the plan. A failed check gives exit code 1. The user must type `confirmation`. */
   protected async change(
     change: Change,
     flags: ExecutionFlags,
-    typed: string | null = null,
+    confirmation: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
-    const result = await this.changeAsPlanned(change, flags, typed)
+    const result = await this.changeAsPlanned(change, flags, confirmation)
     const hasFailed = 'outcome' in result && result.verified.some(({ ok }) => ok === false)
     if (hasFailed && result.outcome === 'done') process.exitCode = ExitCode.Findings
     return result
@@ -48,32 +48,32 @@ export abstract class ChangeCommand extends ZkopsCommand {
   protected async changeAsPlanned(
     change: Change,
     flags: ExecutionFlags,
-    typed: string | null = null,
+    confirmation: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
     const { plan, refused, findings } = change
-    const planned: PlanResult = { plan, refused, findings }
+    const planResult: PlanResult = { plan, refused, findings }
     const { style } = this.stdoutTerminal
-    this.print(planText(planned, style, this.chosenTarget?.description))
+    this.print(planText(planResult, style, this.chosenTarget?.description))
     if (refused !== null) {
-      this.repeatIfUnread((errorStyle) => planText(planned, errorStyle))
+      this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle))
       this.suggestAccess(refused.code)
       process.exitCode = ExitCode.Refused
-      return flags.execute ? { ...planned, outcome: 'refused', ...NOTHING_APPLIED } : planned
+      return flags.execute ? { ...planResult, outcome: 'refused', ...NOTHING_APPLIED } : planResult
     }
 
-    if (flags['dry-run']) return planned
-    if (plan.steps.length === 0) return { ...planned, outcome: 'nothing', ...NOTHING_APPLIED }
-    if (!flags.execute && !(await this.confirm(typed))) {
+    if (flags['dry-run']) return planResult
+    if (plan.steps.length === 0) return { ...planResult, outcome: 'nothing', ...NOTHING_APPLIED }
+    if (!flags.execute && !(await this.confirm(confirmation))) {
       process.exitCode = ExitCode.Refused
-      return planned
+      return planResult
     }
 
     // The plan has to precede the progress messages when both streams share a pipe.
     this.output.flush()
     const applied = await change.apply()
-    const stopped = applied.stopped !== undefined
-    const result: ChangeResult = { ...planned, outcome: stopped ? 'stopped' : 'done', ...applied }
-    process.exitCode = stopped ? ExitCode.Stopped : ExitCode.Ok
+    const hasStopped = applied.stopped !== undefined
+    const result: ChangeResult = { ...planResult, outcome: hasStopped ? 'stopped' : 'done', ...applied }
+    process.exitCode = hasStopped ? ExitCode.Stopped : ExitCode.Ok
     this.print(changeText(result, style))
     this.repeatIfUnread((errorStyle) => changeText(result, errorStyle))
     return result
@@ -81,14 +81,14 @@ export abstract class ChangeCommand extends ZkopsCommand {
 
   /** Like `change`, for one that may lose data. */
   protected async changeFiles(
-    { typed = null, ...change }: Change & { readonly typed?: string | null | undefined },
+    { typed: confirmation = null, ...change }: Change & { readonly typed?: string | null | undefined },
     flags: LossFlags,
   ): Promise<PlanResult | ChangeResult> {
-    if (typed !== null && change.refused === null && flags.execute) {
+    if (confirmation !== null && change.refused === null && flags.execute) {
       const requiredBy = flags['accept-loss'] ? '--accept-loss with --execute' : '--execute'
-      requireConfirmation(requiredBy, flags.confirm, typed)
+      requireConfirmation(requiredBy, flags.confirm, confirmation)
     }
-    return this.change(change, flags, typed)
+    return this.change(change, flags, confirmation)
   }
 
   /** The output around a change to members that may be pods. Each of its plans goes through `changeFiles`. */
@@ -106,14 +106,14 @@ export abstract class ChangeCommand extends ZkopsCommand {
     if (this.isOutputClosed) this.note(text(this.stderrTerminal.style).trimEnd(), 'error')
   }
 
-  private async confirm(typed: string | null): Promise<boolean> {
+  private async confirm(confirmation: string | null): Promise<boolean> {
     const keyboard = this.jsonEnabled() ? undefined : openKeyboard()
     if (keyboard === undefined) {
       this.note('No changes were made: cannot ask for confirmation without a terminal or with --json. Pass --execute.')
       return false
     }
     this.output.flush()
-    const isConfirmed = await askConfirmation(keyboard, typed, this.signal).finally(keyboard.close)
+    const isConfirmed = await askConfirmation(keyboard, confirmation, this.signal).finally(keyboard.close)
     if (!isConfirmed) this.note('No changes were made.')
     return isConfirmed
   }

@@ -18,16 +18,19 @@ import {
 import { crc32 } from 'node:zlib'
 
 /** The directory of Node's own compile cache. */
-const NAME = 'node-compile-cache'
+const DIRECTORY_NAME = 'node-compile-cache'
 const WRITABLE_BY_OTHERS = 0o022
 const STICKY = 0o1000
 const CHECKSUM_BYTES = 4
-const PREFIX = 'zkops-'
+const FILE_PREFIX = 'zkops-'
 /** The limit for the caches of all commands, builds and Node releases together. */
 export const MAX_CACHE_BYTES = 64 << 20
 
-/** A directory of this user in `parent`, which is created if `create` is set. Undefined if none can be trusted. */
-export function cacheDirectory(create: boolean, parent: string = process.env.TMPDIR || '/tmp'): string | undefined {
+/** A directory of this user in `parent`, which is created if `shouldCreate` is set. Undefined if none can be trusted. */
+export function cacheDirectory(
+  shouldCreate: boolean,
+  parent: string = process.env.TMPDIR || '/tmp',
+): string | undefined {
   const uid = process.geteuid?.()
   if (uid === undefined || process.env.NODE_DISABLE_COMPILE_CACHE) return undefined
   try {
@@ -37,9 +40,9 @@ export function cacheDirectory(create: boolean, parent: string = process.env.TMP
     // Another user could replace the directory after it was checked.
     if (hasOtherOwner || letsOthersRename) return undefined
 
-    // The first name belongs to the user who took it first.
-    return [`${parent}/${NAME}`, `${parent}/${NAME}-${uid}`].find((path) => {
-      if (create && !existsSync(path)) mkdirSync(path, 0o700)
+    // If another user owns the directory with the common name, one with the user id in its name is used.
+    return [`${parent}/${DIRECTORY_NAME}`, `${parent}/${DIRECTORY_NAME}-${uid}`].find((path) => {
+      if (shouldCreate && !existsSync(path)) mkdirSync(path, 0o700)
       const stats = lstatSync(path, { throwIfNoEntry: false })
       return stats?.isDirectory() && stats.uid === uid && !(stats.mode & WRITABLE_BY_OTHERS)
     })
@@ -59,7 +62,7 @@ export function readCache(name: string): CachedCode | undefined {
   const directory = cacheDirectory(false)
   if (directory === undefined) return undefined
   try {
-    const file = readFileSync(`${directory}/${PREFIX}${name}`)
+    const file = readFileSync(`${directory}/${FILE_PREFIX}${name}`)
     const content = file.subarray(0, -CHECKSUM_BYTES)
     if (crc32(content) !== file.readUInt32BE(content.length)) return undefined
     return { code: content.subarray(0, -1), isPartial: content.at(-1) === 1 }
@@ -68,14 +71,14 @@ export function readCache(name: string): CachedCode | undefined {
   }
 }
 
-/** Calls `create` only if there is a directory for its result. Never throws. */
-export function writeCache(name: string, create: () => CachedCode): void {
+/** Calls `serialize` only if there is a directory for its result. Never throws. */
+export function writeCache(name: string, serialize: () => CachedCode): void {
   const directory = cacheDirectory(true)
   if (directory === undefined) return
-  const file = `${directory}/${PREFIX}${name}`
-  const temporary = `${file}.${process.pid}`
+  const file = `${directory}/${FILE_PREFIX}${name}`
+  const temporaryFile = `${file}.${process.pid}`
   try {
-    const { code, isPartial } = create()
+    const { code, isPartial } = serialize()
     const bytes = Buffer.concat([code, Buffer.of(Number(isPartial)), Buffer.alloc(CHECKSUM_BYTES)])
     bytes.writeUInt32BE(crc32(bytes.subarray(0, -CHECKSUM_BYTES)), bytes.length - CHECKSUM_BYTES)
     deleteOldest(directory, MAX_CACHE_BYTES - bytes.length)
@@ -83,10 +86,10 @@ export function writeCache(name: string, create: () => CachedCode): void {
     const { bavail, bsize } = statfsSync(directory)
     if (bavail * bsize < MAX_CACHE_BYTES) return
     try {
-      writeFileSync(temporary, bytes, { mode: 0o600, flag: 'wx' })
-      renameSync(temporary, file)
+      writeFileSync(temporaryFile, bytes, { mode: 0o600, flag: 'wx' })
+      renameSync(temporaryFile, file)
     } finally {
-      rmSync(temporary, { force: true })
+      rmSync(temporaryFile, { force: true })
     }
   } catch {
     // A full or read-only file system only leaves the next run without a cache.
@@ -95,7 +98,7 @@ export function writeCache(name: string, create: () => CachedCode): void {
 
 function deleteOldest(directory: string, keptBytes: number): void {
   const newestFirst = readdirSync(directory)
-    .filter((name) => name.startsWith(PREFIX))
+    .filter((name) => name.startsWith(FILE_PREFIX))
     .map((name) => ({ file: `${directory}/${name}`, stats: lstatSync(`${directory}/${name}`) }))
     .sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)
   let total = 0

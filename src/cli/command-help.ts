@@ -7,13 +7,18 @@ import { LIVE } from './flags/live.ts'
 
 type Flag = Command.Flag.Cached
 type Row = readonly [label: string, text: string]
+type Section = readonly [header: string, lines: readonly string[]]
 type FlagDescription = Pick<Flag, 'name' | 'summary' | 'helpGroup'>
 
-const SHARED = [MEMBER, LIVE, ZkopsCommand.baseFlags].flatMap(Object.entries<Partial<FlagDescription>>)
+const SHARED_FLAGS = [MEMBER, LIVE, ZkopsCommand.baseFlags].flatMap(Object.entries<Partial<FlagDescription>>)
 export const SHARED_GROUPS = ['Member', 'Connection', 'AdminServer', 'Global'] as const
 /** If the description is longer than this, the examples come first, so that they begin on the first screen. */
 const MAX_DESCRIPTION_LINES = 20
 const MAX_LABEL_WIDTH = 22
+/** On a narrow terminal, a label takes at most a third of the line. */
+const MIN_LABELS_PER_LINE = 3
+const INDENT = 2
+const COLUMN_GAP = 2
 /** The columns that the indentation and the line continuation of an example take. */
 const EXAMPLE_MARGIN = 8
 /** Usage, description and examples. */
@@ -29,56 +34,76 @@ const SHELL_WORD = /(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*"|(?<= --[\w-]+) (?
 export function isShared({ name, summary, helpGroup }: FlagDescription): boolean {
   return (
     name === 'json' ||
-    SHARED.some(([key, flag]) => key === name && flag.summary === summary && flag.helpGroup === helpGroup)
+    SHARED_FLAGS.some(([key, flag]) => key === name && flag.summary === summary && flag.helpGroup === helpGroup)
   )
 }
 
 /** A command's help page, below its summary. */
 export class CommandPage extends CommandHelp {
   override generate(): string {
-    const { id, args, flags, strict, description = '', examples, related } = this.command
-    const own = Object.values(flags).filter((flag) => !isShared(flag))
-    const argRows = Object.values(args).map((arg, i, all) => {
-      const name = arg.name.toUpperCase() + (strict === false && i === all.length - 1 ? '...' : '')
-      return [arg.required ? name : `[${name}]`, withDefaultAndChoices(arg.description, arg)] as const
-    })
-    const usage = [id, ...argRows.map(([name]) => name), ...own.filter(({ required }) => required).map(flagUsage)]
+    const sections = this.pageSections()
+      .filter(([, lines]) => lines.length > 0)
+      .map(([header, lines]) => this.section(header, lines.join('\n')))
 
-    const paragraphs = this.wrap(description).split('\n')
-    const exampleLines = (examples as { description: string; command: string }[]).flatMap((example) => [
-      this.wrap(example.description),
-      `  ${this.fill(this.render(example.command).match(SHELL_WORD)!, EXAMPLE_MARGIN).join(' \\\n    ')}`,
-    ])
-    const introSections = Object.entries({ DESCRIPTION: paragraphs, EXAMPLES: exampleLines })
-
-    // The page about the member flags names their variables.
-    const flagNames = Object.keys(flags).filter((name) => flags[name]!.helpGroup !== 'MEMBER')
-    const variables = environmentOf(flagNames).map(({ name }) => name)
-    const sections: [string, string[]][] = [
-      ['USAGE', [`zkops ${usage.join(' ')} [FLAGS]`]],
-      ...(paragraphs.length > MAX_DESCRIPTION_LINES ? introSections.reverse() : introSections),
-      ['ARGUMENTS', this.rows(argRows)],
-      ...this.flagSections(own),
-      ['SHARED FLAGS', SHARED_GROUPS.flatMap((group) => this.groupLine(group))],
-      ['ENVIRONMENT (zkops help environment)', this.list(variables)],
-      ['SEE ALSO', this.list(related as string[])],
-    ]
-
-    const renderedSections = sections.flatMap(([name, lines]) =>
-      lines.length ? this.section(name, lines.join('\n')) : [],
-    )
+    // The crontab bypasses section(), which would wrap its lines.
     const crontab = (this.command.crontab ?? []) as readonly string[]
     if (crontab.length > 0) {
-      renderedSections.splice(
-        SECTIONS_BEFORE_CRONTAB,
-        0,
-        [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '),
-      )
+      const header = this.section('CRONTAB (crontab -e)', '').trimEnd()
+      sections.splice(SECTIONS_BEFORE_CRONTAB, 0, [header, ...crontab].join('\n  '))
     }
-    return renderedSections.join('\n\n')
+    return sections.join('\n\n')
   }
 
-  private flagSections(flags: readonly Flag[]): [string, string[]][] {
+  private pageSections(): Section[] {
+    const { id, flags, related } = this.command
+    const ownFlags = Object.values(flags).filter((flag) => !isShared(flag))
+    const requiredFlags = ownFlags.filter(({ required }) => required)
+    const argumentRows = this.argumentRows()
+    const usage = [id, ...argumentRows.map(([label]) => label), ...requiredFlags.map(flagUsage)]
+    return [
+      ['USAGE', [`zkops ${usage.join(' ')} [FLAGS]`]],
+      ...this.introSections(),
+      ['ARGUMENTS', this.rows(argumentRows)],
+      ...this.flagSections(ownFlags),
+      ['SHARED FLAGS', SHARED_GROUPS.flatMap((group) => this.groupLine(group))],
+      ['ENVIRONMENT (zkops help environment)', this.list(this.variableNames())],
+      ['SEE ALSO', this.list(related as string[])],
+    ]
+  }
+
+  private argumentRows(): Row[] {
+    const args = Object.values(this.command.args)
+    return args.map((arg, i) => {
+      const isRepeatable = this.command.strict === false && i === args.length - 1
+      const name = arg.name.toUpperCase() + (isRepeatable ? '...' : '')
+      return [arg.required ? name : `[${name}]`, withDefaultAndChoices(arg.description, arg)]
+    })
+  }
+
+  private introSections(): Section[] {
+    const descriptionLines = this.wrap(this.command.description ?? '').split('\n')
+    const description: Section = ['DESCRIPTION', descriptionLines]
+    const examples: Section = ['EXAMPLES', this.exampleLines()]
+    return descriptionLines.length > MAX_DESCRIPTION_LINES ? [examples, description] : [description, examples]
+  }
+
+  private exampleLines(): string[] {
+    const examples = this.command.examples as { description: string; command: string }[]
+    return examples.flatMap(({ description, command }) => {
+      const words = this.render(command).match(SHELL_WORD)!
+      const continuedLines = this.fill(words, EXAMPLE_MARGIN).join(' \\\n    ')
+      return [this.wrap(description), `  ${continuedLines}`]
+    })
+  }
+
+  /** Omits the variables of the member flags, which the page about those flags names. */
+  private variableNames(): string[] {
+    const { flags } = this.command
+    const flagNames = Object.keys(flags).filter((name) => flags[name]!.helpGroup !== 'MEMBER')
+    return environmentOf(flagNames).map(({ name }) => name)
+  }
+
+  private flagSections(flags: readonly Flag[]): Section[] {
     const sections: Record<string, Row[]> = { FLAGS: [] }
     for (const flag of flags.toSorted((a, b) => flagRank(a) - flagRank(b))) {
       const isLarge = flags.filter(({ helpGroup }) => helpGroup === flag.helpGroup).length >= MIN_GROUP_SIZE
@@ -91,29 +116,30 @@ export class CommandPage extends CommandHelp {
 
   /** Lists as many of the group's flags as fit on one line. */
   private groupLine(group: string): string[] {
-    const names = [...new Set(['json', ...SHARED.map(([name]) => name)])].filter((name) => {
+    const names = [...new Set(['json', ...SHARED_FLAGS.map(([name]) => name)])].filter((name) => {
       const flag = this.command.flags[name]
       return flag?.helpGroup === group.toUpperCase() && isShared(flag)
     })
-    const [first, more] = this.list(
+    const [firstLine, secondLine] = this.list(
       names.map((name) => `--${name}`),
       `  ${group}:  ... (zkops help flags)`.length,
     )
-    if (first === undefined) return []
-    return [`${group}: ${first}${more === undefined ? '' : ' ...'} (zkops help flags)`]
+    if (firstLine === undefined) return []
+    return [`${group}: ${firstLine}${secondLine === undefined ? '' : ' ...'} (zkops help flags)`]
   }
 
   /** Formats two columns. A wide label gets its own line, so that it does not narrow the description column. */
   private rows(rows: readonly Row[]): string[] {
-    const limit = Math.min(MAX_LABEL_WIDTH, this.opts.maxWidth / 3)
-    const column = Math.max(2, ...rows.map(([label]) => label.length).filter((width) => width <= limit)) + 2
+    const limit = Math.min(MAX_LABEL_WIDTH, this.opts.maxWidth / MIN_LABELS_PER_LINE)
+    const labelWidths = rows.map(([label]) => label.length).filter((width) => width <= limit)
+    const column = Math.max(INDENT, ...labelWidths) + COLUMN_GAP
     return rows.map(([label, text]) => {
-      const body = this.indent(this.wrap(text, column + 2), column)
+      const body = this.indent(this.wrap(text, column + INDENT), column)
       return label.length > limit ? `${label}\n${body}` : label + body.slice(label.length)
     })
   }
 
-  private list(items: readonly string[], margin: number = 2): string[] {
+  private list(items: readonly string[], margin: number = INDENT): string[] {
     return this.fill(
       items.map((item, i) => (i < items.length - 1 ? `${item},` : item)),
       margin,
@@ -144,8 +170,10 @@ function flagUsage(flag: Flag): string {
 }
 
 function withDefaultAndChoices(text: string = '', input: object): string {
-  const { options, default: value = '' } = input as { options?: readonly string[]; default?: unknown }
+  const { options, default: defaultValue = '' } = input as { options?: readonly string[]; default?: unknown }
   const words = text.split(/[^\w-]+/)
   const choices = options?.some((option) => !words.includes(option)) ? ` Values: ${options.join(', ')}.` : ''
-  return (value === '' ? text : text.replace(/\.?$/, (stop) => ` (default: ${value})${stop}`)) + choices
+  if (defaultValue === '') return text + choices
+  // The default goes before the final period, if there is one.
+  return text.replace(/\.?$/, (period) => ` (default: ${defaultValue})${period}`) + choices
 }

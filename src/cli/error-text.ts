@@ -1,9 +1,9 @@
 import { printable, type Style } from '../render/common/style.ts'
-import { suggestionFor } from '../support/did-you-mean.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
 import type { Count } from '../support/json-types.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { connectHint, exampleOf, memberHint, type Usage } from './first-guess.ts'
+import { type OclifError, parserError, stripOclifWrapper } from './parser-error.ts'
 import { type Invocation, redactParserError, redactSecretArguments, secretArguments } from './secret-arguments.ts'
 
 /**
@@ -26,20 +26,6 @@ export interface DescribedError {
   readonly text: (style: Style) => string
 }
 
-/** oclif's error classes differ between bundles, so its errors are recognized by these fields. */
-interface OclifError extends Error {
-  readonly oclif?: { readonly exit?: number }
-  /** The flags that the parser did not recognize. */
-  readonly flags?: readonly string[]
-  readonly parse?: { readonly input?: { readonly flags?: Readonly<Record<string, unknown>> } }
-}
-
-/** In these topics, every command that only reads has --member. */
-const CHANGES_FILES = /^(log|snapshot|data|epoch):/
-
-/** The arguments that --member can replace. */
-const FILE_ARGUMENTS = ['A', 'B', 'CONFIGS']
-
 interface ErrorContext extends Partial<Invocation> {
   readonly bin: string
   readonly usage?: Usage
@@ -52,17 +38,18 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
   const error = asZkopsError(thrown, context)
   const exitCode = exitCodeOf(error)
   const { code, offset } = error
-  const parts = redactError(error, { argv: [], environment: process.env, ...context })
-  const { message, file, stack: trace } = parts
-  const hint = code === 'usage' || code === 'input.missing' ? usageHint(error, parts, context) : parts.hint
+  const redactedError = redactError(error, { argv: [], environment: process.env, ...context })
+  const { message, file, stack: trace } = redactedError
+  const hint =
+    code === 'usage' || code === 'input.missing' ? usageHint(error, redactedError, context) : redactedError.hint
   return {
     exitCode,
     json: { error: { code, message, hint, file, offset } },
     text(style) {
       const location = offset === undefined || file === undefined ? '' : ` (${printable(file)}, offset ${offset})`
       const stack = exitCode === ExitCode.Bug ? `${trace}\n` : ''
-      const next = hint === undefined ? '' : `${style.color.dim('→')} ${multiLine(hint)}\n`
-      return `${style.color.red('error:')} ${multiLine(message)}${location}\n${stack}${next}`
+      const hintLine = hint === undefined ? '' : `${style.color.dim('→')} ${multiLine(hint)}\n`
+      return `${style.color.red('error:')} ${multiLine(message)}${location}\n${stack}${hintLine}`
     },
   }
 }
@@ -74,33 +61,38 @@ function usageHint(error: ZkopsError, { message, hint }: RedactedError, context:
   const { code, missing, hasExample } = error
   const { bin, command, argv = [], usage } = context
   if (context.hasTarget) return hint
-  const connect = connectHint(message, argv, usage)
-  if (connect !== undefined) return redactSecretArguments(connect, secretArguments({ argv, environment: {} }))
-
-  // Some commands take the znode first, and others the files.
-  const order = Object.keys(usage?.args ?? {})
-    .join(' ')
-    .toUpperCase()
-  if (code === 'input.missing' && hint === undefined && /^(?:ZNODE FILES|PLACE PATH)$/.test(order)) {
-    return `That path was read as a file. The order of the arguments is: ${order}`
+  const connectSuggestion = connectHint(message, argv, usage)
+  if (connectSuggestion !== undefined) {
+    return redactSecretArguments(connectSuggestion, secretArguments({ argv, environment: {} }))
   }
 
+  if (code === 'input.missing') return hint ?? argumentOrderHint(usage)
+
   const lacksInput = argv.length === 0 || missing !== undefined
-  if (code !== 'usage' || !lacksInput) return hint
-  if (command === undefined || usage === undefined) return hint
+  if (!lacksInput || command === undefined || usage === undefined) return hint
+  const lines = [hint, memberHint(missing, usage)].filter((line) => line !== undefined)
   const example = hasExample ? undefined : exampleOf(`${bin} ${command.replaceAll(':', ' ')}`, usage)
-  const lines = [hint, memberHint(missing, usage), example && `Example: ${example}`].filter(
-    (line) => line !== undefined,
-  )
+  if (example !== undefined) lines.push(`Example: ${example}`)
   return lines.length === 0 ? undefined : lines.join('\n  ')
+}
+
+/** Some commands take the znode first, and others the files, so a missing file may be a misplaced znode path. */
+function argumentOrderHint(usage: Usage | undefined): string | undefined {
+  const argumentNames = Object.keys(usage?.args ?? {})
+  const order = argumentNames.join(' ').toUpperCase()
+  if (order !== 'ZNODE FILES' && order !== 'PLACE PATH') return undefined
+  return `That path was read as a file. The order of the arguments is: ${order}`
 }
 
 /** The message, hint, file and stack of an error, with potentially secret arguments redacted. */
 function redactError(error: ZkopsError, invocation: Invocation): RedactedError {
   const secrets = secretArguments(invocation)
-  const hide = (text: string | undefined): string | undefined => text && redactSecretArguments(text, secrets)
+  const hide = (text: string | undefined): string | undefined => (text ? redactSecretArguments(text, secrets) : text)
   const stack = hide((error.cause as Error | undefined)?.stack ?? error.stack)
-  const file = hide(error.file) === error.file ? error.file : undefined
+  const fileHasSecret = hide(error.file) !== error.file
+  const file = fileHasSecret ? undefined : error.file
+
+  // The flag or variable in which a secret was passed instead of the name of the file that failed.
   const source = secrets.find((secret) => secret.expectsFile && error.file?.endsWith(secret.text))?.expectsFile
   if (source === undefined) {
     return { message: hide(redactParserError(error.message, invocation))!, hint: hide(error.hint), file, stack }
@@ -115,65 +107,24 @@ function multiLine(text: string): string {
 }
 
 function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsError {
-  const help = `See ${bin} ${command === undefined ? '' : `${command.replaceAll(':', ' ')} `}--help.`
+  const commandLine = command === undefined ? bin : `${bin} ${command.replaceAll(':', ' ')}`
+  const helpHint = `See ${commandLine} --help.`
   if (thrown instanceof ZkopsError) {
     const message = stripOclifWrapper(thrown.message)
-    return message === thrown.message ? thrown : new ZkopsError(thrown.code, message, { hint: thrown.hint ?? help })
+    return message === thrown.message ? thrown : new ZkopsError(thrown.code, message, { hint: thrown.hint ?? helpHint })
   }
   const path = (thrown as NodeJS.ErrnoException | null)?.path
   if (path !== undefined) {
-    const known = fileError(thrown, path)
-    if (known instanceof ZkopsError) return known
+    const pathError = fileError(thrown, path)
+    if (pathError instanceof ZkopsError) return pathError
   }
 
   const error = thrown as OclifError
   if (error?.oclif?.exit === ExitCode.Usage) {
-    if (error.flags?.some((flag) => /^--member(=|$)/.test(flag)) && CHANGES_FILES.test(command ?? '')) {
-      return new ZkopsError('usage', `${command!.replaceAll(':', ' ')} writes files, so it cannot use --member`, {
-        hint: 'To repair a member, use "zkops data repair --member ID". To work on a copy, make one with "zkops backup create --member ID" and "zkops backup restore".',
-      })
-    }
-    const { message, missing } = parserProblem(stripOclifWrapper(error.message))
-    return new ZkopsError('usage', message, { hint: flagSuggestion(error) ?? help, missing })
+    return parserError(error, command ?? '', helpHint)
   }
   return new ZkopsError('bug', `internal error in zkops: ${error?.message ?? String(thrown)}`, {
     hint: 'Please report this bug with the command line, the output above and, if possible, the input file.',
     cause: thrown,
   })
-}
-
-/** Strips the text that oclif wraps around an error from a flag's parser. */
-function stripOclifWrapper(message: string): string {
-  return message
-    .replace(/\nSee more help with --help$/, '')
-    .replace(/^The following errors? occurred:\s+/, '')
-    .replace(/^Parsing (--\S+) *\n\t/, '$1: ')
-}
-
-/** Condenses oclif's lines about missing arguments and flags into one sentence. Other messages are unchanged. */
-function parserProblem(message: string): Pick<ZkopsError, 'message' | 'missing'> {
-  const args = /^Missing \d+ required args?:\n(.*?)(?:\n\n|$)/s.exec(message)?.[1]
-  if (args !== undefined) {
-    const names = args.toUpperCase().match(/^\S+/gm)!
-    const missing = FILE_ARGUMENTS.includes(names[0]) ? 'files' : 'argument'
-    return { message: `missing argument ${names.join(' and ')}`, missing }
-  }
-
-  const flags = message.split('\n').map(missingFlagIn)
-  if (flags.includes(undefined)) return { message, missing: message.startsWith('Missing ') ? 'argument' : undefined }
-  return { message: `missing ${flags.sort().join(', ')}`, missing: 'argument' }
-}
-
-/** The flag, or the choice of flags, that a line of oclif's message reports as missing. */
-function missingFlagIn(line: string): string | undefined {
-  const name = /^ *Missing required flag (\S+)$/.exec(line)?.[1]
-  if (name !== undefined) return `--${name}`
-  const choices = /^ *(?:Exactly|At least) one of .* provided: (.*)$/.exec(line)?.[1]
-  return choices && `one of ${choices.replaceAll(', ', ' or ')}`
-}
-
-function flagSuggestion(error: OclifError): string | undefined {
-  const unknown = error.flags?.[0]
-  const known = Object.keys(error.parse?.input?.flags ?? {}).map((name) => `--${name}`)
-  return unknown === undefined ? undefined : suggestionFor(unknown.split('=', 1)[0]!, known)
 }

@@ -9,11 +9,13 @@ export type Usage = Pick<Command.Class, 'args' | 'examples' | 'flags'>
 
 const HOST = String.raw`(?:[a-z\d][\w.-]*|\[[\da-f:.]+\])`
 const ADDRESSES = new RegExp(String.raw`^${HOST}:\d{2,5}(?:,${HOST}(?::\d{2,5})?)*$`, 'i')
-const NAMES = new RegExp(`^${HOST}(?:,${HOST})*$`, 'i')
+const HOST_NAMES = new RegExp(`^${HOST}(?:,${HOST})*$`, 'i')
 const ID_OR_RELEASE = /^(server\.)?\d+(\.\d+){0,2}(,|$)/
 /** The flags that zkCli.sh, Kafka's tools and others use to specify servers. */
 const SERVER_FLAG = /^--?(?:servers?|hosts?|zk|zookeeper|bootstrap-server)$/
 const TARGET_FLAG = /^-(?:c|-connect|-ensemble|-inventory)\b/
+/** Captures what follows the command in an example, up to a pipe or a redirection. */
+const EXAMPLE_ARGUMENTS = /<%= command\.id %>(.*?)(?: [|>] .*)?$/
 
 const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.connect?.helpGroup === 'CONNECTION'
 
@@ -24,17 +26,24 @@ export function connectHint(message: string, argv: readonly string[], usage: Usa
 
   const address = argv.find((word) => isHostAddress(word) && message.includes(word))
   if (address && usage?.flags?.connect) return didYouMeanConnect(address)
-  if (usage !== undefined && (!takesClientPorts(usage) || usage.flags.server?.required)) return undefined
+  const acceptsAddresses = usage === undefined || (takesClientPorts(usage) && !usage.flags.server?.required)
+  if (!acceptsAddresses) return undefined
 
-  const words = argv.flatMap((word) => /^(-[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? word)
+  const words = argv.flatMap(splitAttachedValue)
   for (const [i, word] of words.entries()) {
-    const previous = words[i - 1] ?? ''
-    const hint = SERVER_FLAG.test(previous)
-      ? serverFlagHint(message, previous, word)
-      : argumentHint(message, previous, word, usage)
+    const previousWord = words[i - 1] ?? ''
+    const hint = SERVER_FLAG.test(previousWord)
+      ? serverFlagHint(message, previousWord, word)
+      : argumentHint(message, previousWord, word, usage)
     if (hint !== undefined) return hint
   }
   return undefined
+}
+
+/** Splits `--flag=value` into two words. */
+function splitAttachedValue(word: string): string[] {
+  const match = /^(-[^=]+)=(.*)$/s.exec(word)
+  return match === null ? [word] : match.slice(1)
 }
 
 const didYouMeanConnect = (address: string): string => `Did you mean --connect ${address}?`
@@ -42,20 +51,25 @@ const mentions = (message: string, word: string): boolean => message.split(/[\s"
 
 /** For servers that were passed with the flag of another tool. */
 function serverFlagHint(message: string, flag: string, value: string): string | undefined {
-  const isHost = ADDRESSES.test(value) || (NAMES.test(value) && !ID_OR_RELEASE.test(value))
+  const isHost = ADDRESSES.test(value) || (HOST_NAMES.test(value) && !ID_OR_RELEASE.test(value))
   const isCause = mentions(message, flag) || mentions(message, value)
   return isHost && isCause ? didYouMeanConnect(value) : undefined
 }
 
 /** For servers that were passed as an argument. */
-function argumentHint(message: string, previous: string, word: string, usage: Usage | undefined): string | undefined {
+function argumentHint(
+  message: string,
+  previousWord: string,
+  word: string,
+  usage: Usage | undefined,
+): string | undefined {
   if (!mentions(message, word)) return undefined
-  const isFlagValue = usage?.flags[previous.replace(/^--/, '')]?.type === 'option'
+  const isFlagValue = usage?.flags[previousWord.replace(/^--/, '')]?.type === 'option'
   if (isFlagValue) return undefined
   if (ADDRESSES.test(word)) return didYouMeanConnect(word)
 
   const isStray = message === `Unexpected argument: ${word}` && Object.keys(usage?.args ?? {}).length === 0
-  if (!isStray || !NAMES.test(word)) return undefined
+  if (!isStray || !HOST_NAMES.test(word)) return undefined
   return `Pass a server as --connect ${word}, or an ensemble as --ensemble ${word}.`
 }
 
@@ -69,12 +83,20 @@ export function memberHint(missing: ErrorDetails['missing'], { flags }: Usage): 
 /** Returns an example of the command, without the surrounding pipeline and with --dry-run instead of --execute. */
 export function exampleOf(name: string, { examples = [], flags }: Usage): string | undefined {
   const lines = examples.map((example) => (typeof example === 'string' ? example : example.command))
-  const tails = lines.flatMap((line) => /<%= command\.id %>(.*?)(?: [|>] .*)?$/.exec(line)?.[1] ?? [])
-  const [first] = tails
-  if (first === undefined) return undefined
-  // A new user has no zkops.yaml, so prefer an example that lists its servers explicitly.
-  const needsInventory = takesClientPorts({ flags }) && /^($| --)/.test(first) && !/ --(config|from) /.test(first)
-  const named = first.includes(' --ensemble ') ? first : `${first} --ensemble prod`
-  const tail = needsInventory ? (tails.find((other) => other.includes(' --connect ')) ?? named) : first
-  return name + tail.replace(' --execute', ' --dry-run').replace(' --json', '')
+  const argumentLists = lines.map((line) => EXAMPLE_ARGUMENTS.exec(line)?.[1]).filter((args) => args !== undefined)
+  if (argumentLists.length === 0) return undefined
+  const args = takesClientPorts({ flags }) ? argumentsWithTarget(argumentLists) : argumentLists[0]!
+  return name + args.replace(' --execute', ' --dry-run').replace(' --json', '')
+}
+
+/** A new user has no zkops.yaml. If the first example relies on one, an example that lists its servers is preferred. */
+function argumentsWithTarget(argumentLists: readonly string[]): string {
+  const firstArgs = argumentLists[0]!
+  const hasOnlyFlags = firstArgs === '' || firstArgs.startsWith(' --')
+  const namesFile = / --(config|from) /.test(firstArgs)
+  if (!hasOnlyFlags || namesFile) return firstArgs
+
+  const connectArgs = argumentLists.find((args) => args.includes(' --connect '))
+  if (connectArgs !== undefined) return connectArgs
+  return firstArgs.includes(' --ensemble ') ? firstArgs : `${firstArgs} --ensemble prod`
 }

@@ -26,22 +26,24 @@ class TextHelp extends Help {
   protected override async showRootHelp(): Promise<void> {
     await super.showRootHelp()
     const pages = helpPages(this.config.root).map((page) => ({ ...page, title: titleOf(readPage(page)) }))
-    const pageEntries = (isGuide: boolean) =>
-      pages.filter((page) => page.isGuide === isGuide).map(({ name, title }) => [name, title])
-    const shortForms = WORDS.flatMap(([spellings, meaning]) =>
-      typeof meaning === 'string' ? spellings.split(', ') : [],
-    )
+    const guides = pages.filter((page) => page.isGuide)
+    const references = pages.filter((page) => !page.isGuide)
+    // Other words only have advice, and run no command.
+    const commandWords = WORDS.filter(([, meaning]) => typeof meaning === 'string')
+    const shortForms = commandWords.map(([spellings]) => spellings)
+
     this.log(this.section('SHORT FORMS: zkops help words', this.wrap(shortForms.join(', '))))
     this.log('')
     this.log([this.section(CRON_HEADER, '').trimEnd(), ...CRONTAB].join('\n    '))
     this.log('')
-    this.log(this.list('GUIDES: zkops help NAME', pageEntries(true)))
+    this.log(this.list('GUIDES: zkops help NAME', guides))
     this.log('')
-    this.log(this.list('REFERENCE: zkops help NAME', pageEntries(false)))
+    this.log(this.list('REFERENCE: zkops help NAME', references))
     this.log('')
   }
 
-  private list(header: string, entries: (string | undefined)[][]): string {
+  private list(header: string, pages: readonly { name: string; title: string | undefined }[]): string {
+    const entries = pages.map(({ name, title }) => [name, title])
     return this.section(header, this.renderList(entries, { indentation: 2, stripAnsi: this.opts.stripAnsi ?? false }))
   }
 }
@@ -59,11 +61,11 @@ export async function loadConfig(root: string): Promise<Config> {
  * Throws `usage.unknown-command` with a suggestion when there is no such command.
  */
 export async function helpText(root: string, vocabulary: Vocabulary, words: readonly string[]): Promise<string> {
-  const found = findCommand(vocabulary.ids, [...words.filter((word) => !HELP_FLAGS.includes(word)), '--help'])
-  const { id, advice, rest } = found
+  const match = findCommand(vocabulary.ids, [...words.filter((word) => !HELP_FLAGS.includes(word)), '--help'])
+  const { id, advice, rest } = match
   const isUnknown = !vocabulary.ids.includes(id) && rest.some((word) => !word.startsWith('-'))
   // The translation throws the error that the line would get without --help.
-  if (isUnknown || advice !== undefined) await translate(found, vocabulary)
+  if (isUnknown || advice !== undefined) await translate(match, vocabulary)
 
   const config = await loadConfig(root)
   const command = config.findCommand(id)

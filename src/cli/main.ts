@@ -9,13 +9,18 @@ import { helpLine, translate } from './words/translate.ts'
 export async function main(argv: readonly string[], root: string, modules: CommandModules): Promise<unknown> {
   try {
     // Without HOME, oclif and the AWS SDK look the user up, which fails for a container's arbitrary user id.
-    process.env.HOME ||= (await import('../support/user.ts')).homeDirectory()
+    if (!process.env.HOME) {
+      const { homeDirectory } = await import('../support/user.ts')
+      process.env.HOME = homeDirectory()
+    }
+
     const program = programOf(root, modules)
-    const found = findCommand(program.ids, argv)
-    const line = found.isHelp ? helpLine(found) : await translate(found, program)
+    const match = findCommand(program.ids, argv)
+    const line = match.isHelp ? helpLine(match) : await translate(match, program)
     const command = await program.create(line)
     return await command.runAlone()
   } catch (error) {
-    return (await import('./report-error.ts')).reportError(error, argv)
+    const { reportError } = await import('./report-error.ts')
+    return reportError(error, argv)
   }
 }

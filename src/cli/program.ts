@@ -26,7 +26,12 @@ export interface QuickConfig
 type Constructor = new (argv: string[], config: QuickConfig) => ZkopsCommand
 
 export function programOf(root: string, modules: CommandModules): Program {
-  const load = async (id: string): Promise<Command.Class> => Object.assign((await modules.get(id)!()).default, { id })
+  const load = async (id: string): Promise<Command.Class> => {
+    const importCommand = modules.get(id)!
+    const { default: commandClass } = await importCommand()
+    commandClass.id = id
+    return commandClass
+  }
   const program: Program = {
     ids: [...modules.keys()],
     async syntaxOf(id) {

@@ -29,28 +29,41 @@ const TAKES_VALUES = /^znode:(create|set|setacl)$/
 
 /** Patterns that are matched in any text, because secrets can also come from the inventory. Group 1 is the secret. */
 const KEY_PATTERNS: readonly RegExp[] = [
+  // An age identity.
   /(AGE-(?:SECRET-KEY|PLUGIN)-[0-9A-Z-]{16,})/gi,
+  // The body of a PEM key, also with escaped line breaks.
   /-----BEGIN [A-Z ]*PRIVATE KEY-----((?:[\w+/=\s:,]|\\[nr]|-(?!-))+)(?=-----END)/g,
+  // A JAAS entry: password="SECRET" or user_NAME="SECRET".
   /\b(?:password|user_\w+)\s*=\s*\\?"((?:[^"\\]|\\[^"])+)/gi,
 ]
 
 const ARGUMENT_PATTERNS: readonly RegExp[] = [
   ...KEY_PATTERNS,
+  // A Java property, such as -Dssl.keyStore.password=SECRET.
   /^(?:--[\w-]+=|-D)?[\w.]*password[=\s]\s*(.+)$/gis,
+  // A secret's name and its value, as in a URL query or in JSON.
   new RegExp(String.raw`(?:${SECRET_WORD}|${SECRET_PARAMETER})["']?\s*[=:]\s*["']?([^\s"';&]+)`, 'gi'),
+  // USER:SECRET@HOST.
   /(?:^|[=,]|:\/\/)[^\s/:@=,]*:(?!\/\/)(\S+)@/g,
+  // digest:USER:SECRET.
   /\bdigest:[^:\s]+:([^:\s]+)/g,
 ]
 
 const FILE_NAME = /^[\p{L}\d_.@~+/ -]+$/u
+/** An age key, a PEM delimiter or a long run of Base64. */
+const KEY_MATERIAL = /AGE-(SECRET|PLUGIN)|-----|[A-Za-z\d+]{32}/i
+/** At least two lowercase components below /, ./, ../ or ~/. */
+const NESTED_PATH = /^(\.{0,2}|~)(\/[a-z\d_.-]+){2,}$/
 const EXTENSION = /\.(txt|pw|pass|passwd|password|key|pem|conf|cfg|properties|jaas|age)$/
 
 /** A password can be any string, so it is treated as a file name only if it clearly looks like one. */
 function isFileName(value: string, isPassword: boolean): boolean {
   if (existsSync(value)) return true
-  if (!FILE_NAME.test(value) || /AGE-(SECRET|PLUGIN)|-----|[A-Za-z\d+]{32}/i.test(value)) return false
+  if (!FILE_NAME.test(value) || KEY_MATERIAL.test(value)) return false
   if (!isPassword || EXTENSION.test(value)) return true
-  return /^(\.{0,2}|~)(\/[a-z\d_.-]+){2,}$/.test(value) || (/^.+\/./.test(value) && existsSync(dirname(value)))
+  if (NESTED_PATH.test(value)) return true
+  const hasDirectory = /^.+\/./.test(value)
+  return hasDirectory && existsSync(dirname(value))
 }
 
 const matchesOf = (text: string, patterns: readonly RegExp[]): string[] =>
@@ -59,14 +72,16 @@ const matchesOf = (text: string, patterns: readonly RegExp[]): string[] =>
 /** Pairs each flag with the argument that would be its value. */
 function flagValues(argv: readonly string[]): (readonly [flag: string, value: string])[] {
   return argv.flatMap((word, index) => {
-    const [, flag, value = argv[index + 1]] = /^(--?[\w.-]+)(?:=(.*))?$/s.exec(word) ?? []
+    const [, flag, attachedValue] = /^(--?[\w.-]+)(?:=(.*))?$/s.exec(word) ?? []
+    const value = attachedValue ?? argv[index + 1]
     return flag === undefined || value === undefined ? [] : [[flag, value] as const]
   })
 }
 
 /** `name` is a flag or an environment variable. */
 function secretInValue(name: string, value: string): SecretArgument | undefined {
-  if (value === '' || /^--[a-z]|^-$/.test(value)) return undefined
+  const isNextFlag = /^--[a-z]/.test(value)
+  if (value === '' || value === '-' || isNextFlag) return undefined
   if (PASSWORD_FILE.test(name) || KEY_FILE.test(name)) {
     return isFileName(value, PASSWORD_FILE.test(name)) ? undefined : { text: value, expectsFile: name }
   }
@@ -77,7 +92,9 @@ function secretInValue(name: string, value: string): SecretArgument | undefined 
 
 export function secretArguments({ argv, environment }: Invocation): SecretArgument[] {
   const identity = ['ZKOPS_BACKUP_IDENTITY', environment.ZKOPS_BACKUP_IDENTITY ?? ''] as const
-  const secrets = [...flagValues(argv), identity].flatMap(([name, value]) => secretInValue(name, value) ?? [])
+  const secrets = [...flagValues(argv), identity]
+    .map(([name, value]) => secretInValue(name, value))
+    .filter((secret) => secret !== undefined)
 
   const variables = [
     environment.AWS_ENDPOINT_URL,
@@ -85,8 +102,8 @@ export function secretArguments({ argv, environment }: Invocation): SecretArgume
     environment.ZKOPS_ENSEMBLE,
     environment.ZKOPS_CONNECT,
   ]
-  const parts = [...argv, ...variables].flatMap((word) => matchesOf(word ?? '', ARGUMENT_PATTERNS))
-  return [...secrets, ...parts.map((text) => ({ text }))]
+  const embeddedSecrets = [...argv, ...variables].flatMap((word) => matchesOf(word ?? '', ARGUMENT_PATTERNS))
+  return [...secrets, ...embeddedSecrets.map((text) => ({ text }))]
 }
 
 const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
@@ -94,13 +111,18 @@ const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/
 /** Redacts secrets in a message, including their quoted forms and their forms resolved as paths. */
 export function redactSecretArguments(message: string, secrets: readonly SecretArgument[]): string {
   let text = message
-  for (const secret of secrets.toSorted((a, b) => b.text.length - a.text.length)) {
-    const forms = [secret.text, JSON.stringify(secret.text).slice(1, -1), secret.text.replaceAll("'", "'\\''")]
+  // A secret may contain a shorter one, and would no longer match once that is hidden.
+  const longestFirst = secrets.toSorted((a, b) => b.text.length - a.text.length)
+  for (const secret of longestFirst) {
+    const jsonForm = JSON.stringify(secret.text).slice(1, -1)
+    const shellForm = secret.text.replaceAll("'", "'\\''")
+    const forms = [secret.text, jsonForm, shellForm]
     if (secret.expectsFile !== undefined) forms.unshift(resolve(secret.text))
     const anyForm = `(?:${forms.map(escapeRegExp).join('|')})`
     const pattern = secret.text.length < MIN_DISTINCT_LENGTH ? `(?<![\\w-])${anyForm}(?![\\w-])` : anyForm
     text = text.replace(new RegExp(pattern, 'g'), HIDDEN)
   }
+  // An ellipsis is the placeholder in an example, not a key.
   return matchesOf(text, KEY_PATTERNS)
     .filter((key) => key !== '…')
     .reduce((rest, key) => rest.replaceAll(key, HIDDEN), text)
@@ -109,8 +131,8 @@ export function redactSecretArguments(message: string, secrets: readonly SecretA
 /** Redacts the arguments quoted in a parser error if they may contain a password or parts of a value. */
 export function redactParserError(message: string, { command = '', argv }: Invocation): string {
   if (!TAKES_VALUES.test(command) && !argv.some((word) => /^--(admin-)?auth-user\b/.test(word))) return message
-  const shown = (word: string): string => (argv.includes(word) && FLAG.test(word) ? word : HIDDEN)
+  const hideUnlessFlag = (word: string): string => (argv.includes(word) && FLAG.test(word) ? word : HIDDEN)
   return message
     .replace(/^(Unexpected arguments?: ).*/s, `$1${HIDDEN}`)
-    .replace(/(?<=^Nonexistent flags?: ).*/s, (list) => [...new Set(list.split(', ').map(shown))].join(', '))
+    .replace(/(?<=^Nonexistent flags?: ).*/s, (list) => [...new Set(list.split(', ').map(hideUnlessFlag))].join(', '))
 }

@@ -3,7 +3,7 @@ import { interrupted, ZkopsError } from '../support/errors.ts'
 import { untilAborted } from '../support/on-abort.ts'
 import type { LineSyntax } from '../support/shell-words.ts'
 import { StreamCommand } from './base-command.ts'
-import { exitCodeOf } from './exit-codes.ts'
+import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { inputLines, isInteractive, type LineReader } from './terminal/read-lines.ts'
 
 export interface Interpreter extends Pick<LineReader, 'complete'>, Pick<LineSyntax, 'split'> {
@@ -30,7 +30,7 @@ export abstract class ShellCommand extends StreamCommand {
 
   /** In a terminal, the first Ctrl-C ends only the running line. */
   protected override interruptPart(): boolean {
-    if (!isInteractive() || this.runningLine?.signal.aborted !== false) return false
+    if (!isInteractive() || this.runningLine === undefined || this.runningLine.signal.aborted) return false
     this.runningLine.abort(interrupted())
     return true
   }
@@ -51,10 +51,10 @@ export abstract class ShellCommand extends StreamCommand {
       if (isInteractive()) interpreter.remember?.(line)
     }
 
-    let firstFailure = 0
-    for await (const typed of inputLines(reader, this.signal)) {
-      process.exitCode = 0
-      const line = expandRedo(typed, history)
+    let scriptExitCode: number = ExitCode.Ok
+    for await (const typedLine of inputLines(reader, this.signal)) {
+      process.exitCode = ExitCode.Ok
+      const line = expandRedo(typedLine, history)
       const [verb] = interpreter.split(line).words
       if (verb === undefined || verb.startsWith('#')) continue
       if (/^(exit|quit|close)$/.test(verb)) break
@@ -62,14 +62,15 @@ export abstract class ShellCommand extends StreamCommand {
       remember(verb, line)
       const exitCode = await this.runLine(interpreter, line, history)
       this.signal.throwIfAborted()
-      if (process.stdin.isTTY || exitCode === 0) continue
-      firstFailure ||= exitCode
+      if (process.stdin.isTTY || exitCode === ExitCode.Ok) continue
+      if (scriptExitCode === ExitCode.Ok) scriptExitCode = exitCode
       if (interpreter.essential?.includes(verb)) {
         this.note(`The remaining lines were not run, because ${verb} failed.`, 'error')
         break
       }
     }
-    process.exitCode = this.signal.aborted ? undefined : firstFailure
+    // Without an exit code, an aborted command exits as interrupted.
+    process.exitCode = this.signal.aborted ? undefined : scriptExitCode
   }
 
   private async runLine(interpreter: Interpreter, line: string, history: readonly string[]): Promise<number> {
@@ -81,7 +82,7 @@ export abstract class ShellCommand extends StreamCommand {
       if (isUnbalanced) throw new ZkopsError('usage', 'a word begins with a quote, but does not end with it')
       if (verb === 'cd') await untilAborted(interpreter.cd(argument), signal)
       else if (verb === 'pwd') this.output.write(`${printable(interpreter.path())}\n`)
-      else if (verb === 'history') this.output.write(history.map((line, i) => `${i} - ${printable(line)}\n`).join(''))
+      else if (verb === 'history') this.output.write(history.map((entry, i) => `${i} - ${printable(entry)}\n`).join(''))
       else if (verb === 'redo') throw new ZkopsError('usage', 'redo takes a number that "history" lists')
       else await interpreter.evaluate(words, signal)
       return Number(process.exitCode)

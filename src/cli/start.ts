@@ -23,27 +23,31 @@ export async function start(argv: readonly string[], root: string, { hash, scrip
   if (asksForFirstScreen(argv)) return process.stdout.write(FIRST_SCREEN)
 
   const { id, isHelp } = findCommand(Object.keys(scripts), argv)
-  const job = isHelp || !Object.hasOwn(scripts, id) ? 'help' : id
-  const name = [hash, process.version, process.arch, ...job.split(':')].join('-')
-  const cached = readCache(name)
+  const commandId = isHelp || !Object.hasOwn(scripts, id) ? 'help' : id
+  const cacheName = [hash, process.version, process.arch, ...commandId.split(':')].join('-')
+  const cache = readCache(cacheName)
 
-  const filename = `${root}/dist/${scripts[job]}.cjs`
-  const script = new Script(readFileSync(filename, 'latin1'), { filename, ...(cached && { cachedData: cached.code }) })
-  saveAtExit(name, script, script.cachedDataRejected ? undefined : cached)
+  const filename = `${root}/dist/${scripts[commandId]}.cjs`
+  const options = cache === undefined ? { filename } : { filename, cachedData: cache.code }
+  const script = new Script(readFileSync(filename, 'latin1'), options)
+  saveAtExit(cacheName, script, script.cachedDataRejected ? undefined : cache)
 
-  const loaded = { exports: {} as Program }
-  script.runInThisContext()(loaded, createRequire(filename), filename, `${root}/dist`)
-  return loaded.exports.main(argv, root)
+  const scriptModule = { exports: {} as Program }
+  // The script evaluates to a function of CommonJS's module, require, __filename and __dirname.
+  const moduleWrapper = script.runInThisContext()
+  moduleWrapper(scriptModule, createRequire(filename), filename, `${root}/dist`)
+  return scriptModule.exports.main(argv, root)
 }
 
 /** The first run writes the cache. If that is partial, the first run that succeeds replaces it. */
-function saveAtExit(name: string, script: Script, used: CachedCode | undefined): void {
-  let isSettled = used?.isPartial === false
-  const save = (isPartial: boolean): void => {
-    const isBetter = !isSettled && (used === undefined || !isPartial)
+function saveAtExit(cacheName: string, script: Script, usedCache: CachedCode | undefined): void {
+  let isSettled = usedCache?.isPartial === false
+  const save = ({ isPartial }: Pick<CachedCode, 'isPartial'>): void => {
+    const isBetter = !isSettled && (usedCache === undefined || !isPartial)
     isSettled = true
-    if (isBetter) writeCache(name, () => ({ code: script.createCachedData(), isPartial }))
+    if (isBetter) writeCache(cacheName, () => ({ code: script.createCachedData(), isPartial }))
   }
-  flagChanges.subscribe(() => save(true))
-  process.once('exit', (exitCode) => save(exitCode !== 0))
+  // V8 rejects a cache that was created under other flags, so it is saved before they change.
+  flagChanges.subscribe(() => save({ isPartial: true }))
+  process.once('exit', (exitCode) => save({ isPartial: exitCode !== 0 }))
 }

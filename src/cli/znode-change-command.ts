@@ -11,8 +11,8 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   static override enableJsonFlag = true
 
   /** `subtree` is the parsed path argument of a change that includes its descendants. */
-  protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags, subtree: string | false = false) {
-    const hasTrailingSlash = subtree !== false && this.argv.includes(`${subtree}/`)
+  protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags, subtree?: string) {
+    const hasTrailingSlash = subtree !== undefined && this.argv.includes(`${subtree}/`)
     return { accept, rate, packetBytes: flags['jute-maxbuffer'], progress: this.progress, hasTrailingSlash }
   }
 
@@ -23,11 +23,12 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
     confirmation: string | null = null,
   ): Promise<ZnodeChangeResult> {
     const { style } = this.stdoutTerminal
-    const planned = details()
-    this.print(previewText(planned, style, change.plan.kind))
-    if (change.refused === null || planned.conflictCount > 1) this.print(conflictsText(planned, 0, style))
+    const plannedDetails = details()
+    this.print(previewText(plannedDetails, style, change.plan.kind))
+    if (change.refused === null || plannedDetails.conflictCount > 1) this.print(conflictsText(plannedDetails, 0, style))
     const result = await this.change(change, flags, confirmation)
-    this.print(conflictsText(details(), planned.conflictCount, style))
+    // Applying the change can find further conflicts, so the details are read again.
+    this.print(conflictsText(details(), plannedDetails.conflictCount, style))
     return { ...result, ...details() }
   }
 }

@@ -19,19 +19,20 @@ export async function extractInputs(
   progress: () => Progress,
 ): Promise<void> {
   if (inputs.length === 0) return
-  const names = Object.keys(flags).filter((name) => inputs.includes(`--${name}`))
+  const inputFlags = Object.keys(flags).filter((name) => inputs.includes(`--${name}`))
   const otherArgs = Object.keys(args).filter((name) => !inputs.includes(name))
-  const paths = [...argv, ...names.flatMap((name) => flags[name])]
+  // `argv` has the values of all arguments, so those that are not inputs are left out by value.
+  const paths = [...argv, ...inputFlags.flatMap((name) => flags[name])]
     .filter((value): value is string => typeof value === 'string' && ARCHIVE_PATH.test(value))
     .filter((value) => otherArgs.every((name) => args[name] !== value))
   if (paths.length === 0) return
 
   const { extractPaths } = await import('./paths.ts')
-  const extracted = await extractPaths(paths, signal, progress())
+  const extractedPaths = await extractPaths(paths, signal, progress())
   const substitute = (value: unknown): unknown =>
-    Array.isArray(value) ? value.map(substitute) : (extracted.get(value as string) ?? value)
+    Array.isArray(value) ? value.map(substitute) : (extractedPaths.get(value as string) ?? value)
   for (const name of Object.keys(args)) args[name] = substitute(args[name])
-  for (const name of names) flags[name] = substitute(flags[name])
+  for (const name of inputFlags) flags[name] = substitute(flags[name])
   for (const [i, value] of argv.entries()) argv[i] = substitute(value)
 }
 

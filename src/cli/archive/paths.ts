@@ -11,6 +11,8 @@ import { PLAIN_WORD } from '../../support/shell-words.ts'
 import { sizeBytes } from '../../support/size.ts'
 import { type ArchiveLimits, ExtractionTarget } from './target.ts'
 
+export const ARCHIVE_LIMITS: ArchiveLimits = { bytes: 64 * 2 ** 30, entries: 100_000 }
+
 /** Maps each path in an archive to its extracted path. Every archive is extracted once. */
 export async function extractPaths(
   paths: readonly string[],
@@ -18,25 +20,26 @@ export async function extractPaths(
   progress: Progress,
 ): Promise<ReadonlyMap<string, string>> {
   const directories = new Map<string, string>()
-  const extracted = new Map<string, string>()
+  const extractedPaths = new Map<string, string>()
   for (const path of paths) {
     const prefixes = path.split('/').map((_, i, parts) => parts.slice(0, i + 1).join('/'))
     const file = prefixes.find((prefix) => archiveFormat(prefix) !== undefined)
     if (file === undefined) continue
-    if (!directories.has(file)) directories.set(file, await extract(file, signal, progress))
+    if (!directories.has(file)) directories.set(file, await extractTemporarily(file, signal, progress))
     const directory = directories.get(file)!
-    extracted.set(path, path === file ? contentOf(directory) : `${directory}${path.slice(file.length)}`)
+    extractedPaths.set(path, path === file ? contentOf(directory) : `${directory}${path.slice(file.length)}`)
   }
-  return extracted
+  return extractedPaths
 }
 
-/** Data directories are found at any depth, but a repository must be named exactly. */
+/** Descends into a backup repository that is the only entry, because commands do not search for one as for data. */
 function contentOf(directory: string): string {
-  const [only, ...others] = readdirSync(directory).map((name) => join(directory, name))
-  return only !== undefined && others.length === 0 && existsSync(join(only, 'repository.json')) ? only : directory
+  const entries = readdirSync(directory).map((name) => join(directory, name))
+  const wrapsRepository = entries.length === 1 && existsSync(join(entries[0]!, 'repository.json'))
+  return wrapsRepository ? entries[0]! : directory
 }
 
-async function extract(file: string, signal: AbortSignal, progress: Progress): Promise<string> {
+async function extractTemporarily(file: string, signal: AbortSignal, progress: Progress): Promise<string> {
   const limit = process.env.ZKOPS_ARCHIVE_LIMIT
   const bytes = limit ? sizeBytes(limit) : ARCHIVE_LIMITS.bytes
   if (bytes === undefined) {
@@ -62,8 +65,6 @@ function temporaryDirectory(): string {
     throw new ZkopsError('input.unreadable', message, { cause: error, hint: 'Set TMPDIR to a writable directory.' })
   }
 }
-
-export const ARCHIVE_LIMITS: ArchiveLimits = { bytes: 64 * 2 ** 30, entries: 100_000 }
 
 /** Extracts into a new directory. Throws `input.archive` or `input.too-long`. */
 export async function extractArchive(

@@ -11,6 +11,10 @@ interface SparseFile {
 }
 
 const BLOCK_BYTES = 512
+/** An offset and a length. */
+const NUMBERS_PER_REGION = 2
+/** A number of up to 15 digits is a safe integer. */
+const PARTIAL_MAP_LINE = /^\d{1,15}\n?$/
 const MAX_REGIONS = 1 << 20
 
 /** Returns undefined unless the pax records describe an entry of this format. */
@@ -25,50 +29,81 @@ export function sparseFile(records: string): SparseFile | undefined {
   return isValid ? { name, size: Number(size) } : undefined
 }
 
-export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omit<EntryWriter, 'seek'> {
-  const invalid = (): Error => new Error(`the sparse map of ${name} is invalid`)
-  const map: number[] = []
-  const hasMap = (): boolean => map.length > 2 * map[0]!
-  let digits = ''
-  let mapBytes = 0
-  /** The index in `map` of the next region's offset. */
-  let nextRegion = 1
-  let regionEnd = 0
-  let bytesLeft = 0
+const invalidMap = (name: string): Error => new Error(`the sparse map of ${name} is invalid`)
 
-  /** Reads the map and its padding. Returns the position in `chunk` at which the regions begin. */
-  const readMap = (chunk: Buffer): number => {
+/** Parses the map, which may span several chunks, and then hands out its regions in order. */
+class SparseMap {
+  private readonly fileName: string
+  private regionCount: number | undefined
+  private readonly numbers: number[] = []
+  private nextNumber = 0
+  private partialLine = ''
+  private bytesRead = 0
+
+  constructor(fileName: string) {
+    this.fileName = fileName
+  }
+
+  get isComplete(): boolean {
+    return this.regionCount !== undefined && this.numbers.length >= this.regionCount * NUMBERS_PER_REGION
+  }
+
+  /** Consumes the map and its padding. Returns the position in `chunk` at which the regions begin. */
+  read(chunk: Buffer): number {
     let at = 0
-    for (; at < chunk.length && (!hasMap() || mapBytes % BLOCK_BYTES > 0); at++, mapBytes++) {
-      if (hasMap()) continue
-      digits += String.fromCharCode(chunk[at]!)
-      if (!/^\d{1,15}\n?$/.test(digits) || map[0]! > MAX_REGIONS) throw invalid()
-      if (!digits.endsWith('\n')) continue
-      map.push(Number(digits))
-      digits = ''
+    for (; at < chunk.length; at++) {
+      if (!this.isComplete) this.addCharacter(String.fromCharCode(chunk[at]!))
+      else if (this.bytesRead % BLOCK_BYTES === 0) break
+      this.bytesRead++
     }
     return at
   }
 
-  /** Moves to the next region that has data. */
+  nextRegion(): { offset: number; length: number } | undefined {
+    if (this.nextNumber >= this.numbers.length) return undefined
+    const offset = this.numbers[this.nextNumber++]!
+    const length = this.numbers[this.nextNumber++]!
+    return { offset, length }
+  }
+
+  private addCharacter(character: string): void {
+    this.partialLine += character
+    const hasTooManyRegions = this.regionCount !== undefined && this.regionCount > MAX_REGIONS
+    if (!PARTIAL_MAP_LINE.test(this.partialLine) || hasTooManyRegions) throw invalidMap(this.fileName)
+    if (character !== '\n') return
+
+    const number = Number(this.partialLine)
+    this.partialLine = ''
+    if (this.regionCount === undefined) this.regionCount = number
+    else this.numbers.push(number)
+  }
+}
+
+/** Takes the content of a sparse entry, and writes each region to its offset in `file`. */
+export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omit<EntryWriter, 'seek'> {
+  const map = new SparseMap(name)
+  let regionEnd = 0
+  let bytesLeft = 0
+
+  /** If the current region is written, moves to the next one that has data. */
   const advance = (): void => {
-    while (bytesLeft === 0 && nextRegion < map.length) {
-      const offset = map[nextRegion]!
-      if (offset < regionEnd) throw invalid()
-      bytesLeft = map[nextRegion + 1]!
-      regionEnd = offset + bytesLeft
-      if (regionEnd > size) throw invalid()
-      file.seek(offset)
-      nextRegion += 2
+    while (bytesLeft === 0) {
+      const region = map.nextRegion()
+      if (region === undefined) return
+      if (region.offset < regionEnd) throw invalidMap(name)
+      bytesLeft = region.length
+      regionEnd = region.offset + region.length
+      if (regionEnd > size) throw invalidMap(name)
+      file.seek(region.offset)
     }
   }
 
   return {
     write(chunk: Buffer): void {
-      let at = readMap(chunk)
+      let at = map.read(chunk)
       while (at < chunk.length) {
         advance()
-        if (bytesLeft === 0) throw invalid()
+        if (bytesLeft === 0) throw invalidMap(name)
         const part = chunk.subarray(at, at + bytesLeft)
         file.write(part)
         at += part.length
@@ -76,8 +111,8 @@ export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omi
       }
     },
     close(): void {
-      if (hasMap()) advance()
-      if (!hasMap() || bytesLeft > 0) throw invalid()
+      if (map.isComplete) advance()
+      if (!map.isComplete || bytesLeft > 0) throw invalidMap(name)
       file.seek(size)
       file.close()
     },

@@ -45,5 +45,7 @@ async function addFile(
 }
 
 function isLink({ externalFileAttributes, uncompressedSize }: Entry): boolean {
-  return ((externalFileAttributes >>> 16) & FILE_TYPE_MASK) === SYMBOLIC_LINK && uncompressedSize <= MAX_LINK_BYTES
+  // The upper half of the attributes is the Unix file mode.
+  const mode = externalFileAttributes >>> 16
+  return (mode & FILE_TYPE_MASK) === SYMBOLIC_LINK && uncompressedSize <= MAX_LINK_BYTES
 }

@@ -35,6 +35,8 @@ export const duration = Flags.custom<number>({
   parse: async (input, _context, { name }) => (TIMER_FLAG.test(name) ? parseWaitMs(input) : parseDurationMs(input)),
 })
 
+const MIN_INTERVAL_MS = 100
+
 /** A polling interval of at least 100 ms. Result in milliseconds. */
 export const interval = Flags.custom<number>({
   helpValue: '<2s>',
@@ -44,8 +46,6 @@ export const interval = Flags.custom<number>({
     return ms
   },
 })
-
-const MIN_INTERVAL_MS = 100
 
 export const defaultDuration = (text: string) => ({ default: parseDurationMs(text), defaultHelp: async () => text })
 
@@ -110,8 +110,8 @@ export function listsOf(words: readonly string[], flag: string): readonly string
   for (const [i, word] of optionWords.entries()) {
     if (word.startsWith(`${flag}=`)) lists.push(word.slice(flag.length + 1))
     if (word !== flag) continue
-    const next = optionWords.findIndex((other, j) => j > i && other.startsWith('-'))
-    const values = optionWords.slice(i + 1, next === -1 ? undefined : next)
+    const nextFlagAt = optionWords.findIndex((other, j) => j > i && other.startsWith('-'))
+    const values = optionWords.slice(i + 1, nextFlagAt === -1 ? undefined : nextFlagAt)
     if (values.some((value) => value.includes(','))) lists.push(...values)
     else lists.push(values.join(','))
   }

@@ -63,5 +63,6 @@ export function expandJvmFlags(argv: readonly string[]): string[] {
 
 /** A value of --peer or --jvm-flag that may have been meant as the argument, so that no default may take its place. */
 export function swallowedPath({ peer = [], 'jvm-flag': jvmFlags = [] }: FlagValues<typeof DOCTOR>): string | undefined {
+  // The first value of --peer is certainly a peer, but a second one may be the directory.
   return peer[1] ?? jvmFlags.find((flag) => !flag.startsWith('-'))
 }

@@ -51,7 +51,7 @@ export const ADDRESS = {
   }),
 }
 
-const ID = {
+const MEMBER_ID = {
   summary: 'Member whose files are read, in place of a path (default: the one in --connect).',
   helpValue: '<id>',
   helpGroup: 'MEMBER',
@@ -60,7 +60,7 @@ const ID = {
 
 /** Flags that read the files of several members in place of paths. */
 export const MEMBERS = {
-  member: Flags.integer({ ...ID, multiple: true, multipleNonGreedy: true, delimiter: ',' }),
+  member: Flags.integer({ ...MEMBER_ID, multiple: true, multipleNonGreedy: true, delimiter: ',' }),
   ...ADDRESS,
   ensemble: Flags.string({
     summary: 'Ensemble of --member (default: ZKOPS_ENSEMBLE, then the default or only ensemble).',
@@ -76,7 +76,7 @@ export const MEMBERS = {
 
 /** The same for one member. */
 export const MEMBER = {
-  member: Flags.integer(ID),
+  member: Flags.integer(MEMBER_ID),
   ...ADDRESS,
   ensemble: { ...MEMBERS.ensemble, dependsOn: ['member'] },
   inventory: { ...MEMBERS.inventory, dependsOn: ['member'] },
@@ -92,7 +92,8 @@ export interface MemberFlags {
 
 /** Only a flag selects members. ZKOPS_ENSEMBLE alone never makes an offline command contact one. */
 export function membersOf({ member, ensemble, inventory, connect, sudo }: MemberFlags) {
-  if ((member ?? ensemble ?? inventory) === undefined && !isHostAddress(connect)) return undefined
+  const usesInventory = [member, ensemble, inventory].some((flag) => flag !== undefined)
+  if (!usesInventory && !isHostAddress(connect)) return undefined
   return { ensemble, inventory, connect, sudo, ids: member === undefined ? undefined : [member].flat() }
 }
 
@@ -112,7 +113,8 @@ export function inputOf(flags: InputFlags) {
   const { at, config, 'log-dir': logDir, 'jute-maxbuffer': juteMaxbuffer = 0, repo, identity, timeline } = flags
   const repository = { repo, endpoint: flags['s3-endpoint'], identity, timeline }
   // Without --member, --ensemble has the meaning that the command gives it.
-  const member = typeof flags.member === 'number' ? membersOf(flags) : undefined
+  const namesOneMember = typeof flags.member === 'number'
+  const member = namesOneMember ? membersOf(flags) : undefined
   const { ensemble, inventory, connect, sudo } = flags
   return { at, config, logDir, juteMaxbuffer, repository, member, fallback: { ensemble, inventory, connect, sudo } }
 }

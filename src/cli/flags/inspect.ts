@@ -53,29 +53,37 @@ const LIVE_FLAGS = ['connect', 'ensemble', 'sync', 'heavy']
 
 /** Selects the files or the running ensemble. Throws `usage` if the flags name both. */
 export function inspectInput(inputPath: string | undefined, flags: InspectFlags, signal: AbortSignal) {
-  const firstPassed = (names: readonly string[]): string | undefined =>
-    names.find((name) => Boolean((flags as unknown as Readonly<Record<string, unknown>>)[name]))
-  const hasMember = flags.member !== undefined
-  const offline = hasMember ? 'member' : firstPassed(OFFLINE_FLAGS)
-  const selectsFiles = (name: string): boolean => {
-    if (name === 'ensemble') return hasMember
-    return name === 'connect' && isHostAddress(flags.connect)
-  }
-  const live = firstPassed(LIVE_FLAGS.filter((name) => !selectsFiles(name)))
-
-  if (inputPath === undefined && offline === undefined) {
+  const offlineFlag = flags.member === undefined ? firstPassed(OFFLINE_FLAGS, flags) : 'member'
+  if (inputPath === undefined && offlineFlag === undefined) {
     return { live: liveOptions(flags), context: liveContext(signal), sync: flags.sync, heavy: flags.heavy ?? false }
   }
-  if (live !== undefined) {
-    const files = inputPath === undefined ? `--${offline}` : `the path "${inputPath}"`
-    throw new ZkopsError('usage', `cannot combine --${live} with ${files}: one is for servers, the other for files`, {
-      hint:
-        inputPath === undefined
-          ? `Pass a member's data directory, or --ensemble NAME --member ID, instead of --${live} alone.`
-          : 'Put a subcommand directly after "inspect", and pass a znode with --root.',
-    })
+
+  const liveOnlyFlags = LIVE_FLAGS.filter((name) => !selectsFiles(name, flags))
+  const liveFlag = firstPassed(liveOnlyFlags, flags)
+  if (liveFlag !== undefined) {
+    if (inputPath === undefined) {
+      const hint = `Pass a member's data directory, or --ensemble NAME --member ID, instead of --${liveFlag} alone.`
+      throw mixedInputError(liveFlag, `--${offlineFlag}`, hint)
+    }
+    const hint = 'Put a subcommand directly after "inspect", and pass a znode with --root.'
+    throw mixedInputError(liveFlag, `the path "${inputPath}"`, hint)
   }
 
   const history = flags.history ? { sinceMs: flags.since?.timeMs, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
   return { tree: { ...inputOf(flags), location: inputPath }, history }
+}
+
+function firstPassed(names: readonly string[], flags: InspectFlags): string | undefined {
+  return names.find((name) => Boolean(flags[name as keyof InspectFlags]))
+}
+
+/** Whether a flag that usually selects servers is used to locate a member's files. */
+function selectsFiles(name: string, flags: InspectFlags): boolean {
+  if (name === 'ensemble') return flags.member !== undefined
+  return name === 'connect' && isHostAddress(flags.connect)
+}
+
+function mixedInputError(liveFlag: string, files: string, hint: string): ZkopsError {
+  const message = `cannot combine --${liveFlag} with ${files}: one is for servers, the other for files`
+  return new ZkopsError('usage', message, { hint })
 }

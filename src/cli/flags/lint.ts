@@ -31,9 +31,9 @@ export const LINT_POLICY = {
 }
 
 export function reachesLevel(findings: readonly Finding[], threshold: (typeof THRESHOLDS)[number]): boolean {
-  const failing: readonly string[] = THRESHOLDS.slice(0, THRESHOLDS.indexOf(threshold) + 1)
+  const failingLevels: readonly string[] = THRESHOLDS.slice(0, THRESHOLDS.indexOf(threshold) + 1)
   const faults = findings.filter(({ code }) => code !== 'config.not-secured')
-  return faults.some(({ level, severity }) => failing.includes(level?.toLowerCase() ?? severity))
+  return faults.some(({ level, severity }) => failingLevels.includes(level?.toLowerCase() ?? severity))
 }
 
 /** Without paths, the members' own files are linted. With paths, --ensemble only selects what they are compared with. */
@@ -48,11 +48,8 @@ export function lintedMembers(
   }
   if (paths.length > 0) throw new ZkopsError('usage', `cannot read both --member and "${paths[0]}": pass one of them`)
   if (!flags['check-files'] && !flags.detect) return members
-  throw new ZkopsError(
-    'usage',
-    `--${flags.detect ? 'detect' : 'check-files'} checks this machine, so it requires a path`,
-    {
-      hint: 'Run it on the member, or check the hosts of all members with "zkops health check".',
-    },
-  )
+  const localFlag = flags.detect ? '--detect' : '--check-files'
+  throw new ZkopsError('usage', `${localFlag} checks this machine, so it requires a path`, {
+    hint: 'Run it on the member, or check the hosts of all members with "zkops health check".',
+  })
 }

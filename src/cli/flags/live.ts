@@ -104,14 +104,14 @@ export const RUNNING = {
 export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   const { ensemble, connect, sudo, inventory, timeout } = flags
   const security = { ...credentialFileOptions(flags), admin: adminOptions(flags) }
-  if ((ensemble ?? connect ?? inventory) !== undefined) {
+  if ([ensemble, connect, inventory].some((target) => target !== undefined)) {
     return { ensemble, connect, sudo, inventory, timeoutMs: timeout, ...security }
   }
-  const given = Object.keys({ ...TLS, ...JAVA_CLIENT, ...ADMIN_SERVER }).find(
+  const strayFlag = Object.keys({ ...TLS, ...JAVA_CLIENT, ...ADMIN_SERVER }).find(
     (name) => flags[name as keyof typeof flags] !== undefined,
   )
-  if (given === undefined) return undefined
-  const subject = given in TLS ? 'the --tls-* flags require' : `--${given} requires`
+  if (strayFlag === undefined) return undefined
+  const subject = strayFlag in TLS ? 'the --tls-* flags require' : `--${strayFlag} requires`
   throw new ZkopsError('usage', `${subject} --connect or --ensemble`)
 }
 

@@ -39,24 +39,30 @@ export const MEMBER_CHANGE = {
 
 type MemberFlags = FlagValues<typeof MEMBER_TARGET> & Partial<FlagValues<typeof MEMBER_CHANGE & typeof HOLD>>
 
-/** Throws `usage` for a flag that has no effect without a member. `own` are those that the command also uses otherwise. */
-function requireNoMemberFlags(flags: MemberFlags, paths: readonly (string | undefined)[], own: object = {}): void {
-  if (!('connect' in own)) requireLocalPaths(flags, paths)
-  const stray = Object.keys({ ...MEMBER_CHANGE, ...HOLD }).find(
-    (name) => !(name in own) && flags[name as keyof MemberFlags] !== undefined,
+/** Throws `usage` for a flag that has no effect without a member. `localFlags` also apply to local files. */
+function requireNoMemberFlags(
+  flags: MemberFlags,
+  paths: readonly (string | undefined)[],
+  localFlags: object = {},
+): void {
+  if (!('connect' in localFlags)) requireLocalPaths(flags, paths)
+  const strayFlag = Object.keys({ ...MEMBER_CHANGE, ...HOLD }).find(
+    (name) => !(name in localFlags) && flags[name as keyof MemberFlags] !== undefined,
   )
-  if (stray !== undefined) throw new ZkopsError('usage', `--${stray} requires --member`)
+  if (strayFlag !== undefined) throw new ZkopsError('usage', `--${strayFlag} requires --member`)
 }
 
 /** Undefined without --member. Throws `usage` if one of the `paths`, which select local files, is passed too. */
-export function memberRequest(flags: MemberFlags, paths: readonly (string | undefined)[], own?: object) {
+export function memberRequest(flags: MemberFlags, paths: readonly (string | undefined)[], localFlags?: object) {
   if (flags.member === undefined) {
-    requireNoMemberFlags(flags, paths, own)
+    requireNoMemberFlags(flags, paths, localFlags)
     return undefined
   }
-  const others = [...paths, isHostAddress(flags.connect) ? undefined : flags.connect]
-  const other = others.find((location) => location !== undefined)
-  if (other !== undefined) throw new ZkopsError('usage', `cannot use both --member and "${other}": pass one of them`)
+  const otherTargets = [...paths, isHostAddress(flags.connect) ? undefined : flags.connect]
+  const otherTarget = otherTargets.find((location) => location !== undefined)
+  if (otherTarget !== undefined) {
+    throw new ZkopsError('usage', `cannot use both --member and "${otherTarget}": pass one of them`)
+  }
   const live = liveOptions({ ...flags, config: undefined })
   return { id: flags.member, live, starts: !flags['no-start'], waitMs: flags.wait, accept: flags.accept ?? [] }
 }

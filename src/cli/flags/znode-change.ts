@@ -45,10 +45,10 @@ export const CONFIRM = {
   confirm: { ...ACCEPT_LOSS.confirm, summary: 'The znode path again, as confirmation.', helpValue: '<path>' },
 }
 
-/** Throws `usage` if --confirm is `required` and missing, or names another path. */
-export function checkConfirmedPath(confirmedPath: string | undefined, path: string, required: string | false): void {
-  if (confirmedPath === undefined && !required) return
-  requireConfirmation(required || 'this change', confirmedPath?.replace(/(?<=.)\/$/, ''), path)
+/** Throws `usage` if --confirm names another path, or is missing although the flags in `requiredBy` need it. */
+export function checkConfirmedPath(confirmedPath: string | undefined, path: string, requiredBy?: string): void {
+  if (confirmedPath === undefined && requiredBy === undefined) return
+  requireConfirmation(requiredBy ?? 'this change', confirmedPath?.replace(/(?<=.)\/$/, ''), path)
 }
 
 export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': juteMaxbuffer, ...LIVE }
@@ -56,7 +56,7 @@ export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': juteMaxbuffer, ...LIVE 
 export type ChangeFlags = FlagValues<typeof ZNODE_CHANGE> & { readonly accept?: readonly string[] | undefined }
 
 // --config selects the running ensemble in these commands, so --from takes the zoo.cfg of the source.
-const { config: _, ...SOURCE_TREE } = TREE_FILES
+const { config: _config, ...SOURCE_TREE } = TREE_FILES
 
 /** The files that a subtree is read from. */
 export const FROM = {

@@ -12,6 +12,7 @@ export function openKeyboard(): Keyboard | undefined {
   if (process.stdin.isTTY) return { input: process.stdin, close() {} }
   const descriptor = attempt(() => openSync('/dev/tty', 'r'))
   if (descriptor === undefined) return undefined
-  const input = new (process.getBuiltinModule('node:tty').ReadStream)(descriptor)
+  const { ReadStream } = process.getBuiltinModule('node:tty')
+  const input = new ReadStream(descriptor)
   return { input, close: () => input.destroy() }
 }

@@ -50,9 +50,12 @@ export function readKeys(text: string): DecodedKeys {
 }
 
 export function decodeKeys(text: string): readonly string[] {
-  return [...text.matchAll(KEY)].flatMap(([part]) => {
-    if (part.length > 1 && part.startsWith('\x1b')) return SEQUENCES[`[${part.slice(2)}`] ?? []
-    if (part < ' ' || part === '\x7f') return CONTROLS[part] ?? []
-    return part
-  })
+  return [...text.matchAll(KEY)].map(([input]) => keyName(input)).filter((name) => name !== undefined)
+}
+
+function keyName(input: string): string | undefined {
+  const isSequence = input.length > 1 && input.startsWith('\x1b')
+  if (isSequence) return SEQUENCES[`[${input.slice('\x1b['.length)}`]
+  const isControl = input < ' ' || input === '\x7f'
+  return isControl ? CONTROLS[input] : input
 }

@@ -24,9 +24,9 @@ export async function* inputLines(reader: LineReader, signal: AbortSignal): Asyn
 
   let partialLine: string | undefined = ''
   while (partialLine !== undefined && !signal.aborted) {
-    const typed: Typed = await prompt(reader, partialLine, signal)
-    partialLine = typed.partialLine
-    for (const line of typed.lines) {
+    const input: TypedInput = await prompt(reader, partialLine, signal)
+    partialLine = input.partialLine
+    for (const line of input.lines) {
       yield line
       if (!reader.hasFailed()) continue
       if (partialLine !== undefined) partialLine = ''
@@ -35,7 +35,7 @@ export async function* inputLines(reader: LineReader, signal: AbortSignal): Asyn
   }
 }
 
-interface Typed {
+interface TypedInput {
   /** Several, if they were pasted. */
   readonly lines: readonly string[]
   /** The start of the next line. Undefined at the end of the input. */
@@ -43,7 +43,7 @@ interface Typed {
 }
 
 /** The terminal is released after each line, because a command may ask for confirmation or start an editor. */
-function prompt(reader: LineReader, partialLine: string, signal: AbortSignal): Promise<Typed> {
+function prompt(reader: LineReader, partialLine: string, signal: AbortSignal): Promise<TypedInput> {
   const lines: string[] = []
   const editor = createInterface({
     input: process.stdin,
@@ -56,8 +56,8 @@ function prompt(reader: LineReader, partialLine: string, signal: AbortSignal): P
       void reader.complete(line).then((result) => done(null, [...result])),
   })
   return new Promise((resolve) => {
-    const finish = (next: string): void => {
-      resolve({ lines, partialLine: next })
+    const finish = (nextLineStart: string): void => {
+      resolve({ lines, partialLine: nextLineStart })
       editor.close()
     }
     editor.on('line', (line) => {

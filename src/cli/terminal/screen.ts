@@ -12,6 +12,7 @@ import { attempt } from '../../support/errors.ts'
 import { exitByHangup } from './exit.ts'
 import { decodeKeys, readKeys } from './keys.ts'
 import { writeAll } from './stdout.ts'
+import { DEFAULT_COLUMNS } from './terminal.ts'
 
 export interface Screen {
   readonly size: FrameSize
@@ -27,8 +28,15 @@ export interface ScreenEvents {
   readonly redraw: () => void
 }
 
-const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[H\x1b[2J'
+const CLEAR_SCREEN = '\x1b[H\x1b[2J'
+const CLEAR_TO_LINE_END = '\x1b[K'
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
+const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l'
+/** Undoes ENTER. */
 const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l'
+const DEFAULT_ROWS = 24
+/** As a process id, 0 stands for the whole process group. */
+const PROCESS_GROUP = 0
 /** How long to wait for the rest of an escape sequence, which a slow connection can split. */
 const SEQUENCE_MS = 50
 const RESUME_MS = 50
@@ -42,19 +50,19 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
   const { stdin: input, stdout: output } = process
   const isInputTty = input.isTTY === true
   let previousFrame: readonly string[] = []
-  let open = false
+  let isOpen = false
 
   const enter = () => {
-    open = true
+    isOpen = true
     previousFrame = []
     if (isInputTty) input.setRawMode(true)
-    writeAll(1, Buffer.from(ENTER))
+    writeAll(1, Buffer.from(ENTER + CLEAR_SCREEN))
   }
   const leave = () => {
-    if (!open) return
-    open = false
+    if (!isOpen) return
+    isOpen = false
     // Both calls fail if the terminal has been closed, and then the error can be neither handled nor reported.
-    attempt(() => isInputTty && input.setRawMode(false))
+    if (isInputTty) attempt(() => input.setRawMode(false))
     attempt(() => writeAll(1, Buffer.from(LEAVE)))
   }
   const repaint = () => {
@@ -63,13 +71,13 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
   }
 
   const onResume = () => {
-    if (!open) enter()
+    if (!isOpen) enter()
     repaint()
   }
   let resumeTimer: NodeJS.Timeout | undefined
   const suspend = () => {
     leave()
-    process.kill(0, 'SIGTSTP')
+    process.kill(PROCESS_GROUP, 'SIGTSTP')
     // Without a job-control shell the process is not stopped, so no SIGCONT arrives.
     resumeTimer = setTimeout(onResume, RESUME_MS)
   }
@@ -103,14 +111,14 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
 
   return {
     get size() {
-      return { columns: (output.columns || 80) - 1, rows: output.rows || 24 }
+      return { columns: (output.columns || DEFAULT_COLUMNS) - 1, rows: output.rows || DEFAULT_ROWS }
     },
     draw(lines) {
-      if (!open) return
+      if (!isOpen) return
       const { rows } = this.size
-      const next = lines.slice(0, rows)
-      const text = frameDiff(previousFrame, next)
-      previousFrame = next
+      const frame = lines.slice(0, rows)
+      const text = frameDiff(previousFrame, frame)
+      previousFrame = frame
       if (text !== '') writeAll(1, Buffer.from(text))
     },
     close() {
@@ -133,8 +141,8 @@ function keyReader(dispatchKeys: (names: readonly string[]) => void): { onInput(
   let timer: NodeJS.Timeout | undefined
   const onInput = (data: Buffer) => {
     clearTimeout(timer)
-    const read = readKeys(pendingInput + data.toString('utf8'))
-    pendingInput = read.rest
+    const decodedInput = readKeys(pendingInput + data.toString('utf8'))
+    pendingInput = decodedInput.rest
     if (pendingInput !== '') {
       timer = setTimeout(() => {
         const pendingKeys = decodeKeys(pendingInput)
@@ -142,15 +150,22 @@ function keyReader(dispatchKeys: (names: readonly string[]) => void): { onInput(
         dispatchKeys(pendingKeys)
       }, SEQUENCE_MS)
     }
-    dispatchKeys(read.keys)
+    dispatchKeys(decodedInput.keys)
   }
   return { onInput, cancel: () => clearTimeout(timer) }
 }
 
 /** Returns the output that turns the screen `before` into `after`. If `before` is empty, it clears the screen first. */
 export function frameDiff(before: readonly string[], after: readonly string[]): string {
-  const clearScreen = before.length === 0 ? '\x1b[H\x1b[2J' : ''
-  const lines = after.flatMap((line, i) => (line === before[i] ? [] : `\x1b[${i + 1};1H${line}\x1b[K`))
-  const rest = before.slice(after.length).map((_, i) => `\x1b[${after.length + i + 1};1H\x1b[K`)
-  return [clearScreen, ...lines, ...rest].join('')
+  let output = before.length === 0 ? CLEAR_SCREEN : ''
+  for (const [i, line] of after.entries()) {
+    if (line !== before[i]) output += replaceLine(i, line)
+  }
+  for (let i = after.length; i < before.length; i++) output += replaceLine(i, '')
+  return output
+}
+
+function replaceLine(index: number, text: string): string {
+  const moveToLineStart = `\x1b[${index + 1};1H`
+  return moveToLineStart + text + CLEAR_TO_LINE_END
 }

@@ -13,6 +13,7 @@ export interface Sink {
   flush(): void
 }
 
+const RETRY_MS = 1
 const BUFFER_BYTES = 1 << 20
 /** Chunks of at least this size bypass the buffer, because copying them costs more than an extra system call. */
 const DIRECT_BYTES = 1 << 17
@@ -25,7 +26,7 @@ const DIRECT_BYTES = 1 << 17
  */
 export function openSink(fd = 1, onClosed: () => void = () => {}): Sink {
   const buffer = Buffer.allocUnsafe(BUFFER_BYTES)
-  let used = 0
+  let usedBytes = 0
   let isOpen = true
   const send = (bytes: Uint8Array): void => {
     if (!isOpen || writeAll(fd, bytes)) return
@@ -33,25 +34,26 @@ export function openSink(fd = 1, onClosed: () => void = () => {}): Sink {
     onClosed()
   }
   const flush = () => {
-    send(buffer.subarray(0, used))
-    used = 0
+    send(buffer.subarray(0, usedBytes))
+    usedBytes = 0
   }
   return {
     flush,
     write(chunk) {
       if (typeof chunk === 'string') {
         // A UTF-16 code unit needs at most three bytes in UTF-8.
-        if (chunk.length * 3 > BUFFER_BYTES - used) flush()
-        if (chunk.length * 3 > BUFFER_BYTES) send(Buffer.from(chunk, 'utf8'))
-        else used += buffer.write(chunk, used, 'utf8')
+        const maxBytes = chunk.length * 3
+        if (maxBytes > BUFFER_BYTES - usedBytes) flush()
+        if (maxBytes > BUFFER_BYTES) send(Buffer.from(chunk, 'utf8'))
+        else usedBytes += buffer.write(chunk, usedBytes, 'utf8')
         return
       }
-      if (chunk.length >= DIRECT_BYTES || chunk.length > BUFFER_BYTES - used) flush()
+      if (chunk.length >= DIRECT_BYTES || chunk.length > BUFFER_BYTES - usedBytes) flush()
       if (chunk.length >= DIRECT_BYTES) {
         send(chunk)
       } else {
-        buffer.set(chunk, used)
-        used += chunk.length
+        buffer.set(chunk, usedBytes)
+        usedBytes += chunk.length
       }
     },
   }
@@ -80,7 +82,7 @@ export function writeAll(fd: number, bytes: Uint8Array): boolean {
       at += writeSync(fd, bytes, at, bytes.length - at)
     } catch (error) {
       const code = systemErrorCode(error)
-      if (code === 'EAGAIN') Atomics.wait(SLEEP, 0, 0, 1)
+      if (code === 'EAGAIN') sleepSync(RETRY_MS)
       else if (code === 'EPIPE' || code === 'ECONNRESET' || isTerminalHungUp(fd)) return false
       else throw new ZkopsError('stopped.output', `cannot write the output: ${code ?? error}`, { cause: error })
     }
@@ -88,4 +90,9 @@ export function writeAll(fd: number, bytes: Uint8Array): boolean {
   return true
 }
 
-const SLEEP = new Int32Array(new SharedArrayBuffer(4))
+/** Nothing changes this value, so a wait for it lasts until its timeout. */
+const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4))
+
+function sleepSync(ms: number): void {
+  Atomics.wait(NEVER_NOTIFIED, 0, 0, ms)
+}

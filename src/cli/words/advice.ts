@@ -13,6 +13,10 @@ export interface AdvisedLine {
   readonly cause?: Token
 }
 
+/** Includes the preceding space, which is dropped together with an empty value. */
+const PLACEHOLDER = /( ?)\{([\w,]*)\}/g
+/** Captures the first host of a connect string, without IPv6 brackets, and its port. */
+const FIRST_SERVER = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/
 const ACCESS_FLAG = /^--(sudo|jaas|client-config|tls-\w+)$/
 const OWN_SWITCH = /^(-y|--(yes|execute|dry-run|json))$/
 
@@ -30,9 +34,7 @@ function selectsTarget(token: Token): boolean {
 
 export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError {
   const values = placeholders(line)
-  const command = run.replace(/( ?)\{([\w,]*)\}/g, (_, space: string, key: string) =>
-    values[key] ? space + values[key] : '',
-  )
+  const command = run.replace(PLACEHOLDER, (_, space: string, key: string) => (values[key] ? space + values[key] : ''))
   const hint = `Run: ${command}`
   const name = line.name.join(' ')
   if (line.cause !== undefined) {
@@ -41,14 +43,13 @@ export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError
   return new ZkopsError('usage.unknown-command', `zkops has no command "${name}": ${why}`, { hint })
 }
 
+/** The text for each `{key}` in the command of an advice. `{}` is the flag's value, and `{,}` its items. */
 function placeholders({ name, tokens, cause }: AdvisedLine): Readonly<Record<string, string>> {
   const args = wordsOf(argumentsOf(tokens))
   const value = cause?.value ?? ''
   const server = serverOf(tokens)
-  const [, host = server, port = '2181'] = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/.exec(server) ?? []
-  const forZkCli = tokens.filter((token) => !selectsTarget(token) && !OWN_SWITCH.test(token.flag ?? ''))
-  // Without a colon, the text may be the password.
-  const user = /^(?:digest:)?([^:]+):/.exec(cause?.value ?? args.at(-1) ?? '')?.[1]
+  const [, host = server, port = '2181'] = FIRST_SERVER.exec(server) ?? []
+  const zkCliTokens = tokens.filter((token) => !selectsTarget(token) && !OWN_SWITCH.test(token.flag ?? ''))
   return {
     '': quoted(value),
     ',': call(...value.split(',')),
@@ -56,18 +57,28 @@ function placeholders({ name, tokens, cause }: AdvisedLine): Readonly<Record<str
     2: quoted(args[1] ?? 'VALUE'),
     word: quoted(name.at(-1)!),
     args: call(...args),
-    user: quoted(user ?? (cause?.flag === '--user' ? value : 'USER')),
+    user: quoted(userOf(cause, args)),
     host: quoted(host),
     port,
     target: call(...wordsOf(tokens.filter(selectsTarget))),
     line: call(...name, ...wordsOf(tokens.filter((token) => token !== cause))),
-    zkCli: call('zkCli.sh', '-server', server, name.at(-1)!, ...wordsOf(forZkCli)),
+    zkCli: call('zkCli.sh', '-server', server, name.at(-1)!, ...wordsOf(zkCliTokens)),
   }
+}
+
+function userOf(cause: Token | undefined, args: readonly string[]): string {
+  const credentials = cause?.value ?? args.at(-1) ?? ''
+  const user = /^(?:digest:)?([^:]+):/.exec(credentials)?.[1]
+  if (user !== undefined) return user
+  // Without a colon, the text may be the password, so only the value of --user is repeated.
+  if (cause?.flag === '--user') return cause.value ?? ''
+  return 'USER'
 }
 
 /** Other tools need a client address. If the line selects its servers in another way, the user must fill that in. */
 function serverOf(tokens: readonly Token[]): string {
   const connect = tokens.find(isConnect)?.value ?? process.env.ZKOPS_CONNECT
   if (connect && !isHostAddress(connect)) return connect
-  return connect || process.env.ZKOPS_ENSEMBLE || tokens.some(selectsTarget) ? 'HOST:2181' : 'localhost:2181'
+  const hasOtherTarget = Boolean(connect || process.env.ZKOPS_ENSEMBLE) || tokens.some(selectsTarget)
+  return hasOtherTarget ? 'HOST:2181' : 'localhost:2181'
 }

@@ -11,7 +11,7 @@ export interface Line {
 }
 
 /** The commands that read a data file in place of a running ensemble. */
-const OFFLINE: Readonly<Record<string, string>> = {
+const OFFLINE_COMMANDS: Readonly<Record<string, string>> = {
   'znode:ls': 'snapshot:ls',
   'znode:get': 'snapshot:cat',
   'znode:stat': 'snapshot:stat',
@@ -21,51 +21,61 @@ const OFFLINE: Readonly<Record<string, string>> = {
 }
 const DATA_FILE = /(^|\/)(version-2\/?|snapshot\.[\da-f]+(\.\w+)?)$/
 const LOG_FILE = /(^|\/)log\.[\da-f]+$/
+/** The host needs a letter or a dot, so that a server id is not mistaken for one. */
+const HOST_AND_PORT = /^[\w.-]*[a-z.][\w.-]*:\d{4,5}$/i
+const VALUE_FLAG = /^(-e|--(data|file|null|edit))$/
 const ACL = /^\w+:.*:[cdrwa]+$/
 
 /** The command that reads the file in the first argument, if there is one. */
 export function offlineCommand({ id, implied, tokens }: Line): string | undefined {
-  const skipped = implied.some((word) => word.includes('{1}')) ? 1 : 0
-  const [first, second] = wordsOf(argumentsOf(tokens)).slice(skipped)
-  if (first === undefined || !Object.hasOwn(OFFLINE, id) || !existsSync(first)) return undefined
-  if (LOG_FILE.test(first)) return id === 'znode:get' ? 'log:dump' : undefined
+  // A short form such as grep uses the first argument itself, so the file follows it.
+  const consumedArgs = implied.some((word) => word.includes('{1}')) ? 1 : 0
+  const [path, nextArg] = wordsOf(argumentsOf(tokens)).slice(consumedArgs)
+  if (path === undefined || !Object.hasOwn(OFFLINE_COMMANDS, id) || !existsSync(path)) return undefined
+  if (LOG_FILE.test(path)) return id === 'znode:get' ? 'log:dump' : undefined
   // A path such as /zookeeper or /data is a znode, even if this host has a data directory of that name.
-  const cannotBeZnode = !first.startsWith('/') || second !== undefined
-  return DATA_FILE.test(first) || (cannotBeZnode && existsSync(`${first}/version-2`)) ? OFFLINE[id] : undefined
+  const cannotBeZnode = !path.startsWith('/') || nextArg !== undefined
+  return DATA_FILE.test(path) || (cannotBeZnode && existsSync(`${path}/version-2`)) ? OFFLINE_COMMANDS[id] : undefined
 }
 
 /** The server in the arguments, if they are HOST PORT as for nc, or HOST:PORT. */
 export function addressIn({ tokens }: Line): string | undefined {
   const address = wordsOf(argumentsOf(tokens)).join(':')
-  return /^[\w.-]*[a-z.][\w.-]*:\d{4,5}$/i.test(address) ? address : undefined
+  return HOST_AND_PORT.test(address) ? address : undefined
 }
 
+/** Turns the arguments that other tools take by position into the corresponding flags. */
 export function withKnownArguments(line: Line): Line {
   const { id, implied, tokens } = line
   const args = argumentsOf(tokens)
-  const [first, second, third] = wordsOf(args)
-  const asFlag = (flag: string, moved: readonly Token[], kept = implied): Line => ({
+  const [firstArg, secondArg, thirdArg] = wordsOf(args)
+  const asFlag = (flag: string, movedArgs: readonly Token[], value = wordsOf(movedArgs).join(',')): Line => ({
     id,
-    implied: [...kept, `${flag}=${wordsOf(moved).join(',')}`],
-    tokens: tokens.filter((token) => !moved.includes(token)),
+    implied: [...implied, `${flag}=${value}`],
+    tokens: tokens.filter((token) => !movedArgs.includes(token)),
   })
 
   const address = /^(ensemble|health):/.test(id) ? addressIn(line) : undefined
-  if (address !== undefined) return { ...asFlag('--connect', args), implied: [...implied, `--connect=${address}`] }
-  if (id === 'znode:create' && ACL.test(third ?? '')) return asFlag('--acl', [args[2]!])
-  if (id === 'znode:find' && /[*?]/.test(first ?? '')) return asFlag('--match', [args[0]!])
+  if (address !== undefined) return asFlag('--connect', args, address)
+  if (id === 'znode:create' && ACL.test(thirdArg ?? '')) return asFlag('--acl', [args[2]!])
+  if (id === 'znode:find' && /[*?]/.test(firstArg ?? '')) return asFlag('--match', [args[0]!])
   // zkCleanup.sh takes the log directory before the snapshot directory.
-  if (id === 'data:purge' && second !== undefined) return asFlag('--log-dir', [args[0]!])
-  if (id === 'roll:restart' && tokens.some(({ flag }) => flag === '--member')) return { ...line, implied: [] }
-  if (id === 'roll:restart' && first !== undefined) return asFlag('--member', args, [])
+  if (id === 'data:purge' && secondArg !== undefined) return asFlag('--log-dir', [args[0]!])
+  if (id === 'roll:restart') {
+    // Members that the line names replace the selection that the short form implies.
+    if (tokens.some(({ flag }) => flag === '--member')) return { ...line, implied: [] }
+    if (firstArg !== undefined) {
+      const flagTokens = tokens.filter((token) => !args.includes(token))
+      return { id, implied: [`--member=${wordsOf(args).join(',')}`], tokens: flagTokens }
+    }
+  }
   return withValueFromInput(line)
 }
 
 /** Like etcdctl, put reads a missing value from standard input. */
 function withValueFromInput(line: Line): Line {
   const { implied, tokens } = line
-  const hasValue =
-    argumentsOf(tokens).length > 1 || tokens.some(({ flag }) => /^(-e|--(data|file|null|edit))$/.test(flag ?? ''))
+  const hasValue = argumentsOf(tokens).length > 1 || tokens.some(({ flag }) => VALUE_FLAG.test(flag ?? ''))
   if (implied.includes('--create') && !hasValue && !process.stdin.isTTY) {
     return { ...line, implied: [...implied, '--file=-'] }
   }
@@ -74,15 +84,18 @@ function withValueFromInput(line: Line): Line {
 
 /** Makes the znode argument absolute. A command that `hasDefault` gets `cwd` if it has no argument. */
 export function withZnodeBelow(cwd: string, line: Line, hasDefault: boolean): Line {
-  const [first] = argumentsOf(line.tokens)
-  if (first === undefined) return hasDefault ? { ...line, tokens: [{ words: [cwd] }, ...line.tokens] } : line
-  const path = first.words[0]!
+  const [pathToken] = argumentsOf(line.tokens)
+  if (pathToken === undefined) return hasDefault ? { ...line, tokens: [{ words: [cwd] }, ...line.tokens] } : line
+  const path = pathToken.words[0]!
   // An empty or absolute path stays as it is, because the commands guard against unset variables in it.
   if (path === '' || path.startsWith('/')) return line
-  return { ...line, tokens: line.tokens.map((token) => (token === first ? { words: [posix.join(cwd, path)] } : token)) }
+  return {
+    ...line,
+    tokens: line.tokens.map((token) => (token === pathToken ? { words: [posix.join(cwd, path)] } : token)),
+  }
 }
 
-/** In etcd, the prefix /app/ does not match the key /app. */
+/** In etcd, the prefix /app/ does not match the key /app, so deleting that prefix keeps the znode /app. */
 export function withPrefixRule(line: Line): Line {
   const { id, implied, tokens } = line
   const deletesPrefix = id === 'znode:rm' && tokens.some(({ flag }) => flag === '--prefix')

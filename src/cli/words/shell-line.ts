@@ -4,19 +4,21 @@ import { posix } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { findCommand } from '../../support/words/find-command.ts'
-import { entriesOf, WORDS } from '../../support/words/table.ts'
-import { isTargetFlag, type Token, tokenize, wordsOf } from './tokens.ts'
+import { entriesOf, type Meaning, WORDS } from '../../support/words/table.ts'
+import { isTargetFlag, type KnownFlags, type Token, tokenize, wordsOf } from './tokens.ts'
 import { helpLine, type Translated, translate, type Vocabulary, withFlags } from './translate.ts'
 
 /** Other commands assume that they have the process to themselves. */
 const RUNS_IN_SHELL = /^(znode[: ]|ensemble[: ](status|metrics|connections|sessions|watches)|reconfig:show|help$)/
 const BUILT_IN = ['cd', 'pwd', 'history', 'redo', 'connect', 'addauth', 'whoami', 'config', 'help', 'exit', 'quit']
 
+const isShellCommand = (meaning: Meaning): boolean => typeof meaning === 'string' && RUNS_IN_SHELL.test(meaning)
+
 export const SHELL_VERBS: readonly string[] = [
   ...BUILT_IN,
-  ...entriesOf(WORDS).flatMap(([spelling, meaning]) =>
-    typeof meaning === 'string' && RUNS_IN_SHELL.test(meaning) && !spelling.includes(' ') ? spelling : [],
-  ),
+  ...entriesOf(WORDS)
+    .filter(([spelling, meaning]) => isShellCommand(meaning) && !spelling.includes(' '))
+    .map(([spelling]) => spelling),
 ].sort()
 
 export const SHELL_HELP = `ls [-l] [-R] [PATH]    get [-s] PATH         stat PATH       getAcl PATH
@@ -42,17 +44,17 @@ export interface ShellState {
 
 /** Throws `usage` and `usage.unknown-command`. */
 export async function shellLine(
-  typed: readonly string[],
+  typedWords: readonly string[],
   { cwd, flags }: ShellState,
   vocabulary: Vocabulary,
 ): Promise<Translated> {
-  const found = findCommand(vocabulary.ids, shellSpelling(typed))
-  if (found.isHelp) return helpLine(found)
+  const match = findCommand(vocabulary.ids, shellSpelling(typedWords))
+  if (match.isHelp) return helpLine(match)
 
   const target = wordsOf(flags.filter(({ flag }) => isTargetFlag(flag) || flag === '--sudo'))
-  const { id, argv } = await translate(found, vocabulary, { cwd, target })
+  const { id, argv } = await translate(match, vocabulary, { cwd, target })
   if (!RUNS_IN_SHELL.test(id)) {
-    throw new ZkopsError('usage', `${found.name.join(' ')} does not run in the shell`, {
+    throw new ZkopsError('usage', `${match.name.join(' ')} does not run in the shell`, {
       hint: `Run: ${call('zkops', ...id.split(':'), ...withFlags(argv, target))}`,
     })
   }
@@ -62,28 +64,37 @@ export async function shellLine(
     })
   }
 
-  const known = (await vocabulary.syntaxOf(id)).flags
-  const own = tokenize(id, known, argv).flatMap((token) =>
-    id === 'znode:cp' ? withZnodePath(token, cwd) : token.words,
-  )
-  const isTaken = ({ flag = '' }: Token): boolean => (flag.startsWith('-c') ? 'connect' : flag.slice(2)) in known
-  // A pasted command has its own target and login.
+  const { flags: commandFlags } = await vocabulary.syntaxOf(id)
+  const tokens = tokenize(id, commandFlags, argv)
+  const words = id === 'znode:cp' ? tokens.flatMap((token) => withZnodePath(token, cwd)) : wordsOf(tokens)
+  return { id, argv: withFlags(words, wordsOf(inheritedFlags(flags, commandFlags, argv))) }
+}
+
+/** The flags of the shell that also apply to the command with the arguments `argv`. */
+function inheritedFlags(shellFlags: readonly Token[], commandFlags: KnownFlags, argv: readonly string[]): Token[] {
+  const supportedFlags = shellFlags.filter(({ flag = '' }) => {
+    const name = flag.startsWith('-c') ? 'connect' : flag.slice('--'.length)
+    return name in commandFlags
+  })
   const hasTarget = argv.some((word) => isTargetFlag(word.split('=', 1)[0]))
-  const inherited = flags.filter(
-    (token) => isTaken(token) && (!hasTarget || /^--(execute|dry-run)$/.test(token.flag ?? '')),
-  )
-  return { id, argv: withFlags(own, wordsOf(inherited)) }
+  if (!hasTarget) return supportedFlags
+  // A pasted command has its own target and login.
+  return supportedFlags.filter(({ flag }) => flag === '--execute' || flag === '--dry-run')
 }
 
 /** Printed commands, such as an undo, can be pasted with their "zkops". The rest follows zkCli.sh. */
-function shellSpelling(typed: readonly string[]): readonly string[] {
-  const words = typed[0] === 'zkops' ? typed.slice(1) : typed
+function shellSpelling(typedWords: readonly string[]): readonly string[] {
+  const words = typedWords[0] === 'zkops' ? typedWords.slice(1) : typedWords
   if (words.join(' ') === 'config') return ['get', '/zookeeper/config']
   return words[0] === 'create' ? words.map((word) => (word === '-c' ? '--container' : word)) : words
 }
 
+/** Resolves an argument of cp against `cwd`, unless it is absolute or has a prefix such as "file:". */
 function withZnodePath({ flag, words }: Token, cwd: string): readonly string[] {
   const path = words[0]!
-  if (flag !== undefined || path === '' || /^\/|^[^/]*:/.test(path)) return words
-  return [posix.join(cwd, /(^|\/)\.\.?$/.test(path) ? `${path}/` : path)]
+  const isRelative = path !== '' && !path.startsWith('/') && !/^[^/]*:/.test(path)
+  if (flag !== undefined || !isRelative) return words
+  // join() removes a final "." or "..", so a slash marks the result as a parent.
+  const endsInDots = /(^|\/)\.\.?$/.test(path)
+  return [posix.join(cwd, endsInDots ? `${path}/` : path)]
 }

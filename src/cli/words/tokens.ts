@@ -30,50 +30,58 @@ export const isConnectFlag = (flag = ''): boolean => flag === '-c' || flag === '
 export const isLoginFlag = (flag = ''): boolean => /^--(auth-\w+|password-file)$/.test(flag)
 
 export function tokenize(id: string, flags: KnownFlags, argv: readonly string[]): Token[] {
-  const foreign = new Map(entriesOf([...FLAGS['*']!, ...(FLAGS[commandName(id)] ?? [])]))
+  const foreignFlags = new Map(entriesOf([...FLAGS['*']!, ...(FLAGS[commandName(id)] ?? [])]))
   const tokens: Token[] = []
-  for (let at = 0; at < argv.length; at += tokens.at(-1)!.words.length) {
+  let at = 0
+  while (at < argv.length) {
     const word = argv[at]!
     if (word === '--') {
       return [...tokens, { words: [word], flag: word }, ...argv.slice(at + 1).map((text) => ({ words: [text] }))]
     }
-    tokens.push(isFlag(word) ? flagToken(word, argv[at + 1], flags, foreign) : { words: [word] })
+    const token = isFlag(word) ? flagToken(word, argv[at + 1], flags, foreignFlags) : { words: [word] }
+    tokens.push(token)
+    at += token.words.length
   }
   return tokens
 }
 
 function flagToken(
   word: string,
-  next: string | undefined,
+  nextWord: string | undefined,
   flags: KnownFlags,
-  foreign: ReadonlyMap<string, Meaning>,
+  foreignFlags: ReadonlyMap<string, Meaning>,
 ): Token {
-  const [, flag = word, attached] = /^([^=]+)=(.*)$/s.exec(word) ?? []
-  const alone: Token = { words: [word], flag }
-  const withValue = attached === undefined ? withNextWord(flag, next) : { ...alone, value: attached }
-  const { value } = withValue
+  const [, flag = word, attachedValue] = /^([^=]+)=(.*)$/s.exec(word) ?? []
+  const switchToken: Token = { words: [word], flag }
+  const optionToken =
+    attachedValue === undefined ? withNextWord(flag, nextWord) : { ...switchToken, value: attachedValue }
+  const { value } = optionToken
 
-  const own = ownFlag(flags, flag)
+  const ownFlag = findFlag(flags, flag)
   // In zkCli.sh, -c is a switch. It stands for --connect if an address follows.
-  if (flag === '-c' && mayBeAddress(value)) return withValue
-  const isForeignSwitch = foreign.has(flag) && (own === undefined || flag === '-c')
-  if (own?.type === 'option' && !isForeignSwitch) return withValue
+  if (flag === '-c' && mayBeAddress(value)) return optionToken
+  const isForeignSwitch = foreignFlags.has(flag) && (ownFlag === undefined || flag === '-c')
+  if (ownFlag?.type === 'option' && !isForeignSwitch) return optionToken
 
-  const meaning = foreign.get(`${flag} ${value}`) ?? (own === undefined ? foreign.get(`${flag} {}`) : undefined)
-  if (meaning !== undefined && value !== undefined) return { ...withValue, meaning }
-  return isForeignSwitch && isOn(attached) ? { ...alone, meaning: foreign.get(flag)! } : alone
+  // The table has entries for a flag with one particular value, and with any value ("{}").
+  let meaning = foreignFlags.get(`${flag} ${value}`)
+  if (ownFlag === undefined) meaning ??= foreignFlags.get(`${flag} {}`)
+  if (meaning !== undefined && value !== undefined) return { ...optionToken, meaning }
+  return isForeignSwitch && isOn(attachedValue) ? { ...switchToken, meaning: foreignFlags.get(flag)! } : switchToken
 }
 
-/** A value such as --yes=false must not be dropped. */
-const isOn = (attached: string | undefined): boolean => attached === undefined || attached === 'true'
+/** A switch such as --yes=false is not translated, because the translation would drop its value. */
+const isOn = (attachedValue: string | undefined): boolean => attachedValue === undefined || attachedValue === 'true'
 
-function withNextWord(flag: string, next: string | undefined): Token {
-  return { words: next === undefined ? [flag] : [flag, next], flag, value: next }
+function withNextWord(flag: string, nextWord: string | undefined): Token {
+  return { words: nextWord === undefined ? [flag] : [flag, nextWord], flag, value: nextWord }
 }
 
-function ownFlag(flags: KnownFlags, typed: string): KnownFlag | undefined {
-  return Object.entries(flags).find(([name, { char, aliases = [], charAliases = [] }]) => {
-    const long = [name, ...aliases].map((spelling) => `--${spelling}`)
-    return long.includes(typed) || [char, ...charAliases].some((letter) => typed === `-${letter}`)
-  })?.[1]
+function findFlag(flags: KnownFlags, typedFlag: string): KnownFlag | undefined {
+  for (const [name, flag] of Object.entries(flags)) {
+    const { char, aliases = [], charAliases = [] } = flag
+    if ([name, ...aliases].some((spelling) => typedFlag === `--${spelling}`)) return flag
+    if ([char, ...charAliases].some((letter) => typedFlag === `-${letter}`)) return flag
+  }
+  return undefined
 }

@@ -2,6 +2,7 @@
 
 import { ZkopsError } from '../../support/errors.ts'
 import { commandName, type FoundCommand, isFlag, resolveMeaning } from '../../support/words/find-command.ts'
+import type { Advice } from '../../support/words/table.ts'
 import { adviceError } from './advice.ts'
 import {
   addressIn,
@@ -33,6 +34,7 @@ export interface Translated {
 const CONNECTION_ONLY = 'shell'
 /** The keys of etcd need no slash. An address such as zk1:2181 is no such key. */
 const RELATIVE_KEY = /^\w[\w./-]*$/
+const ID_OR_RELEASE = /^(server\.)?\d+(\.\d+){0,2}($|[,=])/
 
 interface ShellContext {
   /** The current znode. */
@@ -43,45 +45,64 @@ interface ShellContext {
 
 /** Throws `usage` and `usage.unknown-command`. */
 export async function translate(
-  found: FoundCommand,
+  match: FoundCommand,
   vocabulary: Vocabulary,
   { cwd, target = [] }: ShellContext = {},
 ): Promise<Translated> {
   const { ids, syntaxOf } = vocabulary
-  const { name, advice } = found
-  const read = async (id: string, implied: readonly string[], argv: readonly string[]): Promise<Line> => {
+  const { name, advice } = match
+  const readLine = async (id: string, implied: readonly string[], argv: readonly string[]): Promise<Line> => {
     const { flags } = await syntaxOf(ids.includes(id) ? id : CONNECTION_ONLY)
     return { id, implied, tokens: tokenize(id, flags, argv) }
   }
   const tokensForAdvice = async ({ id, tokens }: Line): Promise<Token[]> => {
-    const inherited = await read(id, [], target)
-    return [...inherited.tokens, ...tokens]
+    const targetLine = await readLine(id, [], target)
+    return [...targetLine.tokens, ...tokens]
   }
 
-  const typed = await read(found.id, found.implied, [...found.leading, ...found.rest])
-  if (advice !== undefined) throw adviceError(advice, { name, tokens: await tokensForAdvice(typed) })
+  const typedLine = await readLine(match.id, match.implied, [...match.leading, ...match.rest])
+  if (advice !== undefined) throw adviceError(advice, { name, tokens: await tokensForAdvice(typedLine) })
 
-  const isShortForm = name.join(':') !== found.id
+  const isShortForm = name.join(':') !== match.id
   const followsArguments = isShortForm && cwd === undefined
-  const other = redirection(typed, ids) ?? (followsArguments ? byArguments(typed, name) : undefined)
-  let line = other === undefined ? typed : await read(other.id, other.implied, wordsOf(other.tokens))
+  let redirectedLine = redirectByFlag(typedLine, ids)
+  if (followsArguments) redirectedLine ??= redirectByArguments(typedLine, name)
+  let line = typedLine
+  if (redirectedLine !== undefined) {
+    // The new command has other flags, so the words are split again.
+    line = await readLine(redirectedLine.id, redirectedLine.implied, wordsOf(redirectedLine.tokens))
+  }
   if (!ids.includes(line.id)) {
-    throw await unknownCommand({ ...found, leading: [...target, ...found.leading] }, vocabulary)
+    throw await unknownCommand({ ...match, leading: [...target, ...match.leading] }, vocabulary)
   }
 
-  const cause = line.tokens.find(({ meaning }) => typeof meaning === 'object')
-  if (typeof cause?.meaning === 'object') {
-    const shown = other === undefined ? name : [...commandName(line.id).split(' '), ...line.implied]
-    throw adviceError(cause.meaning, { name: shown, tokens: await tokensForAdvice(line), cause })
+  const cause = line.tokens.find(hasAdvice)
+  if (cause !== undefined) {
+    const shownName = redirectedLine === undefined ? name : [...commandName(line.id).split(' '), ...line.implied]
+    throw adviceError(cause.meaning, { name: shownName, tokens: await tokensForAdvice(line), cause })
   }
 
-  const { flags, args } = await syntaxOf(line.id)
-  line = withPlaceholdersFilled(line, name)
-  const base = cwd ?? baseOutsideShell(line, isShortForm)
-  if (args.znode !== undefined && base !== undefined) line = withZnodeBelow(base, line, args.znode.required !== true)
+  const syntax = await syntaxOf(line.id)
+  return { id: line.id, argv: commandArgv(withPlaceholdersFilled(line, name), syntax, { cwd, isShortForm }) }
+}
+
+/** Whether the token is a flag of another tool that has no equivalent. */
+const hasAdvice = (token: Token): token is Token & { readonly meaning: Advice } => typeof token.meaning === 'object'
+
+/** Rewrites the arguments and flags, once the command is settled. */
+function commandArgv(
+  typedLine: Line,
+  { flags, args }: Syntax,
+  { cwd, isShortForm }: { cwd: string | undefined; isShortForm: boolean },
+): string[] {
+  let line = typedLine
+  const parentPath = cwd ?? baseOutsideShell(line, isShortForm)
+  if (args.znode !== undefined && parentPath !== undefined) {
+    line = withZnodeBelow(parentPath, line, args.znode.required !== true)
+  }
   if (isShortForm) line = withKnownArguments(line)
-  const argv = line.tokens.flatMap((token) => ownWords(token, flags))
-  return { id: line.id, argv: withFlags(argv, withPrefixRule(line).implied) }
+  const argv = line.tokens.flatMap((token) => translateToken(token, flags))
+  return withFlags(argv, withPrefixRule(line).implied)
 }
 
 /** Outside a shell, only a short form takes a relative key, which starts at the root. */
@@ -99,18 +120,19 @@ export function withFlags(argv: readonly string[], flags: readonly string[]): st
   return argv.toSpliced(argv.includes('--') ? argv.indexOf('--') : argv.length, 0, ...flags)
 }
 
-/** The line for the command that a flag selects, as in "get -w". An addition comes before a removal. */
-function redirection({ tokens }: Line, ids: readonly string[]): Line | undefined {
+/** The line for the command that a flag selects, as in "get -w". If several do, "reconfig add" wins. */
+function redirectByFlag({ tokens }: Line, ids: readonly string[]): Line | undefined {
   const candidates = tokens.flatMap((token) => {
     const { id, implied } = resolveMeaning(ids, token.meaning ?? '')
-    if (id === '') return []
+    const namesCommand = id !== ''
+    if (!namesCommand) return []
     return [{ id, implied: withValue(implied, token), tokens: tokens.filter((other) => other !== token) }]
   })
   return candidates.find(({ id }) => id === 'reconfig:add') ?? candidates[0]
 }
 
 /** The line for the command that the arguments select. Without a path, "stat" is the four-letter command. */
-function byArguments(line: Line, name: readonly string[]): Line | undefined {
+function redirectByArguments(line: Line, name: readonly string[]): Line | undefined {
   const hasPath = argumentsOf(line.tokens).length > 0 && addressIn(line) === undefined
   // Unlike stat, srvr is always whitelisted. It has the same lines, without the clients.
   if (name.join(' ') === 'stat' && !hasPath) return { ...line, id: 'ensemble:metrics', implied: ['--command=srvr'] }
@@ -118,16 +140,20 @@ function byArguments(line: Line, name: readonly string[]): Line | undefined {
   return id === undefined ? undefined : { ...line, id }
 }
 
+/** Replaces `{}` with the token's value, and `{,}` with its comma-separated items. */
 function withValue(words: readonly string[], { value = '' }: Token): string[] {
   // etcdctl takes its addresses as URLs.
-  const plain = value.replace(/(^|,)https?:\/\//g, '$1')
-  return words.flatMap((word) => (word === '{,}' ? plain.split(',') : word.replace('{}', () => plain)))
+  const bareValue = value.replace(/(^|,)https?:\/\//g, '$1')
+  return words.flatMap((word) => (word === '{,}' ? bareValue.split(',') : word.replace('{}', () => bareValue)))
 }
 
-/** Afterwards, the implied arguments are the first tokens, and `implied` has only flags. */
+/**
+ * Moves the typed arguments into the placeholders `{1}` and `{2}` of the implied words.
+ * In the result, the implied arguments are the first tokens, and `implied` has only flags.
+ */
 function withPlaceholdersFilled({ id, implied, tokens }: Line, name: readonly string[]): Line {
   const args = argumentsOf(tokens)
-  const used = new Set<Token>()
+  const usedArgs = new Set<Token>()
   const fill = (_: string, position: string): string => {
     const token = args[Number(position) - 1]
     if (token === undefined) {
@@ -137,25 +163,29 @@ function withPlaceholdersFilled({ id, implied, tokens }: Line, name: readonly st
         hint: `It stands for: zkops ${meaning}`,
       })
     }
-    used.add(token)
+    usedArgs.add(token)
     return token.words[0]!
   }
   // A setting may be typed as one argument, KEY=VALUE.
   const templates = args.length === 1 ? implied.map((word) => word.replace('={2}', '')) : implied
   const words = templates.map((word) => word.replace(/\{(\d)\}/g, fill))
-  const count = implied.some(isFlag) ? implied.findIndex(isFlag) : implied.length
-  const leading = words.slice(0, count).map((word) => ({ words: [word] }))
-  return { id, implied: words.slice(count), tokens: [...leading, ...tokens.filter((token) => !used.has(token))] }
+  const argumentCount = implied.some(isFlag) ? implied.findIndex(isFlag) : implied.length
+  const impliedArgs = words.slice(0, argumentCount).map((word) => ({ words: [word] }))
+  return {
+    id,
+    implied: words.slice(argumentCount),
+    tokens: [...impliedArgs, ...tokens.filter((token) => !usedArgs.has(token))],
+  }
 }
 
-/** If the command lacks the flag that is meant, the parser reports the flag that was typed. */
-function ownWords(token: Token, flags: KnownFlags): readonly string[] {
+/** Translates another tool's flag. If the command has no equivalent, it stays as typed, for the parser to report. */
+function translateToken(token: Token, flags: KnownFlags): readonly string[] {
   const { meaning, words, value = '' } = token
   if (typeof meaning !== 'string') return words
   if (meaning === '') return []
   const name = /^--([\w-]+)/.exec(meaning)?.[1] ?? ''
   // Other commands take a server id or a release with --server and --zookeeper.
-  const isNoAddress = name === 'connect' && /^(server\.)?\d+(\.\d+){0,2}($|[,=])/.test(value)
-  const isOwn = name === 'json' || Object.hasOwn(flags, name)
-  return isOwn && !isNoAddress ? withValue(meaning.split(' '), token) : words
+  const isIdOrRelease = name === 'connect' && ID_OR_RELEASE.test(value)
+  const hasEquivalent = name === 'json' || Object.hasOwn(flags, name)
+  return hasEquivalent && !isIdOrRelease ? withValue(meaning.split(' '), token) : words
 }

@@ -42,7 +42,7 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
 
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeRestore)
-    checkConfirmedPath(flags.confirm, args.znode, false)
+    checkConfirmedPath(flags.confirm, args.znode)
     const source = { config: undefined, location: flags.from, live: liveOptions(flags), isForLive: true }
     const input = await openInput({ ...this.input(flags), ...source }, 'tree')
     const tree = await openOfflineTree(input).catch((error: unknown) => rethrowSourceError(error, flags.from))

@@ -58,9 +58,9 @@ export default class ZnodeRm extends ZnodeChangeCommand {
       throw new ZkopsError('usage', `${keepRoot ? '--keep-root requires' : 'filters require'} --recursive`)
     }
     const needsConfirmation = recursive && flags.execute && !flags['dry-run']
-    checkConfirmedPath(flags.confirm, args.znode, needsConfirmation && '--recursive with --execute')
+    checkConfirmedPath(flags.confirm, args.znode, needsConfirmation ? '--recursive with --execute' : undefined)
     const options = {
-      ...this.changeOptions(flags, recursive && args.znode),
+      ...this.changeOptions(flags, recursive ? args.znode : undefined),
       recursive,
       keepRoot,
       criteria,

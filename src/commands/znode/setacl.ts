@@ -48,12 +48,13 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
 
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeSetAcl)
-    checkConfirmedPath(flags.confirm, args.znode, false)
+    checkConfirmedPath(flags.confirm, args.znode)
     const text = await readValue({ argument: args.acl, file: flags.file, null: false }, this.signal)
     const request = aclRequest(text == null ? undefined : new TextDecoder().decode(text), flags)
     const { recursive, 'digest-algorithm': digestAlgorithm } = flags
     const path = args.znode
-    const options = { ...this.changeOptions(flags, recursive && path), path, request, recursive, digestAlgorithm }
+    const subtree = recursive ? path : undefined
+    const options = { ...this.changeOptions(flags, subtree), path, request, recursive, digestAlgorithm }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planSetAcl(connection, options), flags),
     )
