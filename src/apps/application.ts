@@ -1,79 +1,14 @@
 /* The interface of an application module, and helpers for reading an application's znodes. */
 
 import { secretIn } from '../formats/payload/secrets.ts'
-import { textOf } from '../formats/txnlog/filter.ts'
 import { type DataValue, dataValue } from '../support/data-value.ts'
-import { attempt } from '../support/errors.ts'
-import { isRecord } from '../support/is-record.ts'
 import type { Count } from '../support/json-types.ts'
-import type { Absent, Skipped, TreeSource, Znode } from '../znodes/source.ts'
+import { type Absent, isAbsent, type Skipped, type Znode } from '../znodes/source.ts'
+import type { Format } from './format.ts'
 import type { TreeNode } from './node.ts'
 import type { Report } from './report.ts'
 import type { Survey } from './survey.ts'
-
-export type Value = Uint8Array | null | Absent
-
-export interface ValueReader {
-  /** Visits the values in any order, without keeping them. */
-  each(paths: readonly string[], visit: (value: Value, index: number) => void): Promise<void>
-  all(paths: readonly string[]): Promise<readonly Value[]>
-  one(path: string): Promise<Value>
-}
-
-interface Request {
-  readonly paths: readonly string[]
-  readonly visit: (value: Value, index: number) => void
-}
-
-/**
- * Batches all value reads that the applications request in one turn of the event loop. Offline, a batch is one pass
- * over each file. On a live server, its requests are pipelined.
- */
-export function valueReader(source: TreeSource): ValueReader {
-  let pending: { readonly requests: Request[]; readonly done: Promise<void> } | undefined
-  const each: ValueReader['each'] = async (paths, visit) => {
-    if (paths.length === 0) return
-    if (pending === undefined) {
-      const requests: Request[] = []
-      const done = new Promise((resolve) => setImmediate(resolve)).then(() => {
-        pending = undefined
-        return readBatch(source, requests)
-      })
-      pending = { requests, done }
-    }
-    pending.requests.push({ paths, visit })
-    await pending.done
-  }
-
-  const all: ValueReader['all'] = async (paths) => {
-    const values = new Array<Value>(paths.length)
-    await each(paths, (value, index) => {
-      values[index] = value
-    })
-    return values
-  }
-  return { each, all, one: async (path) => (await all([path]))[0] as Value }
-}
-
-async function readBatch(source: TreeSource, requests: readonly Request[]): Promise<void> {
-  const paths = requests.flatMap((request) => request.paths)
-  const requestOf = new Uint32Array(paths.length)
-  const starts: number[] = []
-  let end = 0
-  for (const [i, request] of requests.entries()) {
-    starts.push(end)
-    requestOf.fill(i, end, end + request.paths.length)
-    end += request.paths.length
-  }
-  for await (const { index, bytes } of source.values(paths)) {
-    const i = requestOf[index]!
-    requests[i]!.visit(bytes, index - starts[i]!)
-  }
-}
-
-export function bytesOf(value: Value | undefined): Uint8Array | null {
-  return value instanceof Uint8Array ? value : null
-}
+import { bytesOf, type Value, type ValueReader } from './values.ts'
 
 /** An application that was recognized by the layout of its znodes. */
 export interface Application {
@@ -158,7 +93,7 @@ export function ageOf(node: Pick<TreeNode, 'znode'> | undefined, { nowMs }: Cont
 /** The age of a znode in milliseconds, even if the survey skipped its stat. Null if it is deleted or unreadable. */
 export async function ageAt(path: string, context: Context): Promise<number | null> {
   const znode = await context.stat(path)
-  return typeof znode === 'string' ? null : ageOf({ znode }, context).ageMs
+  return isAbsent(znode) ? null : ageOf({ znode }, context).ageMs
 }
 
 /** Returns null for 0 and for a time outside the range of Date. */
@@ -171,29 +106,6 @@ export function dateOf(timeMs: bigint | number | null | undefined): Date | null 
 export function redactedData(path: string, value: Value | undefined): DataValue | null {
   const bytes = bytesOf(value)
   return secretIn(Buffer.from(path), bytes) === undefined ? dataValue(bytes) : null
-}
-
-export type JsonObject = Readonly<Record<string, unknown>>
-
-/** Null unless the bytes are a JSON object. */
-export function jsonObject(bytes: Uint8Array): JsonObject | null {
-  const value: unknown = attempt(() => JSON.parse(textOf(bytes)))
-  return isRecord(value) ? value : null
-}
-
-export function integerOrNull(value: unknown): number | null {
-  return Number.isSafeInteger(value) ? (value as number) : null
-}
-
-export function stringOrNull(value: unknown): string | null {
-  return typeof value === 'string' ? value : null
-}
-
-/** A payload format. `parse` returns null for other bytes. */
-export interface Format<T> {
-  /** The name of the format, used in the message "expected NAME". */
-  readonly name: string
-  parse(bytes: Uint8Array): T | null
 }
 
 /** Returns undefined if the znode does not exist. Reports an unreadable or malformed value and returns null. */
@@ -211,18 +123,4 @@ export function parseValue<T>(report: Report, path: string, value: Value, format
 /** Reads one znode and parses it as `parseValue` does. */
 export async function readParsed<T>(context: Context, path: string, format: Format<T>): Promise<T | null | undefined> {
   return parseValue(context.report, path, await context.values.one(path), format)
-}
-
-export function textFormat<T>(name: string, parse: (text: string) => T | null): Format<T> {
-  return { name, parse: (bytes) => parse(textOf(bytes)) }
-}
-
-export function jsonFormat<T>(name: string, read: (json: JsonObject) => T | null): Format<T> {
-  return {
-    name,
-    parse(bytes) {
-      const json = jsonObject(bytes)
-      return json && read(json)
-    },
-  }
 }

@@ -20,23 +20,33 @@ export function covered(names: string): Coverage {
 const EMPTY_BYTES = 2
 const MAX_EVIDENCE = 100
 
+interface CoveredChild {
+  readonly name: string
+  /** Undefined if its whole subtree is covered. */
+  readonly uncoveredBelow: ((directory: TreeNode) => string[]) | undefined
+}
+
 /** Returns the relative paths of the children that are neither covered nor empty. Allocates only for those. */
 export function uncoveredIn(coverage: Coverage): (directory: TreeNode) => string[] {
-  const byLength: { readonly name: string; readonly below: ((directory: TreeNode) => string[]) | undefined }[][] = []
+  // Indexed by the length of the name, so that the names of the children need not be decoded.
+  const byLength: CoveredChild[][] = []
   for (const [name, entry] of Object.entries(coverage)) {
     byLength[name.length] ??= []
-    byLength[name.length]!.push({ name, below: entry === true ? undefined : uncoveredIn(entry) })
+    byLength[name.length]!.push({ name, uncoveredBelow: entry === true ? undefined : uncoveredIn(entry) })
   }
   return (directory) => {
-    const found: string[] = []
+    const uncoveredPaths: string[] = []
     directory.eachChildName((bytes, at) => {
-      const known = byLength[bytes.length]?.find(({ name }) => hasPrefix(bytes, name))
-      if (known !== undefined && known.below === undefined) return
-      const child = directory.childAt(at)
-      if (known !== undefined) found.push(...known.below!(child).map((path) => `${known.name}/${path}`))
-      else if (child.childCount > 0 || child.dataBytes > EMPTY_BYTES) found.push(child.name)
+      const coveredChild = byLength[bytes.length]?.find(({ name }) => hasPrefix(bytes, name))
+      if (coveredChild === undefined) {
+        const child = directory.childAt(at)
+        if (child.childCount > 0 || child.dataBytes > EMPTY_BYTES) uncoveredPaths.push(child.name)
+      } else if (coveredChild.uncoveredBelow !== undefined) {
+        const nestedPaths = coveredChild.uncoveredBelow(directory.childAt(at))
+        uncoveredPaths.push(...nestedPaths.map((path) => `${coveredChild.name}/${path}`))
+      }
     })
-    return found
+    return uncoveredPaths
   }
 }
 
@@ -54,17 +64,17 @@ export function partsOfRoot(
 
 /** Adds one note for each type of application, and returns the applications that have unchecked content. */
 export function reportUncovered(applications: readonly Application[], report: Report): ReadonlySet<Application> {
-  const partial = applications.flatMap((application) => {
+  const gaps = applications.flatMap((application) => {
     const znodes = application.uncovered?.() ?? []
     return znodes.length === 0 ? [] : [{ application, znodes }]
   })
-  for (const [type, group] of groupBy(partial, ({ application }) => application.type)) {
+  for (const [type, group] of groupBy(gaps, ({ application }) => application.type)) {
     const { path } = group[0]!.application
     const znodes = [...new Set(group.flatMap((uncovered) => uncovered.znodes))].sort()
-    const others = group.length === 1 ? '' : ` and ${group.length - 1} more`
-    const message = `znodes of ${type} at ${path}${others} were not checked: ${abbreviateList(znodes)}`
+    const othersText = group.length === 1 ? '' : ` and ${group.length - 1} more`
+    const message = `znodes of ${type} at ${path}${othersText} were not checked: ${abbreviateList(znodes)}`
     const evidence = { count: group.length, znodes: znodes.slice(0, MAX_EVIDENCE) }
     report.add('inspect.not-checked', 'info', message, { path, evidence })
   }
-  return new Set(partial.map(({ application }) => application))
+  return new Set(gaps.map(({ application }) => application))
 }

@@ -15,10 +15,12 @@ import { compareText } from './node.ts'
 import { type PatroniCluster, patroni } from './patroni/cluster.ts'
 import { type PulsarEntry, pulsar } from './pulsar/cluster.ts'
 import { type Queue, queues } from './queues.ts'
-import { Report, shell } from './report.ts'
+import { shell } from './quoting.ts'
+import { Report } from './report.ts'
 import { type Service, services } from './services.ts'
 import { type SolrCluster, solr } from './solr/cluster.ts'
-import type { Marker, Survey } from './survey.ts'
+import type { Survey } from './survey.ts'
+import type { Marker } from './survey-names.ts'
 
 export interface Entries {
   readonly locks: Lock
@@ -60,14 +62,15 @@ export async function findKind<K extends Kind>(
   kind: K,
   report: Report,
 ): Promise<readonly Inspectable<Entries[K]>[]> {
-  const found = await MODULES[kind].find(survey, report)
-  if (!isRecipe(kind)) return filterToRoot(survey, found)
-  const kinds = KINDS.filter((other) => MODULES[other].ownsRecipes || (other === 'yarn' && kind === 'elections'))
-  const owners = await Promise.all(kinds.map(async (other) => MODULES[other].find(survey, new Report())))
+  const applications = await MODULES[kind].find(survey, report)
+  if (!isRecipe(kind)) return filterToRoot(survey, applications)
+
+  const ownerKinds = KINDS.filter((other) => MODULES[other].ownsRecipes || (other === 'yarn' && kind === 'elections'))
+  const owners = await Promise.all(ownerKinds.map(async (other) => MODULES[other].find(survey, new Report())))
   const ownerOf = createOwnerLookup([...findProducts(survey), ...owners.flat()])
   const sequenceGroups = kind === 'elections' ? findGroups(survey).filter((group) => group.kind === 'sequence') : []
-  reportNotListed(report, kind, filterToRoot(survey, [...found, ...sequenceGroups]), ownerOf)
-  return filterToRoot(survey, found).filter(({ path }) => ownerOf(path) === undefined)
+  reportNotListed(report, kind, filterToRoot(survey, [...applications, ...sequenceGroups]), ownerOf)
+  return filterToRoot(survey, applications).filter(({ path }) => ownerOf(path) === undefined)
 }
 
 function isRecipe(kind: string): boolean {
@@ -76,9 +79,9 @@ function isRecipe(kind: string): boolean {
 
 /** Also treats a lock or an unrecognized wait queue as an election if the user specifies its path as the root. */
 export async function findElections(survey: Survey, report: Report): Promise<readonly Inspectable<Election>[]> {
-  const found = await findKind(survey, 'elections', report)
-  const rootElection = found[0]?.path === survey.root.path ? undefined : electionAtRoot(survey)
-  return rootElection === undefined ? found : [rootElection, ...found]
+  const foundElections = await findKind(survey, 'elections', report)
+  const rootElection = foundElections[0]?.path === survey.root.path ? undefined : electionAtRoot(survey)
+  return rootElection === undefined ? foundElections : [rootElection, ...foundElections]
 }
 
 export interface DetectedApplication {
@@ -94,12 +97,15 @@ export interface Detected {
 
 export async function findAll(survey: Survey, report: Report): Promise<Detected> {
   const byKind = KINDS.map(async (command): Promise<readonly DetectedApplication[]> => {
-    const found = filterToRoot<DetectedApplication['application']>(survey, await MODULES[command].find(survey, report))
-    return found.map((application) => ({ command, application }))
+    const applications = filterToRoot<DetectedApplication['application']>(
+      survey,
+      await MODULES[command].find(survey, report),
+    )
+    return applications.map((application) => ({ command, application }))
   })
-  const found = (await Promise.all(byKind)).flat()
+  const detections = (await Promise.all(byKind)).flat()
   const applicationsOf = (test: (command: Kind) => boolean): readonly Application[] =>
-    found.filter(({ command }) => test(command)).map(({ application }) => application)
+    detections.filter(({ command }) => test(command)).map(({ application }) => application)
   const products = findProducts(survey)
   const productOf = createOwnerLookup([
     ...products,
@@ -112,36 +118,40 @@ export async function findAll(survey: Survey, report: Report): Promise<Detected>
     return command === 'elections' && yarnOf(path) !== undefined
   }
 
-  const inspectable = found.filter((detected) => !isInternalRecipe(detected))
-  const listed = inspectable.filter(({ command }) => command !== 'locks').map(({ application }) => application)
-  const ownerOf = createOwnerLookup([...products, ...listed])
+  const inspectable = detections.filter((detected) => !isInternalRecipe(detected))
+  const groupOwners = inspectable.filter(({ command }) => command !== 'locks').map(({ application }) => application)
+  const ownerOf = createOwnerLookup([...products, ...groupOwners])
   const groups = findGroups(survey).filter(({ path }) => ownerOf(path) === undefined)
   return { inspectable, others: filterToRoot(survey, [...products, ...groups]) }
 }
 
-function filterToRoot<T extends Application>({ root }: Survey, found: readonly T[]): readonly T[] {
-  return found.filter(({ path }) => isWithin(path, root.path)).sort((a, b) => compareText(a.path, b.path))
+function filterToRoot<T extends Application>({ root }: Survey, applications: readonly T[]): readonly T[] {
+  return applications.filter(({ path }) => isWithin(path, root.path)).sort((a, b) => compareText(a.path, b.path))
 }
 
 /** The Kafka module reads the partition znodes that it needs by path. */
 const PARTITIONS = /\/brokers\/topics\/[^/]+\/partitions$/
-const ITEM = /\/(queue-[^/]*|qn-|entry-\d{3}-)\d{10}$/
+const QUEUE_ITEM = /\/(queue-[^/]*|qn-|entry-\d{3}-)\d{10}$/
 
 /** The bulky subtrees that a live inspection of one kind need not walk. */
 export function skipRuleFor(kind: Kind): Skip {
-  return (path, siblings) =>
-    MODULES[kind].skips?.(path, siblings) ?? (PARTITIONS.test(path) || (kind !== 'queues' && ITEM.test(path)))
+  return (path, siblings) => {
+    const moduleChoice = MODULES[kind].skips?.(path, siblings)
+    if (moduleChoice !== undefined) return moduleChoice
+    return PARTITIONS.test(path) || (kind !== 'queues' && QUEUE_ITEM.test(path))
+  }
 }
 
 /** Finds products without a module. Their internal locks, elections and queues are not listed separately. */
 function findProducts(survey: Survey): readonly Application[] {
-  const store = (kind: string, type: string, marker: Marker, child: string): readonly Application[] =>
-    [...survey.named(marker), ...(survey.root.name === marker ? [survey.root] : [])]
+  const findStores = (kind: string, type: string, marker: Marker, child: string): readonly Application[] =>
+    [...survey.named(marker), survey.root]
+      .filter(({ name }) => name === marker)
       .filter((root) => root.unreadable || root.has(child))
       .map((root) => ({ ...wholeSubtree(kind, type, root), running: false }))
   return [
-    ...store('yarn-state-store', 'YARN state store', 'ZKRMStateRoot', 'RMAppRoot'),
-    ...store('hadoop-tokens', 'Hadoop delegation tokens', 'ZKDTSMRoot', 'ZKDTSMMasterKeyRoot'),
+    ...findStores('yarn-state-store', 'YARN state store', 'ZKRMStateRoot', 'RMAppRoot'),
+    ...findStores('hadoop-tokens', 'Hadoop delegation tokens', 'ZKDTSMRoot', 'ZKDTSMMasterKeyRoot'),
   ]
 }
 
@@ -160,27 +170,31 @@ type OwnerLookup = (path: string) => Application | undefined
 
 /** Returns the innermost application that has the path in one of its subtrees. */
 export function createOwnerLookup(owners: readonly Application[]): OwnerLookup {
-  let claimed: ReadonlyMap<string, Application> | undefined
+  let ownerByPath: ReadonlyMap<string, Application> | undefined
   return (start) => {
-    claimed ??= new Map(owners.flatMap((owner) => owner.subtrees.map(({ path }) => [path, owner] as const)))
-    if (claimed.size === 0) return undefined
-    for (let path = start; path !== '/'; path = parentPath(path)) if (claimed.has(path)) return claimed.get(path)
+    ownerByPath ??= new Map(owners.flatMap((owner) => owner.subtrees.map(({ path }) => [path, owner] as const)))
+    if (ownerByPath.size === 0) return undefined
+    for (let path = start; path !== '/'; path = parentPath(path)) {
+      const owner = ownerByPath.get(path)
+      if (owner !== undefined) return owner
+    }
     return undefined
   }
 }
 
 /** Adds one note for each type of owner. `kind` is the plural, as in "queues". */
-function reportNotListed(report: Report, kind: string, found: readonly Application[], ownerOf: OwnerLookup): void {
-  const hidden = [...new Set(found.map(({ path }) => path))].flatMap((path) => {
+function reportNotListed(report: Report, kind: string, recipes: readonly Application[], ownerOf: OwnerLookup): void {
+  const hiddenRecipes = [...new Set(recipes.map(({ path }) => path))].flatMap((path) => {
     const owner = ownerOf(path)
     return owner === undefined ? [] : [{ path, owner }]
   })
-  for (const [type, group] of groupBy(hidden, ({ owner }) => owner.type)) {
+  for (const [type, group] of groupBy(hiddenRecipes, ({ owner }) => owner.type)) {
     const { path, owner } = group[0]!
-    const others = new Set(group.map((recipe) => recipe.owner)).size - 1
-    const inside = `${type} at ${owner.path}${others === 0 ? '' : ` and ${others} more`}`
+    const otherOwnerCount = new Set(group.map((recipe) => recipe.owner)).size - 1
+    const ownerText = `${type} at ${owner.path}${otherOwnerCount === 0 ? '' : ` and ${otherOwnerCount} more`}`
+    const singularKind = kind.slice(0, -'s'.length)
     const verb = group.length === 1 ? 'is' : 'are'
-    const message = `${plural(group.length, kind.slice(0, -1))} inside ${inside} ${verb} not listed`
+    const message = `${plural(group.length, singularKind)} inside ${ownerText} ${verb} not listed`
     const evidence = { count: group.length, application: owner.kind, first: path }
     const remedy = `Run "zkops inspect" to check the application. To list one, pass its path with --root, such as ${shell`${path}`}.`
     report.add('inspect.not-listed', 'info', message, { path: owner.path, evidence, remedy })

@@ -33,20 +33,25 @@ export interface Election {
 }
 
 export const elections: Module<Election> = {
-  find: (survey) => [
-    ...survey.withSessions.flatMap((directory) => {
-      const contenders = contendersIn(directory, 'election')
-      if (contenders.length === 0) return []
-      const { library } = contenders[0]!
-      const type = library === 'curator' ? 'Curator LeaderLatch' : `${LIBRARY_NAMES[library]} election`
-      return [electionAt(directory, contenders, type)]
-    }),
-    ...survey.parentsOf('workers').flatMap((directory) => masterWorker(directory, false) ?? []),
-  ],
-  summarize({ leader, candidates, workers }) {
-    const others = workers === null ? plural(candidates.length, 'candidate') : plural(workers.length, 'worker')
-    return `${leader === null ? 'no leader' : `led by ${participantName(leader)}`}, ${others}`
+  find(survey) {
+    const queuedElections = survey.withSessions.map(recipeElection)
+    const masterElections = survey
+      .parentsOf('workers')
+      .map((directory) => masterWorker(directory, { isExplicitPath: false }))
+    return [...queuedElections, ...masterElections].filter((election) => election !== undefined)
   },
+  summarize({ leader, candidates, workers }) {
+    const othersText = workers === null ? plural(candidates.length, 'candidate') : plural(workers.length, 'worker')
+    return `${leader === null ? 'no leader' : `led by ${participantName(leader)}`}, ${othersText}`
+  },
+}
+
+function recipeElection(directory: TreeNode): Inspectable<Election> | undefined {
+  const contenders = contendersIn(directory, 'election')
+  if (contenders.length === 0) return undefined
+  const { library } = contenders[0]!
+  const type = library === 'curator' ? 'Curator LeaderLatch' : `${LIBRARY_NAMES[library]} election`
+  return electionAt(directory, contenders, type)
 }
 
 /** LeaderSelector and kazoo's Election are stored as locks, so they are elections only if selected by path. */
@@ -54,7 +59,9 @@ export function electionAtRoot({ root }: Survey): Inspectable<Election> | undefi
   const lock = lockLayout(root)
   if (lock === undefined) {
     const waitQueue = unknownWaitQueue(root)
-    return waitQueue.length > 0 ? electionAt(root, waitQueue, 'probable election') : masterWorker(root, true)
+    return waitQueue.length > 0
+      ? electionAt(root, waitQueue, 'probable election')
+      : masterWorker(root, { isExplicitPath: true })
   }
   if (lock.leases !== undefined || lock.contenders.some(({ readWrite }) => readWrite)) return undefined
   const { library } = lock.contenders[0]!
@@ -82,13 +89,13 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
       const data = await readData(subtrees, context)
       const waitQueue = lockWaitQueue(contenders.filter(({ node }) => data.has(node)))
       checkWaitQueue(path, waitQueue, context)
-      const entry = ({ node }: Contender): Participant => participant(node, data.get(node)!, context)
+      const participantOf = ({ node }: Contender): Participant => participant(node, data.get(node)!, context)
       return {
         path,
         recipe: type,
         confidence: confidenceOf(contenders[0]!),
-        leader: waitQueue.holders.map(entry)[0] ?? null,
-        candidates: waitQueue.waiters.map(entry),
+        leader: waitQueue.holders.map(participantOf)[0] ?? null,
+        candidates: waitQueue.waiters.map(participantOf),
         workers: null,
         sequence: sequenceOf(path, directory, contenders, context),
       }
@@ -97,14 +104,17 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
 }
 
 /** `workers` is a common name, so without a master this requires a `tasks` or `assign` sibling, or an explicit path. */
-function masterWorker(directory: TreeNode, isExplicitPath: boolean): Inspectable<Election> | undefined {
+function masterWorker(
+  directory: TreeNode,
+  { isExplicitPath }: { isExplicitPath: boolean },
+): Inspectable<Election> | undefined {
   const master = directory.child('master')
-  const group = directory.child('workers')
-  if (group === undefined) return undefined
+  const workersNode = directory.child('workers')
+  if (workersNode === undefined) return undefined
   const hasPersistentMaster = master !== undefined && master.session === null && !master.unreadable
   if (hasPersistentMaster) return undefined
 
-  const workers = group.sortedChildren().filter(({ session, unreadable }) => session !== null || unreadable)
+  const workers = workersNode.sortedChildren().filter(({ session, unreadable }) => session !== null || unreadable)
   const subtrees = directory.childrenNamed(['master', 'workers', 'tasks', 'assign'])
   const isAmbiguous = subtrees.length === 1 && !isExplicitPath
   if (master === undefined && (workers.length === 0 || isAmbiguous)) return undefined
@@ -125,7 +135,7 @@ async function readMasterWorker(
   context: Context,
 ): Promise<Election> {
   const data = await readData(master === undefined ? workers : [master, ...workers], context)
-  const entry = (node: TreeNode): Participant => participant(node, data.get(node)!, context)
+  const participantOf = (node: TreeNode): Participant => participant(node, data.get(node)!, context)
   const hasMaster = master !== undefined && data.has(master)
   if (hasMaster) {
     checkConnected(path, master, context)
@@ -137,9 +147,9 @@ async function readMasterWorker(
     path,
     recipe: 'master-worker',
     confidence: 'strong',
-    leader: hasMaster ? entry(master) : null,
+    leader: hasMaster ? participantOf(master) : null,
     candidates: [],
-    workers: workers.filter((node) => data.has(node)).map(entry),
+    workers: workers.filter((node) => data.has(node)).map(participantOf),
     sequence: null,
   }
 }

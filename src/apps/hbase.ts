@@ -11,10 +11,11 @@ import { hostPort } from '../support/host-port.ts'
 import type { Count, Int } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { filterAsync } from '../support/pool.ts'
-import { ageOf, bytesOf, type Context, type Module, readParsed } from './application.ts'
+import { ageOf, type Context, type Module, readParsed } from './application.ts'
 import { type Coverage, covered, partsOfRoot } from './coverage.ts'
 import type { TreeNode } from './node.ts'
 import type { Survey } from './survey.ts'
+import { bytesOf } from './values.ts'
 
 export interface HbaseServer {
   readonly host: string
@@ -81,7 +82,11 @@ async function isHbase(root: TreeNode, { values }: Survey): Promise<boolean> {
     const bytes = root.has(name) ? bytesOf(await values.one(root.below(name))) : null
     return bytes !== null && parse(bytes) !== null
   }
-  return (await Promise.all([parses('hbaseid', decodeClusterId), parses('master', decodeMaster)])).includes(true)
+  const [hasClusterId, hasMaster] = await Promise.all([
+    parses('hbaseid', decodeClusterId),
+    parses('master', decodeMaster),
+  ])
+  return hasClusterId || hasMaster
 }
 
 /** Parses `host,port,startcode`. */
@@ -101,14 +106,16 @@ async function readCluster(root: TreeNode, context: Context): Promise<HbaseClust
     readParsed(context, root.below('meta-region-server'), META),
     readPeers(root.child('replication'), context),
   ])
-  const active = master ? serverText(master.server) : undefined
+  const activeMaster = master ? serverText(master.server) : undefined
   const cluster: HbaseCluster = {
     path: root.path,
     clusterId: id?.clusterId ?? null,
     master: master?.server ?? null,
     masterSince: ageOf(root.child('master'), context).since,
     // A master leaves backup-masters only after it has become active.
-    backupMasters: serversIn(root.child('backup-masters'), context).filter((server) => serverText(server) !== active),
+    backupMasters: serversIn(root.child('backup-masters'), context).filter(
+      (server) => serverText(server) !== activeMaster,
+    ),
     regionServers: serversIn(root.child('rs'), context),
     draining: serversIn(root.child('draining'), context),
     meta: meta ? { server: meta.server, state: meta.state } : null,
@@ -130,23 +137,25 @@ function serversIn(directory: TreeNode | undefined, { report }: Context): readon
   })
 }
 
-/** A queue that was claimed from a dead server is named `peer-server1-server2`. */
+/** A queue that was claimed from a dead server is named `peer-server1-server2`, so its first part is the peer. */
 function readPeers(replication: TreeNode | undefined, context: Context): Promise<ReplicationPeer[]> {
   const queues = [...(replication?.child('rs')?.children() ?? [])].flatMap((server) => [...server.children()])
-  const queuesOf = groupBy(queues, ({ name }) => name.split('-', 1)[0])
-  return Promise.all(
-    (replication?.child('peers')?.sortedChildren() ?? []).map(async (peer) => ({
-      id: peer.name,
-      state: (await readParsed(context, peer.below('peer-state'), PEER_STATE))?.state ?? null,
-      wals: (queuesOf.get(peer.name) ?? []).reduce((sum, queue) => sum + queue.childCount, 0),
-    })),
-  )
+  const queuesByPeer = groupBy(queues, ({ name }) => name.split('-', 1)[0])
+  const readPeer = async (peer: TreeNode): Promise<ReplicationPeer> => {
+    const record = await readParsed(context, peer.below('peer-state'), PEER_STATE)
+    const peerQueues = queuesByPeer.get(peer.name) ?? []
+    const wals = peerQueues.reduce((sum, queue) => sum + queue.childCount, 0)
+    return { id: peer.name, state: record?.state ?? null, wals }
+  }
+  const peers = replication?.child('peers')?.sortedChildren() ?? []
+  return Promise.all(peers.map(readPeer))
 }
 
 function checkServers(root: TreeNode, { path, meta, master, regionServers }: HbaseCluster, { report }: Context): void {
-  // HBase 1 can host hbase:meta on the master.
-  const running = new Set([...regionServers, ...(master === null ? [] : [master])].map(serverText))
-  const isGone = (name: string): boolean => !root.child('rs')!.unreadable && !running.has(name)
+  // HBase 1 can host hbase:meta on the master, so that counts as a server too.
+  const runningServers = new Set(regionServers.map(serverText))
+  if (master !== null) runningServers.add(serverText(master))
+  const isGone = (name: string): boolean => !root.child('rs')!.unreadable && !runningServers.has(name)
   if (meta !== null && (meta.state !== 'open' || isGone(serverText(meta.server)))) {
     const server = serverText(meta.server)
     const message = `hbase:meta is ${meta.state} on ${server}${isGone(server) ? ', which is not registered' : ''}`
@@ -158,8 +167,8 @@ function checkServers(root: TreeNode, { path, meta, master, regionServers }: Hba
     }
   }
 
-  const owners = root.child('replication')?.child('rs')?.sortedChildren() ?? []
-  const servers = owners.filter(({ name, childCount }) => childCount > 0 && isGone(name)).map(({ name }) => name)
+  const queueOwners = root.child('replication')?.child('rs')?.sortedChildren() ?? []
+  const servers = queueOwners.filter(({ name, childCount }) => childCount > 0 && isGone(name)).map(({ name }) => name)
   if (servers.length > 0) {
     const message = `the replication queues of ${plural(servers.length, 'stopped region server')} are not claimed`
     report.add('hbase.unclaimed-queues', 'warning', message, { path, evidence: { servers } })

@@ -11,7 +11,8 @@ import { attempt } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'
 import { isRecord } from '../support/is-record.ts'
 import type { Int } from '../support/json-types.ts'
-import { dateOf, type Format, integerOrNull, jsonObject, stringOrNull } from './application.ts'
+import { dateOf } from './application.ts'
+import { type Format, integerOrNull, jsonObject, stringOrNull } from './format.ts'
 
 export interface Registration {
   /** @description For Dubbo, the provider's URL with its group and version as the only parameters. */
@@ -50,11 +51,11 @@ export const CURATOR_INSTANCE: Format<ParsedInstance> = {
     const json = bytes[0] === OPENING_BRACE ? jsonObject(bytes) : null
     if (json === null || typeof json.name !== 'string' || typeof json.id !== 'string') return null
     if (!SERVICE_TYPES.includes(json.serviceType) || !('registrationTimeUTC' in json)) return null
-    const payloadClass = (isRecord(json.payload) && stringOrNull(json.payload['@class'])) || ''
+    const payloadClass = isRecord(json.payload) ? stringOrNull(json.payload['@class']) : null
     const status = statusOf(json.payload)
     return {
       service: json.name,
-      recipe: recipeOf(payloadClass),
+      recipe: recipeOf(payloadClass ?? ''),
       registration: {
         id: json.id,
         address: stringOrNull(json.address),
@@ -84,14 +85,19 @@ export function isDubboUrl(name: string): boolean {
   return /^[a-z][\w+.-]*%3A%2F%2F/i.test(name)
 }
 
+/** `PROTOCOL://[CREDENTIALS@]HOST[:PORT][/PATH][?QUERY]`. All parts except the credentials are captured. */
+const PROVIDER_URL = /^([a-z][\w+.-]*):\/\/(?:[^?]*@)?([^/?]*?)(?::(\d{1,5}))?(\/[^?]*)?(?:\?(.*))?$/is
+
 /** Null if the name is not an encoded URL. */
 export function parseProvider(name: string): Registration | null {
-  const url = /^([a-z][\w+.-]*):\/\/(?:[^?]*@)?([^/?]*?)(?::(\d{1,5}))?(\/[^?]*)?(?:\?(.*))?$/is.exec(decodeName(name))
+  const url = PROVIDER_URL.exec(decodeName(name))
   if (url === null) return null
   const [, protocol = '', host = '', port, path = '', query] = url
   const parameters = new URLSearchParams(query)
-  const kept = ['group', 'version'].flatMap((key) => (parameters.has(key) ? [`${key}=${parameters.get(key)}`] : []))
-  const keptQuery = kept.length === 0 ? '' : `?${kept.join('&')}`
+  const keptParameters = ['group', 'version']
+    .filter((key) => parameters.has(key))
+    .map((key) => `${key}=${parameters.get(key)}`)
+  const keptQuery = keptParameters.length === 0 ? '' : `?${keptParameters.join('&')}`
   const authority = port === undefined ? host : `${host}:${port}`
   return {
     id: `${protocol}://${authority}${path}${keptQuery}`,

@@ -3,7 +3,7 @@ import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { parentPath } from '../support/znode-path.ts'
-import { bytesOf, type Context, type Inspectable, type Module } from './application.ts'
+import type { Context, Inspectable, Module } from './application.ts'
 import type { TreeNode } from './node.ts'
 import {
   type Confidence,
@@ -20,6 +20,7 @@ import {
 import { KAZOO_LOCK_SUFFIX, type Mode } from './recipes/names.ts'
 import { type Sequence, sequenceOf } from './recipes/sequence.ts'
 import { lockWaitQueue, semaphoreWaitQueue } from './recipes/wait-queue.ts'
+import { bytesOf } from './values.ts'
 
 export interface LockContender extends Participant {
   readonly mode: Mode
@@ -48,13 +49,16 @@ export interface LockLayout {
 
 export const locks: Module<Lock> = {
   find(survey) {
-    // A kazoo semaphore that has only waiters has no ephemeral child itself.
-    const layouts = [survey.root, ...survey.withSessions].flatMap((directory) => lockLayout(directory) ?? [])
-    return [...new Map(layouts.map((layout) => [layout.path, layout])).values()].map(lockAt)
+    // A kazoo semaphore that has only waiters has no ephemeral child itself, so the root is always tried.
+    const layouts = [survey.root, ...survey.withSessions].map(lockLayout).filter((layout) => layout !== undefined)
+    // Both directories of a semaphore lead to the same lock.
+    const layoutByPath = new Map(layouts.map((layout) => [layout.path, layout]))
+    return [...layoutByPath.values()].map(lockAt)
   },
   summarize({ holders, waiters }) {
-    const held = holders.length === 1 ? `held by ${participantName(holders[0]!)}` : plural(holders.length, 'holder')
-    return `${held}, ${waiters.length} waiting`
+    const holdersText =
+      holders.length === 1 ? `held by ${participantName(holders[0]!)}` : plural(holders.length, 'holder')
+    return `${holdersText}, ${waiters.length} waiting`
   },
 }
 
@@ -66,22 +70,23 @@ export function lockLayout(directory: TreeNode): LockLayout | undefined {
   return contenders.length === 0 ? undefined : { path: directory.path, directory, contenders }
 }
 
-function curatorSemaphore(inner: TreeNode): LockLayout | undefined {
-  if (inner.name !== 'locks' && inner.name !== 'leases') return undefined
-  const waitQueue = inner.name === 'locks' ? inner : inner.sibling('locks')
-  const pool = inner.name === 'leases' ? inner : inner.sibling('leases')
+function curatorSemaphore(directory: TreeNode): LockLayout | undefined {
+  if (directory.name !== 'locks' && directory.name !== 'leases') return undefined
+  const waitQueue = directory.name === 'locks' ? directory : directory.sibling('locks')
+  const pool = directory.name === 'leases' ? directory : directory.sibling('leases')
   if (pool === undefined) return undefined
   const isCurator = ({ library }: Contender): boolean => library === 'curator'
   const leases = contendersIn(pool, 'lease').filter(isCurator)
   const contenders = contendersIn(waitQueue, 'lock')
   const isStarting = pool.childCount === 0 && contenders.some(isCurator)
   if (leases.length === 0 && !isStarting) return undefined
-  return { path: parentPath(inner.path), directory: pool, contenders, leases }
+  return { path: parentPath(directory.path), directory: pool, contenders, leases }
 }
 
 function kazooSemaphore(node: TreeNode): LockLayout | undefined {
   const isWaitQueue = node.name.endsWith(KAZOO_LOCK_SUFFIX)
-  if (!isWaitQueue && node.parent !== undefined && contendersIn(node, 'lease').length === 0) return undefined
+  const isRoot = node.parent === undefined
+  if (!isWaitQueue && !isRoot && contendersIn(node, 'lease').length === 0) return undefined
   const pool = isWaitQueue ? node.sibling(node.name.slice(0, -KAZOO_LOCK_SUFFIX.length)) : node
   const waitQueue = isWaitQueue ? node : node.sibling(node.name + KAZOO_LOCK_SUFFIX)
   if (pool === undefined || waitQueue === undefined) return undefined
@@ -92,46 +97,49 @@ function kazooSemaphore(node: TreeNode): LockLayout | undefined {
 }
 
 function lockAt(layout: LockLayout): Inspectable<Lock> {
-  const all = [...(layout.leases ?? []), ...layout.contenders]
-  const lockForm = all.some(({ readWrite }) => readWrite) ? 'read-write lock' : 'lock'
+  const participants = [...(layout.leases ?? []), ...layout.contenders]
+  const lockForm = participants.some(({ readWrite }) => readWrite) ? 'read-write lock' : 'lock'
   const form = layout.leases ? 'semaphore' : lockForm
-  const type = `${LIBRARY_NAMES[all[0]!.library]} ${form}`
+  const type = `${LIBRARY_NAMES[participants[0]!.library]} ${form}`
   return {
     kind: 'locks',
     path: layout.path,
     type,
-    running: all.some(({ session }) => session !== null),
-    subtrees: all.map(({ node }) => node),
-    read: (context) => readLock(layout, all, type, context),
+    running: participants.some(({ session }) => session !== null),
+    subtrees: participants.map(({ node }) => node),
+    read: (context) => readLock(layout, participants, type, context),
   }
 }
 
 async function readLock(
   layout: LockLayout,
-  all: readonly Contender[],
+  participants: readonly Contender[],
   recipe: string,
   context: Context,
 ): Promise<Lock> {
   const { path, directory, contenders, leases } = layout
-  const nodes = all.map(({ node }) => node)
-  const hasSize = leases !== undefined && all[0]!.library === 'kazoo'
-  const [data, size] = await Promise.all([readData(nodes, context), hasSize ? context.values.one(path) : null])
+  const nodes = participants.map(({ node }) => node)
+  const hasSize = leases !== undefined && participants[0]!.library === 'kazoo'
+  const [data, sizeValue] = await Promise.all([readData(nodes, context), hasSize ? context.values.one(path) : null])
   const exists = ({ node }: Contender): boolean => data.has(node)
-  const waiting = contenders.filter(exists)
-  const waitQueue = leases === undefined ? lockWaitQueue(waiting) : semaphoreWaitQueue(leases.filter(exists), waiting)
+  const remainingContenders = contenders.filter(exists)
+  const waitQueue =
+    leases === undefined
+      ? lockWaitQueue(remainingContenders)
+      : semaphoreWaitQueue(leases.filter(exists), remainingContenders)
   checkWaitQueue(path, waitQueue, context)
-  const entry = ({ node, mode }: Contender): LockContender => ({
+  const describeContender = ({ node, mode }: Contender): LockContender => ({
     mode: leases === undefined ? mode : 'lease',
     ...participant(node, data.get(node)!, context),
   })
-  const sizeText = textOf(bytesOf(size) ?? new Uint8Array())
+  const sizeText = textOf(bytesOf(sizeValue) ?? new Uint8Array())
   return {
     path,
     recipe,
-    confidence: confidenceOf(all[0]!),
-    holders: waitQueue.holders.map(entry),
-    waiters: waitQueue.waiters.map(entry),
+    confidence: confidenceOf(participants[0]!),
+    holders: waitQueue.holders.map(describeContender),
+    waiters: waitQueue.waiters.map(describeContender),
     maxLeases: /^\d{1,9}$/.test(sizeText) ? Number(sizeText) : null,
-    sequence: sequenceOf(path, directory, all, context),
+    sequence: sequenceOf(path, directory, participants, context),
   }
 }

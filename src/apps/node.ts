@@ -74,6 +74,8 @@ export class TreeNode {
   get parent(): TreeNode | undefined {
     const { root, firsts } = this.subtree.shape
     if (this.number === root) return undefined
+    // Znodes are numbered level by level, and `firsts` has the number of each one's first child. A binary search
+    // finds the parent as the last znode whose children start at or before this one.
     let low = root
     let high = this.number - 1
     while (low < high) {
@@ -168,13 +170,13 @@ export function childPicker<const Name extends string>(names: readonly Name[]): 
     byLength[name.length]!.push(name)
   }
   return (directory) => {
-    const found: Partial<Record<Name, TreeNode>> = {}
+    const children: Partial<Record<Name, TreeNode>> = {}
     directory.eachChildName((bytes, at) => {
       const candidates = byLength[bytes.length]
       if (candidates === undefined) return
-      for (const name of candidates) if (hasPrefix(bytes, name)) found[name] = directory.childAt(at)
+      for (const name of candidates) if (hasPrefix(bytes, name)) children[name] = directory.childAt(at)
     })
-    return found
+    return children
   }
 }
 

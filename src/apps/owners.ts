@@ -10,18 +10,26 @@ import { surveyTree } from './survey.ts'
 
 export type Owner = Pick<Application, 'kind' | 'path' | 'type' | 'running'>
 
-/** Relative to the root of an application. */
+/** The znodes that detection needs, relative to the root of an application. */
 const SIGNATURE = new RegExp(
   `^(${[
+    // Kafka
     'brokers(/(ids|topics|seqid))?|controller_epoch|config|admin|isr_change_notification',
+    // HBase
     'rs|master|hbaseid|backup-masters|draining|splitWAL',
+    // Hadoop
     'ActiveStandbyElectorLock|ActiveBreadCrumb|RMAppRoot|ZKDTSMMasterKeyRoot',
+    // Recipes, and directories of live members
     '(workers|providers|consumers|locks|leases|taken|live_nodes|available|members)(/[^/]+)?|entries|tasks|assign',
+    // Solr, Patroni, Pulsar and BookKeeper
     'collections|overseer_elect|LAYOUT|managed-ledgers|loadbalance(/brokers(/[^/]+)?)?|initialize',
     'bookies|counters|ledgers|cookies|INSTANCEID|admin/(clusters|policies|partitioned-topics)',
+    // ClickHouse
     'metadata|columns|log|blocks|block_numbers|replicas(/[^/]+(/is_active)?)?',
   ].join('|')})$`,
 )
+
+const KAFKA_TOPIC = /\/brokers\/topics\/[^/]+$/
 
 /** A few children are enough to recognize a recipe and to see whether it is in use. */
 const SAMPLED_CHILDREN = 20
@@ -34,14 +42,18 @@ export function applicationsOwning(source: TreeSource, path: string): Promise<re
 /** Only the applications that contain the path. Nothing below the path is read. */
 export async function applicationsAbove(source: TreeSource, path: string): Promise<readonly Owner[]> {
   const skip = createSkipFilter(path)
-  const owners = await ownersOf(source, path, (other) => (other !== path && isWithin(other, path)) || skip(other))
+  const owners = await ownersOf(
+    source,
+    path,
+    (otherPath) => (otherPath !== path && isWithin(otherPath, path)) || skip(otherPath),
+  )
   return owners.filter((owner) => !isWithin(owner.path, path) && isWithin(path, owner.path))
 }
 
 async function ownersOf(source: TreeSource, path: string, skip: (path: string) => boolean): Promise<readonly Owner[]> {
   let survey = await surveyTree(source, '/', skip)
   // An unreadable ancestor hides the path from a walk that starts at the root.
-  if (survey === 'missing' || survey.unreadable.some((other) => other !== path && isWithin(path, other))) {
+  if (survey === 'missing' || survey.unreadable.some((otherPath) => otherPath !== path && isWithin(path, otherPath))) {
     survey = await surveyTree(source, path, skip)
   }
   if (survey === 'missing') return []
@@ -52,31 +64,33 @@ async function ownersOf(source: TreeSource, path: string, skip: (path: string) =
     application.subtrees.some((node) => isWithin(path, node.path) || isWithin(node.path, path))
   return [...inspectable.map(({ application }) => application), ...others]
     .filter(isAffected)
-    .map(({ kind, path, type, running }) => ({ kind, path, type, running }))
+    .map((owner) => ({ kind: owner.kind, path: owner.path, type: owner.type, running: owner.running }))
     .sort((a, b) => compareText(a.path, b.path))
 }
 
+/** Skips everything except the target's ancestors and subtree, and a sample of the znodes that identify an owner. */
 function createSkipFilter(target: string): (path: string) => boolean {
-  const sampled = new Map<string, number>()
-  const isSampled = (parent: string): boolean => {
-    const count = (sampled.get(parent) ?? 0) + 1
-    sampled.set(parent, count)
+  const childCounts = new Map<string, number>()
+  /** Counts one more child of `parent`, and returns whether it is still within the sample. */
+  const takeSample = (parent: string): boolean => {
+    const count = (childCounts.get(parent) ?? 0) + 1
+    childCounts.set(parent, count)
     return count <= SAMPLED_CHILDREN
   }
 
   return (path) => {
     if (isWithin(target, path)) return false
-    if (isWithin(path, target)) return /\/brokers\/topics\/[^/]+$/.test(path)
+    if (isWithin(path, target)) return KAFKA_TOPIC.test(path)
     const parent = parentPath(path)
     if (path.endsWith(KAZOO_LOCK_SUFFIX) && isWithin(target, path.slice(0, -KAZOO_LOCK_SUFFIX.length))) return false
 
     const signature = signaturePath(path, target)
     if (signature === undefined) {
       const isSibling = parent === parentPath(target)
-      return !isSibling || !isSampled(parent)
+      return !isSibling || !takeSample(parent)
     }
     const isAlwaysRead = !signature.includes('/') || signature.startsWith('brokers/')
-    return !isAlwaysRead && !isSampled(parent)
+    return !isAlwaysRead && !takeSample(parent)
   }
 }
 

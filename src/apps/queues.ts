@@ -1,25 +1,17 @@
 /* The queues of Curator, kazoo and ZooKeeper's own recipe. */
+
 import { decodeQueueItems } from '../formats/payload/curator-queue.ts'
 import type { DataValue } from '../support/data-value.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { filterAsync } from '../support/pool.ts'
-import { baseName, parentPath } from '../support/znode-path.ts'
-import {
-  type Age,
-  ageOf,
-  bytesOf,
-  type Context,
-  dateOf,
-  type Inspectable,
-  type Module,
-  redactedData,
-  type Value,
-} from './application.ts'
+import { type Age, ageOf, type Context, dateOf, type Inspectable, type Module, redactedData } from './application.ts'
 import { compareText, type TreeNode } from './node.ts'
-import { type ItemKind, type ItemName, parseItem } from './recipes/names.ts'
+import { assignLocks, type Item, itemsIn, layoutOf, type QueueLayout } from './queue-layout.ts'
+import type { ItemKind } from './recipes/names.ts'
 import { isAssigned, type Sequence, sequenceOf } from './recipes/sequence.ts'
 import type { Survey } from './survey.ts'
+import { bytesOf, type Value } from './values.ts'
 
 export interface Queue {
   readonly path: string
@@ -42,18 +34,6 @@ export interface Queue {
   readonly sequence: Sequence | null
 }
 
-interface Item extends ItemName {
-  readonly node: TreeNode
-}
-
-interface QueueLayout {
-  readonly path: string
-  readonly directory: TreeNode
-  /** One of the items. The others are parsed only when the queue is read. */
-  readonly sample: Item
-  locks: TreeNode | undefined
-}
-
 const RECIPES: Readonly<Record<ItemKind, string>> = {
   plain: 'Curator queue',
   priority: 'Curator priority queue',
@@ -61,36 +41,23 @@ const RECIPES: Readonly<Record<ItemKind, string>> = {
   simple: 'simple queue',
   kazoo: 'kazoo Queue',
 }
+/** Captures the due time of a delayed item, in hexadecimal milliseconds. */
 const DUE = /^queue-\|([0-9A-F]{11})\|/
 const GENERIC = 'generic queue'
 const SAMPLED_ITEMS = 5
 /** Jute writes a length before the list of children and before each name. */
 const LENGTH_BYTES = 4
+/** The version that Curator writes before the items of a znode. */
 const FRAME_START = Buffer.of(0, 1, 0, 1)
 
 export const queues: Module<Queue> = {
   async find(survey) {
-    const candidates = survey.withItems.flatMap((directory) => layoutOf(directory) ?? [])
+    const candidates = survey.withItems.map(layoutOf).filter((layout) => layout !== undefined)
     const layouts = await filterAsync(candidates, (layout) => isQueue(layout, survey))
     for (const directory of survey.withItems) assignLocks(directory, layouts)
     return Promise.all(layouts.map((layout) => queueAt(layout, survey)))
   },
   summarize: ({ items, taken }) => `${plural(items, 'item')}, ${taken} taken`,
-}
-
-function* itemsIn(directory: TreeNode): Generator<Item> {
-  for (const node of directory.children()) {
-    const name = node.session === null ? parseItem(node.name) : undefined
-    if (name !== undefined) yield { kind: name.kind, sequence: name.sequence, node }
-  }
-}
-
-function layoutOf(directory: TreeNode): QueueLayout | undefined {
-  const [sample] = itemsIn(directory)
-  if (sample === undefined) return undefined
-  if (sample.kind === 'kazoo' && directory.name === 'taken' && directory.sibling('entries')) return undefined
-  const locks = sample.kind === 'kazoo' && directory.name === 'entries' ? directory.sibling('taken') : undefined
-  return { path: locks === undefined ? directory.path : parentPath(directory.path), directory, sample, locks }
 }
 
 /** A name such as `queue-1700000000` is an item only if the server assigned its number or it has Curator's frame. */
@@ -103,39 +70,13 @@ function hasFrame(value: Value): boolean {
   return value instanceof Uint8Array && FRAME_START.equals(value.subarray(0, FRAME_START.length))
 }
 
-/**
- * Curator locks an item with an ephemeral znode of the same name in a directory of the application's choice. Nothing in
- * the tree links the two, so the directory is assigned to the queue with the most similar path that has an older item
- * of that name.
- */
-function assignLocks(directory: TreeNode, layouts: readonly QueueLayout[]): void {
-  const [first] = directory.children()
-  if (first === undefined || first.session === null || !first.name.startsWith('queue-')) return
-  const locks = [...directory.children()]
-  const precedes = (item: TreeNode | undefined, lock: TreeNode): boolean =>
-    item !== undefined && (item.znode?.stat.czxid ?? 0n) < (lock.znode?.stat.czxid ?? 0n)
-  const [best] = layouts
-    .map((layout) => ({ layout, matches: locks.filter((lock) => precedes(layout.directory.child(lock.name), lock)) }))
-    .filter(({ matches }) => matches.length > 0)
-    .map((match) => ({ ...match, similarity: similarity(match.layout.path, directory.path) }))
-    .sort((a, b) => b.matches.length - a.matches.length || b.similarity - a.similarity)
-  if (best !== undefined) best.layout.locks = directory
-}
-
-/** The length of the common prefix, plus the length of the queue's name if the lock path has it (`/locks/NAME`). */
-function similarity(queue: string, locks: string): number {
-  let common = 0
-  while (common < queue.length && queue[common] === locks[common]) common++
-  const name = baseName(queue)
-  return common + (locks.includes(name) ? name.length : 0)
-}
-
 async function queueAt(layout: QueueLayout, survey: Survey): Promise<Inspectable<Queue>> {
   const { path, directory, locks, sample } = layout
+  const isGeneric = mayBeFramed(layout) && !(await looksLikeCurator(directory, survey))
   return {
     kind: 'queues',
     path,
-    type: mayBeFramed(layout) && !(await looksLikeCurator(directory, survey)) ? GENERIC : recipeOf(layout, [sample]),
+    type: isGeneric ? GENERIC : recipeOf(layout, [sample]),
     running: locks !== undefined && locks.childCount > 0,
     subtrees: locks === undefined ? [directory] : [directory, locks],
     read: (context) => readQueue(layout, context),
@@ -166,13 +107,13 @@ function hasCreatorAddress(parent: Value | undefined): boolean {
 function recipeOf({ path, directory }: QueueLayout, items: readonly Item[]): string {
   if (path !== directory.path) return 'kazoo LockingQueue'
   if (isDelayed(items)) return 'Curator delay queue'
-  const typical = items.find(({ kind }) => kind !== 'plain') ?? items[0]!
-  return RECIPES[typical.kind]
+  const typicalItem = items.find(({ kind }) => kind !== 'plain') ?? items[0]!
+  return RECIPES[typicalItem.kind]
 }
 
 function isDelayed(items: readonly Item[]): boolean {
-  const keyed = items.filter(({ kind }) => kind === 'keyed')
-  return keyed.length > 0 && keyed.every(({ node }) => DUE.test(node.name))
+  const keyedItems = items.filter(({ kind }) => kind === 'keyed')
+  return keyedItems.length > 0 && keyedItems.every(({ node }) => DUE.test(node.name))
 }
 
 /** Consumers sort by name, except that an id queue ignores the id. */
@@ -186,29 +127,34 @@ function inDeliveryOrder(items: Item[]): readonly Item[] {
 async function readQueue(layout: QueueLayout, context: Context): Promise<Queue> {
   const { path, directory, locks } = layout
   const znodes = inDeliveryOrder([...itemsIn(directory)])
-  const locked = new Set(locks === undefined ? [] : [...locks.children()].map(({ name }) => name))
-  const isTaken = (index: number): boolean => locked.has(znodes[index]!.node.name)
-  const framed = mayBeFramed(layout) ? await readFrames(directory, znodes, isTaken, context) : undefined
-  const counts = framed?.counts ?? znodes.map(() => 1)
-  const first = counts.findIndex((count, index) => count > 0 && !isTaken(index))
-  const head = znodes[first]?.node
-  const value = framed?.head ?? (head === undefined ? null : await context.values.one(head.path))
-  const due = isDelayed(znodes) ? DUE.exec(head?.name ?? '')?.[1] : undefined
-  const oldest = znodes.reduce((a, b) => (Number(b.sequence) >>> 0 < Number(a.sequence) >>> 0 ? b : a))
+  const lockedNames = new Set(locks === undefined ? [] : [...locks.children()].map(({ name }) => name))
+  const isTaken = (index: number): boolean => lockedNames.has(znodes[index]!.node.name)
+  const frames = mayBeFramed(layout) ? await readFrames(directory, znodes, isTaken, context) : undefined
+  const counts = frames?.counts ?? znodes.map(() => 1)
+  const head = znodes.find((_, index) => counts[index]! > 0 && !isTaken(index))?.node
+  let headValue: Value = frames?.head ?? null
+  if (headValue === null && head !== undefined) headValue = await context.values.one(head.path)
+  const dueHex = isDelayed(znodes) ? DUE.exec(head?.name ?? '')?.[1] : undefined
+  const oldestItem = znodes.reduce((a, b) => (creationOrder(b) < creationOrder(a) ? b : a))
   return {
     path,
-    recipe: mayBeFramed(layout) && framed === undefined ? GENERIC : recipeOf(layout, znodes),
+    recipe: mayBeFramed(layout) && frames === undefined ? GENERIC : recipeOf(layout, znodes),
     items: counts.reduce((sum, count) => sum + count, 0),
     taken: counts.reduce((sum, count, index) => sum + (isTaken(index) ? count : 0), 0),
-    head: head === undefined ? null : redactedData(context.serverPath(head.path), value),
+    head: head === undefined ? null : redactedData(context.serverPath(head.path), headValue),
     headNode: head?.path ?? null,
-    headDue: due === undefined ? null : dateOf(Number.parseInt(due, 16)),
+    headDue: dueHex === undefined ? null : dateOf(Number.parseInt(dueHex, 16)),
     znodes: znodes.length,
-    oldest: ageOf(oldest.node, context),
+    oldest: ageOf(oldestItem.node, context),
     listBytes: znodes.reduce((sum, { node }) => sum + LENGTH_BYTES + Buffer.byteLength(node.name), LENGTH_BYTES),
     lockPath: locks?.path ?? null,
     sequence: sequenceOf(path, directory, znodes, context),
   }
+}
+
+/** Read as unsigned, the negative numbers after an overflow follow the positive ones. */
+function creationOrder({ sequence }: Item): number {
+  return Number(sequence) >>> 0
 }
 
 interface Frames {
@@ -225,23 +171,29 @@ async function readFrames(
   { values, report }: Context,
 ): Promise<Frames | undefined> {
   const counts = znodes.map(() => 0)
-  const damaged: TreeNode[] = []
+  const damagedNodes: TreeNode[] = []
   let isCurator = false
   let head = { index: znodes.length, bytes: null as Uint8Array | null }
   const paths = znodes.map(({ node }) => directory.below(node.name))
-  const reading = values.each(paths, (value, index) => {
+  const itemsRead = values.each(paths, (value, index) => {
     if (value === 'missing') return
     isCurator ||= hasFrame(value)
-    const items = value === 'unreadable' ? [null] : value && decodeQueueItems(value)
+    const items = framedItems(value)
     if (items === null) {
-      damaged.push(znodes[index]!.node)
+      damagedNodes.push(znodes[index]!.node)
       return
     }
     counts[index] = items.length
     if (items.length > 0 && index < head.index && !isTaken(index)) head = { index, bytes: items[0] ?? null }
   })
-  const [parent] = await Promise.all([values.one(directory.path), reading])
+  const [parent] = await Promise.all([values.one(directory.path), itemsRead])
   if (!isCurator && !hasCreatorAddress(parent)) return undefined
-  for (const node of damaged) report.unparsable(node.path, "Curator's queue frame", node.dataBytes)
+  for (const node of damagedNodes) report.unparsable(node.path, "Curator's queue frame", node.dataBytes)
   return { counts, head: head.bytes }
+}
+
+/** Null for a damaged frame. An unreadable znode stands for one item without data. */
+function framedItems(value: Exclude<Value, 'missing'>): readonly (Uint8Array | null)[] | null {
+  if (value === 'unreadable') return [null]
+  return value === null ? null : decodeQueueItems(value)
 }

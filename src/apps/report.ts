@@ -1,10 +1,9 @@
-/* Collects the findings of an application, and quotes the untrusted names in their commands. */
+/* Collects the findings of an application. */
 
 import { CLIENT_FINDINGS } from '../ensemble/clients/findings.ts'
 import { type Finding, findingFactory } from '../support/finding.ts'
 import { groupBy } from '../support/group.ts'
 import { plural } from '../support/plural.ts'
-import { quoted } from '../support/shell-words.ts'
 import { ZNODE_FINDINGS } from '../znodes/live/findings.ts'
 import { CLICKHOUSE_FINDINGS } from './clickhouse/findings.ts'
 import { APP_FINDINGS } from './findings.ts'
@@ -12,19 +11,6 @@ import { compareText } from './node.ts'
 import { PATRONI_FINDINGS } from './patroni/findings.ts'
 import { PULSAR_FINDINGS } from './pulsar/findings.ts'
 import { SOLR_FINDINGS } from './solr/findings.ts'
-
-/** Printed commands must interpolate znode names and values through a template. */
-type Template = (parts: TemplateStringsArray, ...values: readonly string[]) => string
-
-function template(quote: (value: string) => string): Template {
-  return (parts, ...values) => parts.reduce((text, part, index) => text + quote(values[index - 1]!) + part)
-}
-
-/** Each value becomes one word of a POSIX shell. */
-export const shell: Template = template(quoted)
-
-/** Each value becomes a string literal of ClickHouse's SQL. */
-export const sql: Template = template((text) => `'${text.replaceAll(/['\\]/g, '\\$&')}'`)
 
 const finding = findingFactory({
   ...APP_FINDINGS,
@@ -87,10 +73,10 @@ export class Report {
     return [...this.#findings.toSorted(byPath), ...[...gaps.values()].flatMap(capped)]
   }
 
-  #record(found: Finding, gapPath?: string): void {
-    if (gapPath === undefined) this.#findings.push(found)
-    else this.#gaps.set(gapPath, found)
-    if (this.#parent !== undefined) this.#parent.#record(found, gapPath)
+  #record(newFinding: Finding, gapPath?: string): void {
+    if (gapPath === undefined) this.#findings.push(newFinding)
+    else this.#gaps.set(gapPath, newFinding)
+    if (this.#parent !== undefined) this.#parent.#record(newFinding, gapPath)
   }
 }
 
@@ -100,10 +86,10 @@ function byPath(a: Finding, b: Finding): number {
 
 function capped(findings: readonly Finding[]): readonly Finding[] {
   if (findings.length <= MAX_LISTED + 1) return findings
-  const next = findings[MAX_LISTED]!
+  const firstOmitted = findings[MAX_LISTED]!
   const omitted = findings.length - MAX_LISTED
-  const message = `${omitted} more znodes have the same problem, starting with ${next.path}`
-  return [...findings.slice(0, MAX_LISTED), { ...next, message, evidence: { omitted } }]
+  const message = `${omitted} more znodes have the same problem, starting with ${firstOmitted.path}`
+  return [...findings.slice(0, MAX_LISTED), { ...firstOmitted, message, evidence: { omitted } }]
 }
 
 /** Formats the first few names of a list for a message. */

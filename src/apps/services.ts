@@ -12,7 +12,6 @@ import {
   type Inspectable,
   type Module,
   parseValue,
-  type Value,
   wholeSubtree,
 } from './application.ts'
 import { covered, partsOfRoot } from './coverage.ts'
@@ -26,6 +25,7 @@ import {
 } from './instances.ts'
 import { distinctNodes, type TreeNode } from './node.ts'
 import { MIN_INSTANCE_BYTES, type Survey } from './survey.ts'
+import type { Value } from './values.ts'
 
 export interface Instance extends Registration, Age {
   /** @description Null for a persistent registration. */
@@ -43,6 +43,7 @@ export interface Service {
 
 /** Detection reads a few values of each candidate directory, and fewer in a tree that has many. */
 const PROBE_BUDGET = 4000
+const MIN_PROBES = 2
 const MAX_PROBES = 32
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\d{10})?$/
 const DUBBO_PARTS = ['providers', 'consumers', 'configurators', 'routers']
@@ -50,38 +51,48 @@ const DUBBO_PARTS = ['providers', 'consumers', 'configurators', 'routers']
 export const services: Module<Service> = {
   find: async (survey) => [...(await curatorServices(survey)), ...dubboServices(survey)],
   summarize({ instances }) {
-    const disabled = instances.filter(({ enabled }) => !enabled).length
-    return plural(instances.length, 'instance') + (disabled === 0 ? '' : `, ${disabled} disabled`)
+    const disabledCount = instances.filter(({ enabled }) => !enabled).length
+    return plural(instances.length, 'instance') + (disabledCount === 0 ? '' : `, ${disabledCount} disabled`)
   },
 }
 
+interface ServiceDirectory {
+  readonly directory: TreeNode
+  readonly recipe: string
+}
+
 async function curatorServices({ withDocuments, values }: Survey): Promise<readonly Inspectable<Service>[]> {
-  const perDirectory = Math.min(MAX_PROBES, Math.max(2, Math.floor(PROBE_BUDGET / withDocuments.length)))
+  const perDirectory = Math.min(MAX_PROBES, Math.max(MIN_PROBES, Math.floor(PROBE_BUDGET / withDocuments.length)))
   const probes = withDocuments.flatMap((directory) => probesIn(directory, perDirectory))
-  const found = new Map<number, { readonly directory: TreeNode; readonly recipe: string }>()
+  const servicesByNode = new Map<number, ServiceDirectory>()
   const paths = probes.map(({ path }) => path)
   await values.each(paths, (value, index) => {
     const { directory } = probes[index]!
-    const recipe = found.has(directory.number) ? undefined : recipeIn(value, directory)
-    if (recipe !== undefined) found.set(directory.number, { directory, recipe })
+    const recipe = servicesByNode.has(directory.number) ? undefined : recipeIn(value, directory)
+    if (recipe !== undefined) servicesByNode.set(directory.number, { directory, recipe })
   })
-  // A service whose instances are all damaged is recognized by their names and by the services next to it.
-  const bases = new Map(
-    [...found.values()].map(({ directory: { parent }, recipe }) => [parent?.number, { parent, recipe }]),
-  )
-  for (const { parent, recipe } of bases.values()) {
-    for (const directory of parent?.children() ?? []) {
-      if (found.has(directory.number) || directory.childCount === 0) continue
-      if (!directory.someChild(({ name }) => !UUID.test(name)) && parent?.path !== '/') {
-        found.set(directory.number, { directory, recipe })
-      }
-    }
-  }
-  return [...found.values()].map(({ directory, recipe }) => ({
+  addDamagedSiblings(servicesByNode)
+  return [...servicesByNode.values()].map(({ directory, recipe }) => ({
     ...wholeSubtree('services', recipe, directory),
     running: directory.hasEphemeralChild(),
     read: (context) => readCuratorService(directory, recipe, context),
   }))
+}
+
+/** A service whose instances are all damaged is recognized by their names and by the services next to it. */
+function addDamagedSiblings(servicesByNode: Map<number, ServiceDirectory>): void {
+  const registries = new Map<number, ServiceDirectory>()
+  for (const { directory, recipe } of servicesByNode.values()) {
+    const { parent } = directory
+    if (parent !== undefined && parent.path !== '/') registries.set(parent.number, { directory: parent, recipe })
+  }
+  for (const { directory: registry, recipe } of registries.values()) {
+    for (const directory of registry.children()) {
+      if (servicesByNode.has(directory.number) || directory.childCount === 0) continue
+      const hasOtherNames = directory.someChild(({ name }) => !UUID.test(name))
+      if (!hasOtherNames) servicesByNode.set(directory.number, { directory, recipe })
+    }
+  }
 }
 
 function probesIn(directory: TreeNode, maxProbes: number): { readonly directory: TreeNode; readonly path: string }[] {
@@ -94,6 +105,9 @@ function probesIn(directory: TreeNode, maxProbes: number): { readonly directory:
   return probes
 }
 
+/** The fields that precede the payload. Captures the name of the service. */
+const INSTANCE_START = /^\{"name":"([^"]*)","id":"[^"]*","address":[^,]*,"port":[^,]*,"sslPort":[^,]*,"payload"/
+
 /** A truncated instance is recognized by the prefix that Curator's serializer writes. */
 function recipeIn(value: Value, directory: TreeNode): string | undefined {
   if (!(value instanceof Uint8Array) || value[0] !== OPENING_BRACE) return undefined
@@ -101,19 +115,22 @@ function recipeIn(value: Value, directory: TreeNode): string | undefined {
   if (!text.includes('"sslPort"') && !text.includes('"serviceType"')) return undefined
   const instance = CURATOR_INSTANCE.parse(value)
   if (instance !== null) return instance.service === directory.name ? instance.recipe : undefined
-  const start = /^\{"name":"([^"]*)","id":"[^"]*","address":[^,]*,"port":[^,]*,"sslPort":[^,]*,"payload"/.exec(text)
+  const start = INSTANCE_START.exec(text)
   return start?.[1] === directory.name ? 'Curator discovery' : undefined
 }
 
 async function readCuratorService(directory: TreeNode, recipe: string, context: Context): Promise<Service> {
   const nodes = directory.sortedChildren().filter(({ childCount }) => childCount === 0)
   const values = await context.values.all(nodes.map(({ path }) => path))
-  const parsed = nodes.map((node, i) => parseValue(context.report, node.path, values[i] as Value, CURATOR_INSTANCE))
-  const instances = parsed.flatMap((instance, i) =>
+  const parsedInstances = nodes.map((node, i) =>
+    parseValue(context.report, node.path, values[i] as Value, CURATOR_INSTANCE),
+  )
+  const instances = parsedInstances.flatMap((instance, i) =>
     instance ? [instanceOf(instance.registration, nodes[i]!, context)] : [],
   )
   const service = { path: directory.path, name: directory.name, recipe, instances, consumers: null }
-  checkService(service, !parsed.includes(null), context)
+  const isComplete = !parsedInstances.includes(null)
+  checkService(service, isComplete, context)
   return service
 }
 
@@ -140,7 +157,8 @@ function readDubboService(directory: TreeNode, context: Context): Service {
   })
   const consumers = directory.child('consumers')?.childCount ?? 0
   const service = { path: directory.path, name: decodeName(directory.name), recipe: 'Dubbo', instances, consumers }
-  checkService(service, !providers?.unreadable && instances.length === nodes.length, context)
+  const isComplete = !providers?.unreadable && instances.length === nodes.length
+  checkService(service, isComplete, context)
   return service
 }
 

@@ -5,42 +5,11 @@
 import { nodeKind } from '../formats/snapshot/node.ts'
 import { baseName, childPath, parentPath } from '../support/znode-path.ts'
 import { levelsOf, type Skip, type TreeShape, type TreeSource } from '../znodes/source.ts'
-import { type ValueReader, valueReader } from './application.ts'
 import { largeSubtreesOf, type TableLayout, tableAt } from './clickhouse/layout.ts'
 import { type Subtree, TreeNode } from './node.ts'
 import { relatedSiblingsOf } from './recipes/names.ts'
-
-/** The names that an application's layout is recognized by. */
-const MARKERS = [
-  'ActiveBreadCrumb',
-  'ActiveStandbyElectorLock',
-  'hadoop-ha',
-  'yarn-leader-election',
-  'ZKRMStateRoot',
-  'ZKDTSMRoot',
-  'brokers',
-  'rs',
-  'workers',
-  'providers',
-  'consumers',
-  'live_nodes',
-  'overseer_elect',
-  'members',
-  'LAYOUT',
-  'INSTANCEID',
-  'cookies',
-  'bookies',
-  'partitioned-topics',
-  'managed-ledgers',
-  'block_numbers',
-  'nonincrement_block_numbers',
-  'max_log_ptr',
-  'ddl',
-  'finished',
-  'initialize',
-] as const
-
-export type Marker = (typeof MARKERS)[number]
+import { isItemName, isKazooName, isNamed, isRecipeName, MARKERS, type Marker, markerOf } from './survey-names.ts'
+import { type ValueReader, valueReader } from './values.ts'
 
 export interface Survey {
   readonly root: TreeNode
@@ -67,22 +36,9 @@ export const MIN_INSTANCE_BYTES = 100
 /** Curator creates parents without data, or with the creator's IP address. */
 const MAX_ADDRESS_BYTES = 45
 const UUID_LENGTH = 36
-const SEQUENCE_LENGTH = 10
-const KAZOO_ID_LENGTH = 32
-const KAZOO_LOCK_LENGTH = KAZOO_ID_LENGTH + '__lock__'.length + SEQUENCE_LENGTH
-const ZERO = 0x30
-const NINE = 0x39
-const UNDERSCORE = 0x5f
-
-const ITEM_PREFIXES = ['queue-', 'qn-', 'entry-'].map((prefix) => Buffer.from(prefix))
 const QUEUE = Buffer.from('queue')
-/** Kafka has a `state` znode for each partition, and each is in a separate directory. */
+/** Kafka has a `state` znode for each partition, each in its own directory. They are too many to probe as instances. */
 const STATE = Buffer.from('state')
-const MARKERS_BY_LENGTH: (readonly [Marker, Uint8Array])[][] = []
-for (const marker of MARKERS) {
-  MARKERS_BY_LENGTH[marker.length] ??= []
-  MARKERS_BY_LENGTH[marker.length]!.push([marker, Buffer.from(marker)])
-}
 
 /** `skip` selects the subtrees that a live survey need not read. */
 export async function surveyTree(source: TreeSource, root: string, skip: Skip): Promise<Survey | 'missing'> {
@@ -96,8 +52,10 @@ export async function surveyTree(source: TreeSource, root: string, skip: Skip): 
     siblings.set(name, new TreeNode({ shape: sibling, indexes: new Map(), siblings }, sibling.root))
     if (sibling.owner(sibling.root) === null) unreadable.push(sibling.path(sibling.root))
   }
-  const found = collect({ shape, indexes: new Map(), siblings }, unreadable, source.zxid === null)
-  return { ...found, values: valueReader(source), zxid: source.zxid ?? highestZxid(shape) }
+  // Only a live source, which has no fixed zxid, enforces ACLs.
+  const hasAcls = source.zxid === null
+  const candidates = collect({ shape, indexes: new Map(), siblings }, unreadable, hasAcls)
+  return { ...candidates, values: valueReader(source), zxid: source.zxid ?? highestZxid(shape) }
 }
 
 /** `hasAcls` is false if every znode is readable. */
@@ -115,9 +73,12 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
   if (shape.owner(root) === null) unreadable.push(shape.path(root))
   for (const { from, to } of levelsOf(shape)) {
     for (let directory = from; directory < to; directory++) {
-      if (firsts[directory] === firsts[directory + 1]) continue
+      // The children of a znode are numbered consecutively, up to the first child of the next znode.
+      const firstChild = firsts[directory]!
+      const childrenEnd = firsts[directory + 1]!
+      if (firstChild === childrenEnd) continue
       if (isBulk[directory] === 1 && !isNamed(shape.name(directory), QUEUE)) {
-        isBulk.fill(1, firsts[directory], firsts[directory + 1])
+        isBulk.fill(1, firstChild, childrenEnd)
         if (hasAcls) findUnreadable(shape, directory, unreadable)
         continue
       }
@@ -126,18 +87,20 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
       let hasItems = false
       let hasDocuments = false
       let hasBlockNumbers = false
-      for (let child = firsts[directory]!; child < firsts[directory + 1]!; child++) {
+      for (let child = firstChild; child < childrenEnd; child++) {
         const name = shape.name(child)
         const marker = markerOf(name)
         if (marker !== undefined) markers.get(marker)!.push(new TreeNode(subtree, child))
         hasBlockNumbers ||= marker === 'block_numbers' || marker === 'nonincrement_block_numbers'
-        if (firsts[child] !== firsts[child + 1]) continue
+        const isLeaf = firsts[child] === firsts[child + 1]
+        if (!isLeaf) continue
+
         const owner = shape.owner(child)
         if (owner === null) unreadable.push(shape.path(child))
-        const isEphemeral = owner !== 0n && (owner === null || nodeKind(owner) === 'ephemeral')
-        hasSessions ||= isEphemeral ? isRecipeName(name) : isKazooName(name)
+        const mayBeEphemeral = owner !== 0n && (owner === null || nodeKind(owner) === 'ephemeral')
+        hasSessions ||= mayBeEphemeral ? isRecipeName(name) : isKazooName(name)
         hasItems ||= isItemName(name)
-        const mayBeInstance = hasLittleData || isEphemeral || name.length === UUID_LENGTH
+        const mayBeInstance = hasLittleData || mayBeEphemeral || name.length === UUID_LENGTH
         hasDocuments ||= mayBeInstance && !isNamed(name, STATE) && shape.dataBytes(child) >= MIN_INSTANCE_BYTES
       }
       const table = hasBlockNumbers ? tableAt(new TreeNode(subtree, directory)) : undefined
@@ -167,51 +130,6 @@ function findUnreadable(shape: TreeShape, directory: number, unreadable: string[
   for (let child = shape.firsts[directory]!; child < shape.firsts[directory + 1]!; child++) {
     if (shape.owner(child) === null) unreadable.push(shape.path(child))
   }
-}
-
-function markerOf(name: Uint8Array): Marker | undefined {
-  const candidates = MARKERS_BY_LENGTH[name.length]
-  if (candidates === undefined) return undefined
-  for (const candidate of candidates) if (startsWith(name, candidate[1])) return candidate[0]
-  return undefined
-}
-
-function isItemName(name: Uint8Array): boolean {
-  if (!hasSequenceSuffix(name)) return false
-  for (const prefix of ITEM_PREFIXES) if (startsWith(name, prefix)) return true
-  return false
-}
-
-/** A negative sequence number can have only nine digits. */
-function hasSequenceSuffix(name: Uint8Array): boolean {
-  if (name.length < SEQUENCE_LENGTH) return false
-  for (let i = name.length - SEQUENCE_LENGTH + 1; i < name.length; i++) {
-    if (name[i]! < ZERO || name[i]! > NINE) return false
-  }
-  return true
-}
-
-/** The leases and party members of kazoo have no sequence number. */
-function isRecipeName(name: Uint8Array): boolean {
-  return hasSequenceSuffix(name) || name.length === KAZOO_ID_LENGTH || hasKazooSeparator(name)
-}
-
-function isNamed(name: Uint8Array, expected: Uint8Array): boolean {
-  return name.length === expected.length && startsWith(name, expected)
-}
-
-/** Matches the prefix of a kazoo name: 32 hexadecimal digits followed by two underscores. */
-function isKazooName(name: Uint8Array): boolean {
-  return name.length >= KAZOO_LOCK_LENGTH && hasKazooSeparator(name)
-}
-
-function hasKazooSeparator(name: Uint8Array): boolean {
-  return name[KAZOO_ID_LENGTH] === UNDERSCORE && name[KAZOO_ID_LENGTH + 1] === UNDERSCORE
-}
-
-function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  for (let i = 0; i < prefix.length; i++) if (bytes[i] !== prefix[i]) return false
-  return true
 }
 
 function highestZxid(shape: TreeShape): bigint {

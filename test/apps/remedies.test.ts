@@ -4,7 +4,7 @@ import { CLICKHOUSE_FINDINGS } from '../../src/apps/clickhouse/findings.ts'
 import { APP_FINDINGS } from '../../src/apps/findings.ts'
 import { PATRONI_FINDINGS } from '../../src/apps/patroni/findings.ts'
 import { PULSAR_FINDINGS } from '../../src/apps/pulsar/findings.ts'
-import { shell, sql } from '../../src/apps/report.ts'
+import { shell, sql } from '../../src/apps/quoting.ts'
 import { SOLR_FINDINGS } from '../../src/apps/solr/findings.ts'
 
 const DESTRUCTIVE =

@@ -23,8 +23,11 @@ export interface UsedNumbers {
   readonly mutations: readonly number[]
 }
 
+/** The highest number if none is in use. Every counter is above it. */
+const NONE_USED = -1
+/** The partition of a patch part is named after the partition that it patches. */
 const PATCH_PREFIX = /^patch-[0-9a-f]{32}-/
-const KEEPER = '/keeper/api_version'
+const KEEPER_MARKER = '/keeper/api_version'
 
 /** Finds the counters that are not above the highest number in use in the survey, and maps each to that number. */
 export function suspectCounters(
@@ -35,16 +38,17 @@ export function suspectCounters(
   const suspects = suspectBlocks(nodes.block_numbers, usedNumbers, report)
   // A replica's log pointer remains after the entries that it has read are deleted.
   const lastReadEntries = usedNumbers.replicas.map(({ replica }) => (replica.logPointer ?? 0) - 1)
-  const used = {
-    log: Math.max(usedNumbers.log.at(-1) ?? -1, ...lastReadEntries),
-    mutations: usedNumbers.mutations.at(-1) ?? -1,
+  const highestUsed = {
+    log: Math.max(usedNumbers.log.at(-1) ?? NONE_USED, ...lastReadEntries),
+    mutations: usedNumbers.mutations.at(-1) ?? NONE_USED,
   }
   for (const name of ['log', 'mutations'] as const) {
     const directory = nodes[name]
-    const highest = used[name]
+    const highest = highestUsed[name]
     if (directory === undefined) continue
     const next = directory.creates
-    if (next !== null && next >= directory.childCount && next <= highest) suspects.set(name, highest)
+    const isPlausible = next !== null && next >= directory.childCount
+    if (isPlausible && next <= highest) suspects.set(name, highest)
   }
   return suspects
 }
@@ -55,58 +59,59 @@ export async function confirmCounters(
   suspects: ReadonlyMap<string, number>,
   context: Context,
 ): Promise<readonly CounterBehind[]> {
-  const isKeeper = (await context.stat(KEEPER)) !== 'missing'
-  const behind: CounterBehind[] = []
-  const undecided: string[] = []
-  const sorted = [...suspects].sort(([a], [b]) => compareText(a, b))
-  const stats = await Promise.all(sorted.map(([znode]) => context.stat(root.below(znode))))
-  for (const [i, [znode, highest]] of sorted.entries()) {
-    const found = stats[i]!
-    if (found === 'unreadable') {
+  const isKeeper = (await context.stat(KEEPER_MARKER)) !== 'missing'
+  const countersBehind: CounterBehind[] = []
+  const uncheckedZnodes: string[] = []
+  const sortedSuspects = [...suspects].sort(([a], [b]) => compareText(a, b))
+  const stats = await Promise.all(sortedSuspects.map(([znode]) => context.stat(root.below(znode))))
+  for (const [i, [znode, highest]] of sortedSuspects.entries()) {
+    const counterZnode = stats[i]!
+    if (counterZnode === 'unreadable') {
       context.report.unreadable(root.below(znode))
       continue
     }
-    const next = found === 'missing' ? 0 : childCreateCount(found)
+    const next = counterZnode === 'missing' ? 0 : childCreateCount(counterZnode)
     if (next > highest) continue
     // Keeper's converter preserves ZooKeeper's stored cversion, so the real counter can be twice the reported value.
-    if (isKeeper && 2 * next + 1 > highest && next > 0) undecided.push(znode)
-    else behind.push({ znode, next, highest })
+    const maxRealNext = 2 * next + 1
+    if (isKeeper && next > 0 && maxRealNext > highest) uncheckedZnodes.push(znode)
+    else countersBehind.push({ znode, next, highest })
   }
-  if (undecided.length > 0) {
-    const message = `the counter ${undecided[0]} of table ${root.path} was not checked: ClickHouse Keeper does not report it exactly`
+  if (uncheckedZnodes.length > 0) {
+    const message = `the counter ${uncheckedZnodes[0]} of table ${root.path} was not checked: ClickHouse Keeper does not report it exactly`
     context.report.notChecked(
       root.path,
       message,
       'Insert a row into the partition, and check that ClickHouse has kept it.',
     )
   }
-  return behind
+  return countersBehind
 }
 
 function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers, report: Report): Map<string, number> {
   const suspects = new Map<string, number>()
   if (counters === undefined || counters.unreadable) return suspects
-  const byName = new Map<string, TreeNode>()
-  counters.eachChildName((name, at) => byName.set(ascii(name, name.length), counters.childAt(at)))
-  const isPartition = (id: string): boolean => byName.has(id)
+  const counterByPartition = new Map<string, TreeNode>()
+  counters.eachChildName((name, at) => counterByPartition.set(ascii(name, name.length), counters.childAt(at)))
+  const isPartition = (id: string): boolean => counterByPartition.has(id)
   const partsOf = (replicas: readonly ReplicaFacts[]): TreeNode[] => replicas.flatMap(({ parts }) => parts ?? [])
   const directories = partsOf(filterOrAll(usedNumbers.replicas, ({ replica }) => replica.lost !== true))
-  const { partitions, invalid } = summarizeParts(directories, isPartition)
-  if (invalid !== null) {
-    const part = directories.map((directory) => directory.child(invalid)).find((node) => node !== undefined)
+  const { partitions, invalid: invalidName } = summarizeParts(directories, isPartition)
+  if (invalidName !== null) {
+    const part = directories.map((directory) => directory.child(invalidName)).find((node) => node !== undefined)
     if (part !== undefined) report.unparsable(part.path, 'the name of a part', part.dataBytes)
   }
 
-  let current: ReadonlyMap<string, unknown> | undefined
-  const check = (id: string, highest: number): void => {
+  let currentPartitions: ReadonlyMap<string, unknown> | undefined
+  const checkCounter = (id: string, highest: number): void => {
     if (highest < 0) return
-    const counter = byName.get(id)
+    const counter = counterByPartition.get(id)
     if (counter === undefined) {
       // A stopped replica still lists the parts of a partition that has since been removed (DROP and FORGET PARTITION).
-      const running = filterOrAll(usedNumbers.replicas, ({ replica }) => replica.active === true)
-      current ??= summarizeParts(partsOf(running), isPartition).partitions
-      if (!current.has(id)) return
-    } else if ((counter.creates ?? Number.POSITIVE_INFINITY) > highest) {
+      const activeReplicas = filterOrAll(usedNumbers.replicas, ({ replica }) => replica.active === true)
+      currentPartitions ??= summarizeParts(partsOf(activeReplicas), isPartition).partitions
+      if (!currentPartitions.has(id)) return
+    } else if (counter.creates === null || counter.creates > highest) {
       return
     }
     const znode = `block_numbers/${id}`
@@ -114,10 +119,10 @@ function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers,
   }
 
   for (const [id, { block, mutation }] of partitions) {
-    const base = id.replace(PATCH_PREFIX, '')
-    check(isPartition(id) ? id : base, block)
+    const patchedId = id.replace(PATCH_PREFIX, '')
+    checkCounter(isPartition(id) ? id : patchedId, block)
     // An attached part can keep the mutation version of another table, which matters only if this one has mutations.
-    if (usedNumbers.mutations.length > 0) check(base, mutation)
+    if (usedNumbers.mutations.length > 0) checkCounter(patchedId, mutation)
   }
   return suspects
 }

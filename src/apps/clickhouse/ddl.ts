@@ -2,13 +2,15 @@
 
 import { spanText } from '../../support/duration.ts'
 import { groupBy } from '../../support/group.ts'
-import { type HostPort, hostPort } from '../../support/host-port.ts'
+import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
-import { type Age, ageOf, bytesOf, type Context, parseValue } from '../application.ts'
+import { type Age, ageOf, type Context, parseValue } from '../application.ts'
 import type { TreeNode } from '../node.ts'
-import { addressIn, DDL_ENTRY, type DdlEntry, errorCodeIn, parseHostId } from './formats.ts'
-import { isHeld, pickReplica, pickStatus, TASK, type TableLayout } from './layout.ts'
+import { bytesOf } from '../values.ts'
+import { downHostTest } from './ddl-hosts.ts'
+import { DDL_ENTRY, type DdlEntry, errorCodeIn, parseHostId } from './formats.ts'
+import { pickStatus, TASK, type TableLayout } from './layout.ts'
 import { DDL_START_MS, DDL_TIMEOUT_MS } from './limits.ts'
 
 export interface DdlTask extends Age {
@@ -45,23 +47,14 @@ export async function readDdlQueue(
   const nodes = queue.sortedChildren().filter(({ name }) => TASK.test(name))
   const [tasks] = await Promise.all([readUnfinished(nodes, context), noteFailures(queue, nodes, context)])
   const waits = tasks.flatMap((task) => task.pending.map((id) => ({ id, task })))
-  let servers: Promise<readonly Server[]> | undefined
-  const isDown = async (id: string): Promise<boolean> => {
-    // Current releases register the hosts in a sibling znode of the queue.
-    const registration = queue.sibling('replicas')?.child(id)
-    if (registration !== undefined && !registration.unreadable) return !isHeld(registration.child('active'))
-    servers ??= readServers(tables, context)
-    const matchingServers = (await servers).filter(({ address }) => isSameServer(address, parseHostId(id)))
-    return matchingServers.length > 0 && matchingServers.every(({ active }) => !active)
-  }
-
-  const hosts = [...groupBy(waits, ({ id }) => id)].map(([id, hostWaits]) =>
+  const isDown = downHostTest(queue, tables, context)
+  const hostChecks = [...groupBy(waits, ({ id }) => id)].map(([id, hostWaits]) =>
     checkHost({ queue, nodes, id, tasks: hostWaits.map(({ task }) => task), isDown }, context),
   )
   return {
     kind: 'ddl-queue',
     path: queue.path,
-    problems: (await Promise.all(hosts)).filter((isStuck) => isStuck).length,
+    problems: (await Promise.all(hostChecks)).filter((isStuck) => isStuck).length,
     tasks: nodes.length,
     unfinished: tasks.map(({ node, statement, pending }) => ({
       name: node.name,
@@ -78,17 +71,18 @@ async function readUnfinished(nodes: readonly TreeNode[], { values, report }: Co
   await values.each(paths, (value, index) => {
     const node = nodes[index]!
     const { active, finished } = pickStatus(node)
-    const isHalfRemoved = active === undefined && (node.creates ?? 0) > node.childCount
+    const hasDeletedChild = (node.creates ?? 0) > node.childCount
+    const isHalfRemoved = active === undefined && hasDeletedChild
     const hasLostContent = isHalfRemoved && (finished === undefined || !bytesOf(value)?.length)
     if (finished?.unreadable || hasLostContent) return
 
     const entry = parseValue(report, node.path, value, DDL_ENTRY)
     if (!entry) return
-    const done = new Set([...(finished?.children() ?? [])].map(({ name }) => name))
+    const finishedHosts = new Set([...(finished?.children() ?? [])].map(({ name }) => name))
     // The cleanup also deletes the results, but a host that has finished a later task is past this one.
     const isPast = (id: string): boolean =>
-      isHalfRemoved && nodes.slice(index + 1).some((later) => pickStatus(later).finished?.has(id))
-    const pending = [...new Set(entry.hosts)].filter((id) => !done.has(id) && !isPast(id))
+      isHalfRemoved && nodes.slice(index + 1).some((laterTask) => pickStatus(laterTask).finished?.has(id))
+    const pending = [...new Set(entry.hosts)].filter((id) => !finishedHosts.has(id) && !isPast(id))
     if (pending.length > 0) candidates.push({ ...entry, node, pending, isHalfRemoved })
   })
   // A host may have finished since a live walk listed the task.
@@ -110,14 +104,12 @@ interface Host {
   isDown(id: string): Promise<boolean>
 }
 
-/** Returns whether the host's oldest task is stuck. */
+/** Reports the host's oldest unfinished task, and returns whether it is stuck. */
 async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Context): Promise<boolean> {
   const { node, statement, isHalfRemoved } = tasks[0]!
   const host = hostPort(parseHostId(id))
   const { ageMs } = ageOf(node, context)
-  const resultIn = (task: TreeNode): TreeNode | undefined => pickStatus(task).finished?.child(id)
-  const previous = nodes.slice(0, nodes.indexOf(node)).findLast(resultIn)
-  const idleMs = Math.min(ageMs ?? 0, ageOf(previous && resultIn(previous), context).ageMs ?? Number.POSITIVE_INFINITY)
+  const idleMs = Math.min(ageMs ?? 0, msSinceLastResult(id, nodes.slice(0, nodes.indexOf(node)), context))
   const isRunning = (await context.stat(node.below(`active/${id}`))) !== 'missing'
   const isStopped = !isRunning && (await isDown(id))
   const isOverdue = (ageMs ?? 0) > DDL_TIMEOUT_MS
@@ -127,12 +119,20 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
   const { state, remedy } = explainWait(host, { isRunning, isStopped, isHalfRemoved })
   const task = `ON CLUSTER task ${node.name}${statement === null ? '' : ` (${statement})`} in ${queue.path}`
   const age = ageMs === null ? '' : ` for ${spanText(ageMs)}`
-  const more = tasks.length === 1 ? '' : `; ${plural(tasks.length - 1, 'later task')} must wait too`
-  const message = `${task} has waited${age} on ${host}, which ${state}${more}`
+  const laterTasksText = tasks.length === 1 ? '' : `; ${plural(tasks.length - 1, 'later task')} must wait too`
+  const message = `${task} has waited${age} on ${host}, which ${state}${laterTasksText}`
   const details = { path: queue.path, evidence: { task: node.name, host, tasks: tasks.length, ageMs } }
   if (isStuck) context.report.add('clickhouse.ddl-hanging', 'warning', message, { ...details, remedy })
   else context.report.add('clickhouse.ddl-unfinished', 'info', message, details)
   return isStuck
+}
+
+/** Infinite if the host has finished none of the tasks, or the time is unknown. */
+function msSinceLastResult(id: string, earlierTasks: readonly TreeNode[], context: Context): number {
+  const resultIn = (task: TreeNode): TreeNode | undefined => pickStatus(task).finished?.child(id)
+  const lastFinishedTask = earlierTasks.findLast(resultIn)
+  if (lastFinishedTask === undefined) return Number.POSITIVE_INFINITY
+  return ageOf(resultIn(lastFinishedTask), context).ageMs ?? Number.POSITIVE_INFINITY
 }
 
 interface TaskProgress {
@@ -158,46 +158,6 @@ function explainWait(host: string, progress: TaskProgress): { state: string; rem
   return { state: 'has not started it' }
 }
 
-interface Server {
-  readonly address: HostPort
-  readonly active: boolean
-}
-
-/** Reads only one active replica per session. */
-async function readServers(tables: readonly TableLayout[], { values }: Context): Promise<readonly Server[]> {
-  const sessions = new Set<bigint | null>()
-  const replicas: { readonly path: string; readonly active: boolean }[] = []
-  for (const table of tables) {
-    for (const replica of table.nodes.replicas?.children() ?? []) {
-      const marker = pickReplica(replica).is_active
-      if (replica.unreadable || (marker !== undefined && sessions.has(marker.session))) continue
-      if (marker?.session) sessions.add(marker.session)
-      replicas.push({ path: replica.below('host'), active: isHeld(marker) })
-    }
-  }
-
-  const servers = new Map<string, Server>()
-  const paths = replicas.map(({ path }) => path)
-  await values.each(paths, (value, index) => {
-    const address = addressIn(bytesOf(value))
-    const { active } = replicas[index]!
-    if (address !== null) servers.set(`${hostPort(address)} ${active}`, { address, active })
-  })
-  return [...servers.values()]
-}
-
-/** A replica records its fully qualified host name, while a cluster definition often has the short one. */
-function isSameServer(a: HostPort, b: HostPort): boolean {
-  if (a.port !== b.port) return false
-  const hostA = normalizeHost(a.host)
-  const hostB = normalizeHost(b.host)
-  return hostA === hostB || hostA.startsWith(`${hostB}.`) || hostB.startsWith(`${hostA}.`)
-}
-
-function normalizeHost(host: string): string {
-  return host === 'localhost' ? '127.0.0.1' : host.toLowerCase()
-}
-
 /** The size of a successful result: the code 0 and a line feed. */
 const SUCCESS_BYTES = 2
 
@@ -216,8 +176,9 @@ async function noteFailures(queue: TreeNode, tasks: readonly TreeNode[], context
   for (const [id, hostFailures] of groupBy(failures, ({ node }) => node.name)) {
     const { task, code } = hostFailures.at(-1)!
     const host = hostPort(parseHostId(id))
-    const earlier = hostFailures.length === 1 ? '' : `, as did ${plural(hostFailures.length - 1, 'earlier task')}`
-    const message = `ON CLUSTER task ${task} in ${queue.path} failed on ${host} with code ${code}${earlier}`
+    const earlierTasksText =
+      hostFailures.length === 1 ? '' : `, as did ${plural(hostFailures.length - 1, 'earlier task')}`
+    const message = `ON CLUSTER task ${task} in ${queue.path} failed on ${host} with code ${code}${earlierTasksText}`
     const evidence = { task, host, code, tasks: hostFailures.length }
     context.report.add('clickhouse.ddl-failed', 'info', message, { path: queue.path, evidence })
   }

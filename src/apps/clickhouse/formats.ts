@@ -1,21 +1,27 @@
 /* The values that ClickHouse writes. Statements can contain passwords, so no parser returns their text. */
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { HostPort } from '../../support/host-port.ts'
-import { textFormat } from '../application.ts'
+import { textFormat } from '../format.ts'
 import { hasPrefix, type TreeNode } from '../node.ts'
 
 /** Empty until the replica has read its first entry. */
 export const POINTER = textFormat('a log position', (text) => (/^\d{0,15}$/.test(text) ? Number(text) : null))
 
-/** The name of the last finished mutation; -1 if there is none. */
+/** Precedes the number of every mutation. */
+export const NO_MUTATION = -1
+
+/** The number of the last finished mutation. */
 export const MUTATION_POINTER = textFormat('the number of a mutation', (text) => {
-  if (text === '') return -1
+  if (text === '') return NO_MUTATION
   return /^\d{10}$/.test(text) ? Number(text) : null
 })
 
 export const VERSION = textFormat('a version', (text) => (/^-?\d{1,10}$/.test(text) ? Number(text) : null))
 
-export const FLAG = textFormat('0 or 1', (text) => (text === '0' || text === '1' ? text === '1' : null))
+export const FLAG = textFormat('0 or 1', (text) => {
+  if (text === '1') return true
+  return text === '0' ? false : null
+})
 
 /** The name of the part in a ReplicatedMergeTreeQuorumEntry. */
 export const QUORUM_PART = textFormat(
@@ -25,18 +31,23 @@ export const QUORUM_PART = textFormat(
 
 /** The first line of a host's result. It is 0 for a success. */
 export function errorCodeIn(bytes: Uint8Array | null): number {
-  return Number((bytes && /^-?\d{1,9}(?=\n)/.exec(textOf(bytes))?.[0]) ?? 0)
+  if (bytes === null) return 0
+  const code = /^-?\d{1,9}(?=\n)/.exec(textOf(bytes))?.[0]
+  return code === undefined ? 0 : Number(code)
 }
 
 /** The native address in ReplicatedMergeTreeAddress. Null for a replica that has never been active. */
 export function addressIn(bytes: Uint8Array | null): HostPort | null {
-  const match = bytes && /^host: (.+)\nport: \d+\ntcp_port: (\d{1,5})$/m.exec(textOf(bytes))
+  if (bytes === null) return null
+  const match = /^host: (.+)\nport: \d+\ntcp_port: (\d{1,5})$/m.exec(textOf(bytes))
   return match ? { host: match[1]!, port: Number(match[2]) } : null
 }
 
 /** Whether a ReplicatedMergeTreeLogEntry describes an operation that can take hours. */
 export function longOperationIn(bytes: Uint8Array | null): 'merge' | 'mutate' | null {
-  const type = bytes && /^(merge|mutate|get|drop|detach|alter)$/m.exec(textOf(bytes))?.[1]
+  if (bytes === null) return null
+  // The first line that names a type decides, so the short operations have to match too.
+  const type = /^(merge|mutate|get|drop|detach|alter)$/m.exec(textOf(bytes))?.[1]
   return type === 'merge' || type === 'mutate' ? type : null
 }
 
@@ -50,19 +61,20 @@ export interface DdlEntry {
 const VERBS = 'CREATE|ALTER|DROP|RENAME|EXCHANGE|ATTACH|DETACH|TRUNCATE|OPTIMIZE|SYSTEM|GRANT|REVOKE|KILL|DELETE|UPDATE'
 const OBJECTS = 'TABLE|DATABASE|VIEW|MATERIALIZED VIEW|DICTIONARY|FUNCTION|USER|ROLE|NAMED COLLECTION'
 const STATEMENT = new RegExp(`^version: \\d+\\nquery: ((?:${VERBS})(?: (?:${OBJECTS}))?)\\b`)
+/** `['HOST:PORT',…]`, once the dots and hyphens of unescaped host names are replaced. */
 const HOST_LIST = /^\[(?:'[\w%]+:\d{1,5}'(?:,'[\w%]+:\d{1,5}')*)?\]$/
 
 /** DDLLogEntry. Old releases do not escape the statement, so the last list of hosts is the real one. */
 export const DDL_ENTRY = textFormat<DdlEntry>('a DDL task with a list of hosts', (text) => {
   if (!/^version: \d+\nquery: /.test(text)) return null
-  const list = text
+  const hostList = text
     .split('\n')
     .findLast((line) => line.startsWith('hosts: '))
     ?.slice('hosts: '.length)
   // The tasks of a Replicated database have no hosts.
-  if (list === undefined) return text.includes('\ninitiator: ') ? { statement: null, hosts: [] } : null
-  if (!HOST_LIST.test(list.replaceAll(/[.-]/g, '_'))) return null
-  return { statement: STATEMENT.exec(text)?.[1] ?? null, hosts: list.match(/[^[\]',]+/g) ?? [] }
+  if (hostList === undefined) return text.includes('\ninitiator: ') ? { statement: null, hosts: [] } : null
+  if (!HOST_LIST.test(hostList.replaceAll(/[.-]/g, '_'))) return null
+  return { statement: STATEMENT.exec(text)?.[1] ?? null, hosts: hostList.match(/[^[\]',]+/g) ?? [] }
 })
 
 /** Reverses escapeForFileName in `HOST:PORT`. */

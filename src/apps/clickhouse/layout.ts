@@ -72,8 +72,8 @@ export const TASK = /^query-\d{10}$/
 /** The queue can be at any path. The log of a Replicated database has the same shape. */
 export function findDdlQueues(survey: Survey): readonly TreeNode[] {
   const tasks = survey.parentsOf('finished').filter((task) => TASK.test(task.name))
-  const named = [...survey.named('ddl'), survey.root].filter(({ path }) => path.endsWith('/task_queue/ddl'))
-  return distinctNodes([...tasks.flatMap((task) => task.parent ?? []), ...named]).filter(
+  const defaultQueues = [...survey.named('ddl'), survey.root].filter(({ path }) => path.endsWith('/task_queue/ddl'))
+  return distinctNodes([...tasks.flatMap((task) => task.parent ?? []), ...defaultQueues]).filter(
     (queue) => queue.someChild(({ name }) => TASK.test(name)) && queue.sibling('max_log_ptr') === undefined,
   )
 }

@@ -1,13 +1,10 @@
 /* ClickHouse: replicated tables, Replicated databases and the queue of ON CLUSTER statements. */
-import { textOf } from '../../formats/txnlog/filter.ts'
-import { spanText } from '../../support/duration.ts'
-import type { Count } from '../../support/json-types.ts'
+
 import { plural } from '../../support/plural.ts'
-import { ageAt, bytesOf, type Context, type Module, readParsed, wholeSubtree } from '../application.ts'
-import type { TreeNode } from '../node.ts'
-import { Report } from '../report.ts'
+import { type Context, type Module, wholeSubtree } from '../application.ts'
+import { type Database, readDatabase } from './database.ts'
 import { type DdlQueue, readDdlQueue } from './ddl.ts'
-import { entriesText, POINTER, sequenceName, sequenceNumbers } from './formats.ts'
+import { entriesText } from './formats.ts'
 import {
   findDatabases,
   findDdlQueues,
@@ -17,89 +14,7 @@ import {
   uncoveredInDatabase,
   uncoveredInTable,
 } from './layout.ts'
-import { DDL_TIMEOUT_MS } from './limits.ts'
 import { type Table, tableReader } from './table.ts'
-
-export interface DatabaseReplica {
-  /** @description SHARD|REPLICA. */
-  readonly name: string
-  /** @description Null if it is unknown. Early releases do not record it. */
-  readonly active: boolean | null
-  readonly halfDropped: boolean
-  /** @description The statements that it has not yet applied. */
-  readonly lag: Count | null
-  /** @description The age of the oldest of them that is still in the log. */
-  readonly lagMs: Count | null
-}
-
-export interface Database {
-  readonly kind: 'database'
-  readonly path: string
-  /** @description The number of its warnings and errors. */
-  readonly problems: Count
-  readonly maxLogPointer: Count | null
-  readonly replicas: readonly DatabaseReplica[]
-}
-
-/** A database with the Replicated engine, whose replicas apply a common log of DDL statements. */
-async function readDatabase(root: TreeNode, context: Context): Promise<Database> {
-  const { path } = root
-  const directory = root.child('replicas')!
-  // This is read before the replicas' pointers, so that a statement added in between is not counted as lag.
-  const maxLogPointer = (await readParsed(context, root.below('max_log_ptr'), POINTER)) ?? null
-  const log = sequenceNumbers(root.child('log'), 'query-')
-  const read = async (node: TreeNode): Promise<DatabaseReplica> => {
-    const [value, pointer] = await Promise.all([
-      context.values.one(node.path),
-      readParsed(context, node.below('log_ptr'), POINTER),
-    ])
-    const bytes = bytesOf(value)
-    const lag = typeof pointer !== 'number' || maxLogPointer === null ? null : Math.max(0, maxLogPointer - pointer)
-    const next = lag ? log.find((number) => number > pointer!) : undefined
-    return {
-      name: node.name,
-      active: isActive(node),
-      halfDropped: pointer === undefined || (bytes !== null && textOf(bytes) === 'DROPPED'),
-      lag,
-      lagMs: next === undefined ? null : await ageAt(root.below(sequenceName('log/query-', next)), context),
-    }
-  }
-
-  const replicas = await Promise.all(directory.sortedChildren().map(read))
-  const report = new Report(context.report)
-  for (const replica of replicas) checkReplica(path, replica, report)
-  if (replicas.length === 0 && !directory.unreadable) {
-    const message = `database ${path} has no replicas: its znodes are left from a drop or a failed CREATE DATABASE`
-    const remedy = 'Check in system.databases whether a server still has a database with this path.'
-    report.add('clickhouse.no-replicas', 'warning', message, { path, remedy })
-  }
-  return { kind: 'database', path, problems: report.problems, maxLogPointer, replicas }
-}
-
-/** If no child was ever deleted, the replica has never had an `active` znode, and its release may not create one. */
-function isActive(replica: TreeNode): boolean | null {
-  if (replica.has('active')) return isHeld(replica.child('active'))
-  return (replica.creates ?? 0) > replica.childCount ? false : null
-}
-
-function checkReplica(path: string, replica: DatabaseReplica, report: Report): void {
-  const { name, active, halfDropped, lag, lagMs } = replica
-  const subject = `replica ${name} of database ${path}`
-  const details = { path, evidence: { replica: name, lag, lagMs } }
-  const behind = `${plural(lag ?? 0, 'statement')} behind`
-  if (halfDropped) {
-    report.add('clickhouse.replica-incomplete', 'warning', `${subject} is half-dropped`, details)
-  } else if (active === false) {
-    const message = `${subject} is inactive${lag ? ` and ${behind}` : ''}: DDL statements wait for it`
-    const remedy =
-      'Start its server. If it runs, check its log. If it was removed, check whether its data is still needed.'
-    report.add('clickhouse.replica-inactive', 'warning', message, { ...details, remedy })
-  } else if (lagMs !== null && lagMs > DDL_TIMEOUT_MS) {
-    const message = `${subject} is ${behind}; the oldest has waited for ${spanText(lagMs)}`
-    const remedy = 'Check the log of its server for the statement that fails.'
-    report.add('clickhouse.replica-lag', 'warning', message, { ...details, remedy })
-  }
-}
 
 export type ClickHouseEntry = Table | Database | DdlQueue
 
@@ -108,13 +23,13 @@ export const clickhouse: Module<ClickHouseEntry> = {
   skips: skipModeFor,
   find(survey) {
     const tables = survey.clickhouseTables
-    const read = tableReader(tables)
+    const readTable = tableReader(tables)
     return [
       ...tables.map((table, index) => ({
         ...wholeSubtree('clickhouse', 'ClickHouse table', table.root),
         running: hasActiveReplica(table),
         uncovered: () => uncoveredInTable(table.root),
-        read: (context: Context) => read(index, context),
+        read: (context: Context) => readTable(index, context),
       })),
       ...findDatabases(survey).map((root) => ({
         ...wholeSubtree('clickhouse-database', 'ClickHouse database', root),
@@ -133,8 +48,8 @@ export const clickhouse: Module<ClickHouseEntry> = {
     if (entry.kind === 'ddl-queue') return `${plural(entry.tasks, 'task')}, ${entry.unfinished.length} unfinished`
     const replicas: readonly { readonly active: boolean | null }[] = entry.replicas
     const isKnown = replicas.every(({ active }) => active !== null)
-    const total = plural(replicas.length, 'replica')
-    const state = isKnown ? `${replicas.filter(({ active }) => active).length} of ${total} active` : total
+    const totalText = plural(replicas.length, 'replica')
+    const state = isKnown ? `${replicas.filter(({ active }) => active).length} of ${totalText} active` : totalText
     if (entry.kind === 'database') return state
     const log = entry.logEntries === null ? '' : `, ${entriesText(entry.logEntries)} in the log`
     return (entry.totalReplicas === null ? 'replicas unknown' : state) + log

@@ -25,12 +25,14 @@ const UNDERSCORE = 0x5f
 const MINUS = 0x2d
 const ZERO = 0x30
 const DATE_DIGITS = 8
+const SECOND_DATE_AT = DATE_DIGITS + '_'.length
 const MONTH_DIGITS = 6
 /** The positions of the numbers in MIN_MAX_LEVEL[_MUTATION]. The old syntax has a second date before them. */
 const MAX_BLOCK_FIELD = 1
 const MUTATION_FIELD = 3
 const REQUIRED_FIELDS = 3
 const MAX_FIELDS = 5
+const HASH_MULTIPLIER = 31
 const HASH_MASK = 0xffffff
 
 /** `isPartition` disambiguates the rare names that are valid in both forms. */
@@ -39,33 +41,33 @@ export function summarizeParts(directories: readonly TreeNode[], isPartition: (i
   const fields = new Array<number>(MAX_FIELDS).fill(0)
   let invalid: string | null = null
   // A lookup by hash avoids allocating a string for each part.
-  const recent = new Map<number, readonly [string, PartitionUsage]>()
+  const partitionByHash = new Map<number, { readonly id: string; readonly usage: PartitionUsage }>()
   const usageOf = (name: Uint8Array, length: number): PartitionUsage => {
     let hash = 0
-    for (let i = 0; i < length; i++) hash = (hash * 31 + name[i]!) & HASH_MASK
-    const cached = recent.get(hash)
-    if (cached?.[0].length === length && hasPrefix(name, cached[0])) return cached[1]
+    for (let i = 0; i < length; i++) hash = (hash * HASH_MULTIPLIER + name[i]!) & HASH_MASK
+    const partition = partitionByHash.get(hash)
+    if (partition?.id.length === length && hasPrefix(name, partition.id)) return partition.usage
     const id = ascii(name, length)
     const usage = partitions.get(id) ?? { block: -1, mutation: -1 }
     partitions.set(id, usage)
-    recent.set(hash, [id, usage])
+    partitionByHash.set(hash, { id, usage })
     return usage
   }
 
   const visit = (name: Uint8Array): void => {
     const end = firstFieldEnd(name)
-    const count = end > 0 ? readFields(name, end + 1, fields) : 0
-    const mayBeOld = count > REQUIRED_FIELDS && startsWithDates(name)
-    const isOld = mayBeOld && (count === MAX_FIELDS || !isPartition(ascii(name, end)))
-    const first = isOld ? 1 : 0
-    const hasMutation = count - first === REQUIRED_FIELDS + 1
-    if (count - first !== REQUIRED_FIELDS && !hasMutation) {
+    const fieldCount = end > 0 ? readFields(name, end + 1, fields) : 0
+    const mayHaveOldSyntax = fieldCount > REQUIRED_FIELDS && startsWithDates(name)
+    const hasOldSyntax = mayHaveOldSyntax && (fieldCount === MAX_FIELDS || !isPartition(ascii(name, end)))
+    const minBlockField = hasOldSyntax ? 1 : 0
+    const hasMutation = fieldCount - minBlockField === REQUIRED_FIELDS + 1
+    if (fieldCount - minBlockField !== REQUIRED_FIELDS && !hasMutation) {
       invalid ??= Buffer.from(name).toString()
       return
     }
-    const usage = usageOf(name, isOld ? MONTH_DIGITS : end)
-    usage.block = Math.max(usage.block, fields[first + MAX_BLOCK_FIELD]!)
-    if (hasMutation) usage.mutation = Math.max(usage.mutation, fields[first + MUTATION_FIELD]!)
+    const usage = usageOf(name, hasOldSyntax ? MONTH_DIGITS : end)
+    usage.block = Math.max(usage.block, fields[minBlockField + MAX_BLOCK_FIELD]!)
+    if (hasMutation) usage.mutation = Math.max(usage.mutation, fields[minBlockField + MUTATION_FIELD]!)
   }
   for (const directory of directories) directory.eachChildName(visit)
   return { partitions, invalid }
@@ -80,7 +82,7 @@ function firstFieldEnd(name: Uint8Array): number {
 /** Returns the number of fields, or 0 unless the rest of the name consists of underscore-separated integers. */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop reads each byte of every part name once, without allocating.
 function readFields(name: Uint8Array, from: number, fields: number[]): number {
-  for (let at = from, count = 0; count < MAX_FIELDS; at++) {
+  for (let at = from, fieldCount = 0; fieldCount < MAX_FIELDS; at++) {
     const isNegative = name[at] === MINUS
     if (isNegative) at++
     const start = at
@@ -91,16 +93,16 @@ function readFields(name: Uint8Array, from: number, fields: number[]): number {
       value = value * 10 + digit
     }
     if (at === start || value > Number.MAX_SAFE_INTEGER) return 0
-    fields[count++] = isNegative ? -value : value
-    if (at === name.length) return count
+    fields[fieldCount++] = isNegative ? -value : value
+    if (at === name.length) return fieldCount
   }
   return 0
 }
 
 /** Whether the name starts with two dates in the same month. */
 function startsWithDates(name: Uint8Array): boolean {
-  if (name[DATE_DIGITS] !== UNDERSCORE || name[2 * DATE_DIGITS + 1] !== UNDERSCORE) return false
-  for (let i = 0; i < MONTH_DIGITS; i++) if (name[i] !== name[DATE_DIGITS + 1 + i]) return false
+  if (name[DATE_DIGITS] !== UNDERSCORE || name[SECOND_DATE_AT + DATE_DIGITS] !== UNDERSCORE) return false
+  for (let i = 0; i < MONTH_DIGITS; i++) if (name[i] !== name[SECOND_DATE_AT + i]) return false
   return true
 }
 

@@ -2,14 +2,17 @@
 
 import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
-import { ageAt, bytesOf, type Context, dateOf, type Format, parseValue, type Value } from '../application.ts'
+import { ageAt, type Context, dateOf, parseValue } from '../application.ts'
+import type { Format } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
+import { bytesOf, type Value } from '../values.ts'
 import {
   addressIn,
   FLAG,
   longOperationIn,
   MUTATION_POINTER,
+  NO_MUTATION,
   POINTER,
   sequenceName,
   sequenceNumbers,
@@ -68,7 +71,7 @@ export interface Logs {
   readonly mutations: readonly number[]
 }
 
-const REQUIRED = ['host', 'log_pointer', 'queue', 'parts'] as const
+const REQUIRED_CHILDREN = ['host', 'log_pointer', 'queue', 'parts'] as const
 
 /** A replica before its values are read. */
 export interface ReplicaLayout {
@@ -98,9 +101,10 @@ export function parseReplica(
   const { is_active: marker, queue, parts } = children
   const active = node.unreadable ? null : isHeld(marker)
   const { logPointer, lost, mutationPointer, metadataVersion } = parseState(layout, rawValues, logs, report)
+  // `replicaAt` lists the host last, and only for an inactive replica.
   const host = active === false ? bytesOf(rawValues.at(-1)) : null
   const address = addressIn(host)
-  const missing: string[] = active === null ? [] : REQUIRED.filter((name) => children[name] === undefined)
+  const missing: string[] = active === null ? [] : REQUIRED_CHILDREN.filter((name) => children[name] === undefined)
   if (children.metadata_version !== undefined && children.metadata === undefined) missing.push('metadata')
 
   const replica: Replica = {
@@ -110,15 +114,22 @@ export function parseReplica(
     missing,
     session: marker?.session ?? null,
     activeSince: active ? dateOf(marker?.znode?.stat.ctime) : null,
-    address: address && hostPort(address),
+    address: address === null ? null : hostPort(address),
     logPointer,
-    lag: logs.log === null || logPointer === null ? null : Math.max(0, (logs.log.at(-1) ?? -1) + 1 - logPointer),
+    lag: lagOf(logs.log, logPointer),
     lagMs: null,
     queueSize: countOf(queue),
     queueAgeMs: null,
     parts: countOf(parts),
   }
   return { replica, queue, parts, neverActive: host?.length === 0, mutationPointer, metadataVersion, entries: [] }
+}
+
+/** `logPointer` is the number of the next entry that the replica will read. */
+function lagOf(log: Logs['log'], logPointer: number | null): number | null {
+  if (log === null || logPointer === null) return null
+  const newestEntry = log.at(-1)
+  return newestEntry === undefined ? 0 : Math.max(0, newestEntry + 1 - logPointer)
 }
 
 type StoredState = Pick<Replica, 'logPointer' | 'lost'> & Pick<ReplicaFacts, 'mutationPointer' | 'metadataVersion'>
@@ -130,20 +141,20 @@ function parseState(
   logs: Logs,
   report: Report,
 ): StoredState {
-  let next = 0
+  let nextIndex = 0
   const parseNext = <T>(format: Format<T>): T | null | undefined => {
-    const index = next++
+    const index = nextIndex++
     return parseValue(report, paths[index]!, rawValues[index]!, format)
   }
 
   const logPointer = parseNext(POINTER)
   const lost = parseNext(FLAG)
   const mutationPointer = logs.mutations.length > 0 ? parseNext(MUTATION_POINTER) : null
-  const metadataVersion = children.metadata_version && parseNext(VERSION)
+  const metadataVersion = children.metadata_version === undefined ? null : parseNext(VERSION)
   return {
     logPointer: logPointer ?? null,
     lost: lost === undefined ? false : lost,
-    mutationPointer: mutationPointer === undefined ? -1 : mutationPointer,
+    mutationPointer: mutationPointer === undefined ? NO_MUTATION : mutationPointer,
     metadataVersion: metadataVersion ?? null,
   }
 }
@@ -154,15 +165,18 @@ export function hasBacklog({ replica }: ReplicaFacts): boolean {
 
 export async function withAges(facts: ReplicaFacts, logs: Logs, context: Context): Promise<ReplicaFacts> {
   const { replica, queue, mutationPointer } = facts
-  const unread = replica.lag ? logs.log!.find((number) => number >= replica.logPointer!) : undefined
-  const numbers = sequenceNumbers(queue, 'queue-').slice(0, MAX_QUEUE_SIZE)
-  const queued = numbers.map((number) => queue!.below(sequenceName('queue-', number)))
-  const lagMs = unread === undefined ? null : await ageAt(logs.root.below(sequenceName('log/log-', unread)), context)
-  const queueAgeMs = queued.length === 0 ? null : await ageAt(queued[0]!, context)
-  const hasWork = replica.active === true && queued.length > 0
+  const firstUnreadEntry = replica.lag ? logs.log!.find((number) => number >= replica.logPointer!) : undefined
+  const queueNumbers = sequenceNumbers(queue, 'queue-').slice(0, MAX_QUEUE_SIZE)
+  const queuePaths = queueNumbers.map((number) => queue!.below(sequenceName('queue-', number)))
+  const lagMs =
+    firstUnreadEntry === undefined
+      ? null
+      : await ageAt(logs.root.below(sequenceName('log/log-', firstUnreadEntry)), context)
+  const queueAgeMs = queuePaths.length === 0 ? null : await ageAt(queuePaths[0]!, context)
+  const hasWork = replica.active === true && queuePaths.length > 0
   const mayBeOverdue =
     hasWork && ((queueAgeMs ?? 0) > MAX_DELAY_MS || (await hasOldMutation(logs, mutationPointer, context)))
-  const entries = mayBeOverdue ? await readEntries(queued, context) : []
+  const entries = mayBeOverdue ? await readEntries(queuePaths, context) : []
   return { ...facts, replica: { ...replica, lagMs, queueAgeMs }, entries }
 }
 
@@ -171,9 +185,10 @@ function countOf(directory: TreeNode | undefined): number | null {
 }
 
 async function hasOldMutation({ root, mutations }: Logs, pointer: number | null, context: Context): Promise<boolean> {
-  const oldest = pointer === null ? undefined : mutations.find((number) => number > pointer)
-  if (oldest === undefined) return false
-  return ((await ageAt(root.below(sequenceName('mutations/', oldest)), context)) ?? 0) > MUTATION_STALL_MS
+  const oldestMutation = pointer === null ? undefined : mutations.find((number) => number > pointer)
+  if (oldestMutation === undefined) return false
+  const ageMs = await ageAt(root.below(sequenceName('mutations/', oldestMutation)), context)
+  return ageMs !== null && ageMs > MUTATION_STALL_MS
 }
 
 /** Entries of a queue or of the log. Deleted entries are omitted. */

@@ -2,14 +2,16 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import type { Count } from '../../support/json-types.ts'
-import { ageAt, bytesOf, type Context, type Value } from '../application.ts'
+import { ageAt, type Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { Report } from '../report.ts'
-import { checkRejections, checkTable } from './checks.ts'
+import { bytesOf, type Value } from '../values.ts'
+import { checkTable } from './checks.ts'
 import { type CounterBehind, confirmCounters, suspectCounters } from './counters.ts'
 import { sequenceName, sequenceNumbers } from './formats.ts'
 import { TABLE_CHILDREN, type TableLayout, type TableNodes } from './layout.ts'
 import { MAX_CLEANUP_DELAY_MS, MAX_CONSUMED_ENTRIES, MUTATION_STALL_MS } from './limits.ts'
+import { checkRejections } from './rejections.ts'
 import {
   hasBacklog,
   type Logs,
@@ -71,13 +73,14 @@ const LOG_TAIL = 100
  * than the tree, so an idle table is then checked without another wait.
  */
 export function tableReader(tables: readonly TableLayout[]): (index: number, context: Context) => Promise<Table> {
+  // The values of table i are those from starts[i] up to starts[i + 1].
   const starts = [0]
-  let loading: Promise<readonly Value[]> | undefined
+  let pendingValues: Promise<readonly Value[]> | undefined
   const load = ({ values }: Context): Promise<readonly Value[]> => {
     if (tables.length >= MANY_TABLES) limitHeapGrowth()
     const paths: string[] = []
     for (const { nodes } of tables) {
-      const { leaderPaths, layouts } = partsOf(nodes)
+      const { leaderPaths, layouts } = contentsOf(nodes)
       paths.push(...leaderPaths, ...layouts.flatMap((layout) => layout.paths))
       starts.push(paths.length)
     }
@@ -85,20 +88,20 @@ export function tableReader(tables: readonly TableLayout[]): (index: number, con
   }
 
   return (index, context) => {
-    loading ??= load(context)
-    return loading.then((rawValues) =>
+    pendingValues ??= load(context)
+    return pendingValues.then((rawValues) =>
       readTable(tables[index]!, rawValues.slice(starts[index], starts[index + 1]), context),
     )
   }
 }
 
-interface TableParts {
+interface TableContents {
   readonly mutations: readonly number[]
   readonly layouts: readonly ReplicaLayout[]
   readonly leaderPaths: readonly string[]
 }
 
-function partsOf(nodes: TableNodes): TableParts {
+function contentsOf(nodes: TableNodes): TableContents {
   const mutations = sequenceNumbers(nodes.mutations, '')
   const layouts = (nodes.replicas?.sortedChildren() ?? []).map((node) => replicaAt(node, mutations.length > 0))
   return { mutations, layouts, leaderPaths: leaderPathsIn(nodes.leader_election) }
@@ -106,19 +109,22 @@ function partsOf(nodes: TableNodes): TableParts {
 
 /** `rawValues` contains the value of the leader znode, followed by the values of each replica. */
 async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value[], context: Context): Promise<Table> {
-  const { mutations, layouts, leaderPaths } = partsOf(nodes)
+  const { mutations, layouts, leaderPaths } = contentsOf(nodes)
   const leader = leaderPaths.length === 0 ? null : bytesOf(rawValues[0])
   const log = isReadable(nodes.log) ? sequenceNumbers(nodes.log, 'log-') : null
   const logs = { root, log, mutations }
-  let facts = parseReplicas(layouts, rawValues.slice(leaderPaths.length), logs, context.report)
-  if (facts.some(hasBacklog)) facts = await Promise.all(facts.map((replica) => withAges(replica, logs, context)))
+  let replicaFacts = parseReplicas(layouts, rawValues.slice(leaderPaths.length), logs, context.report)
+  if (replicaFacts.some(hasBacklog)) {
+    replicaFacts = await Promise.all(replicaFacts.map((replica) => withAges(replica, logs, context)))
+  }
 
-  const replicas = facts.map(({ replica }) => replica)
-  const unfinished = unfinishedMutations(mutations, facts)
-  const suspects = suspectCounters(nodes, { log: log ?? [], mutations, replicas: facts }, context.report)
+  const replicas = replicaFacts.map(({ replica }) => replica)
+  const pendingMutations = unfinishedMutations(mutations, replicaFacts)
+  const suspects = suspectCounters(nodes, { log: log ?? [], mutations, replicas: replicaFacts }, context.report)
   const table = {
     kind: 'table' as const,
     path: root.path,
+    // Set after the checks. It is listed here for the order of the JSON keys.
     problems: 0,
     leader: leaderAmong(replicas, leader),
     ...countReplicas(nodes.replicas, replicas),
@@ -126,17 +132,18 @@ async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value
     logEntries: log?.length ?? null,
     logMaxIndex: log?.at(-1) ?? null,
     logHeldBy: logHolder(replicas)?.name ?? null,
-    unfinishedMutations: unfinished,
-    mutationAgeMs: unfinished[0] ? await ageAt(root.below(`mutations/${unfinished[0].id}`), context) : null,
+    unfinishedMutations: pendingMutations,
+    mutationAgeMs: pendingMutations[0] ? await ageAt(root.below(`mutations/${pendingMutations[0].id}`), context) : null,
     countersBehind: suspects.size === 0 ? [] : await confirmCounters(root, suspects, context),
     missing: TABLE_CHILDREN.filter((name) => nodes[name] === undefined),
   }
+
   const drop = dropState(nodes.dropped)
   const isCleanupOverdue = isLongLog(log) && (await hasOldEntries(logs, replicas, context))
   const logTail = (table.mutationAgeMs ?? 0) > MUTATION_STALL_MS ? await readLogTail(logs, context) : []
   const report = new Report(context.report)
-  checkTable({ table, replicas: facts, drop, isCleanupOverdue, logTail }, report)
-  const rejections = drop === null ? checkRejections({ root, nodes }, facts, { ...context, report }) : undefined
+  checkTable({ table, replicas: replicaFacts, drop, isCleanupOverdue, logTail }, report)
+  const rejections = drop === null ? checkRejections({ root, nodes }, replicaFacts, { ...context, report }) : undefined
   if (rejections !== undefined) await rejections
   table.problems = report.problems
   return table
@@ -197,26 +204,35 @@ function leaderPathsIn(election: TreeNode | undefined): string[] {
   return first === undefined ? [] : [election!.below(sequenceName('leader_election-', first))]
 }
 
-function unfinishedMutations(numbers: readonly number[], facts: readonly ReplicaFacts[]): readonly Mutation[] {
+function unfinishedMutations(numbers: readonly number[], replicaFacts: readonly ReplicaFacts[]): readonly Mutation[] {
   return numbers.flatMap((number) => {
-    const replicas = facts
-      .filter(({ replica, mutationPointer }) => replica.missing.length === 0 && (mutationPointer ?? number) < number)
+    const replicas = replicaFacts
+      .filter(
+        ({ replica, mutationPointer }) =>
+          replica.missing.length === 0 && mutationPointer !== null && mutationPointer < number,
+      )
       .map(({ replica }) => replica.name)
     return replicas.length === 0 ? [] : [{ id: sequenceName('', number), replicas }]
   })
 }
 
-/** ReplicatedMergeTreeCleanupThread fails if a replica lacks these two znodes, and ignores lost, inactive replicas. */
+/**
+ * The replica that keeps old entries in the log. ReplicatedMergeTreeCleanupThread fails if a replica lacks `host` or
+ * `log_pointer`. Otherwise it waits for the slowest one that is not both lost and inactive.
+ */
 function logHolder(replicas: readonly Replica[]): Replica | undefined {
   const blocker = replicas.find(({ missing }) => missing.includes('host') || missing.includes('log_pointer'))
-  const behind = replicas.filter(({ lag, lost, active }) => (lag ?? 0) > 0 && (!lost || active))
-  return blocker ?? behind.sort((a, b) => b.lag! - a.lag!)[0]
+  const laggingReplicas = replicas.filter(({ lag, lost, active }) => (lag ?? 0) > 0 && (!lost || active))
+  return blocker ?? laggingReplicas.sort((a, b) => b.lag! - a.lag!)[0]
 }
 
 /** Whether the log has many old entries that no replica needs. */
 async function hasOldEntries({ root, log }: Logs, replicas: readonly Replica[], context: Context): Promise<boolean> {
-  const needed = logHolder(replicas)?.logPointer ?? Number.POSITIVE_INFINITY
-  const number = log?.filter((entry) => entry < needed).at(-1 - MAX_CONSUMED_ENTRIES)
-  if (number === undefined) return false
-  return ((await ageAt(root.below(sequenceName('log/log-', number)), context)) ?? 0) > MAX_CLEANUP_DELAY_MS
+  const firstNeededEntry = logHolder(replicas)?.logPointer ?? Number.POSITIVE_INFINITY
+  const consumedEntries = log?.filter((entry) => entry < firstNeededEntry) ?? []
+  const excessCount = consumedEntries.length - MAX_CONSUMED_ENTRIES
+  if (excessCount <= 0) return false
+  const newestExcessEntry = consumedEntries[excessCount - 1]!
+  const ageMs = await ageAt(root.below(sequenceName('log/log-', newestExcessEntry)), context)
+  return ageMs !== null && ageMs > MAX_CLEANUP_DELAY_MS
 }

@@ -101,47 +101,52 @@ export interface Transition {
 /** Emits the events of ended roles first, and returns the new tenures. */
 export function transition(input: Transition, emit: (event: AppEvent) => void): Tenures {
   const { before, change, vacancies } = input
-  const { after, started, continued } = compareTenures(input)
+  const { after, newHolders, continuedPaths } = compareTenures(input)
 
-  // A semaphore client uses one znode while it waits and another while it holds the lease.
+  // When each of the new holders began to wait.
   const requestedMs = new Map<Occupant, number>()
   for (const [path, tenure] of before) {
-    if (continued.has(path)) continue
+    if (continuedPaths.has(path)) continue
     const { occupant } = tenure
-    const promoted =
-      occupant.waiting && started.find((holder) => holder.node.path === path || isHandOver(occupant, holder, change))
-    if (promoted) requestedMs.set(promoted, occupant.node.ctimeMs)
+    const newHolder = promotionOf(occupant, newHolders, change)
+    if (newHolder) requestedMs.set(newHolder, occupant.node.ctimeMs)
     else endTenure(tenure, input, emit)
   }
 
-  for (const occupant of started) {
+  for (const occupant of newHolders) {
     emit(startTenure(occupant, requestedMs.get(occupant) ?? occupant.node.ctimeMs, change, vacancies))
   }
   return after
 }
 
+/** The holder that a waiter has become. A semaphore client waits with one znode, and holds the lease with another. */
+function promotionOf(occupant: Occupant, newHolders: readonly Occupant[], change: Change): Occupant | undefined {
+  if (!occupant.waiting) return undefined
+  return newHolders.find((holder) => holder.node.path === occupant.node.path || isHandOver(occupant, holder, change))
+}
+
 interface TenureChanges {
   readonly after: Tenures
   /** The occupants that have gained their role. */
-  readonly started: readonly Occupant[]
+  readonly newHolders: readonly Occupant[]
   /** The paths of the unchanged tenures. */
-  readonly continued: ReadonlySet<string>
+  readonly continuedPaths: ReadonlySet<string>
 }
 
 function compareTenures({ before, occupants, change }: Transition): TenureChanges {
   const after = new Map<string, Tenure>()
-  const started: Occupant[] = []
-  const continued = new Set<string>()
+  const newHolders: Occupant[] = []
+  const continuedPaths = new Set<string>()
   for (const occupant of occupants) {
     const { path } = occupant.node
-    const old = before.get(path)
-    const continues = old !== undefined && isSameTenure(old.occupant, occupant)
-    const hadRole = !occupant.waiting || (old?.hadRole === true && old.occupant.path === occupant.path)
-    after.set(path, { occupant, sinceMs: continues ? old.sinceMs : change.timeMs, hadRole })
-    if (continues) continued.add(path)
-    else if (!occupant.waiting) started.push(occupant)
+    const oldTenure = before.get(path)
+    const continues = oldTenure !== undefined && isSameTenure(oldTenure.occupant, occupant)
+    const hadRole = !occupant.waiting || (oldTenure?.hadRole === true && oldTenure.occupant.path === occupant.path)
+    after.set(path, { occupant, sinceMs: continues ? oldTenure.sinceMs : change.timeMs, hadRole })
+    if (continues) continuedPaths.add(path)
+    else if (!occupant.waiting) newHolders.push(occupant)
   }
-  return { after, started, continued }
+  return { after, newHolders, continuedPaths }
 }
 
 /** Emits the end of a wait or a role, and records the vacancy of a single role. */
@@ -160,7 +165,8 @@ function endTenure(
   }
 
   const family = ROLES[role]
-  const isBroken = family === 'lock' && cause === 'deleted' && (node.session ?? node.creator) !== null
+  const isOwnerKnown = node.session !== null || node.creator !== null
+  const isBroken = family === 'lock' && cause === 'deleted' && isOwnerKnown
   const holdMs = sinceMs === null ? null : elapsed(sinceMs, change)
   const reason = cause === 'session-expired' ? null : (occupant.reasonAt?.(change.timeMs) ?? null)
   emit({ ...eventOf(occupant, isBroken ? 'broken' : VERBS[family].end, change), cause, reason, by, holdMs })

@@ -4,7 +4,7 @@ import { decodeMaster } from '../../formats/payload/hbase.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { hostText } from '../../support/host-port.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { BREADCRUMB, LOCK } from '../hadoop.ts'
+import { BREADCRUMB, LOCK } from '../hadoop-electors.ts'
 import { parseServerName, serverText } from '../hbase.ts'
 import { CURATOR_INSTANCE, isDubboUrl, parseProvider } from '../instances.ts'
 import { BROKER, CONTROLLER } from '../kafka/formats.ts'
@@ -25,7 +25,7 @@ export function kafkaTrackers(): readonly Tracker[] {
     role: 'broker',
     levels: 3,
     matches: (path, isEphemeral) => isEphemeral && /\/brokers\/ids\/\d+$/.test(path),
-    holderName: (data, path) => BROKER.parse(data) && baseName(path),
+    holderName: (data, path) => (BROKER.parse(data) === null ? null : baseName(path)),
   })
   return [{ ...controller, ...markedBy('/controller_epoch') }, brokers]
 }
@@ -39,7 +39,7 @@ export function hbaseTrackers(): readonly Tracker[] {
       matches: (path, isEphemeral) => isEphemeral && path.endsWith('/master'),
       holderName(data) {
         const master = decodeMaster(data)
-        return master && serverText(master.server)
+        return master === null ? null : serverText(master.server)
       },
     }),
     singleZnodeTracker({
@@ -47,7 +47,7 @@ export function hbaseTrackers(): readonly Tracker[] {
       role: 'region-server',
       levels: 2,
       matches: (path, isEphemeral) => isEphemeral && parentPath(path).endsWith('/rs'),
-      holderName: (_, path) => parseServerName(baseName(path)) && baseName(path),
+      holderName: (_, path) => (parseServerName(baseName(path)) === null ? null : baseName(path)),
     }),
   ]
 }
@@ -71,9 +71,10 @@ export function electorTracker(): Tracker {
 
 export function serviceTrackers(): readonly Tracker[] {
   const instanceName = (data: Uint8Array, path: string): string | null => {
-    const instance = Buffer.from(data.buffer, data.byteOffset, data.length).includes('"serviceType"')
-      ? CURATOR_INSTANCE.parse(data)
-      : null
+    // This search spares most other values the JSON parser.
+    const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
+    if (!bytes.includes('"serviceType"')) return null
+    const instance = CURATOR_INSTANCE.parse(data)
     if (instance === null || instance.service !== baseName(parentPath(path))) return null
     const { id, address, port, sslPort } = instance.registration
     return address === null ? id : `${id} (${hostText(address, port ?? sslPort)})`
@@ -96,7 +97,8 @@ export function serviceTrackers(): readonly Tracker[] {
   return [{ ...curator, accepts: ({ data, path }) => instanceName(data ?? EMPTY, path) !== null }, dubbo]
 }
 
-const ACTIVE = /\/replicas\/([^/]+\/is_active|[^/|]+\|[^/]+\/active)$/
+/** REPLICA/is_active in a table, or SHARD|REPLICA/active in a database. */
+const ACTIVE_MARKER = /\/replicas\/([^/]+\/is_active|[^/|]+\|[^/]+\/active)$/
 const CANDIDATE = /\/leader_election\/leader_election-\d{10}$/
 const MULTIPLE_LEADERS = ' (multiple leaders Ok)'
 
@@ -107,15 +109,16 @@ export function clickhouseTrackers(): readonly Tracker[] {
     kind: 'clickhouse',
     role: 'replica',
     levels: 3,
-    matches: (path, isEphemeral) => isEphemeral && ACTIVE.test(path),
+    matches: (path, isEphemeral) => isEphemeral && ACTIVE_MARKER.test(path),
     holderName: (_, path) => baseName(parentPath(path)),
   })
   const leaders: Tracker = {
     groupOf: (path, isEphemeral) => (isEphemeral && CANDIDATE.test(path) ? parentPath(path) : undefined),
     occupants(group, nodes) {
       const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
-      const holderName = node?.data && textOf(node.data)
-      if (!node || !holderName || holderName.endsWith(MULTIPLE_LEADERS)) return []
+      if (!node?.data) return []
+      const holderName = textOf(node.data)
+      if (holderName === '' || holderName.endsWith(MULTIPLE_LEADERS)) return []
       return [{ kind: 'clickhouse', path: parentPath(group), role: 'leader', node, who: holderName, waiting: false }]
     },
     confirms,

@@ -21,6 +21,8 @@ function contenderOf(node: TrackedNode): TrackedEntry {
   })
 }
 
+/** Only kazoo's contenders can be persistent. */
+const KAZOO_LOCK = /__r?lock__-?\d+$/
 const MAX_ID_BYTES = 200
 
 /** The participant's data, if it is short text. */
@@ -31,17 +33,9 @@ function idIn({ path, data }: TrackedNode): string | null {
 }
 
 function occupantsOf(kind: string, path: string, role: Role, queue: WaitQueue<TrackedEntry>): Occupant[] {
-  const occupant = ({ node, who }: TrackedEntry, waiting: boolean): Occupant => ({
-    kind,
-    path,
-    role,
-    node,
-    who,
-    waiting,
-  })
   return [
-    ...queue.holders.map((holder) => occupant(holder, false)),
-    ...queue.waiters.map((waiter) => occupant(waiter, true)),
+    ...queue.holders.map(({ node, who }) => ({ kind, path, role, node, who, waiting: false })),
+    ...queue.waiters.map(({ node, who }) => ({ kind, path, role, node, who, waiting: true })),
   ]
 }
 
@@ -57,7 +51,7 @@ export function lockTracker(): Tracker {
       if (path.endsWith(KAZOO_LOCK_SUFFIX)) kazooQueues.add(path)
     },
     groupOf(path, isEphemeral) {
-      if (!isEphemeral && !/__r?lock__-?\d+$/.test(path)) return undefined
+      if (!isEphemeral && !KAZOO_LOCK.test(path)) return undefined
       const name = parseContender(baseName(path))
       const directory = parentPath(path)
       if (name?.role === 'lock') return directory
@@ -71,12 +65,12 @@ export function lockTracker(): Tracker {
       return queuePath
     },
     occupants(group, nodes) {
-      const all = nodes.map(contenderOf)
+      const contenders = nodes.map(contenderOf)
       const isKazoo = group.endsWith(KAZOO_LOCK_SUFFIX)
-      if (!isKazoo && !curatorQueues.has(group)) return occupantsOf('locks', group, 'holder', lockWaitQueue(all))
+      if (!isKazoo && !curatorQueues.has(group)) return occupantsOf('locks', group, 'holder', lockWaitQueue(contenders))
       const path = isKazoo ? group.slice(0, -KAZOO_LOCK_SUFFIX.length) : parentPath(group)
       const withRole = (role: WaitQueueEntry['role']): TrackedEntry[] =>
-        all.filter((contender) => contender.role === role)
+        contenders.filter((contender) => contender.role === role)
       return occupantsOf('locks', path, 'holder', semaphoreWaitQueue(withRole('lease'), withRole('lock')))
     },
     confirms: (path) => !curatorQueues.has(path),
@@ -111,23 +105,23 @@ export function yarnLatchTracker(): Tracker {
 }
 
 export function masterWorkerTracker(): Tracker {
-  const withWorkers = markedBy('/workers')
-  const withMaster = new Set<string>()
+  const workersMarker = markedBy('/workers')
+  const rootsWithMaster = new Set<string>()
   return {
-    observe: withWorkers.observe,
+    observe: workersMarker.observe,
     groupOf(path, isEphemeral) {
       if (!isEphemeral) return undefined
-      if (path.endsWith('/master')) withMaster.add(parentPath(path))
+      if (path.endsWith('/master')) rootsWithMaster.add(parentPath(path))
       return /\/(master|workers\/[^/]+)$/.test(path) ? path : undefined
     },
     occupants: (group, nodes) =>
       nodes.map((node) => {
         const directory = parentPath(group)
-        const common = { kind: 'elections', node, waiting: false }
+        const commonFields = { kind: 'elections', node, waiting: false }
         return directory.endsWith('/workers')
-          ? { ...common, path: parentPath(directory), role: 'worker', who: baseName(group) }
-          : { ...common, path: directory, role: 'master', who: idIn(node) }
+          ? { ...commonFields, path: parentPath(directory), role: 'worker', who: baseName(group) }
+          : { ...commonFields, path: directory, role: 'master', who: idIn(node) }
       }),
-    confirms: (path) => withWorkers.confirms(path) && withMaster.has(path),
+    confirms: (path) => workersMarker.confirms(path) && rootsWithMaster.has(path),
   }
 }

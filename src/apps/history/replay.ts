@@ -24,46 +24,45 @@ export interface Replay {
 }
 
 export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent, tracker: Tracker) => void): Replay {
-  const groups = new Map(trackers.map((tracker) => [tracker, new Map<string, Group>()]))
-  const groupsOf = new Map<string, readonly Group[]>()
-  const ephemerals = new Map<bigint, Set<string>>()
+  const groupsByTracker = new Map(trackers.map((tracker) => [tracker, new Map<string, Group>()]))
+  const groupsByPath = new Map<string, readonly Group[]>()
+  const pathsBySession = new Map<bigint, Set<string>>()
   const vacancies: Vacancies = new Map()
-  const touched = new Set<Group>()
+  const touchedGroups = new Set<Group>()
 
   const add = (node: TrackedNode): void => {
     const { path, session, data } = node
-    const joined: Group[] = []
-    // The data of a transaction is a view of a buffer that the next batch overwrites.
+    const joinedGroups: Group[] = []
     let copy: TrackedNode | undefined
-    for (const [tracker, byKey] of groups) {
+    for (const [tracker, byKey] of groupsByTracker) {
       tracker.observe?.(path)
       const key = tracker.groupOf(path, session !== null, data?.length ?? 0)
       if (key === undefined || tracker.accepts?.(node) === false) continue
       const group = getOrInsert(byKey, key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
-      copy ??= { ...node, data: data && new Uint8Array(data) }
+      copy ??= { ...node, data: copyOf(data) }
       group.nodes.set(path, copy)
-      touched.add(group)
-      joined.push(group)
+      touchedGroups.add(group)
+      joinedGroups.push(group)
     }
-    if (joined.length === 0) return
-    groupsOf.set(path, joined)
-    if (session !== null) ephemerals.set(session, (ephemerals.get(session) ?? new Set<string>()).add(path))
+    if (joinedGroups.length === 0) return
+    groupsByPath.set(path, joinedGroups)
+    if (session !== null) getOrInsert(pathsBySession, session, () => new Set<string>()).add(path)
   }
 
   const remove = (path: string): void => {
-    for (const group of groupsOf.get(path) ?? []) {
+    for (const group of groupsByPath.get(path) ?? []) {
       const session = group.nodes.get(path)?.session ?? null
-      if (session !== null) ephemerals.get(session)?.delete(path)
+      if (session !== null) pathsBySession.get(session)?.delete(path)
       group.nodes.delete(path)
-      touched.add(group)
+      touchedGroups.add(group)
     }
-    groupsOf.delete(path)
+    groupsByPath.delete(path)
   }
 
   const update = (path: string, data: Uint8Array | null): void => {
-    for (const group of groupsOf.get(path) ?? []) {
-      group.nodes.set(path, { ...group.nodes.get(path)!, data: data && new Uint8Array(data) })
-      touched.add(group)
+    for (const group of groupsByPath.get(path) ?? []) {
+      group.nodes.set(path, { ...group.nodes.get(path)!, data: copyOf(data) })
+      touchedGroups.add(group)
     }
   }
 
@@ -81,46 +80,36 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
   }
 
   const touchDependents = ({ tracker, key }: Group): void => {
-    const depends = tracker.dependents?.(key)
-    if (depends === undefined) return
-    for (const other of groups.get(tracker)!.values()) {
-      if (depends(other.key)) touched.add(other)
+    const isDependent = tracker.dependents?.(key)
+    if (isDependent === undefined) return
+    for (const other of groupsByTracker.get(tracker)!.values()) {
+      if (isDependent(other.key)) touchedGroups.add(other)
     }
   }
 
+  /** Re-evaluates the touched groups. Without a `change`, this sets the initial state and emits nothing. */
   const updateTenures = (change: Change | undefined): void => {
-    for (const group of [...touched]) touchDependents(group)
-    for (const group of touched) {
+    for (const group of [...touchedGroups]) touchDependents(group)
+    for (const group of touchedGroups) {
       const { tracker, key, nodes, tenures: before } = group
-      const occupants = tracker.occupants(key, [...nodes.values()], (other) => groups.get(tracker)!.get(other)?.nodes)
+      const occupants = tracker.occupants(
+        key,
+        [...nodes.values()],
+        (other) => groupsByTracker.get(tracker)!.get(other)?.nodes,
+      )
       const exists = (path: string): boolean => nodes.has(path)
       group.tenures =
         change === undefined
           ? initialTenures(occupants)
           : transition({ before, occupants, change, exists, vacancies }, (event) => emit(event, tracker))
-      if (nodes.size === 0) groups.get(tracker)!.delete(key)
+      if (nodes.size === 0) groupsByTracker.get(tracker)!.delete(key)
     }
-    touched.clear()
+    touchedGroups.clear()
   }
 
   return {
     async seed(source) {
-      const scan = source.scan('/')
-      const sessionOf = (node: unknown): bigint | null =>
-        nodeKind(scan.owner(node)) === 'ephemeral' ? scan.owner(node) : null
-      const selected = await scan.select((node) => {
-        const path = scan.path(node)
-        const isEphemeral = sessionOf(node) !== null
-        const dataBytes = scan.dataBytes(node)
-        for (const tracker of trackers) tracker.observe?.(path)
-        return trackers.some((tracker) => tracker.groupOf(path, isEphemeral, dataBytes) !== undefined)
-      })
-      const nodes = selected === 'missing' ? [] : selected
-      for await (const { index, bytes } of scan.values(nodes)) {
-        const { path, stat } = scan.znode(nodes[index])
-        const session = sessionOf(nodes[index])
-        add({ path, session, creator: null, czxid: stat.czxid, ctimeMs: Number(stat.ctime), data: bytes })
-      }
+      await loadTrackedNodes(source, trackers, add)
       updateTenures(undefined)
     },
     apply({ header, body }) {
@@ -128,11 +117,40 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
       const end = body.kind === 'closeSession' ? sessionEnd(header.cxid) : undefined
       const change = { zxid, timeMs: Number(header.timeMs), session, end }
       if (end !== undefined) {
-        for (const path of [...(ephemerals.get(session) ?? [])]) remove(path)
-        ephemerals.delete(session)
+        for (const path of [...(pathsBySession.get(session) ?? [])]) remove(path)
+        pathsBySession.delete(session)
       }
       for (const op of appliedOps(header.type, body)) applyOp(op.body, change)
-      if (touched.size > 0) updateTenures(change)
+      if (touchedGroups.size > 0) updateTenures(change)
     },
+  }
+}
+
+/** The data of a transaction is a view of a buffer that the next batch overwrites. */
+function copyOf(data: Uint8Array | null): Uint8Array | null {
+  return data === null ? null : new Uint8Array(data)
+}
+
+/** Shows every path of the tree to the trackers, and passes the znodes that they select to `add`. */
+async function loadTrackedNodes(
+  source: TreeSource,
+  trackers: readonly Tracker[],
+  add: (node: TrackedNode) => void,
+): Promise<void> {
+  const scan = source.scan('/')
+  const sessionOf = (node: unknown): bigint | null =>
+    nodeKind(scan.owner(node)) === 'ephemeral' ? scan.owner(node) : null
+  const selection = await scan.select((node) => {
+    const path = scan.path(node)
+    const isEphemeral = sessionOf(node) !== null
+    const dataBytes = scan.dataBytes(node)
+    for (const tracker of trackers) tracker.observe?.(path)
+    return trackers.some((tracker) => tracker.groupOf(path, isEphemeral, dataBytes) !== undefined)
+  })
+  const nodes = selection === 'missing' ? [] : selection
+  for await (const { index, bytes } of scan.values(nodes)) {
+    const { path, stat } = scan.znode(nodes[index])
+    const session = sessionOf(nodes[index])
+    add({ path, session, creator: null, czxid: stat.czxid, ctimeMs: Number(stat.ctime), data: bytes })
   }
 }

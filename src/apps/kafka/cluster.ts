@@ -85,24 +85,26 @@ function isKafka(root: TreeNode): boolean {
 }
 
 async function readCluster(root: TreeNode, context: Context): Promise<KafkaCluster> {
-  const ids = root.child('brokers')!.child('ids')
+  const idsNode = root.child('brokers')!.child('ids')
   const topics = root.child('brokers')!.child('topics')
   const deleting = root.child('admin')?.child('delete_topics')?.childNames() ?? []
-  const deleted = new Set(deleting)
-  const names = (topics?.childNames() ?? []).filter((name) => !deleted.has(name))
-  const [clusterId, controller, epoch, migration, brokers, stored] = await Promise.all([
+  const deletingNames = new Set(deleting)
+  const topicNames = (topics?.childNames() ?? []).filter((name) => !deletingNames.has(name))
+  const [clusterId, controller, epoch, migration, brokers, storedTopics] = await Promise.all([
     readParsed(context, root.below('cluster/id'), CLUSTER_ID),
     readParsed(context, root.below('controller'), CONTROLLER),
     readParsed(context, root.below('controller_epoch'), EPOCH),
     readParsed(context, root.below('migration'), MIGRATION),
-    readBrokers(ids, context),
-    readTopics(root, names, context),
+    readBrokers(idsNode, context),
+    readTopics(root, topicNames, context),
   ])
-  const registered = new Set(brokers.map(({ id }) => id))
-  const isKraft = (controller?.kraftEpoch ?? null) !== null
-  // KRaft brokers do not register in ZooKeeper.
-  const areAllKnown = ids !== undefined && !ids.unreadable && !isKraft
-  const isAlive = (id: number): boolean => !areAllKnown || registered.has(id)
+  const registeredIds = new Set(brokers.map(({ id }) => id))
+  const isKraft = isKraftController(controller)
+  // KRaft brokers do not register in ZooKeeper, so an unregistered broker may then be alive.
+  const areAllKnown = idsNode !== undefined && !idsNode.unreadable && !isKraft
+  const isAlive = (id: number): boolean => !areAllKnown || registeredIds.has(id)
+  const hasNoBrokers = idsNode?.unreadable === false && brokers.length === 0
+
   const cluster: KafkaCluster = {
     path: root.path,
     clusterId: clusterId ?? null,
@@ -110,10 +112,10 @@ async function readCluster(root: TreeNode, context: Context): Promise<KafkaClust
     controllerEpoch: epoch ?? null,
     controllerSince: ageOf(root.child('controller'), context).since,
     brokers,
-    ...classifyTopics(stored, isAlive),
+    ...classifyTopics(storedTopics, isAlive),
     deleting,
     migration: {
-      state: migrationState(migration, controller, ids?.unreadable === false && brokers.length === 0),
+      state: migrationState(migration, controller, hasNoBrokers),
       kraftControllerId: migration?.controllerId ?? null,
       kraftControllerEpoch: migration?.controllerEpoch ?? null,
       metadataOffset: migration?.metadataOffset ?? null,
@@ -121,20 +123,24 @@ async function readCluster(root: TreeNode, context: Context): Promise<KafkaClust
     },
   }
   checkPartitions(cluster, context, isAlive)
-  checkController(root, cluster, { controller, isAlive, stored }, context)
+  checkController(root, cluster, { controller, isAlive, storedTopics }, context)
   return cluster
 }
 
-async function readBrokers(ids: TreeNode | undefined, context: Context): Promise<readonly Broker[]> {
-  const read = async (node: TreeNode): Promise<readonly Broker[]> => {
+async function readBrokers(idsNode: TreeNode | undefined, context: Context): Promise<readonly Broker[]> {
+  const readBroker = async (node: TreeNode): Promise<readonly Broker[]> => {
     const info = await readParsed(context, node.path, BROKER)
     if (info === undefined) return []
     const { endpoints, rack } = info ?? { endpoints: [], rack: null }
     const epoch = node.znode?.stat.czxid ?? null
     return [{ id: Number(node.name), endpoints, rack, session: node.session, epoch, ...ageOf(node, context) }]
   }
-  const nodes = [...(ids?.children() ?? [])].filter(({ name }) => /^\d{1,10}$/.test(name))
-  return (await Promise.all(nodes.map(read))).flat().sort((a, b) => a.id - b.id)
+  const nodes = [...(idsNode?.children() ?? [])].filter(({ name }) => /^\d{1,10}$/.test(name))
+  return (await Promise.all(nodes.map(readBroker))).flat().sort((a, b) => a.id - b.id)
+}
+
+function isKraftController(controller: Controller | null | undefined): boolean {
+  return controller !== undefined && controller !== null && controller.kraftEpoch !== null
 }
 
 function migrationState(
@@ -142,7 +148,7 @@ function migrationState(
   controller: Controller | null | undefined,
   hasNoBrokers: boolean,
 ): Migration['state'] {
-  const isKraft = (controller?.kraftEpoch ?? null) !== null
+  const isKraft = isKraftController(controller)
   if (migration === undefined) return isKraft ? 'prepared' : 'pre-migration'
   if (migration === null) return 'unknown'
   if (migration.metadataOffset === null) return 'prepared'
@@ -155,8 +161,8 @@ function checkPartitions(cluster: KafkaCluster, { report }: Context, isAlive: (i
   const replicas = cluster.topics
     .flatMap(({ partitions }) => partitions ?? [])
     .flatMap((partition) => partition.replicas)
-  const missing = [...new Set(replicas)].filter((id) => !isAlive(id)).sort((a, b) => a - b)
-  const brokers = `${missing.length === 1 ? 'broker' : 'brokers'} ${abbreviateList(missing.map(String))}`
+  const missingIds = [...new Set(replicas)].filter((id) => !isAlive(id)).sort((a, b) => a - b)
+  const brokers = `${missingIds.length === 1 ? 'broker' : 'brokers'} ${abbreviateList(missingIds.map(String))}`
   const lists = [
     ['kafka.offline', 'error', offline, 'offline'],
     ['kafka.under-min-isr', 'warning', underMinIsr, 'below min.insync.replicas'],
@@ -166,7 +172,7 @@ function checkPartitions(cluster: KafkaCluster, { report }: Context, isAlive: (i
     if (list.length === 0) continue
     const message = `${plural(list.length, 'partition')} ${list.length === 1 ? 'is' : 'are'} ${state}`
     const evidence = { partitions: list.length }
-    const remedy = missing.length > 0 && code !== 'kafka.offline' ? `Start the missing ${brokers}.` : undefined
+    const remedy = missingIds.length > 0 && code !== 'kafka.offline' ? `Start the missing ${brokers}.` : undefined
     report.add(code, severity, `${message}: ${abbreviateList(list.map(partitionName))}`, { path, evidence, remedy })
   }
   if (deleting.length > 0) {
@@ -181,13 +187,14 @@ export function partitionName({ topic, partition }: TopicPartition): string {
 interface ControllerFacts {
   readonly controller: Controller | null | undefined
   readonly isAlive: (broker: number) => boolean
-  readonly stored: readonly StoredTopic[]
+  readonly storedTopics: readonly StoredTopic[]
 }
 
 function checkController(root: TreeNode, cluster: KafkaCluster, facts: ControllerFacts, { report }: Context): void {
   const { path, controllerEpoch, migration } = cluster
-  const { controller, isAlive, stored } = facts
-  const mismatch = (message: string): void => report.add('kafka.controller-mismatch', 'warning', message, { path })
+  const { controller, isAlive, storedTopics } = facts
+  const reportMismatch = (message: string): void =>
+    report.add('kafka.controller-mismatch', 'warning', message, { path })
   if (controller === undefined) {
     const message = 'the cluster has no controller, so its leaders and ISRs may be out of date'
     report.add('kafka.no-controller', 'warning', message, { path })
@@ -195,9 +202,9 @@ function checkController(root: TreeNode, cluster: KafkaCluster, facts: Controlle
     const message = `KRaft controller ${controller.id} is in charge (${migration.state}): KRaft brokers are not listed, and the tree may be out of date`
     report.add('kafka.migration', 'info', message, { path })
   } else if (controller !== null) {
-    if (!isAlive(controller.id)) mismatch(`controller ${controller.id} is not a registered broker`)
+    if (!isAlive(controller.id)) reportMismatch(`controller ${controller.id} is not a registered broker`)
     if (root.child('controller')?.session === null) {
-      mismatch('the controller znode is persistent, which blocks elections')
+      reportMismatch('the controller znode is persistent, which blocks elections')
     }
   }
 
@@ -206,6 +213,8 @@ function checkController(root: TreeNode, cluster: KafkaCluster, facts: Controlle
   if (!isZooKeeperMode) return
   const isAhead = ({ states }: StoredTopic): boolean =>
     controllerEpoch !== null && states.some((state) => state && state.controllerEpoch > controllerEpoch)
-  const ahead = stored.find(isAhead)
-  if (ahead !== undefined) mismatch(`topic ${ahead.name} has a newer controller epoch than ${controllerEpoch}`)
+  const topicAhead = storedTopics.find(isAhead)
+  if (topicAhead !== undefined) {
+    reportMismatch(`topic ${topicAhead.name} has a newer controller epoch than ${controllerEpoch}`)
+  }
 }

@@ -1,10 +1,16 @@
 /* The values that Kafka stores in znodes. Unknown fields and versions are accepted.    Kafka: ZkData.scala */
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
-import { type Format, integerOrNull, jsonFormat, stringOrNull, textFormat } from '../application.ts'
+import { type Format, integerOrNull, jsonFormat, stringOrNull, textFormat } from '../format.ts'
 
 function isIdList(value: unknown): value is readonly number[] {
   return Array.isArray(value) && value.every(Number.isSafeInteger)
+}
+
+/** Kafka writes -1 for a number that it has not recorded. */
+function recordedNumber(value: unknown): number | null {
+  const number = integerOrNull(value)
+  return number === null || number < 0 ? null : number
 }
 
 export const EPOCH = textFormat('a decimal number', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : null))
@@ -19,9 +25,8 @@ export interface Controller {
 
 const CONTROLLER_JSON = jsonFormat<Controller>('the JSON of a controller', (json) => {
   const id = integerOrNull(json.brokerid)
-  const kraftEpoch = integerOrNull(json.kraftControllerEpoch) ?? -1
   if (id === null) return null
-  return { id, kraftEpoch: kraftEpoch < 0 ? null : kraftEpoch }
+  return { id, kraftEpoch: recordedNumber(json.kraftControllerEpoch) }
 })
 
 /** Early releases of 0.8 wrote only the id. */
@@ -110,11 +115,10 @@ export interface MigrationInfo {
 }
 
 export const MIGRATION = jsonFormat<MigrationInfo>('the JSON of a KRaft migration', (json) => {
-  const recorded = (value: unknown): number | null => ((integerOrNull(value) ?? -1) < 0 ? null : (value as number))
   if (integerOrNull(json.kraft_metadata_offset) === null) return null
   return {
-    controllerId: recorded(json.kraft_controller_id),
-    controllerEpoch: recorded(json.kraft_controller_epoch),
-    metadataOffset: recorded(json.kraft_metadata_offset),
+    controllerId: recordedNumber(json.kraft_controller_id),
+    controllerEpoch: recordedNumber(json.kraft_controller_epoch),
+    metadataOffset: recordedNumber(json.kraft_metadata_offset),
   }
 })

@@ -46,16 +46,16 @@ export interface StoredTopic extends TopicInfo {
 
 /** The states are read by path, so the two other znodes of each partition need no request. */
 export async function readTopics(root: TreeNode, names: readonly string[], context: Context): Promise<StoredTopic[]> {
-  const shared = Promise.all([
+  const clusterValues = Promise.all([
     readParsed(context, root.below('config/brokers/<default>'), MIN_ISR),
     readParsed(context, root.below('admin/reassign_partitions'), REASSIGNMENT),
   ])
-  const read = async (name: string): Promise<readonly StoredTopic[]> => {
+  const readTopic = async (name: string): Promise<readonly StoredTopic[]> => {
     const path = root.below(`brokers/topics/${name}`)
     const [info, config, [defaults, requested]] = await Promise.all([
       readParsed(context, path, TOPIC),
       readParsed(context, root.below(`config/topics/${name}`), MIN_ISR),
-      shared,
+      clusterValues,
     ])
     if (info === undefined) return []
 
@@ -66,18 +66,20 @@ export async function readTopics(root: TreeNode, names: readonly string[], conte
       states[index] = parseValue(context.report, paths[index]!, value, PARTITION_STATE)
     })
     const minIsr = config?.minIsr ?? defaults?.minIsr ?? null
-    return [{ name, id, assignments, states, minIsr, requested: requested ?? NONE }]
+    return [{ name, id, assignments, states, minIsr, requested: requested ?? NO_PARTITIONS }]
   }
-  const [topics] = await Promise.all([Promise.all(names.map(read)), shared])
+  // The cluster's values are awaited here too, in case there is no topic.
+  const [topics] = await Promise.all([Promise.all(names.map(readTopic)), clusterValues])
   return topics.flat()
 }
 
-const NONE: ReadonlySet<string> = new Set()
+const DEFAULT_MIN_ISR = 1
+const NO_PARTITIONS: ReadonlySet<string> = new Set()
 
 /** Applies the rules of kafka-topics. As in a metadata response, a broker that is not alive is never a leader. */
-export function classifyTopics(stored: readonly StoredTopic[], isAlive: (broker: number) => boolean): TopicLists {
+export function classifyTopics(storedTopics: readonly StoredTopic[], isAlive: (broker: number) => boolean): TopicLists {
   const lists: PartitionLists = { underReplicated: [], offline: [], underMinIsr: [], reassigning: [] }
-  const topics = stored.map((topic): Topic => {
+  const topics = storedTopics.map((topic): Topic => {
     const partitions = topic.assignments.map((_, index) => classifyPartition(topic, index, isAlive, lists))
     return { name: topic.name, id: topic.id, minIsr: topic.minIsr, partitions }
   })
@@ -88,12 +90,12 @@ type PartitionLists = Record<Exclude<keyof TopicLists, 'topics'>, TopicPartition
 
 /** Describes a partition, and adds it to each list that applies. */
 function classifyPartition(
-  stored: StoredTopic,
+  storedTopic: StoredTopic,
   index: number,
   isAlive: (broker: number) => boolean,
   lists: PartitionLists,
 ): Partition {
-  const { name: topic, minIsr, assignments, states, requested } = stored
+  const { name: topic, minIsr, assignments, states, requested } = storedTopic
   const { partition, replicas, adding, removing } = assignments[index]!
   const isRequested = requested.size > 0 && requested.has(`${topic}/${partition}`)
   if (adding.length + removing.length > 0 || isRequested) lists.reassigning.push({ topic, partition })
@@ -104,7 +106,7 @@ function classifyPartition(
   const leader = state !== undefined && state.leader >= 0 && isAlive(state.leader) ? state.leader : null
   const isr = state?.isr ?? []
   if (leader === null) lists.offline.push({ topic, partition })
-  if (leader === null || isr.length < (minIsr ?? 1)) lists.underMinIsr.push({ topic, partition })
+  if (leader === null || isr.length < (minIsr ?? DEFAULT_MIN_ISR)) lists.underMinIsr.push({ topic, partition })
   if (isr.length < replicas.length - adding.length) lists.underReplicated.push({ topic, partition })
   return { partition, leader, replicas, isr }
 }

@@ -4,21 +4,13 @@ import type { Count, Int } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { filterAsync } from '../../support/pool.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import {
-  type Age,
-  ageOf,
-  bytesOf,
-  type Context,
-  type Format,
-  jsonObject,
-  type Module,
-  readParsed,
-  type ValueReader,
-  wholeSubtree,
-} from '../application.ts'
+import { type Age, ageOf, type Context, type Module, readParsed, wholeSubtree } from '../application.ts'
 import { covered, uncoveredIn } from '../coverage.ts'
+import { type Format, jsonObject } from '../format.ts'
 import { distinctNodes, type TreeNode } from '../node.ts'
-import { checkCluster, type ObservedMember } from './checks.ts'
+import { bytesOf, type ValueReader } from '../values.ts'
+import { checkCluster } from './checks.ts'
+import type { ObservedMember } from './evidence.ts'
 import {
   CONFIG,
   DEFAULT_SETTINGS,
@@ -85,9 +77,9 @@ export interface PatroniCluster {
   readonly timelines: readonly TimelineEnd[]
 }
 
-const SETTINGS = ['loop_wait', 'retry_timeout', 'maximum_lag_on_failover', 'postgresql']
+const TYPICAL_SETTINGS = ['loop_wait', 'retry_timeout', 'maximum_lag_on_failover', 'postgresql']
 
-const uncovered = uncoveredIn(covered('initialize config leader members status optime sync failover history'))
+const uncoveredInScope = uncoveredIn(covered('initialize config leader members status optime sync failover history'))
 
 export const patroni: Module<PatroniCluster> = {
   ownsRecipes: true,
@@ -97,7 +89,7 @@ export const patroni: Module<PatroniCluster> = {
     return roots.map((root) => ({
       ...wholeSubtree('patroni', 'Patroni', root),
       running: root.child('members')?.hasEphemeralChild() ?? false,
-      uncovered: () => uncovered(root),
+      uncovered: () => uncoveredInScope(root),
       read: (context) => readCluster(root, context),
     }))
   },
@@ -121,20 +113,22 @@ async function isScope(root: TreeNode, values: ValueReader): Promise<boolean> {
   // A bootstrap that was interrupted leaves only these two, both empty.
   if (root.childCount === 2 && root.has('members') && root.child('initialize')?.dataBytes === 0) return true
   const [member] = root.child('members')?.children() ?? []
-  const read = async (node: TreeNode | undefined): Promise<Uint8Array> =>
-    (node && bytesOf(await values.one(node.path))) ?? new Uint8Array()
-  const [record, config] = await Promise.all([read(member), read(root.child('config'))])
+  const readBytes = async (node: TreeNode | undefined): Promise<Uint8Array> => {
+    const value = node === undefined ? null : await values.one(node.path)
+    return bytesOf(value) ?? new Uint8Array()
+  }
+  const [record, config] = await Promise.all([readBytes(member), readBytes(root.child('config'))])
   const settings = jsonObject(config) ?? {}
-  return Boolean(MEMBER.parse(record)?.host) || SETTINGS.filter((key) => key in settings).length > 1
+  return Boolean(MEMBER.parse(record)?.host) || TYPICAL_SETTINGS.filter((key) => key in settings).length > 1
 }
 
 async function readCluster(root: TreeNode, context: Context): Promise<PatroniCluster> {
   const read = async <T>(node: TreeNode | undefined, format: Format<T>): Promise<T | null | undefined> =>
-    node && readParsed(context, node.path, format)
+    node === undefined ? undefined : readParsed(context, node.path, format)
   const lock = root.child('leader')
-  const directory = root.child('members')
+  const membersNode = root.child('members')
   const statusNode = root.child('status') ?? root.child('optime')?.child('leader')
-  const nodes = directory?.sortedChildren() ?? []
+  const memberNodes = membersNode?.sortedChildren() ?? []
   const [leader, systemId, config, status, sync, failover, timelines, records] = await Promise.all([
     read(lock, LEADER),
     read(root.child('initialize'), INITIALIZE),
@@ -143,17 +137,19 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
     read(root.child('sync'), SYNC),
     read(root.child('failover'), FAILOVER),
     read(root.child('history'), HISTORY),
-    Promise.all(nodes.map((node) => read(node, MEMBER))),
+    Promise.all(memberNodes.map((node) => read(node, MEMBER))),
   ])
+
   const settings = config === undefined ? DEFAULT_SETTINGS : config
   const standbys = settings?.synchronousMode === 'off' ? [] : (sync?.standbys ?? []).map((name) => name.toLowerCase())
-  const observed = nodes.flatMap((node, index): readonly ObservedMember[] => {
+  const observedMembers = memberNodes.flatMap((node, index): readonly ObservedMember[] => {
     const record = records[index]
     if (record === undefined) return []
     const member = describeMember(node, record, { leader, settings, status, standbys }, context)
     return [{ member, record, node }]
   })
-  const slots = new Set(nodes.map(({ name }) => slotName(name)))
+
+  const slots = new Set(memberNodes.map(({ name }) => slotName(name)))
   const cluster = {
     path: root.path,
     ...nameOf(context.serverPath(root.path)),
@@ -163,12 +159,12 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
     systemId: systemId || null,
     ...settingFields(settings),
     leaderLsn: status?.lsn ?? null,
-    members: directory?.unreadable ? null : observed.map(({ member }) => member),
-    absentMembers: directory?.unreadable ? [] : (status?.slots ?? []).filter((slot) => !slots.has(slot)),
+    members: membersNode?.unreadable ? null : observedMembers.map(({ member }) => member),
+    absentMembers: membersNode?.unreadable ? [] : (status?.slots ?? []).filter((slot) => !slots.has(slot)),
     switchover: failover === 'none' ? null : (failover ?? null),
     timelines: timelines ?? [],
   }
-  checkCluster({ cluster, observed, lock, systemId, settings, sync, statusNode }, context)
+  checkCluster({ cluster, observedMembers, lock, systemId, settings, sync, statusNode }, context)
   return cluster
 }
 
@@ -217,7 +213,10 @@ function settingFields(
   return { paused, standbyCluster, synchronousMode }
 }
 
+/** /NAMESPACE/SCOPE/NUMBER */
+const CITUS_GROUP = /^(\/[^/]+){2,}\/(0|[1-9]\d{0,8})$/
+
 function nameOf(path: string): Pick<PatroniCluster, 'scope' | 'group'> {
-  const isGroup = /^(\/[^/]+){2,}\/(0|[1-9]\d{0,8})$/.test(path)
-  return { scope: baseName(isGroup ? parentPath(path) : path), group: isGroup ? Number(baseName(path)) : null }
+  if (!CITUS_GROUP.test(path)) return { scope: baseName(path), group: null }
+  return { scope: baseName(parentPath(path)), group: Number(baseName(path)) }
 }

@@ -4,8 +4,8 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import type { Count } from '../../support/json-types.ts'
+import { dateOf } from '../application.ts'
 import {
-  dateOf,
   type Format,
   integerOrNull,
   type JsonObject,
@@ -13,7 +13,7 @@ import {
   jsonObject,
   stringOrNull,
   textFormat,
-} from '../application.ts'
+} from '../format.ts'
 import type { PatroniMember } from './cluster.ts'
 
 export interface MemberRecord extends Pick<PatroniMember, 'host' | 'port' | 'role' | 'timeline' | 'version'> {
@@ -27,12 +27,15 @@ export interface MemberRecord extends Pick<PatroniMember, 'host' | 'port' | 'rol
   readonly pendingRestart: boolean
 }
 
+/** Captures the host and port of `postgres://[CREDENTIALS@]HOST[:PORT][/…]`. */
+const CONNECTION_URL = /^postgres\w*:\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/@]+)(?::(\d{1,5}))?(?:\/|$)/
+const REPLICATION_STATE_SINCE = '3.0.4'
+const DEFAULT_FAILOVER_PRIORITY = 1
+
 /** Only the address is taken from conn_url, which had a password in Patroni 0. */
 export const MEMBER = jsonFormat<MemberRecord>("a Patroni member's JSON with conn_url or api_url", (json) => {
   if (!('conn_url' in json || 'api_url' in json)) return null
-  const [, host, port] =
-    /^postgres\w*:\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/@]+)(?::(\d{1,5}))?(?:\/|$)/.exec(stringOrNull(json.conn_url) ?? '') ??
-    []
+  const [, host, port] = CONNECTION_URL.exec(stringOrNull(json.conn_url) ?? '') ?? []
   const tags = isRecord(json.tags) ? json.tags : {}
   const version = stringOrNull(json.version)
   return {
@@ -41,11 +44,12 @@ export const MEMBER = jsonFormat<MemberRecord>("a Patroni member's JSON with con
     role: json.role === 'master' ? 'primary' : stringOrNull(json.role),
     state: stringOrNull(json.state),
     replicationState: stringOrNull(json.replication_state),
-    reportsReplication: version !== null && version.localeCompare('3.0.4', 'en', { numeric: true }) >= 0,
-    timeline: positive(json.timeline),
-    lsn: positive(json.xlog_location),
-    replayLsn: positive(json.replay_lsn),
-    noFailover: isOn(tags.nofailover) || (numberOf(tags.failover_priority) ?? 1) <= 0,
+    reportsReplication:
+      version !== null && version.localeCompare(REPLICATION_STATE_SINCE, 'en', { numeric: true }) >= 0,
+    timeline: positiveOrNull(json.timeline),
+    lsn: positiveOrNull(json.xlog_location),
+    replayLsn: positiveOrNull(json.replay_lsn),
+    noFailover: isOn(tags.nofailover) || (numberOf(tags.failover_priority) ?? DEFAULT_FAILOVER_PRIORITY) <= 0,
     pendingRestart: json.pending_restart === true,
     version,
   }
@@ -108,11 +112,11 @@ export const STATUS: Format<Status> = {
   name: "the leader's position as a number, or JSON with optime",
   parse(bytes) {
     const text = textOf(bytes)
-    if (/^\d+$/.test(text)) return { lsn: positive(text), slots: [] }
+    if (/^\d+$/.test(text)) return { lsn: positiveOrNull(text), slots: [] }
     const json = jsonObject(bytes)
     if (json === null) return null
-    const slots = Array.isArray(json.retain_slots) ? json.retain_slots.flatMap((slot) => stringOrNull(slot) ?? []) : []
-    return { lsn: positive(json.optime), slots }
+    const slots = Array.isArray(json.retain_slots) ? json.retain_slots.filter((slot) => typeof slot === 'string') : []
+    return { lsn: positiveOrNull(json.optime), slots }
   },
 }
 
@@ -137,8 +141,9 @@ export const SYNC: Format<SyncState> = {
   name: 'JSON with leader and sync_standby',
   parse(bytes) {
     const json = bytes.length === 0 ? {} : jsonObject(bytes)
-    const standbys = (stringOrNull(json?.sync_standby) ?? '').split(',').map((name) => name.trim())
-    return json && { leader: stringOrNull(json.leader), standbys: standbys.filter((name) => name !== '') }
+    if (json === null) return null
+    const standbys = (stringOrNull(json.sync_standby) ?? '').split(',').map((name) => name.trim())
+    return { leader: stringOrNull(json.leader), standbys: standbys.filter((name) => name !== '') }
   },
 }
 
@@ -174,10 +179,11 @@ export interface TimelineEnd {
 
 export const HISTORY = textFormat<readonly TimelineEnd[]>('a JSON list of timelines', (text) => {
   const lines: unknown = attempt(() => JSON.parse(text))
-  if (!Array.isArray(lines) || !lines.every((line) => Array.isArray(line) && positive(line[0]) !== null)) return null
+  const startsWithTimeline = (line: unknown): boolean => Array.isArray(line) && positiveOrNull(line[0]) !== null
+  if (!Array.isArray(lines) || !lines.every(startsWithTimeline)) return null
   return lines.map(([timeline, lsn, , time, leader]) => ({
-    timeline: positive(timeline)!,
-    lsn: positive(lsn),
+    timeline: positiveOrNull(timeline)!,
+    lsn: positiveOrNull(lsn),
     time: timeOf(time),
     newLeader: stringOrNull(leader),
   }))
@@ -188,7 +194,7 @@ function numberOf(value: unknown): number | null {
   return integerOrNull(typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value)
 }
 
-function positive(value: unknown): number | null {
+function positiveOrNull(value: unknown): number | null {
   const number = numberOf(value)
   return number !== null && number > 0 ? number : null
 }

@@ -16,19 +16,20 @@ export function patroniTrackers(): readonly Tracker[] {
 
 /** A leader closes its session both in a switchover and when it stops. The request in `failover` distinguishes them. */
 function primaryTracker(): Tracker {
-  const initialized = new Set<string>()
-  const joined = new Set<string>()
+  const initializedScopes = new Set<string>()
+  const scopesWithMembers = new Set<string>()
   return {
     observe(path) {
-      if (path.endsWith('/initialize')) initialized.add(parentPath(path))
-      else if (path.endsWith('/members')) joined.add(parentPath(path))
+      if (path.endsWith('/initialize')) initializedScopes.add(parentPath(path))
+      else if (path.endsWith('/members')) scopesWithMembers.add(parentPath(path))
     },
-    confirms: (path) => initialized.has(path) && joined.has(path),
+    confirms: (path) => initializedScopes.has(path) && scopesWithMembers.has(path),
     groupOf(path, isEphemeral) {
       const suffix = isEphemeral ? '/leader' : '/failover'
       return path.endsWith(suffix) ? parentPath(path) : undefined
     },
     occupants(path, nodes): readonly Occupant[] {
+      // The group has at most two znodes: the ephemeral `leader` and the persistent `failover`.
       const node = nodes.find(({ session }) => session !== null)
       const holderName = LEADER.parse(node?.data ?? EMPTY)
       // Solr and Pulsar store JSON in their leader znodes, and there can be thousands of them.

@@ -6,18 +6,8 @@
  *   namespace/TENANT/NAMESPACE/RANGE; the extensible load manager keeps the owners in a topic instead
  */
 import type { Count } from '../../support/json-types.ts'
-import {
-  type Age,
-  ageOf,
-  type Context,
-  type Format,
-  type JsonObject,
-  jsonFormat,
-  jsonObject,
-  parseValue,
-  readParsed,
-  stringOrNull,
-} from '../application.ts'
+import { type Age, ageOf, type Context, parseValue, readParsed } from '../application.ts'
+import { type Format, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../format.ts'
 import { compareText, type TreeNode } from '../node.ts'
 
 export interface Broker extends Age {
@@ -59,7 +49,7 @@ function authority(url: unknown): string | null {
   return /^[\w+]+:\/\/([^/]+)/.exec(stringOrNull(url) ?? '')?.[1] ?? null
 }
 
-/** A broker, with the addresses by which other znodes may refer to it. */
+/** The znode of a broker or of an owned bundle, with the broker addresses in its value. */
 interface Registration {
   readonly node: TreeNode
   readonly json: JsonObject | null
@@ -68,28 +58,29 @@ interface Registration {
 
 export async function readCoordination(root: TreeNode, context: Context): Promise<Coordination> {
   const { path } = root
-  const balance = root.child('loadbalance')
-  const directory = balance?.child('brokers')
-  const extension = balance?.child('extension')
-  const leaders = [extension?.child('leader'), balance?.child('leader')].filter((node) => node !== undefined)
-  const [registered, elected, owned] = await Promise.all([
+  const loadBalanceNode = root.child('loadbalance')
+  const directory = loadBalanceNode?.child('brokers')
+  const extension = loadBalanceNode?.child('extension')
+  const leaderNode = extension?.child('leader') ?? loadBalanceNode?.child('leader')
+  const [registrations, electedId, ownerships] = await Promise.all([
     readRegistered(directory?.sortedChildren() ?? [], context),
-    leaders[0] && readParsed(context, leaders[0].path, LEADER),
+    leaderNode === undefined ? undefined : readParsed(context, leaderNode.path, LEADER),
     readRegistered(bundlesIn(root.child('namespace')), context),
   ])
-  const isKnown = !balance?.unreadable && !directory?.unreadable
-  const brokerOf = brokerLookup(registered)
+
+  const areBrokersKnown = !loadBalanceNode?.unreadable && !directory?.unreadable
+  const brokerOf = brokerLookup(registrations)
   const isExtensible =
-    extension?.has('leader') || registered.some(({ json }) => /Extensible/.test(String(json?.loadManagerClassName)))
-  const registeredLeader = elected ? brokerOf([elected], leaders[0]!) : undefined
-  const leader = elected ? (registeredLeader ?? elected) : null
-  if (isKnown) {
-    const isVacant = leaders.length === 0 && !extension?.unreadable
-    checkLeadership(path, registered, { isVacant, elected, registeredLeader }, context)
+    extension?.has('leader') || registrations.some(({ json }) => /Extensible/.test(String(json?.loadManagerClassName)))
+  const registeredLeader = electedId ? brokerOf([electedId], leaderNode!) : undefined
+  const leader = electedId ? (registeredLeader ?? electedId) : null
+  if (areBrokersKnown) {
+    const isVacant = leaderNode === undefined && !extension?.unreadable
+    checkLeadership(path, registrations, { isVacant, electedId, registeredLeader }, context)
   }
 
-  const ownedBundles = owned.map((bundle) =>
-    bundleOf(root, bundle, brokerOf(bundle.addresses, bundle.node), isKnown, context),
+  const ownedBundles = ownerships.map((bundle) =>
+    bundleOf(root, bundle, brokerOf(bundle.addresses, bundle.node), areBrokersKnown, context),
   )
   const areOwnersInTopic = isExtensible && ownedBundles.length === 0
   if (areOwnersInTopic) {
@@ -97,42 +88,46 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
     context.report.notChecked(path, message, 'Run "pulsar-admin brokers namespaces" for each broker.')
   }
   const bundles = areOwnersInTopic || hasUnreadable(root.child('namespace')) ? null : ownedBundles
-  const brokers = registered.map(({ node, json }) => ({
+  const brokers = registrations.map((registration) => describeBroker(registration, bundles, context))
+  return {
+    loadManager: loadManagerOf(isExtensible, registrations),
+    brokers: areBrokersKnown ? brokers : null,
+    leader,
+    leaderSince: ageOf(leaderNode, context).since,
+    bundles,
+  }
+}
+
+function describeBroker({ node, json }: Registration, bundles: Coordination['bundles'], context: Context): Broker {
+  return {
     id: node.name,
     serviceUrl: stringOrNull(json?.pulsarServiceUrl) ?? stringOrNull(json?.pulsarServiceUrlTls),
     version: stringOrNull(json?.brokerVersionString) ?? stringOrNull(json?.brokerVersion),
     session: node.session,
     ...ageOf(node, context),
     bundles: bundles?.filter(({ owner }) => owner === node.name).length ?? null,
-  }))
-  return {
-    loadManager: loadManagerOf(isExtensible, registered),
-    brokers: isKnown ? brokers : null,
-    leader,
-    leaderSince: ageOf(leaders[0], context).since,
-    bundles,
   }
 }
 
 interface Leadership {
   readonly isVacant: boolean
   /** The id or address in the leader znode. */
-  readonly elected: string | null | undefined
+  readonly electedId: string | null | undefined
   readonly registeredLeader: string | undefined
 }
 
 function checkLeadership(
   path: string,
   brokers: readonly Registration[],
-  { isVacant, elected, registeredLeader }: Leadership,
+  { isVacant, electedId, registeredLeader }: Leadership,
   context: Context,
 ): void {
   if (brokers.length === 0) {
     context.report.add('pulsar.no-brokers', 'error', `Pulsar at ${path} has no running broker`, { path })
   } else if (isVacant) {
     context.report.add('pulsar.no-leader', 'warning', `Pulsar at ${path} has no leader broker`, { path })
-  } else if (elected && registeredLeader === undefined) {
-    const message = `the leader ${elected} of Pulsar at ${path} is not a registered broker`
+  } else if (electedId && registeredLeader === undefined) {
+    const message = `the leader ${electedId} of Pulsar at ${path} is not a registered broker`
     context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
   }
 }
@@ -148,9 +143,9 @@ async function readRegistered(
   nodes: readonly TreeNode[],
   { values, report }: Context,
 ): Promise<readonly Registration[]> {
-  const found = await values.all(nodes.map(({ path }) => path))
+  const rawValues = await values.all(nodes.map(({ path }) => path))
   return nodes.flatMap((node, i) => {
-    const json = parseValue(report, node.path, found[i]!, REGISTRATION)
+    const json = parseValue(report, node.path, rawValues[i]!, REGISTRATION)
     return json === undefined ? [] : [{ node, json, addresses: URL_FIELDS.map((field) => authority(json?.[field])) }]
   })
 }
@@ -159,12 +154,13 @@ async function readRegistered(
 function brokerLookup(
   brokers: readonly Registration[],
 ): (addresses: Registration['addresses'], node: TreeNode) => string | undefined {
-  const ids = new Map<string | bigint | null, string>()
+  const brokerIdByKey = new Map<string | bigint | null, string>()
   for (const { node, addresses } of brokers) {
-    for (const key of [...addresses, node.name, node.session]) ids.set(key, node.name)
+    for (const key of [...addresses, node.name, node.session]) brokerIdByKey.set(key, node.name)
   }
-  ids.delete(null)
-  return (addresses, { session }) => [...addresses, session].map((key) => ids.get(key)).find((id) => id !== undefined)
+  brokerIdByKey.delete(null)
+  return (addresses, { session }) =>
+    [...addresses, session].map((key) => brokerIdByKey.get(key)).find((id) => id !== undefined)
 }
 
 const RANGE = /^0x[0-9a-f]{8}_0x[0-9a-f]{8}$/
@@ -184,18 +180,18 @@ const MAX_UNLOADING_MS = 5 * 60_000
 
 function bundleOf(
   root: TreeNode,
-  owned: Registration,
+  ownership: Registration,
   broker: string | undefined,
-  isKnown: boolean,
+  areBrokersKnown: boolean,
   context: Context,
 ): Bundle {
-  const { node, json } = owned
+  const { node, json } = ownership
   const { path } = node
   const name = path.slice(root.below('namespace/').length)
   const owner = broker ?? stringOrNull(json?.nativeUrl) ?? stringOrNull(json?.nativeUrlTls)
   const unloading = json?.disabled === true
   const unchangedMs = (context.nowMs ?? 0) - Number(node.znode?.stat.mtime ?? context.nowMs)
-  if (isKnown && json !== null && broker === undefined) {
+  if (areBrokersKnown && json !== null && broker === undefined) {
     const message = `bundle ${name} is owned by ${owner ?? 'a process'}, which is not a registered broker`
     context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
   } else if (unloading && unchangedMs > MAX_UNLOADING_MS) {

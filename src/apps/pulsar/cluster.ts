@@ -50,13 +50,13 @@ export const pulsar: Module<PulsarEntry> = {
 
 /** Pulsar's metadata driver writes no LAYOUT, and old releases of BookKeeper no INSTANCEID. Both can also be lost. */
 function bookKeeperRoots(survey: Survey): readonly TreeNode[] {
-  const formatted = [...survey.parentsOf('LAYOUT'), ...survey.parentsOf('INSTANCEID')].filter(
+  const formattedRoots = [...survey.parentsOf('LAYOUT'), ...survey.parentsOf('INSTANCEID')].filter(
     (root) => root.childrenNamed(['LAYOUT', 'INSTANCEID', 'available', 'cookies']).length > 1,
   )
-  const withBookies = survey
+  const rootsWithBookies = survey
     .parentsOf('cookies')
     .filter((root) => root.child('available')?.has('readonly') || (root.has('available') && root.has('idgen')))
-  return distinctNodes([...formatted, ...withBookies])
+  return distinctNodes([...formattedRoots, ...rootsWithBookies])
 }
 
 /** Most of Pulsar's directories are container znodes, so few of them exist in a cluster without brokers or topics. */
@@ -90,6 +90,8 @@ function pulsarAt(root: TreeNode, storages: readonly Storage[]): Inspectable<Pul
   }
 }
 
+const nonEmptyChildren = uncoveredIn({})
+
 function bookKeeperAt(storage: Storage): Inspectable<PulsarEntry> {
   const { root } = storage
   const available = root.child('available')
@@ -99,41 +101,41 @@ function bookKeeperAt(storage: Storage): Inspectable<PulsarEntry> {
     type: 'BookKeeper',
     running: [available, available?.child('readonly')].some((directory) => directory?.hasEphemeralChild()),
     subtrees: root.path === '/' ? [...root.children()].filter(({ name }) => BOOKKEEPER_PART.test(name)) : [root],
-    uncovered: () => (root.path === '/' ? [] : uncoveredIn({})(root).filter((name) => !BOOKKEEPER_PART.test(name))),
+    uncovered: () => (root.path === '/' ? [] : nonEmptyChildren(root).filter((name) => !BOOKKEEPER_PART.test(name))),
     read: (context) => readBookKeeper(storage, context),
   }
 }
 
 async function readPulsar(root: TreeNode, storages: readonly Storage[], context: Context): Promise<PulsarCluster> {
   const { path } = root
-  const head = { kind: 'pulsar', path, ...configurationIn(root) } as const
-  if (head.store === 'configuration') {
+  const identity = { kind: 'pulsar', path, ...configurationIn(root) } as const
+  if (identity.store === 'configuration') {
     const message = `the brokers and topics of the Pulsar configuration store at ${path} were not checked here: each cluster has its own metadata store`
     context.report.notChecked(path, message, "Inspect the ensemble in the brokers' metadataStoreUrl.")
     const coordination = { loadManager: null, brokers: null, leader: null, leaderSince: null, bundles: null }
-    return { ...head, ...coordination, topics: null, bookkeeper: null, missingLedgers: null }
+    return { ...identity, ...coordination, topics: null, bookkeeper: null, missingLedgers: null }
   }
 
   const nodes = topicNodes(root)
-  const readable = nodes.filter((node) => node !== null)
-  const [coordination, stored] = await Promise.all([
+  const readableNodes = nodes.filter((node) => node !== null)
+  const [coordination, storedTopics] = await Promise.all([
     readCoordination(root, context),
-    readTopics(root, readable, context),
+    readTopics(root, readableNodes, context),
   ])
-  const storage = await findStorage(root, stored, storages, context)
+  const storage = await findStorage(root, storedTopics, storages, context)
   if (storage === undefined) {
     const message = `the bookies and ledgers of Pulsar at ${path} were not checked: its BookKeeper was not identified in this tree`
     const remedy = "Inspect the ensemble and path in the brokers' bookkeeperMetadataServiceUri."
     context.report.notChecked(path, message, remedy)
   } else {
-    await checkCursorLedgers(stored, storage, context)
+    await checkCursorLedgers(storedTopics, storage, context)
   }
   return {
-    ...head,
+    ...identity,
     ...coordination,
-    topics: readable.length === nodes.length ? stored.map(({ topic }) => topic) : null,
+    topics: readableNodes.length === nodes.length ? storedTopics.map(({ topic }) => topic) : null,
     bookkeeper: storage?.root.path ?? null,
-    missingLedgers: storage === undefined ? null : await missingLedgers(stored, storage, context),
+    missingLedgers: storage === undefined ? null : await missingLedgers(storedTopics, storage, context),
   }
 }
 
@@ -156,11 +158,11 @@ function storeAt(root: TreeNode): PulsarCluster['store'] {
 }
 
 function summarizePulsar({ store, configuredClusters, namespaces, brokers, leader, topics }: PulsarCluster): string {
-  const count = (number: number | null | undefined, noun: string): string =>
-    typeof number === 'number' ? plural(number, noun) : `${noun}s unknown`
+  const countText = (number: number | null | undefined, noun: string): string =>
+    number === null || number === undefined ? `${noun}s unknown` : plural(number, noun)
   if (store === 'configuration') {
-    return `${count(configuredClusters?.length, 'cluster')}, ${count(namespaces, 'namespace')}`
+    return `${countText(configuredClusters?.length, 'cluster')}, ${countText(namespaces, 'namespace')}`
   }
   const leaderText = leader === null ? '' : `, leader ${leader}`
-  return `${count(brokers?.length, 'broker')}${leaderText}, ${count(topics?.length, 'topic')}`
+  return `${countText(brokers?.length, 'broker')}${leaderText}, ${countText(topics?.length, 'topic')}`
 }

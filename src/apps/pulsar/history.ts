@@ -1,22 +1,23 @@
 /* Trackers for Pulsar's leader and brokers, and for BookKeeper's bookies and auditor. */
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { jsonObject } from '../application.ts'
+import { jsonObject } from '../format.ts'
 import { markedBy, type Role, singleZnodeTracker, type Tracker } from '../history/tracker.ts'
 import { compareText } from '../node.ts'
 import { LEADER } from './brokers.ts'
 import { AUDITOR, VOTE } from './recovery.ts'
 
-/** `relative` is the znode's path below the application, where a final slash stands for any child. */
+/** `relativePath` is the znode's path below the application, where a final slash stands for any child. */
 function ephemeralTracker(
   role: Role,
-  relative: string,
+  relativePath: string,
   holderName: (data: Uint8Array, path: string) => string | null,
 ): Tracker {
-  const isChild = relative.endsWith('/')
-  const suffix = `/${relative}`
+  const isChild = relativePath.endsWith('/')
+  const suffix = `/${relativePath}`
+  // For a child, the suffix has to end where the child's name begins.
   const matches = (path: string, isEphemeral: boolean): boolean =>
     isEphemeral && path.endsWith(suffix, isChild ? path.lastIndexOf('/') + 1 : path.length)
-  return singleZnodeTracker({ kind: 'pulsar', role, levels: relative.split('/').length, matches, holderName })
+  return singleZnodeTracker({ kind: 'pulsar', role, levels: relativePath.split('/').length, matches, holderName })
 }
 
 function brokerId(data: Uint8Array, path: string): string | null {
@@ -33,7 +34,7 @@ const AUDITOR_ELECTION: Tracker = {
     const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
     if (node === undefined) return []
     const path = parentPath(parentPath(group))
-    const who = node.data && AUDITOR.parse(node.data)
+    const who = node.data === null ? null : AUDITOR.parse(node.data)
     return [{ kind: 'pulsar', path, role: 'auditor', node, who, waiting: false }]
   },
 }

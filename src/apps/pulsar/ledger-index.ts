@@ -7,13 +7,15 @@
  */
 import { exactInteger } from '../../formats/payload/integer.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
-import { type Context, readParsed, textFormat } from '../application.ts'
+import { type Context, readParsed } from '../application.ts'
+import { textFormat } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 
 /** `other` is a layout that stores its ledgers outside ZooKeeper. */
 export type Layout = 'flat' | 'hierarchical' | 'longhierarchical' | 'other'
 
 export const LAYOUT = textFormat<Layout>("BookKeeper's ledger layout", (text) => {
+  // The value is a version, and then a line CLASS:VERSION that names the ledger manager.
   const manager = /^\d+\n([\w.$]+):\d+/.exec(text)?.[1]?.split('.').at(-1)
   if (manager === undefined) return null
   if (/^LongHierarchical/i.test(manager)) return 'longhierarchical'
@@ -41,11 +43,12 @@ export function compareIds(a: ExactInteger, b: ExactInteger): number {
   return typeof a === 'number' && typeof b === 'number' ? a - b : Number(BigInt(a) - BigInt(b))
 }
 
+/** Splits the padded id into the directories that the table above shows. */
 export function ledgerPath(root: TreeNode, layout: Layout, id: ExactInteger): string {
-  const short = String(id).padStart(SHORT_ID_DIGITS, '0')
-  if (layout === 'flat') return root.below(`L${short}`)
-  if (layout === 'hierarchical' && Number(id) < MAX_SHORT_ID) return root.below(short.replace(/(..)(.{4})/, '$1/$2/L'))
-  return root.below(short.padStart(LONG_ID_DIGITS, '0').replace(/(...)(.{4})(.{4})(.{4})/, '$1/$2/$3/$4/L'))
+  const digits = String(id).padStart(SHORT_ID_DIGITS, '0')
+  if (layout === 'flat') return root.below(`L${digits}`)
+  if (layout === 'hierarchical' && Number(id) < MAX_SHORT_ID) return root.below(digits.replace(/(..)(.{4})/, '$1/$2/L'))
+  return root.below(digits.padStart(LONG_ID_DIGITS, '0').replace(/(...)(.{4})(.{4})(.{4})/, '$1/$2/$3/$4/L'))
 }
 
 export interface LedgerIndex {
@@ -61,14 +64,14 @@ export function indexLedgers(root: TreeNode): LedgerIndex {
   const walk = (directory: TreeNode, digits: string): void => {
     if (directory.unreadable) index.complete = false
     const isRoot = digits === ''
-    const ledger = isRoot ? /^L\d{10}$/ : /^L\d{4}$/
-    const level = isRoot ? /^\d{2,3}$/ : /^\d{4}$/
+    const ledgerName = isRoot ? /^L\d{10}$/ : /^L\d{4}$/
+    const directoryName = isRoot ? /^\d{2,3}$/ : /^\d{4}$/
     for (const child of directory.children()) {
       const { name } = child
-      if (ledger.test(name)) {
+      if (ledgerName.test(name)) {
         index.ids.push(ledgerId(digits + name.slice(1)))
         index.paths.push(directory.below(name))
-      } else if (level.test(name)) {
+      } else if (directoryName.test(name)) {
         walk(child, digits + name)
       }
     }

@@ -3,7 +3,8 @@ import { decodeLedger, type LedgerMetadata } from '../../formats/payload/bookkee
 import { topicOfLedger } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import type { Count } from '../../support/json-types.ts'
-import { type Context, type Format, parseValue } from '../application.ts'
+import { type Context, parseValue } from '../application.ts'
+import type { Format } from '../format.ts'
 import { abbreviateList } from '../report.ts'
 import { compareIds, type LedgerIndex } from './ledger-index.ts'
 
@@ -50,7 +51,7 @@ export async function scanLedgers(
   const topics = new Map<ExactInteger, string | null>()
   const degraded: AffectedLedger[] = []
   const unavailable: AffectedLedger[] = []
-  let newest: { readonly id: ExactInteger; readonly ensembleSize: number } | undefined
+  let newestLedger: { readonly id: ExactInteger; readonly ensembleSize: number } | undefined
   let hasTopics = false
 
   const recordCopies = (id: ExactInteger, ledger: LedgerMetadata): void => {
@@ -58,24 +59,35 @@ export async function scanLedgers(
     const bookies = [...new Set(segments.flatMap((segment) => holdersOf(segment, ledger.quorumSize)))]
     for (const bookie of bookies) byBookie.set(bookie, (byBookie.get(bookie) ?? 0) + 1)
     if (!bookies.some(isDown)) return
-    const affected = { id, topic: topicOfLedger(ledger), bookies: bookies.filter(isDown) }
-    degraded.push(affected)
-    if (segments.some((segment) => lacksEveryCopy(segment, ledger.quorumSize, isDown))) unavailable.push(affected)
+    const affectedLedger = { id, topic: topicOfLedger(ledger), bookies: bookies.filter(isDown) }
+    degraded.push(affectedLedger)
+    if (segments.some((segment) => lacksEveryCopy(segment, ledger.quorumSize, isDown))) unavailable.push(affectedLedger)
   }
 
   await values.each(paths, (value, index) => {
     const ledger = parseValue(report, paths[index]!, value, LEDGER)
+    // On a live server, the ledger can be deleted after it was listed.
     if (ledger === undefined) totals.total--
     if (!ledger) return
     const id = ids[index]!
     totals[totalFor(ledger)]++
-    if (newest === undefined || compareIds(id, newest.id) > 0) newest = { id, ensembleSize: ledger.ensembleSize }
+    if (newestLedger === undefined || compareIds(id, newestLedger.id) > 0) {
+      newestLedger = { id, ensembleSize: ledger.ensembleSize }
+    }
     if (requestedIds.has(id)) topics.set(id, topicOfLedger(ledger))
     hasTopics ||= topicOfLedger(ledger) !== null
     recordCopies(id, ledger)
   })
   for (const list of [degraded, unavailable]) list.sort((a, b) => compareIds(a.id, b.id))
-  return { totals, byBookie, degraded, unavailable, topics, ensembleSize: newest?.ensembleSize ?? null, hasTopics }
+  return {
+    totals,
+    byBookie,
+    degraded,
+    unavailable,
+    topics,
+    ensembleSize: newestLedger?.ensembleSize ?? null,
+    hasTopics,
+  }
 }
 
 function totalFor({ state }: LedgerMetadata): keyof LedgerTotals {

@@ -11,7 +11,8 @@ import { parseTextMessage, stringField } from '../../formats/payload/protobuf-te
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { plural } from '../../support/plural.ts'
-import { type Age, ageOf, type Context, type Format, parseValue, readParsed, stringOrNull } from '../application.ts'
+import { type Age, ageOf, type Context, parseValue, readParsed } from '../application.ts'
+import { type Format, stringOrNull } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import { compareIds, ledgerId } from './ledger-index.ts'
 import { type AffectedLedger, ledgerNames } from './ledgers.ts'
@@ -38,7 +39,8 @@ export const AUDITOR: Format<string> = {
   parse(bytes) {
     if (bytes[0] === DOUBLE_QUOTE) return stringOrNull(parseJson(textOf(bytes))?.value)
     const vote = parseTextMessage(bytes)
-    return vote && (stringField(vote, 'bookieId')[0] ?? null)
+    if (vote === null) return null
+    return stringField(vote, 'bookieId')[0] ?? null
   },
 }
 
@@ -46,21 +48,22 @@ const MISSING_REPLICAS: Format<readonly string[]> = {
   name: 'the missing replicas of a ledger',
   parse(bytes) {
     const mark = parseTextMessage(bytes)
-    return mark && stringField(mark, 'replica')
+    return mark === null ? null : stringField(mark, 'replica')
   },
 }
 
 /** The marks by ledger id; null if a directory is unreadable. */
 export function marksIn(root: TreeNode): ReadonlyMap<ExactInteger, TreeNode> | null {
   const marks = new Map<ExactInteger, TreeNode>()
-  const walk = (node: TreeNode): boolean => {
-    if (!/^urL\d+$/.test(node.name)) return !node.unreadable && [...node.children()].every(walk)
+  /** Collects the marks in a subtree. Returns false if a directory is unreadable. */
+  const collectMarks = (node: TreeNode): boolean => {
+    if (!/^urL\d+$/.test(node.name)) return !node.unreadable && [...node.children()].every(collectMarks)
     marks.set(ledgerId(node.name.slice('urL'.length)), node)
     return true
   }
   const directory = root.child('underreplication')
   if (directory?.unreadable) return null
-  const isComplete = (directory?.childrenNamed(['ledgers']) ?? []).every(walk)
+  const isComplete = (directory?.childrenNamed(['ledgers']) ?? []).every(collectMarks)
   return isComplete ? marks : null
 }
 
@@ -72,14 +75,14 @@ export async function readRecovery(
 ): Promise<Recovery> {
   const directory = root.child('underreplication')
   const election = directory?.child('auditorelection')
-  const elected = directory?.child('leader') ?? election?.sortedChildren().find(({ name }) => VOTE.test(name))
+  const auditorNode = directory?.child('leader') ?? election?.sortedChildren().find(({ name }) => VOTE.test(name))
   const [auditor, underReplicated] = await Promise.all([
-    elected && readParsed(context, elected.path, AUDITOR),
-    marks && readMarks(marks, directory?.child('locks'), context),
+    auditorNode === undefined ? undefined : readParsed(context, auditorNode.path, AUDITOR),
+    marks === null ? null : readMarks(marks, directory?.child('locks'), context),
   ])
   const state = (): Recovery['autoRecovery'] => {
     if (directory?.has('disable')) return 'disabled'
-    if (elected !== undefined) return 'running'
+    if (auditorNode !== undefined) return 'running'
     if (directory?.unreadable || election?.unreadable) return 'unknown'
     // The first auditor creates lostBookieRecoveryDelay.
     return election !== undefined || directory?.has('lostBookieRecoveryDelay') ? 'stopped' : 'unused'
@@ -92,9 +95,9 @@ async function readMarks(
   locks: TreeNode | undefined,
   context: Context,
 ): Promise<readonly UnderReplicatedLedger[]> {
-  const sorted = [...marks].sort(([a], [b]) => compareIds(a, b))
-  const values = await context.values.all(sorted.map(([, { path }]) => path))
-  return sorted.flatMap(([id, node], i) => {
+  const sortedMarks = [...marks].sort(([a], [b]) => compareIds(a, b))
+  const values = await context.values.all(sortedMarks.map(([, { path }]) => path))
+  return sortedMarks.flatMap(([id, node], i) => {
     const bookies = parseValue(context.report, node.path, values[i]!, MISSING_REPLICAS)
     const locked = locks?.has(node.name) ?? false
     return bookies === undefined ? [] : [{ id, topic: null, bookies: bookies ?? [], ...ageOf(node, context), locked }]
@@ -109,15 +112,17 @@ export function checkRecovery(
   { report }: Context,
 ): void {
   const { autoRecovery, underReplicated } = recovery
-  const marked = new Set(underReplicated?.map(({ id }) => id))
-  const all = [...(underReplicated ?? []), ...degraded.filter(({ id }) => !marked.has(id))]
-  if (all.length > 0) {
-    const unmarked =
-      underReplicated !== null && all.length > marked.size ? ` (${marked.size} marked by the auditor)` : ''
-    const message = `BookKeeper at ${path} has ${plural(all.length, 'under-replicated ledger')}${unmarked}: ${ledgerNames(all)}`
+  const markedIds = new Set(underReplicated?.map(({ id }) => id))
+  const affectedLedgers = [...(underReplicated ?? []), ...degraded.filter(({ id }) => !markedIds.has(id))]
+  if (affectedLedgers.length > 0) {
+    const markedText =
+      underReplicated !== null && affectedLedgers.length > markedIds.size
+        ? ` (${markedIds.size} marked by the auditor)`
+        : ''
+    const message = `BookKeeper at ${path} has ${plural(affectedLedgers.length, 'under-replicated ledger')}${markedText}: ${ledgerNames(affectedLedgers)}`
     report.add('bookkeeper.under-replicated', 'warning', message, {
       path,
-      evidence: { count: all.length, marked: marked.size },
+      evidence: { count: affectedLedgers.length, marked: markedIds.size },
     })
   }
   if (autoRecovery === 'disabled') {
@@ -125,7 +130,7 @@ export function checkRecovery(
       path,
     })
   } else if (autoRecovery === 'stopped' || autoRecovery === 'unused') {
-    const severity = autoRecovery === 'stopped' || all.length > 0 ? 'warning' : 'info'
+    const severity = autoRecovery === 'stopped' || affectedLedgers.length > 0 ? 'warning' : 'info'
     const reason = autoRecovery === 'stopped' ? 'auto-recovery has stopped' : 'auto-recovery has never run'
     report.add('bookkeeper.no-auditor', severity, `BookKeeper at ${path} has no auditor: ${reason}`, { path })
   }

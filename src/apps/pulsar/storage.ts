@@ -3,8 +3,9 @@ import { decodeLedger } from '../../formats/payload/bookkeeper.ts'
 import { topicOfLedger, urlDecode } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import { plural } from '../../support/plural.ts'
-import { bytesOf, type Context } from '../application.ts'
+import type { Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
+import { bytesOf } from '../values.ts'
 import type { Storage } from './bookkeeper.ts'
 import { indexLedgers, type Layout, type LedgerIndex, ledgerPath, readLayout } from './ledger-index.ts'
 import { CURSOR, type CursorLedger, requiredLedgers, type StoredTopic, TOPIC, topicNodes } from './topics.ts'
@@ -25,8 +26,8 @@ export function storageAt(root: TreeNode): Storage {
       if (parent === undefined || root.name !== 'ledgers') return false
       if (hasBookies || storage.index().ids.length > 0) return false
       const writtenTopics = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
-      const formatted = createdAt(root.child('INSTANCEID') ?? root.child('LAYOUT'))
-      return writtenTopics.length > 0 && writtenTopics.every((node) => createdAt(node!) > formatted)
+      const formatZxid = createdAt(root.child('INSTANCEID') ?? root.child('LAYOUT'))
+      return writtenTopics.length > 0 && writtenTopics.every((node) => createdAt(node!) > formatZxid)
     },
   }
   return storage
@@ -55,29 +56,43 @@ export async function findStorage(
   const probes = topics.flatMap(({ topic: { name, ledgers } }) =>
     ledgers?.length ? [{ name, id: ledgers.at(-1)! }] : [],
   )
-  const candidates = await Promise.all(
-    storages.map(async (storage) => {
-      const layout = await readLayout(storage.root, context)
-      if (layout === null || layout === 'other') return []
-      const paths = probes.slice(0, MAX_PROBES).map(({ id }) => ledgerPath(storage.root, layout, id))
-      const owners = (await context.values.all(paths)).map((value) => {
-        const ledger = value instanceof Uint8Array ? decodeLedger(value) : null
-        return ledger && topicOfLedger(ledger)
-      })
-      return [{ ...storage, layout, matches: owners.some((owner, i) => owner === probes[i]!.name) }]
-    }),
+  const outcomes = await Promise.all(
+    storages.map((storage) => probeStorage(storage, probes.slice(0, MAX_PROBES), context)),
   )
-  const matching = candidates.flat().filter(({ matches }) => matches)
-  const defaultStorage = candidates.flat().find((storage) => storage.root.path === root.below('ledgers'))
+  const candidates = outcomes.filter((candidate) => candidate !== undefined)
+  const matchingStorages = candidates.filter(({ matches }) => matches)
+  const defaultStorage = candidates.find((storage) => storage.root.path === root.below('ledgers'))
   if (defaultStorage?.matches) return defaultStorage
 
-  // The storage of another Pulsar cluster can have the same topic names and ledger ids.
-  const others = matching.filter(
+  // The storage of another Pulsar cluster can have the same topic names and ledger ids, so it is passed over.
+  const unclaimedStorages = matchingStorages.filter(
     (storage) => storage.root.name !== 'ledgers' || !storage.root.sibling('managed-ledgers'),
   )
-  if (others.length === 1) return others[0]
+  if (unclaimedStorages.length === 1) return unclaimedStorages[0]
   if (defaultStorage !== undefined && !defaultStorage.isLeftover()) return defaultStorage
-  return matching.length === 1 ? matching[0] : undefined
+  return matchingStorages.length === 1 ? matchingStorages[0] : undefined
+}
+
+/** A topic and its newest ledger. */
+interface Probe {
+  readonly name: string
+  readonly id: ExactInteger
+}
+
+/** The storage `matches` if one of the ledgers names its topic. Undefined if its ledgers cannot be located. */
+async function probeStorage(
+  storage: Storage,
+  probes: readonly Probe[],
+  context: Context,
+): Promise<(IdentifiedStorage & { readonly matches: boolean }) | undefined> {
+  const layout = await readLayout(storage.root, context)
+  if (layout === null || layout === 'other') return undefined
+  const values = await context.values.all(probes.map(({ id }) => ledgerPath(storage.root, layout, id)))
+  const topicNames = values.map(bytesOf).map((bytes) => {
+    const ledger = bytes === null ? null : decodeLedger(bytes)
+    return ledger === null ? null : topicOfLedger(ledger)
+  })
+  return { ...storage, layout, matches: topicNames.some((name, i) => name === probes[i]!.name) }
 }
 
 export interface MissingLedgers {
@@ -92,13 +107,13 @@ export async function missingLedgers(
   context: Context,
 ): Promise<readonly MissingLedgers[]> {
   const { values, report } = context
-  const existing = new Set(storage.index().ids)
+  const existingIds = new Set(storage.index().ids)
   const confirm = async ({ topic, node, required }: StoredTopic): Promise<readonly MissingLedgers[]> => {
-    const absent = required.filter((id) => !existing.has(id))
-    const reread = await values.all(absent.map((id) => ledgerPath(storage.root, storage.layout, id)))
+    const absentIds = required.filter((id) => !existingIds.has(id))
+    const currentValues = await values.all(absentIds.map((id) => ledgerPath(storage.root, storage.layout, id)))
     const info = TOPIC.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    const listed = new Set(info === null || info === 'zstd' ? [] : requiredLedgers(info))
-    const ledgers = absent.filter((id, i) => reread[i] === 'missing' && listed.has(id))
+    const stillRequiredIds = new Set(info === null || info === 'zstd' ? [] : requiredLedgers(info))
+    const ledgers = absentIds.filter((id, i) => currentValues[i] === 'missing' && stillRequiredIds.has(id))
     if (ledgers.length === 0) return []
     const message = `topic ${topic.name} has ${plural(ledgers.length, 'ledger')} that BookKeeper at ${storage.root.path} lacks, starting with ledger ${ledgers[0]}`
     report.add('pulsar.ledgers-missing', 'error', message, {
@@ -107,7 +122,7 @@ export async function missingLedgers(
     })
     return [{ topic: topic.name, ledgers }]
   }
-  const suspects = topics.filter(({ required }) => required.some((id) => !existing.has(id)))
+  const suspects = topics.filter(({ required }) => required.some((id) => !existingIds.has(id)))
   return (await Promise.all(suspects.map(confirm))).flat()
 }
 
@@ -117,7 +132,7 @@ export async function checkCursorLedgers(
   storage: IdentifiedStorage,
   { values, report }: Context,
 ): Promise<void> {
-  const existing = new Set(storage.index().ids)
+  const existingIds = new Set(storage.index().ids)
   const confirm = async (topic: string, { node, id }: CursorLedger): Promise<void> => {
     if ((await values.one(ledgerPath(storage.root, storage.layout, id))) !== 'missing') return
     const info = CURSOR.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
@@ -128,7 +143,7 @@ export async function checkCursorLedgers(
 
   await Promise.all(
     topics.flatMap(({ topic, cursorLedgers }) =>
-      cursorLedgers.filter(({ id }) => !existing.has(id)).map((cursor) => confirm(topic.name, cursor)),
+      cursorLedgers.filter(({ id }) => !existingIds.has(id)).map((cursor) => confirm(topic.name, cursor)),
     ),
   )
 }

@@ -9,8 +9,10 @@ import { topicName, urlDecode } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
-import { type Context, type Format, parseValue } from '../application.ts'
+import { type Context, parseValue } from '../application.ts'
+import type { Format } from '../format.ts'
 import type { TreeNode } from '../node.ts'
+import { bytesOf } from '../values.ts'
 import { compareIds, ledgerId } from './ledger-index.ts'
 
 export interface Cursor {
@@ -74,51 +76,79 @@ export async function readTopics(
   nodes: readonly TreeNode[],
   context: Context,
 ): Promise<readonly StoredTopic[]> {
-  const { values, report } = context
-  const prefix = root.below('managed-ledgers/').length
+  const prefixLength = root.below('managed-ledgers/').length
   const cursorNodes = nodes.map((node) => node.sortedChildren())
-  const cursorPaths = cursorNodes.flat().map(({ path }) => path)
-  const positions = new Map<string, ExactInteger>()
-  const ownLedgers = new Map<string, ExactInteger>()
-  const found: (Omit<Topic, 'name' | 'cursors'> & Pick<StoredTopic, 'required'>)[] = []
-  let compressed = 0
-  await Promise.all([
-    values.each(
-      nodes.map(({ path }) => path),
-      (value, i) => {
-        const info = parseValue(report, nodes[i]!.path, value ?? new Uint8Array(), TOPIC)
-        if (info === 'zstd') compressed++
-        if (info === 'zstd' || info === null) found[i] = { ledgers: null, bytes: null, required: [] }
-        else if (info !== undefined) found[i] = { ...measure(info), required: requiredLedgers(info) }
-      },
-    ),
-    values.each(cursorPaths, (value, i) => {
-      const info =
-        value instanceof Uint8Array && value.length === 0 ? null : parseValue(report, cursorPaths[i]!, value, CURSOR)
-      if (!info || info === 'zstd') return
-      if (info.markDeleteLedger) positions.set(cursorPaths[i]!, ledgerId(info.markDeleteLedger))
-      if (Number(info.cursorLedger) >= 0) ownLedgers.set(cursorPaths[i]!, ledgerId(info.cursorLedger))
-    }),
+  const [{ summaries, compressedCount }, { positions, cursorLedgerIds }] = await Promise.all([
+    readSummaries(nodes, context),
+    readCursors(cursorNodes.flat(), context),
   ])
-  if (compressed > 0) {
-    const message = `the ledgers of ${plural(compressed, 'topic')} of Pulsar at ${root.path} were not checked: their metadata is compressed with zstd`
-    report.notChecked(root.path, message, 'Run zkops on Node 22.15 or later.')
+  if (compressedCount > 0) {
+    const message = `the ledgers of ${plural(compressedCount, 'topic')} of Pulsar at ${root.path} were not checked: their metadata is compressed with zstd`
+    context.report.notChecked(root.path, message, 'Run zkops on Node 22.15 or later.')
   }
+
   return nodes.flatMap((node, i) => {
-    if (found[i] === undefined) return []
-    const { ledgers, bytes, required } = found[i]
-    const cursors = cursorNodes[i]!.map(({ name, path }) => {
-      const position = positions.get(path)
-      const held = position === undefined ? undefined : ledgers?.filter((id) => compareIds(id, position) >= 0)
-      return { name: urlDecode(name), heldLedgers: held?.length ?? null }
-    })
-    const cursorLedgers = cursorNodes[i]!.flatMap((cursor) => {
-      const id = ownLedgers.get(cursor.path)
-      return id === undefined ? [] : [{ node: cursor, id }]
-    })
-    const topic = { name: topicName(node.path.slice(prefix)), ledgers, bytes, cursors }
+    const summary = summaries[i]
+    if (summary === undefined) return []
+    const { ledgers, bytes, required } = summary
+    const cursors: Cursor[] = []
+    const cursorLedgers: CursorLedger[] = []
+    for (const cursor of cursorNodes[i]!) {
+      cursors.push({ name: urlDecode(cursor.name), heldLedgers: countHeld(ledgers, positions.get(cursor.path)) })
+      const id = cursorLedgerIds.get(cursor.path)
+      if (id !== undefined) cursorLedgers.push({ node: cursor, id })
+    }
+    const topic = { name: topicName(node.path.slice(prefixLength)), ledgers, bytes, cursors }
     return [{ topic, node, required, cursorLedgers }]
   })
+}
+
+type LedgerSummary = Pick<Topic, 'ledgers' | 'bytes'> & Pick<StoredTopic, 'required'>
+
+/** `summaries` is indexed like `nodes`. A topic that has been deleted has none. */
+async function readSummaries(
+  nodes: readonly TreeNode[],
+  { values, report }: Context,
+): Promise<{ summaries: readonly (LedgerSummary | undefined)[]; compressedCount: number }> {
+  const paths = nodes.map(({ path }) => path)
+  const summaries: LedgerSummary[] = []
+  let compressedCount = 0
+  await values.each(paths, (value, i) => {
+    const info = parseValue(report, paths[i]!, value ?? new Uint8Array(), TOPIC)
+    if (info === undefined) return
+    if (info === 'zstd') compressedCount++
+    if (info === 'zstd' || info === null) summaries[i] = { ledgers: null, bytes: null, required: [] }
+    else summaries[i] = { ...measure(info), required: requiredLedgers(info) }
+  })
+  return { summaries, compressedCount }
+}
+
+/** Both maps are keyed by the path of the cursor. */
+interface CursorStates {
+  /** The ledger of the topic up to which the cursor has acknowledged. */
+  readonly positions: ReadonlyMap<string, ExactInteger>
+  readonly cursorLedgerIds: ReadonlyMap<string, ExactInteger>
+}
+
+async function readCursors(nodes: readonly TreeNode[], { values, report }: Context): Promise<CursorStates> {
+  const paths = nodes.map(({ path }) => path)
+  const positions = new Map<string, ExactInteger>()
+  const cursorLedgerIds = new Map<string, ExactInteger>()
+  await values.each(paths, (value, i) => {
+    if (bytesOf(value)?.length === 0) return
+    const path = paths[i]!
+    const info = parseValue(report, path, value, CURSOR)
+    if (!info || info === 'zstd') return
+    if (info.markDeleteLedger) positions.set(path, ledgerId(info.markDeleteLedger))
+    const hasCursorLedger = Number(info.cursorLedger) >= 0
+    if (hasCursorLedger) cursorLedgerIds.set(path, ledgerId(info.cursorLedger))
+  })
+  return { positions, cursorLedgerIds }
+}
+
+function countHeld(ledgers: Topic['ledgers'], position: ExactInteger | undefined): number | null {
+  if (ledgers === null || position === undefined) return null
+  return ledgers.filter((id) => compareIds(id, position) >= 0).length
 }
 
 function measure({ ledgers = [] }: ManagedLedgerInfo): Pick<Topic, 'ledgers' | 'bytes'> {

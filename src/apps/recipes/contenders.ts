@@ -44,16 +44,16 @@ export const LIBRARY_NAMES: Readonly<Record<Library, string>> = {
   unknown: 'probable',
 }
 
-const parsed = new WeakMap<TreeNode, readonly Contender[]>()
+const contendersByDirectory = new WeakMap<TreeNode, readonly Contender[]>()
 
 /** The children with one role. Persistent ones are included only with an ephemeral sibling or a kazoo name. */
 export function contendersIn(directory: TreeNode | undefined, role: ContenderName['role']): readonly Contender[] {
   if (directory === undefined) return []
-  if (!parsed.has(directory)) parsed.set(directory, parseChildren(directory))
-  const found = parsed.get(directory)!.filter((contender) => contender.role === role)
+  if (!contendersByDirectory.has(directory)) contendersByDirectory.set(directory, parseChildren(directory))
+  const contenders = contendersByDirectory.get(directory)!.filter((contender) => contender.role === role)
   const isGenuine = ({ session, node, library }: Contender): boolean =>
     session !== null || node.unreadable || (library === 'kazoo' && role === 'lock')
-  return found.some(isGenuine) ? found : []
+  return contenders.some(isGenuine) ? contenders : []
 }
 
 function parseChildren(directory: TreeNode): readonly Contender[] {
@@ -121,32 +121,41 @@ export function checkWaitQueue(path: string, { holders, waiters }: WaitQueue<Con
 }
 
 /** More watchers than this on one contender are reported as a herd effect, even if they are not in the wait queue. */
-const HERD = 10
+const MAX_OUTSIDE_WATCHERS = 10
 
-/** Readers wait for the same writer by design. A waiter that also watches its predecessor only has a stale watch. */
+/**
+ * The sessions of the exclusive waiters that do not watch their predecessor. Readers are left out, because they wait
+ * for the same writer by design. If a waiter does watch its predecessor, its other watches are merely stale.
+ */
+function misplacedWaiters(waitQueue: readonly Contender[], sessions: Context['sessions']): ReadonlySet<bigint> {
+  const waiters = new Set<bigint>()
+  for (const [i, { mode, session }] of waitQueue.entries()) {
+    if (i === 0 || mode !== 'exclusive' || session === null) continue
+    const predecessor = waitQueue[i - 1]!
+    if (!sessions.watchers(predecessor.node.path)?.has(session)) waiters.add(session)
+  }
+  return waiters
+}
+
+/** Reports each contender whose deletion wakes more sessions than the recipe needs. */
 function checkHerd(path: string, waitQueue: readonly Contender[], { sessions, report }: Context): void {
   if (sessions.watchers(path) === null) return
   const queuedSessions = new Set(waitQueue.map(({ session }) => session))
-  const misplaced = new Set(
-    waitQueue
-      .filter(({ mode, session }, i) => {
-        if (i === 0 || mode !== 'exclusive' || session === null) return false
-        return !sessions.watchers(waitQueue[i - 1]!.node.path)?.has(session)
-      })
-      .map(({ session }) => session),
-  )
+  const misplacedSessions = misplacedWaiters(waitQueue, sessions)
   for (const { node, session } of waitQueue) {
     const watchers = [...(sessions.watchers(node.path) ?? [])].filter((watcher) => watcher !== session)
-    const otherWatchers = watchers.filter((watcher) => !queuedSessions.has(watcher)).length
-    const wakesWaiters = watchers.length > 1 && watchers.some((watcher) => misplaced.has(watcher))
-    if (otherWatchers <= HERD && !wakesWaiters) continue
+    const outsideWatchers = watchers.filter((watcher) => !queuedSessions.has(watcher)).length
+    const wakesWaiters = watchers.length > 1 && watchers.some((watcher) => misplacedSessions.has(watcher))
+    if (outsideWatchers <= MAX_OUTSIDE_WATCHERS && !wakesWaiters) continue
     const message = `${watchers.length} sessions watch ${node.path}: its deletion notifies all of them`
     report.add('clients.herd', 'warning', message, { path, evidence: { node: node.path, sessions: watchers.length } })
   }
 }
 
+const SHORT_TEXT = /^[^\p{Cc}]{1,60}$/u
+
 /** A short name for summaries: the data if it is text, otherwise the session. */
 export function participantName({ data, session }: Pick<Participant, 'data' | 'session'>): string {
-  if (data?.encoding === 'utf8' && /^[^\p{Cc}]{1,60}$/u.test(data.value)) return data.value
+  if (data?.encoding === 'utf8' && SHORT_TEXT.test(data.value)) return data.value
   return session === null ? 'a persistent znode' : hex64(session)
 }

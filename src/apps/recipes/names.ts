@@ -22,11 +22,18 @@ export interface ContenderName {
   readonly readWrite: boolean
 }
 
+const SEQUENCE_DIGITS = 10
 const SEQ = String.raw`(\d{10}|-\d{9,10})$`
 const CURATOR = '^_c_[0-9a-f-]{36}-'
 const KAZOO = '^[0-9a-f]{32}'
 
-const rule = (prefix: string, role: ContenderName['role'], library: Library, mode: Mode, readWrite = false) => ({
+const rule = (
+  prefix: string,
+  role: ContenderName['role'],
+  library: Library,
+  mode: Mode,
+  { readWrite = false } = {},
+) => ({
   pattern: new RegExp(prefix + SEQ),
   name: { role, library, mode, readWrite },
 })
@@ -34,30 +41,30 @@ const rule = (prefix: string, role: ContenderName['role'], library: Library, mod
 const RULES = [
   rule(`${CURATOR}lock-`, 'lock', 'curator', 'exclusive'),
   rule(`${KAZOO}__lock__`, 'lock', 'kazoo', 'exclusive'),
-  rule(`${KAZOO}__rlock__`, 'lock', 'kazoo', 'shared', true),
+  rule(`${KAZOO}__rlock__`, 'lock', 'kazoo', 'shared', { readWrite: true }),
   rule(`${CURATOR}latch-`, 'election', 'curator', 'exclusive'),
   rule(`${CURATOR}lease-`, 'lease', 'curator', 'lease'),
-  rule('__READ__', 'lock', 'curator', 'shared', true),
-  rule('__WRIT__', 'lock', 'curator', 'exclusive', true),
+  rule('__READ__', 'lock', 'curator', 'shared', { readWrite: true }),
+  rule('__WRIT__', 'lock', 'curator', 'exclusive', { readWrite: true }),
   rule(String.raw`^x-(?:-?\d{1,19}|[0-9a-f]{16})-`, 'lock', 'zookeeper', 'exclusive'),
   rule('^n_', 'election', 'zookeeper', 'exclusive'),
   rule('-n_', 'election', 'documented', 'exclusive'),
   rule('(?:^|-)lock-', 'lock', 'documented', 'exclusive'),
-  rule('(?:^|-)read-', 'lock', 'documented', 'shared', true),
-  rule('(?:^|-)write-', 'lock', 'documented', 'exclusive', true),
+  rule('(?:^|-)read-', 'lock', 'documented', 'shared', { readWrite: true }),
+  rule('(?:^|-)write-', 'lock', 'documented', 'exclusive', { readWrite: true }),
 ]
 
 const KAZOO_LEASE = new RegExp(`${KAZOO}$`)
 
 export function parseContender(name: string): ContenderName | undefined {
   if (KAZOO_LEASE.test(name)) return { role: 'lease', library: 'kazoo', mode: 'lease', sequence: '', readWrite: false }
-  const digits = /\d{9,10}$/.exec(name.slice(-10))?.[0]
+  const digits = /\d{9,10}$/.exec(name.slice(-SEQUENCE_DIGITS))?.[0]
   if (digits === undefined) return undefined
-  for (const { pattern, name: known } of RULES) {
+  for (const { pattern, name: traits } of RULES) {
     const sequence = pattern.exec(name)?.[1]
-    if (sequence !== undefined) return { ...known, sequence }
+    if (sequence !== undefined) return { ...traits, sequence }
   }
-  if (digits.length < 10) return undefined
+  if (digits.length < SEQUENCE_DIGITS) return undefined
   return { role: 'unknown', library: 'unknown', mode: 'exclusive', sequence: digits, readWrite: false }
 }
 
@@ -74,8 +81,11 @@ const PAIRS: ReadonlyMap<string, string> = new Map([
 /** The siblings that decide whether a znode of this name is part of a semaphore or a LockingQueue. */
 export function relatedSiblingsOf(name: string): readonly string[] {
   if (name === '') return []
-  const pair = name.endsWith(KAZOO_LOCK_SUFFIX) ? name.slice(0, -KAZOO_LOCK_SUFFIX.length) : PAIRS.get(name)
-  return [name + KAZOO_LOCK_SUFFIX, ...(pair === undefined || /^\.{0,2}$/.test(pair) ? [] : [pair])]
+  const counterpart = name.endsWith(KAZOO_LOCK_SUFFIX) ? name.slice(0, -KAZOO_LOCK_SUFFIX.length) : PAIRS.get(name)
+  const siblings = [name + KAZOO_LOCK_SUFFIX]
+  const isValidName = counterpart !== undefined && !['', '.', '..'].includes(counterpart)
+  if (isValidName) siblings.push(counterpart)
+  return siblings
 }
 
 export type ItemKind = 'plain' | 'priority' | 'keyed' | 'simple' | 'kazoo'

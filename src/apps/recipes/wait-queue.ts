@@ -24,15 +24,15 @@ export function inOrder<T extends WaitQueueEntry>(entries: readonly T[]): T[] {
  * re-enters Curator's write lock.
  */
 export function lockWaitQueue<T extends WaitQueueEntry>(entries: readonly T[]): WaitQueue<T> {
-  const sorted = inOrder(entries)
-  const [head] = sorted
-  const writer = sorted.findIndex(({ mode }) => mode === 'exclusive')
+  const queue = inOrder(entries)
+  const [head] = queue
+  const firstWriterAt = queue.findIndex(({ mode }) => mode === 'exclusive')
   const holds = (entry: T, index: number): boolean => {
-    if (index === 0 || writer === -1 || index < writer) return true
+    if (index === 0 || firstWriterAt === -1 || index < firstWriterAt) return true
     const isCuratorReader = entry.mode === 'shared' && entry.library === 'curator'
-    return writer === 0 && isCuratorReader && entry.session !== null && entry.session === head!.session
+    return firstWriterAt === 0 && isCuratorReader && entry.session !== null && entry.session === head!.session
   }
-  return { holders: sorted.filter(holds), waiters: sorted.filter((entry, index) => !holds(entry, index)) }
+  return { holders: queue.filter(holds), waiters: queue.filter((entry, index) => !holds(entry, index)) }
 }
 
 /**
@@ -47,9 +47,9 @@ export function semaphoreWaitQueue<T extends WaitQueueEntry>(
   const holders = inOrder(leases)
   const waiters = inOrder(contenders)
   const head = waiters[0]
-  const newest = holders.at(-1)
-  if (head !== undefined && newest?.session === head.session && newest.czxid > head.czxid) {
-    if (newest.library === 'curator') holders.pop()
+  const newestLease = holders.at(-1)
+  if (head !== undefined && newestLease?.session === head.session && newestLease.czxid > head.czxid) {
+    if (newestLease.library === 'curator') holders.pop()
     else waiters.shift()
   }
   return { holders, waiters }

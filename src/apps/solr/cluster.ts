@@ -33,12 +33,15 @@ const COVERAGE: Coverage = {
   overseer: covered('queue collection-queue-work collection-map-running collection-map-completed async_ids'),
   distributedapi: { collectionlocks: true, async: {} },
 }
-/** Solr's ACLs deny security.json even to its read-only user. */
+/** The checks do not need these. Solr's ACLs also deny security.json even to its read-only user. */
 const SKIPPED = /\/(security\.json|overseer\/(collection-map-completed|async_ids)|brokers\/topics)$/
 
 export const solr: Module<SolrCluster> = {
   ownsRecipes: true,
-  skips: (path) => SKIPPED.test(path) || (path.includes('/overseer/collection-map-failure/') && 'stat'),
+  skips(path) {
+    if (SKIPPED.test(path)) return true
+    return path.includes('/overseer/collection-map-failure/') ? 'stat' : false
+  },
   find(survey, report) {
     noteCollectionAt(survey.root, report)
     const parents = [...survey.parentsOf('live_nodes'), ...survey.parentsOf('overseer_elect')]
@@ -52,17 +55,18 @@ export const solr: Module<SolrCluster> = {
   },
   summarize({ liveNodes, overseer, collections }) {
     const nodes = liveNodes === null ? 'live nodes unknown' : plural(liveNodes.length, 'live node')
-    return [nodes, ...(overseer === null ? ['no overseer'] : []), collectionsText(collections)].join(', ')
+    const overseerText = overseer === null ? ', no overseer' : ''
+    return `${nodes}${overseerText}, ${collectionsText(collections)}`
   },
 }
 
 export function collectionsText(collections: readonly SolrCollection[] | null): string {
   if (collections === null) return 'collections not checked'
   const problemCount = collections.filter(({ problem }) => problem !== null).length
-  const unchecked = collections.filter(({ problem, health }) => problem === null && health === null).length
+  const uncheckedCount = collections.filter(({ problem, health }) => problem === null && health === null).length
   const parts = [plural(collections.length, 'collection')]
   if (problemCount > 0) parts.push(`${problemCount} with problems`)
-  if (unchecked > 0) parts.push(`${unchecked} not checked`)
+  if (uncheckedCount > 0) parts.push(`${uncheckedCount} not checked`)
   return parts.join(', ')
 }
 
@@ -75,26 +79,46 @@ function noteCollectionAt(root: TreeNode, report: Report): void {
 }
 
 async function readCluster(root: TreeNode, context: Context): Promise<SolrCluster> {
-  const live = liveNodesOf(root)
-  checkLiveNodes(root, live, context)
-  const { requests, ...overseer } = await readOverseer(root, live, context)
-  const collections = await readCollections({ root, live, requests }, context)
-  const offlineReplicas = (collections ?? [])
+  const liveNodes = liveNodesOf(root)
+  checkLiveNodes(root, liveNodes, context)
+  const { requests, ...overseer } = await readOverseer(root, liveNodes, context)
+  const collections = await readCollections({ root, live: liveNodes, requests }, context)
+  const downNodes = checkDownNodes(root, collections ?? [], liveNodes, context)
+  return {
+    path: root.path,
+    liveNodes: liveNodes === null ? null : [...liveNodes.names],
+    downNodes,
+    ...overseer,
+    collections,
+  }
+}
+
+/** Reports and returns the nodes that have replicas and are not live. */
+function checkDownNodes(
+  root: TreeNode,
+  collections: readonly SolrCollection[],
+  liveNodes: LiveNodes | null,
+  context: Context,
+): string[] {
+  const offlineReplicas = collections
     .flatMap(({ shards }) => shards ?? [])
     .flatMap(({ state, replicas }) => (state === 'active' ? replicas : []))
-    .filter(({ node }) => live?.names.has(node) === false)
-  const down = [...groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => compareText(a, b))
-  for (const [node, { length }] of live?.names.size === 0 ? [] : down) {
+    .filter(({ node }) => liveNodes?.names.has(node) === false)
+  const replicasByNode = [...groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => compareText(a, b))
+  const downNodes = replicasByNode.map(([node]) => node)
+  // A cluster without any live node has one finding for all of them.
+  if (liveNodes?.names.size === 0) return downNodes
+
+  for (const [node, { length }] of replicasByNode) {
     const message = `node ${node} is not live and has ${plural(length, 'replica')}`
     context.report.add('solr.node-down', 'warning', message, { path: root.path, evidence: { node, replicas: length } })
   }
-  const downNodes = down.map(([node]) => node)
-  return { path: root.path, liveNodes: live && [...live.names], downNodes, ...overseer, collections }
+  return downNodes
 }
 
-function checkLiveNodes(root: TreeNode, live: LiveNodes | null, { report }: Context): void {
+function checkLiveNodes(root: TreeNode, liveNodes: LiveNodes | null, { report }: Context): void {
   const { path } = root
-  if (live?.names.size === 0) {
+  if (liveNodes?.names.size === 0) {
     report.add('solr.no-live-nodes', 'error', `the Solr cluster at ${path} has no live node`, { path })
   }
   for (const node of root.child('live_nodes')?.sortedChildren() ?? []) {

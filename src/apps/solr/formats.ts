@@ -2,13 +2,18 @@
 import { inflateSync } from 'node:zlib'
 import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
-import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
+import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../format.ts'
 import { compareText } from '../node.ts'
 import type { SolrReplica } from './shard.ts'
 
 export interface StoredReplica extends Pick<SolrReplica, 'name' | 'core' | 'node' | 'type'> {
   readonly state: string
   readonly leader: boolean
+}
+
+interface RoutingRule {
+  readonly target: string
+  readonly expiresMs: number
 }
 
 export interface StoredShard {
@@ -19,7 +24,7 @@ export interface StoredShard {
   readonly replicas: readonly StoredReplica[]
   /** When the shard entered its state, if Solr has recorded that. */
   readonly stateSinceMs: number | null
-  readonly routingRules: readonly { readonly target: string; readonly expiresMs: number }[]
+  readonly routingRules: readonly RoutingRule[]
 }
 
 export interface StoredCollection {
@@ -31,6 +36,8 @@ export interface StoredCollection {
 }
 
 const MAX_STATE_BYTES = 128 * 2 ** 20
+const NANOSECONDS_PER_MS = 1e6
+const HASH_RANGE = /^([0-9a-f]{1,8})-([0-9a-f]{1,8})$/
 const ZLIB_HEADER = 0x78
 
 /** A state.json has one collection. The clusterstate.json of Solr 8 and older has any number, and can be empty. */
@@ -38,14 +45,8 @@ export const STATE: Format<ReadonlyMap<string, StoredCollection>> = {
   name: "Solr's collection state as JSON, plain or compressed with zlib",
   parse(bytes) {
     const json = bytes.length === 0 ? {} : jsonObject(decompressed(bytes))
-    const collections = entriesOf(json, (name, value) => {
-      const shards = entriesOf(value.shards, parseShard)
-      const perReplicaState = isTrue(value.perReplicaState)
-      const configName = stringOrNull(value.configName)
-      const readOnly = isTrue(value.readOnly)
-      return shards && ([name, { configName, perReplicaState, readOnly, shards }] as const)
-    })
-    return collections && new Map(collections)
+    const collections = entriesOf(json, parseCollection)
+    return collections === null ? null : new Map(collections)
   },
 }
 
@@ -55,18 +56,38 @@ function decompressed(bytes: Uint8Array): Uint8Array {
   return attempt(() => inflateSync(bytes, { maxOutputLength: MAX_STATE_BYTES })) ?? bytes
 }
 
+function parseCollection(name: string, json: JsonObject): [name: string, collection: StoredCollection] | null {
+  const shards = entriesOf(json.shards, parseShard)
+  if (shards === null) return null
+  const configName = stringOrNull(json.configName)
+  return [name, { configName, perReplicaState: isTrue(json.perReplicaState), readOnly: isTrue(json.readOnly), shards }]
+}
+
 function parseShard(name: string, shard: JsonObject): StoredShard | null {
   const replicas = entriesOf(shard.replicas ?? {}, parseReplica)
-  const [, from, to] = /^([0-9a-f]{1,8})-([0-9a-f]{1,8})$/.exec(stringOrNull(shard.range) ?? '') ?? []
-  const range = from === undefined ? null : ([Number.parseInt(from, 16) | 0, Number.parseInt(to!, 16) | 0] as const)
-  const stateSinceMs = Number(stringOrNull(shard.stateTimestamp)) / 1e6 || null
-  const routingRules = entriesOf(shard.routingRules ?? {}, (_, { targetCollection: target, expireAt }) =>
-    typeof target === 'string'
-      ? { target, expiresMs: Number(stringOrNull(expireAt) ?? integerOrNull(expireAt)) }
-      : null,
-  )
+  const routingRules = entriesOf(shard.routingRules ?? {}, (_key, rule) => parseRoutingRule(rule))
+  if (replicas === null || routingRules === null) return null
+
   const state = stringOrNull(shard.state) ?? 'active'
-  return replicas && routingRules && { name, state, range, replicas, stateSinceMs, routingRules }
+  const stateSinceMs = parseTimestampMs(shard.stateTimestamp)
+  return { name, state, range: parseRange(shard.range), replicas, stateSinceMs, routingRules }
+}
+
+function parseRange(value: unknown): StoredShard['range'] {
+  const [, from, to] = HASH_RANGE.exec(stringOrNull(value) ?? '') ?? []
+  if (from === undefined || to === undefined) return null
+  const signedHash = (hex: string): number => Number.parseInt(hex, 16) | 0
+  return [signedHash(from), signedHash(to)]
+}
+
+function parseTimestampMs(nanoseconds: unknown): number | null {
+  const ms = Number(stringOrNull(nanoseconds)) / NANOSECONDS_PER_MS
+  return Number.isNaN(ms) || ms === 0 ? null : ms
+}
+
+function parseRoutingRule({ targetCollection: target, expireAt }: JsonObject): RoutingRule | null {
+  if (typeof target !== 'string') return null
+  return { target, expiresMs: Number(stringOrNull(expireAt) ?? integerOrNull(expireAt)) }
 }
 
 function parseReplica(name: string, { core, node_name: node, type, state, leader }: JsonObject): StoredReplica | null {
@@ -98,6 +119,7 @@ function isTrue(value: unknown): boolean {
   return value === true || value === 'true'
 }
 
+/** REPLICA:VERSION:STATE, and :L for the leader. */
 const PER_REPLICA_STATE = /^([^:]+):(\d+):([ADRF])(:L)?$/
 const STATE_NAMES: Readonly<Record<string, string>> = { A: 'active', D: 'down', R: 'recovering', F: 'recovery_failed' }
 

@@ -1,7 +1,8 @@
 /* Trackers for Solr's shard leaders, overseer, nodes and replicas. */
+
 import { baseName, childPath, parentPath } from '../../support/znode-path.ts'
 import { markedBy, type Occupant, singleZnodeTracker, type TrackedNode, type Tracker } from '../history/tracker.ts'
-import { currentShards, LEADER, OVERSEER, STATE } from './formats.ts'
+import { currentShards, LEADER, OVERSEER, STATE, type StoredShard } from './formats.ts'
 
 const SHARD_LEADER = /\/collections\/[^/]+\/leaders\/[^/]+\/leader$/
 const STATE_FILE = /^(.*\/collections\/[^/]+\/state\.json)(?:\/[^/]+)?$/
@@ -17,7 +18,7 @@ export function solrTrackers(): readonly Tracker[] {
     part: (path) => baseName(parentPath(path)),
     holderName(data) {
       const leader = LEADER.parse(data)
-      return leader && `${leader.replica ?? leader.core} on ${leader.node}`
+      return leader === null ? null : `${leader.replica ?? leader.core} on ${leader.node}`
     },
   })
   const overseer = singleZnodeTracker({
@@ -48,10 +49,10 @@ function rootOf(group: string): string {
 
 /** A replica is present while it is active on a live node. A node that is killed does not update state.json. */
 function replicaTracker(): Tracker {
-  const parsed = new WeakMap<TrackedNode, ReturnType<typeof STATE.parse>>()
+  const statesByFile = new WeakMap<TrackedNode, ReturnType<typeof STATE.parse>>()
   return {
     groupOf(path, isEphemeral) {
-      if (isEphemeral) return isLiveNode(path, true) ? parentPath(path) : undefined
+      if (isEphemeral) return isLiveNode(path, isEphemeral) ? parentPath(path) : undefined
       if (path.endsWith(LEGACY_FILE)) return path
       return path.includes('/state.json') ? STATE_FILE.exec(path)?.[1] : undefined
     },
@@ -62,33 +63,34 @@ function replicaTracker(): Tracker {
     occupants(group, nodes, nodesOf): readonly Occupant[] {
       const file = nodes.find(({ path }) => path === group)
       if (!file?.data) return []
-      if (!parsed.has(file)) parsed.set(file, STATE.parse(file.data))
+      if (!statesByFile.has(file)) statesByFile.set(file, STATE.parse(file.data))
       const root = rootOf(group)
-      const liveNodes = childPath(root, 'live_nodes')
+      const liveNodesPath = childPath(root, 'live_nodes')
       const children = nodes.map(({ path }) => baseName(path))
-      return [...(parsed.get(file) ?? [])].flatMap(([collection, stored]) => {
-        const path = childPath(root, `collections/${collection}`)
-        return currentShards(stored, children).flatMap(({ name: part, replicas }) =>
-          replicas.flatMap(({ name, node, state }): readonly Occupant[] => {
-            const host = state === 'active' ? nodesOf(liveNodes)?.get(`${liveNodes}/${node}`) : undefined
-            if (host === undefined) return []
-            const replicaNode = { ...host, path: `${path}/${part}/${name}` }
-            const holderName = `${name} on ${node}`
-            return [
-              {
-                kind: 'solr',
-                path,
-                part,
-                role: 'replica',
-                node: replicaNode,
-                who: holderName,
-                waiting: false,
-                derived: true,
-              },
-            ]
-          }),
-        )
+      const liveNodeOf = (name: string) => nodesOf(liveNodesPath)?.get(`${liveNodesPath}/${name}`)
+      const collections = [...(statesByFile.get(file) ?? [])]
+      return collections.flatMap(([name, collection]) => {
+        const path = childPath(root, `collections/${name}`)
+        return currentShards(collection, children).flatMap((shard) => activeReplicas(path, shard, liveNodeOf))
       })
     },
   }
+}
+
+/** `path` is that of the shard's collection. */
+function activeReplicas(
+  path: string,
+  { name: part, replicas }: StoredShard,
+  liveNodeOf: (name: string) => TrackedNode | undefined,
+): Occupant[] {
+  const occupants: Occupant[] = []
+  for (const replica of replicas) {
+    const liveNode = replica.state === 'active' ? liveNodeOf(replica.node) : undefined
+    if (liveNode === undefined) continue
+    // A replica has no znode, so that of its live node stands in, under a path that is unique to the replica.
+    const node = { ...liveNode, path: `${path}/${part}/${replica.name}` }
+    const who = `${replica.name} on ${replica.node}`
+    occupants.push({ kind: 'solr', path, part, role: 'replica', node, who, waiting: false, derived: true })
+  }
+  return occupants
 }

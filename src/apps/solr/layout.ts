@@ -1,5 +1,7 @@
 /* Helpers shared by the Solr checks: the live nodes, and access to znodes that may be unreadable. */
-import { ageOf, type Context } from '../application.ts'
+
+import { ageOf, type Context, readParsed } from '../application.ts'
+import type { Format } from '../format.ts'
 import { compareText, type TreeNode } from '../node.ts'
 import { parseElectionName } from './formats.ts'
 
@@ -12,6 +14,16 @@ export function descendant(start: TreeNode, ...names: readonly string[]): TreeNo
     if (node === undefined) return undefined
   }
   return node.unreadable ? null : node
+}
+
+/** Parses the value of a result of `descendant`. A missing or unreadable znode stays undefined or null. */
+export function readDescendant<T>(
+  node: TreeNode | null | undefined,
+  format: Format<T>,
+  context: Context,
+): Promise<T | null | undefined> | null | undefined {
+  if (node === undefined || node === null) return node
+  return readParsed(context, node.path, format)
 }
 
 export interface LiveNodes {
@@ -41,8 +53,8 @@ export interface Candidate {
 export function candidatesOf(election: TreeNode | null | undefined): readonly Candidate[] {
   return [...(election?.children() ?? [])]
     .flatMap((node) => {
-      const parsed = parseElectionName(node.name)
-      return parsed === null ? [] : [{ node, name: parsed.candidate, sequence: parsed.sequence }]
+      const electionName = parseElectionName(node.name)
+      return electionName === null ? [] : [{ node, name: electionName.candidate, sequence: electionName.sequence }]
     })
     .sort((a, b) => a.sequence - b.sequence || compareText(a.node.name, b.node.name))
 }
@@ -53,10 +65,10 @@ const STARTUP_MS = 180_000
 /** The first candidate that no live node owns, if it blocks the election now or will once it reaches the head. */
 export function blockerOf(
   candidates: readonly Candidate[],
-  live: LiveNodes | null,
+  liveNodes: LiveNodes | null,
   context: Context,
 ): Candidate | undefined {
-  const sessions = live?.sessions
+  const sessions = liveNodes?.sessions
   if (!sessions) return undefined
   return candidates.find(({ node }, index) => {
     if (node.unreadable || sessions.has(node.session)) return false

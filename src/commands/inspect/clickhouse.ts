@@ -1,5 +1,5 @@
+import type { Database } from '../../apps/clickhouse/database.ts'
 import type { DdlQueue } from '../../apps/clickhouse/ddl.ts'
-import type { Database } from '../../apps/clickhouse/module.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
@@ -29,13 +29,12 @@ export default class InspectClickHouse extends InspectCommand {
     this.show(result, CLICKHOUSE_VIEW)
     const { entries } = result
     const tables = entries.filter((entry) => entry.kind === 'table')
+    const databases = entries.filter((entry) => entry.kind === 'database')
+    const ddlQueues = entries.filter((entry) => entry.kind === 'ddl-queue')
+
+    // In the JSON document, the two further lists follow the tables, and precede the history and the findings.
     const { history, findings, ...head } = withList('tables', { ...result, entries: tables })
-    return {
-      ...head,
-      databases: entries.filter((entry) => entry.kind === 'database'),
-      ddlQueues: entries.filter((entry) => entry.kind === 'ddl-queue'),
-      ...(history && { history }),
-      findings,
-    }
+    const lists = { ...head, databases, ddlQueues }
+    return history ? { ...lists, history, findings } : { ...lists, findings }
   }
 }

@@ -2,7 +2,8 @@
 
 import type { Application } from '../../apps/application.ts'
 import { compareText, type Size, type TreeNode } from '../../apps/node.ts'
-import { type Report, shell } from '../../apps/report.ts'
+import { shell } from '../../apps/quoting.ts'
+import type { Report } from '../../apps/report.ts'
 import { plural } from '../../support/plural.ts'
 import { isWithin } from '../../support/znode-path.ts'
 

@@ -1,6 +1,7 @@
+import type { Database } from '../../apps/clickhouse/database.ts'
 import type { DdlQueue } from '../../apps/clickhouse/ddl.ts'
 import { entriesText } from '../../apps/clickhouse/formats.ts'
-import type { ClickHouseEntry, Database } from '../../apps/clickhouse/module.ts'
+import type { ClickHouseEntry } from '../../apps/clickhouse/module.ts'
 import type { Replica } from '../../apps/clickhouse/replica.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
 import { groupBy } from '../../support/group.ts'

@@ -1,6 +1,6 @@
 import { collectionsText, type SolrCluster } from '../../apps/solr/cluster.ts'
 import type { SolrCollection } from '../../apps/solr/collections.ts'
-import type { OverseerQueue } from '../../apps/solr/overseer.ts'
+import type { OverseerQueue } from '../../apps/solr/overseer-queues.ts'
 import type { SolrShard } from '../../apps/solr/shard.ts'
 import { countOf } from '../common/amounts.ts'
 import { ageText, blockView, firstRows, listRow, MAX_ROWS, type Rows, sinceText, type View } from './common.ts'
