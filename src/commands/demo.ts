@@ -2,6 +2,9 @@ import { ZkopsCommand } from '../cli/base-command.ts'
 import { type DemoResult, runDemo } from '../operations/demo/demo.ts'
 import { demoEndText, demoStepText } from '../render/demo/demo.ts'
 
+const STDOUT_FD = 1
+const STDERR_FD = 2
+
 export default class Demo extends ZkopsCommand {
   static override summary = 'Run a demo of zkops on sample files and a real ensemble.'
   static override description =
@@ -17,7 +20,7 @@ export default class Demo extends ZkopsCommand {
     const { style } = this.stdoutTerminal
     const result = await runDemo({
       root: this.config.root,
-      outputTo: this.jsonEnabled() ? 2 : 1,
+      outputTo: this.jsonEnabled() ? STDERR_FD : STDOUT_FD,
       signal: this.signal,
       onStep: (step) => {
         this.print(demoStepText(step, style))

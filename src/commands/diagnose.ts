@@ -73,7 +73,8 @@ export default class Diagnose extends ZkopsCommand {
     const live = { ...liveOptions({ ...flags, config: undefined }), state: flags.state }
     const paths = [...(argv as string[])]
     const evidence = flags.collect ? 'hosts' : await defaultEvidence(paths, live)
-    if (evidence !== 'hosts' && (flags.since ?? flags.save) !== undefined) {
+    const hasCollectFlag = flags.since !== undefined || flags.save !== undefined
+    if (evidence !== 'hosts' && hasCollectFlag) {
       throw new ZkopsError('usage', `--${flags.since ? 'since' : 'save'} requires --collect`)
     }
 

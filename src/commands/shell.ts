@@ -36,7 +36,7 @@ export default class Shell extends ShellCommand {
 
   private session: ShellSession | undefined
   /** Every command gets these flags. */
-  private inherited: readonly Token[] = []
+  private inheritedFlags: readonly Token[] = []
   private readonly position = navigation(() => this.session!.tree, SHELL_VERBS, ZKCLI_SYNTAX)
 
   async run(): Promise<void> {
@@ -54,30 +54,30 @@ export default class Shell extends ShellCommand {
   /** If this fails, the shell keeps its session. */
   private async connect(argv: readonly string[]): Promise<void> {
     const { flags } = await this.parse(Shell, [...argv])
-    const previous = this.session
+    const previousSession = this.session
     this.session = await openShellSession(liveOptions(flags), liveContext(this.signal))
-    this.inherited = tokenize('shell', { ...Shell.baseFlags, ...Shell.flags }, argv)
-    await previous?.close()
+    this.inheritedFlags = tokenize('shell', { ...Shell.baseFlags, ...Shell.flags }, argv)
+    await previousSession?.close()
   }
 
   private reconnect(isReplaced: (flag: string) => boolean, ...flags: readonly string[]): Promise<void> {
-    return this.connect([...wordsOf(this.inherited.filter(({ flag = '' }) => !isReplaced(flag))), ...flags])
+    return this.connect([...wordsOf(this.inheritedFlags.filter(({ flag = '' }) => !isReplaced(flag))), ...flags])
   }
 
   private async evaluate(words: readonly string[], signal: AbortSignal): Promise<void> {
-    const [verb, first, second] = words
-    if (verb === 'help' && first === undefined) return this.output.write(SHELL_HELP)
+    const [verb, firstArg, secondArg] = words
+    if (verb === 'help' && firstArg === undefined) return this.output.write(SHELL_HELP)
     if (verb === 'version') return this.output.write(`zkops ${this.config.version}\n`)
     if (verb === 'whoami') {
       const identities = await this.session!.identities()
       return this.output.write(identities.map((name) => `${printable(name)}\n`).join(''))
     }
-    if (verb === 'addauth') return this.logIn(first, second)
-    if (verb === 'connect' && first !== undefined) {
-      await this.reconnect(belongsToOldTarget, `--connect=${first}`)
+    if (verb === 'addauth') return this.logIn(firstArg, secondArg)
+    if (verb === 'connect' && firstArg !== undefined) {
+      await this.reconnect(belongsToOldTarget, `--connect=${firstArg}`)
       return this.position.cd('/')
     }
-    const line = await shellLine(words, { cwd: this.position.path(), flags: this.inherited }, this.program)
+    const line = await shellLine(words, { cwd: this.position.path(), flags: this.inheritedFlags }, this.program)
     const command = await this.program.create(line)
     await command.runInShell(signal)
   }
@@ -85,7 +85,7 @@ export default class Shell extends ShellCommand {
   private async logIn(scheme: string | undefined, credentials = ''): Promise<void> {
     const [, user, password] = /^([^:]+)(?::(.*))?$/s.exec(credentials) ?? []
     if (user === undefined) throw new ZkopsError('usage', 'expected "addauth digest USER[:PASSWORD]"')
-    // A watch opens a session of its own, and finds the password there.
+    // A watch opens a session of its own, and reads the password from the environment.
     process.env.ZKOPS_PASSWORD =
       password ?? (await liveContext(this.signal).prompt(`Password for ${printable(user)}: `))
     await this.reconnect(isLoginFlag, `--auth-user=${user}`, `--auth-scheme=${scheme}`)

@@ -50,8 +50,8 @@ export default class BackupArchive extends StreamCommand {
   protected override followsFiles = true
 
   async run(): Promise<void> {
-    const { args, flags: typed } = await this.parse(BackupArchive)
-    const flags = await withDefaultInput(typed, [args.directory], 'files')
+    const { args, flags: typedFlags } = await this.parse(BackupArchive)
+    const flags = await withDefaultInput(typedFlags, [args.directory], 'files')
     if ('member' in flags) {
       throw new ZkopsError('usage', 'backup archive follows the files of this host, as this user', {
         hint: 'Run it on the member, with its data directory. From elsewhere, schedule "zkops backup create".',

@@ -66,10 +66,11 @@ export default class BackupCreate extends ZkopsCommand {
     const { findings } = result
     // A scheduled job discards stdout, so failures and forks go to stderr. Other warnings would repeat at every run.
     const needsAttention = hasError(findings) || findings.some(({ code }) => code === 'backup.new-timeline')
-    const urgent = needsAttention && !this.jsonEnabled() ? findings.filter(({ severity }) => severity !== 'info') : []
-    const rest = findings.filter((finding) => !urgent.includes(finding))
-    this.print(createText({ ...result, findings: rest }, this.stdoutTerminal.style))
-    this.reportAfterOutput(urgent)
+    const urgentFindings =
+      needsAttention && !this.jsonEnabled() ? findings.filter(({ severity }) => severity !== 'info') : []
+    const otherFindings = findings.filter((finding) => !urgentFindings.includes(finding))
+    this.print(createText({ ...result, findings: otherFindings }, this.stdoutTerminal.style))
+    this.reportAfterOutput(urgentFindings)
     if (hasError(findings)) process.exitCode = ExitCode.Findings
     return result
   }

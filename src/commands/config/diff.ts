@@ -54,7 +54,8 @@ export default class ConfigDiff extends ZkopsCommand {
 
   private compare(a: string, b: string | undefined, flags: CompareFlags): DiffResult | Promise<DiffResult> {
     const { live: member, zookeeper, timeout: timeoutMs } = flags
-    if ((member === undefined) === (b === undefined)) {
+    const hasBothOrNeither = (member === undefined) === (b === undefined)
+    if (hasBothOrNeither) {
       throw new ZkopsError(
         'usage',
         'nothing to compare with: pass either a second configuration or --live, but not both',

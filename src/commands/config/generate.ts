@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { REPO } from '../../cli/flags/backup.ts'
-import { zookeeperRelease } from '../../cli/flags/common.ts'
+import { type FlagValues, zookeeperRelease } from '../../cli/flags/common.ts'
 import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'
 import { INSTALL, installOptions } from '../../cli/flags/install.ts'
 import { askSecret } from '../../cli/terminal/ask-secret.ts'
@@ -88,27 +88,22 @@ export default class ConfigGenerate extends ChangeCommand {
       acceptUnsafe: flags.accept === 'unsafe',
       backup: flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] },
       mailTo: flags['mail-to'],
-      facts: {
-        ramBytes: flags.ram,
-        cores: flags.cores,
-        sessions: flags.sessions,
-        watches: flags.watches,
-        logDevice: flags['log-device'],
-        logDeviceBytes: flags['log-device-size'],
-        dataBytes: flags['data-size'],
-        writesPerSecond: flags['write-rate'],
-        roundTripMs: flags['round-trip'],
-      },
+      facts: factsOf(flags),
     }
 
-    const reading = { location: flags['from-data'], logDir: flags['from-logs'], juteMaxbuffer: limit, ...this.context }
-    const planInstalled = async (resolved: GenerateOptions) => {
+    const dataSource = {
+      location: flags['from-data'],
+      logDir: flags['from-logs'],
+      juteMaxbuffer: limit,
+      ...this.context,
+    }
+    const planInstalled = async (resolvedOptions: GenerateOptions) => {
       const installer = await import('../../operations/install/generate.ts')
-      return installer.planInstalled(resolved, installOptions(flags, this.context)!)
+      return installer.planInstalled(resolvedOptions, installOptions(flags, this.context)!)
     }
     const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(
       options,
-      reading,
+      dataSource,
       install ? planInstalled : undefined,
     )
 
@@ -118,6 +113,21 @@ export default class ConfigGenerate extends ChangeCommand {
     const plan = this.jsonEnabled() || install ? change.plan : groupedPlan(change.plan, flags.output!, style)
     const result = await this.change({ ...change, plan }, flags)
     this.print(nextStepsText(next, isUpdate))
-    return { ...result, next, ...(flags.explain ? { members, evidence } : {}) }
+    return flags.explain ? { ...result, next, members, evidence } : { ...result, next }
+  }
+}
+
+/** The machine and the load, as far as the flags describe them. */
+function factsOf(flags: FlagValues<typeof ConfigGenerate.flags>): GenerateOptions['facts'] {
+  return {
+    ramBytes: flags.ram,
+    cores: flags.cores,
+    sessions: flags.sessions,
+    watches: flags.watches,
+    logDevice: flags['log-device'],
+    logDeviceBytes: flags['log-device-size'],
+    dataBytes: flags['data-size'],
+    writesPerSecond: flags['write-rate'],
+    roundTripMs: flags['round-trip'],
   }
 }

@@ -97,7 +97,7 @@ export default class ConfigJoiner extends ChangeCommand {
 /** The printed commands name an inventory that was found, because they may be run in another directory. */
 async function defaultTarget(flags: FlagValues<typeof RUNNING>): Promise<LiveOptions> {
   const live = liveOptions(flags)
-  if ((flags.ensemble ?? flags.connect ?? flags.inventory) !== undefined) return live
+  if ([flags.ensemble, flags.connect, flags.inventory].some((target) => target !== undefined)) return live
   const { source } = await findServers(live).catch((error) => {
     if (!isNoTarget(error)) throw error
     throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {

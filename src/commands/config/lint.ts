@@ -48,15 +48,19 @@ export default class ConfigLint extends ZkopsCommand {
   }
 
   async run(): Promise<LintResult> {
-    const { argv, flags: typed } = await this.parse(ConfigLint)
-    const inputFlags = { ...typed, config: undefined }
+    const { argv, flags: typedFlags } = await this.parse(ConfigLint)
+    const inputFlags = { ...typedFlags, config: undefined }
     // Like --ensemble, the address of another host selects all members, so that their differences are found.
-    const namesOtherHost = isHostAddress(typed.connect) && parseHostAddress(typed.connect!).scheme !== 'local'
+    const namesOtherHost = isHostAddress(typedFlags.connect) && parseHostAddress(typedFlags.connect!).scheme !== 'local'
     const flags = namesOtherHost ? inputFlags : await withDefaultInput(inputFlags, argv as string[], 'files')
     const paths = flags.config === undefined ? (argv as string[]) : [flags.config]
     const members = lintedMembers(paths, flags)
-    const running = runningOptions(flags) ?? (members && { sudo: flags.sudo, timeoutMs: flags.timeout })
-    const isLive = flags.live || running !== undefined
+
+    // Members whose files are linted are also queried, but they have to respond only with --live.
+    const memberTarget = members === undefined ? undefined : { sudo: flags.sudo, timeoutMs: flags.timeout }
+    const liveTarget = runningOptions(flags) ?? memberTarget
+    const isLive = flags.live || liveTarget !== undefined
+    const isOptional = members === undefined ? undefined : !flags.live
     const result = await lintConfigs({
       paths,
       members,
@@ -65,7 +69,7 @@ export default class ConfigLint extends ZkopsCommand {
       user: flags.user,
       resolve: flags.resolve,
       detect: flags.detect,
-      live: isLive ? { options: running, timeoutMs: flags.timeout, isOptional: members && !flags.live } : undefined,
+      live: isLive ? { options: liveTarget, timeoutMs: flags.timeout, isOptional } : undefined,
       ignore: flags.ignore,
       signal: this.signal,
     })

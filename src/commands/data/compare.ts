@@ -32,7 +32,8 @@ export default class DataCompare extends ZkopsCommand {
 
   async run(): Promise<CompareDataResult> {
     const { argv, flags } = await this.parse(DataCompare)
-    const connect = flags.connect ?? (argv.length === 0 && process.env.ZKOPS_CONNECT ? addressOf(flags) : undefined)
+    const usesEnvironment = flags.connect === undefined && argv.length === 0 && Boolean(process.env.ZKOPS_CONNECT)
+    const connect = usesEnvironment ? addressOf(flags) : flags.connect
     const result = await compareData({
       ...multiInputOf(argv, { ...flags, connect }),
       trees: flags.trees,

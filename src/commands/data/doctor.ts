@@ -37,8 +37,8 @@ export default class DataDoctor extends ZkopsCommand {
   }
 
   async run(): Promise<DoctorResult> {
-    const { args, flags: typed } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
-    const flags = await withDefaultInput(typed, [args.directory, swallowedPath(typed)], 'files')
+    const { args, flags: typedFlags } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
+    const flags = await withDefaultInput(typedFlags, [args.directory, swallowedPath(typedFlags)], 'files')
     if (flags.member === undefined) requireLocalPaths(flags, [args.directory, flags.config])
     const member = await memberToExamine(this.input(flags), args.directory)
     const result = await diagnose({

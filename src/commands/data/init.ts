@@ -35,18 +35,14 @@ export default class DataInit extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags: typed } = await this.parse(DataInit)
-    const flags = await withDefaultInput(typed, [args.target], 'member')
+    const { args, flags: typedFlags } = await this.parse(DataInit)
+    const flags = await withDefaultInput(typedFlags, [args.target], 'member')
     const { config, myid = flags.member, role } = flags
     if (myid === undefined) {
       throw new ZkopsError('usage', 'missing required flag --myid, or --member', { missing: 'argument' })
     }
-    const member = memberRequest(flags, [
-      args.target,
-      config,
-      flags['log-dir'],
-      myid === flags.member ? undefined : `--myid ${myid}`,
-    ])
+    const conflictingMyid = myid === flags.member ? undefined : `--myid ${myid}`
+    const member = memberRequest(flags, [args.target, config, flags['log-dir'], conflictingMyid])
     if (member !== undefined) {
       const { changeOnPods, planOnMember, initJob } = await import('../../operations/member/jobs.ts')
       const job = initJob(role)

@@ -27,16 +27,16 @@ export default class DataLs extends ZkopsCommand {
 
   async run(): Promise<DataLsResult> {
     const { args, flags } = await this.parse(DataLs)
-    let free: FreeSpace = {}
+    let freeSpace: FreeSpace = {}
     const result = await listData({
       directory: args.directory,
       verify: flags.verify,
       ...this.input(flags),
-      onFreeSpace: (found) => {
-        free = found
+      onFreeSpace: (measurement) => {
+        freeSpace = measurement
       },
     })
     process.exitCode = exitCodeOfFindings(result.findings)
-    return this.present(result, (listing, style) => dataLsText(listing, style, free))
+    return this.present(result, (listing, style) => dataLsText(listing, style, freeSpace))
   }
 }

@@ -38,9 +38,11 @@ export default class DataPurge extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags: typed } = await this.parse(DataPurge)
-    const flags = await withDefaultInput(typed, [args.directory], 'files')
-    const hasDefaultRetention = (args.directory ?? typed.config ?? typed.member) === undefined
+    const { args, flags: typedFlags } = await this.parse(DataPurge)
+    const flags = await withDefaultInput(typedFlags, [args.directory], 'files')
+    const hasDefaultRetention = [args.directory, typedFlags.config, typedFlags.member].every(
+      (target) => target === undefined,
+    )
     const options = {
       directory: args.directory,
       keep: flags.keep,
@@ -50,18 +52,21 @@ export default class DataPurge extends ChangeCommand {
     }
 
     const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']])
-    const flagBlocked = (change: PurgeChange): PurgeChange => {
+    const setExitCodeIfBlocked = (change: PurgeChange): PurgeChange => {
       if (change.blocked) process.exitCode = ExitCode.Findings
       return change
     }
-    if (member === undefined) return this.change(checkCaller(flagBlocked(await planPurge(options))), flags)
+    if (member === undefined) {
+      const change = setExitCodeIfBlocked(await planPurge(options))
+      return this.change(checkCaller(change), flags)
+    }
 
     const { planMemberPurge } = await import('../../operations/member/purge.ts')
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const request = { ...member, ...this.context, hold: flags.hold === true }
     const dialog = this.podDialog(flags)
     return changeOnPods('data purge', request, dialog, (use) =>
-      planMemberPurge(request, options).then(flagBlocked).then(use),
+      planMemberPurge(request, options).then(setExitCodeIfBlocked).then(use),
     )
   }
 }

@@ -38,18 +38,21 @@ export default class DataRepair extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags: typed } = await this.parse(DataRepair, expandJvmFlags(this.argv))
-    const flags = await withDefaultInput(typed, [args.directory, swallowedPath(typed)], 'member')
+    const { args, flags: typedFlags } = await this.parse(DataRepair, expandJvmFlags(this.argv))
+    const flags = await withDefaultInput(typedFlags, [args.directory, swallowedPath(typedFlags)], 'member')
     const context = { ...liveContext(this.signal), ...this.context }
     const hold = flags.hold === true
 
+    // This is deferred, because the remedy data.save-tree selects its target through `save` instead.
     const subject: RepairRequest['subject'] = () => {
       const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']], { ...RUNNING, ...LOGIN })
-      const options = { ...doctorOptions(member === undefined ? args.directory : '', flags), ...this.context }
+      // A member's directory is found on its host later, so none is required here.
+      const directory = member === undefined ? args.directory : ''
+      const options = { ...doctorOptions(directory, flags), ...this.context }
       if (member !== undefined) {
         return { member: { ...member, ...this.context, hold }, input: this.input(flags), options }
       }
-      const live = runningOptions(flags) && { ...liveOptions(flags), config: undefined }
+      const live = runningOptions(flags) === undefined ? undefined : { ...liveOptions(flags), config: undefined }
       return { path: flags.config ?? args.directory, live, options }
     }
     const request: RepairRequest = {
@@ -64,11 +67,13 @@ export default class DataRepair extends ChangeCommand {
       prompt: context.prompt,
     }
 
-    const selected = flags.remedy === 'data.save-tree' ? undefined : subject()
-    if (selected === undefined || !('member' in selected)) return this.changeFiles(await chooseRepair(request), flags)
+    const repairSubject = flags.remedy === 'data.save-tree' ? undefined : subject()
+    if (repairSubject === undefined || !('member' in repairSubject)) {
+      return this.changeFiles(await chooseRepair(request), flags)
+    }
 
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const dialog = this.podDialog(flags)
-    return changeOnPods('data repair', selected.member, dialog, (use) => chooseRepair(request).then(use))
+    return changeOnPods('data repair', repairSubject.member, dialog, (use) => chooseRepair(request).then(use))
   }
 }

@@ -29,8 +29,8 @@ export default class DataSeed extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags: typed } = await this.parse(DataSeed)
-    const flags = await withDefaultInput(typed, [args.directory], 'member')
+    const { args, flags: typedFlags } = await this.parse(DataSeed)
+    const flags = await withDefaultInput(typedFlags, [args.directory], 'member')
     const { config, zookeeper, 'accept-loss': acceptLoss } = flags
     const member = memberRequest(flags, [args.directory, config, flags['log-dir']])
     if (member !== undefined) {

@@ -36,9 +36,9 @@ export default class DataUndo extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult | UndoListing> {
-    const { argv, flags: typed } = await this.parse(DataUndo)
-    const scope = undoScope(argv as string[], typed)
-    const flags = scope === 'server' ? await withDefaultInput(typed, [], 'member') : typed
+    const { argv, flags: typedFlags } = await this.parse(DataUndo)
+    const scope = undoScope(argv as string[], typedFlags)
+    const flags = scope === 'server' ? await withDefaultInput(typedFlags, [], 'member') : typedFlags
     const undoInput = { args: argv as string[], config: flags.config }
     const context = { ...this.context, hold: flags.hold === true }
     const dialog = this.podDialog(flags)

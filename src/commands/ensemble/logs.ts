@@ -56,6 +56,7 @@ export default class EnsembleLogs extends StreamCommand {
     const { since, follow, level = 'debug', member = [] } = flags
     const { style } = this.stdoutTerminal
     const render = flags.format === 'jsonl' ? serverLineJson : serverLineText
+    const defaultLines = since === undefined ? DEFAULT_LINES : undefined
     await streamLogs({
       live: {
         ensemble: flags.ensemble,
@@ -66,7 +67,7 @@ export default class EnsembleLogs extends StreamCommand {
       },
       ids: [...(argv as string[]).map(parseServerId), ...member],
       sinceMs: since?.timeMs,
-      lines: flags.lines ?? (since === undefined ? DEFAULT_LINES : undefined),
+      lines: flags.lines ?? defaultLines,
       level,
       follow,
       signal: this.signal,

@@ -32,8 +32,8 @@ export default class EpochRepair extends ChangeCommand {
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
-    const { argv, flags: typed } = await this.parse(EpochRepair)
-    const flags = await withDefaultInput(typed, argv as string[], 'member')
+    const { argv, flags: typedFlags } = await this.parse(EpochRepair)
+    const flags = await withDefaultInput(typedFlags, argv as string[], 'member')
     const member = memberRequest(flags, [...(argv as string[]), flags.config, flags['log-dir']?.[0]])
     if (member !== undefined) {
       const { changeOnPods, planOnMember, epochJob } = await import('../../operations/member/jobs.ts')

@@ -20,8 +20,8 @@ export default class EpochShow extends ZkopsCommand {
   static override flags = { ...MULTI_DATA_DIR_FLAGS, ...MEMBERS, 'jute-maxbuffer': juteMaxbuffer }
 
   async run(): Promise<EpochResult> {
-    const { argv, flags: typed } = await this.parse(EpochShow)
-    const flags = await withDefaultInput(typed, argv as string[], 'files')
+    const { argv, flags: typedFlags } = await this.parse(EpochShow)
+    const flags = await withDefaultInput(typedFlags, argv as string[], 'files')
     return this.present(await showEpochs({ ...multiInputOf(argv, flags), ...this.context }), epochText)
   }
 }

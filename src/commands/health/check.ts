@@ -86,6 +86,7 @@ const isMonitor = ({ format }: HealthFlags): boolean => format === 'nagios' || f
 
 function checkOptions(flags: HealthFlags, signal: AbortSignal): Parameters<typeof checkHealth>[0] {
   const { state, local, only = [], skip = [], warn = [], critical = [] } = flags
+  const defaultHoldMs = isMonitor(flags) ? HOLD_MS : 0
   return {
     ...liveOptions(flags),
     only,
@@ -98,13 +99,16 @@ function checkOptions(flags: HealthFlags, signal: AbortSignal): Parameters<typeo
     server: flags.member,
     local,
     backup: flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] },
-    holdMs: flags.hold ?? (isMonitor(flags) ? HOLD_MS : 0),
+    holdMs: flags.hold ?? defaultHoldMs,
     splayMs: flags.splay,
     signal,
   }
 }
 
-/** Identifies the reader of the output. Trying a job's command in a terminal must not take a message from that job. */
+/**
+ * Identifies the reader of the output, because each reader is told of an event separately. A terminal counts as its own
+ * reader, so that trying a job's command by hand does not consume a message meant for the job.
+ */
 function readerOf(flags: HealthFlags): string {
   const job = jobKind(flags)
   if (job === undefined) return 'plain'

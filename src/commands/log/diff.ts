@@ -33,20 +33,23 @@ export default class LogDiff extends ZkopsCommand {
   }
 
   async run(): Promise<CompareLogsResult> {
-    const { args, flags: typed } = await this.parse(LogDiff)
-    const flags = typed.connect === undefined ? typed : await withDefaultInput(typed, [], 'member')
+    const { args, flags: typedFlags } = await this.parse(LogDiff)
+    const flags = typedFlags.connect === undefined ? typedFlags : await withDefaultInput(typedFlags, [], 'member')
     const [a, b] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: true })
     if (a === undefined || b === undefined) {
       throw new ZkopsError('usage', `missing argument ${a ? 'B' : 'A and B'}`, { missing: 'files' })
     }
     const inputOf = (side: Side, data: string | undefined) =>
-      typeof side === 'string' ? { where: side, data } : { where: side.logs, opened: side }
+      isPath(side) ? { where: side, data } : { where: side.logs, opened: side }
     const inputs = [inputOf(a, flags['data-a']), inputOf(b, flags['data-b'])] as const
     const result = await compareLogs(inputs, this.input(flags))
     process.exitCode = exitCode(result)
     return this.present(result, diffText)
   }
 }
+
+/** Otherwise the side is a member, whose files are already open. */
+const isPath = (side: Side): side is string => typeof side === 'string'
 
 function exitCode({ verdict, sides, findings }: CompareLogsResult): number {
   if (sides.some(({ records, tail }) => records === 0 && tail === 'damaged')) return ExitCode.Input

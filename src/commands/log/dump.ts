@@ -51,20 +51,25 @@ export default class LogDump extends StreamCommand {
     if (flags.format !== 'parquet') {
       const renderer = dumpRenderer({ ...options, format: flags.format }, (text) => this.output.write(text))
       // A decoder program or standard input can be slow, so flush after each batch.
-      return this.render(parts, renderer, command !== undefined || argv.includes('-'))
+      return this.render(parts, renderer, { isSlow: command !== undefined || argv.includes('-') })
     }
 
     const { txnParquet } = await import('../../render/log/txn-parquet.ts')
     const { writeParquetFile } = await import('../../datadir/write/parquet-file.ts')
     const rows = await writeParquetFile({ ...parquet!, version: this.config.version }, async (output) => {
       const table = txnParquet(options, output)
-      await this.render(parts, { records: table.add }, false)
+      await this.render(parts, { records: table.add }, { isSlow: false })
       return table.finish()
     })
-    this.print(parquetSummary(parquet!.file, rows, Boolean(process.exitCode)))
+    const hasFailed = Boolean(process.exitCode)
+    this.print(parquetSummary(parquet!.file, rows, hasFailed))
   }
 
-  private async render(parts: ReturnType<typeof dumpLogs>, renderer: DumpRenderer, isSlow: boolean): Promise<void> {
+  private async render(
+    parts: ReturnType<typeof dumpLogs>,
+    renderer: DumpRenderer,
+    { isSlow }: { isSlow: boolean },
+  ): Promise<void> {
     for await (const part of parts) {
       if (part.kind === 'records') {
         renderer.records(part)

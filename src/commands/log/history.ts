@@ -49,7 +49,7 @@ export default class LogHistory extends ZkopsCommand {
 
   async run(): Promise<HistoryJson | undefined> {
     const { argv, args, flags } = await this.parse(LogHistory)
-    const json = this.jsonEnabled()
+    const isJson = this.jsonEnabled()
     const path = parseZnodePath(args.znode)
     const logPaths = argv.slice(1) as string[]
     const logs = await openInput({ ...this.input(flags), logPaths, window: flags, needsState: true }, 'logs')
@@ -58,7 +58,8 @@ export default class LogHistory extends ZkopsCommand {
 
     const options = { format: flags.format, style: this.stdoutTerminal.style, ...valueOptions(flags) }
     const document = historyDocument(path, flags.recursive, options)
-    const write = json ? document.events : historyRenderer(options, (text) => this.output.write(text))
+    const write = isJson ? document.events : historyRenderer(options, (text) => this.output.write(text))
+    const defaultLimit = isJson ? DEFAULT_JSON_LIMIT : undefined
     const parts = logHistory({
       ...logs,
       path,
@@ -67,7 +68,7 @@ export default class LogHistory extends ZkopsCommand {
       audit: flags.audit ?? [],
       data: options.data,
       decode: flags.decode,
-      limit: flags.limit ?? (json ? DEFAULT_JSON_LIMIT : undefined),
+      limit: flags.limit ?? defaultLimit,
     })
 
     for await (const part of parts) {
@@ -76,7 +77,7 @@ export default class LogHistory extends ZkopsCommand {
         continue
       }
       document.end(part)
-      if (!json) this.reportAfterOutput(part.findings)
+      if (!isJson) this.reportAfterOutput(part.findings)
       if (part.kind === 'done') {
         const result = document.result(part)
         return { ...result, findings: [...logs.findings, ...result.findings] }

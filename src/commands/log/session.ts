@@ -58,9 +58,12 @@ export default class LogSession extends ZkopsCommand {
       })
     }
     const id = flags.list ? undefined : parseId(args.session!, 'session id')
-    const logs = await openInput({ ...this.input(flags), logPaths: argv.slice(flags.list ? 0 : 1) as string[] }, 'logs')
+    // With --list, there is no session id before the paths.
+    const logPaths = (flags.list ? argv : argv.slice(1)) as string[]
+    const logs = await openInput({ ...this.input(flags), logPaths }, 'logs')
     this.report(logs.findings)
-    const limit = flags.limit ?? (this.jsonEnabled() ? DEFAULT_JSON_LIMIT : Number.POSITIVE_INFINITY)
+    const defaultLimit = this.jsonEnabled() ? DEFAULT_JSON_LIMIT : Number.POSITIVE_INFINITY
+    const limit = flags.limit ?? defaultLimit
     const { session, ...window } = await resolveSelection({ ...flags, session: id }, logs)
 
     if (session === undefined) return this.showList(await listSessions(logs, window, limit), flags)
@@ -82,10 +85,10 @@ export default class LogSession extends ZkopsCommand {
   ): Promise<SessionJson | undefined> {
     const { format } = flags
     const { style } = this.stdoutTerminal
-    const json = this.jsonEnabled()
+    const isJson = this.jsonEnabled()
     const options = { format, style, ...valueOptions(flags) }
     const document = sessionDocument(options)
-    const write = json ? document.records : dumpRenderer(options, (text) => this.output.write(text)).records
+    const write = isJson ? document.records : dumpRenderer(options, (text) => this.output.write(text)).records
 
     for await (const part of parts) {
       if (part.kind === 'records') {
@@ -94,7 +97,7 @@ export default class LogSession extends ZkopsCommand {
       }
       document.end(part)
       if (part.kind === 'life' && format === 'text') this.print(summaryText(part, style))
-      if (!json) this.reportAfterOutput(part.findings)
+      if (!isJson) this.reportAfterOutput(part.findings)
       if (part.kind === 'end' && !part.readable) process.exitCode = ExitCode.Input
     }
     return document.result()

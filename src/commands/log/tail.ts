@@ -45,9 +45,9 @@ export default class LogTail extends StreamCommand {
   }
 
   async run(): Promise<void> {
-    const { args, flags: typed } = await this.parse(LogTail)
-    this.followsFiles = typed.follow
-    const flags = await withDefaultInput(typed, [args.place], 'files')
+    const { args, flags: typedFlags } = await this.parse(LogTail)
+    this.followsFiles = typedFlags.follow
+    const flags = await withDefaultInput(typedFlags, [args.place], 'files')
     const command = flags['decode-with']
     const decode = command === undefined ? flags.decode : { command }
     const paths = args.place === undefined ? [] : [args.place]

@@ -36,17 +36,18 @@ export default class RecoverApply extends ChangeCommand {
   }
 
   async run(): Promise<(PlanResult | ChangeResult) & { readonly next: readonly string[] }> {
-    const { argv, flags: given } = await this.parse(RecoverApply)
-    const flags = given.install ? given : await withDefaultInput(given, argv as string[], 'files')
+    const { argv, flags: typedFlags } = await this.parse(RecoverApply)
+    const flags = typedFlags.install ? typedFlags : await withDefaultInput(typedFlags, argv as string[], 'files')
     const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
 
     const isOutputConfirmed = flags.output !== undefined && flags.confirm === flags.output
     const needsConfirmation = flags.execute && !flags['dry-run'] && !isOutputConfirmed
+    // The output directory is checked before the slow planning. With --install, only the plan has the text to confirm.
     if (needsConfirmation && !flags.install) requireConfirmation('--execute', flags.confirm, flags.output!)
-    const { change, next, typed } = await prepareRecovery(request, installOptions(flags, this.context))
-    if (needsConfirmation && change.refused === null) requireConfirmation('--execute', flags.confirm, typed)
+    const { change, next, typed: confirmation } = await prepareRecovery(request, installOptions(flags, this.context))
+    if (needsConfirmation && change.refused === null) requireConfirmation('--execute', flags.confirm, confirmation)
 
-    const result = await this.change(change, flags, typed)
+    const result = await this.change(change, flags, confirmation)
     this.print(stepsText('Next steps', next))
     return { ...result, next }
   }

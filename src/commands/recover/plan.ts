@@ -27,8 +27,8 @@ export default class RecoverPlan extends ZkopsCommand {
   static override flags = RECOVER
 
   async run(): Promise<PlanResult & { readonly next: readonly string[] }> {
-    const { argv, flags: given } = await this.parse(RecoverPlan)
-    const flags = given.install ? given : await withDefaultInput(given, argv as string[], 'files')
+    const { argv, flags: typedFlags } = await this.parse(RecoverPlan)
+    const flags = typedFlags.install ? typedFlags : await withDefaultInput(typedFlags, argv as string[], 'files')
     const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
     const { change, next } = await prepareRecovery(request, installOptions(flags, this.context))
     const { plan, refused, findings } = change

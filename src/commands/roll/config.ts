@@ -47,13 +47,13 @@ export default class RollConfig extends OnlineChangeCommand {
   async run(): Promise<RollResult & { readonly files: readonly ConfigDiff[] }> {
     const { args, flags } = await this.parse(RollConfig)
     const jvm = { heap: flags.heap, set: flags['jvm-flag'] ?? [], unset: flags['unset-jvm-flag'] ?? [] }
-    const wanted = configRequest({ path: args.file, set: flags.set ?? [], jvm })
+    const request = configRequest({ path: args.file, set: flags.set ?? [], jvm })
     let files: readonly ConfigDiff[] = []
     const onDiffs = (diffs: readonly ConfigDiff[]): void => {
       files = diffs
     }
     const removesClientPort = flags.set?.includes('clientPort=')
-    const kind = configKind(wanted, onDiffs, { isPreview: flags['dry-run'], removesClientPort })
+    const kind = configKind(request, onDiffs, { isPreview: flags['dry-run'], removesClientPort })
     const change = await prepareRoll(rollOptions(flags), this.context, kind)
     return this.applyPrepared({ change, files }, flags)
   }

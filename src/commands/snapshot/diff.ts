@@ -53,22 +53,24 @@ export default class SnapshotDiff extends ZkopsCommand {
   }
 
   async run(): Promise<DiffSnapshotsResult> {
-    const { args, flags: typed } = await this.parse(SnapshotDiff)
-    const flags = await (typed.connect === undefined
-      ? withDefaultInput(typed, [args.a], 'files')
-      : withDefaultInput(typed, [], 'member'))
+    const { args, flags: typedFlags } = await this.parse(SnapshotDiff)
+    const flags =
+      typedFlags.connect === undefined
+        ? await withDefaultInput(typedFlags, [args.a], 'files')
+        : await withDefaultInput(typedFlags, [], 'member')
     const { format, stat, config } = flags
     const { style } = this.stdoutTerminal
     const writer = changeWriter({ format, style, ...valueOptions(flags) }, (text) => this.output.write(text))
     const [a, second] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: false })
     // A single member is compared with itself, at two points in time.
-    const b = second ?? (typeof a === 'string' ? undefined : a)
+    const b = second === undefined && isMember(a) ? a : second
+    const listeners = this.jsonEnabled() ? {} : { onChange: writer.onChange, onPair: writer.onPair }
 
     const result = await diffSnapshots({
       before: { ...treeOf(a, config, flags['log-dir-a'] ?? flags['log-dir']), at: flags['at-a'] },
       after: { ...treeOf(b, config, flags['log-dir-b'] ?? flags['log-dir']), at: flags['at-b'] },
       stat,
-      ...(this.jsonEnabled() ? {} : { onChange: writer.onChange, onPair: writer.onPair }),
+      ...listeners,
       juteMaxbuffer: flags['jute-maxbuffer'],
       ...this.context,
     }).finally(writer.flush)
@@ -80,6 +82,9 @@ export default class SnapshotDiff extends ZkopsCommand {
   }
 }
 
+/** The files of a member are already open. Any other side is a path. */
+const isMember = (side: Side | undefined): side is Exclude<Side, string> => typeof side === 'object'
+
 function treeOf(side: Side | undefined, config: string | undefined, logDir: string | undefined): TreeLocation {
-  return typeof side === 'object' ? { opened: side } : { location: side, config, logDir }
+  return isMember(side) ? { opened: side } : { location: side, config, logDir }
 }

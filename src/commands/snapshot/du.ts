@@ -32,11 +32,12 @@ export default class SnapshotDu extends ZkopsCommand {
 
   async run(): Promise<UsageJson> {
     const { args, flags } = await this.parse(SnapshotDu)
+    const defaultTop = this.jsonEnabled() ? undefined : DEFAULT_TOP
     const result = await duSnapshot({
       ...this.input(flags),
       ...(await treeArguments(args, flags)),
       depth: flags.depth,
-      top: flags.top ?? (this.jsonEnabled() ? undefined : DEFAULT_TOP),
+      top: flags.top ?? defaultTop,
       ncdu: flags.ncdu === undefined ? undefined : { file: flags.ncdu, version: this.config.version },
     })
     this.print(diskUsageText(result.usage, this.stdoutTerminal.style))

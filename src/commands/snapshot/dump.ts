@@ -49,11 +49,12 @@ export default class SnapshotDump extends StreamCommand {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SnapshotDump)
     const parquet = parquetOutputOf(flags)
+    const defaultKinds: DumpKind[] | undefined = flags.format === 'parquet' ? ['node'] : undefined
     const parts = dumpSnapshot({
       ...flags,
       owner: flags.owner?.value,
       ownerHexReading: flags.owner?.hexReading,
-      kind: (flags.kind as readonly DumpKind[] | undefined) ?? (flags.format === 'parquet' ? ['node'] : undefined),
+      kind: (flags.kind as readonly DumpKind[] | undefined) ?? defaultKinds,
       ...this.input(flags),
       location: args.place,
     })
@@ -69,7 +70,8 @@ export default class SnapshotDump extends StreamCommand {
       await this.render(parts, table.add)
       return table.finish()
     })
-    this.print(parquetSummary(parquet!.file, rows, Boolean(process.exitCode)))
+    const hasFailed = Boolean(process.exitCode)
+    this.print(parquetSummary(parquet!.file, rows, hasFailed))
   }
 
   private async render(parts: ReturnType<typeof dumpSnapshot>, render: SnapshotRenderer): Promise<void> {

@@ -37,8 +37,8 @@ export default class SnapshotShell extends ShellCommand {
       evaluate: async (words) => {
         const response = await shell.evaluate(words)
         const shouldRedact = response.kind === 'value' && !flags['show-secrets']
-        const shown = shouldRedact ? { ...response, value: withoutSecret(response.value) } : response
-        this.output.write(shellText(shown, source, this.stdoutTerminal.style))
+        const shownResponse = shouldRedact ? { ...response, value: withoutSecret(response.value) } : response
+        this.output.write(shellText(shownResponse, source, this.stdoutTerminal.style))
       },
     })
   }

@@ -70,7 +70,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
       data: (await readValue({ ...flags, argument: args.data }, this.signal)) ?? null,
     }
     const { sequential, ephemeral } = flags
-    // The prefix /queue/ gives names that consist of the number alone.
+    // The parser drops a final slash. It is restored, because the prefix /queue/ gives names that are only a number.
     const path = sequential && this.argv.includes(`${args.znode}/`) ? `${args.znode}/` : args.znode
     const onCreated = (created: string): void => this.print(`Created ${printable(created)}\n`)
     const request = { ...options, path, sequential, ephemeral, onCreated }

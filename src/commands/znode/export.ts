@@ -54,7 +54,8 @@ export default class ZnodeExport extends ZkopsCommand {
     }
     const from = member === undefined ? flags.from : `server ${member}`
     if (output === '-' && this.jsonEnabled()) throw new ZkopsError('usage', '--json cannot be combined with --output -')
-    if (from === undefined && (flags.at ?? flags['log-dir']) !== undefined) {
+    const hasOfflineFlag = flags.at !== undefined || flags['log-dir'] !== undefined
+    if (from === undefined && hasOfflineFlag) {
       throw new ZkopsError('usage', '--at and --log-dir require --from: a running ensemble has only its current state')
     }
     if (output !== '-') await checkNewFile(output)

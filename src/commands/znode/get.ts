@@ -37,9 +37,9 @@ export default class ZnodeGet extends ZkopsCommand {
     const { args, flags } = await this.parse(ZnodeGet)
     const path = args.znode
     return withLiveTree(liveOptions(flags), liveContext(this.signal), { path, sync: flags.sync }, async (source) => {
-      const stored = await valueAt(source, path, flags.decode)
-      if (flags.recursive) return this.printSubtree(source, stored, flags)
-      const value = flags['show-secrets'] ? stored : withoutSecret(stored)
+      const storedValue = await valueAt(source, path, flags.decode)
+      if (flags.recursive) return this.printSubtree(source, storedValue, flags)
+      const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
       const isText = flags.decode || flags.stat || this.isInShell || this.stdoutTerminal.isTTY
       if (isText) this.print(terminalValueText(value))
       else if (value.bytes === null) this.note('The value is null.')
@@ -55,14 +55,14 @@ export default class ZnodeGet extends ZkopsCommand {
     root: ValueAt,
     flags: Record<'decode' | 'show-secrets', boolean>,
   ): Promise<SubtreeValuesJson> {
-    const shown = (value: ValueAt): ValueAt => (flags['show-secrets'] ? value : redactedIfSecret(value))
+    const redact = (value: ValueAt): ValueAt => (flags['show-secrets'] ? value : redactedIfSecret(value))
     const descendants: SubtreeValuesJson['descendants'] = []
     this.exitsOnClosedPipe = true
     for await (const value of valuesBelow(source, root.path, flags.decode)) {
-      if (!this.jsonEnabled()) this.print(pathAndValueText(shown(value)))
-      else if (value.path !== root.path) descendants.push(pathAndValueJson(shown(value)))
+      if (!this.jsonEnabled()) this.print(pathAndValueText(redact(value)))
+      else if (value.path !== root.path) descendants.push(pathAndValueJson(redact(value)))
     }
     if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
-    return { ...valueJson(shown(root), source), descendants }
+    return { ...valueJson(redact(root), source), descendants }
   }
 }

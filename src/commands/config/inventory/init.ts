@@ -74,7 +74,8 @@ export default class ConfigInventoryInit extends ChangeCommand {
   async run(): Promise<InitResult> {
     const { args, flags } = await this.parse(ConfigInventoryInit)
     const { config, ensemble, inventory, timeout, exec, via, sudo } = flags
-    if (args.address !== undefined && (config ?? flags.connect) !== undefined) {
+    const hasTargetFlag = config !== undefined || flags.connect !== undefined
+    if (args.address !== undefined && hasTargetFlag) {
       throw new ZkopsError('usage', 'pass only one of ADDRESS, --connect and --config')
     }
 
