@@ -87,8 +87,8 @@ function trimToPeriod(log: RawLog, period: Period): TrimmedLog {
 /** The output of a command has no modification time. Without a usable timestamp, it counts as current. */
 function endOfOutput(lastRecord: LogLine | undefined, zone: TimeZone, { nowMs }: Period): number {
   const { clock = Number.NaN, offset = Number.NaN } = lastRecord ?? {}
-  const lastRecordMs = clock - (Number.isNaN(offset) ? zone(clock) : offset)
-  return lastRecordMs || nowMs
+  if (Number.isNaN(clock)) return nowMs
+  return clock - (Number.isNaN(offset) ? zone(clock) : offset)
 }
 
 /** A JVM can have its own time zone, which is inferred from the last record and the file's modification time. */

@@ -41,6 +41,11 @@ describe('the excerpt of a log', () => {
       ...period,
     })
 
+  test('keeps output without a timestamp, in a named zone', () => {
+    const text = 'Error: Could not create the Java Virtual Machine.\n'
+    expect(excerpts(text, undefined, { timeZone: 'Europe/Berlin' })).toMatchObject([{ text }])
+  })
+
   test("starts at the first record of the period, in the member's zone", () => {
     const text = `${record('12:30')}\tat old\n${record('13:31')}\tat new\n`
     expect(excerpts(text, undefined, { timeZone: 'Europe/Berlin' })).toMatchObject([
