@@ -8,7 +8,7 @@ import type { TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { memberKey, type Overview, votingMembers } from '../../ensemble/overview.ts'
 import { type Answer, no, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { isAfterStart, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
+import { isAfterStart, isUnknownStart, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
 import type { HostedMember } from '../../ensemble/security/next-start.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
@@ -57,7 +57,7 @@ function preflightMembers({ members, membership }: Overview, surveys: ReadonlyMa
     const release = reportedRelease ?? nearestRelease(DEFAULT_RELEASE_LINE)!
     const next = nextStartFor({ id, survey })
     const enables = (setting: string): boolean =>
-      typeof next !== 'string' && release.minor > 4 && !isStandalone && isOn(next.config, setting, release)
+      !isUnknownStart(next) && release.minor > 4 && !isStandalone && isOn(next.config, setting, release)
     return {
       id,
       key,
@@ -66,7 +66,7 @@ function preflightMembers({ members, membership }: Overview, surveys: ReadonlyMa
       release,
       survey,
       executor: target.servers.find((server) => server.id === id) ?? null,
-      config: typeof next === 'string' ? null : next.config,
+      config: isUnknownStart(next) ? null : next.config,
       election: null,
       hasRelease: reportedRelease !== undefined,
       votes: isStandalone || voters.includes(member),

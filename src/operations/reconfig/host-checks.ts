@@ -20,6 +20,7 @@ import {
 } from '../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import type { NextStart } from '../../ensemble/preflight/next-start.ts'
+import { isUnknownStart } from '../../ensemble/preflight/next-start.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
@@ -218,7 +219,7 @@ export async function storedCheck(
       const survey = await surveyOf(member, executorFor(member, membership.lines.get(id), target), signal)
       const next = nextStartFor({ id, survey })
       // If no server process was found, the file may be a copy that the server does not use.
-      if (typeof next === 'string' || survey?.process === undefined) {
+      if (isUnknownStart(next) || survey?.process === undefined) {
         return { id, stored: null, failure: survey?.failure }
       }
       return { id, stored: isStored(next, committed) }

@@ -10,6 +10,7 @@ import {
 import { connectedAddresses } from '../../ensemble/client-ports/connected.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
+import { isUnknownStart } from '../../ensemble/preflight/next-start.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
@@ -26,7 +27,7 @@ export async function judgeClientPorts(ids: readonly number[], surveys: Surveys,
     const newConfig = kind.phases.at(-1)?.newConfig?.(member)
     const current = nextStartFor(evidence)
     const next = nextStartFor({ ...evidence, newConfig })
-    return typeof current === 'string' || typeof next === 'string' ? [] : [{ ...member, current, next }]
+    return isUnknownStart(current) || isUnknownStart(next) ? [] : [{ ...member, current, next }]
   })
   const changes = allChanges.filter(({ id }) => ids.includes(id))
   const refused = accept.includes('client-port') ? null : closingRefusal(changes, observer.first.members.length)

@@ -10,7 +10,7 @@ import { consumedAs } from '../../config/verdict/static-keys.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
+import { isUnknownStart, predatesConfig } from '../../ensemble/preflight/next-start.ts'
 import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -52,7 +52,7 @@ async function pendingOnMember(
 ): Promise<AffectedMember | undefined> {
   const survey = surveys.get(member.id)
   const next = nextStartFor({ id: member.id, survey })
-  if (typeof next === 'string' || !member.ready) return undefined
+  if (isUnknownStart(next) || !member.ready) return undefined
 
   const release = releaseFor(member, env)
   const runningList = member.answer!.membership

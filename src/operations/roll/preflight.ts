@@ -9,7 +9,7 @@ import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, type Release } f
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { adoptsMembership } from '../../ensemble/preflight/membership.ts'
-import { bytesOf } from '../../ensemble/preflight/next-start.ts'
+import { bytesOf, isUnknownStart } from '../../ensemble/preflight/next-start.ts'
 import { assumedList, judgeRollout, type RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { passwordFiles, securityFiles } from '../../ensemble/preflight/start-files.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
@@ -53,7 +53,7 @@ export function deployedList(
   env: RollEnv,
 ): Membership | undefined {
   const next = nextStartFor({ id: member.id, survey: surveys.get(member.id) })
-  if (typeof next === 'string' || adoptsMembership(next, view.membership, releaseFor(member, env))) return undefined
+  if (isUnknownStart(next) || adoptsMembership(next, view.membership, releaseFor(member, env))) return undefined
   return next.list ?? undefined
 }
 
@@ -177,7 +177,7 @@ async function withNewFilesSurveyed(
 ): Promise<PreflightMember> {
   if (plannedMember.newConfig === undefined) return plannedMember
   const next = nextStartFor(plannedMember)
-  if (typeof next === 'string') return plannedMember
+  if (isUnknownStart(next)) return plannedMember
   const paths = [...securityFiles(next, plannedMember.release), ...passwordFiles(next, plannedMember.release)]
   const isCovered = paths.every((path) => plannedMember.survey!.paths.has(path))
   return isCovered ? plannedMember : { ...plannedMember, survey: await surveyOf(member, roll, { paths }) }

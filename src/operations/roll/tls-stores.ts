@@ -10,6 +10,7 @@ import { configuredStores, filesOfStore, MAKE_READABLE } from '../../config/secu
 import { withFlags } from '../../config/security/verdict.ts'
 import { judgeStoresOnDisk, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
+import { isUnknownStart } from '../../ensemble/preflight/next-start.ts'
 import { QUORUM_STORES as STORES, unreadable } from '../../ensemble/preflight/start-files.ts'
 import { timeoutOf } from '../../ensemble/security/next-start.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -88,7 +89,7 @@ async function tlsMemberOf(draft: MemberDraft, env: RollEnv): Promise<MemberOutc
   // A password may be a JVM flag, which only the survey shows.
   const next = nextStartFor({ id, survey, newConfig: after })
   const localConfig = isLocal ? config : null
-  const nextConfig = typeof next === 'string' ? localConfig : next.config
+  const nextConfig = isUnknownStart(next) ? localConfig : next.config
   const executor = executorOf(member, env)
   const release = releaseFor(member, env)
   const votes = member.role === 'participant'

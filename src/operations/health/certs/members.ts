@@ -9,6 +9,7 @@ import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { isLocalHost, type MemberHost } from '../../../ensemble/member-host.ts'
 import { observeFound } from '../../../ensemble/observe-target.ts'
 import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
+import { isUnknownStart } from '../../../ensemble/preflight/next-start.ts'
 import { readAccessOf } from '../../../ensemble/preflight/start-files.ts'
 import { resolvePeers } from '../../../ensemble/security/peer-hosts.ts'
 import { readStores, remoteHost } from '../../../ensemble/security/stores.ts'
@@ -76,7 +77,7 @@ async function surveyedSource(
   // A local address may be a forwarded port.
   if (exec === null && survey?.process === undefined) return {}
   const next = nextStartFor({ id, survey })
-  if (typeof next === 'string') return { unread: { id, subject: 'stores', why: next } }
+  if (isUnknownStart(next)) return { unread: { id, subject: 'stores', why: next } }
   const source = { config: next.config, access: readAccessOf(next.survey), host: remoteHost(server, signal) }
   const isUndecided = configuredStores(next.config).some(
     ({ location }) => source.access(location.value)?.answer === 'unknown',
