@@ -1,4 +1,8 @@
-/* Plans the hold of pods whose files cannot be read before it. It stops no server that serves. */
+/*
+ * A held pod runs `sleep` in place of its server, so that its files can be read and changed. A pod that is missing or
+ * keeps crashing must be held before a command can even be planned. This file plans that first hold, which stops no
+ * server that serves.
+ */
 import { queryServer, serves } from '../../change/install/servers.ts'
 import { holdOutlook, holdRefusal, joinOutlooks } from '../../change/pods/checks.ts'
 import { type MemberSet, type PodWork, podsOf, podsText } from '../../change/pods/members.ts'
@@ -37,11 +41,14 @@ interface SetHold {
 
 /** Whether the pod cannot be entered reliably, or is in a hold that was interrupted. Pure. */
 export function needsHoldFirst(set: PodSet, pod: SetPod): boolean {
+  // A returning pod has been released, and is about to start its server.
   if (pod.isReturning) return false
   if (pod.object === undefined || pod.keepsCrashing) return true
   if (!pod.hasStarted) return pod.sleeps
-  const isUnfinished = set.templateSleeps || pod.isUnchanged || !pod.isRecorded
-  return pod.sleeps && set.isOpen && isUnfinished
+
+  const isInRecordedHold = pod.sleeps && set.isOpen
+  const wasHoldInterrupted = set.templateSleeps || pod.isUnchanged || !pod.isRecorded
+  return isInRecordedHold && wasHoldInterrupted
 }
 
 async function podsNotServing(set: MemberSet, pods: readonly SetPod[], work: PodWork): Promise<readonly SetPod[]> {
@@ -49,12 +56,16 @@ async function podsNotServing(set: MemberSet, pods: readonly SetPod[], work: Pod
   return pods.filter((_, i) => !serves(members[i]!))
 }
 
+async function noneServes(set: MemberSet, pods: readonly SetPod[], work: PodWork): Promise<boolean> {
+  return (await podsNotServing(set, pods, work)).length === pods.length
+}
+
 async function podsToHold(set: MemberSet, work: HoldWork): Promise<readonly SetPod[]> {
   const members = set.pods.filter(({ name }) => set.servers.has(name))
   const unreadablePods = members.filter((pod) => needsHoldFirst(set, pod))
   // Without a quorum, a repair compares the files of all members before it starts one.
   const mayStartOthers = work.hold && work.starts && work.kind === 'data repair' && unreadablePods.length > 0
-  if (mayStartOthers && (await podsNotServing(set, members, work)).length === members.length) return unreadablePods
+  if (mayStartOthers && (await noneServes(set, members, work))) return unreadablePods
   const selectedPods = podsOf(set, work.ids).filter((pod) => unreadablePods.includes(pod))
   const silentPods = await podsNotServing(set, selectedPods, work)
   // A server may go on serving during the grace period of its pod.
@@ -94,12 +105,13 @@ function assertDeletable(holds: readonly SetHold[]): void {
   }
 }
 
+/** An empty goal holds and releases nothing, so any step towards it clears what an interrupted hold has left. */
+const hasHoldLeftovers = (set: MemberSet): boolean => holdSteps(set, {}).length > 0
+
 /** Undefined if the command can be planned at once. Throws `refused.executor` for a pod that must not be deleted. */
 export async function planFirstHold(sets: readonly MemberSet[], work: HoldWork): Promise<Change | undefined> {
   const candidateHolds = await Promise.all(sets.map(async (set) => ({ set, pods: await podsToHold(set, work) })))
-  const holds = candidateHolds.filter(
-    ({ set, pods }) => pods.length > 0 || (work.hold && holdSteps(set, {}).length > 0),
-  )
+  const holds = candidateHolds.filter(({ set, pods }) => pods.length > 0 || (work.hold && hasHoldLeftovers(set)))
   if (holds.length === 0) return undefined
   assertDeletable(holds)
 
@@ -112,7 +124,7 @@ export async function planFirstHold(sets: readonly MemberSet[], work: HoldWork):
   async function apply(): Promise<Applied> {
     for (const { set, pods } of holds) {
       const unheldPods = pods.filter((pod) => !pod.isHeld)
-      if ((await podsNotServing(set, unheldPods, work)).length === unheldPods.length) continue
+      if (await noneServes(set, unheldPods, work)) continue
       throw new ZkopsError('refused.changed', `a pod of ${set.name} has begun to serve since the plan was made`, {
         hint: 'Run the command again.',
       })

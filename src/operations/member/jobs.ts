@@ -55,6 +55,11 @@ export function repairJob(userOptions: UserOptions): MemberJob {
   return finishingFirst('data repair', userOptions, planRepairOnCopy)
 }
 
+/**
+ * Plans the repair from the member's own files. If the user chose no remedy and that plan would lose data, it is
+ * planned again with the logs of the other members, which may fill the gap. If that is refused too, the first refusal
+ * stands.
+ */
 async function planRepairOnCopy(member: OpenedMember, options: RepairOptions): Promise<JobChange> {
   const { id } = member.host.executor
   const hasPeers = isEnsembleMember(member, options)
@@ -74,7 +79,9 @@ function isEnsembleMember({ host, survey }: OpenedMember, { role }: RepairOption
   const nextStart = nextStartOf(host.executor.id, survey)
   const isConfigUnknown = typeof nextStart === 'string'
   if (isConfigUnknown) return role === 'quorum'
-  return nextStart.list !== null && nextStart.list?.servers.size !== 1
+  // The server list is null if there is none. An unreadable list is undefined, and is assumed to name other servers.
+  const isOnlyServer = nextStart.list === null || nextStart.list?.servers.size === 1
+  return !isOnlyServer
 }
 
 /** A resync creates what a replaced disk lacks. Any other repair is refused, because the disk may only be unmounted. */
@@ -139,6 +146,7 @@ export function initJob(role: InitOptions['role']): MemberJob {
     kind: 'data init',
     async plan({ host }, { dir: directory, logDir }) {
       const change = await planInit({ directory, logDir, myid: host.executor.id, role })
+      // This writes only to the local copy, not to the member.
       if (change.refused === null) await change.apply()
       return { ...change, plan: { ...change.plan, steps: [] }, findings: [] }
     },
@@ -163,6 +171,7 @@ export function undoJob(args: readonly string[]): MemberJob {
 
 export async function listMemberUndo(request: MemberRequest): Promise<UndoListing> {
   const { location, files } = await openCopy({ ...request, onlyReads: true })
+  // An undo directory that cannot be read must not be reported as empty.
   const deniedPath =
     files.manifests.size === 0 ? files.denied.find((path) => path.includes(`/${UNDO_DIRECTORY}`)) : undefined
   if (deniedPath !== undefined) throw unreadable(location.remote.server, deniedPath, 'permission denied', ACCESS_HINT)

@@ -14,7 +14,10 @@ import type { JobChange, MemberRequest } from './rehearse.ts'
 
 type UserOptions = Partial<RepairOptions>
 
-/** Throws like `planOnMember`. */
+/**
+ * Plans the repair of the selected member. If zkops starts it and it would find no quorum, the plan also covers enough
+ * stopped voters to form one. Each of these members is one part of the change. Throws like `planOnMember`.
+ */
 export async function planMemberRepair(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
   const requestWithReader = { ...request, readData: dataReader(request.live, request) }
   const selectedMember = await prepareMember(repairJob(userOptions), requestWithReader)
@@ -107,6 +110,7 @@ function combinedPlan(
     selectedPlan.loses,
     plans.map((plan) => plan.loses.uncounted),
   )
+  // A member that is only started has nothing to undo, so the undo comes from the first one that is also stopped.
   const replacesFiles = (part: PreparedMember): boolean => changingSteps(part).some(({ kind }) => kind === 'stop')
   const { undo } = plans.find((_, i) => replacesFiles(parts[i]!)) ?? selectedPlan
   const names = extraVoters.map(({ starting }) => `server ${starting!.id}`).join(' and ')
@@ -134,6 +138,7 @@ async function applyInOrder(
   return {
     ...applied,
     journal,
+    // Each part has one verification step, which `changingSteps` has left out.
     stepsDone: applied.stepsDone + parts.length,
     verified: [...earlierChecks, ...applied.verified],
   }

@@ -30,6 +30,7 @@ export interface MemberEnv extends RestartEnv {
   /** The flags that select it, each after a space. */
   readonly flags: string
   readonly progress: Progress
+  /** The id of the member whose data all others receive. Set only in a change that resyncs them all from it. */
   readonly keeper?: number | undefined
   readonly readData: DataReader
 }
@@ -41,7 +42,10 @@ export function configuredMembers(id: number, survey: Survey) {
   return isConfigUnknown ? undefined : nextStart.list
 }
 
-/** Opening the files has ruled out another myid. Without a myid, the host has to identify the member. */
+/**
+ * Refuses if the files or commands may belong to another server. A wrong myid was already rejected when the files were
+ * opened. If there is no myid, the executor is checked to lead to this member's host.
+ */
 export async function identityRefusal({ survey }: MemberCopy, env: MemberEnv): Promise<Refusal | null> {
   const { member, observer, actions, accept, signal } = env
   const ensembleRefusal = otherEnsembleRefusal(
@@ -89,13 +93,12 @@ export async function memberStopRefusal(
   const survey = freshSurvey === undefined || freshSurvey.failure !== undefined ? earlierSurvey : freshSurvey
   const stopVerdict = await filesVerdict(view, survey, rehearsed, env)
 
-  const isKeeper = env.keeper === member.id
-  if (isKeeper && member.ready) return refusal('no-help', `${member.name} serves, so resync the others one at a time`)
-  if (isKeeper && !rehearsed.startsAfter) {
-    const why = `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${env.flags}`
-    return refusal('no-help', `${member.name} ${why}`)
+  // A resync from a keeper has its own gate in place of the quorum checks below.
+  if (env.keeper !== undefined) {
+    const unfitKeeper = env.keeper === member.id ? keeperRefusal(member, rehearsed, env.flags) : null
+    return unfitKeeper ?? unsavedRefusal(member.name, stopVerdict, env.flags)
   }
-  if (env.keeper !== undefined) return unsavedRefusal(member.name, stopVerdict, env.flags)
+
   const remedyRefusal = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member, env.flags) : null
   if (remedyRefusal !== null) return remedyRefusal
   return stopRefusal(view, {
@@ -108,6 +111,15 @@ export async function memberStopRefusal(
   })
 }
 
+/** The keeper must be out of service, and able to start on the files that the others will receive. */
+function keeperRefusal(keeper: RollMember, rehearsed: RehearsedJob, flags: string): Refusal | null {
+  if (keeper.ready) return refusal('no-help', `${keeper.name} serves, so resync the others one at a time`)
+  if (rehearsed.startsAfter) return null
+  const why = `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${flags}`
+  return refusal('no-help', `${keeper.name} ${why}`)
+}
+
+/** Whether the simulated start fails on the unchanged files, and the container does keep restarting. */
 async function isInCrashLoop({ before, startsBefore, edits }: RehearsedJob, signal: AbortSignal): Promise<boolean> {
   if (before === undefined || startsBefore) return false
   const container = await inspect(edits.host.executor, signal)

@@ -33,8 +33,9 @@ export async function verifyMember(
 
   // An only server has no peer to compare with, so it must serve what the simulated start has loaded.
   const isAlone = view.members.filter(({ ready }) => ready).length === 1
+  // A zxid is a signed Java long, and -1 means that nothing was loaded. That counts as 0 here.
   const zxid = maxOf(0n, BigInt.asIntN(64, after?.lastZxid ?? 0n))
-  // Releases differ in their built-in znodes.
+  // Releases differ in their built-in znodes, so a count is expected only if the simulated release is the one that runs.
   const isSameRelease =
     after !== undefined && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line
   const znodes = isSameRelease ? (after.nodes ?? 0) : 0
@@ -85,7 +86,9 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
   const isOnlyUnreadable =
     trees != null &&
     trees.unreadable.count > 0 &&
-    trees.failures.size + trees.unservable.size + trees.differing.count === 0
+    trees.failures.size === 0 &&
+    trees.unservable.size === 0 &&
+    trees.differing.count === 0
   if (answer === 'unknown' && isOnlyUnreadable) {
     return {
       check,
@@ -94,5 +97,7 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
     }
   }
   const onlyOthersDiffer = id !== null && differing.length > 0 && !differing.includes(id)
-  return { check: onlyOthersDiffer ? 'warning' : check, ok: answer === 'yes' || onlyOthersDiffer, detail }
+  // A fault of other members does not fail this change. A check named `warning` is printed as a warning.
+  if (onlyOthersDiffer) return { check: 'warning', ok: true, detail }
+  return { check, ok: answer === 'yes', detail }
 }
