@@ -68,22 +68,28 @@ export function completionRequest({ commands }: Manifest, words: readonly string
   const match = findCommand(Object.keys(commands), words.slice(0, -1))
   const precedingWords = [...match.name, ...match.rest]
   const flagAt = precedingWords.findIndex((word) => word.startsWith('-'))
-  const leading = flagAt === -1 ? precedingWords : precedingWords.slice(0, flagAt)
+  const wordsBeforeFlags = flagAt === -1 ? precedingWords : precedingWords.slice(0, flagAt)
   const request = { candidates: [], wanted: NO_VALUE, before: '', typed, given: [] } satisfies Request
 
   // `help` takes a command or the name of a manual page.
-  const isHelp = leading[0] === 'help'
-  const commandWords = isHelp ? leading.slice(1) : leading
+  const isHelp = wordsBeforeFlags[0] === 'help'
+  const commandWords = isHelp ? wordsBeforeFlags.slice(1) : wordsBeforeFlags
   const nextCandidates = flagAt === -1 && !typed.startsWith('-') ? nextWords(commands, commandWords) : []
   if (isHelp && !typed.startsWith('-')) {
-    return { ...request, candidates: nextCandidates, wanted: leading.length === 1 ? { kind: 'topic' } : NO_VALUE }
+    return {
+      ...request,
+      candidates: nextCandidates,
+      wanted: wordsBeforeFlags.length === 1 ? { kind: 'topic' } : NO_VALUE,
+    }
   }
 
   const command = commands[match.id]
   // After a short form such as "get", an argument is more likely than a longer short form such as "get members".
-  const takesArguments = command !== undefined && !match.id.startsWith(`${leading[0]}`)
-  if (nextCandidates.length > 0 && !takesArguments) return { ...request, candidates: nextCandidates }
+  // A short form is recognized by resolving to a command that begins with another word.
+  const isShortForm = command !== undefined && !match.id.startsWith(`${wordsBeforeFlags[0]}`)
+  if (nextCandidates.length > 0 && !isShortForm) return { ...request, candidates: nextCandidates }
   if (command !== undefined) {
+    // `match.leading` has the flags that were typed before the end of the command name.
     return { ...request, ...completeArguments(command, [...match.leading, ...match.rest], typed) }
   }
   return { ...request, candidates: typed.startsWith('-') ? [{ value: '--help' }, { value: '--version' }] : [] }
@@ -105,6 +111,7 @@ function nextWords(commands: Manifest['commands'], leading: readonly string[]): 
   return [...candidates.values()]
 }
 
+/** The short forms with the commands they stand for. A placeholder such as `{1}` is shown as an ellipsis. */
 function shortFormNames(): readonly { readonly words: readonly string[]; readonly summary: string }[] {
   return entriesOf(WORDS).flatMap(([spelling, meaning]) => {
     const isCommandTemplate = typeof meaning === 'string'
@@ -172,6 +179,7 @@ function argumentValue(command: CommandEntry, positionals: readonly string[]): P
   return { wanted: wantedValue(arg, command.completion[arg.name] ?? ARGUMENT_NAMES[arg.name]), given: positionals }
 }
 
+/** Finds the flag in `--name`, `--name=value`, `--alias`, `-n` or `-nvalue`. */
 function flagOf(flags: readonly FlagEntry[], word: string): FlagEntry | undefined {
   const name = /^--?([^=]+)/.exec(word)?.[1]
   return flags.find((flag) =>
@@ -179,6 +187,7 @@ function flagOf(flags: readonly FlagEntry[], word: string): FlagEntry | undefine
   )
 }
 
+/** A greedy flag takes all words up to the next flag as its values. */
 function isGreedy({ multiple, multipleNonGreedy }: FlagEntry): boolean {
   return multiple === true && multipleNonGreedy !== true
 }
