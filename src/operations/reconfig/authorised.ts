@@ -1,6 +1,6 @@
 /*
  * PRE5: reconfig is enabled and the session may write /zookeeper/config. A refusal names `reconfig enable`, which
- * sets everything that is missing in one rolling restart.
+ * sets everything that is missing in one rolling restart. The numbered checks are listed in docs/reconfig.md.
  */
 
 import { printedUser } from '../../config/inventory/credentials.ts'
@@ -20,7 +20,9 @@ export function checkAuthorization(seen: EnsembleObservation): PreCheck {
   const { access, target, configs, overview } = seen
   const { granted, why } = writeAccess(seen)
   const leader = configs.find(({ member }) => member === overview.leader)
-  if (access.enabled === false || leader?.membership?.version === 0n) {
+  // A leader gives the membership a version only if reconfig is enabled.
+  const hasStaticList = leader?.membership?.version === 0n
+  if (access.enabled === false || hasStaticList) {
     const where = leader === undefined ? 'the leader' : `server ${leader.id}, the leader`
     const login = granted === false ? ', and there is no superuser login' : ''
     const isDegraded = overview.members.some(({ answer }) => answer === null)
@@ -48,7 +50,7 @@ interface WriteAccess {
   readonly why: string
 }
 
-/** The start of a sentence about the access that the session has. */
+/** The words before "no write access", such as `user "admin" has`. */
 function loginSubject({ access: { identities }, target: { auth, sasl }, sessions }: EnsembleObservation): string {
   const login = auth ? printedUser(auth.user, auth.scheme) : identities?.find(({ scheme }) => scheme !== 'ip')?.user
   if (login !== undefined) return `user "${login}" has`
@@ -67,13 +69,15 @@ function writeAccess(seen: EnsembleObservation): WriteAccess {
 
   // The probe was inconclusive, so fall back on the ACL.
   const writers = (acl ?? []).filter(({ perms }) => (perms & WRITE_PERMISSION) !== 0)
-  const matching = writers.find(
+  const grantingEntry = writers.find(
     (entry) =>
       isOpen(entry) ||
       isOurDigest(entry, sessions.credentials) ||
       identities?.some(({ scheme, user }) => entry.scheme === scheme && entry.id === user),
   )
-  if (matching !== undefined) return { granted: true, why: `${matching.scheme} may write /zookeeper/config` }
+  if (grantingEntry !== undefined) return { granted: true, why: `${grantingEntry.scheme} may write /zookeeper/config` }
+  // No entry matches. That proves a denial only if zkops can evaluate every entry, which it cannot for schemes such as
+  // ip and sasl, and if it knows all identities of the session.
   const isAclConclusive = acl !== null && writers.every(({ scheme }) => ['digest', 'world', 'x509'].includes(scheme))
   const isAnonymous = target.auth === null && target.sasl === undefined && sessions.access.tls === null
   const knowsIdentities = identities !== null || isAnonymous

@@ -70,13 +70,14 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
     return withSteps(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen), await listMissingSteps())
   }
 
-  const access = checkAuthorization(seen)
+  const authorization = checkAuthorization(seen)
   const unknownId = unlistedId(request, committed.membership, seen.target)
-  if (access.code === 'refused.reconfig-disabled' && (options.install || unknownId !== undefined)) {
+  const needsNewServer = options.install !== undefined || unknownId !== undefined
+  if (authorization.code === 'refused.reconfig-disabled' && needsNewServer) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
     const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
     return withSteps(
-      unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access]),
+      unsavableReconfig(refusedChange(plan, firstRefusalIn([authorization])!, seen.findings), [authorization]),
       await listMissingSteps(),
     )
   }
@@ -88,6 +89,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const planned = await planAndCheck(seen, committed, wanted, options, context.signal, joining)
   const { accept, stop = false } = options
   const finalMembership = planned.plan.requests.at(-1)?.to
+  // Repeating an interrupted command with --install resumes it, instead of being refused because of it.
   if (joining !== undefined && unfinished !== null && finalMembership !== undefined) {
     const { planResume, repeatsInstallation } = await import('./resume.ts')
     if (await repeatsInstallation(seen, finalMembership, stop)) {
@@ -105,6 +107,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   }
 }
 
+/** What the operator still has to do before `reconfig add` can succeed. Empty for other requests. */
 async function missingSteps(
   seen: EnsembleObservation,
   { request, live }: ReconfigOptions,
@@ -133,7 +136,10 @@ export async function joiningOf(
   return prepareJoining(seen, wanted, { ...install, live, acceptsMixed: accept.includes('mixed'), signal }, earlier)
 }
 
-/** A removed server that still runs stays in the inventory, because its stop and the undo need it. */
+/**
+ * Adds the work of --install. The removed servers that will no longer run are deleted from the inventory, so an undo
+ * that adds them must install them again. One that keeps running stays listed, because its stop and the undo need it.
+ */
 export function withJoining<Work extends ReconfigWork>(work: Work, joining: Joining | undefined): Work {
   if (joining === undefined) return work
   const { draft, leaving, stops } = work

@@ -51,11 +51,12 @@ export async function draftJoiners(
   const wanted = withCompleteEntries(requested, base, target.servers)
   const state = await currentStateOf(observed, committed, [])
   const lines = joinerLines(wanted, state)
+  // All candidate paths end in the same membership.
   const finalMembership = pathsOf(wanted, state)[0]?.at(-1) ?? committed.membership
-  // The replacement of a lost member may have its address.
-  const isLost = (id: number): boolean =>
-    !finalMembership.servers.has(id) &&
-    !overview.members.some((member) => member.answer !== null && idOf(member) === id && !isReplaced(member))
+  const responds = (id: number): boolean =>
+    overview.members.some((member) => member.answer !== null && idOf(member) === id && !isReplaced(member))
+  // A lost member is left out of the joiners' server lists, because its replacement may have its address.
+  const isLost = (id: number): boolean => !finalMembership.servers.has(id) && !responds(id)
   const present = running.lines.filter(
     ({ key }) => !key.startsWith('server.') || !isLost(Number(key.slice('server.'.length))),
   )
@@ -82,7 +83,10 @@ export async function draftJoiners(
   return { wanted, lines, joiners, listing, source, base, release }
 }
 
-/** An entry gets the members' ports, unless it has its own. */
+/**
+ * Gives each new entry the members' ports, unless it has its own. For example, `server.4=zk4` gets the quorum, election
+ * and client ports. An entry whose client address cannot be derived is left without one.
+ */
 function withCompleteEntries(
   wanted: DesiredChange,
   base: Member,
@@ -91,8 +95,10 @@ function withCompleteEntries(
   const complete = (entry: string): string => {
     const entryWithPorts = withMembersPorts([entry], base)[0]!
     const [, id, value] = /(\d+)=(.*)/s.exec(entryWithPorts)!
-    const isListed = inventoryServers.some((server) => serverLineOf(server, base.ensemble.servers.values()) === value)
-    const addresses = isListed ? listedEntry(value!, base) : value!
+    const isFromInventory = inventoryServers.some(
+      (server) => serverLineOf(server, base.ensemble.servers.values()) === value,
+    )
+    const addresses = isFromInventory ? listedEntry(value!, base) : value!
     return `server.${id}=${completeJoiner(BigInt(id!), addresses, base)?.value ?? value}`
   }
   if (wanted.kind === 'add') return { ...wanted, servers: wanted.servers.map(complete) }

@@ -1,6 +1,7 @@
 /*
  * The ensemble checks PRE1 to PRE10, evaluated on the observed state before a membership change. A condition that
  * cannot be seen from this machine is reported as not checked and blocks nothing. PRE7 needs the hosts (host-checks.ts).
+ * The labels appear in the output, and docs/reconfig.md lists them.
  */
 
 import { holderText, isStaleHolder } from '../../change/ensemble/lock-znode.ts'
@@ -43,12 +44,12 @@ export interface PlannedChange {
 }
 
 export function prechecks(seen: EnsembleObservation, change: PlannedChange, options: PreOptions): PreCheck[] {
-  const downgrade = (check: PreCheck): PreCheck =>
+  const warnIfDegradedAccepted = (check: PreCheck): PreCheck =>
     check.result === 'refused' && options.degraded ? { ...check, result: 'warned', code: 'reconfig.degraded' } : check
   return [
     checkMembersMatch(seen, change, options),
     checkOneLeader(seen),
-    downgrade(checkVotersInSync(seen, change)),
+    warnIfDegradedAccepted(checkVotersInSync(seen, change)),
     checkSameConfig(seen, change.committed),
     checkAuthorization(seen),
     applyStrict(checkQuiet(seen), options.strict),
@@ -149,6 +150,7 @@ function checkVotersInSync(seen: EnsembleObservation, change: PlannedChange): Pr
   const about = 'all voters in sync'
   const voters = new Set(votersOf(change.committed.membership))
   const members = remainingMembers(seen, change).filter((member) => voters.has(idOf(member)!))
+  // The state `serving` means that the role is unknown. Such a member serves clients, so it is taken to be in sync.
   const behind = members.filter((member) => stateOf(member) !== 'serving' && !isSynced(member))
   if (behind.length > 0) {
     const why = `${namesOf(behind)} ${behind.length === 1 ? 'is' : 'are'} not in sync`
@@ -177,7 +179,7 @@ function checkSameConfig({ configs, target }: EnsembleObservation, committed: Co
   const about = 'same configuration on all members'
   const reference = { ...membershipOf(committed.text.split('\n'), 'config-znode')!, version: committed.version }
   const differingConfigs = configs.filter(
-    ({ membership }) => membership?.version != null && differencesOf(membership, reference),
+    ({ membership }) => membership?.version != null && differencesOf(membership, reference) !== null,
   )
   const version = hex64(committed.version)
   if (differingConfigs.length > 0) {
@@ -200,20 +202,20 @@ function checkSameConfig({ configs, target }: EnsembleObservation, committed: Co
   return notChecked('PRE4', about, `${agreement}; not reported by ${unseen.map(({ id }) => `server ${id}`).join(', ')}`)
 }
 
-const QUIET_MS = 5 * 60_000
-const QUIET_REQUESTS = 10
+const MIN_LEADER_UPTIME_MS = 5 * 60_000
+const MAX_QUEUED_REQUESTS = 10
 
 function checkQuiet({ overview }: EnsembleObservation): PreCheck {
   const about = 'quiet'
   const leaderUptime = overview.leader?.answer?.metrics.get('leader_uptime')
   const queueLengths = overview.members.map(({ answer }) => answer?.metrics.get('outstanding_requests') ?? 0)
   const longestQueue = Math.max(0, ...queueLengths)
-  if (longestQueue > QUIET_REQUESTS) {
+  if (longestQueue > MAX_QUEUED_REQUESTS) {
     return warned('PRE6', about, `${longestQueue} requests queued on a member`, 'reconfig.not-quiet')
   }
   if (leaderUptime === undefined) return notChecked('PRE6', about, SETUP_GAPS.noUptime)
   const seconds = Math.round(leaderUptime / 1000)
-  if (leaderUptime < QUIET_MS) {
+  if (leaderUptime < MIN_LEADER_UPTIME_MS) {
     const why = `the leader uptime is ${seconds} s: there was an election in the last 5 minutes`
     return warned('PRE6', about, why, 'reconfig.not-quiet')
   }
@@ -227,6 +229,7 @@ function checkLockFree({ access: { lock } }: EnsembleObservation): PreCheck {
   return refused('PRE9', about, `the ensemble is locked by ${holderText(lock)}`, 'refused.locked')
 }
 
+/** Only describes the quorum before and after each step. Unsafe steps are refused by the planner (plan.ts). */
 function checkQuorums({ overview }: EnsembleObservation, { committed, path }: PlannedChange): PreCheck {
   const about = 'version and quorums'
   const version = `conditional on version ${hex64(committed.version)}`

@@ -1,6 +1,7 @@
 /*
  * The host checks of a membership change: runs the preflight (disk, next start, dynamic file, quorum TLS, data) on the
- * hosts of the future members, and verifies their files afterwards.
+ * hosts of the future members, and verifies their files afterwards. PRE7 (disk space) and POST6 (files on disk) are
+ * labels in the output, which docs/reconfig.md lists.
  */
 
 import type { ServerLine } from '../../config/ensemble.ts'
@@ -46,17 +47,9 @@ function executorFor(member: ObservedMember, line: ServerLine | undefined, targe
   if (id === null || answer === null) return undefined
   const inventoryExecutor = listedExecutor(id, line, target)
   if (inventoryExecutor?.exec == null && !isLocalHost(address.host)) return undefined
-  return (
-    inventoryExecutor ?? {
-      id,
-      host: address.host,
-      exec: null,
-      zone: null,
-      config: null,
-      dataDir: null,
-      dataLogDir: null,
-    }
-  )
+  if (inventoryExecutor !== undefined) return inventoryExecutor
+  // An unlisted member on this machine is read directly.
+  return { id, host: address.host, exec: null, zone: null, config: null, dataDir: null, dataLogDir: null }
 }
 
 /** The port and directories that a member reports are used to identify its process on a shared host. */
@@ -72,10 +65,13 @@ async function surveyOf(
 }
 
 /** A voter ranks above an observer, and an observer above a server that is not a member. */
-const rank = ({ servers }: ParsedMembership, id: number): number =>
+const roleRank = ({ servers }: ParsedMembership, id: number): number =>
   [undefined, 'observer', 'participant'].indexOf(servers.get(id))
 
-/** Checks the last membership of `path`, if it has one. `last` is the final membership of the whole change. */
+/**
+ * Compares three memberships: `before` is the committed one, `after` is the end of `path`, and `last` is the end of the
+ * whole change. The latter two differ if `path` has only some of the steps. Hosts are judged if they are in both.
+ */
 export async function preflightChecks(
   { target, overview, sessions }: EnsembleObservation,
   { committed, path, joiners }: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,
@@ -120,8 +116,8 @@ export async function preflightChecks(
     restarts: [],
     signal,
     judged: members.filter(({ id, answer }) => answer !== null && stays(id)).map(({ id }) => id),
-    leaving: ids.filter((id) => rank(last, id) < rank(before, id)),
-    joiningOrPromoted: ids.filter((id) => rank(last, id) > rank(before, id)),
+    leaving: ids.filter((id) => roleRank(last, id) < roleRank(before, id)),
+    joiningOrPromoted: ids.filter((id) => roleRank(last, id) > roleRank(before, id)),
     auth: credentials === null ? null : { scheme: target.auth!.scheme, credentials },
   })
   const checks = answerChecks(answers, before, accept)
@@ -150,15 +146,18 @@ function answerChecks(
   // The change restarts no member, so a fault in the zoo.cfg of a current member is only a warning.
   const adjusted = answers.map((result): Answer => {
     const harmless =
-      result.answer === 'no' && CHECKS['next start'].includes(result.question) && before.servers.has(result.server!)
+      result.answer === 'no' &&
+      QUESTIONS_BY_CHECK['next start'].includes(result.question) &&
+      before.servers.has(result.server!)
     return harmless ? { ...result, tolerated: true } : result
   })
   // A change can cause an election, in which a member may load its files again.
+  // Data that it has only in memory would then be gone, which is tolerated if another member has a copy.
   const unsaved = answers.flatMap((result) =>
     result.answer === 'no' && result.stop ? [{ ...result, tolerated: !result.stop.isOnlyCopy }] : [],
   )
 
-  const checks = Object.entries(CHECKS).flatMap(([check, questions]) => {
+  const checks = Object.entries(QUESTIONS_BY_CHECK).flatMap(([check, questions]) => {
     const checkAnswers = adjusted.filter(({ question }) => questions.includes(question))
     return checkAnswers.length === 0 ? [] : [preCheck(check, questions, checkAnswers, accept)]
   })
@@ -166,7 +165,9 @@ function answerChecks(
   return [preCheck('data files', ['data-directory'], unsaved, accept), ...checks]
 }
 
-const CHECKS: Readonly<Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>> = {
+const QUESTIONS_BY_CHECK: Readonly<
+  Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>
+> = {
   PRE7: ['disk'],
   'next start': ['config', 'membership', 'access'],
   'dynamic file': ['config-directory'],
@@ -185,8 +186,10 @@ function preCheck(
   if (refusal !== null) return refused(check, about, refusal.why, refusal.code)
   const warnings = warningsOf(answers).map(({ message }) => message)
   if (warnings.length > 0) {
-    const risk = check === 'PRE7' ? 'reconfig.disk' : 'reconfig.preflight'
-    return warned(check, about, warnings.join('; '), firstRefusal(answers, []) !== null ? 'reconfig.accepted' : risk)
+    // What would be refused without --accept is a risk that the user has accepted.
+    const isAcceptedRisk = firstRefusal(answers, []) !== null
+    const warningCode = check === 'PRE7' ? 'reconfig.disk' : 'reconfig.preflight'
+    return warned(check, about, warnings.join('; '), isAcceptedRisk ? 'reconfig.accepted' : warningCode)
   }
   const examined = examinedIfPassed(answers)
   return examined === undefined
@@ -201,6 +204,7 @@ function isStored({ config, dynamic, list }: NextStart, { version, text }: Commi
     if (list === undefined || running === null) return null
     return list !== null && listChange(list, running) === undefined
   }
+  // The version is the hexadecimal suffix of the file name, as in zoo.cfg.dynamic.100000003.
   const fileVersion = versionOfName(config.dynamic?.file ?? '')
   return fileVersion !== null && BigInt(`0x${fileVersion}`) >= version && dynamic !== 'missing'
 }

@@ -75,14 +75,14 @@ export async function prepareJoining(
   const committed = observed.access.committed!
   const { wanted, lines, joiners, listing, source, base, release } = await draftJoiners(observed, requested, options)
 
-  const entries = earlier?.servers ?? listing.missing(joiners.flatMap(({ generated }) => generated))
-  const seen = await withServers(observed, entries, signal)
+  const inventoryEntries = earlier?.servers ?? listing.missing(joiners.flatMap(({ generated }) => generated))
+  const seen = await withServers(observed, inventoryEntries, signal)
   const currentState = await currentStateOf(seen, committed, await observeJoiners(lines, seen, signal))
-  const joinersToInstall = joiners.filter(
-    ({ generated }) => !isFollowing(currentState.seen.get(Number(generated[0]!.own.id))),
-  )
+  // Each draft has the files of exactly one server.
+  const idOfDraft = ({ generated }: (typeof joiners)[number]): number => Number(generated[0]!.own.id)
+  const joinersToInstall = joiners.filter((draft) => !isFollowing(currentState.seen.get(idOfDraft(draft))))
   const installers = joinersToInstall.flatMap((joiner) => joiner.installers)
-  const pending = joinersToInstall.map(({ generated }) => Number(generated[0]!.own.id))
+  const pending = joinersToInstall.map(idOfDraft)
 
   const work = serverWork(seen.target, options, source.snapshotBytes)
   const earlyRefusal =
@@ -93,6 +93,7 @@ export async function prepareJoining(
       ? await onEach(installers, (installer) => examineHost(installer, release, { keepsUnit: true }, work))
       : []
   const releases = [...new Set(overview.members.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? []))]
+  // An empty list of releases allows any release.
   const expected = { releases: options.acceptsMixed ? [] : releases, snapshotBytes: source.snapshotBytes ?? 0 }
 
   return {
@@ -103,20 +104,23 @@ export async function prepareJoining(
       earlyRefusal ??
       hostsRefusal(servers, expected, (server) => (isFormerJoiner(server, base.ensemble) ? 'leftover' : 'empty')) ??
       configNameRefusal(servers, base.file) ??
-      inventoryChange(target, { servers: entries }).refused,
+      inventoryChange(target, { servers: inventoryEntries }).refused,
     findings: [
       ...joinersToInstall.flatMap(({ findings }) => findings),
       ...(source.separatesLogs ? servers.flatMap(logDeviceFindings) : []),
     ],
     notes: hostNotes(servers),
-    record: { servers: entries, paths: servers.map(({ installer }) => pathsOfInstaller(installer)), waitMs },
+    record: { servers: inventoryEntries, paths: servers.map(({ installer }) => pathsOfInstaller(installer)), waitMs },
     before: servers.flatMap((server) => [
       phase('install', siteName(server), installText(server), () => installEmpty(server, work)),
       startPhase([server], work, { mayRun: false }),
     ]),
     after(removed) {
-      const changes = [...entries.map(({ id }) => `add server ${id}`), ...removed.map((id) => `remove server ${id}`)]
-      return inventoryPhases(target, { servers: entries, removed }, changes.join(', '))
+      const changes = [
+        ...inventoryEntries.map(({ id }) => `add server ${id}`),
+        ...removed.map((id) => `remove server ${id}`),
+      ]
+      return inventoryPhases(target, { servers: inventoryEntries, removed }, changes.join(', '))
     },
     progress,
   }
@@ -132,7 +136,10 @@ function logDeviceFindings(server: NewServer): readonly Finding[] {
   return [joinerFinding('joiner.log-device', 'warning', message, { evidence: { dataDir, dataLogDir } })]
 }
 
-/** The host has this id and lists these members, so its data is only a copy of theirs. */
+/**
+ * Whether the host has the leftovers of an earlier attempt to join: this id, and a list of these members. Its data is
+ * then only a copy of theirs. Any other host must be empty.
+ */
 function isFormerJoiner(server: NewServer, members: Ensemble): boolean {
   const { myid, list } = factsOf(server) ?? {}
   return myid === server.executor.id && list != null && similarity(list, members) > 0
@@ -172,6 +179,7 @@ export async function abortJoining(
   const seen = await observeForChange(options.live, context).catch((error) =>
     hasRequested ? Promise.reject(error) : nullOnFailure(error),
   )
+  // If the membership is unknown, a joiner counts as a member once a request may have added it, and is left running.
   const isMember = ({ id }: { readonly id: number }): boolean =>
     seen?.access.committed?.membership.servers.has(id) ?? hasRequested
   const { target } = await findTarget(options.live)

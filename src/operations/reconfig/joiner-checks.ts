@@ -27,6 +27,7 @@ export async function joinerChecks(
 ): Promise<readonly PreCheck[]> {
   const check = `joiner ${joiner.id}`
   const address = loopbackCheck(check, joiner.id, joiner.line, currentState)
+  // A joiner that the plan has yet to install cannot be queried.
   if (joiner.isPending) return [address]
   const autocreate = await autocreateCheck(check, joiner, seen.sessions.access)
   return [identityCheck(check, joiner, committed), syncCheck(check, joiner, currentState), address, autocreate]
@@ -128,28 +129,33 @@ function syncCheck(check: string, { id, member }: JoinerObservation, { seen }: C
   const { answer } = member
   const observed = seen.get(id)
   if (answer === null || observed === undefined) return refused(check, about, 'no response', 'refused.joiner-down')
-  const zab = answer.zabState === null ? stateOf(member) : `${stateOf(member)}, ${answer.zabState}`
+  const stateText = answer.zabState === null ? stateOf(member) : `${stateOf(member)}, ${answer.zabState}`
   const zxid = answer.zxid === null ? '' : `, zxid ${hex64(answer.zxid)}`
   if (observed.connectedAs === null) {
-    const why = `server ${id} has not found the leader: it is ${zab}`
+    const why = `server ${id} has not found the leader: it is ${stateText}`
     return refused(check, about, why, 'refused.joiner-behind')
   }
   if (!observed.synced) {
-    return refused(check, about, `server ${id} is not in sync yet: ${zab}${zxid}`, 'refused.joiner-behind')
+    return refused(check, about, `server ${id} is not in sync yet: ${stateText}${zxid}`, 'refused.joiner-behind')
   }
-  return passed(check, about, `${zab}${zxid}`)
+  return passed(check, about, `${stateText}${zxid}`)
 }
 
 function loopbackCheck(check: string, id: number, line: ServerLine, { membership }: CurrentState): PreCheck {
   const about = 'address'
   const hostsOf = ({ addresses }: ServerLine): readonly string[] => addresses.map(({ host }) => host)
-  const entry = unreachableLoopback([...new Map(membership.lines).set(id, line).values()]) ?? line
+  const futureLines = new Map(membership.lines).set(id, line)
+  // Any loopback entry that other hosts would have to reach is reported. Otherwise only the new entry is examined.
+  const entry = unreachableLoopback([...futureLines.values()]) ?? line
   const loopbackHost = hostsOf(entry).find((host) => hostKind(host) === 'loopback')
   if (loopbackHost === undefined) return passed(check, about, hostsOf(line).join(', '))
   return warned(check, about, `server.${entry.id} uses the loopback address ${loopbackHost}`, 'reconfig.loopback')
 }
 
-/** Reads only this system property, because others may contain secrets. */
+/**
+ * Warns unless db.autocreate is false: by default, a server that has lost its data starts empty and votes. Uses only
+ * this system property, because others may contain secrets.
+ */
 async function autocreateCheck(check: string, { member }: JoinerObservation, access: Access): Promise<PreCheck> {
   const about = 'db.autocreate=false'
   const { answer, address } = member

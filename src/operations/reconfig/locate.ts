@@ -33,13 +33,13 @@ export async function observeJoiners(
   const query = async (endpoint: MemberAddress): Promise<ObservedMember> => {
     const member = await observeMember(endpoint, { ...sessions.access, signal })
     const isSecurePortGuessed = !inventoryAddresses.has(endpoint.id) && endpoint.clientPort !== null
-    return identifyMember(isSecurePortGuessed ? withOwnPort(member) : member, sessions)
+    return identifyMember(isSecurePortGuessed ? withReportedSecurePort(member) : member, sessions)
   }
   return Promise.all(
     [...lines].map(async ([id, line]) => {
       const [expected, ...alternatives] = inventoryAddresses.has(id)
         ? [inventoryAddresses.get(id)!]
-        : candidates(id, line, context)
+        : candidateAddresses(id, line, context)
       const member = await query(expected!)
       if (member.answer?.id === id) return { id, line, member }
       const others = await Promise.all(alternatives.map(query))
@@ -52,7 +52,11 @@ export async function observeJoiners(
  * The addresses to try: the entry's client address, the members' client port on the entry's host, and the addresses in
  * --connect that belong to no other member.
  */
-function candidates(id: number, line: ServerLine, { target, overview }: ObservationContext): readonly MemberAddress[] {
+function candidateAddresses(
+  id: number,
+  line: ServerLine,
+  { target, overview }: ObservationContext,
+): readonly MemberAddress[] {
   const entryAddress = addressFromEntry(id, line, target)
   const addressAt = (host: string, port: number): MemberAddress => ({
     ...entryAddress,
@@ -65,6 +69,7 @@ function candidates(id: number, line: ServerLine, { target, overview }: Observat
   const claimedKeys = new Set(others.map(({ address: endpoint }) => addressKey(endpoint)))
 
   const possibleAddresses: MemberAddress[] = []
+  // With TLS, the plaintext port in the entry is not the one to connect to.
   const entryLacksPort = line.client === null || target.tls !== null
   if (entryLacksPort) possibleAddresses.push(...target.connect.map(({ port }) => addressAt(host, port)))
   if (target.servers.length === 0) {
@@ -72,6 +77,7 @@ function candidates(id: number, line: ServerLine, { target, overview }: Observat
   }
   const guesses = possibleAddresses.filter((endpoint) => !claimedKeys.has(addressKey(endpoint)))
 
+  // The first address is the expected one. An entry without a client address is used only if there is no guess.
   const addresses = line.client === null && guesses.length > 0 ? guesses : [entryAddress, ...guesses]
   const keys = addresses.map((address) => addressKey(address))
   return addresses.filter((address, i) => keys.indexOf(addressKey(address)) === i)
@@ -89,7 +95,7 @@ export function addressFromEntry(
 }
 
 /** Uses the secureClientPort that the member reports, which is -1 if it has none. */
-function withOwnPort(member: ObservedMember): ObservedMember {
+function withReportedSecurePort(member: ObservedMember): ObservedMember {
   const port = Number(member.answer?.settings.get('secureClientPort') ?? -1)
   return port > 0 ? { ...member, address: { ...member.address, securePort: port } } : member
 }
@@ -100,6 +106,7 @@ export function addressesAfter(
   { target, overview, access }: Pick<EnsembleObservation, 'target' | 'overview' | 'access'>,
   joined: readonly JoinerObservation[] = [],
 ): readonly MemberAddress[] {
+  // Later sources override earlier ones: an observed address is preferred to that in the inventory.
   const knownAddresses = new Map([
     ...memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint] as const),
     ...overview.members.map((member) => [idOf(member), member.address] as const),
@@ -110,6 +117,7 @@ export function addressesAfter(
     const oldAddress = knownAddresses.get(id)
     if (oldAddress === undefined) return endpoint
     if (!isMoved(access.committed?.membership.lines.get(id), line)) return oldAddress
+    // The entry's port is plaintext, so it does not apply to a member that is reached only through TLS.
     const entryHasPort = line.client !== null && (target.tls === null || oldAddress.clientPort !== null)
     const isRunning = overview.members.some((member) => idOf(member) === id && member.answer !== null)
     return movedAddress(oldAddress, endpoint, { entryHasPort, isRunning })

@@ -9,8 +9,10 @@ import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { listDifferences } from '../../net/observe/server-lists.ts'
 
 export interface MemberConfig {
+  /** -1 if the id is unknown. */
   readonly id: number
   readonly member: ObservedMember
+  /** Null if it could not be read. Version 0 marks a static list, which is used while reconfig is disabled. */
   readonly membership: Membership | null
 }
 
@@ -42,7 +44,11 @@ export function newestOf(configs: readonly MemberConfig[]): Membership | null {
   return versioned.sort((a, b) => (a.version! < b.version! ? 1 : -1))[0] ?? null
 }
 
-/** The entries that only one configuration has; null if they match. A static list may have only its own client address. */
+/**
+ * Lists the entries that only one configuration has. Returns null if they match, and an empty list if only the versions
+ * differ. Static lists (version 0) are compared loosely, because each may have a client address only in the member's
+ * own entry.
+ */
 export function differencesOf(memberList: Membership, committed: Membership): readonly string[] | null {
   const areStatic = memberList.version === 0n && committed.version === 0n
   const entries = areStatic ? listDifferences(memberList, committed) : entryDifferences(memberList, committed)
@@ -64,7 +70,7 @@ export interface Proposal {
   readonly version: bigint
 }
 
-/** Reads the .dynamic.next files on this machine. */
+/** Reads the .dynamic.next files on this machine, in which servers keep a proposed membership until its commit. */
 export function proposalsOf({ source, servers }: Target): readonly Proposal[] {
   const files =
     source.kind === 'config'

@@ -48,7 +48,7 @@ export async function missingForAddition(
     ),
   )
   const surveys = located.flatMap((member) => member?.survey ?? [])
-  const isThisHost = target.servers.some(({ exec }) => exec === null || LOCAL_SHELL.test(exec))
+  const hasLocalMember = target.servers.some(({ exec }) => exec === null || LOCAL_SHELL.test(exec))
   return additionSteps({
     target,
     live,
@@ -59,7 +59,7 @@ export async function missingForAddition(
     hasSuperuser: surveys.some(({ flags, files }) =>
       SUPER_DIGEST_SETTING.test([...flags, files.config?.content].join('\n')),
     ),
-    hasRoot: target.servers.length > 0 && !isThisHost && surveys.every(({ callerUid }) => callerUid === 0),
+    hasRoot: target.servers.length > 0 && !hasLocalMember && surveys.every(({ callerUid }) => callerUid === 0),
     preparations: [...new Set(surveys.flatMap((survey) => configDirectoryCommand(survey) ?? []))],
   })
 }
@@ -76,12 +76,16 @@ function likelyHost(id: number, members: Addition['members']): string | undefine
 }
 
 /** The step that gives zkops root on the hosts, and the flags that select the ensemble after it. */
-function accessOf({ target, live, members, hasRoot }: Addition): { readonly step?: string; readonly flags: string } {
+function rootAccessOf({ target, live, members, hasRoot }: Addition): {
+  readonly step?: string
+  readonly flags: string
+} {
   const { source, selector } = target
   if (hasRoot) return { flags: target.flags }
   if (source.kind === 'host' && source.address.scheme === 'ssh') {
     return { flags: targetFlags({ ...live, ...selector, sudo: true }) }
   }
+  // `other` is neither a loopback nor a wildcard host. `additionSteps` has checked that there is one.
   const host = members.find((member) => hostKind(member.host) === 'other')!.host
   // An address in the environment would take precedence over the new inventory, unless the ensemble is named.
   const entry = { inventory: selector.inventory, ensemble: selector.ensemble ?? (selector.connect && 'main') }
@@ -99,10 +103,10 @@ export function additionSteps(addition: Addition): readonly string[] {
   const isOnLoopback = members.every(({ host }) => hostKind(host) !== 'other')
   if (isOnLoopback || target.servers.some(({ exec }) => entersContainer(exec))) return []
 
-  const { step, flags } = accessOf(addition)
+  const { step: initStep, flags } = rootAccessOf(addition)
   const needsLogin = !hasWriteAccess && target.auth === null
   const createsLogin = needsLogin && !hasSuperuser
-  const steps = step === undefined ? [] : [step]
+  const steps = initStep === undefined ? [] : [initStep]
   steps.push(
     ...preparations.map((command) => `Let the servers store the membership. On each member, run: sudo ${command}`),
   )
@@ -112,8 +116,9 @@ export function additionSteps(addition: Addition): readonly string[] {
     steps.push(`Restart the members to ${goals.join(' and ')}: zkops reconfig enable${flags}`)
   }
 
+  // The last command needs login flags, unless an inventory records the superuser that was just created.
   if (needsLogin && hasSuperuser) return [...steps, addStep(addition, `${flags} --auth-user super`)]
-  const isLoginUnrecorded = createsLogin && step === undefined && inventoryFile(target) === undefined
+  const isLoginUnrecorded = createsLogin && initStep === undefined && inventoryFile(target) === undefined
   return [...steps, addStep(addition, isLoginUnrecorded ? flags + loginFlags(target) : flags)]
 }
 
@@ -123,8 +128,8 @@ function addStep({ target, members, servers }: Addition, flags: string): string 
     const match = BARE_ID.exec(server)
     if (match === null) return server
     const id = Number(match[1])
-    const isComplete = target.servers.some((candidate) => candidate.id === id)
-    return isComplete ? server : `server.${id}=${likelyHost(id, members) ?? 'HOST'}`
+    const isInInventory = target.servers.some((candidate) => candidate.id === id)
+    return isInInventory ? server : `server.${id}=${likelyHost(id, members) ?? 'HOST'}`
   })
   const naming = entries.some((entry, i) => entry !== servers[i])
     ? 'Name the new host, which needs'

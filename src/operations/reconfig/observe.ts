@@ -41,8 +41,9 @@ export interface Access {
   /** Null before 3.7, where servers do not report them. */
   readonly identities: readonly Identity[] | null
   readonly lock: LockHolder | 'unknown' | null
-  /** The results of the probes. They are absent if not needed, and null if inconclusive. */
+  /** Whether the session may write /zookeeper/config. Absent if not probed, and null if inconclusive. */
   readonly writable?: boolean | null
+  /** Whether reconfig is enabled. Absent if not probed, and null if inconclusive. */
   readonly enabled?: boolean | null
 }
 
@@ -86,7 +87,7 @@ export async function observeReconfig(
   const identities = await identitiesOf(memberSessions, members)
   const { committed } = access
   const needsProbes = committed !== null && !identities?.some(isSuper)
-  const probeResults = needsProbes ? await probe(memberSessions, members, committed) : {}
+  const probeResults = needsProbes ? await probeAccess(memberSessions, members, committed) : {}
   const fullAccess = { ...access, identities, ...probeResults }
   return { name: targetName(target), target, sessions: memberSessions, overview, access: fullAccess, configs, findings }
 }
@@ -99,6 +100,7 @@ function withOutage(error: unknown, observed: ObservedEnsemble, target: Target):
     return new ZkopsError(error.code, message, { hint, cause: error })
   }
   const states = new Set(observed.members.map(stateOf))
+  // Some members are down, and all others are waiting in an election.
   const lacksQuorum = states.size === 2 && states.has('looking') && states.has('down')
   if (!lacksQuorum) return error
   return new ZkopsError(error.code, `no quorum was found: ${error.message}`, {
@@ -113,8 +115,11 @@ export function observeAgain(seen: EnsembleObservation, signal: AbortSignal): Pr
   return observeEnsemble(memberAddresses, { ...seen.sessions.access, discover: false, signal })
 }
 
-/** Each member has its own superuser setting, and one that grants access is enough. */
-async function probe(
+/**
+ * Tests whether the login may write /zookeeper/config. Each member has its own superuser setting, and one that grants
+ * access is enough. Only if none does is reconfigEnabled tested too.
+ */
+async function probeAccess(
   sessions: Sessions,
   members: readonly ObservedMember[],
   { version }: CommittedConfig,
@@ -161,11 +166,13 @@ export async function readCommittedConfig(session: Session): Promise<CommittedCo
   return { version: config.version, membership: parseMembership(text.split('\n')), text }
 }
 
+const RELEASES_WITHOUT_WHO_AM_I = /^3\.[456]\./
+
 /** Each member has its own superuser, so prefer a member on which the login is the superuser. Null before 3.7. */
 async function identitiesOf(sessions: Sessions, members: readonly ObservedMember[]): Promise<Access['identities']> {
   const answering = members.filter(({ answer }) => answer !== null)
   const versions = answering.flatMap(({ answer }) => answer!.version ?? [])
-  if (versions.length === 0 || versions.some((version) => /^3\.[456]\./.test(version))) return null
+  if (versions.length === 0 || versions.some((version) => RELEASES_WITHOUT_WHO_AM_I.test(version))) return null
   const whoAmI = (session: Session) => session.whoAmI()
   const first = await sessions.with(whoAmI)
   if (!sessions.hasLogin || first.some(isSuper)) return first

@@ -13,10 +13,12 @@ function refusedAddress(before: ParsedMembership, { lines }: ParsedMembership): 
   for (const [id, { addresses }] of lines) {
     const oldLine = before.lines.get(id)
     if (oldLine !== undefined && !isMoved(oldLine, lines.get(id)!)) continue
-    const ownPorts = new Set(addresses.flatMap(portsOf))
+    const ownEndpoints = new Set(addresses.flatMap(endpointsOf))
     for (const [otherId, { addresses: otherAddresses }] of lines) {
       if (otherId === id) continue
-      const sharedAddress = otherAddresses.find((address) => portsOf(address).some((port) => ownPorts.has(port)))
+      const sharedAddress = otherAddresses.find((address) =>
+        endpointsOf(address).some((endpoint) => ownEndpoints.has(endpoint)),
+      )
       if (sharedAddress === undefined) continue
       return refuse('shared-address', `server ${id} would have an address of server ${otherId}, ${sharedAddress.host}`)
     }
@@ -24,11 +26,12 @@ function refusedAddress(before: ParsedMembership, { lines }: ParsedMembership): 
   return undefined
 }
 
-const portsOf = ({ host, quorumPort, electionPort }: ServerLine['addresses'][number]): readonly string[] =>
+const endpointsOf = ({ host, quorumPort, electionPort }: ServerLine['addresses'][number]): readonly string[] =>
   [quorumPort, electionPort].map((port) => `${normalizeHost(host)}:${port}`)
 
+/** A server's quorum addresses as one comparable string. Undefined if it is not a member. */
 function quorumAddresses({ lines }: ParsedMembership, id: number): string | undefined {
-  const addresses = lines.get(id)?.addresses.map((address) => portsOf(address)[0])
+  const addresses = lines.get(id)?.addresses.map(({ host, quorumPort }) => `${normalizeHost(host)}:${quorumPort}`)
   return addresses?.sort().join()
 }
 
@@ -43,19 +46,24 @@ export function refusedPath(path: Path, currentState: CurrentState, accept: Acce
 
     const isLast = i === path.length - 1
     const reachesTwoVoters = votersOf(step).length === 2 && initialVoterCount !== 2 && !isHierarchical(step)
+    // A single voter tolerates no failure either, so a change that ends with a second one needs no consent.
     const growsToTwo = isLast && initialVoterCount < 2
     if (!reachesTwoVoters || growsToTwo || accept.has('two-voters')) continue
-    const where = isLast ? 'there would be two voters' : 'an intermediate step would have two voters'
-    return refuse(
-      'two-voters',
-      `${where}: the loss of either stops the ensemble. To allow that, pass --accept two-voters`,
-      {
-        step: i + 1,
-        voters: votersOf(step).join(', '),
-      },
-    )
+    return twoVotersRefusal(step, i + 1, isLast)
   }
   return accept.has('leader') ? undefined : refusedLeader(path, currentState)
+}
+
+function twoVotersRefusal(step: ParsedMembership, stepNumber: number, isLast: boolean): Refusal {
+  const where = isLast ? 'there would be two voters' : 'an intermediate step would have two voters'
+  return refuse(
+    'two-voters',
+    `${where}: the loss of either stops the ensemble. To allow that, pass --accept two-voters`,
+    {
+      step: stepNumber,
+      voters: votersOf(step).join(', '),
+    },
+  )
 }
 
 /**
@@ -69,7 +77,8 @@ function refusedHandover(before: ParsedMembership, after: ParsedMembership, stat
   const to = quorumAddresses(after, leader)
   if (from === undefined || to === undefined || from === to) return undefined
   const universe = universeOf([after])
-  if (!quorumSystem(after, universe).isQuorum(membersOf(universe, [leader]))) return undefined
+  const isQuorumAlone = quorumSystem(after, universe).isQuorum(membersOf(universe, [leader]))
+  if (!isQuorumAlone) return undefined
   const servers = after.servers.size === 1 ? 'the server' : 'all members'
   const steps = [
     `1. Make sure that "zkops health check${state.flags ?? ''}" reports no error.`,

@@ -50,11 +50,13 @@ export async function pathChecks(
     before.servers.get(id) !== after.servers.get(id) || movedPortsOf(id).length > 0
   // After a handover, observers have to connect to the new leader.
   const handover = overview.leader !== null && after.servers.get(idOf(overview.leader)!) !== 'participant'
-  const needs = (from: PathMember, to: PathMember): boolean => {
-    if (from.votes && (to.votes || isChanged(to))) return true
+  // Paths between voters are always probed, those between observers never, and the others if the change affects them.
+  const needsPath = (from: PathMember, to: PathMember): boolean => {
+    if (from.votes && to.votes) return true
+    if (from.votes) return isChanged(to)
     return to.votes && (handover || isChanged(from))
   }
-  const report = await probePaths(members, { needs, timeoutMs: target.timeoutMs, signal })
+  const report = await probePaths(members, { needs: needsPath, timeoutMs: target.timeoutMs, signal })
 
   const fullReport = { ...report, unchecked: new Map([...report.unchecked, ...unchecked]) }
   const probedJoiners = joiners.filter(({ id }) => members.some((member) => member.id === id))
@@ -82,6 +84,7 @@ function futureMembers(
       if (after.servers.get(id) === 'participant') unchecked.set(id, 'not responding')
       continue
     }
+    // Only the leader listens on its quorum port. A pending joiner is not installed yet, and listens on nothing.
     const openPorts: readonly PortKind[] = stateOf(member!) === 'leading' ? ['election', 'quorum'] : ['election']
     const executor = executorOf(listedExecutor(id, line, target))
     const currentLine = before.lines.get(id) ?? line
@@ -110,6 +113,7 @@ function applyAccepted(check: PreCheck, accept: readonly string[]): PreCheck {
   return { ...check, result: 'warned', code: risk === BLOCKED_PATH ? 'reconfig.blocked-path' : 'reconfig.accepted' }
 }
 
+/** Refuses if the host name of an entry leads to another server. */
 function nameChecks({ misdirected }: PathReport): readonly PreCheck[] {
   if (misdirected.length === 0) return []
   return [refused('names', 'each entry leads to its server', misdirectedText(misdirected), 'refused.membership')]

@@ -94,15 +94,20 @@ export function planReconfig(
   return { plan: planOf(wanted, currentState, chosen.path, undo), requests, refused: null, undoKind: undoRequest.kind }
 }
 
-/** Builds the undo command, with the --accept values it will need if the same servers are still running. */
-function undoOf(undoRequest: UndoRequest, currentState: CurrentState, path: Path, accepted: Accepted): string {
+/** The expected state once `membership` is committed. */
+function predictState(currentState: CurrentState, membership: ParsedMembership, accepted: Accepted): CurrentState {
   // The leader after a handover is unknown, unless one voter is left.
   const afterHandover = (member: MemberObservation): MemberObservation =>
     accepted.has('leader') && member.connectedAs === 'leader' ? { ...member, connectedAs: 'follower' } : member
   const seen = new Map([...currentState.seen].map(([id, member]) => [id, afterHandover(member)]))
-  const [firstVoter, ...otherVoters] = votersOf(path.at(-1)!)
+  const [firstVoter, ...otherVoters] = votersOf(membership)
   if (otherVoters.length === 0) seen.set(firstVoter!, { runs: true, synced: true, connectedAs: 'leader' })
-  const stateAfter: CurrentState = { ...currentState, membership: path.at(-1)!, seen }
+  return { ...currentState, membership, seen }
+}
+
+/** Builds the undo command, with the --accept values it will need if the same servers are still running. */
+function undoOf(undoRequest: UndoRequest, currentState: CurrentState, path: Path, accepted: Accepted): string {
+  const stateAfter = predictState(currentState, path.at(-1)!, accepted)
 
   // Plan the undo repeatedly, each time accepting the risk for which it was refused.
   const accept = new Set<Acceptable>()
@@ -138,7 +143,7 @@ function unsafeRefusal(path: Path, currentState: CurrentState, accept: Accepted)
   const verdict = checkPlan({
     from: membership,
     steps: path.map((to) => ({ kind: 'reconfig', to })),
-    ...membersDown(path, currentState),
+    ...downAndBehind(path, currentState),
     empty: [],
     emptyReturns: false,
     failures: allowsTwoVoters ? 0 : undefined,
@@ -151,12 +156,16 @@ function unsafeRefusal(path: Path, currentState: CurrentState, accept: Accepted)
   return { code: 'refused.unsafe', why: counterexampleText(counterexample, names), counterexample: example }
 }
 
-function membersDown(path: Path, { membership, seen }: CurrentState) {
+function downAndBehind(path: Path, { membership, seen }: CurrentState) {
   const ids = [...new Set([membership, ...path].flatMap(({ servers }) => [...servers.keys()]))]
   const down = ids.filter((id) => seen.get(id)?.runs !== true)
   return { down, behind: ids.filter((id) => !down.includes(id) && seen.get(id)?.synced !== true) }
 }
 
+/**
+ * Builds one request for each step that changes something. ZooKeeper has two forms: an incremental request lists the
+ * `joining` (new or changed) and `leaving` servers, and a bulk request lists all `members`. Groups need the bulk form.
+ */
 function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[] {
   return path.flatMap((to, i): readonly ReconfigStep[] => {
     const before = i === 0 ? from : path[i - 1]!
@@ -178,7 +187,7 @@ function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[]
 
 function planOf(wanted: DesiredChange, currentState: CurrentState, path: Path, undo: string): Plan<ReconfigBase> {
   const { ensemble, version, membership } = currentState
-  const { down, behind } = membersDown(path, currentState)
+  const { down, behind } = downAndBehind(path, currentState)
   return makePlan({
     kind: `reconfig ${wanted.kind}`,
     base: { ensemble, version, memberships: [membership, ...path].map(entriesOf), down, behind },

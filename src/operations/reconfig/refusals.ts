@@ -44,13 +44,14 @@ export function refusedRequest(
 
 function refusedNewEntries(wanted: DesiredChange, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   // An add or a replace must not name a member, so all its entries are checked.
-  const newLines = wanted.kind === 'add' || wanted.kind === 'replace' ? linesIn : joinerLines
-  for (const [id, line] of newLines(wanted, currentState)) {
-    const hasPort =
+  const mustAllBeNew = wanted.kind === 'add' || wanted.kind === 'replace'
+  const newLines = mustAllBeNew ? linesIn(wanted, currentState) : joinerLines(wanted, currentState)
+  for (const [id, line] of newLines) {
+    const mayOmitClient =
       accept.has('no-client-part') || currentState.tlsOnly === true || currentState.returning?.has(id) === true
     const entryRefusal =
       refusedId(id, line, currentState, accept) ??
-      refusedEntry(id, line, hasPort) ??
+      refusedEntry(id, line, mayOmitClient) ??
       refusedJoiner(id, line, currentState)
     if (entryRefusal !== undefined) return entryRefusal
   }
@@ -60,8 +61,9 @@ function refusedNewEntries(wanted: DesiredChange, currentState: CurrentState, ac
 function refusedMovedEntries(wanted: DesiredChange, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   const { membership } = currentState
   for (const [id, line] of movedEntries(wanted, currentState)) {
-    const hasPort = accept.has('no-client-part') || membership.lines.get(id)?.client === null
-    const entryRefusal = refusedEntry(id, line, hasPort)
+    // A member whose entry has no client address already takes its port from zoo.cfg.
+    const mayOmitClient = accept.has('no-client-part') || membership.lines.get(id)?.client === null
+    const entryRefusal = refusedEntry(id, line, mayOmitClient)
     if (entryRefusal !== undefined) return entryRefusal
   }
   return undefined
@@ -73,6 +75,7 @@ function keepsGroupsComplete(wanted: DesiredChange, membership: CurrentState['me
   if (wanted.kind === 'add') return [...linesOf(wanted.servers).values()].every(({ role }) => role === 'observer')
   if (wanted.kind === 'remove') return wanted.ids.every((id) => membership.servers.get(id) === 'observer')
   if (wanted.kind === 'scale') return wanted.voters <= votersOf(membership).length
+  // These two state the complete membership, including its groups.
   return wanted.kind === 'apply' || wanted.kind === 'resume'
 }
 
@@ -129,15 +132,15 @@ function refusedJoiner(id: number, line: ServerLine, { seen, membership }: Curre
 }
 
 /**
- * Rejects entries that would cause BadArguments or hide the member from clients. `hasPort` is true if zoo.cfg sets the
- * client port.
+ * Rejects entries that would cause BadArguments or hide the member from clients. The client address, which follows the
+ * semicolon in `zk4:2888:3888;2181`, may be omitted if zoo.cfg sets the client port.
  */
-function refusedEntry(id: number, line: ServerLine, hasPort: boolean): Refusal | undefined {
+function refusedEntry(id: number, line: ServerLine, mayOmitClient: boolean): Refusal | undefined {
   if (line.addresses.some(({ electionPort }) => electionPort === null)) {
     return refuse('no-election-port', `server.${id} has no election port: write host:quorum:election;client`)
   }
   const hasClientAddress = line.client != null || line.secureClient != null
-  if (!hasClientAddress && !hasPort) {
+  if (!hasClientAddress && !mayOmitClient) {
     return refuse(
       'no-client-part',
       `server.${id} has no client address: add ;clientPort (in quotes, or the shell ends the command there). If its zoo.cfg sets clientPort or secureClientPort, pass --accept no-client-part`,

@@ -21,7 +21,9 @@ export type Request =
   | { readonly kind: 'apply'; readonly entries: readonly string[] }
   | { readonly kind: 'scale'; readonly voters: number; readonly joiners: readonly string[] }
 
+/** Matches the start of `server.4=…` or `4=…`. */
 const ID_OF_ENTRY = /^(?:server\.)?(\d+)=/
+/** Matches `4`, `server.4` or `4:observer`. */
 const ID_WITH_ROLE = /^((?:server\.)?\d+)(?::(participant|observer))?$/i
 
 type InventoryServers = Pick<Target, 'servers'>
@@ -33,11 +35,12 @@ export function resolveRequest(
   target: InventoryServers,
   accept: Iterable<string> = [],
 ): DesiredChange {
-  // An empty shell variable also leaves a final semicolon, so removing a client address needs consent.
+  // A final semicolon removes the client address. That needs consent, because `;$PORT` with an empty variable
+  // looks the same.
   const completeEntry = (entry: string): string =>
     entry.endsWith(';') && [...accept].includes('no-client-part')
       ? entry.slice(0, -1)
-      : entryOf(entry, membership, target)
+      : expandAppliedEntry(entry, membership, target)
   switch (request.kind) {
     case 'add':
       return { kind: 'add', servers: entriesToAdd(request, membership, target) }
@@ -47,7 +50,7 @@ export function resolveRequest(
       return {
         kind: 'replace',
         id: parseServerId(request.id),
-        by: lineOf(normalizeEntry(request.by), membership, target),
+        by: resolveEntry(normalizeEntry(request.by), membership, target),
       }
     case 'role':
       return { kind: 'role', id: parseServerId(request.id), role: request.role }
@@ -83,6 +86,11 @@ const normalizeEntry = (argument: string): string => argument.trim().replace(/\s
 const splitValues = (rawValues: readonly string[]): readonly string[] =>
   rawValues.flatMap((value) => value.split(',').map(normalizeEntry)).filter((value) => value !== '')
 
+/**
+ * Pairs the arguments of `reconfig add` with the values of --spec. A named spec, such as `server.4=zk4:2888:3888;2181`,
+ * belongs to the argument with its id, or is added by itself. A bare spec, such as `zk4:2888:3888;2181`, must be the
+ * only one and needs exactly one argument. An id without a spec is looked up.
+ */
 function entriesToAdd(
   request: Extract<Request, { kind: 'add' }>,
   membership: ParsedMembership,
@@ -104,7 +112,7 @@ function entriesToAdd(
     const namedSpec = unusedSpecs.get(id)
     unusedSpecs.delete(id)
     if (namedSpec !== undefined) return namedSpec
-    return bareSpecs.length > 0 ? `server.${id}=${bareSpecs[0]}` : lineOf(server, membership, target)
+    return bareSpecs.length > 0 ? `server.${id}=${bareSpecs[0]}` : resolveEntry(server, membership, target)
   })
   const entries = [...lines, ...unusedSpecs.values()]
   if (entries.length > 0) return entries
@@ -115,17 +123,17 @@ function entriesToAdd(
 }
 
 /** Expands `4` and `4:observer` to entries. A member keeps its client address. Groups and weights are unchanged. */
-function entryOf(entry: string, membership: ParsedMembership, target: InventoryServers): string {
+function expandAppliedEntry(entry: string, membership: ParsedMembership, target: InventoryServers): string {
   const [, id, role] = ID_WITH_ROLE.exec(entry) ?? []
-  if (id === undefined) return ID_OF_ENTRY.test(entry) ? withClient(entry, membership) : entry
-  const text = lineOf(id, membership, target)
+  if (id === undefined) return ID_OF_ENTRY.test(entry) ? withCurrentClientAddress(entry, membership) : entry
+  const text = resolveEntry(id, membership, target)
   if (role === undefined) return text
   const [line] = linesOf([text]).values()
   return `server.${parseServerId(id)}=${canonicalServer({ ...line!, role: role.toLowerCase() as Role })}`
 }
 
 /** An entry without any client address keeps the member's, or clients could not reach it after its next start. */
-function withClient(entry: string, { lines }: ParsedMembership): string {
+function withCurrentClientAddress(entry: string, { lines }: ParsedMembership): string {
   const [id, line] = [...linesOf([entry])][0]!
   const { client = null, secureClient = null } = lines.get(id) ?? {}
   if (line.client || line.secureClient) return entry
@@ -141,7 +149,7 @@ export function parseVoterCount(text: string): number {
 }
 
 /** A member's id resolves to its current entry, so that it is reported as an existing member. */
-function lineOf(text: string, { lines }: ParsedMembership, { servers }: InventoryServers): string {
+function resolveEntry(text: string, { lines }: ParsedMembership, { servers }: InventoryServers): string {
   if (ID_OF_ENTRY.test(text)) return text
   const id = parseServerId(text)
   const member = lines.get(id)
@@ -168,7 +176,7 @@ function movedEntry(id: number, spec: string, membership: ParsedMembership): str
   const old = membership.lines.get(id)
   if (line === undefined || old === undefined) return text
   const merged: ServerLine = { ...line, role: line.roleGiven ? line.role : old.role }
-  return withClient(`server.${id}=${canonicalServer(merged)}`, membership)
+  return withCurrentClientAddress(`server.${id}=${canonicalServer(merged)}`, membership)
 }
 
 /** The named joiners, or by default the inventory's participants that are not members. */
@@ -177,7 +185,7 @@ function joinersOf(
   membership: ParsedMembership,
   target: InventoryServers,
 ): readonly string[] {
-  if (rawValues.length > 0) return rawValues.map((value) => lineOf(value, membership, target))
+  if (rawValues.length > 0) return rawValues.map((value) => resolveEntry(value, membership, target))
   return target.servers
     .filter(({ id, role }) => role === 'participant' && !membership.servers.has(id))
     .map((server) => `server.${server.id}=${serverLineOf(server, membership.lines.values())}`)

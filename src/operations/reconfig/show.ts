@@ -70,7 +70,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
   const poll = async () => {
     const observed = await observeFound(found, { access, ownLists: true, signal })
     const configs = await Promise.all(observed.overview.members.map((member) => configOf(member, access, signal)))
-    return { ...observed, configs, newest: commonOf(configs) ?? observed.overview.membership }
+    return { ...observed, configs, newest: referenceConfig(configs) ?? observed.overview.membership }
   }
   const first = await poll()
   // Members report no membership during an election. If the election has ended, a second poll discovers the others.
@@ -85,6 +85,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
   }))
   const queriedIds = overview.members.map(idOf)
   const unqueriedIds = [...(newest?.servers.keys() ?? [])].filter((id) => !queriedIds.includes(Number(id)))
+  // A proposal that is no newer than the committed version is obsolete.
   const proposals = proposalsOf(target).filter(({ version: proposed }) => proposed > (version ?? 0n))
   return {
     ensemble: name,
@@ -107,8 +108,9 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
 }
 
 /** The newest configuration. Static lists all have version 0, so the most common one is taken. */
-function commonOf(configs: readonly MemberConfig[]): Membership | null {
+function referenceConfig(configs: readonly MemberConfig[]): Membership | null {
   const newest = newestOf(configs)
+  // `listGroups` groups members by the list in their answer, so each answer gets the configuration that was read.
   const peers = configs.flatMap(({ member, membership }) =>
     membership !== null && membership.version === newest?.version
       ? [{ ...member, answer: { ...member.answer!, membership } }]
@@ -174,6 +176,7 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
   if (membership === null) return [unreadableFinding(member)]
   const entries = differencesOf(membership, newest)
   if (entries === null) return []
+  // Different entries under one version occur only in static lists, which all have version 0.
   const isStatic = membership.version === newest.version
   const versions = `version ${versionText(membership)}, but the newest is ${versionText(newest)}`
   const what = entries.length === 0 ? '' : `: ${entries.join('; ')}`

@@ -1,7 +1,8 @@
 /*
  * Stops and disables removed servers on request. Otherwise a removed server keeps running and serving clients
  * unnoticed. The commands (`stop`, `disable`) are determined before anything changes. A server is
- * stopped only after the remaining members were verified to work without it.
+ * stopped only after the remaining members were verified to work without it. The results carry the label POST7, one of
+ * the numbered checks after a change (docs/reconfig.md).
  */
 
 import type { ChangeStep, Run } from '../../change/ensemble/runner.ts'
@@ -27,7 +28,7 @@ export interface Stop {
 }
 
 /** systemd waits while the server closes its sessions and exits. */
-const COMMAND_MS = 90_000
+const COMMAND_TIMEOUT_MS = 90_000
 const STOP_TIMEOUT_MS = 30_000
 const STOP_EXAMPLE = 'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper'
 
@@ -54,7 +55,7 @@ export async function stopsOf(
 ): Promise<readonly Stop[]> {
   const leaving = removedMembers.filter((member) => !isReplaced(member))
   const members = leaving.map(actionMember)
-  const actions = await memberActions({ target, members, exec: undefined, timeoutMs: COMMAND_MS })
+  const actions = await memberActions({ target, members, exec: undefined, timeoutMs: COMMAND_TIMEOUT_MS })
   const ids = members.map(({ id }) => id)
   const staying = overview.members.filter((member) => idOf(member) !== null && !ids.includes(idOf(member)!))
   const allMembers = [...leaving, ...staying].map(actionMember)
@@ -94,6 +95,14 @@ interface StopContext {
   readonly signal: AbortSignal
 }
 
+/** Reports a failed command as `stopped.command`. Interruptions and bugs pass through. */
+async function runAction(action: MemberAction, signal: AbortSignal): Promise<undefined> {
+  await action.run(signal).catch((error) => {
+    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
+    throw new ZkopsError('stopped.command', error.message, { hint: error.hint, cause: error })
+  })
+}
+
 /** Stops the servers one at a time, and aborts on the first failure. `open` counts the steps that remain. */
 export async function stopRemoved(
   stops: readonly (Stop & { readonly n: number })[],
@@ -104,12 +113,7 @@ export async function stopRemoved(
   const { run, done, signal } = context
   const steps = stops.map(({ member, action, supervisor, n }): ChangeStep => {
     const id = idOf(member)!
-    const command = async (): Promise<undefined> => {
-      await action.run(signal).catch((error) => {
-        if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-        throw new ZkopsError('stopped.command', error.message, { hint: error.hint, cause: error })
-      })
-    }
+    const command = () => runAction(action, signal)
     const after = async (): Promise<void> => {
       checks.push(action.verb === 'stop' ? await verifyStopped(member, supervisor, context) : disabledCheck(id))
     }
@@ -118,6 +122,7 @@ export async function stopRemoved(
       unlocked: true,
       async gate() {
         const safetyCheck = verified.find(({ check }) => check === safeToStop(id))
+        // `n` is the number of the step in the plan. Null skips a step that an earlier run has completed.
         if (safetyCheck?.ok === true) return done.has(n) ? null : { n, detail: action.text, run: command, after }
         const why = `server ${id} was left running, because stopping it may be unsafe (${safetyCheck?.detail ?? 'not verified'})`
         throw new ZkopsError('stopped.not-proved', why)
@@ -155,7 +160,7 @@ async function verifyStopped(
     return hasStopped({
       responds: async () => member.answer !== null,
       sighting: async () => (await supervisor.sighting(signal).catch(nullOnFailure)) ?? undefined,
-      // A replacement or a proxy may have the port, so the query has said all that the port can.
+      // A replacement or a proxy may have the port, so an open port would not show that this server runs.
       isPortOpen: async () => (isUnreached(member) ? null : false),
     })
   }

@@ -1,4 +1,7 @@
-/* The checks POST1 to POST8 after a membership change. Anything not visible from this machine is not checked. */
+/*
+ * The checks after a membership change. Their labels POST1 to POST8 appear in the output and in docs/reconfig.md.
+ * A check whose subject is not visible from this machine has `ok: null`, which means not checked.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { LOCK_PARENT } from '../../change/ensemble/lock-znode.ts'
@@ -54,6 +57,7 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
   const settled = await settle(committed, context)
   requireContact(settled.overview, committed.version, context)
   const write = await quorumWrite(settled, context)
+  // The write may have failed only because this machine has lost contact with the ensemble.
   if (write.ok === false) {
     const { addresses, sessions, signal } = context
     const observed = await observeEnsemble(addresses, { ...sessions.access, discover: false, signal })
@@ -83,7 +87,7 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
     {
       check: 'POST8 clients and monitoring',
       ok: null,
-      detail: `update connect strings and monitoring${staleEntries(context)}`,
+      detail: `update connect strings and monitoring${inventoryReminder(context)}`,
     },
   ]
 }
@@ -139,21 +143,22 @@ function sameConfigCheck({ configs }: Settled, committed: CommittedConfig, { dow
       detail: `version ${version} is missing on ${names(outdatedConfigs.map(({ id }) => id))}`,
     }
   }
-  const unseenIds = [
+  const unknownVersionIds = [
     ...missingIds,
     ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id),
   ]
-  const silentIds = unseenIds.filter(
+  // An unknown version is a failure only if the member does not answer and was not already down.
+  const silentIds = unknownVersionIds.filter(
     (id) => !down.has(id) && !configs.some((config) => config.id === id && config.member.answer),
   )
   if (silentIds.length > 0) {
     return { check, ok: false, detail: `${names(silentIds)} ${silentIds.length === 1 ? 'does' : 'do'} not answer` }
   }
-  const count = configs.length - unseenIds.length
+  const count = configs.length - unknownVersionIds.length
   const detail = `version ${version} on ${count} of ${committed.membership.servers.size} members`
-  return unseenIds.length === 0
+  return unknownVersionIds.length === 0
     ? { check, ok: true, detail }
-    : { check, ok: null, detail: `${detail}; not checked: ${names(unseenIds)}` }
+    : { check, ok: null, detail: `${detail}; not checked: ${names(unknownVersionIds)}` }
 }
 
 /** Writes on one member and reads on another, because a sync does not prove that the new configuration is active. */
@@ -242,9 +247,15 @@ function epochCheck({ overview }: Settled): Check {
   return { check, ok: ok ? true : null, detail: `zxids from ${hex64(low)} to ${hex64(high)}` }
 }
 
-/** The inventory entries are not removed, because the undo and a later stop need them. */
-function staleEntries({ target: { source, servers }, removed, stopping, updatesInventory }: VerifyContext): string {
-  const retainedMembers = removed.filter(({ answer }) => !updatesInventory || (!stopping && answer !== null))
+/** Reminds the operator of the removed servers that stay in the inventory, for the undo and a later stop. */
+function inventoryReminder({
+  target: { source, servers },
+  removed,
+  stopping,
+  updatesInventory,
+}: VerifyContext): string {
+  const keepsRunning = ({ answer }: ObservedMember): boolean => !stopping && answer !== null
+  const retainedMembers = updatesInventory ? removed.filter(keepsRunning) : removed
   const ids = retainedMembers.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
   if (source.kind !== 'inventory' || ids.length === 0) return ''
   return nextStepText(`once retired, delete ${names(ids)} from ${source.file}`)

@@ -38,6 +38,7 @@ export type DesiredChange =
   /** The memberships of an earlier plan, in order. */
   | { readonly kind: 'resume'; readonly memberships: readonly (readonly string[])[] }
 
+/** The membership after each request of a change, in order. The current membership is not included. */
 export type Path = readonly ParsedMembership[]
 
 /** Throws `usage` for an invalid entry. */
@@ -85,6 +86,7 @@ export function movedEntries(wanted: DesiredChange, currentState: CurrentState):
   return new Map([...linesIn(wanted, currentState)].filter(([id, line]) => isMoved(lines.get(id), line)))
 }
 
+/** The entries that a request names. For apply, scale and resume, these are all entries of the final membership. */
 export function linesIn(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
   switch (wanted.kind) {
     case 'apply':
@@ -103,6 +105,7 @@ function rolePaths(id: number, role: Role, membership: ParsedMembership): readon
   if (line === undefined) return []
   const direct = withEntries(membership, new Map(membership.lines).set(id, { ...line, role, roleGiven: true }))
   if (role === 'observer') return [[direct]]
+  // An observer cannot vote for its own promotion. The second path removes it first, and then adds it as a voter.
   const otherLines = new Map(membership.lines)
   otherLines.delete(id)
   return [[direct], [withEntries(membership, otherLines), direct]]
@@ -120,7 +123,9 @@ function scaledMembership(voters: number, joiners: readonly string[], currentSta
     votersOf(membership).toSorted((a, b) => b - a),
     leader,
   )
-  for (const id of removalOrder.slice(0, Math.max(0, removalOrder.length - voters))) lines.delete(id)
+  const surplusCount = Math.max(0, removalOrder.length - voters)
+  for (const id of removalOrder.slice(0, surplusCount)) lines.delete(id)
+
   const missingCount = voters - removalOrder.length
   const candidates = [...linesOf(joiners)].filter(([, { role }]) => role === 'participant')
   const added = candidates.slice(0, Math.max(0, missingCount))
@@ -144,21 +149,25 @@ function bulkPaths(currentState: CurrentState, to: ParsedMembership): readonly P
     movedIds.toSorted((a, b) => a - b),
     leader,
   )
-  const steps: ParsedMembership[] = []
+
+  // A moved server keeps its role until all moves are done.
+  const moves: ParsedMembership[] = []
   let afterMoves = membership
   for (const id of order) {
     const line = { ...to.lines.get(id)!, role: afterMoves.lines.get(id)!.role }
     afterMoves = withEntries(afterMoves, new Map(afterMoves.lines).set(id, line))
-    steps.push(afterMoves)
+    moves.push(afterMoves)
   }
+
+  // `oneByOne` returns only ids and roles, so the addresses are added here.
   const lines = new Map([...afterMoves.lines, ...to.lines])
   const stepwise = oneByOne(afterMoves, to).map((servers) =>
     withEntries(afterMoves, new Map([...servers].map(([id, role]) => [id, { ...lines.get(id)!, role }]))),
   )
   const atOnce = stepwise.length === 0 ? [] : [to]
   return [
-    [...steps, ...atOnce],
-    [...steps, ...stepwise],
+    [...moves, ...atOnce],
+    [...moves, ...stepwise],
   ]
 }
 

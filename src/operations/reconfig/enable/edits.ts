@@ -40,20 +40,23 @@ export function planEdits(
 ): EnablePlan {
   const leader = survey.members.find(({ member }) => ['leading', 'standalone'].includes(member.state))
   // If the leader's file was edited without a restart, the other files cannot be assumed to be in effect either.
-  const stale = survey.enabled === false && leader?.file?.get('reconfigEnabled')?.toLowerCase() === 'true'
+  const areFilesUnapplied = survey.enabled === false && leader?.file?.get('reconfigEnabled')?.toLowerCase() === 'true'
   const restarts: Restart[] = []
   for (const memberSurvey of survey.members) {
     const superuser = planSuperuser(memberSurvey, login, assumeNoSuperuser)
     const list = planServerList(memberSurvey, survey, inventoryServers)
     const refused = superuser.refused ?? list.refused ?? null
     if (refused !== null) return { restarts: [], refused }
+    // Without the file, every setting would count as missing, although reconfig is known to work.
     if (memberSurvey.file === null && survey.enabled === true && superuser.digest === undefined) continue
     const missingSettings = Object.entries(REQUIRED).filter(
       ([key, value]) => memberSurvey.file?.get(key)?.toLowerCase() !== value,
     )
     const edits = new Map([...(list.edits ?? []), ...missingSettings])
     if (superuser.digest !== undefined) edits.set(SUPER_DIGEST_KEY, superuser.digest)
-    if (edits.size > 0 || stale || superuser.stale === true) restarts.push({ ...memberSurvey, edits })
+    if (edits.size > 0 || areFilesUnapplied || superuser.needsRestart === true) {
+      restarts.push({ ...memberSurvey, edits })
+    }
   }
   return { restarts, refused: null }
 }
@@ -85,7 +88,7 @@ interface SuperuserPlan {
   /** The digest to add to zoo.cfg. */
   readonly digest?: string
   /** The digest is configured, but the server was started without it. */
-  readonly stale?: boolean
+  readonly needsRestart?: boolean
   readonly refused?: Refusal
 }
 
@@ -119,12 +122,13 @@ function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, assumeNo
     return refuse(member, 'not-authorised', why)
   }
   const digest = digestOf(login, survey)
-  if (existingDigest === digest) return { stale: writable === false }
+  if (existingDigest === digest) return { needsRestart: writable === false }
   if (existingDigest !== undefined) {
     const where = file?.has(SUPER_DIGEST_KEY) ? 'zoo.cfg' : 'its system properties'
     const why = `${member.name} already has a superuser in ${where}, and the given user or password does not match. An existing superuser is never replaced: pass its credentials, or no login to change only the other settings`
     return refuse(member, 'superuser-exists', why)
   }
+  // Without access to the file, the digest goes into manual steps, which tell the operator to check for one first.
   if (propertiesSeen || assumeNone || file === null) return { digest }
   const why = `cannot see the JVM flags of ${member.name}, which may define a superuser that zoo.cfg would override. Check that it runs without -Dzookeeper.${SUPER_DIGEST_KEY}, then pass --assume-no-superuser`
   return refuse(member, 'superuser-unknown', why)
@@ -151,7 +155,7 @@ interface ServerListPlan {
 }
 
 /** Only an ensemble requires these. The values are those of zoo_sample.cfg. */
-const LIMITS = { initLimit: '10', syncLimit: '5' }
+const ENSEMBLE_LIMITS = { initLimit: '10', syncLimit: '5' }
 
 /**
  * The first leader with reconfigEnabled sends its own server list to all members, which store it in place of theirs.
@@ -164,8 +168,9 @@ function planServerList(
 ): ServerListPlan {
   const { member, membership, file } = memberSurvey
   if (membership === null) {
+    // A standalone server becomes an ensemble of one.
     const needsEntry = member.state === 'standalone' && !file?.has(DYNAMIC_FILE)
-    const limits = file === null ? [] : Object.entries(LIMITS).filter(([key]) => !file.has(key))
+    const limits = file === null ? [] : Object.entries(ENSEMBLE_LIMITS).filter(([key]) => !file.has(key))
     return { edits: needsEntry ? [[`server.${member.id}`, firstEntry(member, inventoryServers)], ...limits] : [] }
   }
   if (!membership.servers.has(BigInt(member.id))) {
@@ -176,14 +181,26 @@ function planServerList(
     )
   }
   if (survey.enabled === true) return { edits: [] }
+  return planWildcardEdits(memberSurvey, membership, survey, inventoryServers)
+}
 
+/**
+ * Replaces a wildcard host such as 0.0.0.0 with the real one, and sets quorumListenOnAllIPs so that the server listens
+ * as before. Refuses if that is not possible, or if the members' lists would still differ.
+ */
+function planWildcardEdits(
+  { member, file }: MemberSurvey,
+  membership: NonNullable<MemberSurvey['membership']>,
+  survey: Survey,
+  inventoryServers: readonly InventoryServer[],
+): ServerListPlan {
   const membersWithList = survey.members.filter((other) => other.membership !== null)
   const lists = membersWithList.map((other) => other.membership!)
   const resolvedList = withPeerHosts(membership, lists, inventoryServers)
   const wildcards = wildcardEntries(membership)
-  const fixable =
+  const canReplaceWildcards =
     wildcardEntries(resolvedList).length === 0 && !file?.has(DYNAMIC_FILE) && membersWithList.every(keepsListPrivate)
-  if (wildcards.length > 0 && !fixable) {
+  if (wildcards.length > 0 && !canReplaceWildcards) {
     const { key, value } = wildcards[0]!.setting
     const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and run zkops roll restart first`
     return refuse(member, 'wildcard-host', why)

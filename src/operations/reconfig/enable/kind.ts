@@ -34,6 +34,7 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const edits = new Map(restarts.map((restart) => [restart.member.id, restart.edits]))
   const buildConfig = ({ id }: RollMember, before: Uint8Array): Uint8Array | undefined =>
     edits.has(id) ? rewriteProperties(parseProperties(before), edits.get(id)!) : undefined
+  // The edits may touch server.N entries. A member restarts even without edits, because its file may not be in effect.
   const buildRoll = configKind({ config: buildConfig }, options.show, { membership: true, force: () => true })
   const configRoll = await buildRoll(env)
   const standalone = restarts.find(({ member }) => member.state === 'standalone')
@@ -41,14 +42,14 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const warnings = restartWarnings(restarts, view)
   const downtime = warnings.some(({ code }) => code === 'reconfig.downtime')
   const data: EnableData = { ...configRoll.data!, downtime, myid: myid.create ?? null }
-  const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and run zkops roll restart`
-  const command = undoOf(restarts, env.members.length, env.flags)
+  const manualUndo = `before any membership change, restore each zoo.cfg from ${data.folder}/old and run zkops roll restart`
+  const undoCommand = undoOf(restarts, env.members.length, env.flags)
   return {
     ...asEnableKind(configRoll, data, env, options.sessions),
     refused: myid.refused ?? configRoll.refused ?? null,
     findings: [...warnings, ...(configRoll.findings ?? [])],
-    undo: downtime ? restore : (command ?? `${NOTHING_TO_UNDO}: no file changes`),
-    isUndoManual: downtime || command === undefined,
+    undo: downtime ? manualUndo : (undoCommand ?? `${NOTHING_TO_UNDO}: no file changes`),
+    isUndoManual: downtime || undoCommand === undefined,
   }
 }
 
@@ -57,6 +58,7 @@ export function resumedEnable(data: EnableData): RollKindOf {
   return async (env) => {
     const { target } = env.found
     const noPrompt = (): Promise<string> => Promise.reject(new ZkopsError('usage', 'no password was given'))
+    // If the password is not available without a prompt, the resume continues without a login.
     const sessions = await sessionsFor(target, noPrompt, env.signal).catch(() =>
       sessionsFor({ ...target, auth: null }, noPrompt, env.signal),
     )
@@ -81,6 +83,10 @@ function loopbackWarnings({ member: { id, state }, edits }: Restart): readonly F
   return [{ ...reconfigFinding('reconfig.loopback', 'warning', message), remedy }]
 }
 
+/**
+ * Extends the single phase of a configuration roll: it creates a missing myid before the restart, fails if the server
+ * is still standalone after it, and finally verifies that reconfig is enabled.
+ */
 function asEnableKind(configRoll: RollKind, data: EnableData, env: RollEnv, sessions: Sessions): RollKind {
   const { myid } = data
   const phase = configRoll.phases[0]!

@@ -62,7 +62,7 @@ export async function prepareEnable(
 
   const sessions = await sessionsFor(target, withConfirmation(prompt), context.signal)
   const enabling: Enabling = { options, found, view, sessions }
-  if (await hasFiles(target, view, options.exec, context.signal)) return prepareRestarts(enabling, context)
+  if (await canLocateConfigs(target, view, options.exec, context.signal)) return prepareRestarts(enabling, context)
 
   // Manual restarts are safe only on a healthy ensemble whose members are all known.
   const acceptsDowntime = true
@@ -127,6 +127,7 @@ async function prepareRestarts(enabling: Enabling, context: TaskContext): Promis
     superuser = plan.superuser
     if (plan.restarts.length === 0 || !canRestart(env, options)) {
       resultWithoutRoll = manualResult(plan, enabling)
+      // An empty roll still checks the state of the ensemble, and its refusal takes precedence below.
       return { kind: KIND, phases: [] }
     }
     const verifyingSessions = superuser === undefined ? sessions : await sessionsAs(superuser, target, context.signal)
@@ -139,11 +140,15 @@ async function prepareRestarts(enabling: Enabling, context: TaskContext): Promis
   return { change: withRecordedLogin(change, target, superuser), files, manual: [] }
 }
 
-/** If only some members have a superuser, it can be that of an interrupted run, whose file then exists. */
+/**
+ * The superuser that zkops sets up, if a member needs one. If other members already have a superuser, no second one is
+ * created. The exception is an interrupted run, whose saved login is used for the remaining members.
+ */
 export function superuserToCreate({ members }: Survey, target: Target): NewSuperuser | undefined {
   if (members.every((member) => member.writable === true || hasSuperuser(member))) return undefined
   const superuser = newSuperuser(target)
-  return superuser?.exists || !members.some(hasSuperuser) ? superuser : undefined
+  if (superuser?.exists) return superuser
+  return members.some(hasSuperuser) ? undefined : superuser
 }
 
 function sessionsAs({ user, password }: NewSuperuser, target: Target, signal: AbortSignal): Promise<Sessions> {
@@ -173,7 +178,7 @@ function releaseRefusal({ overview }: RollView): Refusal | null {
 }
 
 /** Whether zkops can locate the zoo.cfg of every member, through the inventory or a sandbox. */
-async function hasFiles(
+async function canLocateConfigs(
   target: Target,
   { members }: RollView,
   exec: string | undefined,
@@ -190,7 +195,8 @@ async function hasFiles(
     exec,
     timeoutMs: target.timeoutMs,
   })
-  return sandbox !== null && members.every(({ state }) => state !== 'standalone' || target.servers.length > 0)
+  const isUnlistedStandalone = target.servers.length === 0 && members.some(({ state }) => state === 'standalone')
+  return sandbox !== null && !isUnlistedStandalone
 }
 
 function canRestart({ members, actions }: RollEnv, { exec }: EnableOptions): boolean {
