@@ -66,11 +66,16 @@ function checkSameMembership(memberDirectories: readonly MemberDirectory[]): Che
   }
   return {
     check,
+    // Every member has a directory, so a different count means that there is a directory too many.
     ok: ids.length === memberDirectories.length,
     detail: `servers ${ids.join(', ')}, identical in every directory`,
   }
 }
 
+/**
+ * A recovery raises acceptedEpoch above any epoch that a lost member can have had, and leaves currentEpoch at that of
+ * the snapshot.
+ */
 function checkSameEpoch(memberDirectories: readonly MemberDirectory[]): Check {
   const check = 'raised epoch'
   const { acceptedEpoch, currentEpoch } = memberDirectories[0]!
@@ -86,6 +91,7 @@ function checkSameTree(memberDirectories: readonly MemberDirectory[]): Check {
   const check = 'one tree'
   const listings = memberDirectories.map(({ directory }) => {
     const names = readdirSync(join(directory, 'version-2'))
+    // Leaves out acceptedEpoch and currentEpoch.
     return { directory, dataFiles: names.filter((name) => !name.endsWith('Epoch')) }
   })
 
@@ -102,6 +108,7 @@ function checkSameTree(memberDirectories: readonly MemberDirectory[]): Check {
   return { check, ok: true, detail: `${basename(reference)}, identical in every directory` }
 }
 
+/** Parses the member's configuration as the release would, and then simulates a start on its data. */
 async function predictStartup(
   { id, directory: memberDirectory, files, confDir, membership }: MemberDirectory,
   { zookeeper, signal, progress }: CheckFilesOptions,

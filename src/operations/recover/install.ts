@@ -52,6 +52,7 @@ interface RecoveryHosts {
   readonly survivors: readonly MemberSite[]
   /** The survivors whose installation a new member takes over. */
   readonly inPlace: readonly MemberSite[]
+  /** The survivor whose installation `server` takes over. Undefined on a new host. */
   survivorOf(server: NewServer): MemberSite | undefined
 }
 
@@ -63,14 +64,15 @@ export async function planInstalledRecovery(
   const { target } = await findTargetToChange(install.live)
   requireInventory(target)
   const listing = listingOf(target)!
+  // The key identifies the request in the journal, so that repeating the command continues it.
   const key = sha256(JSON.stringify([request.directories, request.members?.ids, request.servers, request.sessions]))
   const continued = await continuedRecovery(target, key, install)
   if (continued !== undefined) return { change: continued, next: [CLIENT_STEP] }
   throwIfRefused(platformRefusal(target.servers))
 
   const survivorWork = serverWork(target, install)
-  const ids = request.members?.ids ?? []
-  const survivors = await openSurvivors(ids, survivorWork, install)
+  const survivorIds = request.members?.ids ?? []
+  const survivors = await openSurvivors(survivorIds, survivorWork, install)
 
   const output = request.output ?? join((await temporaryDirectory('zkops-recover-')).directory, 'members')
   const { change, recovery } = await planRecover({ ...request, output, stopsSurvivors: true }, target)
@@ -83,20 +85,24 @@ export async function planInstalledRecovery(
   throwIfRefused(platformRefusal(work.target.servers))
   const servers = await onEach(generated, ({ installer }) => examineHost(installer, release, { keepsUnit: true }, work))
   const survivorOf = ({ executor }: NewServer): MemberSite | undefined =>
-    survivors.find((site) => update.renamed.some(([from, to]) => from === site.executor.id && to === executor.id))
+    survivors.find((site) =>
+      update.renamed.some(([oldId, newId]) => oldId === site.executor.id && newId === executor.id),
+    )
   const inPlace = servers.flatMap((server) => survivorOf(server) ?? [])
   const hosts: RecoveryHosts = { servers, survivors, inPlace, survivorOf }
 
   const inventory = inventoryChange(target, update)
   const hostRefusal =
     recoveryHostsRefusal(hosts, request.zookeeper ? release.name : undefined, snapshotBytes) ?? inventory.refused
-  const paths = hostRefusal === null ? await checkPaths(servers, work) : { refused: hostRefusal, notes: [] }
+  const network = hostRefusal === null ? await checkPaths(servers, work) : { refused: hostRefusal, notes: [] }
 
   const stage = async (): Promise<void> => {
+    // Applying the offline recovery writes the members' files to `output` on this machine.
     const failedCheck = (await change.apply()).verified.find(({ ok }) => ok === false)
     if (failedCheck !== undefined) throw new ZkopsError('stopped.verify', `${failedCheck.check}: ${failedCheck.detail}`)
     await stageMembers(servers, recovery, output, work)
-    await requireFenced(target, ids, install)
+    // A lost member may have returned since the plan was made.
+    await requireFenced(target, survivorIds, install)
   }
   const data: RecoveryData = {
     key,
@@ -119,11 +125,11 @@ export async function planInstalledRecovery(
       `Your confirmation states that you have done this: ${fenceStep(lost)}`,
       ...hostNotes(servers.filter((server) => !survivorOf(server))),
       ...moveNotes(inPlace),
-      ...paths.notes,
+      ...network.notes,
     ],
     findings: change.findings,
   }
-  return { change: jobChange(job, paths.refused, work), next: paths.refused === null ? [CLIENT_STEP] : [] }
+  return { change: jobChange(job, network.refused, work), next: network.refused === null ? [CLIENT_STEP] : [] }
 }
 
 /** Throws `refused.*` unless the quorum is lost, and the survivors can be stopped without a loss of data. */
@@ -141,6 +147,7 @@ async function openSurvivors(
   return survivors
 }
 
+/** Throws `refused.running-server` if any old member serves, or one that is not a survivor runs. */
 async function requireFenced(target: Target, survivorIds: readonly number[], install: InstallOptions): Promise<void> {
   const { overview } = await observeFound({ target, findings: [] }, install)
   throwIfRefused(fenceRefusal(overview.members, survivorIds))

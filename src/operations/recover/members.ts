@@ -56,6 +56,7 @@ export interface SurvivingServer extends MemberPaths {
 }
 
 export interface WantedMembers {
+  /** The configuration whose settings the new members copy. */
   readonly base: Member
   readonly source: Source
   readonly survivors: readonly SurvivingServer[]
@@ -63,6 +64,7 @@ export interface WantedMembers {
   /** True if no survivor's zoo.cfg was supplied, so minimal settings are used. */
   readonly plain: boolean
   readonly members: readonly NewMember[]
+  /** The complete server.N entry of each of `members`, in the same order. */
   readonly joiners: readonly Joiner[]
   /** Group and weight lines. */
   readonly groups: readonly Setting[]
@@ -128,7 +130,10 @@ function joinerFor({ id, onHost }: NewMember, entry: string, base: Member): Join
   throw new ZkopsError('usage', `server ${id} has no plaintext port: pass --from with a zoo.cfg that has TLS settings`)
 }
 
-/** The directory from which the server of a local zoo.cfg reads it. The place of a mere copy does not show that. */
+/**
+ * Guesses the directory in which a local zoo.cfg was installed. A file under /etc or in a ZooKeeper installation is in
+ * place. Any other is a copy, whose original was probably next to its dynamicConfigFile.
+ */
 function installedDirectory(base: Member): string {
   const directory = dirname(resolve(base.file))
   const dynamic = settingOf(base, 'dynamicConfigFile')?.value ?? ''
@@ -186,6 +191,7 @@ function portsOf(
   { base, plain }: WantedMembers,
   release: Release,
 ): Pick<JoinerPaths, 'adminPort' | 'securePort'> {
+  // `onHost` is the member's position among those on its host, or null if it has the host to itself.
   const offset = member.onHost ?? 0
   const nextAdminPort = Number(settingOf(base, 'admin.serverPort')?.value ?? GUESSED_ADMIN_PORT) + offset
   const nextSecurePort = Number(settingOf(base, 'secureClientPort')?.value) + offset
@@ -214,7 +220,9 @@ export function generateMembers(
   const setting = (key: string): string | undefined => settingOf(wanted.base, key)?.value
   const zookeeperHome = options.zookeeperHome && checkedPath('--zookeeper-home', options.zookeeperHome)
   // Keep the survivor's layout: a static list or a dynamic file.
-  const layout = release.minor === 4 || (!plain && setting('dynamicConfigFile') === undefined) ? 'static' : 'dynamic'
+  const supportsDynamicFile = release.minor !== 4
+  const copiesStaticList = !plain && setting('dynamicConfigFile') === undefined
+  const layout = supportsDynamicFile && !copiesStaticList ? 'dynamic' : 'static'
   const flags = { confDir: options.confDir, dataDir: options.dataDir, logDir: options.dataLogDir }
   const inherited = survivors[0] ?? {
     confDir: plain ? PLAIN_CONF_DIR : installedDirectory(wanted.base),
@@ -228,6 +236,7 @@ export function generateMembers(
     const own = joiners[i]!
     const survivor = survivorAt(member, survivors)
     const listed = survivor?.server ?? listing?.serverAt(Number(own.id), line.addresses[0]!.host)
+    // A member that takes over a survivor keeps the settings of that survivor, unless --from names others.
     const source = options.from === undefined && survivor !== undefined ? survivor.source : wanted.source
     const base = source.members[0]!
 
@@ -244,6 +253,7 @@ export function generateMembers(
     const files = withRequired(joinerFiles(own, inputs), required, base)
     refused ??= parserRefusal(own.id, files, inputs) ?? null
 
+    // An existing systemd unit keeps its name. A new one is named like that of the source, unless the host is shared.
     const newUnit = onHost === null ? unitLike(peer, own.id, paths.confDir) : undefined
     const inventoryUnit = listed === undefined ? undefined : unitOf(listed)
     const unit = inventoryUnit ?? survivor?.source.peer?.unit ?? newUnit ?? unitName(member)

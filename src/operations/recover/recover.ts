@@ -57,6 +57,7 @@ export interface RecoverOptions extends MembersOptions, ReadOptions {
   readonly directories: readonly string[]
   readonly config: string | undefined
   readonly logDirs: readonly string[] | undefined
+  /** The value of --truth: the survivor to recover from, in place of the automatic choice. */
   readonly truth: string | undefined
   readonly output: string
   readonly epoch: number | undefined
@@ -82,7 +83,9 @@ export interface PlannedRecovery {
     readonly members: readonly string[]
     readonly tree: TreeDraft
     readonly release: Release
+    /** The id of the undo bundle of install.sh. */
     readonly bundle: string
+    /** The raised acceptedEpoch. */
     readonly accepted: bigint
   }
 }
@@ -90,7 +93,10 @@ export interface PlannedRecovery {
 /** The mode of a new file, before the umask. */
 const DEFAULT_FILE_MODE = 0o666
 
-/** Only `install` makes the output optional. Throws `usage` and `input.*`. */
+/**
+ * Only `install` makes the output optional. `typed` is what the operator must type to confirm: the output directory or,
+ * with `install`, the name of the ensemble. Throws `usage` and `input.*`.
+ */
 export async function prepareRecovery(
   request: RecoverRequest,
   install: InstallOptions | undefined,
@@ -106,6 +112,7 @@ export async function prepareRecovery(
 /** `target` is the survivors' ensemble. Throws `usage`, `input.*`. */
 export async function planRecover(options: RecoverOptions, target?: Target): Promise<PlannedRecovery> {
   const locations = await resolveAllServerDirectories(options.directories, { ...options, isChange: true })
+  // The plan can stop only the survivors that it reaches through `exec`. Local ones must already be stopped.
   const mustBeStopped = options.stopsSurvivors ? locations.filter((location) => !remoteOf(location)) : locations
   const wanted = await requestedMembers(locations, options, target)
   const noPlan = emptyPlan('recover apply', { directories: options.directories }, 'No changes were made.')
@@ -122,7 +129,7 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
   const oldEnsemble = await oldMembers(tree.content, wanted.base.ensemble, survivors, options.signal)
   const release = releaseFor(zookeeper ?? impliedRelease(tree))
   const bundle = bundleId('recover apply')
-  const { generated, refused: rejected } = generateMembers(wanted, release, options, tree.required, bundle)
+  const { generated, refused: configRefusal } = generateMembers(wanted, release, options, tree.required, bundle)
   const epoch = raisedEpoch(survivors.knownEpoch, options.epoch)
 
   const plan = makePlan({
@@ -139,7 +146,7 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
     ...oldEnsemble.findings(tree.content.zxid, generated),
     ...settingsFindings(wanted, generated, options),
   ]
-  const refused = tree.refused ?? epoch.refused ?? rejected
+  const refused = tree.refused ?? epoch.refused ?? configRefusal
   if (refused !== null) return { change: refusedChange(plan, refused, findings), next: [] }
 
   const directories = memberDirectories(generated, tree, epoch.accepted, wanted.source.mode ?? DEFAULT_FILE_MODE)
@@ -152,6 +159,7 @@ export async function planRecover(options: RecoverOptions, target?: Target): Pro
     return writeRestored({ ...tree, content }, directories, { ...options, accessFrom: tree.content.sources })
   }
   const write = async () => {
+    // A survivor may have been started since the plan was made.
     throwIfRefused(await runningSurvivorRefusal(mustBeStopped))
     const temporary = await temporaryDirectory('zkops-recover-')
     const writeChecks = await writeTree(temporary.directory).finally(temporary.remove)

@@ -31,14 +31,20 @@ export interface SurvivorOptions extends EpochOptions {
 
 export interface Survivors {
   readonly directories: CompareDataResult['directories']
+  /** The authoritative survivor, whose data is recovered. Null if none can be chosen. */
   readonly truth: MemberEpochs | null
+  /** The reason for that choice. */
   readonly why: string
+  /** The transactions that only other survivors have, and that the recovery loses. */
   readonly droppedRanges: CompareDataResult['only']
   /** The highest current or accepted epoch of any survivor. */
   readonly knownEpoch: bigint
   readonly refused: Refusal | null
   readonly findings: readonly Finding[]
 }
+
+/** A directory lacks transactions if it ends earlier, has a diverging history, or has a gap in its logs. */
+const LOST_RANGE_KINDS: readonly string[] = ['behind', 'branch', 'hole']
 
 /** Throws `usage` if `truth` is not one of the directories, and `input.*` if a directory or log cannot be opened. */
 export async function readSurvivors(locations: readonly DataLocation[], options: SurvivorOptions): Promise<Survivors> {
@@ -54,7 +60,7 @@ export async function readSurvivors(locations: readonly DataLocation[], options:
     options.truth === undefined ? comparison.why : `selected with --truth (automatic choice: ${comparison.why})`
   // Transactions before the first log of the authoritative directory are in its snapshot.
   const droppedRanges = comparison.only.filter(
-    ({ lacking, kind }) => lacking === authoritative?.location.directory && ['behind', 'branch', 'hole'].includes(kind),
+    ({ lacking, kind }) => lacking === authoritative?.location.directory && LOST_RANGE_KINDS.includes(kind),
   )
   return {
     directories: comparison.directories,
@@ -110,6 +116,7 @@ export async function survivingServer(
   if (remote === undefined || config?.status !== 'read') return []
   const { root, server } = remote
   const read = await remoteSource(server, config.path, signal)
+  // A string is the reason why the host could not be read. The local copy of zoo.cfg, under `root`, is used instead.
   const source = typeof read === 'string' ? sourceOf([loadMember(root + config.path).member]) : read
   const dataDir = withoutVersion(location.snapshots.slice(root.length))
   const logDir = withoutVersion(location.logs.slice(root.length))
