@@ -21,11 +21,13 @@ export interface RollJudgement extends PathJudgement {
 
 export interface RollEvidence {
   readonly surveys: Surveys
+  /** The verdict on a server list that is in the members' files, and that the restarts would put into effect. */
   readonly pending: RolloutVerdict
   /** The refusal that follows from the state of the ensemble, if any. */
   readonly unhealthy: Refusal | null
 }
 
+/** A judgement without findings or notes. With null, the roll is not refused. */
 export const refusedRoll = (refused: Refusal | null): RollJudgement => ({
   refused,
   findings: [],
@@ -45,7 +47,11 @@ function isLiftedByDowntime(refused: Refusal, unhealthy: Refusal | null, { overv
   return code === 'refused.no-spare' || (code === 'refused.standalone' && isOnlyServer)
 }
 
-/** `steps` lists the remaining steps in order. */
+/**
+ * Judges the remaining `steps` in two stages. The first uses what is already known: a server list that is pending in
+ * the members' files, the health of the ensemble, and the roll's own refusal. The second runs the preflight and probes
+ * the network paths.
+ */
 export async function checkRoll(
   steps: readonly RollStep[],
   { surveys, pending, unhealthy }: RollEvidence,
@@ -72,6 +78,7 @@ export async function checkRoll(
     rollPreflight(view, steps, surveys, roll),
     checkPaths(view, ids, roll, surveys),
   ])
+  // This refusal was deferred by `refusalBeforePreflight`. It stands unless the roll repairs the handshakes.
   if (unhealthy !== null && !preflight.repairNeedsOutage) return refusedRoll(unhealthy)
 
   const answers = [...unsafeAnswers, ...preflight.answers]
@@ -140,7 +147,7 @@ export function checkedPlan(plan: Plan, { notes, atRisk }: RollJudgement): Plan 
 }
 
 /** The refusals that a change in progress on another machine can cause. */
-const SYMPTOMS = [
+const CONCURRENT_CHANGE_SYMPTOMS = [
   'refused.degraded',
   'refused.not-synced',
   'refused.not-seen',
@@ -153,6 +160,6 @@ const SYMPTOMS = [
 
 /** If another change holds the lock, reports the lock holder instead of the refusal that the change caused. */
 export async function rootCause(refused: Refusal, roll: Unplanned): Promise<Refusal> {
-  if (!SYMPTOMS.includes(refused.code)) return refused
+  if (!CONCURRENT_CHANGE_SYMPTOMS.includes(refused.code)) return refused
   return (await lockRefusal(roll)) ?? refused
 }

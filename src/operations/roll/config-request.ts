@@ -55,7 +55,10 @@ export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest 
   return requestFromPath(path, explicitFlags)
 }
 
-/** `explicitFlags` has the JVM flags of the command line, if there are any. */
+/**
+ * `path` is one zoo.cfg for all members, a directory with one for each member, or the directory in which an earlier
+ * roll has saved the old files and flags. `explicitFlags` has the JVM flags of the command line, if there are any.
+ */
 function requestFromPath(
   path: string,
   explicitFlags: Exclude<FlagRequest, { kind: 'saved' }> | undefined,
@@ -78,6 +81,7 @@ function requestFromPath(
       return member === undefined ? undefined : keepLayout(member, before)
     },
     flags(id) {
+      // Saved flags are restored as they were. Otherwise the command line overrides the heap of a generated profile.
       const state = savedStates?.find((member) => member.id === id)
       if (state !== undefined) return { kind: 'saved', state }
       const heapBytes = profileHeap(byId.get(id))
@@ -113,6 +117,7 @@ function keepLayout({ properties: file, ensemble }: Member, before: Uint8Array):
     listsSameMembers(before, ensemble)
   if (!isRespelled) return file.bytes
 
+  // Restores the current server list, and the related keys that the new file omits. Null removes a key.
   const keptKeys = keys.filter((key) => isMembershipKey(key) || !newSettings.has(key))
   return rewriteProperties(file, new Map(keptKeys.map((key) => [key, currentSettings.get(key) ?? null])))
 }
@@ -124,6 +129,7 @@ function parseSetting(text: string): readonly [string, string | null] {
   return [text.slice(0, equals).trim(), value === '' ? null : value]
 }
 
+/** Matches the 2 in `members/2/zoo.cfg` or `zk2/conf/zoo.cfg`. */
 const ID_IN_PATH = /(\d+)\/(?:conf\/)?zoo\.cfg$/
 
 /** Prefers the number in the directory name, because myid may be that of this machine. Throws `usage`. */

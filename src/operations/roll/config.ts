@@ -57,6 +57,7 @@ export function configKind(
     onDiffs([...configDiffs, ...jvm.planned.flatMap(flagDiffs)])
     const savedDirectory = savedFilesDirectory(changedDrafts, flagDrafts)
 
+    // Each stage runs only if the one before has passed: the kind of change, the lint, and the access to the files.
     const membershipRefusal = options.membership === true ? null : membershipChangeRefusal(changedDrafts)
     const changeRefusal = membershipRefusal ?? unsafeChangeRefusal(changedDrafts, env) ?? jvm.refused
     const draftsToLint = changeRefusal === null ? await withJvmFlags(changedDrafts, jvm.planned, env) : []
@@ -65,7 +66,8 @@ export function configKind(
     const replaceable =
       contentRefusal === null ? await checkReplaceable(changedDrafts, env, options.isPreview) : undefined
 
-    const undoCodes = new Set([...lint.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
+    // The undo brings back the faults that this change fixes, so its command has to accept them.
+    const risksOfUndo = new Set([...lint.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
     const flagFiles = flagDrafts.flatMap(({ id, after }) => Object.keys(after.files).map((file) => ({ id, file })))
     const noEffectFindings = flagDrafts.length === 0 ? unreadKeyFindings(changedDrafts, lint.findings) : []
     return {
@@ -73,7 +75,7 @@ export function configKind(
       base: { files: [...changedDrafts.map(({ id, file }) => ({ id, file })), ...flagFiles] },
       removesClientPort: options.removesClientPort,
       refused: contentRefusal ?? replaceable!.refused,
-      undo: undoOf(savedDirectory, env) + acceptFlags([...undoCodes]),
+      undo: undoOf(savedDirectory, env) + acceptFlags([...risksOfUndo]),
       findings: [
         ...noEffectFindings,
         ...lint.findings,
@@ -81,6 +83,7 @@ export function configKind(
         ...(replaceable?.findings ?? []),
         ...rewriteFindings(changedDrafts),
       ],
+      // The members that may be down when the roll begins, because it may be what repairs them.
       repairs: [
         ...changedDrafts.filter(({ pending }) => pending !== undefined).map(({ id }) => id),
         // New flags may be what a member needs to start, so their refusal precedes the advice to start it.
@@ -151,7 +154,11 @@ function rewriteFindings(drafts: readonly MemberDraft[]): readonly Finding[] {
   return rewritten ? [rollFinding('roll.config-rewritten', 'info', message)] : []
 }
 
-/** `pendingDrafts` holds the files that are installed but not yet in effect. */
+/**
+ * The member's zoo.cfg before and after the roll, or undefined if it needs no restart for that file. `pendingDrafts`
+ * are files that an earlier roll has installed, but that are not in effect yet. Such a draft keeps its `before`, so
+ * that the undo returns to the file that last worked.
+ */
 async function draftOf(
   member: RollMember,
   buildConfig: ConfigBuilder,
@@ -168,9 +175,9 @@ async function draftOf(
     : newContent
   const pendingDraft = pendingDrafts.find(({ id, after: installed }) => id === member.id && onDisk.equals(installed))
   if (pendingDraft !== undefined) return { ...pendingDraft, after, pending: onDisk }
-  if (onDisk.equals(after) && settingMismatches(member, file, after).length === 0 && force?.(member) !== true) {
-    return undefined
-  }
+
+  const isInEffect = onDisk.equals(after) && settingMismatches(member, file, after).length === 0
+  if (isInEffect && force?.(member) !== true) return undefined
   return { id: member.id, file, before: onDisk, after }
 }
 

@@ -33,7 +33,7 @@ interface FailedStep {
   readonly file: ReplacedFile | undefined
 }
 
-const NOT_STARTED = ['stopped.not-back', 'stopped.command', 'server.timeout']
+const FAILED_START_CODES = ['stopped.not-back', 'stopped.command', 'server.timeout']
 
 /** Rolls the member back where that helps. `attempt` is undefined if the roll stopped between two steps. */
 export async function handleFailure(
@@ -64,11 +64,13 @@ const phaseOf = ({ n }: Attempt, { kind, steps }: RollWork): RollPhase => kind.p
 const resumeAdvice = ({ found }: RollWork): string =>
   `Once the cause is fixed, resume with: zkops roll resume${found.target.flags}`
 
+/** Once a roll has begun, a failure is reported as a stop: `server.timeout` becomes `stopped.timeout`, for example. */
 function stoppedBy(error: ZkopsError, attempt: Attempt | undefined, hint: string): Stopped {
   const stopped = { code: error.code.replace(/^(refused|server|environment)/, 'stopped'), why: error.message, hint }
   return attempt === undefined ? stopped : { ...stopped, step: attempt.n }
 }
 
+/** No member can be reached from this machine, so their state is unknown and no rollback is tried. */
 function cutOffFailure(
   error: ZkopsError,
   attempt: Attempt | undefined,
@@ -82,6 +84,7 @@ function cutOffFailure(
   return { result: { stopped: { ...stoppedBy(error, attempt, hint), code: 'stopped.unreachable', why } } }
 }
 
+/** How to undo the step: by restoring the replaced file, or else as the phase defines, such as with the old release. */
 function reversalOf({ attempt, member, file }: FailedStep, work: RollWork): Reversal | undefined {
   if (file === undefined) return phaseOf(attempt, work).revert?.(member, work)
   return {
@@ -95,7 +98,7 @@ function reversalOf({ attempt, member, file }: FailedStep, work: RollWork): Reve
 }
 
 function rollbackMayHelp({ error, attempt, view }: FailedStep, work: RollWork): boolean {
-  if (isCode(error, ...NOT_STARTED)) return failedToStart(attempt, view, work)
+  if (isCode(error, ...FAILED_START_CODES)) return failedToStart(attempt, view, work)
   return isCode(error, ...REGRESSION_CODES) && !work.outage
 }
 
@@ -173,10 +176,13 @@ function hintOf({ hint }: ZkopsError): string {
 function failedToStart({ member, view: before }: Attempt, view: RollView, { resumed }: RollWork): boolean {
   const currentMember = view.members.find(({ id }) => id === member.id)
   if (currentMember === undefined || currentMember.ready) return false
+
+  const wasServing = member.ready
   // If another member went down, this one may just lack a quorum, or the command may have stopped the wrong member.
   const otherDown = lostSince(before, view, member.id).some(({ answer }) => answer === null)
-  if (otherDown) return member.ready && currentMember.answer === null
-  return member.ready || resumed !== null
+  if (otherDown) return wasServing && currentMember.answer === null
+  // A member that was already down has another fault, unless the interrupted run of this roll left it down.
+  return wasServing || resumed !== null
 }
 
 export async function checksAfterStop({ observer }: RollWork): Promise<readonly Check[]> {

@@ -12,6 +12,10 @@ import { nullOnFailure } from '../../support/errors.ts'
 import { readConfig } from './member-config.ts'
 import { deployedList, type Roll, type Surveys } from './preflight.ts'
 
+/**
+ * Probes the paths to and from the restarted members, or those between all members if the leader is among them.
+ * `betweenAllVoters` adds the paths on which the other voters keep the quorum in the meantime.
+ */
 export function probeFor(
   view: RollView,
   restartedMembers: readonly RollMember[],
@@ -46,7 +50,10 @@ function changedEntries(
   return addressChanges(deployed, running, 'all').map(({ key }) => key)
 }
 
-/** A voter that is not serving and has other hosts than the ensemble could start as a member of another one. */
+/**
+ * Whether a voter does not serve, and its file has other addresses than the ensemble uses. It could start as a member
+ * of another ensemble.
+ */
 export function isStray(member: RollMember, view: RollView, surveys: Surveys, roll: Roll): boolean {
   if (member.ready || member.role !== 'participant') return false
   const changedKeys = changedEntries(member, deployedList(member, view, surveys, roll), view)
@@ -65,6 +72,8 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
   const onDisk = deployedList(member, view, surveys, roll)
   const willRestart = view.rollout !== undefined || roll.members.some((candidate) => candidate.id === id)
   const deployed = willRestart ? onDisk : undefined
+  // The addresses at which this member will look for another. The first list that has them decides: its own file, its
+  // running list, the lists of the other members, and those seen when the roll began.
   const reportedAddresses = (serverId: number): readonly PeerAddress[] | undefined => {
     const lists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
     const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(serverId)) ?? [])
@@ -77,7 +86,9 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
   const addressesOf = (serverId: number): readonly PeerAddress[] =>
     reportedAddresses(serverId) ?? inventoryMembers.find((server) => server.id === serverId)?.peers ?? []
   const changedKeys = changedEntries(member, deployed, view)
-  const isEdited = !ready || predatesConfig(surveys.get(id))
+  // The entries may be untried if the member does not serve, or its process is older than its zoo.cfg. If the lists
+  // cannot be compared, every entry then counts as changed.
+  const mayHaveUntriedEntries = !ready || predatesConfig(surveys.get(id))
   return {
     id,
     votes: role === 'participant',
@@ -86,7 +97,7 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
     assumed: reportedAddresses(id) === undefined,
     executor: executorOf(target.servers.find((server) => server.id === id)),
     addressesOf,
-    hasChanged: (serverId) => isEdited && (changedKeys?.includes(`server.${serverId}`) ?? true),
+    hasChanged: (serverId) => mayHaveUntriedEntries && (changedKeys?.includes(`server.${serverId}`) ?? true),
     nextConfig: async () =>
       roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullOnFailure),
   }

@@ -35,6 +35,8 @@ export async function checkPaths(
 
   const restartsVoter = restartedMembers.some(({ role }) => role === 'participant')
   const report = await probeFor(view, restartedMembers, surveys, roll, { betweenAllVoters: restartsVoter })
+  // A repair gets here only if the voter has other addresses in its file. The probe then only has to show whether its
+  // entries lead to the wrong servers (`misdirected`), and blocked paths are left for later.
   const faults = repairsVoter ? [] : relevantFaults(report, ids)
   const notes = repairsVoter ? deferredNotes : notesOf(report)
   const misdirected = report.misdirected.length === 0 ? [] : [misdirectedText(report.misdirected)]
@@ -98,9 +100,14 @@ export async function requirePaths(
   })
 }
 
-/** A missing listener is ignored if only that member is restarted, because the restart repairs it. */
-const relevantFaults = ({ faults }: PathReport, ids: readonly number[]): PathReport['faults'] =>
-  faults.filter(({ unbound, to }) => !(unbound && ids.length === 1 && ids[0] === to))
+/**
+ * An `unbound` fault means that the target does not listen on its port. It is ignored if only that member is restarted,
+ * because the restart repairs it.
+ */
+const relevantFaults = ({ faults }: PathReport, ids: readonly number[]): PathReport['faults'] => {
+  if (ids.length !== 1) return faults
+  return faults.filter(({ unbound, to }) => !unbound || to !== ids[0])
+}
 
 function notesOf({ passed, unchecked }: PathReport): readonly string[] {
   const ports = 'quorum and election ports'

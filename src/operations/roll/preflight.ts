@@ -31,7 +31,8 @@ export async function surveyMembers(view: RollView, ids: readonly number[], env:
     const survey = await surveyOf(member, env)
     // A local address may be a forwarded port. Without exec, the server is local only if its process or myid is found.
     const isFound = survey?.process !== undefined || survey?.directories.some(({ myid }) => myid !== undefined)
-    return [member.id, isFound || executorOf(member, env) !== null ? survey : undefined] as const
+    const isMembersHost = isFound || executorOf(member, env) !== null
+    return [member.id, isMembersHost ? survey : undefined] as const
   })
   return new Map(await Promise.all(surveyed))
 }
@@ -63,7 +64,10 @@ function listInUse(view: RollView, surveys: Surveys, env: RollEnv): Membership {
   return view.membership ?? assumedList(view.members, files())
 }
 
-/** Checks the server list that the members have on disk. */
+/**
+ * Checks whether the members' files have a new static server list, and whether restarts can safely put it into effect,
+ * which is called a rollout. The verdict is empty unless there is exactly one leader.
+ */
 export function pendingRollout(view: RollView, surveys: Surveys, env: RollEnv): RolloutVerdict {
   const leader = view.members.find(({ state }) => state === 'leading')
   if (leader === undefined || view.leaders.length > 1) return {}
@@ -101,6 +105,7 @@ export async function rollPreflight(
     const { state, ready } = view.members.find((member) => member.id === id)!
     return { id, leads: state === 'leading', serving: ready }
   })
+  // For the comparison of data, a member with a restart ahead counts as leaving, because it loses what is in memory.
   const leaving = roll.members
     .filter((member) => kind.phases.some((phase) => !phase.isDone?.(member)))
     .map(({ id }) => id)
@@ -126,6 +131,8 @@ export async function rollPreflight(
     signal,
   })
 
+  // Members that are not restarted were judged for one question each (see above), so their other answers are dropped.
+  // An answer without a server concerns the whole ensemble.
   const isRelevant = ({ question, server }: Answer): boolean => {
     if (question === 'config-directory' && kind.kind === 'reconfig enable') return true
     if (question === 'disk' && electingIds.includes(server!)) return true

@@ -61,6 +61,7 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
   const env = await envOf({ found, observer, members, waitMs, accept, exec, to, ...context })
   const ids = members.map(({ id }) => id)
   const [executors, surveys] = await Promise.all([checkExecutors(members, env), surveyMembers(view, ids, env)])
+  // If a host cannot be read, the roll becomes an empty one that is refused, so that a more basic cause can come first.
   const kind = await kindOf(env).catch((error): RollKind => {
     if (!isCode(error, 'refused.executor', 'stopped.command')) throw error
     const why = error.hint === undefined ? error.message : `${error.message}. ${error.hint}`
@@ -81,7 +82,10 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
   return changeOf(rolloutRoll, rolloutExecutors, allSurveys, pending)
 }
 
-/** A departing member is restarted only to transfer leadership, and only if its own file still lists it. */
+/**
+ * Turns a restart into a rollout, which puts the new server list in the members' files into effect. A departing member
+ * is restarted only to transfer leadership, and only if its own file still lists it.
+ */
 export function withRollout(roll: Unplanned, rollout: Rollout, ids: readonly number[] | undefined): Unplanned {
   const observer = rolloutObserver(roll.observer, rollout)
   const canRestart = (id: number): boolean =>
@@ -154,13 +158,17 @@ async function changeOf(
 function ensembleRefusal(ids: readonly number[], { kind, flags, to, accept, observer }: Unplanned): Refusal | null {
   const view = observer.first
   const missingVoters = votersIn(view).filter(({ ready }) => !ready)
-  const id = missingVoters.length === 1 ? missingVoters[0]!.id : undefined
-  // The gates check the other members once the repaired one is back.
-  const repairsVoter = id !== undefined && kind.repairs?.includes(id)
-  const refused = refusalOf(view, repairsVoter ? [id] : ids, accept.includes(DOWNTIME))
-  if (missingVoters.some(({ unreached }) => unreached)) return refused
-  // The command of an upgrade may contain {to}, which a plain restart cannot fill.
-  if (refused?.code !== 'refused.degraded' || id === undefined || to !== undefined) return refused
+  const acceptsDowntime = accept.includes(DOWNTIME)
+  if (missingVoters.length !== 1) return refusalOf(view, ids, acceptsDowntime)
+
+  // If the roll repairs the one missing voter, only that restart is judged. The gates check the others once it is back.
+  const { id, unreached } = missingVoters[0]!
+  const refused = refusalOf(view, kind.repairs?.includes(id) ? [id] : ids, acceptsDowntime)
+  if (refused?.code !== 'refused.degraded') return refused
+
+  // An unreachable voter may be running. The command of an upgrade may contain {to}, which a plain restart cannot fill.
+  const canSuggestRestart = !unreached && to === undefined
+  if (!canSuggestRestart) return refused
   return { ...refused, why: `${refused.why}: zkops roll restart --member ${id}${flags}` }
 }
 

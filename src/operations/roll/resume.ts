@@ -62,7 +62,7 @@ type HostEvidence = Omit<RollEvidence, 'unhealthy'>
 
 const memberIds = ({ data }: RollJournal): number[] => [...new Set(data.steps.map(({ id }) => id))]
 
-/** Earlier releases record an accepted outage only in the data of the kind. */
+/** Journals of earlier zkops releases record an accepted outage only as `kind.downtime`. */
 function acceptedRisks({ data: { kind, accept } }: RollJournal, options: ResumeRollOptions): string[] {
   const acceptsDowntime = kind != null && 'downtime' in kind && kind.downtime
   const implied = acceptsDowntime ? [DOWNTIME] : []
@@ -82,6 +82,7 @@ async function rebuildRoll(
   const rollback = options.rollback ?? journal.data.rollback ?? true
 
   const ids = memberIds(journal)
+  // An only server may be down or standalone and report no id, so the journal supplies it.
   const soleId = journal.plan.base.members?.length === 1 ? ids[0] : undefined
   const observe = (): Promise<Observer> => observerOf(found, context.signal, accept, soleId)
   const observer = await waitForElection(observe, Math.min(waitMs, ELECTION_MS), context.signal)
@@ -100,6 +101,7 @@ async function rebuildRoll(
 
   const surveys = await surveyMembers(observer.first, ids, env)
   const pending = pendingRollout(observer.first, surveys, env)
+  // `deployed` is the new server list that the roll was putting into effect, if any. The files must still have it.
   const { deployed } = journal.plan.base
   const plainRoll: Unplanned = { ...env, settleMs, bootMs: bootMs ?? waitMs, rollback, kind }
   const { rollout } = pending
@@ -118,10 +120,12 @@ async function remainingChange(journal: RollJournal, roll: Unplanned, evidence: 
   const view = roll.observer.first
   const done = await doneSteps(journal, roll)
   const order = inRestartOrder(members, view.rollout).map(({ id }) => id)
+  // `done` has step numbers, which start at 1. The order is computed again, because the leader may have changed.
   const remainingSteps = steps
     .filter(({ id }, i) => !done.has(i + 1) && order.includes(id))
     .sort((a, b) => a.phase - b.phase || order.indexOf(a.id) - order.indexOf(b.id))
 
+  // If the roll itself has brought in the new server list, that list is now the expected one.
   const isRolledOut = deployed !== undefined && sameConfig(configText(view.membership), deployed)
   const configuration = isRolledOut ? configText(view.membership) : journal.plan.base.configuration
   const base = {
@@ -183,9 +187,11 @@ async function waitForElection(
 
 function membershipChangedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {
   const now = configText(view.membership)
+  // Only static lists, which have no version or version 0, can be allowed to differ.
   const mayDiffer = view.allowDifferentLists && !view.membership?.version
   const hasChanged = !sameConfig(now, planned) && !mayDiffer
   if (!hasChanged && missing.length === 0 && !isCutOff(view.overview)) return null
+  // Without a leader, members may be missing from the view only because they cannot be identified.
   if (!hasChanged && view.leaders.length === 0) {
     const why = `${noLeaderText(view)}. ${noLeaderHint(view)} Then resume`
     return { code: 'refused.no-leader', why, counterexample: null }

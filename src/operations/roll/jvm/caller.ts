@@ -22,6 +22,7 @@ export interface Caller {
   readonly unit: UnitFiles | undefined
   /** The script in /etc/init.d that starts the server, also under systemd. */
   readonly initScript: string | undefined
+  /** The variables that the launcher would receive if its files had these edits. */
   environment(edits: Texts): Variables
 }
 
@@ -74,6 +75,7 @@ async function serviceCaller(
   const output = await askHost(route, serviceScript(name, unit, survey), { signal })
   const { user } = survey
   const surveyedIds = user === undefined ? undefined : [user.uid, ...user.groups].map(String)
+  // The uid, followed by the group ids.
   const ids = output.detail('account')?.match(/\d+/g) ?? surveyedIds
   if (ids === undefined) return `the user of ${name} is unknown`
 
@@ -87,6 +89,7 @@ async function serviceCaller(
   const overrides = Object.fromEntries(wrapperEntries)
   if (configDirectory) overrides.ZOOCFGDIR = configDirectory
 
+  // Section `users.N` lists the unit files that name environment file N. Editing a shared one would affect other units.
   const isShared = (index: number): boolean => output.lines(`users.${index}`).some((path) => !belongsTo(name, path))
   const files = unit === undefined ? undefined : { name, files: await unitFiles(unit, isShared, route, signal) }
   const [uid, ...gids] = ids
@@ -103,7 +106,11 @@ async function serviceCaller(
   }
 }
 
-/** Prints the account, directory and variables of a service, and the units that use each of its environment files. */
+/**
+ * Prints one section for each fact about a service: its `account` and `cwd`, the configuration directory in its command
+ * (`option`), and three layers of its environment: `inherited` from the login and systemd, its own `variables`, and the
+ * `exports` of a wrapper script. `users.N` has the unit files that name its environment file N.
+ */
 function serviceScript(name: string, unit: Unit | undefined, survey: Survey): string[] {
   const environmentFiles = unit?.environmentFiles ?? []
   return [
@@ -128,6 +135,9 @@ const UNEDITABLE_ENVIRONMENT = /[*?]|^\/etc\/environment$|^\/run\//
 const belongsTo = (unit: string, path: string): boolean =>
   posix.basename(path) === unit || posix.basename(posix.dirname(path)) === `${unit}.d`
 
+/**
+ * Reads the files that define the unit's environment. `isOwn` marks those that zkops may edit for this server alone.
+ */
 async function unitFiles(
   { name, files: [main, ...dropIns], environmentFiles }: Unit,
   isShared: (index: number) => boolean,

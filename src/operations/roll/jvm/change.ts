@@ -24,14 +24,15 @@ export async function planFlagChange(
   env: RollEnv,
 ): Promise<FlagChange> {
   const changes = await Promise.all(env.members.map((member) => memberChange(member, requestFor(member.id), env)))
-  const findings = groupBy(
+  // A finding that several members share is reported once.
+  const findingsByMessage = groupBy(
     changes.flatMap((change) => change.findings),
     ({ message }) => message,
   )
   return {
     planned: changes.flatMap((change) => change.planned),
     refused: changes.find(({ refused }) => refused !== null)?.refused ?? null,
-    findings: [...findings.values()].map((group) => group[0]!),
+    findings: [...findingsByMessage.values()].map((group) => group[0]!),
   }
 }
 
@@ -41,6 +42,7 @@ async function memberChange(member: RollMember, request: FlagRequest | undefined
   if (request === undefined) return NO_CHANGE
   const planned = await planFlags(member, request, env)
   if (planned === undefined) return NO_CHANGE
+  // The user has not asked for the heap of a generated profile explicitly, so an obstacle does not refuse the roll.
   const isOptional = request.kind === 'profile'
   const skipWithWarning = (why: string): FlagChange => {
     const message = `the heap size of the profile is not applied: ${why}`
@@ -71,6 +73,7 @@ export function withFlags(
   const draftOf = (member: RollMember) => drafts.find(({ id }) => id === member.id)
   const pathsOf = (member: RollMember) => Object.keys(draftOf(member)?.after.files ?? {})
   const keepsConfig = (member: RollMember): boolean => configPhase.isDone!(member)
+  // The members whose flag files may have been written, even partly, and must be restored in a rollback.
   const begunIds = new Set<number>()
   return {
     ...configPhase,
@@ -86,6 +89,7 @@ export function withFlags(
       const draft = draftOf(member)
       if (draft !== undefined) {
         begunIds.add(member.id)
+        // This hook runs before the restart, and installs the draft's new (`after`) version of the files.
         await installFlags(member, draft, 'after', env)
       }
       if (!keepsConfig(member)) await configPhase.before!(member)

@@ -39,7 +39,10 @@ export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): Route
   return { executor: { ...values, exec }, timeoutMs: waitMs }
 }
 
-/** Undefined if the member has the flags. Throws the failures of `exec`. */
+/**
+ * Returns the plan, or undefined if the member already has the flags. If they cannot be changed, returns the reason: an
+ * `Obstacle`, which is a sentence, or the `DeniedRead` of a file. Throws the failures of `exec`.
+ */
 export async function planFlags(
   member: RollMember,
   request: FlagRequest,
@@ -50,15 +53,18 @@ export async function planFlags(
   const planned =
     request.kind === 'saved'
       ? await planRestore(member, request.state, survey, env)
-      : await planEdit(member, request.wanted, survey, env).catch(ifDenied)
+      : await planEdit(member, request.wanted, survey, env).catch(rethrowUnlessDenied)
   if (isObstacle(planned) || planned instanceof DeniedRead) {
+    // An obstacle does not matter if there is nothing to change.
     const hasFlags =
       request.kind !== 'saved' && survey?.flagsComplete && isEmpty(unmetFlags(request.wanted, survey.flags))
     return hasFlags ? undefined : planned
   }
   const { before, after } = planned.draft
-  const lacksFlags = runningFlags === undefined ? !member.ready : !isEmpty(unmetFlags(after.flags, runningFlags))
-  if (Object.keys(after.files).length === 0 && !lacksFlags) return undefined
+  // Even with correct files, a member needs a restart if its process lacks the flags. If no process is visible, a
+  // member that serves is assumed to have them.
+  const needsRestart = runningFlags === undefined ? !member.ready : !isEmpty(unmetFlags(after.flags, runningFlags))
+  if (Object.keys(after.files).length === 0 && !needsRestart) return undefined
   const present = runningFlags === undefined ? before.flags : valuesIn(runningFlags, after.flags)
   return { ...planned, member, present, pid: survey?.process?.pid }
 }
@@ -67,7 +73,7 @@ function runningFlagsOf(survey: Survey | undefined): readonly string[] | undefin
   return survey?.process === undefined ? undefined : survey.flags
 }
 
-function ifDenied(error: unknown): DeniedRead {
+function rethrowUnlessDenied(error: unknown): DeniedRead {
   if (error instanceof DeniedRead) return error
   throw error
 }
@@ -124,6 +130,7 @@ async function launcherOf(
   return hostLauncher(survey, route, signal)
 }
 
+/** Plans the return to the files that an earlier roll has saved. A null text stands for a file that does not exist. */
 async function planRestore(
   member: RollMember,
   { unit, files, flags }: SavedState,

@@ -23,7 +23,7 @@ export async function findEdit(
 ): Promise<FlagEdit | Obstacle> {
   const { command, wrapper } = launcher
   const unmet = unmetFlags(wanted, command.flags)
-  // If the files already give a flag that the process lacks, a wrapper may override it.
+  // If the files already give a flag that the process lacks, a script that calls the launcher may override it.
   const unmetByProcess = running === undefined ? {} : unmetFlags(wanted, running)
   const overriddenName = Object.keys(unmetByProcess).find((name) => !Object.hasOwn(unmet, name))
   if (wrapper !== undefined && overriddenName !== undefined) {
@@ -45,12 +45,14 @@ async function appendMissing(
 ): Promise<FlagEdit | Obstacle> {
   let unmet = unmetFlags(wanted, inPlaceEdit.command.flags)
   if (isEmpty(unmet)) return inPlaceEdit
+  // Null asks for the removal of a flag, which appending cannot achieve.
   const unremovedName = Object.keys(unmet).find((name) => unmet[name] === null)
-  if (unremovedName !== undefined) return obstacle(launcher, unremovedName)
+  if (unremovedName !== undefined) return explainUnmetFlag(launcher, unremovedName)
 
   const missingFlags = Object.values(unmet).filter((flag) => flag !== null)
-  for (const carry of launcher.carriers(missingFlags.every(isHeapFlag))) {
-    const edits = carry(inPlaceEdit.edits, missingFlags)
+  // A carrier adds the flags in one place, such as SERVER_JVMFLAGS in java.env, and returns the resulting edits.
+  for (const carrier of launcher.carriers(missingFlags.every(isHeapFlag))) {
+    const edits = carrier(inPlaceEdit.edits, missingFlags)
     if (edits === undefined) continue
     const next = await commandAfter(launcher, edits, wanted)
     if (next === undefined) continue
@@ -58,7 +60,7 @@ async function appendMissing(
     if (isEmpty(stillUnmet)) return { edits, command: next }
     unmet = stillUnmet
   }
-  return obstacle(launcher, Object.keys(unmet)[0]!)
+  return explainUnmetFlag(launcher, Object.keys(unmet)[0]!)
 }
 
 /** Undefined if the launcher would fail, or would change a flag that is not in `wanted`. */
@@ -68,7 +70,7 @@ async function commandAfter(
   wanted: WantedFlags,
 ): Promise<JavaCommand | undefined> {
   const next = edits.size === 0 ? launcher.command : await launcher.ask(edits)
-  return next !== undefined && keepsOthers(launcher.command.flags, next.flags, wanted) ? next : undefined
+  return next !== undefined && keepsOtherFlags(launcher.command.flags, next.flags, wanted) ? next : undefined
 }
 
 /** A file can also have the flags of other programs, so an occurrence is replaced only if the server's flags depend on it. */
@@ -102,14 +104,14 @@ async function replaceInPlace(launcher: FlagLauncher, unmet: WantedFlags, wanted
   return edit
 }
 
-function keepsOthers(before: readonly string[], after: readonly string[], wanted: WantedFlags): boolean {
+function keepsOtherFlags(before: readonly string[], after: readonly string[], wanted: WantedFlags): boolean {
   const others = (flags: readonly string[]): string =>
     [...effectiveFlags(flags.filter((flag) => !Object.hasOwn(wanted, flagName(flag)))).values()].sort().join(' ')
   return others(before) === others(after)
 }
 
-/** Names the place that decides a flag. */
-function obstacle({ name: launcher, unit, files, environment, command }: FlagLauncher, name: string): string {
+/** Tells the operator where a flag that no edit could change has to be set by hand. */
+function explainUnmetFlag({ name: launcher, unit, files, environment, command }: FlagLauncher, name: string): string {
   const flag = redactJvmFlag(name)
   const foreignFile = files.findLast(({ text, isOwn }) => !isOwn && mentions(text ?? '', name))
   if (foreignFile !== undefined) {

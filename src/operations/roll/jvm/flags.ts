@@ -6,7 +6,10 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 import { sizeBytes } from '../../../support/size.ts'
 
-/** The flag for each name, or null if a server must have no flag of that name. */
+/**
+ * The flag for each name, or null if a server must have no flag of that name. A name is a flag without its value, as in
+ * `{ '-Xmx': '-Xmx2g', '-Djute.maxbuffer': null }`.
+ */
 export type WantedFlags = Readonly<Record<string, string | null>>
 
 export interface FlagOptions {
@@ -22,10 +25,12 @@ const MIB_PER_GIB = 1024
 const MIN_HEAP_BYTES = 16 * MIB
 /** -D, -X or -XX: without the name that must follow. */
 const NAMELESS_FLAG = /^-(?:D(?:=|$)|X$|XX:?[+-]?$)/
+/** Anything but printable ASCII, and also quotes and backslashes. */
 const UNSUPPORTED_CHARACTER = /[^!-~]|["'\\]/
 /** The options of `java` that decide what it runs. */
 const PROGRAM_OPTION = /^--?(?:cp|class-?path|jar|version|help|dry-run|module|m)(?:=|$)/
 
+/** The flags by name. As in Java, the last flag of a name wins. */
 export function effectiveFlags(flags: readonly string[]): ReadonlyMap<string, string> {
   return new Map(flags.map((flag) => [flagName(flag), flag]))
 }
@@ -88,12 +93,13 @@ export function requestedFlags({ heap, set, unset }: FlagOptions): WantedFlags {
   for (const flag of unset) entries.push([flagName(checkedFlag(flag)), null])
 
   const wanted = Object.fromEntries(entries)
+  // `wanted` has the last entry of each name, so an entry that differs from it is contradicted by a later one.
   const conflict = entries.find(([name, flag]) => meaningOf(flag) !== meaningOf(wanted[name] ?? null))
   if (conflict === undefined) return wanted
   throw new ZkopsError('usage', `${redactJvmFlag(conflict[0])} was specified twice, with different values`)
 }
 
-/** As for Java, every unit is a power of 1024. */
+/** Accepts `2g`, `2GB` and `-Xmx2g`. The B is dropped so that, as for Java, every unit is a power of 1024. */
 function parseHeap(text: string): number {
   const size = text.trim().replace(/^-Xmx/, '')
   const bytes = sizeBytes(size.replace(/(?<=[kmgt])b$/i, ''))

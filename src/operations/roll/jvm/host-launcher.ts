@@ -19,7 +19,7 @@ interface Program {
   readonly path: string
 }
 
-interface Answer {
+interface LauncherTrace {
   readonly command: JavaCommand | undefined
   /** The shell files that the launcher reads, in order. */
   readonly sourced: readonly string[]
@@ -92,6 +92,7 @@ export async function hostLauncher(
     async tryJava(flags) {
       const entries = entriesOf({ PATH: environment.PATH ?? '/usr/bin' })
       const lines = await runBash(host, asUser(caller), [TRY_JAVA, command.java, ...flags], entries)
+      // Java exits with 1 if it rejects a flag. Other failures, such as a missing program, say nothing about the flags.
       if (lines.at(-1) !== 'failed 1') return undefined
       const complaint = lines.slice(0, -1)
       return complaint.slice(0, SHOWN_COMPLAINT_LINES).join(': ')
@@ -115,7 +116,7 @@ async function runBash(
 }
 
 /** Finds out what the launcher would read and start if its files had these edits. */
-async function askLauncher(host: LauncherHost, edits: Texts): Promise<Answer> {
+async function askLauncher(host: LauncherHost, edits: Texts): Promise<LauncherTrace> {
   const { program, caller, survey } = host
   // Kafka's EXTRA_ARGS can select the daemon mode, which would empty the server's output file.
   const variables = { ...caller.environment(edits) }
@@ -126,6 +127,7 @@ async function askLauncher(host: LauncherHost, edits: Texts): Promise<Answer> {
   }
 
   const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
+  // The input has the variables as NAME=value, then the path and the new text of each edited file.
   const entries = [...entriesOf(variables), ...[...edits].flat()]
   // The init script reads its files before it changes the user.
   const prefix = program.kind === 'debian' ? '' : asUser(caller)
@@ -142,7 +144,7 @@ async function askLauncher(host: LauncherHost, edits: Texts): Promise<Answer> {
   }
 }
 
-/** The host's output is decoded as UTF-8, and its input has one character per byte. */
+/** Encodes variables for `runBash`, whose input has one character per byte. Their values were decoded as UTF-8. */
 const entriesOf = (variables: Variables): readonly string[] =>
   Object.entries(variables).map(([name, value]) => Buffer.from(`${name}=${value}`).toString('latin1'))
 
@@ -163,11 +165,13 @@ async function programOf(
   return survey.installation!.launcher
 }
 
+/** Names the script that runs between the service manager and the launcher, if any. It may override the flags. */
 function wrapperOf({ kind, path }: Program, { unit, initScript, environment }: Caller): string | undefined {
   if (kind === 'java' || kind === 'debian') return undefined
-  if (initScript !== undefined || unit === undefined) return initScript
-  const [first = ''] = expandedCommand(unit, NO_EDITS, environment(NO_EDITS)).split(' ')
-  return posix.basename(first) === posix.basename(path) ? undefined : `the ExecStart of ${unit.name}`
+  if (initScript !== undefined) return initScript
+  if (unit === undefined) return undefined
+  const [executable = ''] = expandedCommand(unit, NO_EDITS, environment(NO_EDITS)).split(' ')
+  return posix.basename(executable) === posix.basename(path) ? undefined : `the ExecStart of ${unit.name}`
 }
 
 /** Parses the last line that has the main class. zkServer.sh prints some of its words in quotes. */
@@ -183,7 +187,11 @@ function commandIn(lines: readonly string[], variables: Variables): JavaCommand 
   }
 }
 
-/** A variable is extended where it is assigned. Each launcher's last variable overrides the others. */
+/**
+ * The ways to add flags, in the order in which they are tried. For each variable that the launcher reads, a place that
+ * exists (a shell file, an assignment in the unit) is preferred to a new one. The later variable is the fallback,
+ * because its flags override those of the earlier one.
+ */
 function carriersOf(
   { kind }: Program,
   { unit }: Caller,

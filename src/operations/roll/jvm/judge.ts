@@ -70,7 +70,11 @@ export function harmlessFlags(flags: readonly string[]): readonly string[] {
   return flags.filter((flag) => TUNING_FLAG.test(flag) && !FLAG_WITH_SIDE_EFFECT.test(flag))
 }
 
-/** Prints the limits of the memory in bytes. Each control group of the process and its ancestors can have one. */
+/**
+ * Prints every limit on the memory of a process. The first `sed` prints that of the host as `KIB 1024`. The second
+ * finds the directory of the process's control group (v2 or v1), and the loop prints the limits of it and its
+ * ancestors.
+ */
 const memoryScript = (pid: number | undefined): string => `section memory
 sed -n "s/^MemTotal: *\\([0-9]*\\) kB/\\1 1024/p" /proc/meminfo
 sed -n "s|^0::|/sys/fs/cgroup|p; s|^[0-9]*:memory:|/sys/fs/cgroup/memory|p" /proc/${pid ?? 'none'}/cgroup | while read -r group; do
@@ -107,6 +111,7 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
     const why = `cannot replace ${denied} of ${name}: permission denied. ${accessAdvice(route.executor.exec)}`
     return refuse(refusal('not-writable', why, { server: id, file: denied }))
   }
+  // An undo restores saved files, which are not judged again.
   if (next === undefined) return { refused: null, findings: [] }
 
   const findings: Finding[] = []
@@ -150,7 +155,10 @@ function secretFindings({ draft }: PlannedFlags): Finding[] {
   return [rollFinding('roll.secret-flag', 'warning', message)]
 }
 
-/** A complaint that Java also has about the present flags is caused by the trial itself. */
+/**
+ * Java's error message if it rejects the new flags. If it prints the same for the present flags, the cause is the trial
+ * and not the change, so nothing is reported.
+ */
 async function javaComplaint({ launcher, flags }: NonNullable<PlannedFlags['next']>): Promise<string | undefined> {
   const complaint = await launcher.tryJava(harmlessFlags(flags))
   if (complaint === undefined) return undefined
