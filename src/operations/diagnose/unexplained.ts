@@ -48,6 +48,11 @@ function isFromApplication({ member, run }: MemberEvent): boolean {
   return member.isClient && !run.isClient
 }
 
+/**
+ * An event stands for all repetitions of one warning. It is a flood if there are many, and they either come fast or
+ * fill a large share of the lines between the first and the last. The subject REMAINDER collects different messages, so
+ * it is never a flood.
+ */
 function isFlood(group: readonly MemberEvent[]): boolean {
   return group.some(({ subject, count, value: perMinute, line, lastLine }) => {
     if (subject === REMAINDER || count < FLOOD.count) return false
@@ -62,13 +67,16 @@ function summarize(
   severity: Severity,
   description: string,
 ): readonly Problem[] {
-  const noun = code === 'diagnose.unknown-error' ? 'errors' : 'warnings'
-  const limit = noun === 'errors' && severity !== 'info' ? MAX_ERRORS : MAX_WARNINGS
+  const isAboutErrors = code === 'diagnose.unknown-error'
+  const noun = isAboutErrors ? 'errors' : 'warnings'
+  // Errors of an application are only notes, and get as few places as warnings.
+  const limit = isAboutErrors && severity !== 'info' ? MAX_ERRORS : MAX_WARNINGS
   const distinctGroups = groups.filter(([first]) => first!.subject !== REMAINDER)
   // Half of the places go to the most frequent groups, and the rest to the latest ones.
   const mostFrequent = [...distinctGroups].sort((a, b) => occurrences(b) - occurrences(a)).slice(0, limit / 2)
   const latestFirst = [...distinctGroups].sort((a, b) => lastTime(b) - lastTime(a) || b.at(-1)!.order - a.at(-1)!.order)
-  const listedGroups = new Set([...new Set([...mostFrequent, ...latestFirst])].slice(0, limit))
+  const rankedGroups = [...new Set([...mostFrequent, ...latestFirst])]
+  const listedGroups = new Set(rankedGroups.slice(0, limit))
   const unlistedEvents = groups
     .flatMap((group) => (listedGroups.has(group) ? [] : group))
     .sort((a, b) => a.order - b.order)
@@ -92,6 +100,7 @@ function summarize(
 
 /** The deepest cause in the text of an event, or its message. */
 export function rootCauseText(text: string): string {
+  // For example, "Cannot save: IOException: disk full" becomes "IOException: disk full".
   const summary = /^.*?: (\w*(?:Exception|Error)\b.*)/.exec(text)?.[1] ?? text
   return summary.length > MAX_CAUSE_LENGTH ? `${summary.slice(0, MAX_CAUSE_LENGTH)}...` : summary
 }
