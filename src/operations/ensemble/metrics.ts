@@ -36,6 +36,9 @@ export interface MetricsOptions extends LiveOptions {
   readonly ids: readonly number[] | undefined
 }
 
+/** Splits a text into lines that keep their line ends. */
+const AFTER_NEWLINE = /(?<=\n)/
+
 /** Throws `usage.*` and `input.*`. Members that do not answer are part of the result. */
 export async function ensembleMetrics(options: MetricsOptions, signal: AbortSignal): Promise<EnsembleMetrics> {
   const { command, ids } = options
@@ -57,7 +60,7 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
     const text = answer === null ? null : responseText(word, answer)
     const commonFields = { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
     if (command !== undefined) {
-      const lines = text?.split(/(?<=\n)/)
+      const lines = text?.split(AFTER_NEWLINE)
       return { ...commonFields, response: lines?.filter(matches).join('') ?? null }
     }
     return {
@@ -67,15 +70,17 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
   })
   const findings = selectedMembers.flatMap((member, i) => {
     const hasSrvrMetrics = command === undefined && (member.answer?.metrics.size ?? 0) > 0
-    // A Keeper has already sent its mntr.
-    return hasSrvrMetrics && isKeeper(member)
-      ? []
-      : results[i]!.unreported.map((gap) => notReported(member, gap, hasSrvrMetrics))
+    // The initial observation of a ClickHouse Keeper includes its mntr, so nothing is missing if this query fails.
+    if (hasSrvrMetrics && isKeeper(member)) return []
+    return results[i]!.unreported.map((gap) => notReported(member, gap, hasSrvrMetrics))
   })
   return { ensemble: name, at: overview.at.toISOString(), members, findings: [...foundTarget.findings, ...findings] }
 }
 
-/** A pattern matches any part of a name. Case and underscores are ignored, because the AdminServer spells names differently. */
+/**
+ * A pattern matches any part of a name. `|` separates alternatives, and both `*` and `.*` match any text, as in
+ * `avg.*latency|watch`. Case and underscores are ignored, because the AdminServer spells names differently.
+ */
 function nameFilter(patterns: readonly string[]): (name: string) => boolean {
   const normalize = (text: string): string => text.toLowerCase().replaceAll('_', '')
   const globs = patterns
