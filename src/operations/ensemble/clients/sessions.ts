@@ -105,25 +105,27 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   const ensemble = await queryEnsemble(options, context.signal)
   refuseKeeper(ensemble.members)
   const firstReports = await ensemble.all(readConnections)
-  const memberDump = options.heavy ? await fetchDump(ensemble) : null
-  const dump = memberDump?.dump ?? null
+  const dumpAttempt = options.heavy ? await fetchDump(ensemble) : null
+  const dump = dumpAttempt?.dump ?? null
+  // A client that is moving to another member can be missing from one round, so a second round follows the dump.
   const reports = dump === null ? firstReports : await ensemble.all(readConnections)
 
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
   const allSessions = sessionsOf(flattenConnections(reports), dump, maxPaths)
   if (options.session !== undefined) {
+    // An id that consists only of digits may have been meant as hexadecimal.
     const exists = (sessionId: bigint): boolean => allSessions.some(({ id }) => BigInt.asUintN(64, id) === sessionId)
     checkAmbiguousId({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
   }
 
   const disconnectedSessions = ensemble.isComplete ? disconnectedOwners(allSessions, firstReports, reports) : []
-  const hasDumpFailed = memberDump !== null && dump === null
+  const hasDumpFailed = dumpAttempt !== null && dump === null
   const selectedSessions = allSessions.filter((session) => isSelected(session, path, options))
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
-    ephemeralsFrom: dump === null ? null : memberKey(memberDump!.member),
+    ephemeralsFrom: dump === null ? null : memberKey(dumpAttempt!.member),
     heavy: options.heavy,
     members: reports.map(memberOf),
     path,
@@ -133,7 +135,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     findings: [
       ...disconnectedSessions.slice(0, MAX_FINDINGS).map(noConnectionFinding),
       ...unreportedFindings('connections', reports),
-      ...(hasDumpFailed ? unreportedFindings('sessions and ephemerals', [memberDump]) : []),
+      ...(hasDumpFailed ? unreportedFindings('sessions and ephemerals', [dumpAttempt]) : []),
       ...ensemble.findings,
     ],
   }

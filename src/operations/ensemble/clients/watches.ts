@@ -130,6 +130,7 @@ function memberOf({ member, via, summary }: FromMember<SummaryReport>): WatchesM
   }
 }
 
+/** Reads metrics such as `max_node_deleted_watch_count`. Null unless the server reports all of them. */
 function fanOutOf({ answer }: ObservedMember): WatchesMember['fanOut'] {
   const entries = CHANGES.map((change): [Change, FanOut | null] => {
     const readMetric = (kind: string) => answer?.metrics.get(`${kind}_node_${change}_watch_count`)
@@ -179,6 +180,7 @@ async function watchingSessions(
   ensemble: QueryableEnsemble,
   bySession: WatchIndex['bySession'],
 ): Promise<readonly WatchingSession[]> {
+  // Only the client addresses are needed, so there is no dump and no ephemeral path is listed.
   const connectedSessions = sessionsOf(flattenConnections(await ensemble.all(readConnections)), null, 0)
   const clients = new Map(connectedSessions.map(({ id, client }) => [id, client]))
   return [...bySession]
