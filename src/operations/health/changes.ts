@@ -1,4 +1,16 @@
-/* Decides what `--changes` reports, from the faults of this run and the alerts that the job has stored. */
+/*
+ * Decides what `--changes` reports, from the faults of this run and the alerts that the job has stored.
+ *
+ * An alert is the stored history of one fault. Each run moves every alert one step, depending on whether its fault is
+ * present, absent, or hidden because its rule lacks data. A message is due if a step has news or needs a reminder.
+ *
+ *   isOpen          the fault was present when it was last checked
+ *   turnedAt, runs  when it last appeared or disappeared, and the number of runs since
+ *   since, times    its first onset, and the number of onsets since
+ *   beganAt         its latest onset
+ *   errorAt         when it was last an error
+ *   toldAt          when a message last mentioned it
+ */
 
 import type { Alert, Fault } from '../../ensemble/state/state.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
@@ -36,7 +48,8 @@ interface Step {
   readonly news?: FaultChange['kind'] | undefined
   /** How the fault is listed in a reminder, or in a message about another fault. */
   readonly listedAs?: FaultChange['kind'] | undefined
-  readonly isClosed?: boolean
+  /** The alert is not stored for the next run. */
+  readonly isDiscarded?: boolean
 }
 
 const keyOf = ({ code, member, subject }: Fault): string => `${code} ${member} ${subject}`
@@ -68,7 +81,7 @@ export function changesOf(
   return {
     changes: isDue ? steps.flatMap((step) => changeOf(step, now)) : [],
     alerts: steps
-      .filter(({ isClosed }) => !isClosed)
+      .filter(({ isDiscarded }) => !isDiscarded)
       .map((step) => (isDue && isMentioned(step) ? { ...step.alert, toldAt: now } : step.alert)),
   }
 }
@@ -87,6 +100,7 @@ function whenPresent(
     errorAt: NEVER,
     toldAt: NEVER,
   }
+  // An event, such as a restart, has no duration, so each one is another onset.
   const continues = storedAlert?.isOpen === true && !fault.isEvent
   const begins = !continues
   const seenAlert: Alert = continues
@@ -94,14 +108,19 @@ function whenPresent(
     : { ...previousAlert, beganAt: now, turnedAt: now, runs: 1, isOpen: true, seenAt: now }
   if (isSilenced) return whenSilenced(seenAlert, begins)
 
+  // The current onset is not counted yet in `seenAlert`.
+  const wasRecurring = isRecurring(seenAlert)
+  // A fault that began in a maintenance window is new when it is first reported.
   const isNew = begins || previousAlert.toldAt === NEVER
   // Events that were reported as recurring stay so until they are steady.
-  const isEvent = isRecurring(seenAlert) && !isSteady(seenAlert, now) ? seenAlert.isEvent : fault.isEvent
+  const isEvent = wasRecurring && !isSteady(seenAlert, now) ? seenAlert.isEvent : fault.isEvent
   const errorAt = fault.isError ? now : previousAlert.errorAt
   const alert = { ...seenAlert, ...fault, isEvent, times: previousAlert.times + Number(isNew), errorAt }
-  if (isNew && !isRecurring(seenAlert)) return { alert, news: kindAtOnset(alert) }
+  if (isNew && !wasRecurring) return { alert, news: kindAtOnset(alert) }
+
+  // A fault that alternates between warning and error is not reported as worse each time.
   const hasWorsened = fault.isError && !previousAlert.isError && now - previousAlert.errorAt >= STEADY_MS
-  return hasWorsened ? { alert, news: 'worse' } : whenLasting(alert, isRecurring(seenAlert), now)
+  return hasWorsened ? { alert, news: 'worse' } : whenLasting(alert, wasRecurring, now)
 }
 
 /** A fault in a maintenance window is recorded for its start time, and counts only if it outlasts the window. */
@@ -121,15 +140,15 @@ function whenLasting(alert: Alert, wasRecurring: boolean, now: number): Step {
   return { alert: steadyAlert, news: wasRecurring ? 'lasting' : undefined, listedAs: 'lasting' }
 }
 
-/** Unless another fault explains the missing data, it may never return, so the alert is closed with a last message. */
+/** Unless another fault explains the missing data, it may never return, so the alert is discarded with a last message. */
 function whenHidden(alert: Alert, faults: Faults['found'], now: number): Step {
-  const isClosed = faults.length === 0 && now - alert.seenAt >= STEADY_MS
+  const isDiscarded = faults.length === 0 && now - alert.seenAt >= STEADY_MS
   const isQuiet = alert.toldAt === NEVER || (faults.length > 0 && faults.every(({ isSilenced }) => isSilenced))
   const kind = isQuiet ? undefined : 'unchecked'
   return {
     alert: faults.length > 0 ? { ...alert, seenAt: now } : alert,
-    isClosed,
-    news: isClosed ? kind : undefined,
+    isDiscarded,
+    news: isDiscarded ? kind : undefined,
     listedAs: kind,
   }
 }
@@ -139,10 +158,11 @@ function whenAbsent(previousAlert: Alert, now: number): Step {
   const alert = previousAlert.isOpen
     ? { ...previousAlert, isOpen: false, turnedAt: now, runs: 1 }
     : { ...previousAlert, runs: previousAlert.runs + 1 }
-  const isClosed = isSteady(alert, now) || alert.times === 0
-  if (isRecurring(alert)) return { alert, isClosed, news: isClosed ? 'ended' : undefined, listedAs: 'recurring' }
+  const wasAlwaysSilenced = alert.times === 0
+  const isDiscarded = isSteady(alert, now) || wasAlwaysSilenced
+  if (isRecurring(alert)) return { alert, isDiscarded, news: isDiscarded ? 'ended' : undefined, listedAs: 'recurring' }
   const endsReportedFault = previousAlert.isOpen && previousAlert.toldAt > NEVER && !previousAlert.isEvent
-  return { alert, isClosed, news: endsReportedFault ? 'ended' : undefined }
+  return { alert, isDiscarded, news: endsReportedFault ? 'ended' : undefined }
 }
 
 function changeOf({ alert, news, listedAs }: Step, now: number): readonly FaultChange[] {

@@ -146,7 +146,9 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   const note = options.state === undefined ? await missingDirectory(file) : undefined
   if (note !== undefined) return check({ ...run, file: null, note }, NO_STATE)
 
-  const waitMs = (options.remindMs === undefined ? LOCK_WAIT.monitor : LOCK_WAIT.cron) * target.timeoutMs
+  // --changes is meant for cron.
+  const reportsChanges = options.remindMs !== undefined
+  const waitMs = (reportsChanges ? LOCK_WAIT.cron : LOCK_WAIT.monitor) * target.timeoutMs
   return withStateLock(file, waitMs, async () => check(run, await readState()))
 }
 
@@ -160,6 +162,7 @@ async function prepareRun(options: CheckOptions): Promise<Run> {
   }
 
   const limits = limitsFrom(target.thresholds, options)
+  // Switching off both thresholds of client-port is the same as skipping the rule.
   const probesPorts = limits(clientPort).warn !== null || limits(clientPort).critical !== null
   const skip = probesPorts ? options.skip : [...options.skip, clientPort.code]
   const rules = chosenRules(options.only, skip)
@@ -183,6 +186,10 @@ async function localByDefault(target: Target, { server }: CheckOptions): Promise
   return hasLocalMember(target) ? true : undefined
 }
 
+/**
+ * Several jobs can share a state file, each with its own previous run. A job is identified by its output and its flags,
+ * which are written as in "local=true skip=latency skip=purge".
+ */
 function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {
   const flags = Object.entries({ only, skip, warn, critical, local, repo: backup?.repo, remindMs })
   const settings = flags.flatMap(([name, value]) => [value ?? []].flat().map((entry) => `${name}=${entry}`))
@@ -191,6 +198,7 @@ function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, re
 
 interface Run {
   readonly job: Job
+  /** Explains why the default state file is not used. */
   readonly note?: Finding
   readonly found: FoundTarget
   readonly rules: ReturnType<typeof chosenRules>
@@ -207,6 +215,7 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
   const { target } = found
   const { state } = storedState
   const before = previousState(run, storedState)
+  // A state file in an unsupported format must not be overwritten.
   const file = storedState.unsupported ? null : run.file
   const { name, tookMs, view } = await takeSample({ found, rules, limits, options, before, stateless: file === null })
 
@@ -219,18 +228,19 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
   const now = view.at.getTime()
   const isVerdictUnknown = verdictOf(view, judged, lacksAnswer) === 'unknown'
   const faults = faultsOf(view, judged, gaps, isVerdictUnknown)
-  const update = options.remindMs === undefined ? undefined : changesOf(alerts, faults, now, options.remindMs)
+  const alertUpdate = options.remindMs === undefined ? undefined : changesOf(alerts, faults, now, options.remindMs)
   const newState = {
     ...nextState(view, stateTarget(target, options.server), judged),
     job,
     events,
-    alerts: update?.alerts,
+    alerts: alertUpdate?.alerts,
   }
   const jobs = state === null ? [] : otherJobs(state, job, now)
   const writeFindings = file === null ? [] : await writeState(file, { ...newState, owner: ownerOf(target), jobs })
   const isSaved = file !== null && writeFindings.length === 0
   // Without saved alerts, the next run could not tell what has changed.
-  const changes = update === undefined || isSaved ? update?.changes : null
+  const areAlertsLost = alertUpdate !== undefined && !isSaved
+  const changes = areAlertsLost ? null : alertUpdate?.changes
 
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)

@@ -1,6 +1,7 @@
 /* Collects data beyond the members' standard responses, but only if a selected rule needs it and it is permitted. */
 
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
+import type { TargetServer } from '../../config/inventory/target.ts'
 import type { Member } from '../../config/member.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
@@ -68,9 +69,11 @@ export async function collectDetails(
   options: DetailOptions,
 ): Promise<CollectedDetails> {
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
-  const skipsHosts = options.local === false || !HOST_RULES.some(isSelected)
+  const hostScope = hostScopeOf(options)
+  const skipsHosts = hostScope === 'none' || !HOST_RULES.some(isSelected)
   const { signal } = options
-  const surveysHosts = !skipsHosts && (options.local === true || target.servers.some(({ exec }) => exec !== null))
+  const surveysHosts =
+    !skipsHosts && (hostScope === 'exec-and-local' || target.servers.some(({ exec }) => exec !== null))
   const { overview, hostDetails } = surveysHosts
     ? await withHostSurveys(initialOverview, target, options)
     : { overview: initialOverview, hostDetails: null }
@@ -80,20 +83,40 @@ export async function collectDetails(
   const portProbes = isSelected('health.client-port')
     ? clientPortsOf(overview, target, hostDetails, signal)
     : Promise.resolve(undefined)
-  const [clientPorts, nextStarts, certificates, clients, data, recounted, backup] = await Promise.all([
-    portProbes,
-    isSelected('health.next-start') ? checkNextStarts(overview, hostDetails, target, signal) : undefined,
-    isSelected('health.certificate-expiry')
-      ? portProbes.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
-      : [],
-    isSelected('health.client-connections') ? clientsOf(overview, target, signal) : NO_DETAILS.clients,
-    comparesData ? dataFacts(overview.members, target, signal) : null,
-    comparesCounts ? recount(overview.members, target, signal) : undefined,
-    isSelected('health.backup-age') && options.backup ? backupFacts(options.backup, target.timeoutMs, signal) : null,
-  ])
+  const nextStarts = isSelected('health.next-start')
+    ? checkNextStarts(overview, hostDetails, target, signal)
+    : undefined
+  // The certificate check waits for the port probes, to reuse the chains that they have received.
+  const certificates = isSelected('health.certificate-expiry')
+    ? portProbes.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
+    : []
+  const clients = isSelected('health.client-connections') ? clientsOf(overview, target, signal) : NO_DETAILS.clients
+  const data = comparesData ? dataFacts(overview.members, target, signal) : null
+  const recounted = comparesCounts ? recount(overview.members, target, signal) : undefined
+  const backup =
+    isSelected('health.backup-age') && options.backup ? backupFacts(options.backup, target.timeoutMs, signal) : null
+  // The queries run in parallel. Awaiting them together leaves no rejection unhandled.
+  await Promise.all([portProbes, nextStarts, certificates, clients, data, recounted, backup])
 
-  const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
-  return { overview, details: { ...hosts, nextStarts, clientPorts, certificates, clients, data, recounted, backup } }
+  const details: HealthDetails = {
+    local: hostDetails?.facts ?? NO_DETAILS.local,
+    hostFailures: hostDetails?.unseen,
+    skipsHosts,
+    nextStarts: await nextStarts,
+    clientPorts: await portProbes,
+    certificates: await certificates,
+    clients: await clients,
+    data: await data,
+    recounted: await recounted,
+    backup: await backup,
+  }
+  return { overview, details }
+}
+
+/** Which hosts may be inspected. */
+function hostScopeOf({ local }: DetailOptions): 'none' | 'exec-only' | 'exec-and-local' {
+  if (local === undefined) return 'exec-only'
+  return local ? 'exec-and-local' : 'none'
 }
 
 /** The rules that need data from the member's host. */
@@ -116,10 +139,11 @@ const HOST_RULES: readonly Rule['code'][] = [
 async function withHostSurveys(
   overview: Overview,
   target: Target,
-  { local, signal }: DetailOptions,
+  options: DetailOptions,
 ): Promise<{ overview: Overview; hostDetails: HostDetails }> {
   const { surveyHosts } = await import('./local.ts')
-  const hostDetails = await surveyHosts(overview.members, target, { includeLocal: local === true, signal })
+  const includeLocal = hostScopeOf(options) === 'exec-and-local'
+  const hostDetails = await surveyHosts(overview.members, target, { includeLocal, signal: options.signal })
   const members = overview.members.map((member) => withHostMetrics(member, hostDetails))
   return { overview: { ...overview, members }, hostDetails }
 }
@@ -196,6 +220,8 @@ async function certificatesOf(
   })
   if (!mayUseTls && probedPorts.length === 0) return []
 
+  // `clientCertificates` contacts the TLS ports of the servers in its target. If nothing is configured for TLS, it gets
+  // no servers and only reads the chains of the probed ports.
   const tlsTarget = handshakeTarget(mayUseTls ? target : { ...target, servers: [] }, members, options)
   const { clientCertificates } = await import('./certs/validity.ts')
   return clientCertificates(tlsTarget, configs, options.signal, probedPorts)
@@ -217,9 +243,14 @@ function handshakeTarget(
     ...target,
     servers: target.servers
       .filter(({ id }) => addresses.some((address) => address.id === id))
-      .map((server) => (isSpared(server.id) ? { ...server, ports: { ...server.ports, secure: null } } : server)),
+      .map((server) => (isSpared(server.id) ? withoutSecurePort(server) : server)),
     connect: target.connect.filter(({ host, port }) =>
       addresses.some((address) => address.host === host && (address.clientPort ?? address.securePort) === port),
     ),
   }
+}
+
+/** Hides the TLS client port from the certificate check, so that the port gets no handshake. */
+function withoutSecurePort(server: TargetServer): TargetServer {
+  return { ...server, ports: { ...server.ports, secure: null } }
 }

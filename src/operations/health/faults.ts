@@ -14,8 +14,8 @@ export interface Faults {
   isHidden(fault: Fault): boolean
 }
 
-const OUTAGE = /^health\.(?:no-answer|no-quorum|member-down|not-serving)$/
-const INTERRUPTION = /^health\.(?:restarted|elections|leader-changed)$/
+const OUTAGE_CODES = new Set(['health.no-answer', 'health.no-quorum', 'health.member-down', 'health.not-serving'])
+const INTERRUPTION_CODES = new Set(['health.restarted', 'health.elections', 'health.leader-changed'])
 /** The gaps that can appear after a rule has found a fault. The other reasons are permanent in a setup. */
 const LOST_DATA: readonly Reason[] = ['silent', 'exec', 'process', 'port', 'session', 'admin', 'slow']
 
@@ -27,7 +27,7 @@ function isPartOf({ code, member }: Finding, alert: Alert): boolean {
   const coversMember = alert.member == null || alert.member === member
   if (!alert.isOpen || !coversMember) return false
   const isRejection = code === 'health.rejected-connections'
-  if (OUTAGE.test(alert.code)) return isRejection || INTERRUPTION.test(code)
+  if (OUTAGE_CODES.has(alert.code)) return isRejection || INTERRUPTION_CODES.has(code)
   return isRejection && alert.code === 'health.client-connections' && alert.isError
 }
 
@@ -50,9 +50,10 @@ export function faultsOf(
 ): Faults {
   const alerts = view.before?.alerts ?? []
   const faults = findings.map((finding) => faultOf(finding, alerts)).filter((fault) => fault !== undefined)
-  const hasEnsembleOutage = faults.some(({ code, member }) => member === undefined && OUTAGE.test(code))
+  const hasEnsembleOutage = faults.some(({ code, member }) => member === undefined && OUTAGE_CODES.has(code))
 
   const isHidden = ({ code, member, isEvent }: Fault): boolean => {
+    // An event cannot last, and every run sees whether members answer.
     if (isEvent || code === 'health.no-answer') return false
     if (member === undefined && hasEnsembleOutage) return true
     const isMemberSilent = view.members.some((other) => memberKey(other) === member && other.answer === null)
@@ -68,12 +69,15 @@ function faultOf(finding: Finding, alerts: readonly Alert[]): Faults['found'][nu
   const { code, member, severity, evidence = {} } = finding
   const rule = RULES.find((candidate) => candidate.code === code)
   const openAlert = alerts.find((alert) => alert.isOpen && alert.code === code && alert.member === member)
+  // An event is treated as a fault with a duration if its effect persists, or if it can continue and the previous run
+  // saw it too.
   const isLasting = rule?.persists || (rule?.continues && openAlert !== undefined)
   const isEvent = rule?.event === true && !isLasting
   const isSilenced = evidence.silenced !== undefined
   const mayOutlastMaintenance = isSilenced && !isEvent
   if (severity === 'info' && !mayOutlastMaintenance) return undefined
 
+  // A finding that has its own open alert is kept, or that alert would wrongly be reported as ended.
   const awaitsOwnEnd = openAlert?.isEvent === false
   if (!awaitsOwnEnd && alerts.some((alert) => isPartOf(finding, alert))) return undefined
 

@@ -14,6 +14,10 @@ import type { HealthView } from './view.ts'
 
 export type HealthStatus = 'ok' | 'warning' | 'critical' | 'unknown'
 
+/**
+ * `silence` is the current maintenance window, and `expired` are earlier ones. A fault that is expected in a window
+ * becomes a note.
+ */
 export function judge(
   view: HealthView,
   rules: readonly Rule[],
@@ -49,8 +53,8 @@ function remedyOf(rule: Rule, { remedy = rule.remedy, member }: Issue, { members
 
 function findingOf(rule: Rule, issue: Issue, silence: Silence | null, view: HealthView): Finding {
   const { severity, member, message, evidence } = issue
-  const { expectedInMaintenance: expected = rule.expectedInMaintenance } = issue
-  const isSilenced = silence !== null && expected && severity !== 'info'
+  const { expectedInMaintenance = rule.expectedInMaintenance } = issue
+  const isSilenced = silence !== null && expectedInMaintenance && severity !== 'info'
   return {
     code: rule.code,
     severity: isSilenced ? 'info' : severity,
@@ -63,7 +67,9 @@ function findingOf(rule: Rule, issue: Issue, silence: Silence | null, view: Heal
 
 export function statusOf(view: HealthView, findings: readonly Finding[]): HealthStatus {
   const cutOff = !view.expected.singleMember && isCutOff(view)
-  if (hasError(findings.filter(({ code }) => !cutOff || code !== 'health.no-answer'))) return 'critical'
+  // If this host is cut off from the ensemble, the lack of answers says nothing about the members.
+  const conclusiveFindings = cutOff ? findings.filter(({ code }) => code !== 'health.no-answer') : findings
+  if (hasError(conclusiveFindings)) return 'critical'
   if (cutOff) return 'unknown'
   // Members that reject all queries count as neither healthy nor faulty.
   const states = view.members.map(stateOf)

@@ -29,7 +29,7 @@ export const countersOf = ({ names }: Timer): string[] => names.flatMap((name) =
 
 export type Latency =
   | { readonly kind: 'slow'; readonly meanMs: number; readonly when: string }
-  /** `idle`: there was no request. `suspect`: a slow period is not confirmed. `unsampled`: there is only one sample. */
+  /** `idle`: no request to judge. `suspect`: a slow period is not confirmed. `unsampled`: there is only one sample. */
   | { readonly kind: 'fast' | 'idle' | 'suspect' | 'unsampled' | 'unreported' }
 
 interface Period {
@@ -47,6 +47,10 @@ export const hasRecentRun = (member: ObservedMember, view: HealthView): boolean 
 
 export const lowestLimit = ({ warn, critical }: Limits): number => Math.min(warn ?? Infinity, critical ?? Infinity)
 
+/**
+ * A period is the time between two samples: from the previous run to this one, or between the samples of this check.
+ * The period since the previous run decides alone if it was slow and had enough requests. Any other needs confirmation.
+ */
 export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer, limits: Limits): Latency {
   const limit = lowestLimit(limits)
   const currentMetrics: Metrics = member.answer?.metrics ?? new Map()
@@ -57,6 +61,7 @@ export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer
   const periods = sinceRun === undefined ? measuredPeriods : [sinceRun, ...measuredPeriods]
 
   if (periods.length === 0) {
+    // There is nothing to compare with. But if no request has ever reached the limit, no further sample is needed.
     const slowestMs = timer.ceiling === undefined ? undefined : currentMetrics.get(timer.ceiling)
     if (slowestMs !== undefined && slowestMs < limit) return { kind: 'idle' }
     return { kind: countersOf(timer).every((name) => currentMetrics.has(name)) ? 'unsampled' : 'unreported' }
@@ -85,6 +90,7 @@ function periodOf(before: Metrics, after: Metrics, { names }: Timer): Period | u
     names.map((name) => (after.get(prefix + name) ?? Number.NaN) - (before.get(prefix + name) ?? Number.NaN))
   const times = growth('sum_')
   const counts = growth('cnt_')
+  // A missing counter gives NaN, and a reset one a negative growth. Both fail this test.
   if (![...times, ...counts].every((value) => value >= 0)) return undefined
   return { timeMs: times.reduce((a, b) => a + b), count: counts.reduce((a, b) => a + b) }
 }

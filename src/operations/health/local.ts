@@ -83,8 +83,9 @@ export async function surveyHosts(
     members.map(async (member) => {
       const key = memberKey(member)
       const server = target.servers.find(({ id }) => String(id) === key)
-      const isLocal = includeLocal && server?.exec == null && (await isThisMachine(member.address.host))
-      if (!isLocal && server?.exec == null) return []
+      const hasExec = server?.exec != null
+      const isLocal = includeLocal && !hasExec && (await isThisMachine(member.address.host))
+      if (!isLocal && !hasExec) return []
       // The host of a silent member is probably down, and its alert must not be delayed.
       const timeoutMs = member.answer === null ? target.timeoutMs : execTimeoutMs(target.timeoutMs)
       const survey = await surveyMember(member, server, timeoutMs, signal)
@@ -112,10 +113,12 @@ function factsOf(
   survey: Survey,
 ): { facts: LocalFacts; metrics: ReadonlyMap<string, number> } {
   const { configSource, process, clock } = survey
+  // A zoo.cfg that neither the inventory nor the server's process names may belong to another server on the host.
   const isOwnConfig = configSource === 'inventory' || process !== undefined
   const configuredPaths = isOwnConfig ? [survey.dataDir?.path, survey.dataLogDir?.path] : []
   // Both lists have the dataDir first and the dataLogDir second.
   const paths = directoriesOf(member, server).map((path, i) => path ?? configuredPaths[i] ?? null)
+  // The survey lists directories without their version-2 suffix. Findings use the name that the member is known by.
   const directories = [...new Set(paths)].flatMap((name) => {
     const directory = survey.directories.find(({ path }) => path === withoutVersion(name))
     return directory === undefined ? [] : [{ ...directory, path: name! }]
@@ -136,6 +139,7 @@ function factsOf(
   const metrics = Object.entries({
     open_file_descriptor_count: process?.openFiles,
     max_file_descriptor_count: process?.maxOpenFiles,
+    // The bounds of the offset of the host's clock.
     clock_low: clock?.minMs,
     clock_high: clock?.maxMs,
   })

@@ -37,8 +37,8 @@ const TIMERS: Readonly<Record<Rule['code'], Timer>> = {
 const PERIOD_MS = 1000
 /** The share of the timeout that one period may take. */
 const MAX_PERIOD_SHARE = 0.25
-const PERIODS = 2
-const SESSIONS = 3
+const MAX_PERIODS = 2
+const MAX_SESSIONS = 3
 
 export async function measureLatency(
   view: HealthView,
@@ -60,7 +60,7 @@ export async function measureLatency(
       ['suspect', 'unsampled'].includes(latencyOf(member, viewWithSamples, TIMERS[rule.code]!, limitsOf(rule)).kind),
     )
 
-  for (let i = 0; i < PERIODS && view.members.some(isInconclusive); i++) {
+  for (let i = 0; i < MAX_PERIODS && view.members.some(isInconclusive); i++) {
     await sleep(Math.min(PERIOD_MS, target.timeoutMs * MAX_PERIOD_SHARE), undefined, { signal })
     const laterSamples = await resample(view.members, await access())
     for (const [n, { answer }] of laterSamples.entries()) {
@@ -93,11 +93,15 @@ export function memberToProbe(view: HealthView, limits: Limits): ObservedMember 
 
   return servingMembers.find((member, i) => {
     const slowestMs = metric(member, 'max_latency')
-    if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowestMs !== null
+    if (kinds[i] === 'suspect') return true
+    // Without write totals to compare, a maximum below the limit counts as idle. Any other maximum is a reason to probe.
+    if (kinds[i] !== 'idle') return slowestMs !== null
+    // An idle server is probed only if it has seen a very slow request, and no recent run shows that this is over.
     return !hasRecentRun(member, view) && (slowestMs ?? 0) >= IDLE_FACTOR * lowestLimit(limits)
   })
 }
 
+/** The shortest time to open a session, in milliseconds. One fast session clears the member and ends the attempts. */
 async function fastestSession(
   { address }: ObservedMember,
   limitMs: number,
@@ -108,7 +112,9 @@ async function fastestSession(
   if (endpoint === null) return undefined
   const { timeSession } = await import('../../net/client/session-probe.ts')
   const times: number[] = []
-  while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && remainingTimeoutMs({ deadline }) > limitMs) {
+  const wereAllSlow = (): boolean => times.every((ms) => ms >= limitMs)
+  const hasTimeToExceedLimit = (): boolean => remainingTimeoutMs({ deadline }) > limitMs
+  while (times.length < MAX_SESSIONS && wereAllSlow() && hasTimeToExceedLimit()) {
     const attempt = await timeSession(
       { host: address.host, ...endpoint },
       { timeoutMs: remainingTimeoutMs({ deadline }), tls, sasl, routes, signal },

@@ -31,6 +31,7 @@ export async function nextStartsOf(
     const answers = judgeMember(member, members, target).filter((outcome) => member.hasRelease || forbidsStop(outcome))
     answers.push(...securityAnswers.filter(({ server }) => server === member.id))
     if (member.hasRelease && member.usesTls) {
+      // Only a handshake could verify quorum TLS. This answer makes the rule say that it was not checked.
       answers.push({ ...unknown('a handshake is a probe'), question: 'quorum-tls', server: member.id })
     }
     answersByMember.set(member.key, answers)
@@ -56,8 +57,10 @@ function preflightMembers({ members, membership }: Overview, surveys: ReadonlyMa
     const reportedRelease = nearestRelease(answer?.version ?? '')
     const release = reportedRelease ?? nearestRelease(DEFAULT_RELEASE_LINE)!
     const next = nextStartFor({ id, survey })
+    // Reconfiguration and quorum TLS exist from 3.5 on, and only in an ensemble.
+    const hasQuorumFeatures = release.minor > 4 && !isStandalone
     const enables = (setting: string): boolean =>
-      !isUnknownStart(next) && release.minor > 4 && !isStandalone && isOn(next.config, setting, release)
+      !isUnknownStart(next) && hasQuorumFeatures && isOn(next.config, setting, release)
     return {
       id,
       key,
@@ -101,6 +104,7 @@ async function checkSecurity(
 ): Promise<readonly Answer[]> {
   const servingMembers = members.filter(({ hasRelease }) => hasRelease)
   const withNewClientStores = members.filter((member) => hasChangedStores(member, 'ssl.'))
+  // Members verify each other, so one changed quorum store is checked against the stores of all.
   const peers = servingMembers.some((member) => hasChangedStores(member, 'ssl.quorum.')) ? servingMembers : []
   const idsWithLogin = servingMembers.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
   if (withNewClientStores.length + peers.length + idsWithLogin.length === 0) return []

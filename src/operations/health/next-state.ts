@@ -28,6 +28,7 @@ export function nextState(view: HealthView, target: string, findings: readonly F
     at: at.toISOString(),
     leader: leaderId ?? before?.leader ?? null,
     leaderChanges: hasNewLeader ? [...recentChanges, at.toISOString()] : recentChanges,
+    // The highest count is kept, to recognize a former member that comes back as a standalone server.
     voters: Math.max(before?.voters ?? 0, quorum.voters),
     places: storedIdentities(view),
     members: { ...before?.members, ...Object.fromEntries(members) },
@@ -58,8 +59,9 @@ function highestZxidOf(zxid: bigint | null, lastSample: StoredSample | null): st
 /** The next run falls back on these addresses, so those that are no longer in the membership are dropped. */
 function storedIdentities({ before, members, membership, expected }: HealthView): HealthState['places'] {
   const currentAddresses = new Set(members.map(({ address }) => addressKey(address)))
+  const seesAllMembers = membership !== null && !expected.singleMember
   const earlierEntries = Object.entries(before?.places ?? {}).filter(
-    ([key]) => membership === null || expected.singleMember || currentAddresses.has(key),
+    ([key]) => !seesAllMembers || currentAddresses.has(key),
   )
   const locatedMembers = members.filter((member) => member.answer !== null || stateOf(member) === 'down')
   return Object.fromEntries([...earlierEntries, ...locatedMembers.flatMap(storedIdentity)])

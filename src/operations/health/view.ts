@@ -38,6 +38,7 @@ export function expectationsOf(
   }
 }
 
+/** How long a rule has been reporting the same finding for one member, or for the ensemble. */
 export interface Breach {
   /** The number of consecutive runs with this breach, including the current one. */
   readonly runs: number
@@ -91,19 +92,23 @@ export function healthView(
     const sample = lastSample(member)
     return sample === null ? null : msSince(sample.at)
   }
-  const earlierGrowth = (member: ObservedMember, name: string, ms: number) =>
+  const pastGrowth = (member: ObservedMember, name: string, ms: number) =>
     (lastSample(member)?.grown?.[name] ?? []).filter(({ since }) => msSince(since) <= ms)
   const delta = (member: ObservedMember, name: string) => {
     const currentValue = member.answer?.metrics.get(name)
     const previousValue = lastSample(member)?.metrics[name]
-    return currentValue === undefined || previousValue === undefined || currentValue < previousValue
-      ? null
-      : currentValue - previousValue
+    if (currentValue === undefined || previousValue === undefined) return null
+    const wasReset = currentValue < previousValue
+    return wasReset ? null : currentValue - previousValue
   }
-  // An unknown start time is NaN, so that such a process never counts as replaced.
-  const startOf = (member: ObservedMember): number => details.local.get(memberKey(member))?.startedAtMs ?? Number.NaN
-  const isReplaced = (member: ObservedMember): boolean =>
-    Math.abs(startOf(member) - (lastSample(member)?.process?.startedAtMs ?? Number.NaN)) > START_JITTER_MS
+  const startOf = (member: ObservedMember) => details.local.get(memberKey(member))?.startedAtMs
+  const isReplaced = (member: ObservedMember): boolean => {
+    const startedAtMs = startOf(member)
+    const storedStartMs = lastSample(member)?.process?.startedAtMs
+    if (startedAtMs == null || storedStartMs == null) return false
+    return Math.abs(startedAtMs - storedStartMs) > START_JITTER_MS
+  }
+
   return {
     ...overview,
     expected,
@@ -113,7 +118,7 @@ export function healthView(
     elapsedMs,
     hasNewRole: (member) => (member.answer?.metrics.get('uptime') ?? Infinity) < (elapsedMs(member) ?? 0),
     hasNewProcess: (member) =>
-      isReplaced(member) && startOf(member) > Date.parse(lastSample(member)!.at) - START_JITTER_MS,
+      isReplaced(member) && startOf(member)! > Date.parse(lastSample(member)!.at) - START_JITTER_MS,
     knownProcess: (member) => (isReplaced(member) ? undefined : lastSample(member)?.process),
     since: (member) => {
       const { at } = lastSample(member) ?? {}
@@ -123,11 +128,11 @@ export function healthView(
     within: (member, name, ms) => {
       const increase = delta(member, name)
       if (increase === null) return null
-      const earlierIncrease = earlierGrowth(member, name, ms).reduce((sum, { by }) => sum + by, 0)
+      const earlierIncrease = pastGrowth(member, name, ms).reduce((sum, { by }) => sum + by, 0)
       // If the last sample is older than the window, only the window's share of the increase counts.
       return earlierIncrease + (increase * ms) / Math.max(ms, elapsedMs(member) ?? 0)
     },
-    pastGrowth: earlierGrowth,
+    pastGrowth,
     breach: (code, member) => {
       const storedBreach = before?.breaches[breachKey(code, member)]
       if (storedBreach === undefined) return { runs: 1, forMs: 0 }
