@@ -56,6 +56,10 @@ export function canaryLimits(
 
 type Code = keyof typeof CANARY_FINDINGS
 
+/**
+ * A failure is an error, unless its cause is the route or the permissions of this client. Members that were already
+ * unreachable before the test are left to `coverageFindings`.
+ */
 export function failureFinding({ member, reader, failure }: TrialResult): readonly Finding[] {
   if (failure === null || member.unreachable !== undefined) return []
   const isUnreachable = failure.error instanceof RelayError || isClientPortBlocked(member, failure)
@@ -84,10 +88,15 @@ function isClientPortBlocked({ answer }: TrialResult['member'], { step, error }:
   )
 }
 
-const NOT_ALLOWED = ['no-auth', 'auth-failed', 'session-closed-require-sasl', 'quota-exceeded']
+const NOT_ALLOWED = [
+  'server.no-auth',
+  'server.auth-failed',
+  'server.session-closed-require-sasl',
+  'server.quota-exceeded',
+]
 
 function codeOf({ step, error }: TrialFailure): Code {
-  if (NOT_ALLOWED.some((code) => error.code === `server.${code}`)) return 'canary.not-allowed'
+  if (NOT_ALLOWED.includes(error.code)) return 'canary.not-allowed'
   if (step === 'state') return 'canary.not-serving'
   return step === 'session' ? 'canary.no-session' : 'canary.failed'
 }
@@ -142,7 +151,8 @@ export function statusOf(members: readonly CanaryMember[], findings: readonly Fi
   const isBlocked = warnings.some(({ code }) =>
     ['canary.not-allowed', 'canary.tls-mismatch', 'canary.unreachable'].includes(code),
   )
-  if (isBlocked && !members.some(({ ok }) => ok)) return 'unknown'
+  const hasAnyPassed = members.some(({ ok }) => ok)
+  if (isBlocked && !hasAnyPassed) return 'unknown'
   return warnings.every(({ code }) => code === 'clients.members-unknown') ? 'unknown' : 'warning'
 }
 
@@ -154,6 +164,7 @@ export function testedMembers({ members }: Overview): readonly ObservedMember[] 
   return testableMembers.length === 0 ? members : testableMembers
 }
 
+/** Reports what the test could not cover: members that cannot be reached, and members that are not known. */
 export function coverageFindings(observed: ObservedTarget): readonly Finding[] {
   const { overview } = observed
   const cutOffIssues = overview.members
@@ -169,12 +180,12 @@ export function coverageFindings(observed: ObservedTarget): readonly Finding[] {
     ...tlsIssues(overview).map((issue) => findingOf('canary.tls-mismatch', issue)),
     ...[...unreachableIssues(overview), ...cutOffIssues].map((issue) => findingOf('canary.unreachable', issue)),
   ]
-  const note = membersUnknown(overview.members.length)
+  const membersUnknownNote = membersUnknown(overview.members.length)
   if (hasUnlistedVoters(overview)) {
     const message = unlistedVotersMessage(overview.members)
-    return [...findings, { ...note, severity: 'warning', message, remedy: MEMBERSHIP_REMEDY }]
+    return [...findings, { ...membersUnknownNote, severity: 'warning', message, remedy: MEMBERSHIP_REMEDY }]
   }
-  return findings.length > 0 || areAllMembersKnown(observed) ? findings : [note]
+  return findings.length > 0 || areAllMembersKnown(observed) ? findings : [membersUnknownNote]
 }
 
 function findingOf(code: Code, { severity, message, member, evidence = {}, remedy }: Issue): Finding {

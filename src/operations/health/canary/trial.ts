@@ -57,14 +57,9 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
     const routeLog = new RouteLog()
     const held = await holdSession({ ...options, connect, tls: endpoint.tls, routeLog })
 
-    // No server.N entry has the TLS port, and a guessed port may belong to another member on the same host.
     const id = idOf(member)
-    const mayBeOther =
-      endpoint.tls !== null &&
-      member.address.clientPort !== null &&
-      stateOf(member) !== 'standalone' &&
-      !isKeeper(member)
-    if (mayBeOther && id !== null && serverOf(held.session) !== id % SESSION_SERVER_IDS) {
+    const isPortUncertain = endpoint.tls !== null && mayHaveGuessedTlsPort(member)
+    if (isPortUncertain && id !== null && serverOf(held.session) !== id % SESSION_SERVER_IDS) {
       await held.close()
       return failedTrial('session', unknownSecurePort(id))
     }
@@ -74,6 +69,14 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
     if (!isKind(error, 'server')) throw error
     return failedTrial('session', error)
   }
+}
+
+/**
+ * If a member is known by its plaintext port, its TLS port may be a guess and belong to another member on the same host.
+ * In a ZooKeeper ensemble, the session id shows which server has really answered.
+ */
+function mayHaveGuessedTlsPort(member: ObservedMember): boolean {
+  return member.address.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
 }
 
 /** The delay that a relay adds to each round trip. It does not count as server latency. */
@@ -133,7 +136,10 @@ export async function withRouteFault(trial: TrialResult, trials: readonly TrialR
   return { ...trial, failure: { ...trial.failure, error } }
 }
 
-/** `read` is a sync plus a read. `watch` is a request to the writer plus a notification from the reader. */
+/**
+ * Subtracts the round-trip delays of the relays. `read` takes two round trips, a sync and a read. `watch` takes half of
+ * each: the request to the writer and the notification from the reader.
+ */
 function withoutDelays(times: Times, writerMs: number, readerMs: number): Times {
   const delays: Times = { create: writerMs, read: 2 * readerMs, watch: (writerMs + readerMs) / 2, delete: writerMs }
   return byStep((step) => Math.max(0, times[step] - delays[step]))
