@@ -97,6 +97,8 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     ...given.map((store) => givenView(store, now)),
   ]
   const caller = callerOf(material)
+  const serverIds = target?.servers.map(({ id }) => id) ?? []
+  const idsWithUnprobedPeerPorts = serverIds.filter((id) => !hasElectionPort(portsToProbe, id))
   const findings = judgeCertificates({
     ...options,
     ports,
@@ -107,8 +109,7 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     caller,
     flags: target?.flags,
     now,
-    unchecked:
-      target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasElectionPort(portsToProbe, id)),
+    unchecked: idsWithUnprobedPeerPorts,
   })
   return {
     ensemble: target === null ? null : targetName(target),
@@ -141,6 +142,7 @@ async function probePorts(
 const hasElectionPort = (ports: readonly TlsPort[], id: number): boolean =>
   ports.some(({ member, kind }) => member === id && kind === 'election')
 
+/** Null if only files are to be checked: some were passed, and no flag selects an ensemble. */
 async function liveTarget(options: CertsOptions): Promise<FoundTarget | null> {
   const { files, ensemble, connect, config, inventory } = options
   const hasTargetFlag = [ensemble, connect, config, inventory].some((flag) => flag !== undefined)

@@ -41,6 +41,7 @@ export function readGivenFiles(
   return { configs, given: stores }
 }
 
+/** A configuration is text, and so has no NUL byte, with at least one ZooKeeper setting. */
 const isConfiguration = (bytes: Buffer): boolean =>
   !bytes.includes(0) && parseProperties(bytes).entries.some(({ key }) => isKnownKey(key))
 
@@ -54,6 +55,8 @@ function givenStore(file: string, bytes: Buffer, password: string | undefined): 
   if (kind === 'PEM' && !/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/.test(bytes.toString('latin1'))) {
     throw unrecognizedError(file, bytes.includes('PRIVATE KEY-----'))
   }
+  // A DER certificate begins with a SEQUENCE too, so `storeKind` takes it for PKCS12. Only the version tells them
+  // apart.
   if (kind === 'PKCS12' && !PKCS12_START.test(bytes.toString('hex', 0, 8))) return derCertificate(file, bytes)
   return openedStore(file, bytes, kind, password)
 }
@@ -67,8 +70,9 @@ function openedStore(
   // One password serves all files, so it does not apply to a PEM key that is not encrypted.
   const effectivePassword = kind === 'PEM' && !bytes.includes('ENCRYPTED') ? '' : (password ?? '')
   const evidence = examineStore(bytes, 'keyStore', effectivePassword)
-  const hasKey = evidence.outcome.state !== 'opened' || evidence.outcome.keyCount > 0
-  const store = { name: 'the store', role: hasKey ? 'keyStore' : 'trustStore', location: { value: file } } as const
+  // No setting states the role of the file. It counts as a key store unless it is known to have no key.
+  const mayHaveKey = evidence.outcome.state !== 'opened' || evidence.outcome.keyCount > 0
+  const store = { name: 'the store', role: mayHaveKey ? 'keyStore' : 'trustStore', location: { value: file } } as const
   const verdict = judgeContents(store, evidence)
   if (verdict.answer === 'yes' || verdict.fault !== 'password') return describeStore(file, evidence.outcome, verdict)
 
@@ -82,6 +86,7 @@ function openedStore(
 }
 
 function derCertificate(file: string, bytes: Buffer): GivenStore {
+  // ZooKeeper has no DER stores, so the file is treated as a PEM store with one certificate.
   const outcome = storeOf('PEM', { chains: [], trusted: [bytes], others: [bytes], keyCount: 0 })
   if (outcome.state !== 'opened') throw unrecognizedError(file)
   return { ...describeStore(file, outcome, WORKS), isDer: true }
@@ -91,6 +96,10 @@ function describeStore(file: string, outcome: StoreEvidence['outcome'], verdict:
   return { file, isDer: false, outcome, verdict, chain: outcome.state === 'opened' ? chainIn(outcome) : [] }
 }
 
+/**
+ * A PEM file without a key is either a chain or a bundle of unrelated CA certificates. It counts as a chain if its
+ * first certificate is not a CA, or if all the others are issuers of the first.
+ */
 function chainIn(store: Extract<OpenedStore, { state: 'opened' }>): readonly X509Certificate[] {
   const { kind, keyCount, sent, certificates } = store
   if (keyCount > 0) return sent

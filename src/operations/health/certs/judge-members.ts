@@ -25,7 +25,10 @@ import { bySeverity, type Finding, hasError } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import { type CertificateCheckInput, chainFinding, type FoundChain, finding, isQuorum } from './found-chains.ts'
 
-/** Members verify their peers and the caller, and the caller verifies the client certificates of the members. */
+/**
+ * Lists who verifies a chain that is presented on the given side of a handshake. The caller, which is zkops, verifies
+ * the client ports. Members verify their peers and the certificate of the caller.
+ */
 function verifiersOf(
   input: CertificateCheckInput,
   foundChain: FoundChain,
@@ -35,6 +38,7 @@ function verifiersOf(
   if (foundChain.kind === 'client' && side === 'server') {
     return [callerVerifier(caller, hostAfterRestart(input, foundChain))]
   }
+  // No trust store is known for these, so only the basic policy applies.
   if (members.length === 0 || foundChain.kind === 'admin') {
     return [{ policy: BASIC_POLICY, trusted: null, peer: undefined }]
   }
@@ -49,7 +53,10 @@ function hostAfterRestart({ ports, caller }: CertificateCheckInput, { member, fi
   const port = ports.find((probed) => probed.member === member && probed.kind === 'client')
   if (file === null || port === undefined) return null
   const { served, host } = port
-  return served.state !== 'tls' || matchesHost(served.chain[0]!, caller.servername ?? host) ? host : null
+  if (served.state !== 'tls') return host
+  // If the served certificate does not match either, a restart changes nothing about the name.
+  const matchesNow = matchesHost(served.chain[0]!, caller.servername ?? host)
+  return matchesNow ? host : null
 }
 
 /** Reports each fault of a certificate once, and an untrusted one once per verifier. Dates are reported separately. */
@@ -130,10 +137,12 @@ function* hostMismatches(input: CertificateCheckInput, foundChain: FoundChain): 
   const leaf = chain[0]!
   if (host === null || !sides.includes('server') || matchesHost(leaf, host)) return
 
-  // Clients do not normally use the loopback name. If the client port was probed, its address counts.
-  const isProbed = file !== null && input.ports.some((port) => port.member === member && port.kind === 'client')
+  // A stored certificate is checked against the address of the probed port elsewhere (see `hostAfterRestart`).
+  const isStoreOfProbedPort =
+    file !== null && input.ports.some((port) => port.member === member && port.kind === 'client')
+  // Clients do not normally connect by a loopback name.
   const isUnusedName = input.caller.servername === null && hostKind(host) === 'loopback' && mistypedText(leaf) === ''
-  const isNote = !isQuorum(foundChain) && (isProbed || isUnusedName)
+  const isNote = !isQuorum(foundChain) && (isStoreOfProbedPort || isUnusedName)
   yield leafFinding(foundChain, 'host', isNote ? 'info' : 'warning', `is not valid for ${host}${mistypedText(leaf)}`)
 }
 
@@ -185,6 +194,7 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
   }
 }
 
+/** A store that could not be judged is a warning if the operator can do something about it, and otherwise a note. */
 function storeSeverity({ answer, fault, remedy }: Problem, isLocal: boolean): Finding['severity'] {
   if (answer === 'no') return 'error'
   const shouldBeReadable = isLocal && fault !== 'format'
@@ -193,6 +203,9 @@ function storeSeverity({ answer, fault, remedy }: Problem, isLocal: boolean): Fi
 
 const HORIZON_MS = 90 * DAY_MS
 
+/**
+ * Reports voters whose quorum certificates expire soon and within a day of each other, so that all would fail together.
+ */
 export function* sameDayExpiries(now: number, foundChains: readonly FoundChain[]): Generator<Finding> {
   const expiries = new Map<number, number>()
   for (const { member, kind, chain, voter } of foundChains) {

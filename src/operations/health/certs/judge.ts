@@ -26,7 +26,8 @@ export function judgeCertificates(input: CertificateCheckInput): readonly Findin
     ...badStores(input),
     ...givenFindings(input),
   ]
-  // A restart is the repair for a faulty certificate that is only in memory.
+  // A member that serves an outdated certificate needs a restart, which loads its stores. Only faults in files speak
+  // against that restart; a fault in the served certificate is repaired by it.
   const fileFaults = faults.filter(({ file }) => file !== undefined)
   const portFindings = [...staleCertificates(input, fileFaults), ...failedPorts(input), ...refusedHandshakes(input)]
   return [...faults, ...portFindings, ...uncheckedPorts(input)].sort(bySeverity)
@@ -66,6 +67,7 @@ function* expiredAuthorities({ members, now }: CertificateCheckInput): Generator
   for (const { member, role, location, outcome } of memberStores) {
     if (role !== 'trustStore' || outcome.state !== 'opened') continue
     for (const certificate of outcome.trusted) {
+      // Thresholds of zero report only the certificates that are invalid now.
       const issue = validityIssue(certificate, { now, warnMs: 0, criticalMs: 0 })
       if (issue === undefined) continue
       const message = `${issue.message}, but Java does not check the dates of certificates in a trust store`

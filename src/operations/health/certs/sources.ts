@@ -58,6 +58,7 @@ const DEFAULT_ADMIN_PORT = 8080
 
 export function tlsPorts(target: Target, configs: readonly Member[], quorumTls: boolean): readonly TlsPort[] {
   const allUseQuorumTls = quorumTls || configs.some((member) => isEnabled(member, 'sslQuorum'))
+  // Only a connect string is known.
   if (target.servers.length === 0) {
     const clients = target.tls === null ? [] : target.connect
     return clients.map(({ host, port }) => ({ member: null, kind: 'client', host, port, certain: true }))
@@ -76,9 +77,10 @@ function portsOf(
   const hasQuorumTls = config !== undefined && (isEnabled(config, 'sslQuorum') || isEnabled(config, 'portUnification'))
   const hasHttps = config !== undefined && usesHttps(config)
   const adminPort = ports.admin ?? (hasHttps ? DEFAULT_ADMIN_PORT : null)
+  // With port unification, the ordinary client port accepts TLS too.
   const unifiedPort = config !== undefined && isEnabled(config, 'client.portUnification') ? ports.client : null
-  const entryPort = config?.ensemble.servers.get(BigInt(id))?.secureClient?.port
-  const configuredPort = Number(config?.settings.get('secureClientPort')?.value) || entryPort
+  const securePortOfEntry = config?.ensemble.servers.get(BigInt(id))?.secureClient?.port
+  const securePortOfConfig = Number(config?.settings.get('secureClientPort')?.value) || securePortOfEntry
 
   const selectedPorts: TlsPort[] = []
   const add = (kind: PortKind, address: string, port: number | null, { certain } = { certain: true }): void => {
@@ -86,11 +88,12 @@ function portsOf(
   }
   add('client', clientHost, ports.secure ?? unifiedPort)
   // A port that only zoo.cfg names may be unpublished, or bound to another address.
-  if (ports.secure === null) add('client', clientHost, configuredPort ?? null, { certain: false })
+  if (ports.secure === null) add('client', clientHost, securePortOfConfig ?? null, { certain: false })
   if (hasQuorumTls || allUseQuorumTls) {
     add('quorum', host, ports.quorum)
     add('election', host, ports.election)
   }
+  // The AdminServer is tried whenever it may use HTTPS, but only the member's own zoo.cfg makes that certain.
   if (hasHttps || anyUsesHttps || typeof ports.admin === 'number') {
     add('admin', clientHost, adminPort, { certain: hasHttps })
   }
