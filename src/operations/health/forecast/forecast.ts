@@ -88,8 +88,12 @@ function daysLeftOf({ value, limit, trend }: ForecastInput): number | null {
 /** A rate measured over a few seconds may be a burst, so it causes at most a warning. */
 function severityOf(daysLeft: number | null, confidence: Confidence | null, days: DayThresholds): Forecast['severity'] {
   if (daysLeft === null) return 'ok'
-  if (daysLeft <= days.critical) return daysLeft > 0 && confidence === 'low' ? 'warning' : 'critical'
-  return daysLeft <= days.warn && confidence !== 'low' ? 'warning' : 'ok'
+  const mayBeBurst = confidence === 'low'
+  if (daysLeft <= days.critical) {
+    const isLimitAhead = daysLeft > 0
+    return isLimitAhead && mayBeBurst ? 'warning' : 'critical'
+  }
+  return daysLeft <= days.warn && !mayBeBurst ? 'warning' : 'ok'
 }
 
 export function findingsOf(forecasts: readonly Forecast[]): readonly Finding[] {
@@ -134,7 +138,10 @@ export interface ForecastInput extends Partial<Pick<Forecast, 'member' | 'subjec
   readonly trend: Trend | null
 }
 
-/** `assumed` describes a limit that is not known. */
+/**
+ * Compares `value`, the estimated milliseconds to send a snapshot to a follower, with the time that initLimit allows.
+ * If that setting is not known, `assumed` names the default that was used.
+ */
 export function syncForecastInput(value: number, limitMs: number, trend: Trend | null, assumed = ''): ForecastInput {
   const limit = limitMs / SYNC_SAFETY_FACTOR
   return { what: 'init-limit', value, limit, unit: 'ms', trend, assumes: assumed + SYNC_ASSUMPTIONS }

@@ -68,9 +68,10 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
   }
 }
 
+/** The data tree at two points in time, from which its growth is derived. A time is null if the logs do not show it. */
 interface Trees {
-  readonly now: SnapshotFigures
-  readonly nowMs: number | null
+  readonly current: SnapshotFigures
+  readonly currentMs: number | null
   /** The oldest intact snapshot, unless it is also the current one. */
   readonly old: SnapshotFigures | null
   readonly oldMs: number | null
@@ -84,21 +85,23 @@ async function treesOf(
   const snapshot = await currentTree(paths, options)
   if (snapshot === null) return null
   const quietOptions = { ...options, progress: noProgress }
-  const now = await snapshotFigures(snapshot, options)
-  if (now === null) return null
-  const nowMs = times.at(-1)?.atMs ?? null
-  const counterPaths = new Set(now.counters.keys())
+  const current = await snapshotFigures(snapshot, options)
+  if (current === null) return null
+  const currentMs = times.at(-1)?.atMs ?? null
+  const counterPaths = new Set(current.counters.keys())
   for (const olderSnapshot of (await findSnapshots(paths.snapshots)).toReversed()) {
     if (olderSnapshot.nameZxid === null || olderSnapshot.nameZxid === snapshot.nameZxid) break
     const old = await snapshotFigures(olderSnapshot, quietOptions, counterPaths).catch(() => null)
-    if (old !== null) return { now, nowMs, old, oldMs: timeAtZxid(times, olderSnapshot.nameZxid) }
+    if (old !== null) return { current, currentMs, old, oldMs: timeAtZxid(times, olderSnapshot.nameZxid) }
   }
-  return { now, nowMs, old: null, oldMs: null }
+  return { current, currentMs, old: null, oldMs: null }
 }
 
 /** The latest data tree with the logs replayed or, if that fails, the newest intact snapshot. Null if there is none. */
 async function currentTree(paths: DataLocation, options: ReadSnapshotOptions): Promise<ReadableSnapshot | null> {
-  for (const logs of [[paths.logs], []]) {
+  const withReplay = [paths.logs]
+  const withoutReplay: string[] = []
+  for (const logs of [withReplay, withoutReplay]) {
     try {
       return (await usableSnapshot({ ...options, kind: 'directory', location: paths.snapshots, logs })).snapshot
     } catch (error) {
@@ -109,20 +112,20 @@ async function currentTree(paths: DataLocation, options: ReadSnapshotOptions): P
 }
 
 function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | undefined) {
-  const { now, nowMs, old, oldMs } = trees
+  const { current, currentMs, old, oldMs } = trees
   const before = old === null ? undefined : select(old)
-  const value = select(now)
+  const value = select(current)
   if (before === undefined || value === undefined) return null
-  if (nowMs === null || oldMs === null) return null
+  if (currentMs === null || oldMs === null) return null
   const points: readonly Point[] = [
     { atMs: oldMs, value: before },
-    { atMs: nowMs, value },
+    { atMs: currentMs, value },
   ]
   return trendOf(points)
 }
 
 function sequenceInputs(trees: Trees): readonly ForecastInput[] {
-  return [...trees.now.counters].map(([path, value]) => ({
+  return [...trees.current.counters].map(([path, value]) => ({
     what: 'sequence',
     subject: path,
     value,
@@ -142,7 +145,7 @@ function syncInput(trees: Trees, member: Member | null): ForecastInput {
   const usesDefaults = member === null || settingOf(member, 'initLimit') === undefined
   const assumption = usesDefaults ? `an initLimit of ${DEFAULTS.initLimit} ticks of ${DEFAULTS.tickTime} ms; ` : ''
   const syncTimeOf = ({ bytes, znodes }: SnapshotFigures) => syncMs(bytes, znodes)
-  return syncForecastInput(syncTimeOf(trees.now), limitMs, growthOf(trees, syncTimeOf), assumption)
+  return syncForecastInput(syncTimeOf(trees.current), limitMs, growthOf(trees, syncTimeOf), assumption)
 }
 
 function heapInputs(trees: Trees, member: Member | null): readonly ForecastInput[] {
@@ -150,7 +153,7 @@ function heapInputs(trees: Trees, member: Member | null): readonly ForecastInput
   if (heap === null) return []
   const heapBytesOf = (figures: SnapshotFigures) => treeHeapBytes({ ...figures, watches: 0 })
   const assumes = `no watches, and a heap of ${heap} bytes`
-  const value = heapBytesOf(trees.now)
+  const value = heapBytesOf(trees.current)
   const limit = heap * HEAP_SHARE
   return [{ what: 'heap', value, limit, unit: 'B', trend: growthOf(trees, heapBytesOf), assumes }]
 }
