@@ -66,19 +66,19 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   const { overview } = await observeFound(foundTarget, { observers: true, signal })
   const currentMembers = overview.members.filter((member) => !isFormerMember(member, overview.membership))
   const listedMembers = networkMembers({ ...overview, members: currentMembers }, foundTarget.target)
-  const servers = options.localOnly
+  const probingServers = options.localOnly
     ? []
     : foundTarget.target.servers.filter(
         ({ id, exec }) => exec !== null && listedMembers.some((member) => member.id === id),
       )
   const members = await Promise.all(
-    listedMembers.map((member) => withObserverMaster(member, overview, servers, signal)),
+    listedMembers.map((member) => withObserverMaster(member, overview, probingServers, signal)),
   )
 
   const names = namesIn(members)
   const direct = options.localOnly ? members : await directMembers(members, routesOf(foundTarget.target))
   const context: Context = { members, direct, names, timeoutMs: foundTarget.target.timeoutMs, signal }
-  const probes = await probeFromAllHosts(servers, context)
+  const probes = await probeFromAllHosts(probingServers, context)
   if (signal.aborted) throw interrupted()
 
   const secondSample = await observeFound(foundTarget, { signal })
@@ -172,6 +172,7 @@ interface HostProbe {
   readonly namesSeen: ResolvedNames | null
 }
 
+/** Whether this machine got no contact: it found no open port, or could not run the probe on the member. */
 function reachedNothing({ view, links }: HostProbe): boolean {
   return view.from === HERE ? links.every(({ outcome }) => outcome !== 'open') : !view.looked
 }
@@ -210,7 +211,7 @@ async function probeFromMember(
   return { view: { from, looked: true, reason: null }, links: probe.links, namesSeen: { from, names: probe.names } }
 }
 
-/** A name that members resolve differently comes before the failed connections to it, which it explains. */
+/** A name that members resolve differently becomes an error if connections to it fail, because it explains them. */
 function asCause(finding: Finding, links: readonly JudgedLink[]): Finding {
   const fails = links.some(
     ({ from, host, verdict }) => from !== HERE && host === finding.evidence?.name && verdict === 'fault',

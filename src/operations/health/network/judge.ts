@@ -41,14 +41,15 @@ export function judgeLinks(
   const isUp = ({ name, state }: NetworkMember) => (state !== 'down' && state !== 'unknown') || reachedMembers.has(name)
   const hasMaster = (observer: string): boolean =>
     links.some(({ from, port, outcome }) => from === observer && port === 'observer-master' && outcome === 'open')
-  const showsPeerPorts =
+  // Rule 6: no member ran probes, and an open election port shows that no firewall keeps this machine out in general.
+  const canJudgeElectionFromHere =
     links.every(({ from }) => from === HERE) &&
     links.some(({ port, outcome }) => port === 'election' && outcome === 'open')
 
   const judgedLinks = links.map((link): JudgedLink => {
     const to = byName.get(link.to)!
     const isCutOff = to.state === 'looking' && link.port === 'election' && link.outcome !== 'open'
-    if (isCutOff && showsPeerPorts) return { ...link, verdict: 'fault' }
+    if (isCutOff && canJudgeElectionFromHere) return { ...link, verdict: 'fault' }
     const isLeader = link.to === leader
     const isUnusedQuorumPort = link.port === 'quorum' && !isLeader
     const isUnusedMasterPort = link.port === 'observer-master' && (isLeader || hasMaster(link.from))
@@ -74,12 +75,17 @@ export function judgeLinks(
   }
 }
 
+/** `mayBeIdle` means that the member need not listen on this port at present (rules 3 and 5). */
 function verdictOf({ from, port, outcome }: ProbedLink, to: NetworkMember, mayBeIdle: boolean): LinkVerdict {
   const isLocal = from === HERE
-  if (outcome === 'open') return port === 'client' && isLocal && to.silent !== null ? 'fault' : 'ok'
+  if (outcome === 'open') {
+    const acceptsWithoutResponding = port === 'client' && isLocal && to.silent !== null
+    return acceptsWithoutResponding ? 'fault' : 'ok'
+  }
   if (port === 'client') return isLocal ? 'fault' : 'unjudged'
   if (mayBeIdle && outcome === 'refused') return 'idle'
-  return !isLocal || outcome === 'refused' ? 'fault' : 'unjudged'
+  const mayBeIntendedFirewall = isLocal && outcome !== 'refused'
+  return mayBeIntendedFirewall ? 'unjudged' : 'fault'
 }
 
 function faultFinding(
