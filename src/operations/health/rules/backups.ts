@@ -75,6 +75,7 @@ function historyIssue(backup: AssessedBackup, view: HealthView, limits: Limits):
     const message = `the backups in ${repo} cannot be restored after ${hex64(latest.zxid)}: the digests differ at ${hex64(latest.failedZxid)}`
     return { severity: 'error', message, evidence: { ...evidence, failedZxid: latest.failedZxid } }
   }
+  // `live` is set only if several timelines could be the current one.
   if (latest.live !== undefined) {
     const zxid = view.leader?.answer?.zxid
     const position = zxid == null ? '' : ` The ensemble is at ${hex64(zxid)}.`
@@ -95,6 +96,11 @@ function historyIssue(backup: AssessedBackup, view: HealthView, limits: Limits):
   return undefined
 }
 
+/**
+ * Tells two faults apart. If the job has not succeeded for long, the job is overdue. If it succeeds but its data is old
+ * while the ensemble has moved on, it reads a stale source. `ensembleZxid` is undefined unless the ensemble is known to
+ * differ from the backups.
+ */
 function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Issue | undefined {
   const { repo, latest, ensembleZxid, hours, confirmedHours, evidence } = backup
   const isEmpty = latest.timeMs === null && ensembleZxid !== undefined
@@ -102,10 +108,11 @@ function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Iss
   if (dataSeverity === null) return undefined
 
   // After a quiet period, the archiver lags behind the first write for a few seconds.
-  const isCertain =
+  const isLagConfirmed =
     isEmpty || ensembleZxid === undefined || view.expected.stateless || isSustained(view, 'health.backup-age')
   const jobSeverity = severityOf(confirmedHours, limits)
-  const isJobOverdue = jobSeverity === dataSeverity || (jobSeverity !== null && !isCertain)
+  // The job is blamed if its delay explains the age of the data, or if that delay is the only certain fault.
+  const isJobOverdue = jobSeverity === dataSeverity || (jobSeverity !== null && !isLagConfirmed)
   if (ensembleZxid === undefined || isJobOverdue) {
     const message = `the newest backup in ${repo} is ${ageText(confirmedHours)} old`
     return { severity: jobSeverity ?? dataSeverity, message, evidence }
@@ -116,7 +123,7 @@ function ageIssue(backup: AssessedBackup, view: HealthView, limits: Limits): Iss
     ? `the logs of ${latest.source} may be in another directory`
     : `${latest.source} may be out of the ensemble`
   return {
-    severity: isCertain ? dataSeverity : 'info',
+    severity: isLagConfirmed ? dataSeverity : 'info',
     message: `the backups in ${repo} ${end}, and the ensemble is at ${hex64(ensembleZxid)}: ${cause}`,
     evidence: { ...evidence, ensembleZxid },
   }

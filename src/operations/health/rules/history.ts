@@ -52,10 +52,14 @@ function wasInterrupted(leader: ObservedMember, earlierSamples: readonly StoredS
   const epoch = Math.max(...earlierSamples.map(({ metrics }) => metrics.epoch ?? 0))
   const lastSample = view.lastSample(leader)
   if (lastSample === null || view.hasNewRole(leader) || view.hasNewProcess(leader)) return true
-  if (zxid !== null && (Number(epochOf(zxid)) !== epoch || zxid < BigInt(lastSample.highestZxid ?? 0))) return true
+  const hasOtherEpoch = zxid !== null && Number(epochOf(zxid)) !== epoch
+  if (hasOtherEpoch) return true
+  const hasZxidGoneBack = zxid !== null && zxid < BigInt(lastSample.highestZxid ?? 0)
+  if (hasZxidGoneBack) return true
   return RESET_BY_RESTART.some((name) => (metric(leader, name) ?? Infinity) < (lastSample.metrics[name] ?? 0))
 }
 
+/** Clients may have deleted the znodes on purpose, so only thresholds that the user has set apply in full. */
 function unprovenLossSeverity(percent: number, { given: userLimits }: Limits, isSuspicious: boolean): Severity {
   const userSeverity = userLimits === undefined ? null : severityOf(percent, userLimits)
   if (userSeverity !== null) return userSeverity
@@ -68,7 +72,8 @@ function daysToRollover(leader: ObservedMember, zxid: bigint, view: HealthView):
   const previousMetrics = view.lastSample(leader)?.metrics
   const elapsedMs = view.elapsedMs(leader) ?? 0
   const sameEpoch = previousMetrics?.epoch === Number(epochOf(zxid))
-  const increase = sameEpoch && elapsedMs > 0 ? counter - (previousMetrics?.counter ?? counter) : 0
+  if (!sameEpoch) return null
+  const increase = elapsedMs > 0 ? counter - (previousMetrics?.counter ?? counter) : 0
   return increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
 }
 
@@ -93,7 +98,8 @@ export const HISTORY_RULES: readonly Rule[] = [
       if (leaderZxid == null || memberZxid == null) return
       if (member === view.leader || epochOf(memberZxid) === epochOf(leaderZxid)) return
       if (!isInQuorum(member)) return
-      if (epochOf(memberZxid) < epochOf(leaderZxid) && counterOf(leaderZxid) < PROPAGATION_TXNS) return
+      const mayAwaitNewEpoch = epochOf(memberZxid) < epochOf(leaderZxid) && counterOf(leaderZxid) < PROPAGATION_TXNS
+      if (mayAwaitNewEpoch) return
       const { forMs } = view.breach('health.epoch-differs', memberKey(member))
       const message = `the server is in epoch ${epochOf(memberZxid)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(leaderZxid)}`
       yield {
@@ -152,7 +158,7 @@ export const HISTORY_RULES: readonly Rule[] = [
     limits: { warn: 50, critical: 90, unit: '%' },
     expectedInMaintenance: false,
     event: true,
-    // The loss counts as undone once half of the missing znodes are back.
+    // The first argument is the stored evidence of the finding. The loss is undone once half of the znodes are back.
     lasts: ({ before, now: countAfter, interrupted }, { members }) =>
       interrupted === true &&
       members.some((member) => {
@@ -206,11 +212,11 @@ export const HISTORY_RULES: readonly Rule[] = [
       const grows = before !== null && lag > before
       const isFarBehind = warn !== null && lag >= warn
       // A sample may fall between a write and its commit on this member, so only a growing lag counts.
-      const mayBeLost = grows && critical !== null && lag >= critical
-      if (!isFarBehind && !mayBeLost) return
+      const isFallingBehind = grows && critical !== null && lag >= critical
+      if (!isFarBehind && !isFallingBehind) return
       const sustained = isSustained(view, 'health.zxid-lag', member)
       let severity: Severity = 'info'
-      if (mayBeLost && sustained) severity = 'error'
+      if (isFallingBehind && sustained) severity = 'error'
       else if (grows && isFarBehind) severity = 'warning'
       yield { severity, message: `the server is ${lag} transactions behind the leader`, evidence: { lag, before } }
     },

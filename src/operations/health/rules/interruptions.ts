@@ -51,7 +51,10 @@ const PROCESS_COUNTERS = [
 /** This counter is also reset by srst, and on all members by an election. */
 const ROLE_COUNTER = 'packets_received'
 
-/** The counters whose reset shows a restart of this member. */
+/**
+ * The counters whose reset shows a restart of this member. Without process counters, only the role counter is left, and
+ * its reset says nothing if the leader has changed.
+ */
 function restartCounters({ answer }: ObservedMember, view: HealthView): readonly string[] {
   if (PROCESS_COUNTERS.some((name) => answer!.metrics.has(name))) return PROCESS_COUNTERS
   const leader = view.leader === null ? null : idOf(view.leader)
@@ -79,7 +82,8 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
       const leaderId = leader === null ? null : idOf(leader)
       if (leader === null || before === null) return
       if (before.leader === null || leaderId === before.leader) return
-      const changesInHour = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < HOUR_MS).length + 1
+      const earlierChanges = before.leaderChanges.filter((time) => at.getTime() - Date.parse(time) < HOUR_MS)
+      const changesInHour = earlierChanges.length + 1
       const times = changesInHour === 1 ? '' : `; ${changesInHour} changes within an hour`
       const message = `the leader changed from server ${before.leader} to ${memberName(leader)} since the previous run${times}`
       const evidence = { leader: leaderId, before: before.leader, changesInHour }
@@ -145,8 +149,8 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
       const counters = restartCounters(member, view)
       const resetCounter = counters.find((name) => (metrics.get(name) ?? Infinity) < (previousMetrics?.[name] ?? 0))
       // In a crash loop, the counters can pass their old values. A reset uptime without a counted election shows that.
-      const isYoung = view.hasNewRole(member) && view.delta(member, 'looking_count') === 0
-      const hasRestarted = resetCounter !== undefined || isYoung || view.hasNewProcess(member)
+      const hasUnexplainedUptimeReset = view.hasNewRole(member) && view.delta(member, 'looking_count') === 0
+      const hasRestarted = resetCounter !== undefined || hasUnexplainedUptimeReset || view.hasNewProcess(member)
       if (!hasRestarted) return
 
       const counter = resetCounter ?? 'uptime'

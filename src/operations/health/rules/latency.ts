@@ -23,7 +23,11 @@ import type { HealthView } from '../view.ts'
 /** Old servers round the overall average to milliseconds. */
 const ROUNDING_MS = 1
 
-/** A lower bound on the average latency since the previous run, derived from two overall averages. */
+/**
+ * A lower bound on the average latency since the previous run, derived from two overall averages. If the average rose
+ * from 2 ms over 1000 packets to 11 ms over 2000, the new 1000 took at least (10 * 2000 - 2 * 1000) / 1000 = 18 ms
+ * each.
+ */
 function lowerBound(member: ObservedMember, view: HealthView, overallMs: number): number | null {
   const packets = metric(member, 'packets_received')
   const newPackets = view.delta(member, 'packets_received')
@@ -88,6 +92,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       const issue = slowIssue(latency, 'a request', limits)
       if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
 
+      // A server without latency totals reports only its average since the last role change.
       const overallMs = metric(member, 'avg_latency')
       const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
       if (latency.kind !== 'unreported' || overallMs === null || hasFewRequests) return
@@ -120,6 +125,7 @@ export const LATENCY_RULES: readonly Rule[] = [
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     storedMetrics: countersOf(WRITES),
     *check(member, view, limits) {
+      // A slow session that this check has opened on the member takes precedence over its metrics.
       const { member: probedMember, ms = 0 } = view.measured?.write ?? {}
       const severity = probedMember === memberKey(member) ? severityOf(ms, limits) : null
       if (severity !== null) {
@@ -233,8 +239,9 @@ export const LATENCY_RULES: readonly Rule[] = [
       if (increase === null) return null
       // Earlier pauses count only while new ones occur.
       const totalMs = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', STALL_WINDOW_MS)!
-      const isLongest = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
-      const longestMs = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
+      // The maximum covers the whole uptime, so it describes a recent pause only if it has just risen.
+      const hasNewMaximum = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
+      const longestMs = hasNewMaximum ? metric(member, 'max_jvm_pause_time_ms')! : 0
       return Math.max(totalMs, longestMs)
     },
     message: (value) => `the JVM paused for at least ${value} within five minutes`,

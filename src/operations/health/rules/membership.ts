@@ -50,6 +50,7 @@ const membersUnknown: Rule = rule({
     const areAllListed = expected.servers !== null || (membership !== null && !votersOnly)
     if (!hasEnsembleMember || areAllListed) return
 
+    // The ensemble consists of the leader and its learners, which are the followers and observers.
     const unlistedCount = learners === null ? null : learners + 1 - members.length
     if (unlistedCount === 0) return
     const surplusText =
@@ -142,8 +143,10 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     *check(member) {
       const state = stateOf(member)
       const votes = state === 'leading' || state === 'following'
-      if (member.address.role === null || !(votes || state === 'observing')) return
-      if ((member.address.role === 'participant') === votes) return
+      const hasActiveRole = votes || state === 'observing'
+      if (member.address.role === null || !hasActiveRole) return
+      const actualRole = votes ? 'participant' : 'observer'
+      if (member.address.role === actualRole) return
       const message = `the server is ${state}, but its configured role is ${member.address.role}`
       yield { severity: 'warning', message, evidence: { role: member.address.role, state } }
     },
@@ -164,6 +167,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       const byVersion = groupBy(members, ({ answer }) =>
         answer?.membership?.from === 'conf' ? String(answer.membership.version) : undefined,
       )
+      // Versions are compared only if the server lists agree. Members outside the largest group are the outliers.
       const [largestGroup, ...others] =
         byList.length > 1 ? byList : [...byVersion.values()].sort((a, b) => b.length - a.length)
       const outliers = others.flat()
@@ -230,7 +234,8 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
       if (votersAmong(view).some((member) => stateOf(member) === 'unknown')) return
       const servingVoters = votersAmong(view).filter((member) => ['leading', 'following'].includes(stateOf(member)))
       const zones = servingVoters.map((member) => expected.zones.get(idOf(member) ?? -1))
-      if (zones.includes(undefined) || new Set(expected.zones.values()).size < 2) return
+      const isSingleZone = new Set(expected.zones.values()).size < 2
+      if (zones.includes(undefined) || isSingleZone) return
       for (const zone of new Set(zones)) {
         const votersInZone = zones.filter((other) => other === zone).length
         const remainingIds = servingVoters

@@ -21,6 +21,7 @@ const ANONYMOUS_VOLUME = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
 const wasConfigJudged = (answers: readonly Answer[]): boolean =>
   answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown')
 
+/** `stop` is set if even stopping the server would lose data. `starts` means that it would start despite the fault. */
 function faultIssue(member: ObservedMember, outcome: Extract<Answer, { answer: 'no' }>): Issue {
   const { fault, problem: message, remedy, liveRemedy, starts, stop } = outcome
   if (stop !== undefined) {
@@ -74,6 +75,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
         }
       }
 
+      // Every member with quorum TLS has such an answer, because a health check makes no quorum handshake.
       const tlsMembers = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
       if (tlsMembers.length === 0) return
       yield {
@@ -102,7 +104,8 @@ export const NEXT_START_RULES: readonly Rule[] = [
         dynamic = false,
         differences: allDifferences = [],
       } = local.get(memberKey(member))?.config ?? {}
-      // A waiting joiner has stored the ensemble's configuration, which lacks its own entry, and must not be restarted.
+      // A server that waits to join has stored the ensemble's dynamic configuration. That lacks its own entry, and so
+      // its client port. This difference is expected, and the server must not be restarted for it.
       const isJoining = dynamic && membership?.servers.has(BigInt(idOf(member) ?? -1)) === false
       const differences = allDifferences.filter(
         ({ key, says }) => !(isJoining && key === 'clientPort' && says === null),
@@ -130,9 +133,8 @@ export const NEXT_START_RULES: readonly Rule[] = [
       // A server with a dynamic configuration file rewrites both files on reconfiguration.
       if (config === null || startedAtMs === null || config.dynamic) return
       const originalHash = knownProcess(member)?.settings
-      if (!isEditedSince(config, startedAtMs) || (originalHash !== undefined && originalHash === config.settings)) {
-        return
-      }
+      const hasSameSettings = originalHash !== undefined && originalHash === config.settings
+      if (!isEditedSince(config, startedAtMs) || hasSameSettings) return
 
       const started = new Date(startedAtMs).toISOString()
       const changed = new Date(config.changedAtMs).toISOString()

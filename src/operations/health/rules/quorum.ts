@@ -21,25 +21,41 @@ import { allOf, ensembleNeed, hasLeader, knownRoles, knownVoters, noNeed } from 
 import { type Issue, idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
+const diagnoseRemedy: Remedy = ({ askDiagnose }) => askDiagnose
+const recoverRemedy: Remedy = ({ askDiagnose }) => `${RECOVER_HINT} ${askDiagnose}`
+
 export const noAnswer: Rule = rule({
   code: 'health.no-answer',
   summary: 'No member responds.',
   cause: 'All servers are down or unreachable because of DNS, a firewall, TLS settings or wrong ports.',
   evidence:
     'The error from each interface of each member. If enough voters for a quorum time out, have no route or do not resolve, this host may be cut off, and the verdict is unknown.',
-  remedy: ({ askDiagnose }) => askDiagnose,
+  remedy: diagnoseRemedy,
   source: 'no response from the AdminServer, srvr, mntr or a client session',
   needs: noNeed,
   expectedInMaintenance: false,
   perMember: true,
   *check({ members, membership, expected, isEnsemble }) {
+    // A TLS mismatch shows that the server is running. Other rules report that, and a member that is only unreachable.
     if (members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')) return
     if (expected.singleMember && members.every(({ unreachable }) => unreachable !== undefined)) return
 
     const example = members.find(({ unreachable }) => unreachable === undefined) ?? members[0]
     const failure = example?.failures.at(-1)?.message ?? 'no query was sent'
-    const cutOff = !expected.singleMember && isCutOff({ members, membership })
-    if (!expected.singleMember && !cutOff && isSingleServerUnresponsive({ members, membership })) {
+    if (expected.singleMember) {
+      return yield {
+        severity: 'error',
+        message: `the server does not respond; ${failure}`,
+        member: members[0],
+        evidence: { asked: members.length },
+        remedy: platformRemedy(members) ?? diagnoseRemedy,
+        // The other members may still be serving.
+        expectedInMaintenance: true,
+      }
+    }
+
+    const cutOff = isCutOff({ members, membership })
+    if (!cutOff && isSingleServerUnresponsive({ members, membership })) {
       return yield {
         severity: 'error',
         message: `${SINGLE_SERVER_UNRESPONSIVE}; ${failure}`,
@@ -48,19 +64,14 @@ export const noAnswer: Rule = rule({
       }
     }
 
-    const remedy: Remedy = ({ askDiagnose }) =>
-      isEnsemble && !expected.singleMember ? `${RECOVER_HINT} ${askDiagnose}` : askDiagnose
-    let subject = 'no member responds'
-    if (expected.singleMember) subject = 'the server does not respond'
-    else if (cutOff) subject = CUT_OFF
+    const remedy = isEnsemble ? recoverRemedy : diagnoseRemedy
+    const subject = cutOff ? CUT_OFF : 'no member responds'
     yield {
       severity: 'error',
       message: `${subject}; ${failure}`,
-      member: expected.singleMember ? members[0] : undefined,
       evidence: { asked: members.length },
       remedy: cutOff ? cutOffHint({ members }) : (platformRemedy(members) ?? remedy),
-      // The other members may still be serving.
-      expectedInMaintenance: expected.singleMember,
+      expectedInMaintenance: false,
     }
   },
 })
@@ -95,7 +106,9 @@ function doubtfulQuorum(view: HealthView, maxServing: number): Issue | undefined
   const { quorum, unseenVoters, members, membership } = view
   const { serving, voters, needed } = quorum
   const isLooking = serving === 0 && members.some((member) => stateOf(member) === 'looking')
-  if (maxServing === voters || (maxServing > needed && !isLooking)) return undefined
+  const mayAllServe = maxServing === voters
+  const mayHaveSpare = maxServing > needed && !isLooking
+  if (mayAllServe || mayHaveSpare) return undefined
 
   const verdict = isLooking ? 'no member is known to serve, so the quorum is probably lost' : 'the quorum may be lost'
   return {
@@ -213,7 +226,9 @@ export const QUORUM_RULES: readonly Rule[] = [
     expectedInMaintenance: false,
     *check(member, { expected, members, membership, before }) {
       const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
-      if (stateOf(member) !== 'standalone' || !(expectsEnsemble || (before?.voters ?? 0) > 1)) return
+      const wasEnsemble = (before?.voters ?? 0) > 1
+      if (stateOf(member) !== 'standalone') return
+      if (!expectsEnsemble && !wasEnsemble) return
       const expectedCount = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
       yield {
         severity: 'error',

@@ -54,11 +54,13 @@ function networkIssues(overview: Overview): readonly Issue[] {
     })
 }
 
+/** Why the deployment gives this host no usable address for the member. Undefined if its address should work. */
 function configuredCause({ address, failures }: ObservedMember): string | undefined {
   if (address.loopbackOnly && address.clientPort !== null) {
     return 'its client address is the loopback interface of its host'
   }
   if (address.unroutable) return 'the configured addresses are not routed from this host'
+  // Another server has answered on the port that zkops guessed.
   const wrongGuess = address.guessed && failures.at(-1)?.code === 'server.other'
   const hasNoPort = address.clientPort === null && address.securePort === null
   return wrongGuess || hasNoPort ? 'its client port is unknown' : undefined
@@ -124,7 +126,8 @@ export const REACHABILITY_RULES: readonly Rule[] = [
       for (const member of members) {
         const platform = platformOf(member)
         // If no member responds, health.no-answer reports that, and only a reason from the platform adds to it.
-        if (stateOf(member) !== 'down' || !(isAnyUp || platform?.state === 'down')) continue
+        const addsInformation = isAnyUp || platform?.state === 'down'
+        if (stateOf(member) !== 'down' || !addsInformation) continue
         const why = member.failures.at(-1)?.message ?? 'no query was sent'
         const subject = member.address.role === 'observer' ? 'the observer' : 'the server'
         yield {
@@ -169,6 +172,7 @@ export const REACHABILITY_RULES: readonly Rule[] = [
       for (const member of view.members) {
         if (stateOf(member) !== 'looking') continue
         const { forMs } = view.breach('health.not-serving', memberKey(member))
+        // A member may take up to initLimit to sync with its leader.
         const isOverdue = forMs > Math.max(ERROR_AFTER_MS, view.initLimitMs())
         const zab = member.answer?.zabState ?? null
         const since = forMs === 0 ? '' : ` for at least ${Math.round(forMs / 1000)} s`

@@ -23,6 +23,7 @@ import { sizeOf, treeForecasts } from '../forecast/of-tree.ts'
 import { whyUnreported } from '../gaps.ts'
 import { purgeRemedy } from '../host-remedies.ts'
 import { limitRule, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
+import type { HealthView } from '../view.ts'
 
 const DISK_ADVICE =
   'Free disk space, and set autopurge.purgeInterval if nothing purges old snapshots and logs. A server stops when its log disk is full.'
@@ -32,8 +33,14 @@ const purgeAdvice = ({ restart }: Commands): string =>
 
 const BYTES_PER_WATCH = 100
 
-const percentOf = (part: number | null, total: number | null, weight: number = 1): number | null =>
-  part === null || total === null || total <= 0 ? null : (part * weight * 100) / total
+/** `unitSize` converts `part` to the unit of `total`, such as watches to bytes. Null if either is unknown. */
+const percentOf = (part: number | null, total: number | null, unitSize: number = 1): number | null =>
+  part === null || total === null || total <= 0 ? null : (part * unitSize * 100) / total
+
+function hasDayOfSamples({ at, before }: HealthView): boolean {
+  const oldestSample = before?.trend?.[0]
+  return oldestSample != null && at.getTime() - Date.parse(oldestSample.at) >= DAY_MS
+}
 
 export const RESOURCE_RULES: readonly Rule[] = [
   limitRule({
@@ -144,11 +151,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     remedy: ({ forecast }) =>
       `Delete unused znodes, or raise the heap size and initLimit. To see the time left, run: ${forecast}`,
     source: 'a linear fit over at least one day of samples in the state file',
-    needs: allOf(
-      treeAndHeapSize,
-      stateFile,
-      ensembleNeed('history', ({ at, before }) => at.getTime() - Date.parse(before?.trend?.[0]?.at ?? '') >= DAY_MS),
-    ),
+    needs: allOf(treeAndHeapSize, stateFile, ensembleNeed('history', hasDayOfSamples)),
     limits: { warn: 30, critical: 7, unit: 'd' },
     *check(view, { warn, critical }) {
       // No forecast has a negative number of days left, so -1 disables a threshold.
@@ -179,7 +182,9 @@ export const RESOURCE_RULES: readonly Rule[] = [
     *check(view, limits) {
       const sync = treeForecasts(view, []).given.find(({ what }) => what === 'init-limit')
       if (sync === undefined) return
-      const percent = (sync.value * 100) / (sync.limit * SYNC_SAFETY_FACTOR)
+      // The limit of the forecast is initLimit divided by the safety factor.
+      const initLimitMs = sync.limit * SYNC_SAFETY_FACTOR
+      const percent = (sync.value * 100) / initLimitMs
       const severity = severityOf(percent, limits)
       if (severity === null) return
       const message = `a follower needs about ${Math.ceil(sync.value / 1000)} s to sync a full snapshot, ${rounded(percent)}% of initLimit`
