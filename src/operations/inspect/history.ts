@@ -87,6 +87,7 @@ export async function readHistory(input: DataInput, scope: HistoryScope): Promis
   return { history, findings: [...findings, ...report.findings()], complete }
 }
 
+/** A run of transactions without a gap, which is replayed from one known tree. */
 interface Segment {
   readonly replay: Replay
   /** Transactions up to this zxid are skipped. */
@@ -97,7 +98,7 @@ interface Segment {
 type Start = OfflineTree | 'empty' | 'none'
 
 /** Above every zxid, so a segment that starts after it replays nothing. */
-const NEVER = 2n ** 63n
+const BEYOND_ALL_ZXIDS = 2n ** 63n
 
 async function startSegment(start: Start, firstZxid: bigint, replay: Replay, report: Report): Promise<Segment> {
   if (start === 'empty') return { replay, after: 0n }
@@ -107,7 +108,7 @@ async function startSegment(start: Start, firstZxid: bigint, replay: Replay, rep
   }
   if (start === 'none') {
     reportSkipped('warning', `from ${hex64(firstZxid)} on`)
-    return { replay, after: NEVER }
+    return { replay, after: BEYOND_ALL_ZXIDS }
   }
 
   const after = start.zxid!
@@ -117,8 +118,9 @@ async function startSegment(start: Start, firstZxid: bigint, replay: Replay, rep
 }
 
 /** The oldest consistent tree from which the logs, starting at `firstZxid`, can be replayed. */
-async function startingTree(input: DataInput, firstZxid: bigint, lastZxid = NEVER): Promise<Start> {
-  if (follows(null, firstZxid)) return 'empty'
+async function startingTree(input: DataInput, firstZxid: bigint, lastZxid = BEYOND_ALL_ZXIDS): Promise<Start> {
+  const isFirstTransaction = follows(null, firstZxid)
+  if (isFirstTransaction) return 'empty'
   const options = { ...input, progress: noProgress }
   const allSnapshots = (await findSnapshots(input.location).catch(ignoreInputError)) ?? []
   const snapshots = allSnapshots
@@ -137,6 +139,7 @@ async function startingTree(input: DataInput, firstZxid: bigint, lastZxid = NEVE
   return 'none'
 }
 
+/** An unusable snapshot is skipped in favor of the next one. Exceeding a size limit is still an error. */
 function ignoreInputError(error: unknown): undefined {
   if (error instanceof ZkopsError && error.code.startsWith('input.') && !isCode(error, 'input.too-large')) return
   throw error

@@ -58,6 +58,7 @@ export function inspectKind<K extends Kind>(kind: K, options: InspectOptions): P
     kind,
     skip: skipRuleFor(kind),
     async read(survey, report, contextFor) {
+      // An election can look like a lock, so a lock counts as one if the user passes its path as the root.
       const isElectionRoot = kind === 'elections' && options.root !== undefined
       const applications = await (isElectionRoot ? findElections(survey, report) : findKind(survey, kind, report))
       const context = await contextFor(applications)
@@ -69,6 +70,8 @@ export function inspectKind<K extends Kind>(kind: K, options: InspectOptions): P
 
 /** These findings mean that the tree does not match the requested point in time. */
 const GAP_CODES: ReadonlySet<string> = new Set(['tree.hole', 'tree.short', 'tree.digest'])
+
+const showsIncompleteTree = ({ code, severity }: Finding): boolean => severity === 'error' || GAP_CODES.has(code)
 
 export async function inspect<Entry>(
   options: InspectOptions,
@@ -149,8 +152,7 @@ async function inspectSource<Entry>(
     zxid: survey === 'missing' ? (source.zxid ?? 0n) : survey.zxid,
     time: dateOf(nowMs),
     root,
-    complete:
-      report.complete && !sourceFindings.some(({ code, severity }) => severity === 'error' || GAP_CODES.has(code)),
+    complete: report.complete && !sourceFindings.some(showsIncompleteTree),
     entries,
     findings: [...report.findings(), ...sourceFindings].sort(bySeverity),
   }
@@ -167,6 +169,7 @@ function reportNoRoot(source: TreeSource, root: string, report: Report): void {
 async function reportOwners(source: TreeSource, root: string, kind: Kind | undefined, report: Report): Promise<void> {
   const { applicationsAbove } = await import('../../apps/owners.ts')
   for (const { kind: ownerKind, path, type } of await applicationsAbove(source, root)) {
+    // The inspect command that covers the owner is the first word of its kind. BookKeeper is covered by that of Pulsar.
     const command = ownerKind === 'bookkeeper' ? 'pulsar' : ownerKind.split('-')[0]
     if (kind !== undefined && kind !== command) continue
     const message = `${root} is part of ${type} at ${path}, which was not checked`
