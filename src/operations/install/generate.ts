@@ -32,7 +32,10 @@ import { installEmpty, installText, startPhase } from './steps.ts'
 import { verifyInstalled } from './verify.ts'
 
 const KIND = 'config generate'
-/** install.sh gives the first vote only to a host that was never installed. Here, all hosts are known to be empty. */
+/**
+ * Creates the file `initialize`, which lets a server without data vote once. install.sh creates it only on a host that
+ * was never installed, but here all hosts are known to be empty. Copying myid gives it the right owner.
+ */
 const FIRST_VOTE = '[ ! -e initialize ] || cp -pL "$data/myid" "$logs/initialize"'
 
 /** Throws `usage` and `input.*`. */
@@ -58,11 +61,13 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   const work = serverWork(updatedInventory(target, update).target, install)
   const servers = await onEach(installers, (installer) => examineHost(installer, release, { keepsUnit: false }, work))
   const detected = detectedOptions(options, target, servers)
+  // The files depend on the detected option, so they are planned again. Each round settles one option.
   if (detected !== undefined) return planInstalled({ ...options, ...detected }, install)
 
   const key = sha256(JSON.stringify(generated.members))
   const attempt = await attemptOf(target, key, servers)
   const isContinued = attempt === 'continued'
+  // The files that an interrupted attempt has left do not make a host count as in use.
   const isLeftover = (server: NewServer): boolean => attempt !== 'first' && hasOwnId(server)
   const hostRefusal =
     inUseRefusal(
@@ -128,6 +133,7 @@ function inUseRefusal(servers: readonly NewServer[], target: Target): Refusal | 
 export function tlsRefusal({ tls }: Target, servers: readonly NewServer[]): Refusal | null {
   for (const { executor, needs, servesTls } of servers) {
     const { secure } = executor.ports
+    // Behind a separate client address, the port may be mapped, so its number cannot be compared.
     const isForwarded = executor.clientHost !== executor.host
     const opensPort = isForwarded || needs.ports.some(({ port }) => secure === null || port === secure)
     const usesTls = tls !== null || secure !== null
@@ -156,13 +162,30 @@ function detectedOptions(
   target: Target,
   servers: readonly NewServer[],
 ): Partial<GenerateOptions> | undefined {
+  return (
+    detectedLauncher(options, servers) ??
+    detectedJavaHomes(options, servers) ??
+    detectedRelease(options, target, servers)
+  )
+}
+
+/** If no host has the default start script, selects the one that they have in common. */
+function detectedLauncher(
+  options: GenerateOptions,
+  servers: readonly NewServer[],
+): Partial<GenerateOptions> | undefined {
   const hosts = servers.map(factsOf)
   const usesDefault = options.zookeeperHome === DEFAULT_HOME && options.kafkaLauncher === undefined
   const lacksDefault = usesDefault && servers.every((server) => server.needs.unit && factsOf(server)?.lacksLauncher)
   const launcher = lacksDefault ? commonLauncher(hosts.map((host) => host!.launchers)) : undefined
   if (launcher?.endsWith(APACHE_LAUNCHER)) return { zookeeperHome: launcher.slice(0, -APACHE_LAUNCHER.length) }
-  if (launcher !== undefined) return { kafkaLauncher: launcher }
+  return launcher === undefined ? undefined : { kafkaLauncher: launcher }
+}
 
+function detectedJavaHomes(
+  options: GenerateOptions,
+  servers: readonly NewServer[],
+): Partial<GenerateOptions> | undefined {
   const javaHomes = new Map<number, string>()
   for (const server of servers) {
     const home = factsOf(server)?.javaHome
@@ -172,8 +195,16 @@ function detectedOptions(
   if (javaHomes.size > 0 && options.javaHomes === undefined && options.zookeeperHome !== DEBIAN_HOME) {
     return { javaHomes }
   }
+  return undefined
+}
 
-  const [line, ...others] = new Set(hosts.map((host) => releaseOf(host?.releases[0] ?? '')?.line))
+/** If no release was specified, selects the release line that all hosts have, unless it is the default. */
+function detectedRelease(
+  options: GenerateOptions,
+  target: Target,
+  servers: readonly NewServer[],
+): Partial<GenerateOptions> | undefined {
+  const [line, ...others] = new Set(servers.map((server) => releaseOf(factsOf(server)?.releases[0] ?? '')?.line))
   const needsRelease = (options.zookeeper ?? target.zookeeper) === null && line !== DEFAULT_RELEASE_LINE
   return needsRelease && line !== undefined && others.length === 0 ? { zookeeper: line } : undefined
 }

@@ -139,6 +139,7 @@ export async function examineHost(
     surveyNewHost(site.executor, needs, work.signal),
     queryServer(site, work),
   ])
+  // A host without systemd is examined once more, with the commands that start the server without a unit.
   const needsFallback = wasSurveyed(host) && host.lacksSystemd && installer.commands !== fallbackCommands
   if (needsFallback) return examineHost({ ...installer, commands: fallbackCommands }, release, { keepsUnit }, work)
   return { ...site, installer, needs, host, observed, servesTls: servesClientTls({ config }, release) }
@@ -155,7 +156,8 @@ function hostNeeds(
   const { executor, unit } = site
   const { files, line, confDir, origin } = installer
   const passwordSettings = [...config.settings.values()].filter(({ key }) => key.endsWith('.passwordPath'))
-  const requires = unit === null && origin === undefined ? writtenRequirements(executor) : installer.requires
+  // `origin` is set if the installer copies an existing member's setup, whose requirements then apply.
+  const requires = unit === null && origin === undefined ? commandRequirements(executor) : installer.requires
   const ownFiles = [
     ...securityFiles({ config }, release),
     ...passwordSettings.map(({ value }) => value),
@@ -185,7 +187,7 @@ function hostNeeds(
 }
 
 /** A command of the inventory starts the server in place of the generated unit, and chooses its own Java. */
-function writtenRequirements({ start, restart }: InventoryServer): Requirements {
+function commandRequirements({ start, restart }: InventoryServer): Requirements {
   const launcher = LAUNCHER_PATH.exec((start ?? restart)?.command ?? '')?.[1]
   return plainRequirements(launcher, undefined)
 }
@@ -201,12 +203,16 @@ export function hostsRefusal(
   wanted: Pick<HostNeeds, 'releases' | 'snapshotBytes'>,
   expected: (server: NewServer) => Occupancy,
 ): Refusal | null {
+  // The server id stands in for an unknown host identity, so that such a host matches no other.
   const placeOf = (server: NewServer): string => `${factsOf(server)?.identity || server.executor.id} ${server.dataDir}`
   const refusalOf = (server: NewServer): Refusal | null => {
     const { name } = server.needs
-    const twin = servers.find((other) => placeOf(other) === placeOf(server))!
-    if (twin !== server) {
-      return refusal('wrong-member', `exec reaches the same host and dataDir for ${twin.needs.name} and ${name}`)
+    const firstAtPlace = servers.find((other) => placeOf(other) === placeOf(server))!
+    if (firstAtPlace !== server) {
+      return refusal(
+        'wrong-member',
+        `exec reaches the same host and dataDir for ${firstAtPlace.needs.name} and ${name}`,
+      )
     }
     const hostRefusal =
       serviceRefusal(server) ?? newHostRefusal({ ...server.needs, ...wanted }, server.host, expected(server))

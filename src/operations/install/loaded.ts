@@ -33,14 +33,16 @@ export interface LoadEvidence {
 const RETAINED_SNAPSHOTS = 3
 
 export function judgeLoaded(installed: Installed, evidence: LoadEvidence): Comparison {
-  const { files, conflicts, isStandalone } = evidence
+  const { files, isStandalone } = evidence
   const expected = expectedFiles(installed, files)
   const fault = directoryFault(installed, evidence, expected)
   if (fault !== undefined) return { answer: 'no', why: fault }
+
   const snapshot = expected.findLast(({ kind }) => kind === 'snapshot')
   const laterSnapshots = files.found.filter(({ kind, zxid }) => kind === 'snapshot' && zxid > (snapshot?.zxid ?? 0n))
   const missing = missingFile(expected, evidence)
-  if (laterSnapshots.length >= RETAINED_SNAPSHOTS && missing !== undefined) {
+  const mayBePurged = laterSnapshots.length >= RETAINED_SNAPSHOTS
+  if (mayBePurged && missing !== undefined) {
     return unknown(`the installed ${missing.name} is gone, possibly through a purge`)
   }
   if (missing !== undefined) return { answer: 'no', why: `the installed ${missing.name} is not in its directory` }
@@ -51,10 +53,19 @@ export function judgeLoaded(installed: Installed, evidence: LoadEvidence): Compa
   if (firstNewLog === undefined && evidence.hasLogged) {
     return { answer: 'no', why: 'it writes its transactions to another directory' }
   }
+  return confirmLoaded(installed, evidence, firstNewLog)
+}
+
+/**
+ * Looks for positive evidence, once nothing contradicts the installation. A standalone server shows the zxid that it has
+ * loaded. A member shows that it uses both directories: its new epoch is in dataDir, and its new log in dataLogDir.
+ */
+function confirmLoaded(installed: Installed, evidence: LoadEvidence, firstNewLog: FoundFile | undefined): Comparison {
+  const { conflicts, isStandalone } = evidence
   const showsZxid = installed.zxid !== undefined && (firstNewLog !== undefined || evidence.servedZxid !== null)
   const showsBothDirectories = firstNewLog !== undefined && installed.acceptedEpoch !== null
   const isProven = isStandalone ? showsZxid : showsBothDirectories
-  // Any conflict has been returned above, so a visible process uses the right directories.
+  // Conflicts have been ruled out, so a visible process uses the right directories.
   const isProcessVisible = conflicts !== undefined
   if (isProven || isProcessVisible) return { answer: 'yes' }
   return unknown('the files are in place, but exec cannot see which directories the process uses')
@@ -88,7 +99,10 @@ function directoryFault(
   return undefined
 }
 
-/** A leader may make a member truncate its logs, but a standalone server leaves them as they are. */
+/**
+ * The newest installed snapshot must still exist. A standalone server must also have its last installed log. For a
+ * member, any installed log is enough, because its leader may make it truncate the others.
+ */
 function missingFile(expected: readonly NamedFile[], { files, isStandalone }: LoadEvidence): NamedFile | undefined {
   const snapshot = expected.findLast(({ kind }) => kind === 'snapshot')
   if (snapshot !== undefined && !files.found.some((file) => isSameFile(file, snapshot))) return snapshot
@@ -114,6 +128,7 @@ function standaloneFault(
   if (!isOriginal && (firstNewLog.firstMs ?? Infinity) < files.placedMs!) {
     return `it has replayed ${firstNewLog.name}, whose transactions are older than the installation`
   }
+  // A log is named after its first transaction, which directly follows the last one that the server has loaded.
   const loadedZxid = firstNewLog.zxid - 1n
   if (zxid !== undefined && loadedZxid !== zxid) {
     return `it started at zxid ${hex64(loadedZxid)} instead of ${hex64(zxid)}`

@@ -56,7 +56,8 @@ export async function openSite(server: InventoryServer, work: ServerWork): Promi
   if (server.exec === null && !isLocalHost(server.host)) throwIfRefused(platformRefusal([server]))
   const executor = { ...server, reachesStopped: true }
   const { answer } = await queryServer({ executor }, work)
-  const { survey, dataDir, dataLogDir } = await locateDirectories(executor, signal, true)
+  const isChange = true
+  const { survey, dataDir, dataLogDir } = await locateDirectories(executor, signal, isChange)
   const site = { executor, dataDir: resolve('/', dataDir), dataLogDir: resolve('/', dataLogDir ?? dataDir) }
   const [files, pod] = await Promise.all([inspectHost(site, signal), podHold({ ...executor, ...site }, signal)])
   // Logs that stay behind would be replayed on top of the new tree.
@@ -70,11 +71,14 @@ export async function openSite(server: InventoryServer, work: ServerWork): Promi
   return { ...site, survey, files, pod, answer, supervisor, service: pod === undefined ? service : undefined }
 }
 
+/** A shell test. `$kept` is the undo bundle in dataDir, and old-1-version-2 has the files that were moved into it. */
+const BUNDLE_HAS_LOGS = 'ls "$kept"/old-1-version-2/log.*'
+
 /** An unfinished restore has moved the logs into its undo bundle, and a held pod has no zoo.cfg that would tell. */
 async function keepsLogsInDataDir(site: Site, files: HostFiles, { target, signal }: ServerWork): Promise<boolean> {
   if (filesIn({ files }, `${site.dataDir}/version-2`).some((name) => name.startsWith('log.'))) return true
   const job = await unfinishedJob(target)
-  return job !== undefined && holdsOnAll([site], job.data.bundle, 'ls "$kept"/old-1-version-2/log.*', signal)
+  return job !== undefined && holdsOnAll([site], job.data.bundle, BUNDLE_HAS_LOGS, signal)
 }
 
 /** The names of the snapshots and logs in a directory. */
@@ -85,6 +89,7 @@ function filesIn({ files }: Pick<MemberSite, 'files'>, directory: string): reado
     .filter((name) => name.startsWith('log.') || name.startsWith('snapshot.'))
 }
 
+/** snapshot.0 does not count: it is the empty tree that a new server writes. */
 export const holdsData = (site: MemberSite): boolean =>
   [site.dataDir, site.dataLogDir].some((root) =>
     filesIn(site, `${root}/version-2`).some((name) => name !== 'snapshot.0'),
@@ -135,6 +140,10 @@ async function openSites(work: ServerWork) {
   return { reachedSites, failures }
 }
 
+/**
+ * Opens every server of the membership, or of the inventory if no membership is known. A voter that cannot be examined
+ * causes a refusal, and an observer only a note.
+ */
 export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Promise<Members> {
   const { target, signal } = work
   if (target.servers.length === 0) requireInventory(target)
@@ -212,11 +221,14 @@ export function siteRefusal(
   membership: Membership | null,
 ): Refusal | null {
   const { executor, dataDir, files, survey, pod } = site
-  const twin = allSites.find(
+  const firstAtPlace = allSites.find(
     (other) => other.survey.identity === survey.identity && other.files.realDataDir === files.realDataDir,
   )!
-  if (twin !== site && containerOf(executor) === undefined) {
-    return refusal('wrong-member', `exec reaches the same host and dataDir for ${siteName(twin)} and ${siteName(site)}`)
+  if (firstAtPlace !== site && containerOf(executor) === undefined) {
+    return refusal(
+      'wrong-member',
+      `exec reaches the same host and dataDir for ${siteName(firstAtPlace)} and ${siteName(site)}`,
+    )
   }
   if (files.problem !== undefined) return refusal('executor', `${files.problem} on ${siteName(site)}`)
   const ownerUid = nearestEntry(files, `${dataDir}/version-2`)?.uid

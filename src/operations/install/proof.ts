@@ -77,17 +77,19 @@ export async function proveMember(
 async function processEvidence(site: Site, member: RollMember, work: ServerWork): Promise<Omit<LoadEvidence, 'files'>> {
   const servedZxid = (await queryServer(site, work)).answer?.zxid ?? null
   const earlierZxid = member.answer?.zxid ?? null
+  // A zxid with the counter 0 marks the start of an epoch. It is not a transaction, and is never logged.
   const hasAdvanced =
     servedZxid !== null && earlierZxid !== null && counterOf(servedZxid) > 0n && servedZxid > earlierZxid
   const survey = await surveyStarted(site, work)
-  const isSeen = survey?.process !== undefined && survey.files.config?.status === 'read'
+  const seesProcessAndConfig = survey?.process !== undefined && survey.files.config?.status === 'read'
   const conflicts = survey === undefined ? [] : directoryConflicts(site, { survey, isEdited: true })
   return {
     isStandalone: member.state === 'standalone',
     servedZxid,
     // An observer may be configured to keep no log.
     hasLogged: hasAdvanced && member.role === 'participant',
-    conflicts: isSeen || conflicts.length > 0 ? conflicts : undefined,
+    // An empty list would claim that there is no conflict, which is known only if both were seen.
+    conflicts: seesProcessAndConfig || conflicts.length > 0 ? conflicts : undefined,
   }
 }
 
@@ -112,9 +114,9 @@ export function treeCheck(
   if (loaded.answer === 'unknown') return { check, ok: null, detail: loaded.why }
   const detail = zxid === undefined ? 'it has loaded the earlier files' : `it has loaded the snapshot of ${hex64(zxid)}`
   if (served === undefined) return { check, ok: true, detail }
-  const limit =
+  const sampleText =
     served.answer === 'yes' ? 'a sample of its znodes agrees' : `its znodes were ${LIMITS.notCompared}: ${served.why}`
-  return { check, ok: true, detail: `${detail}; ${limit}` }
+  return { check, ok: true, detail: `${detail}; ${sampleText}` }
 }
 
 /** Clients and later commands read /zookeeper/config, which may differ from the list that the server votes with. */

@@ -41,6 +41,7 @@ import { startAgain, stopPhase } from './stop.ts'
 import { verifyInstalled } from './verify.ts'
 
 export interface Replacement extends Pick<Job, 'kind' | 'base' | 'loses' | 'notes' | 'findings'> {
+  /** Identifies the new data, so that a later run can recognize the same replacement. */
   readonly key: string
   readonly tree: InstalledTree
   /** The undo id whose files `put` brings back. */
@@ -90,24 +91,30 @@ export async function replaceData(members: Members, replacement: Replacement, wo
   const { target, signal } = work
   const attempt = await attemptOf(members, replacement, work)
   const { isContinued } = attempt
-  const holdsPods = work.movePods !== undefined
-  const lacksHold = !isContinued && sites.some(({ pod }) => pod?.isHeld === false)
-  const awaitsRelease = !holdsPods && !lacksHold && sites.some(({ pod }) => pod?.isHeld)
-  const needsHold = holdsPods || lacksHold
+  // A held pod runs without its server, so that its files can be replaced. With --hold, zkops holds and releases it.
+  const hasHoldFlag = work.movePods !== undefined
+  const hasUnheldPod = !isContinued && sites.some(({ pod }) => pod?.isHeld === false)
+  const awaitsRelease = !hasHoldFlag && !hasUnheldPod && sites.some(({ pod }) => pod?.isHeld)
+  const needsHold = hasHoldFlag || hasUnheldPod
   const job = new DataSwap(members, replacement, attempt, work).job({ needsHold, awaitsRelease })
 
   let { refused } = members
   if (!isContinued) refused ??= await changeRefusal(sites, replacement, signal)
   const hasData = sites.some((site) => holdsData(site) || counterOf(site.answer?.zxid ?? 0n) > 0n)
+  // To replace existing data, the user must type the ensemble's name.
   const typed = hasData && !isContinued ? target.ensemble : null
   const change = { ...jobChange(job, refused, work), typed, awaitsRelease }
   if (refused !== null || !needsHold) return change
 
   const outlook = await podOutlook([isContinued ? 'start' : 'stop'], sites.map(idOfSite), work)
   const plan = withNotes(change.plan, outlook.notes)
-  const podRefusal = holdRefusal('every pod', holdsPods, outlook.refused)
+  const podRefusal = holdRefusal('every pod', hasHoldFlag, outlook.refused)
   return podRefusal === null ? { ...change, plan } : refusedPreview(plan, podRefusal, change.findings)
 }
+
+// Shell tests on a member. `$kept` is its undo bundle, in which swap.sh creates `placed` after putting the files.
+const FILES_ARE_PLACED = '[ -e "$kept/placed" ]'
+const BUNDLE_IS_ABSENT = '[ ! -d "$kept" ]'
 
 async function attemptOf(
   members: Members,
@@ -120,13 +127,14 @@ async function attemptOf(
   const isContinued =
     earlier?.data.key === key &&
     earlier.begun.includes('start') &&
-    (await holdsOnAll(members.sites, earlier.data.bundle, '[ -e "$kept/placed" ]', signal))
+    (await holdsOnAll(members.sites, earlier.data.bundle, FILES_ARE_PLACED, signal))
   if (isContinued) return { data: earlier.data, isMixed, isContinued, hasMoved: true }
 
+  // The key of an undo is the bundle that it restores. Undoing the interrupted run is not a repetition of it.
   const isRepeated = isMixed && earlier.kind === kind && earlier.data.bundle !== key
   const launches = launchesOf(members.sites, earlier?.data.launches)
   const bundle = isRepeated ? earlier.data.bundle : bundleId(kind)
-  const hasMoved = isRepeated && !(await holdsOnAll(members.sites, bundle, '[ ! -d "$kept" ]', signal))
+  const hasMoved = isRepeated && !(await holdsOnAll(members.sites, bundle, BUNDLE_IS_ABSENT, signal))
   return { data: { key, bundle, tree, launches }, isMixed, isContinued, hasMoved }
 }
 
@@ -199,6 +207,7 @@ class DataSwap {
     try {
       await this.#requireStopped()
     } catch (error) {
+      // No file has changed yet, so the servers can resume, unless an earlier run has left them with different data.
       if (!this.#attempt.isMixed) await startAgain(this.#sites, this.#work)
       throw error
     }
