@@ -1,3 +1,8 @@
+/*
+ * The findings of log diff. A run is a series of records that only one side has; on the other side, it would lie between
+ * the zxids `after` and `before`. A branch is `dead` if its own side has since replaced it with a snapshot.
+ */
+
 import type { TxnForm } from '../../../formats/txnlog/same-txn.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
@@ -111,6 +116,7 @@ const REMEDIES: Readonly<Partial<Record<OneSidedRun['kind'], string>>> = {
   hole: 'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise fill the gap with zkops log patch.',
 }
 
+/** Reports the gaps that both sides have, unless a gap is expected, or each side received a snapshot there. */
 function commonGaps(a: Side, b: Side): Finding[] {
   const otherGaps = new Set(b.gaps.map(({ after, before }) => `${after} ${before}`))
   return a.gaps

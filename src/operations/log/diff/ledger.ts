@@ -77,7 +77,10 @@ export interface DiffSummary {
 
 const MAX_RUNS = 1000
 
-/** Accumulates the events of `pairLogs` in bounded memory. */
+/**
+ * Accumulates the events of `pairLogs` in bounded memory: `same` for identical records, `other` for one zxid with
+ * different bytes, and `only` for records that one side lacks. Consecutive `only` events of a side form one run.
+ */
 export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSummary } {
   let common: Range | null = null
   let different: Range | null = null
@@ -119,6 +122,7 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
     },
     only(side, rows) {
       const other = side === a ? b : a
+      // Records up to and including the highest zxid that this side has passed are duplicates, not differences.
       const repeatedRows = side.highestZxid === null ? 0 : Math.min(rows, side.rowsBelow(side.highestZxid + 1n))
       side.repeated += repeatedRows
       if (repeatedRows === rows) return
@@ -144,20 +148,30 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
 type OpenRun = Omit<OneSidedRun, 'where' | 'kind' | 'dead' | 'before'> & { readonly side: Side; readonly other: Side }
 
 /** Returns the kind of the run and whether it is a dead branch. Both sides must be positioned after the run. */
-function kindOf({ side, other, after, toZxid }: OpenRun): Pick<OneSidedRun, 'kind' | 'dead'> {
+function kindOf(run: OpenRun): Pick<OneSidedRun, 'kind' | 'dead'> {
+  const { other, after } = run
   const before = other.nextZxid
   if (after === null) return { kind: 'before', dead: false }
   if (before === null) return { kind: 'behind', dead: false }
   const otherSynced = other.syncSnapshot(after, before) !== undefined
+  // The other side does not continue validly across the run, so it lacks records unless a snapshot covers them.
   if (before <= after || gapBetween(after, before) !== undefined) {
     return { kind: otherSynced ? 'snapshot-sync' : 'hole', dead: false }
   }
-  // A step to a later epoch is valid without these records, but a member that received a snapshot may have missed them.
+  return kindAtEpochEnd(run, otherSynced)
+}
+
+/**
+ * The other side steps to a later epoch, as from 0x100000005 to 0x200000001, which is valid without the run. The run is
+ * then a branch that was never committed, unless the other side received a snapshot and may have got it that way.
+ */
+function kindAtEpochEnd({ side, toZxid }: OpenRun, otherSynced: boolean): Pick<OneSidedRun, 'kind' | 'dead'> {
   const next = side.nextZxid
   const ownSnapshot = side.syncSnapshot(toZxid, next)
   // If the trees are equal at a later zxid, the snapshot has replaced the branch.
   const isReplaced = ownSnapshot !== undefined && side.sameAt >= ownSnapshot
   if (otherSynced) {
+    // The run is no branch if its side carried on without a snapshot, or reached the same tree as the other.
     const missedInSync = next !== null && (ownSnapshot === undefined || isReplaced)
     return { kind: missedInSync ? 'snapshot-sync' : 'branch', dead: false }
   }
