@@ -78,7 +78,7 @@ class ChopScan {
   private readonly nearest: { below: bigint | null; above: bigint | null } = { below: null, above: null }
   private firstRefusal: Refusal | undefined
   private hasFoundZxid = false
-  private kept: KeptRecords | undefined
+  private keptOfCurrentLog: KeptRecords | undefined
 
   constructor(toZxid: bigint, snapshots: readonly bigint[]) {
     this.toZxid = toZxid
@@ -87,9 +87,10 @@ class ChopScan {
 
   addBatch(batch: LogBatch): void {
     const lastKept = lastUpTo(batch, this.toZxid)
+    const firstDropped = lastKept + 1
     if (lastKept >= 0) this.keepUpTo(batch, lastKept)
-    if (lastKept + 1 < batch.count) this.nearest.above ??= zxidAt(batch, lastKept + 1)
-    this.dropped.add(batch, lastKept + 1)
+    if (firstDropped < batch.count) this.nearest.above ??= zxidAt(batch, firstDropped)
+    this.dropped.add(batch, firstDropped)
   }
 
   endLog(done: LogDone): void {
@@ -99,11 +100,12 @@ class ChopScan {
     const mixedHistory = orderErrors.find(({ code }) => !GAP_CODES.has(code))
     if (mixedHistory !== undefined) this.firstRefusal ??= mixedHistoryRefusal(done, mixedHistory)
 
+    // Damage after the cut only adds to the loss. Damage before it may hide records that should be kept.
     if (this.hasFoundZxid) this.dropped.addHidden(done)
     else if (this.nearest.above === null) this.firstRefusal ??= damageBefore(done)
 
-    if (this.kept !== undefined) this.addDraft(done, this.kept)
-    this.kept = undefined
+    if (this.keptOfCurrentLog !== undefined) this.addDraft(done, this.keptOfCurrentLog)
+    this.keptOfCurrentLog = undefined
   }
 
   refusal(): Refusal | undefined {
@@ -120,9 +122,9 @@ class ChopScan {
     const zxid = zxidAt(batch, row)
     this.hasFoundZxid ||= zxid === this.toZxid
     this.nearest.below = zxid
-    this.kept = {
-      records: (this.kept?.records ?? 0) + row + 1,
-      firstZxid: this.kept?.firstZxid ?? zxidAt(batch, 0),
+    this.keptOfCurrentLog = {
+      records: (this.keptOfCurrentLog?.records ?? 0) + row + 1,
+      firstZxid: this.keptOfCurrentLog?.firstZxid ?? zxidAt(batch, 0),
       lastZxid: zxid,
       end: recordOffset(batch, row) + recordBytes(batch, row),
       dbId: batch.header.dbId,
@@ -152,6 +154,7 @@ function lastUpTo(batch: LogBatch, zxid: bigint): number {
   return i
 }
 
+/** Totals the transactions after the cut, for the loss that the plan states. */
 function droppedTxns() {
   const znodes = new Set<string>()
   let txns = 0

@@ -1,4 +1,7 @@
-/* Finds the transactions that are missing before, between and after the salvaged runs. */
+/*
+ * Finds the transactions that are missing before, between and after the salvaged runs. The `chain` of a log is its runs
+ * of valid records, and `rejected` are its other byte ranges. A gap lies strictly between the zxids `after` and `before`.
+ */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
@@ -46,6 +49,7 @@ export function isLost(
   const logIndex = (file: string) => salvaged.findIndex(({ survey }) => survey.log.file === file)
   const firstIndex = logIndex(left.file)
   const lastIndex = logIndex(right.file)
+  // Looks for rejected bytes between the two records, which may be in different logs.
   return salvaged.slice(firstIndex, lastIndex + 1).some(({ rejected }, i) => {
     const from = i === 0 ? left.record.offset : 0
     const to = firstIndex + i === lastIndex ? right.record.offset : Number.POSITIVE_INFINITY
@@ -70,6 +74,7 @@ export function lostStart(salvaged: readonly SalvagedLog[]): LostStart | undefin
     .sort((a, b) => (a.survey.log.nameZxid! < b.survey.log.nameZxid! ? -1 : 1))
   if (firstValidLog === undefined || run === undefined || damagedStartLog === undefined) return undefined
   const { file, nameZxid } = damagedStartLog.survey.log
+  // The zxid in the name is the first missing one, and the bounds of a gap are exclusive.
   const gap = gapBetween(nameZxid! - 1n, run.firstZxid)
   if (gap === undefined) return undefined
   const { from, to } = damagedStartLog.rejected.find((range) => range.to > LOG_HEADER_BYTES)!
@@ -79,6 +84,7 @@ export function lostStart(salvaged: readonly SalvagedLog[]): LostStart | undefin
 
 /** Whether the first record, whose zxid is in the file name, is damaged. */
 export function isFirstRecordDamaged({ survey: { log }, chain, rejected }: SalvagedLog): boolean {
+  // The name of a stray file, such as log.5.bak, is not relied on.
   if (log.nameZxid === undefined || log.stray !== false) return false
   const [run] = chain
   const damagedRanges = rejected.filter(({ to }) => to > LOG_HEADER_BYTES)
@@ -191,5 +197,7 @@ export async function isTornRecord(
   // The upper half of a checksum is always zero.
   if (head.readUInt32BE(0) !== 0) return false
   if (to - from < RECORD_HEAD_BYTES) return true
-  return length >= TXN_HEADER_BYTES && length <= limit && to <= from + RECORD_HEAD_BYTES + length
+  const isPlausibleLength = length >= TXN_HEADER_BYTES && length <= limit
+  const endsWithinRecord = to <= from + RECORD_HEAD_BYTES + length
+  return isPlausibleLength && endsWithinRecord
 }

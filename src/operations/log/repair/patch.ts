@@ -47,8 +47,9 @@ export interface PatchOptions extends ReadLogsOptions {
 export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   await spoolStdin([...baseOptions.logPaths, ...baseOptions.peers], baseOptions.signal)
   const { logs, snapshots } = await findLogs(baseOptions.logPaths)
-  const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
-  const ordered = await orderLogs(all, options)
+  // If records exceed the size limit, `options` has a raised one, which all later reads must use.
+  const { all: allLogs, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
+  const ordered = await orderLogs(allLogs, options)
   const { salvaged } = ordered
   // Logs that cannot be ordered have no defined gaps.
   const patch = await findPatch(ordered.refused === undefined ? salvaged : [], snapshots, options)
@@ -69,7 +70,7 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   if (ordered.refused !== undefined) return refusedChange(plan, ordered.refused, findings)
   const refused = hasFill ? await targetRefusal(options.output) : unfilledRefusal(patch)
   if (refused !== undefined) return refusedChange(plan, refused, findings)
-  if (!hasFill && all.every(({ chain }) => chain.length === 0)) {
+  if (!hasFill && allLogs.every(({ chain }) => chain.length === 0)) {
     throw new ZkopsError('input.no-logs', `${baseOptions.logPaths.join(', ')} contains no valid transaction`, {
       hint: 'Pass the logs before and after the missing transactions, or their directory.',
     })
@@ -143,7 +144,8 @@ async function repairTail(salvaged: readonly SalvagedLog[], options: PatchOption
 async function findStartFill(start: LostStart, options: PatchOptions): Promise<PeerFill | undefined> {
   for (const peer of options.peers) {
     const fill = await matchPeerRecords(peer, { ...start.damaged, after: start.after, last: null }, options)
-    if (fill?.to === start.damaged.to && gapBetween(fill.lastZxid, start.before) === undefined) return fill
+    const coversDamage = fill?.to === start.damaged.to
+    if (coversDamage && gapBetween(fill.lastZxid, start.before) === undefined) return fill
   }
   return undefined
 }
@@ -158,6 +160,7 @@ function noFillRefusal(
   { after, before }: { after: bigint; before: bigint | null },
   refusals: readonly NoMatch[],
 ): Refusal {
+  // A peer with another history is the most important reason to report.
   const diverged = refusals.find(({ kind }) => kind === 'diverged')
   const first = diverged ?? refusals[0]
   const why = first ? `${first.peer}: ${first.why}` : 'no peer has matching records around the missing range'
