@@ -90,6 +90,7 @@ class Follower {
   private order: ReturnType<typeof orderCheck>
   /** The log being read. Undefined until one exists. */
   private current: LiveLog | undefined
+  /** Where the current log has invalid data after its last record, and when that was first seen. */
   private stuck: { readonly offset: number; readonly since: number; isReported: boolean } | undefined
 
   constructor(location: LogLocation, options: TailLogOptions) {
@@ -135,6 +136,7 @@ class Follower {
       const next = logs.find((log) => this.current === undefined || isNewer(log, this.current.log))
       if (next !== undefined) yield* this.switchToLog(next)
       this.location.remember(logs)
+      // Several logs may have been created since the last poll. A switch fails if the next log has disappeared.
       const hasSwitched = next !== undefined && this.current?.log === next
       if (hasSwitched) continue
       yield* this.stuckEnd()
@@ -147,7 +149,9 @@ class Follower {
     const previousLog = this.current
     if (previousLog === undefined) return
     const fileState = previousLog.refreshState()
-    if (fileState === 'same' || (fileState === 'removed' && (await this.isPurged(previousLog, logs)))) return
+    if (fileState === 'same') return
+    if (fileState === 'removed' && (await this.isPurged(previousLog, logs))) return
+
     previousLog.close()
     this.current = await this.reopened(previousLog, fileState)
     this.order = orderCheck(this.location.snapshots)
@@ -178,6 +182,7 @@ class Follower {
   private async *records(): AsyncGenerator<DumpBatch | TailNote> {
     for await (const batch of this.current?.read() ?? []) {
       this.order.batch(batch)
+      // A live log has no end, so the ordering findings are collected after each batch.
       const anomalies = this.order.endOfFile().map(jumpFinding)
       const count = this.select(batch, Number.POSITIVE_INFINITY)
       if (count > 0) yield* withDecoder({ ...batch, count }, this.options)
@@ -214,6 +219,7 @@ class Follower {
   }
 }
 
+/** Only a directory or an uncompressed regular file can be followed. A pipe has no size. */
 async function requireFollowable({ location, signal }: TailLogOptions): Promise<void> {
   if (location !== '-' && (await isDirectory(location))) return
   const source = await openSource(location, signal)
