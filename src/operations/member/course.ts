@@ -12,6 +12,10 @@ export const SERVES = 'the member serves'
 const ROOT_OWNED =
   'the server is assumed to run as root; otherwise, first give the data directories to its user (chown)'
 
+/**
+ * A change that was rehearsed on a copy of the files, and the member that it is for. `starts` is what the user wants;
+ * `startsAfter` is whether the server could start on the changed copy.
+ */
 export interface Situation extends RehearsedJob {
   readonly kind: string
   readonly view: RollView
@@ -83,6 +87,10 @@ export function courseRefusal(situation: Situation): Refusal | null {
   return uncleanStartRefusal(situation) ?? unsafeStartRefusal(situation) ?? missingServiceRefusal(situation)
 }
 
+/**
+ * If the simulated start fails, refuses to stop a serving member, and refuses a repair that would change nothing. An
+ * undo is exempt, because it is meant to bring back the earlier files, even damaged ones.
+ */
 function uncleanStartRefusal(situation: Situation): Refusal | null {
   const { kind, member, starts } = situation
   const { name } = member
@@ -150,12 +158,14 @@ export function stoppedChecks(situation: Situation): readonly Check[] {
   }
   if (pod !== undefined) return [...checks, { check: SERVES, ok: null, detail: releaseText(situation) }]
   const next = service === undefined ? '' : `; to start and verify it, run: zkops data repair${flags}`
+  // With --no-start, a stopped member is not a failure.
   return [...checks, { check: SERVES, ok: starts ? false : null, detail: stoppedText + next }]
 }
 
 /** The user has confirmed `planned`. The plan for the files of the stopped server must have no other remedy or loss. */
 export function replanRefusal(planned: RehearsedJob, replanned: RehearsedJob): Refusal | null {
   const what = 'the files changed after the plan was made'
+  // `typed` names a loss, which the user accepts by typing that text.
   if (replanned.typed != null && replanned.typed !== planned.typed) {
     return refusal('loss', `${what}, and ${replanned.typed} would now be lost`)
   }
