@@ -36,7 +36,7 @@ export function checkDirectories(
   return undefined
 }
 
-/** A `remedy` marks the purge as blocked. */
+/** A change that deletes nothing. Pass a `remedy` if a fault prevents the purge: it then counts as blocked. */
 export function keepAll(
   { location, noOpPlan }: PurgeScope,
   findings: readonly Finding[],
@@ -48,6 +48,7 @@ export function keepAll(
   return { ...idleChange(noOpPlan, [...findings, { ...finding, remedy }]), blocked: true }
 }
 
+/** Whether a gap is normal: the member received a snapshot from the leader instead of those transactions. */
 export function isSnapshotSync(
   { snapshots }: PurgeScope,
   { after, before }: Pick<ZxidGap, 'after' | 'before'>,
@@ -56,6 +57,7 @@ export function isSnapshotSync(
   return syncSnapshot(zxids, after, before) !== undefined
 }
 
+/** The `anchor` is the oldest snapshot that is kept. Damage is tolerated where a snapshot has the transactions. */
 export function verifyKeptLogs(
   scope: PurgeScope,
   anchor: SnapshotFile,
@@ -80,6 +82,7 @@ export async function checkDamage(
   if (logRefusal === undefined) return undefined
   const damageFindings = chain.findings.filter(({ code }) => !GAP_CODES.has(code))
   const lastDamage = damageFindings.findLast(({ severity }) => severity === 'error')!
+  // A start replays the logs from the zxid after its snapshot. These snapshots do not need the damaged log for that.
   const laterSnapshots = snapshots.filter(
     ({ nameZxid }) => !logsFrom(serverLogs, nameZxid! + 1n).some(({ file }) => file === lastDamage.file),
   )
@@ -87,6 +90,10 @@ export async function checkDamage(
   return refusedChange(noOpPlan, { ...logRefusal, why }, [...findings, ...damageFindings])
 }
 
+/**
+ * Older files cannot fill a gap, so the purge proceeds if a valid snapshot follows the last one. With --keep N, every
+ * gap must also come from a snapshot sync: after a lost log, fewer than N of the kept snapshots are usable.
+ */
 export async function checkGaps(
   scope: PurgeScope,
   anchor: SnapshotFile,

@@ -17,7 +17,7 @@
 
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { changeLockFor } from '../../change/files/change-lock.ts'
+import { changeLockFor, type RunLocked } from '../../change/files/change-lock.ts'
 import type { OfflineChange } from '../../change/files/guard.ts'
 import { readConfig } from '../../config/files/read-member.ts'
 import { type LogFile, listLogs, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
@@ -103,6 +103,7 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const findings: Finding[] = []
   const since =
     options.keepForMs === undefined ? undefined : await zxidAtTime(logs, Date.now() - options.keepForMs, options)
+  // This adds one finding for each damaged snapshot that it passes over.
   const { anchor, consistentFrom, validCount } = await anchorOf(snapshots, { ...options, since }, findings)
   const base = {
     directory: location.directory,
@@ -125,6 +126,23 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
     return keepAll(scope, findings, nothingToDeleteText(options, validCount), remedy)
   }
 
+  return planFromAnchor(scope, { anchor, consistentFrom }, findings, runLocked)
+}
+
+interface WindowStart {
+  readonly anchor: SnapshotFile
+  /** A snapshot is written while transactions continue, so its first restorable zxid can be later than its name. */
+  readonly consistentFrom: bigint | undefined
+}
+
+/** Verifies the logs that the anchor needs, and plans to delete everything older. Adds to `findings`. */
+async function planFromAnchor(
+  scope: PurgeScope,
+  { anchor, consistentFrom }: WindowStart,
+  findings: Finding[],
+  runLocked: RunLocked,
+): Promise<PurgeChange> {
+  const { location, serverLogs, noOpPlan } = scope
   const keptLogs = logsFrom(serverLogs, anchor.nameZxid! + 1n)
   const chain = await verifyKeptLogs(scope, anchor, keptLogs)
   const gaps = gapsAfter(anchor.nameZxid!, chain)
@@ -137,7 +155,7 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const exception = gaps.length === 0 ? '' : ', except in the gaps,'
   const plan = makePlan({
     kind: 'data purge',
-    base,
+    base: noOpPlan.base,
     steps: toDelete.map(({ file, bytes }) => {
       return { action: 'delete', target: file, detail: `${bytes} bytes`, reversible: false }
     }),
@@ -169,7 +187,7 @@ async function filesBefore(
 ): Promise<OldFiles> {
   const oldSnapshots = snapshots.filter(({ nameZxid }) => nameZxid! < anchor.nameZxid!)
   const oldLogs = logs.filter(({ nameZxid }) => nameZxid! < keptLogs[0]!.nameZxid!)
-  const strayFindings = foreignFindings([...oldSnapshots, ...oldLogs])
+  const strayFindings = strayFileFindings([...oldSnapshots, ...oldLogs])
   const serverFiles = [...oldSnapshots.reverse(), ...oldLogs].filter(({ stray }) => stray === false)
   const toDelete: FileToDelete[] = []
   for (const { file } of serverFiles) {
@@ -189,7 +207,7 @@ function nothingToDeleteText({ keep, keepForMs }: PurgeOptions, validCount: numb
     : 'nothing to delete: no valid snapshot is older than --keep-for'
 }
 
-function foreignFindings(files: readonly (SnapshotFile | LogFile)[]): Finding[] {
+function strayFileFindings(files: readonly (SnapshotFile | LogFile)[]): Finding[] {
   return files
     .filter(({ stray }) => stray !== false)
     .map(({ file }) => ({ code: 'purge.foreign', severity: 'info', message: 'kept: not named by a server', file }))

@@ -73,7 +73,10 @@ export function dataReader({ ensemble, inventory }: LiveOptions, { signal, progr
   }
 }
 
-/** Directories that may be empty mount points say nothing about the member's data. */
+/**
+ * Why the member's files must not decide the start order: a directory may be an empty mount point, or the member may
+ * have run standalone.
+ */
 function whyNotComparable(id: number, { layout, remote }: MemberLocation): string | undefined {
   const [unknown] = layout.unknowns
   if (unknown !== undefined) return unknown.why
@@ -81,6 +84,7 @@ function whyNotComparable(id: number, { layout, remote }: MemberLocation): strin
   const lacksLogs = !existsSync(layout.logs) && existsSync(layout.snapshots)
   if (lacksLogs) return 'its dataLogDir has no version-2, and may not be mounted'
   const nextStart = nextStartOf(id, remote.survey)
+  // A server list that is unknown (undefined) is no objection, whereas one that is absent (null) means standalone.
   if (isFailureReason(nextStart) || nextStart.list === undefined) return undefined
   const isAlone = (nextStart.list?.servers.size ?? 0) <= 1
   return isAlone ? 'its zoo.cfg lists no other member, so it may have another history' : undefined
@@ -92,6 +96,7 @@ export async function storedDataOf(location: MemberLocation, context: TaskContex
   const tree = await readMemberTree(location, work)
   const { currentEpoch, acceptedEpoch } = await readMemberFiles(location.directory)
   const lastZxid = lastTransactionOf(tree)
+  // An epoch shows that the member has been in a quorum, so it should have transactions.
   const hasLostAll = lastZxid === 0n && (currentEpoch ?? 0n) > 0n
   return {
     loadedZxid: maxOf((tree.restored ?? tree.znodes).zxid, 0n),
@@ -102,7 +107,10 @@ export async function storedDataOf(location: MemberLocation, context: TaskContex
   }
 }
 
-/** A snapshot can be named after the first zxid of an epoch, which is not a transaction. */
+/**
+ * A snapshot can be named after the start of an epoch, such as 0x500000000, which is not a transaction. The latest
+ * change to any znode is then used instead.
+ */
 function lastTransactionOf({ znodes }: MemberTree): bigint {
   if (znodes.zxid > 0n && counterOf(znodes.zxid) > 0n) return znodes.zxid
   let last = 0n
