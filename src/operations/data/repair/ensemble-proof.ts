@@ -46,6 +46,7 @@ export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsemblePro
     if (ownEnsemble === null) {
       return unsafeResult(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
     }
+    // If the running servers report no membership, as in 3.4, the quorum is counted by the list of this member.
     const liveEnsemble = membership ?? ownEnsemble
     const mismatch = whyOtherEnsemble(members, liveEnsemble, ownEnsemble, { name, dir })
     if (mismatch !== undefined) return unsafeResult(mismatch)
@@ -91,12 +92,16 @@ function whyOtherEnsemble(
 /** Whether the server leads or follows in `ownEnsemble` under its expected id, and has reached `lastZxid`. */
 function isCurrentPeer(member: ObservedMember, ownEnsemble: Ensemble, lastZxid: bigint): boolean {
   if (isInEnsemble(member, ownEnsemble) !== true || !isInQuorum(member)) return false
-  const hasExpectedId = (member.answer?.id ?? idOf(member)) === idOf(member)
+  const reportedId = member.answer?.id
+  const hasExpectedId = reportedId == null || reportedId === idOf(member)
   const zxid = member.answer?.zxid ?? UNKNOWN_ZXID
   return hasExpectedId && zxid >= lastZxid
 }
 
-/** The `claim` is proven if the peers without an objection form a quorum, and there is none against the leader. */
+/**
+ * An objection is a reason to doubt that a peer has the writes. The `claim` is proven if the peers without one form a
+ * quorum. The leader must not have one, because the emptied member receives its data from the leader.
+ */
 function judgeObjections(
   peers: readonly ObservedMember[],
   objections: ReadonlyMap<ObservedMember, Objection>,
@@ -109,6 +114,7 @@ function judgeObjections(
     return { safe: true, evidence: `${claim}: ${serverListText(holders)}` }
   }
 
+  // The loss can be stated exactly only if every objection lists the writes that its peer lacks.
   const allObjections = [...objections.values()]
   const missingWrites = allObjections.every((objection) => objection.lacking)
     ? allObjections.flatMap((objection) => objection.lacking!)

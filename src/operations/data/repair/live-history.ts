@@ -45,9 +45,14 @@ export async function objectionsTo(
     joiningOrPromoted: [],
     signal: work.signal,
   })
+
+  // Without a loadable snapshot, only the writes in the logs are known, so a list of missing ones is incomplete.
+  const hasOnlyLogs = tree.restored === null
   const objections = new Map<ObservedMember, Objection>()
   for (const server of servers) {
-    if (answer === 'no' && (differingIds.length === 0 || differingIds.includes(idOf(server)!))) {
+    // If the servers differ and the check cannot say which of them is wrong, none is trusted.
+    const mayDiffer = answer === 'no' && (differingIds.length === 0 || differingIds.includes(idOf(server)!))
+    if (mayDiffer) {
       objections.set(server, { evidence: `the other members do not have the same data: ${detail}` })
       continue
     }
@@ -55,8 +60,9 @@ export async function objectionsTo(
     const paths = [...new Set(missingWrites.map(({ path }) => path))].sort()
     if (paths.length > 0) {
       const evidence = missingWritesText(server, paths, saveCommands(tree, paths, `saved-${myid}`).join('; '))
-      objections.set(server, { evidence, lacking: tree.restored === null ? undefined : missingWrites })
-    } else if (tree.restored === null && lastZxid > 0n && !isLinked) {
+      objections.set(server, { evidence, lacking: hasOnlyLogs ? undefined : missingWrites })
+    } else if (hasOnlyLogs && lastZxid > 0n && !isLinked) {
+      // Nothing is missing, but no znode links the two histories either, so the comparison proves nothing.
       const evidence = `no snapshot of this member can be loaded, and ${memberName(server)} has no znode that its logs write`
       objections.set(server, { evidence })
     }
@@ -139,6 +145,7 @@ async function readZnode(session: Session, path: string): Promise<ServerZnode | 
   // Older releases return the stat of a znode even if read access to its value is denied.
   const stat = dataReply?.stat ?? (await session.exists(path).catch(handleReadError))
   if (stat == null) return stat
+  // The ACL comes from a separate request, so the znode may have been recreated or its ACL changed in between.
   const isAclCurrent = aclReply?.stat.czxid === stat.czxid && aclReply.stat.aversion === stat.aversion
   return { stat, data: dataReply?.data, acl: isAclCurrent && !isMasked(aclReply.acl) ? aclReply.acl : undefined }
 }

@@ -30,6 +30,7 @@ export async function planMoves(
 ): Promise<RepairPlan> {
   const { operation, simulation } = await includeOlderBadSnapshots(proposedOperation, examination, work)
   const renames = operation.kind === 'rename' ? operation.moves : []
+  // An existing destination is no obstacle if that file is itself renamed.
   const blockedRename = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
   if (blockedRename !== undefined) {
     return refusedPlan(refusal('target-exists', `${blockedRename.to} already exists`), LOSES_NOTHING)
@@ -80,10 +81,12 @@ function outcomeOfMoves(
   const unreachedRange = reachedZxid < targetZxid ? [reachedZxid + 1n, targetZxid] : []
   const lostZxids = [...lossBounds, ...unreachedRange].sort(ascending)
   const isLossless = lostZxids.length === 0 && newLosses.length === 0
+  // The loss is reported as one range. If no bound is known, it spans everything up to the target.
   const loses = isLossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? targetZxid)
   return {
     loses,
     reaches: simulation.lastZxid,
+    // A loss before the reached zxid, or at an unknown place, is a gap rather than a shortened end.
     leavesGap: simulation.losses.some(({ firstZxid }) => firstZxid === null || firstZxid <= reachedZxid),
     mustStartCleanly: isLossless && simulation.losses.length === 0,
   }
@@ -96,26 +99,27 @@ async function includeOlderBadSnapshots(
   work: ReadOptions,
 ): Promise<{ operation: MoveOperation; simulation: SimulationResult }> {
   const simulation = await simulate(examination, changesOf(operation), work)
-  const name = simulation.reason === 'data.acl-missing' ? simulation.snapshot : simulation.file
-  const nextSnapshot = join(examination.serverPaths.snapshots, name ?? '')
-  const isAnotherBadSnapshot = [examination.start.refusal?.code, simulation.reason].every((code) =>
-    BAD_SNAPSHOT.has(code),
-  )
+  const isAnotherBadSnapshot = BAD_SNAPSHOT.has(examination.start.refusal?.code) && BAD_SNAPSHOT.has(simulation.reason)
   if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot) return { operation, simulation }
-  if (name === null || operation.files.includes(nextSnapshot)) return { operation, simulation }
+
+  // A missing ACL is a fault of the loaded snapshot, whichever file the start was reading when it failed.
+  const badSnapshotName = simulation.reason === 'data.acl-missing' ? simulation.snapshot : simulation.file
+  if (badSnapshotName === null) return { operation, simulation }
+  const nextSnapshot = join(examination.serverPaths.snapshots, badSnapshotName)
+  if (operation.files.includes(nextSnapshot)) return { operation, simulation }
   return includeOlderBadSnapshots({ ...operation, files: [...operation.files, nextSnapshot] }, examination, work)
 }
 
 function changesOf(operation: MoveOperation): readonly FileChange[] {
   if (operation.kind === 'quarantine') return operation.files.map(removal)
-  return [
-    ...operation.moves.flatMap(({ from, to }): FileChange[] => [
-      { kind: 'put', target: to, source: from, own: false },
-      // A file that is the destination of another move is replaced, not removed.
-      ...(operation.moves.some((move) => move.to === from) ? [] : [removal(from)]),
-    ]),
-    ...operation.toQuarantine.map(removal),
-  ]
+
+  const changes: FileChange[] = []
+  for (const { from, to } of operation.moves) {
+    changes.push({ kind: 'put', target: to, source: from, own: false })
+    const isReplacedByOtherMove = operation.moves.some((move) => move.to === from)
+    if (!isReplacedByOtherMove) changes.push(removal(from))
+  }
+  return [...changes, ...operation.toQuarantine.map(removal)]
 }
 
 /** The zxid that a start must reach to lose nothing: the current one, and that of every quarantined snapshot. */

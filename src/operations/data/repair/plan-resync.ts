@@ -33,13 +33,14 @@ function byKindAndZxid(a: string, b: string): number {
 
 /** The data files, and the markers that would let the emptied member vote. */
 function filesToDiscard({ snapshots, logs }: Start['listings']): readonly string[] {
-  const files = [...new Set([snapshots, logs].map(({ path }) => path))].flatMap((path) => {
-    const names = (path === snapshots.path ? snapshots : logs).names ?? []
-    return names
+  const directories = logs.path === snapshots.path ? [snapshots] : [snapshots, logs]
+  const files = directories.flatMap(({ path, names }) => {
+    return (names ?? [])
       .filter((name) => isData(name, path))
       .sort(byKindAndZxid)
       .map((name) => join(path, name))
   })
+  // A file named "initialize" beside version-2 tells a server that its empty database is valid.
   const markers = [...new Set([snapshots.path, logs.path].map((path) => join(dirname(path), 'initialize')))]
   const existingMarkers = markers.filter((file) => basename(dirname(file)) !== 'version-2' && existsSync(file))
   return [...files, ...existingMarkers]
@@ -54,6 +55,7 @@ async function discardedHistory(
   const { logs } = start.listings
   const knownZxids = [...(await namedZxids(examination))]
   for (const log of logsIn(logs, true)) {
+    // The simulated start has already found the end of each log that it replayed.
     const isReplayed = start.replayed?.logs.some((read) => read.log.file === log.file)
     const lastZxid = isReplayed ? null : await lastIntactZxid(log, { settings, signal: work.signal })
     knownZxids.push(log.nameZxid, lastZxid ?? log.nameZxid)
@@ -65,9 +67,11 @@ async function discardedHistory(
   })
   for (const { lastZxid } of runs) knownZxids.push(lastZxid)
 
+  // A file whose name has no valid zxid is listed with a negative one.
   const validZxids = knownZxids.filter((zxid) => zxid >= 0n)
   const firstZxid = validZxids.reduce(minOf, validZxids[0] ?? 0n)
   const last = validZxids.reduce(maxOf, highestIntactZxid(start))
+  // The count excludes its starting point, and the first transaction is lost as well.
   const { txns } = lossAfter(firstZxid - 1n, [...validZxids, last])
   return { last, loss: lossOf(firstZxid, last, { txns, znodes, bytes }) }
 }

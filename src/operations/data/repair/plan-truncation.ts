@@ -52,15 +52,18 @@ export async function planTruncation(
   const { loses } = lossPreview.plan
   const truncation = truncated.length === 0 ? undefined : await planChopInto(truncated, join(directory, 'logs'))
   if (truncation?.refused) return refusedPlan(truncation.refused, loses, truncation.findings)
+  // The step numbers are dropped, because the plan of the repair numbers its steps again.
   const writeSteps = (truncation?.plan.steps ?? []).map(({ n: _, ...step }) => step)
-  const names = writeSteps.map(({ target }) => basename(target))
+  const writtenNames = writeSteps.map(({ target }) => basename(target))
   const replacedLogs = [...truncated, ...covered, ...dropped, ...dangling, ...copies.keys()]
-  const conflict = nameConflict(names, replacedLogs, serverPaths.logs)
+  const conflict = nameConflict(writtenNames, replacedLogs, serverPaths.logs)
   if (conflict !== undefined) return conflict
 
   const { runs, znodes } = await omittedRecords([...covered, ...logsWithLoss].map(logFile), cutZxid, work)
   const knownZxids = [...runs.map(({ lastZxid }) => lastZxid), ...(await namedZxids(examination)), ...copies.values()]
   if (covered.length > 0) knownZxids.push(highestIntactZxid(start))
+  // The preview counts readable records. File names and records behind the damage can show that more is lost.
+  const lostTxns = Math.max(loses.txns, lossAfter(cutZxid, knownZxids).txns)
 
   return writingPlan({
     steps: [
@@ -68,11 +71,7 @@ export async function planTruncation(
       ...quarantineSteps(logGroups, cutZxid),
       ...newerSnapshots.map(({ file }) => quarantineStep(file, `contains transactions after ${hex64(cutZxid)}`)),
     ],
-    loses: cutLoss(
-      cutZxid,
-      { ...loses, txns: Math.max(loses.txns, lossAfter(cutZxid, knownZxids).txns), znodes },
-      knownZxids,
-    ),
+    loses: cutLoss(cutZxid, { ...loses, txns: lostTxns, znodes }, knownZxids),
     reaches: cutZxid,
     mustReachExactly: true,
     stageChanges: async (stagingPath) => {
@@ -83,7 +82,7 @@ export async function planTruncation(
       }
       return replacementChanges(
         [...replacedLogs, ...newerSnapshots.map(({ file }) => file)],
-        names,
+        writtenNames,
         output,
         serverPaths.logs,
       )
@@ -125,7 +124,8 @@ function treatmentOf(log: NamedLog, replayedLog: ReadLog | undefined, start: Sta
   if (replayedLog.lastZxid! > cutZxid || isDamagedAtCut) return 'truncated'
 
   const preventsStart = log.file === start.refusal?.file
-  return preventsStart && cutZxid === start.picked?.snapshot?.nameZxid ? 'covered' : 'kept'
+  const snapshotReachesCut = cutZxid === start.picked?.snapshot?.nameZxid
+  return preventsStart && snapshotReachesCut ? 'covered' : 'kept'
 }
 
 function isCopy({ stray, nameZxid }: NamedLog, logs: readonly NamedLog[]): boolean {

@@ -41,7 +41,7 @@ import {
   withPorts,
 } from '../doctor/doctor.ts'
 import { isHarmless } from '../doctor/harmless.ts'
-import type { Proposal } from '../doctor/remedy.ts'
+import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { planEpochRepair, type RunningMembers } from '../epoch/repair.ts'
 import { type ApplyOptions, applyPlan, finishBundle, locationOf } from './apply.ts'
@@ -82,7 +82,7 @@ async function planChange(request: RepairOptions): Promise<OfflineChange> {
   const runLocked = await changeLockFor(dataDir, [snapshots, logs])
   const examination = await examine(options)
   options.onExamined?.(examination, null)
-  const resumption = await planFinish(examination, options)
+  const resumption = await planResumption(examination, options)
   if (resumption !== undefined) return { ...resumption, apply: () => runLocked(resumption.apply) }
   const noRepair = emptyPlan('data repair', baseOf(examination, null, null))
   const layoutRefusal = unknownRefusal(examination.unknowns)
@@ -98,23 +98,35 @@ async function planChange(request: RepairOptions): Promise<OfflineChange> {
     return refusedChange(noRepair, refusal('other-command', otherCommandText(proposal, examination, options)), faults)
   }
 
+  return planRemedy(proposal, proposal.operation, examination, options, runLocked)
+}
+
+/** Epoch repairs and seeds are also commands of their own, whose planners handle the consent. */
+async function planRemedy(
+  proposal: Proposal,
+  operation: RepairOperation,
+  examination: Examination,
+  options: RepairOptions,
+  runLocked: RunLocked,
+): Promise<OfflineChange> {
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: ReadOptions = { juteMaxbuffer, signal: options.signal, progress: options.progress }
   const location = locationOf(serverPaths)
-  if (proposal.operation.kind === 'epochs') {
-    const { directories, logDirs } = proposal.operation
+  if (operation.kind === 'epochs') {
+    const { directories, logDirs } = operation
     const { live, acceptLoss } = options
     const running = await queryRunningMembers(live, examination, work)
     const consent = { acceptLoss, running, command: commandOf(proposal, options) }
+    // With --member, the repair works on a local copy of the member's files.
     const copy = options.remote === undefined ? undefined : location
     return planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
   }
-  if (proposal.operation.kind === 'seed') {
-    const { zookeeper } = proposal.operation
+  if (operation.kind === 'seed') {
+    const { zookeeper } = operation
     return planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
   }
-  const repairPlan = await planOperation(proposal.operation, examination, work, options)
+  const repairPlan = await planOperation(operation, examination, work, options)
   return planWithConsent(proposal, repairPlan, examination, options, { ...work, runLocked })
 }
 
@@ -143,7 +155,9 @@ async function planWithoutRemedy(
   return refusedChange(noRepair, refusal('no-help', `data repair has no remedy for ${error.code}`), findings)
 }
 
-/** A copy of the files changes nothing, so it must not be the only advice. */
+/**
+ * Explains a remedy that this command cannot apply. If that is only to copy the files, the text adds what to do next.
+ */
 function otherCommandText(proposal: Proposal, { proposals }: Examination, options: RepairOptions): string {
   const { kind, loses, command, why } = proposal
   if (kind !== 'copy') return `the remedy is another command, which loses ${loses}. Run: ${command} (${why})`
@@ -191,12 +205,15 @@ async function planWithConsent(
   const refused = repairPlan.refused ?? (await runningRefusalAt(locationOf(serverPaths)))
   if (refused !== undefined) return { ...refusedChange(plan, refused, findings), typed: confirmation }
 
+  // The refusal suggests checking the other members if that could show that they still have the discarded writes.
   const discardsHistory = ['resync', 'truncate', 'quarantine', 'rename'].includes(proposal.operation?.kind ?? '')
   const hasUncheckedPeers = serverPaths.role === 'quorum' && options.live === undefined && options.proof === undefined
-  const isProvable = discardsHistory && !repairPlan.leavesGap && hasUncheckedPeers
+  const mayPeersDisproveLoss = discardsHistory && !repairPlan.leavesGap && hasUncheckedPeers
   // A refused plan is still shown, so that the user can consent to it.
   const consentRefusal =
-    confirmation === null || options.acceptLoss ? null : needsConsent(loses, confirmation, command, isProvable)
+    confirmation === null || options.acceptLoss
+      ? null
+      : needsConsent(loses, confirmation, command, mayPeersDisproveLoss)
   const apply = () => {
     throwIfRefused(consentRefusal)
     return runLocked((unchanged) => applyPlan(repairPlan, examination, options, { ...work, unchanged }))
@@ -214,7 +231,7 @@ function baseOf({ serverPaths, result }: Examination, remedy: string | null, rea
 }
 
 /** Plans the remaining steps of an interrupted change, if there is one. */
-async function planFinish(examination: Examination, options: RepairOptions): Promise<OfflineChange | undefined> {
+async function planResumption(examination: Examination, options: RepairOptions): Promise<OfflineChange | undefined> {
   const { serverPaths } = examination
   const [bundle] = await unfinishedBundles(serverPaths.dataDir)
   if (bundle === undefined) return undefined
