@@ -25,7 +25,11 @@ const SETTLE_MS = 1000
 const BATCHES_PER_SNAP_COUNT = 5
 const MIN_BATCH_WRITES = 10
 
-/** Throws `stopped.*` and `server.*`. */
+/**
+ * A server writes a snapshot after about snapCount transactions, and a write that fails counts as one although it
+ * changes no znode. Each round verifies the snapshots that have appeared or grown. If there are none, it sends another
+ * batch of such writes. Throws `stopped.*` and `server.*`.
+ */
 export async function forceSnapshots(
   unsavedMembers: readonly RunningMember[],
   access: SessionAccess,
@@ -38,24 +42,27 @@ export async function forceSnapshots(
     Math.ceil(Math.min(...unsavedMembers.map(snapCountOf)) / BATCHES_PER_SNAP_COUNT),
   )
   // The newest snapshot that was examined, for each member that is not saved yet.
-  const examinedSnapshots = new Map(unsavedMembers.map((member) => [member.id, snapshotSignature(member)]))
+  const pendingSignatures = new Map(unsavedMembers.map((member) => [member.id, snapshotSignature(member)]))
   const checks: Check[] = []
   let sentWrites = 0
   while (true) {
     const members = await observeMembers(context)
     const pendingMembers = unsavedMembers
-      .filter(({ id }) => examinedSnapshots.has(id))
-      .map((before) => sameServer(before, members))
+      .filter(({ id }) => pendingSignatures.has(id))
+      .map((before) => requireSameProcess(before, members))
     const changedMembers = pendingMembers.filter(
-      (member) => snapshotSignature(member) !== examinedSnapshots.get(member.id) && judgeStop(member).answer !== 'no',
+      (member) => snapshotSignature(member) !== pendingSignatures.get(member.id) && judgeStop(member).answer !== 'no',
     )
     for (const member of changedMembers) {
       const memberChecks = await verify(member, context)
-      if (memberChecks === undefined) examinedSnapshots.set(member.id, snapshotSignature(member))
-      else examinedSnapshots.delete(member.id)
-      checks.push(...(memberChecks ?? []))
+      if (memberChecks === undefined) {
+        pendingSignatures.set(member.id, snapshotSignature(member))
+      } else {
+        pendingSignatures.delete(member.id)
+        checks.push(...memberChecks)
+      }
     }
-    if (examinedSnapshots.size === 0) return checks
+    if (pendingSignatures.size === 0) return checks
     if (changedMembers.length > 0) {
       // A snapshot that did not load may still be growing.
       await clock.sleep(SETTLE_MS, signal)
@@ -71,12 +78,15 @@ export async function forceSnapshots(
     }
     progress.start('sending writes that fail', maxWrites, 'items')
     progress.update(sentWrites)
-    const recipient =
-      [...pendingMembers, ...members].find((member) => isServing(member) && !member.answer!.refusesClients) ??
-      pendingMembers[0]!
-    await sendFailingWrites(recipient, batchSize, access, signal)
+    await sendFailingWrites(recipientOf(pendingMembers, members), batchSize, access, signal)
     sentWrites += batchSize
   }
+}
+
+/** Every member logs every write, so any member that accepts clients will do. */
+function recipientOf(pendingMembers: readonly RunningMember[], members: readonly RunningMember[]): RunningMember {
+  const acceptsClients = (member: RunningMember): boolean => isServing(member) && !member.answer!.refusesClients
+  return [...pendingMembers, ...members].find(acceptsClients) ?? pendingMembers[0]!
 }
 
 function assertWritesAreSafe(
@@ -91,8 +101,11 @@ function assertWritesAreSafe(
   if (obstacle !== undefined) throw new ZkopsError('stopped.changed', obstacle.why)
 }
 
-/** After a restart, the files would match a tree that has lost the data. */
-function sameServer(before: RunningMember, members: readonly RunningMember[]): RunningMember {
+/**
+ * Returns the current state of a member. Throws after a restart, when its files would match a tree that has lost the
+ * data.
+ */
+function requireSameProcess(before: RunningMember, members: readonly RunningMember[]): RunningMember {
   const now = members.find(({ id }) => id === before.id)
   if (now?.used === undefined) {
     throw new ZkopsError(
@@ -123,6 +136,7 @@ async function verify(member: RunningMember, context: SaveContext): Promise<read
     if (isCode(error, 'input.unreadable')) return error
     throw error
   })
+  // More writes would not make the files readable, so this ends the attempts with a failed check.
   if (examination instanceof ZkopsError) {
     return [{ check, ok: false, detail: `a snapshot was written, but cannot be verified: ${examination.message}` }]
   }

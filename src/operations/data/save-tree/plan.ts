@@ -56,6 +56,7 @@ export async function planSaveTree({ path, member: selectedId, live, prompt, ...
     const why = `no running server was found for ${path}. For one in a container or on another host, pass --ensemble and --member instead`
     return refusedChange(NO_STEPS, refusal('no-help', why))
   }
+  // Unless a flag names the ensemble, the local server's zoo.cfg lists the members.
   const isEnsembleNamed = [live.ensemble, live.connect, live.inventory].some((flag) => flag !== undefined)
   const context = {
     ...work,
@@ -71,6 +72,7 @@ export async function planSaveTree({ path, member: selectedId, live, prompt, ...
     throw new ZkopsError('usage', `${name} is not among the members that were queried`)
   }
 
+  // A verdict answers whether the member can be stopped without losing data.
   const verdicts = new Map<RunningMember, StopVerdict>()
   for (const member of members) {
     verdicts.set(member, await verdictOf(member, members, selectedMembers.includes(member), context))
@@ -78,7 +80,9 @@ export async function planSaveTree({ path, member: selectedId, live, prompt, ...
   const atRisk = members.filter((member) => verdicts.get(member)!.answer === 'no')
   const unsavedMembers = membersToSave(atRisk, selectedMembers)
   const doubts = selectedMembers.flatMap((member) => doubtAbout(member, verdicts.get(member)!) ?? [])
-  if (doubts.length > 0 && !selectedMembers.some((member) => unsavedMembers.includes(member))) {
+  // A doubt does not delay a save that is known to be needed, but it forbids reporting that nothing is needed.
+  const savesSelectedMember = selectedMembers.some((member) => unsavedMembers.includes(member))
+  if (doubts.length > 0 && !savesSelectedMember) {
     return refusedChange(NO_STEPS, refusal('unknown-fact', doubts.join('; ')))
   }
   if (unsavedMembers.length === 0) {
@@ -103,29 +107,31 @@ async function planSnapshots(
   context: SaveContext,
   prompt: SecretPrompt,
 ): Promise<Change> {
-  const incompleteMembers = members.filter((member) => isServing(member) && missingPaths(member).length > 0)
-  const plan = planOf(members, unsavedMembers, incompleteMembers, context)
+  const membersLackingPaths = members.filter((member) => isServing(member) && missingPaths(member).length > 0)
+  const plan = planOf(members, unsavedMembers, membersLackingPaths, context)
   let refused: Refusal | undefined = snapshotRefusal(members, unsavedMembers, maxFailedWrites(unsavedMembers))
-  for (const member of incompleteMembers) refused ??= creationRefusal(member, await callerUidOn(member, context.signal))
+  for (const member of membersLackingPaths) {
+    refused ??= creationRefusal(member, await callerUidOn(member, context.signal))
+  }
   if (refused !== undefined) return refusedPreview(plan, refused, findings)
   const access = await sessionAccess(context.found.target, prompt)
   const apply = async (): Promise<Applied> => {
-    const verified = await saveTrees(unsavedMembers, incompleteMembers, access, context)
+    const verified = await saveTrees(unsavedMembers, membersLackingPaths, access, context)
     return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
   }
   return { plan, refused: null, findings, apply }
 }
 
-/** The `incompleteMembers` first get their directories back. Any failure warns against stopping the server. */
+/** The `membersLackingPaths` first get their directories back. Any failure warns against stopping the server. */
 async function saveTrees(
   unsavedMembers: readonly RunningMember[],
-  incompleteMembers: readonly RunningMember[],
+  membersLackingPaths: readonly RunningMember[],
   access: SessionAccess,
   context: SaveContext,
 ): Promise<readonly Check[]> {
   const { signal, progress } = context
   try {
-    for (const member of incompleteMembers) await createMissing(member, signal)
+    for (const member of membersLackingPaths) await createMissing(member, signal)
     for (const member of unsavedMembers) {
       if (allowsAdminSnapshot(member, context)) await requestSnapshot(member, context)
     }
@@ -174,7 +180,7 @@ function doubtAbout(member: RunningMember, verdict: StopVerdict): string | undef
 function planOf(
   members: readonly RunningMember[],
   unsavedMembers: readonly RunningMember[],
-  incompleteMembers: readonly RunningMember[],
+  membersLackingPaths: readonly RunningMember[],
   context: SaveContext,
 ): Plan {
   const writes = `up to ${maxFailedWrites(unsavedMembers)} writes that fail and change no znode, at most ${WRITES_PER_SECOND} a second`
@@ -185,7 +191,7 @@ function planOf(
     ...NO_STEPS,
     base: { remedy: SAVE_TREE, servers: unsavedMembers.map(({ id }) => id) },
     steps: [
-      ...incompleteMembers.flatMap((member) =>
+      ...membersLackingPaths.flatMap((member) =>
         missingPaths(member).map(({ path }) => reversibleStep('create', path, `on server ${member.id}`)),
       ),
       reversibleStep('snapshot', unsavedMembers.map(({ id }) => `server ${id}`).join(', '), `through ${method}`),
