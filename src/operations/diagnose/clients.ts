@@ -6,10 +6,25 @@ import { groupBy } from '../../support/group.ts'
 import { listText, type Problem, recoveredAt, seriesOf } from './problem.ts'
 import { mayBeAtLeast, mayBeAtMost, mayBeBetween } from './unknown-times.ts'
 
+/**
+ * A client is reported if it returns `times` times. Attempts within `gapMs` count once, and at most `clients` clients
+ * are listed.
+ */
 const REPEATED_EXPIRY = { times: 3, gapMs: 4000, clients: 3 }
 /** A client reconnects within this time while a server restarts or a leader is elected. */
 const RECONNECT_MS = 30_000
-const CONNECTION_FAULT = /^client\.(?!broker|sasl|not-)/
+/** A later successful connection shows that these faults have ended. */
+const CONNECTION_FAULT = new Set([
+  'client.closed',
+  'client.connect-timeout',
+  'client.refused',
+  'client.status-failed',
+  'client.timeout',
+  'client.tls',
+  'client.unreachable',
+  'client.unresolved',
+  'client.wrong-protocol',
+])
 const AUTH_FAILURE_WITHOUT_REASON = /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/
 const PORT_OF_SINGLE_ADDRESS = /^[^,]*:(\d+)$/
 const MAX_ADDRESSES = 3
@@ -41,11 +56,13 @@ function clientProblem(
   members: readonly Member[],
 ): Problem {
   const shown = events.at(-1)!
-  const isAboutConnection = fault.category !== undefined || CONNECTION_FAULT.test(fault.code)
+  const isAboutConnection = fault.category !== undefined || CONNECTION_FAULT.has(fault.code)
   const reconnection = isAboutConnection && fault.category !== 'ordinary' ? reconnectionAfter(shown, log) : undefined
   const isBrief =
     reconnection !== undefined &&
     events.every((event) => mayBeAtMost(reconnectionAfter(event, log)!.time - event.time, RECONNECT_MS))
+  // Only a fault that still keeps the client from connecting is an error. Without a JAAS login it connects anyway, and
+  // a disabled four-letter command does not affect sessions.
   const isUnresolved = reconnection === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
   const severity = isUnresolved && fault.code !== 'client.not-whitelisted' ? 'error' : 'warning'
 
@@ -64,6 +81,10 @@ function clientProblem(
   }
 }
 
+/**
+ * An event stands for repeated records up to `until`. A connection event that began earlier therefore also counts if
+ * its last record is later than that of the fault.
+ */
 function reconnectionAfter(event: MemberEvent, { connections }: ClientLog): MemberEvent | undefined {
   return connections.find(
     ({ order, until }) => (order > event.order && mayBeAtLeast(until, event.until)) || until > event.until,
@@ -71,6 +92,7 @@ function reconnectionAfter(event: MemberEvent, { connections }: ClientLog): Memb
 }
 
 function isHarmless(fault: ClientFault, events: readonly MemberEvent[], log: ClientLog, isBrief: boolean): boolean {
+  // The value of a client's event is 1 if the application logged it as an error, and otherwise 0.
   if (fault.category === 'ordinary') return events.every(({ value }) => value === 0)
   if (fault.variant === 'no-login' && log.hasNonSaslFault) return true
   return isBrief && (fault.category === 'transient' || fault.code === 'server.connection-loss')

@@ -13,12 +13,14 @@ const LOGGING_DELAY_MS = 2000
 /** A stall shorter than the default tickTime cannot make a member lose its role. */
 const LONG_STALL_MS = 2000
 
+/** Two problems that first appear within this time of each other begin together. */
 const ONSET_MS = 15_000
 
 /** Whether the cause is still unresolved, or was logged close to the first or the quoted event of the effect. */
 export function coincides(cause: Problem, effect: Problem): boolean {
   if (!overlaps(cause, effect)) return false
 
+  // An error is logged once, but stays in effect. So does a failed start, for the members that miss a peer.
   const lastsUntilRecovery = cause.severity === 'error' || (cause.stopsStart === true && effect.peer !== undefined)
   const beganInTime = mayBeAtMost(cause.events[0]!.time, lastTime(effect.events) + COINCIDENCE_MS)
   if (lastsUntilRecovery && beganInTime && cause.recovery === undefined) return true
@@ -34,9 +36,10 @@ function isAround(time: number, event: MemberEvent): boolean {
 
 /** An unexplained error counts as a cause only if it first appears at the start of the incident. */
 export function isAtOnset(cause: Problem, effect: Problem): boolean {
-  return (
-    cause.variant !== 'remainder' && mayBeAtMost(Math.abs(cause.events[0]!.time - effect.events[0]!.time), ONSET_MS)
-  )
+  // The remainder combines the unrelated errors that are not listed individually, so it has no onset.
+  if (cause.variant === 'remainder') return false
+  const distanceMs = Math.abs(cause.events[0]!.time - effect.events[0]!.time)
+  return mayBeAtMost(distanceMs, ONSET_MS)
 }
 
 /** A fault that has ended explains neither an ongoing problem nor one that began afterwards, and vice versa. */
@@ -69,6 +72,7 @@ function isStall({ kind }: MemberEvent): boolean {
   return kind === 'slow-fsync' || kind === 'jvm-pause'
 }
 
+/** A missing peer is only a warning while the quorum holds, but it lasts until its recovery, as an error does. */
 export function isOngoing({ recovery, severity, peer }: Problem): boolean {
   if (recovery !== undefined) return false
   return severity === 'error' || (severity === 'warning' && peer !== undefined)

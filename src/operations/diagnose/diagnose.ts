@@ -54,6 +54,8 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
   const state = await currentState(bundles, options)
   const { health, hosts } = state
 
+  // The observed state shows which logged faults have ended. The faults that remain then refine that state: for
+  // example, a member that seems cut off may be receiving a snapshot.
   const fromLogs = logFindings(history, periods, state.observed)
   const present = state.observed && withLoggedConditions(state.observed, fromLogs)
   const { examined, findings: unexamined } = await examineData(sources, fromLogs, options)
@@ -161,6 +163,7 @@ async function commandTargets(
   return { bundleFlags, collected, target }
 }
 
+/** The findings are ranked, so only the first can be the likely cause. */
 function likelyCause([first]: readonly DiagnosisFinding[]): DiagnosisFinding | undefined {
   return first !== undefined && isCause(first) ? first : undefined
 }
@@ -196,7 +199,9 @@ async function lintFindings(
   if (configPaths.length === 0) return []
   const { lintConfigs } = await import('../config/lint.ts')
   const releases = new Set(members.flatMap(({ version }) => nearestRelease(version ?? '')?.name ?? []))
+  // Lint checks against one release, so the logs decide it only if they agree.
   const zookeeper = releases.size === 1 ? [...releases][0] : undefined
   const options = { paths: configPaths, zookeeper, checkFiles: false, resolve: false, detect: false, signal }
+  // The general advice to secure the ensemble has no bearing on an incident.
   return (await lintConfigs(options)).findings.filter(({ code }) => code !== 'config.not-secured')
 }

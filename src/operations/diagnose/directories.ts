@@ -89,6 +89,7 @@ function candidatesOf({ dataDirectories, configs }: Inputs, suspects: readonly M
 /** What the arguments of the diagnosis contain. */
 interface ArgumentContents {
   readonly members: readonly Member[]
+  /** The directories that were passed. Each is a dataDir or has only transaction logs. */
   readonly stores: readonly string[]
   readonly dataDirCount: number
 }
@@ -111,6 +112,7 @@ function locate(
   if (!acceptsAnyId && myid !== loggedMember.id) return undefined
 
   const member = loggedMember ?? memberOf(defaultLayout, myid, members, dataDirCount <= 1)
+  // A log directory among the arguments can be assigned only if there is a single dataDir.
   const logDir = logDirOf(defaultLayout, member, dataDirCount === 1 ? stores.filter(isLogsOnly) : [])
   const layout = logDir === undefined ? defaultLayout : resolveLayout({ directory, config, logDir })
   return { myid, member, logDir, layout }
@@ -150,7 +152,10 @@ function dataDirOf(config: string): string | undefined {
 }
 
 function configOf(directory: string, configs: readonly string[]): string | undefined {
-  return configs.find((config) => isSamePath(dataDirOf(config) ?? config, directory))
+  return configs.find((config) => {
+    const dataDir = dataDirOf(config)
+    return dataDir !== undefined && isSamePath(dataDir, directory)
+  })
 }
 
 function candidatesFromConfig(config: string): readonly Candidate[] {
@@ -158,6 +163,7 @@ function candidatesFromConfig(config: string): readonly Candidate[] {
   return directory !== undefined && hasData(storeAt(directory)) ? [{ directory, config, foundIn: 'arguments' }] : []
 }
 
+/** The dataDir that a member's log names, directly or through its zoo.cfg, if it exists on this machine. */
 function namedInLog(member: Member): readonly Candidate[] {
   const { config, dataDir } = member
   const hasLocalConfig = config !== undefined && isAbsolute(config) && statOf(config)?.isFile()
@@ -176,11 +182,13 @@ function memberOf(
   isOnlyDataDir: boolean,
 ): Member | undefined {
   const byId = members.find((member) => id !== null && member.id === id)
+  if (byId !== undefined) return byId
+
+  // Two known ids that differ rule a member out. A copy may keep its path as a suffix, as in /tmp/zk1/var/lib/zookeeper.
   const compatibleMembers = members.filter((member) => id === null || member.id === null)
   const byPath = compatibleMembers.filter(
     (member) => member.dataDir !== undefined && resolve(dataDir.value).endsWith(member.dataDir),
   )
-  if (byId !== undefined) return byId
   if (byPath.length === 1) return byPath[0]
   return isOnlyDataDir && members.length === 1 ? compatibleMembers[0] : undefined
 }
@@ -194,6 +202,7 @@ function logDirOf(
   if (config.status === 'given' || dataDir.status === 'unknown') return undefined
   if (member?.dataDir !== undefined && member.dataLogDir !== undefined) {
     const relocatedLogDir = relocate(member.dataLogDir, member.dataDir, dataDir.value)
+    // A copy of the dataDir must not be combined with the server's original logs, which may have changed since.
     const isOriginal = isSamePath(relocatedLogDir, member.dataLogDir) && !isSamePath(dataDir.value, member.dataDir)
     if (storeAt(relocatedLogDir).logs.length > 0 && !isOriginal) return relocatedLogDir
   }

@@ -17,6 +17,7 @@ const MAX_COUNTERPARTS = 3
 const HARMLESS: ReadonlySet<string> = new Set(['diagnose.admin-port-in-use', 'diagnose.foreign-protocol'])
 /** The records of one fault are at most this far apart. */
 const SAME_FAULT_MS = 60_000
+/** A lag is harmless below this many transactions, and up to this many refused connections in a series. */
 const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 
 export function runtimeFaults(history: History): readonly Problem[] {
@@ -51,6 +52,7 @@ function peerOf({ peer }: MemberEvent, members: readonly Member[]): Member | und
 
 function faultProblem(events: readonly MemberEvent[], recovery: Recovery | undefined, history: History): Problem {
   const { kind, code, advice } = events[0]!
+  // The value measures the fault, such as the duration of a pause. Among equal values the first event is quoted.
   const worst = events.reduce((max, event) => (event.value > max.value ? event : max))
   const blamesLeader = /leader-silent|joining/.test(advice?.variant ?? '')
   const suspect = blamesLeader ? leaderAt(history.members, worst) : peerOf(worst, history.members)
@@ -66,6 +68,7 @@ function severityOf(events: readonly MemberEvent[], worst: MemberEvent, recovery
     HARMLESS.has(code!) || advice?.variant === 'feature-probe' || isBriefLag(events) || isStaleSnapshotDigest(worst)
   if (isHarmless) return 'info'
   if (recovery !== undefined) return code === 'diagnose.peer-unresolved' ? 'info' : 'warning'
+  // A server can skip a snapshot or file that it cannot use, so these two data errors are not fatal in themselves.
   const isFatal = kind === 'data-error' && code !== 'data.snapshot-failed' && code !== 'data.unreadable'
   return isFatal ? 'error' : (FAULTS[kind]!.severity ?? 'warning')
 }
@@ -96,6 +99,7 @@ function counterpartName({ peer, subject }: MemberEvent): string | undefined {
   return peer === undefined ? subject?.replace(/:\d+$/, '') : `server ${peer}`
 }
 
+/** The leader of the event's member at the time of the event, if the leader's log is among the inputs. */
 function leaderAt(members: readonly Member[], { time, member }: MemberEvent): Member | undefined {
   const elections = members.flatMap(
     ({ states }) => states.findLast((state) => state.kind === 'leading' && state.time < time) ?? [],
@@ -123,8 +127,10 @@ function withoutVague(events: readonly MemberEvent[]): readonly MemberEvent[] {
   return events.filter((event) => !(isVague(event) && isExplained(event)))
 }
 
+/** A port in use is the reason for a failed bind, so both have one topic. */
 const topicOf = ({ kind }: MemberEvent): string => (kind === 'port-in-use' ? 'bind-failed' : kind)
 
+/** Whether a record lacks the reason. A variant that ends in "-port" says only which port could not be bound. */
 function isVague({ kind, advice }: MemberEvent): boolean {
   if (kind === 'bind-failed') return advice === undefined || advice.variant.endsWith('-port')
   return kind === 'tls-failure' && advice === undefined

@@ -1,3 +1,5 @@
+/* Classifies a file by its name and first bytes, for the search in inputs.ts. */
+
 import { basename } from 'node:path'
 import { isMemberFile } from '../../datadir/names.ts'
 import { decompressHint } from '../../formats/compression/other-compressors.ts'
@@ -8,6 +10,7 @@ export const GZIP_MAGIC = '\x1f\x8b'
 
 const JOURNAL_MAGIC = 'LPKSHHRH'
 
+/** The first bytes of a transaction log (ZKLG) or a snapshot (ZKSN). */
 const DATA_MAGIC = /^ZK(?:LG|SN)\0/
 
 const DATA_FILE = /^(?:(?:log|snapshot)\.[0-9a-f]+(?:\.|$)|(?:current|accepted)Epoch$)/
@@ -29,6 +32,7 @@ type Classification =
   /** A format that may contain logs, but is not read. */
   | { readonly kind: 'unsupported'; readonly severity: Severity; readonly message: string; readonly remedy: string }
 
+/** A file that the user named (`isArgument`) is accepted on weaker evidence than one that was found in a directory. */
 export function classifyFile(file: string, isArgument: boolean): Classification {
   const name = basename(file)
   if (isMemberFile(file)) return { kind: isArgument || DATA_FILE.test(name) ? 'data' : 'other' }
@@ -51,6 +55,7 @@ function classifyPossibleLog(file: string, head: Buffer, mayBeLog: boolean): Cla
     return { kind: 'unsupported', severity: 'info', message: 'the archive was not opened', remedy: PASS_ARCHIVE }
   }
 
+  // Only gzip is read. Other compressors are recognized by their first four bytes.
   const compressionHint = head.length < Int32Array.BYTES_PER_ELEMENT ? undefined : decompressHint(head.readInt32BE())
   if (compressionHint !== undefined) {
     if (!mayBeLog) return { kind: 'other' }

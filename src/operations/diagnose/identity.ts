@@ -7,7 +7,10 @@ import { restartAfter, servingAfter } from './later-states.ts'
 import { lastTime, listText, namesOf, occurrences, type Problem } from './problem.ts'
 import { mayBeAtLeast, mayBeAtMost } from './unknown-times.ts'
 
-/** A host name that resolves to an address such as 127.0.1.1. */
+/**
+ * A host name that resolves to a loopback address other than 127.0.0.x, as in "zk1/127.0.1.1". Debian puts such an
+ * entry into /etc/hosts, so it is rarely intended.
+ */
 const NAMED_LOOPBACK = /^(?!localhost|127\.)[^/]+\/127\.(?!0\.0\.)/
 const FAILED_DIAL = /peer-unreachable|join-failed/
 
@@ -32,7 +35,7 @@ export function duplicateIds({ members }: History): readonly Problem[] {
   })
 }
 
-/** The log of only one server with this id is known. `claims` are its records of another. */
+/** Only one log has this id. `claims` are its records of being contacted by another server with the same id. */
 function claimedId({ name }: Member, claims: readonly MemberEvent[]): Problem[] {
   if (claims.length === 0) return []
   const recovery = restartAfter(claims.at(-1)!)
@@ -52,6 +55,7 @@ function sharedId(duplicates: readonly Member[], claims: readonly MemberEvent[])
   const outsiders = duplicates.filter(({ states }) => !states.some(({ kind }) => kind === 'serving'))
   const outsiderText = outsiders.length === 1 ? `; the one of ${outsiders[0]!.origin} never joined` : ''
   const message = `the servers of ${listText(duplicates.map(({ origin }) => origin))} had the id ${id} at the same time${outsiderText}`
+  // Quotes the best evidence: a logged conflict, the server that never joined, or else the one that started last.
   const shown = claims[0] ?? outsiders[0]?.states[0] ?? firstStates.at(-1)!
   return [{ code: DUPLICATE_ID, severity: 'error', message, events, shown, involved: duplicates }]
 }
@@ -123,7 +127,8 @@ export function loopbackBinds({ members, events }: History, symptoms: readonly P
     if (address === undefined || !LOOPBACK.test(address)) return []
     const addresses = [...dialedAddresses, ...members.flatMap(({ electionAddress }) => electionAddress ?? [])]
     const isNamed = NAMED_LOOPBACK.test(address)
-    if (!isNamed && addresses.every((other) => LOOPBACK.test(other))) return []
+    const mayBeSingleHost = !isNamed && addresses.every((other) => LOOPBACK.test(other))
+    if (mayBeSingleHost) return []
 
     const hasSymptom = symptoms.some((symptom) => isOngoingSymptomOf(member, symptom))
     const shown = member.events.findLast(({ kind }) => kind === 'listening')

@@ -75,6 +75,7 @@ class InputSearch {
     } else if (stats?.isFile()) {
       this.#addFile(path, { isArgument: true })
     } else {
+      // Standard input or a pipe can be read only once, so it is taken for a log without being inspected.
       this.#add(this.inputs.logs, path)
       this.inputs.named.add(path)
     }
@@ -138,6 +139,7 @@ function isSearchable(entry: Dirent, path: string): boolean {
   return entry.isDirectory() && !SKIPPED_DIRECTORY.test(entry.name) && !VIRTUAL_DIRECTORY.test(canonical(path))
 }
 
+/** Files and likely directories (0) come before the other directories (1). */
 function searchOrder(entry: Dirent): number {
   return entry.isDirectory() && !LIKELY_DIRECTORY.test(entry.name) ? 1 : 0
 }
@@ -151,6 +153,7 @@ function withLikeliestLogs(inputs: Inputs, paths: ReadonlySet<string>): Inputs {
     .sort((a, b) => a.rank - b.rank)
   const count = Math.min(MAX_LOGS, rankedFiles.filter(({ rank }) => rank < RANK.unlikely).length)
   const keptFiles = new Set(rankedFiles.slice(0, count).map(({ file }) => file))
+  // There are more than MAX_LOGS files, so at least one is skipped.
   const firstSkipped = rankedFiles[count]!
   const skipsLogs = firstSkipped.rank < RANK.unlikely
   const description = skipsLogs ? 'possible logs' : 'text files that do not look like logs'

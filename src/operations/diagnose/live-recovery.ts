@@ -6,21 +6,38 @@ import { areServing, type Ids, type LiveState, mayBe } from './present.ts'
 import { asSecondInstance, atTime, isSecondInstance, lastOfEachMember, lastTime, type Problem } from './problem.ts'
 import { QUIET_MS, RETRY_MS, rhythmOf } from './recency.ts'
 
-const WAIT_FOR_PEERS = /peer-un|no-leader/
-const DEAD_THREAD = /out-of-memory|fatal-error/
-const REFUSED_CLIENT = /connection-limit|client-ahead/
-const ENDS_WITH_PROCESS = /unknown-|log-flood|tls|sasl/
+const WAIT_FOR_PEERS = new Set(['diagnose.no-leader', 'diagnose.peer-unreachable', 'diagnose.peer-unresolved'])
+const DEAD_THREAD = new Set(['diagnose.fatal-error', 'diagnose.out-of-memory'])
+const REFUSED_CLIENT = new Set(['diagnose.client-ahead', 'diagnose.connection-limit'])
+const ENDS_WITH_PROCESS = new Set([
+  'diagnose.log-flood',
+  'diagnose.sasl',
+  'diagnose.tls',
+  'diagnose.unknown-error',
+  'diagnose.unknown-warning',
+  'log.unknown-type',
+])
 
 /** The default maxSessionTimeout, and the time to start serving. */
 const EXPIRY_DELAY_MS = 60_000
 /** Faults that count as resolved once the affected members are serving. */
-const OUTAGE = /peer-un|no-leader|election-loop|isolated|sync-timeout|leader-epoch-behind|other-id/
+const OUTAGE = new Set([
+  'data.other-id',
+  'diagnose.election-loop',
+  'diagnose.isolated',
+  'diagnose.leader-epoch-behind',
+  'diagnose.no-leader',
+  'diagnose.peer-unreachable',
+  'diagnose.peer-unresolved',
+  'diagnose.sync-timeout',
+])
 
 /** Whether the hosts of all these members were examined, and do not show the fault. */
 function isRuledOut({ code, shown }: Problem, present: LiveState, ids: Ids): boolean {
   const members = present.members.filter((member) => mayBe(member, ids, present))
   // The free space says nothing about a quota.
   const isVisible = members.length > 0 && !shown.text.includes('quota exceeded')
+  // `obstacles` is undefined for a host that was not examined, which rules nothing out.
   return isVisible && members.every(({ obstacles }) => obstacles?.includes(code) === false)
 }
 
@@ -29,24 +46,25 @@ function endsWithService(problem: Problem, present: LiveState, ids: Ids): boolea
   const { code, events, stopsStart, variant } = problem
   // Members whose election port is blocked keep serving until the next election.
   if (variant === 'blocked') return false
-  if (stopsStart || events[0]!.kind === 'exited' || OUTAGE.test(code)) return true
+  if (stopsStart || events[0]!.kind === 'exited' || OUTAGE.has(code)) return true
   if (code === 'data.not-writable') return isRuledOut(problem, present, ids)
   // A new role replaces the threads that died.
-  if (DEAD_THREAD.test(code)) return lastOfEachMember(events).every(hasRejoined)
+  if (DEAD_THREAD.has(code)) return lastOfEachMember(events).every(hasRejoined)
   // The server needed a file descriptor to answer.
   return code === 'diagnose.open-files'
 }
 
 /**
- * Refusals end when no client tries again, an error with the process that logged it, and a flood of routine warnings when
- * no member is missing.
+ * Whether a fault that is logged on every occurrence has stopped. Refusals have stopped if no client has tried again.
+ * An error has stopped if its process was restarted, and a flood of warnings also if every member serves. This can be
+ * decided only if the logs reach up to the health check, and the fault is not periodic.
  */
 function hasCeased({ code, recurs, events, shown }: Problem, present: LiveState, ids: Ids): boolean {
   if (!recurs || !present.endsLogs || rhythmOf(events)) return false
-  if (REFUSED_CLIENT.test(code)) return Date.parse(present.at) - lastTime(events) > RETRY_MS
+  if (REFUSED_CLIENT.has(code)) return Date.parse(present.at) - lastTime(events) > RETRY_MS
   if (!areServing(present, ids)) return false
   if (shown.kind === 'session-expired') return followsOutage(events.at(-1)!)
-  if (!ENDS_WITH_PROCESS.test(code)) return false
+  if (!ENDS_WITH_PROCESS.has(code)) return false
   if (shown.kind === 'flood' && present.members.every(({ condition }) => condition === 'serving')) return true
   return recoveryOfAll(events, restartAfter) !== undefined
 }
@@ -69,8 +87,8 @@ export function withLiveRecovery(problem: Problem, present: LiveState | undefine
 
   // The logs are collected after the check, so they can show a later crash. Much later times are in another zone.
   const afterCheckMs = lastTime(events) - Date.parse(present.at)
-  const isLater = present.endsLogs && !OUTAGE.test(code) && afterCheckMs > 0 && afterCheckMs < QUIET_MS
-  if (isLater) return problem
+  const wasLoggedAfterCheck = present.endsLogs && !OUTAGE.has(code) && afterCheckMs > 0 && afterCheckMs < QUIET_MS
+  if (wasLoggedAfterCheck) return problem
 
   const when = atTime(Date.parse(present.at))
   if (code === 'data.disk-full' && isRuledOut(problem, present, concerned)) {
@@ -86,6 +104,6 @@ export function withLiveRecovery(problem: Problem, present: LiveState | undefine
 function severityOnceServing({ code, severity, events }: Problem): Problem['severity'] {
   // With INFO lines, the waits of an ordinary start or restart would not have been reported at all.
   const isOrdinary =
-    WAIT_FOR_PEERS.test(code) && (severity !== 'error' || events.every(({ member }) => member.states.length === 0))
+    WAIT_FOR_PEERS.has(code) && (severity !== 'error' || events.every(({ member }) => member.states.length === 0))
   return isOrdinary || severity === 'info' ? 'info' : 'warning'
 }

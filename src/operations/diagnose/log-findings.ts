@@ -37,13 +37,15 @@ export function logFindings(
   periods: readonly LeaderlessPeriod[],
   present: LiveState | undefined,
 ): readonly LogFinding[] {
-  const faults = ownFaults(history).map((fault) => reopenIfPresent(withLiveRecovery(fault, present), history, present))
-  const lists = unsharedPeers(history)
-  const symptoms = quorumSymptoms(history, periods, lists, present)
+  const faults = ownFaults(history).map((fault) =>
+    reopenIfRecurring(withLiveRecovery(fault, present), history, present),
+  )
+  const listConflicts = unsharedPeers(history)
+  const symptoms = quorumSymptoms(history, periods, listConflicts, present)
   const recognizedProblems = [
     ...faults,
     ...duplicateIds(history),
-    ...lists,
+    ...listConflicts,
     ...unlistedPeers(history),
     ...loopbackBinds(history, symptoms),
     ...symptoms,
@@ -61,24 +63,27 @@ export function logFindings(
 function ownFaults(history: History): readonly Problem[] {
   const failures = startFailures(history)
   // The loader can log a fault as a warning before the start fails on it.
-  const faults = runtimeFaults(history).filter(({ code, events }) => {
-    const failedRuns = failures.flatMap((failure) =>
-      failure.code === code ? failure.events.map(({ run }) => run) : [],
-    )
-    return !events.every(({ run }) => failedRuns.includes(run))
-  })
+  const faults = runtimeFaults(history).filter((fault) => !repeatsStartFailure(fault, failures))
   return [...failures, ...faults, ...exits(history)]
 }
 
-/** The signs that members are missing from the quorum, except those that the differing server `lists` explain. */
+/** Whether every process that logged the fault then failed to start with the same code. */
+function repeatsStartFailure({ code, events }: Problem, failures: readonly Problem[]): boolean {
+  const failedRuns = failures
+    .filter((failure) => failure.code === code)
+    .flatMap((failure) => failure.events.map(({ run }) => run))
+  return events.every(({ run }) => failedRuns.includes(run))
+}
+
+/** The signs that members are missing from the quorum, except those that the differing server lists explain. */
 function quorumSymptoms(
   history: History,
   periods: readonly LeaderlessPeriod[],
-  lists: readonly Problem[],
+  listConflicts: readonly Problem[],
   present: LiveState | undefined,
 ): readonly Problem[] {
   const isolations = isolatedMembers(history)
-  const explainedEvents = new Set([...lists, ...isolations].flatMap(({ events }) => events))
+  const explainedEvents = new Set([...listConflicts, ...isolations].flatMap(({ events }) => events))
   const loops = withBlockedQuorumPorts(history, electionLoops(history))
   const absentPeers = missingPeers(history, periods, explainedEvents)
   const isReported = (peer: number | undefined): boolean =>
@@ -89,10 +94,14 @@ function quorumSymptoms(
   const isMember = (peer: number | undefined): boolean =>
     present === undefined || present.members.length < 2 || present.members.some(({ id }) => id === peer || id === null)
 
+  // An ongoing election loop already reports the failed joins of which it consists.
+  const hasOngoingLoop = loops.some(({ recovery }) => recovery === undefined)
+  const joinFailures = hasOngoingLoop ? [] : failedJoins(history)
+
   return [
     ...isolations,
     ...loops,
-    ...(loops.some(({ recovery }) => recovery === undefined) ? [] : failedJoins(history)),
+    ...joinFailures,
     ...absentPeers,
     ...departedMembers(history).filter(({ peer }) => !isReported(peer) && isMember(peer)),
     ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explainedEvents.has(event))),
@@ -110,7 +119,7 @@ function isUnderWay(problem: Problem, history: History, present: LiveState | und
 }
 
 /** A recovery does not end a periodic fault. A stall is logged only when it ends, so a member may be stalled again. */
-function reopenIfPresent(fault: Problem, history: History, present: LiveState | undefined): Problem {
+function reopenIfRecurring(fault: Problem, history: History, present: LiveState | undefined): Problem {
   if (!fault.recurs) return fault
   const isStalled =
     present !== undefined &&

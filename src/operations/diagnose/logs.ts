@@ -109,6 +109,7 @@ async function scanLogs(
   const scanned: ScannedLog[] = []
   const findings: DiagnosisFinding[] = []
   let bytesRead = 0
+  // A read error, as in a truncated archive, counts as the end of the file, so that the lines before it are kept.
   const readUntilDamage = async (file: string, source: ByteSource, into: Uint8Array): Promise<number> => {
     try {
       const count = await source.read(into)
@@ -117,7 +118,8 @@ async function scanLogs(
       return count
     } catch (error) {
       if (!isKind(error, 'input')) throw error
-      if (findings.at(-1)?.file !== file) {
+      const isAlreadyReported = findings.at(-1)?.file === file
+      if (!isAlreadyReported) {
         findings.push(incomplete('info', `the log was read only in part: ${error.message}`, file))
       }
       return 0
@@ -130,6 +132,7 @@ async function scanLogs(
       const source = await openSource(file, signal)
       const read = (into: Uint8Array): Promise<number> => readUntilDamage(file, source, into)
       const origin = origins.get(file)
+      // Syslog timestamps have no year.
       const year = origin?.year ?? (statOf(file)?.mtime ?? new Date()).getUTCFullYear()
       const zone = timeZone?.zone ?? hostZoneOf(origin)
       const clockOffsetMs = origin?.clockOffsetMs ?? 0
@@ -188,7 +191,12 @@ function assignCollectedIds(
   events: readonly LogEvent[],
   origins: ReadonlyMap<string, LogOrigin>,
 ): void {
-  for (const { run } of events) if (!run.isClient) run.id = origins.get(run.stream.file)?.id ?? run.id
+  for (const { run } of events) {
+    if (run.isClient) continue
+    const collectedId = origins.get(run.stream.file)?.id
+    run.id = collectedId ?? run.id
+  }
+
   for (const { file, facts } of streams) {
     const id = origins.get(file)?.id
     if (id === undefined) continue

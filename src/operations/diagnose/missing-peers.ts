@@ -39,25 +39,25 @@ export function missingPeers(
   const leaderless = periods.find(lastsUntilLogEnd)
   const isLeaderless = leaderless !== undefined && history.end - leaderless.from >= SHUTDOWN_MS
 
-  // Errors that name no peer are dropped if the failed lookups name theirs.
+  // Errors that name no peer are dropped if the failed lookups name theirs: groupBy skips an undefined key.
   const unnamedKey = hasPeerIds ? undefined : 'unnamed'
   const byPeer = groupBy(peerErrors, ({ peer }) => peer ?? unnamedKey)
   return [...byPeer.values()].flatMap((errors): Problem[] => {
-    const peerActivity = lastSeen(history, errors[0]!)
+    const peerActivity = activityOfPeer(history, errors[0]!)
     const currentErrors = [...groupBy(errors, ({ member }) => member).values()]
       .filter((memberErrors) => !isOutdated(memberErrors.at(-1)!))
       .flat()
-    const unresolvedErrors = currentErrors
-      .filter((event) => !peerActivity.isAfter(event))
+    const openErrors = currentErrors
+      .filter((event) => !peerActivity.hasReturnedAfter(event))
       .sort((a, b) => a.order - b.order)
-    if (unresolvedErrors.length === 0) {
+    if (openErrors.length === 0) {
       const pastErrors = errors.filter((event) => outages.has(event))
       return incidentsOf(pastErrors, servingAfter).map((events) => returnedPeer(absenceOf(events, history)))
     }
 
-    const absence = absenceOf(unresolvedErrors, history)
+    const absence = absenceOf(openErrors, history)
     if (isLeaderless) return [peerProblem(absence, 'error')]
-    const isRecent = peerActivity.wasUp && history.end - unresolvedErrors[0]!.time < RESTART_MS
+    const isRecent = peerActivity.wasUp && history.end - openErrors[0]!.time < RESTART_MS
     const caveat = caveatFor(absence, isRecent)
     return [peerProblem(absence, caveat === undefined ? 'warning' : 'info', caveat)]
   })
@@ -91,7 +91,7 @@ function peerProblem({ events, shown, isBlocked }: Absence, severity: Problem['s
   return { code: code!, severity, message, events, shown, peer, ...(isBlocked && BLOCKED) }
 }
 
-/** Returns a caveat for the message if the unresolved errors do not prove that the peer is still missing. */
+/** Returns a caveat for the message if the open errors do not prove that the peer is still missing. */
 function caveatFor({ events, shown, isBlocked }: Absence, isRecent: boolean): string | undefined {
   if (isBlocked && isStillWaiting(shown)) return undefined
   if (isRecent) return ' when the logs end; that is normal if it was just stopped'
@@ -103,7 +103,9 @@ function caveatFor({ events, shown, isBlocked }: Absence, isRecent: boolean): st
 
 /** Whether the member that made a failed attempt still waits for that peer. Its attempts back off to one a minute. */
 function isStillWaiting({ kind, member, peer, until }: MemberEvent): boolean {
-  const hasAnswer = member.states.at(-1)?.kind !== 'looking' || member.votes.get(peer!)! >= until - ELECTION_MS
+  const lastVoteTime = member.votes.get(peer!)
+  const hasRecentVote = lastVoteTime !== undefined && lastVoteTime >= until - ELECTION_MS
+  const hasAnswer = member.states.at(-1)?.kind !== 'looking' || hasRecentVote
   if (kind === 'peer-unreachable' && hasAnswer) return false
   const isRecent = member.lastTime - until <= MAX_SILENCE_MS
   if (!isRecent) return false
@@ -122,11 +124,15 @@ function isOutdated(last: MemberEvent): boolean {
   return laterStates.includes('looking') && laterStates.lastIndexOf('serving') > laterStates.indexOf('looking')
 }
 
+interface PeerActivity {
+  /** Whether the peer was running at any time in the logs. */
+  readonly wasUp: boolean
+  /** Whether the peer was back after this failed attempt to reach it. */
+  hasReturnedAfter(event: MemberEvent): boolean
+}
+
 /** The evidence that a peer was running is its votes in any log, and its own elections. */
-function lastSeen(
-  { members }: History,
-  { peer }: MemberEvent,
-): { wasUp: boolean; isAfter(event: MemberEvent): boolean } {
+function activityOfPeer({ members }: History, { peer }: MemberEvent): PeerActivity {
   const peerMember = members.find(({ id }) => id === peer)
   const votes = members.flatMap((member) => (member === peerMember ? [] : (member.votes.get(peer!) ?? [])))
   const lastService = peerMember?.states.findLast(({ kind }) => kind === 'serving')
@@ -134,11 +140,12 @@ function lastSeen(
   return {
     wasUp: votes.length > 0 || lastService !== undefined,
     // A connection attempt that began before the peer was up can fail after its vote has arrived.
-    isAfter: (event) => {
+    hasReturnedAfter: (event) => {
       // The peer may be running for the others, and out of reach for this member.
       const servedAfterLogEnd = lastService !== undefined && lastService.time > event.member.lastTime
       if (isStillWaiting(event) && !servedAfterLogEnd) return false
       if (peer === undefined) return statesAfter(event).some(({ kind }) => kind === 'serving')
+      // Without timestamps, only the order of the lines within one log can show the return.
       if (Number.isNaN(event.until)) return event.run.stream.returnedPeers.has(peer)
       if (lastSeenAt >= event.until) return true
       const isStillServing = lastService !== undefined && lastService === peerMember!.states.at(-1)

@@ -6,7 +6,9 @@ import { ELECTION_MS, JOINING_MS, type Wait, waitsOf, wasRunning } from './waits
 
 /** A peer that began to serve this long before the end of an election did not need that election. */
 const HEAD_START_MS = JOINING_MS / 2
+/** Only a member's latest waits for a leader are examined, which bounds the work on a long log. */
 const MAX_WAITS = 100
+/** How far back to search for the errors of an election whose beginning was not logged. */
 const UNLOGGED_MS = 15 * 60_000
 
 interface Isolation {
@@ -36,6 +38,11 @@ function lastIsolation(member: Member, members: readonly Member[]): Isolation | 
     .findLast((isolation) => isolation !== undefined)
 }
 
+/**
+ * A long election alone does not show isolation, because the peers may have been down. It counts if other logs show
+ * that a quorum served meanwhile, or that an unreachable peer was running. Without other logs, it counts if the
+ * attempts to reach every peer still get no answer at all.
+ */
 function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Isolation | undefined {
   const { rounds, end } = wait
   const start = rounds.at(-1)!
@@ -47,14 +54,15 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
 
   // The time after the election is spent syncing with the leader.
   const electedAt = next?.time ?? end?.time ?? member.lastTime
+  // A member that has just started and then joined was slow, but not cut off from a quorum.
   const isCompletedStart = end !== undefined && wait.hasServed === false
   const missedQuorum =
     othersServed(member, start, electedAt, others) && electedAt - start.time >= JOINING_MS && !isCompletedStart
   const missedRunningPeer = missesAll && peerErrors.some((error) => wasPeerRunning(error, others))
   const isWitnessed = missedQuorum || missedRunningPeer
   const hasNoAnswer = missesAll && peerErrors.every(({ advice }) => advice?.variant === 'no-answer')
-  const isSilent = hasNoAnswer && others.length === 0 && end === undefined
-  return isWitnessed || isSilent ? { member, wait, peerErrors, stalls, isWitnessed } : undefined
+  const isUnansweredInOnlyLog = hasNoAnswer && others.length === 0 && end === undefined
+  return isWitnessed || isUnansweredInOnlyLog ? { member, wait, peerErrors, stalls, isWitnessed } : undefined
 }
 
 /** Whether the last election of a wait took long, and either succeeded or shows no progress. `next` is the state after it. */
@@ -91,10 +99,10 @@ function failuresDuring(member: Member, { rounds, end }: Wait, others: readonly 
 
   // Failed name resolution is the cause, unless it affects only one peer that is gone.
   const lookupErrors = persistentErrors('peer-unresolved')
-  const isUnresolved =
+  const isDnsFailure =
     persistentErrors('peer-unreachable').length === 0 &&
     lookupErrors.some((error) => error.peer !== lookupErrors[0]!.peer || wasPeerRunning(error, others))
-  const reason = isUnresolved ? 'peer-unresolved' : 'peer-unreachable'
+  const reason = isDnsFailure ? 'peer-unresolved' : 'peer-unreachable'
 
   const peerErrors = electionEvents.filter(({ kind, peer }) => kind === reason && peer !== undefined)
   const stalls = electionEvents.filter(({ kind }) => kind === 'election-stalled')
@@ -105,11 +113,11 @@ function failuresDuring(member: Member, { rounds, end }: Wait, others: readonly 
 
 /** Whether another member was serving during the election that began with `start` and lasted until `electedAt`. */
 function othersServed(member: Member, start: MemberEvent, electedAt: number, others: readonly Member[]): boolean {
-  const terms = others.flatMap(({ states }) =>
+  const earlierLeaderships = others.flatMap(({ states }) =>
     states.filter(({ kind, time }) => kind === 'leading' && time < start.time),
   )
   const role = member.states.findLast(({ kind, time }) => time <= start.time && !/looking|serving/.test(kind))
-  const wasLastLeader = role?.kind === 'leading' && terms.every(({ time }) => time <= role.time)
+  const wasLastLeader = role?.kind === 'leading' && earlierLeaderships.every(({ time }) => time <= role.time)
   return others.some(({ states }) => {
     const state = states.findLast(({ time }) => time <= electedAt - HEAD_START_MS)
     if (state?.kind !== 'serving') return false
@@ -123,14 +131,14 @@ function othersServed(member: Member, start: MemberEvent, electedAt: number, oth
 
 function isolationProblem({ member, wait: { rounds, end }, peerErrors, stalls, isWitnessed }: Isolation): Problem {
   const start = rounds.at(-1)!
-  const isUnresolved = peerErrors[0]?.kind === 'peer-unresolved'
-  const failure = isUnresolved ? unresolvedText(peerErrors) : unreachableText(peerErrors)
+  const isDnsFailure = peerErrors[0]?.kind === 'peer-unresolved'
+  const failure = isDnsFailure ? unresolvedText(peerErrors) : unreachableText(peerErrors)
   const span = secondsText((end?.time ?? member.lastTime) - start.time)
   const circumstances = isWitnessed
     ? ', while other members were running'
     : '; its network failed, or the hosts of all peers are down'
   return {
-    code: isUnresolved ? 'diagnose.peer-unresolved' : 'diagnose.isolated',
+    code: isDnsFailure ? 'diagnose.peer-unresolved' : 'diagnose.isolated',
     severity: end === undefined ? 'error' : 'warning',
     message: `${member.name} ${failure} and was out of the quorum for ${span}${circumstances}`,
     events: [start, ...peerErrors, ...stalls].sort((a, b) => a.order - b.order),

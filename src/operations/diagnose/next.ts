@@ -7,18 +7,27 @@ import { type Draft, explanationOf, type Inquiry } from './draft.ts'
 import { isDataFault, type Problem } from './problem.ts'
 import { commandOn, type Evidence, isPod, PURGE_FLAGS } from './recovery/evidence.ts'
 
-const HANDSHAKE_FAULT = /tls|sasl|protocol/
+const HANDSHAKE_FAULT = new Set(['client.sasl', 'client.tls', 'client.wrong-protocol'])
 /** The middle of "host/10.0.0.1:2181", as Java prints an address. */
 const RESOLVED_ADDRESS = /\/.*(?=:\d+$)/
 const CONNECT_STRING = /^[\w.,:-]+:\d+$/
-const CONFIG_FAULT = /data\.config|duplicate-id|bind-failed|loopback-bind/
+const CONFIG_FAULT = new Set(['data.config', 'diagnose.bind-failed', 'diagnose.duplicate-id', 'diagnose.loopback-bind'])
 /** No command shows more about these faults. */
-const ONLY_IN_LOGS = /unknown-|log-flood|thread-limit|foreign|client-on|client-mismatch/
+const ONLY_IN_LOGS = new Set([
+  'diagnose.client-mismatch',
+  'diagnose.client-on-election-port',
+  'diagnose.foreign-protocol',
+  'diagnose.log-flood',
+  'diagnose.thread-limit',
+  'diagnose.unknown-error',
+  'diagnose.unknown-warning',
+  'log.unknown-type',
+])
 
 /** Suggests a command that checks the server address from the client's host. */
 export function clientInquiry({ code, shown: { subject, clientFault, member } }: Problem): Inquiry | undefined {
   const connect = subject?.replace(RESOLVED_ADDRESS, '') ?? ''
-  const isAboutAddress = clientFault !== undefined && !HANDSHAKE_FAULT.test(code)
+  const isAboutAddress = clientFault !== undefined && !HANDSHAKE_FAULT.has(code)
   if (isAboutAddress && CONNECT_STRING.test(connect)) {
     return { command: 'health check', args: `--connect ${connect}`, host: member }
   }
@@ -34,8 +43,9 @@ export function serverInquiry(problem: Problem): Inquiry {
 
 function canBeExamined({ code, shown }: Problem): boolean {
   // Checking the files does not help with a fault of the JVM or its start script.
-  const isJvmFault = shown.advice !== undefined && /start-failed|out-of-memory/.test(code)
-  return !isJvmFault && !ONLY_IN_LOGS.test(code)
+  const isJvmFault =
+    shown.advice !== undefined && (code === 'diagnose.start-failed' || code === 'diagnose.out-of-memory')
+  return !isJvmFault && !ONLY_IN_LOGS.has(code)
 }
 
 /** A relative path works only in the server's working directory. */
@@ -46,7 +56,7 @@ const releaseFlag = ({ version }: Member): string =>
 
 function fileInquiry({ code }: Problem, host: Member): Inquiry | undefined {
   const config = absoluteConfig(host)
-  if (CONFIG_FAULT.test(code) && config !== undefined) {
+  if (CONFIG_FAULT.has(code) && config !== undefined) {
     return { command: 'config lint', args: `${quoted(config)} --check-files${releaseFlag(host)}`, host }
   }
   if (code === 'data.config') return undefined
@@ -74,6 +84,7 @@ function ensembleInquiry({ code, recovery, variant }: Problem, host: Member): In
   if (code === 'diagnose.peer-unresolved') {
     return { command: 'config lint', args: `${quoted(config)} --resolve${releaseFlag(host)}`, host }
   }
+  // These commands show only a current fault, and a peer that has left is no fault of the network.
   const liveCommand = recovery === undefined && variant !== 'left' ? LIVE_COMMANDS[code] : undefined
   return { command: liveCommand ?? 'health check', args: `--config ${quoted(config)}`, host }
 }
@@ -122,15 +133,20 @@ function withLocalRemedy(finding: Draft, evidence: Evidence): Draft {
   return { ...finding, remedy: localRemedy.replaceAll('""', '"') }
 }
 
+/** Replaces a command for the member's host by one that works from this machine, where that is possible. */
 function localInquiry(inquiry: Inquiry, code: string, evidence: Evidence): Inquiry {
   const { collected, hosts, bundleFlags, present } = evidence
   const { command, host } = inquiry
+  // The health check has just run, so repeating it would show nothing new.
   if (command === 'health check' && present !== undefined) return explanationOf(code)
   const readsFiles = command === 'data doctor' || command === 'snapshot du'
   if (bundleFlags !== undefined && !readsFiles) {
+    // Lint reads the configurations through the inventory. The other commands connect as this run did.
     const liveFlags = command === 'config lint' ? undefined : collected?.flags
     return { command, args: liveFlags || bundleFlags }
   }
   if (command === 'data doctor' && isPod(host!.id, evidence)) return { command: 'help', args: 'repair-a-pod' }
-  return hosts.some(({ id, container }) => id === host!.id && container) ? explanationOf(code) : inquiry
+  // The paths in the log of a container do not exist on its host.
+  const isContainer = hosts.some(({ id, container }) => id === host!.id && container)
+  return isContainer ? explanationOf(code) : inquiry
 }

@@ -7,8 +7,8 @@ import type { LogFinding } from './log-findings.ts'
 import { conditionsOf, type LiveState, unavailableMembers } from './present.ts'
 import type { Problem } from './problem.ts'
 
-const WRONG_ID = /duplicate-id|other-id/
-const EFFECTS_OF_WRONG_ID = /bind-failed|other-id/
+const WRONG_ID = new Set(['data.other-id', 'diagnose.duplicate-id'])
+const EFFECTS_OF_WRONG_ID = new Set(['data.other-id', 'diagnose.bind-failed'])
 
 /** Other lint errors, such as disabled ACL checks, are only risks. */
 const FATAL_LINT: ReadonlySet<string> = new Set([
@@ -22,16 +22,22 @@ const FATAL_LINT: ReadonlySet<string> = new Set([
 /** These codes report that a member is unavailable, but not why. */
 const ABSENCES: ReadonlySet<string> = new Set(['diagnose.not-running', 'diagnose.host-dark', 'diagnose.client-port'])
 /** The health check codes for a stall, which explains slow and missing responses. */
-const STALL = /^health\.(?:fsync-|jvm-pause)/
+const STALL = new Set(['health.fsync-mean', 'health.fsync-slow', 'health.jvm-pause'])
 
 /** Findings are sorted by their tier, in this order. */
 const TIERS = [
+  // A member has data only in memory.
   'do not stop',
   'duplicate id',
+  // A current error that may explain why a member is unavailable.
   'cause',
+  // A member is unavailable, for no stated reason.
   'absence',
+  // What the other members log about that.
   'symptom',
+  // A current error of a client, or of a member that still serves.
   'other fault',
+  // A logged stall or connection limit that explains what the health check found.
   'reason for the health check',
   'outage in the health check',
   'logged warning',
@@ -47,12 +53,21 @@ interface Entry {
   readonly memberIds: readonly (number | null)[]
 }
 
-const SYMPTOM =
-  /^diagnose\.(?:peer-un|no-leader|sync-timeout|election-loop|isolated|session-expiry|log-flood|server-lists)/
+const SYMPTOM = new Set([
+  'diagnose.election-loop',
+  'diagnose.isolated',
+  'diagnose.log-flood',
+  'diagnose.no-leader',
+  'diagnose.peer-unreachable',
+  'diagnose.peer-unresolved',
+  'diagnose.server-lists-differ',
+  'diagnose.session-expiry',
+  'diagnose.sync-timeout',
+])
 
-/** Whether members log this when another member is absent, for whatever reason. Their own name is no such symptom. */
+/** Whether members log this when another member is absent. A failed lookup of a member's own name is its own fault. */
 export function isSymptom({ code, variant }: Pick<Problem, 'code' | 'variant'>): boolean {
-  return SYMPTOM.test(code) && variant !== 'own-name'
+  return SYMPTOM.has(code) && variant !== 'own-name'
 }
 
 /** Configuration advice and notes about the input never explain an outage. */
@@ -141,7 +156,7 @@ function healthTier({ severity }: Draft, memberIds: Entry['memberIds'], context:
 /** The tier of a finding about a member's host or files. */
 function hostTier(finding: Draft, memberIds: Entry['memberIds'], context: Context): Entry['tier'] {
   const { code, severity, source } = finding
-  if (severity === 'error' && WRONG_ID.test(code)) return 'duplicate id'
+  if (severity === 'error' && WRONG_ID.has(code)) return 'duplicate id'
   if (code === 'diagnose.client-port' && context.loadBehind(finding)) return 'outage in the health check'
   if (severity !== 'error') return source === 'host' ? 'outage in the health check' : 'other warning'
   if (ABSENCES.has(code)) return 'absence'
@@ -152,7 +167,7 @@ function rankInTier({ tier, finding, memberIds }: Entry, context: Context): numb
   if (tier === 'advice') return SEVERITIES.indexOf(finding.severity)
   if (tier !== 'outage in the health check') return 0
   // A stall, and then any fault of an unavailable member, explains the state of the quorum.
-  if (STALL.test(finding.code) && mayExplain(memberIds, context)) return OUTAGE_RANK.stall
+  if (STALL.has(finding.code) && mayExplain(memberIds, context)) return OUTAGE_RANK.stall
   const isAboutMember = finding.code === 'health.no-session' || memberIds.some((id) => context.unavailable.includes(id))
   return isAboutMember ? OUTAGE_RANK.member : OUTAGE_RANK.quorum
 }
@@ -172,32 +187,39 @@ function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
   })
 }
 
-/** A fault in the files takes effect at the next start, so it does not close the port of a running server. */
+/** Whether an entry can explain an absence or an outage. */
 function canAffect({ tier, finding: cause }: Entry, { code }: Draft): boolean {
   // The effects of a stall or a limit are decided by `explains`.
   if (tier === 'do not stop' || tier === 'reason for the health check') return false
+  // A closed client port can be reported twice: from the host (diagnose.client-port) and by the health check
+  // (health.client-port). The first explains the second, which explains no other kind of outage.
   if (!code.endsWith('.client-port')) return cause.code !== 'health.client-port'
   if (cause.code === 'diagnose.client-port') return code !== cause.code
+  // A fault in the files takes effect at the next start, so it does not close the port of a running server.
   return tier === 'duplicate id' || (tier === 'cause' && cause.source === 'log')
 }
 
 /** Links a member's absence, and the other members' log messages about it, to a current cause. */
-function linkToCause({ finding, tier, memberIds }: Entry, earlierEntries: readonly Entry[]): Draft {
+function linkToCause(entry: Entry, earlierEntries: readonly Entry[]): Draft {
+  const { finding, tier } = entry
   const wrongId = earlierEntries.find((candidate) => candidate.tier === 'duplicate id')?.finding.code
-  if (wrongId !== undefined && tier === 'cause' && EFFECTS_OF_WRONG_ID.test(finding.code)) {
+  if (wrongId !== undefined && tier === 'cause' && EFFECTS_OF_WRONG_ID.has(finding.code)) {
     return { ...finding, consequenceOf: wrongId }
   }
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
-  const cause = earlierEntries.find((candidate) => {
-    if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false
-    if (candidate.tier === 'do not stop') return false
-    const isSameMember = candidate.memberIds.some((id) => memberIds.includes(id))
-    if (tier === 'absence') return isSameMember && canAffect(candidate, finding)
-    // Causes found in the logs are already linked, and a closed client port does not affect the quorum.
-    if (candidate.finding.source !== 'host' || candidate.finding.code === 'diagnose.client-port') return false
-    return finding.code === 'diagnose.no-leader' || (isSameMember && isSymptom(finding))
-  })
+  const cause = earlierEntries.find((candidate) => isRootCauseOf(candidate, entry))
   return cause === undefined ? finding : { ...finding, consequenceOf: cause.finding.code }
+}
+
+/** The root cause of an absence or a symptom is in an earlier tier, and is not itself a consequence. */
+function isRootCauseOf(candidate: Entry, { finding, tier, memberIds }: Entry): boolean {
+  if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false
+  if (candidate.tier === 'do not stop') return false
+  const isSameMember = candidate.memberIds.some((id) => memberIds.includes(id))
+  if (tier === 'absence') return isSameMember && canAffect(candidate, finding)
+  // Causes found in the logs are already linked, and a closed client port does not affect the quorum.
+  if (candidate.finding.source !== 'host' || candidate.finding.code === 'diagnose.client-port') return false
+  return finding.code === 'diagnose.no-leader' || (isSameMember && isSymptom(finding))
 }
 
 /** Links an outage in the health check to the first current finding about an unavailable member, or to `reason`. */

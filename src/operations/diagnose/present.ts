@@ -19,6 +19,7 @@ export interface ObservedState {
   readonly state: MemberState | undefined
   /** The member answered through its AdminServer, but not on its client port. */
   readonly isClientPortClosed?: boolean
+  /** The member serves clients outside the quorum of the ensemble. */
   readonly outsider?: true | undefined
   readonly emptyTree?: true | undefined
   /** Why the member did not respond: connection refused, name not resolvable from this machine, or relay failure. */
@@ -98,6 +99,7 @@ function conditionFromHost(
   return host.process === 'suspended' ? 'suspended' : undefined
 }
 
+/** Drops the internal fields. */
 export function resultOf({ at, hasQuorum, members }: LiveState): Present {
   return { at, hasQuorum, members: members.map(({ id, host, condition }) => ({ id, host, condition })) }
 }
@@ -119,6 +121,7 @@ export function withLoggedConditions(liveState: LiveState, logs: readonly LogFin
     if (!isAtLimit || isStopped || refusesConnections) return member
     return { ...member, condition: reportsServing ? 'serving' : 'unknown' }
   })
+  // A member that has just become unknown may be serving behind its limit, so a missing quorum is no longer certain.
   const limitHidesMember = members.some(
     (member, i) => member !== liveState.members[i] && member.condition === 'unknown',
   )
@@ -142,6 +145,7 @@ export function conditionsOf(present: Present | undefined, ids: Ids): readonly M
 export function canBeStalled(liveState: LiveState, ids: Ids): boolean {
   const { members, hasQuorum } = liveState
   const runningMembers = members.filter(({ isStopped }) => !isStopped)
+  // A stalled server still accepts connections. Without a quorum, even one that reports serving may be stalled.
   const stuckMembers = runningMembers
     .filter(({ refusesConnections }) => !refusesConnections)
     .filter(({ reportsServing }) => hasQuorum === false || !reportsServing)

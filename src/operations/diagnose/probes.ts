@@ -14,6 +14,7 @@ const MAY_BE_UNPARSABLE = /^(?:oversized|unlisted|unknown|sasl|client-mismatch)/
 
 /** Clients and members retry at least this often. */
 const SERIES_GAP_MS = 90_000
+/** This many attempts, over at least this time, come from a real client or member. */
 const RETRIES = { count: 3, ms: 2000 }
 /** A scanner also tries one protocol several times. */
 const RETRIES_IN_SCAN = { count: 10, ms: 5 * 60_000 }
@@ -23,9 +24,11 @@ const FREQUENT_PROBES = 10
 const MAX_CALLERS = 3
 const SENDER_ADDRESS = /message from \/?(\S+):\d+ /
 
+/** The advice variants for a handshake that failed before the caller had identified itself. */
 const REJECTED_GREETING = /^(?:plaintext-port|plaintext-peer|protocol|no-certificate|no-common-cipher|aborted)$/
 /** Other protocols cause these errors, but so do real clients and members. They count as probes only during a scan. */
 const UNPARSABLE = /Unreasonable length|Len error|Invalid server id|InitialMessageException|OutOfBounds|BufferUnderflow/
+/** The record names a leader or a session, so the other side was a real member or client. */
 const IDENTIFIED = /(?:following|observing) the leader|session 0x[1-9a-f]/
 
 /** Reclassifies probe events as foreign-protocol events. `isComplete` returns false for a log that is an excerpt. */
@@ -33,15 +36,12 @@ export function markProbes({ members }: History, isComplete: (member: Member) =>
   for (const member of members) {
     const knownProbes = member.events.filter(({ code }) => code === 'diagnose.foreign-protocol')
     const suspects = groupBy(member.events, (event) =>
-      isGreeting(event) || isUnparsable(event) ? `${event.code} ${event.advice?.variant}` : undefined,
+      isRejectedHandshake(event) || isUnparsable(event) ? `${event.code} ${event.advice?.variant}` : undefined,
     )
     for (const series of [...suspects.values()].flatMap((events) => seriesOf(events, SERIES_GAP_MS))) {
       const mayBeExcerpt = member.states.length === 0 && !isComplete(member)
       const isExcerpt = mayBeExcerpt && mayBeAtMost(member.lastTime - lastTime(series), EXCERPT_MS)
-      const isProbe = isDuringScan(series, knownProbes)
-        ? !keepsRetrying(series, RETRIES_IN_SCAN)
-        : series.every(isGreeting) && !isExcerpt && !keepsRetrying(series, RETRIES)
-      if (!isProbe) continue
+      if (!isProbe(series, knownProbes, isExcerpt)) continue
       for (const event of series) {
         Object.assign(event, { kind: 'foreign-protocol', code: 'diagnose.foreign-protocol', advice: undefined })
       }
@@ -49,7 +49,14 @@ export function markProbes({ members }: History, isComplete: (member: Member) =>
   }
 }
 
-function isGreeting({ advice, rule, kind, text }: MemberEvent): boolean {
+function isProbe(series: readonly MemberEvent[], knownProbes: readonly MemberEvent[], isExcerpt: boolean): boolean {
+  if (isDuringScan(series, knownProbes)) return !keepsRetrying(series, RETRIES_IN_SCAN)
+  // An excerpt ends too early to show whether the attempts continued.
+  if (isExcerpt) return false
+  return series.every(isRejectedHandshake) && !keepsRetrying(series, RETRIES)
+}
+
+function isRejectedHandshake({ advice, rule, kind, text }: MemberEvent): boolean {
   if (kind === 'sasl-failure') return text.includes('Learner not trying to authenticate')
   const isRejected = kind === 'tls-failure' || kind === 'client-mismatch'
   return isRejected && REJECTED_GREETING.test(advice?.variant ?? '') && rule.literal !== PLAINTEXT_CLIENT

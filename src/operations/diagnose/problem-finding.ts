@@ -21,6 +21,7 @@ const CATALOGUE: FindingCatalogue = {
 const AFTER_FULL_DISK =
   'The failed write may have left a torn record, after which a start drops the rest of that log. Check the files with zkops data doctor.'
 
+/** A server logs the same error for both, so each is an alternative to the other. */
 const SHORT_LOG = ['log.empty', 'log.header-short']
 
 export function findingOf(problem: Problem, cause: Problem | undefined, isRecurring: boolean): Draft {
@@ -28,7 +29,8 @@ export function findingOf(problem: Problem, cause: Problem | undefined, isRecurr
   const time = isoOrNull(events[0]!.time)
   const until = isoOrNull(lastTime(events))
   const alternatives = alternativesOf(problem)
-  const periodMs = isRecurring && severity !== 'info' && recovery === undefined ? rhythmOf(events)?.periodMs : undefined
+  const isStillRecurring = isRecurring && severity !== 'info' && recovery === undefined
+  const periodMs = isStillRecurring ? rhythmOf(events)?.periodMs : undefined
   const rhythm = periodMs ? `; it returns about every ${secondsText(periodMs)}, last at ${hoursAndMinutes(until!)}` : ''
   const outcome = recovery === undefined ? rhythm : `; recovered: ${recovery.text}`
   const variant = problem.variant ?? shown.advice?.variant
@@ -60,6 +62,7 @@ function remedyOf({ code, recovery, remedy, shown }: Problem): string {
   return remedy ?? shown.advice?.remedy ?? CATALOGUE[code]!.remedy
 }
 
+/** The codes of other faults that produce the same log message. */
 function alternativesOf({ code, shown }: Problem): readonly string[] {
   if (SHORT_LOG.includes(code)) return SHORT_LOG.filter((other) => other !== code)
   if (shown.advice?.variant === 'address-not-local') return ['data.other-id']

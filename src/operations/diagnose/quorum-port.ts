@@ -8,6 +8,7 @@ import { incidentsOf } from './recency.ts'
 import { mayBeAtMost } from './unknown-times.ts'
 import { JOINING_MS } from './waits.ts'
 
+/** A follower tries its leader several times. These words mark a late attempt, a timeout or the final failure. */
 const RETRIES_EXHAUSTED = /Failed connect|exceeded|tries=[3-9]|timed out/
 
 const MAX_ADDRESSES = 3
@@ -23,6 +24,7 @@ export function withBlockedQuorumPorts({ events }: History, loops: readonly Prob
     const loop = [...otherLoops].findLast((candidate) => overlapsFailures(candidate, failures))
     const problem = blockedQuorumPort(failures, loop)
     if (loop !== undefined) {
+      // A loop that continues after the port has opened has another cause, and is reported instead.
       const loopOutlastsFailures = problem.recovery !== undefined && loop.recovery === undefined
       if (loopOutlastsFailures) continue
       otherLoops.delete(loop)
@@ -70,12 +72,13 @@ function blockedQuorumPort(failures: readonly MemberEvent[], loop: Problem | und
   const advice = isRefused
     ? ', compare the server.N entries, and check in the log of the leader that it listens on this address'
     : ' in the firewall or network policy'
+  const loopClause = loop ? `; ${loop.message}` : ''
 
   return {
     code: 'diagnose.election-loop',
     variant: 'quorum-port',
     severity: recovery ? 'warning' : 'error',
-    message: `${namesOf(failures)} could not connect to the quorum port of the leader at ${listText(addresses)}${reason}${loop ? `; ${loop.message}` : ''}`,
+    message: `${namesOf(failures)} could not connect to the quorum port of the leader at ${listText(addresses)}${reason}${loopClause}`,
     remedy: `Votes arrive, so the election port is open. Allow the quorum port between all members${advice}.`,
     events: [...failures, ...(loop?.events ?? [])].sort((a, b) => a.order - b.order),
     shown,

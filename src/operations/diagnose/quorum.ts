@@ -14,7 +14,9 @@ import { ELECTION_MS, RESTART_MS, waitsOf } from './waits.ts'
 
 const SIGNS_OF_NO_LEADER = /quorum-lost|election-stalled|not-serving/
 
+/** More elections than this in one wait for a leader are a loop. */
 const FAILED_ROUNDS = 3
+/** This many elections, each within ROUND_GAP_MS of the last, are a loop even if the member served in between. */
 const FREQUENT_ROUNDS = 8
 const ROUND_GAP_MS = 60_000
 
@@ -78,6 +80,7 @@ export function snapshotTransfers(history: History, present: Present | undefined
   return members.flatMap(({ id, name, events }): Problem[] => {
     const shown = events.findLast(({ kind }) => kind === 'syncing')
     if (shown === undefined || statesAfter(shown).length > 0) return []
+    // A peer saw the member leave after the transfer began.
     if (departures.some(({ peer, time }) => peer === id && time > shown.time + ELECTION_MS)) return []
     const conditions = conditionsOf(present, [id]).filter((condition) => condition !== 'unknown')
     const isWaiting = conditions.includes('cut-off') || conditions.includes('no-leader')
@@ -94,22 +97,30 @@ export function snapshotTransfers(history: History, present: Present | undefined
 
 export function missingLeader({ members, end }: History, periods: readonly LeaderlessPeriod[]): readonly Problem[] {
   const isLeaderless = periods.some(lastsUntilLogEnd)
-  const events = members.flatMap((member) => {
-    if (member.states.length === 0) {
-      return member.events.filter(({ kind }) => SIGNS_OF_NO_LEADER.test(kind)).slice(-1)
-    }
-    const wait = waitsOf(member).at(-1)
-    if (wait === undefined || wait.end !== undefined || member.states.at(-1)!.kind !== 'looking') return []
-    const waitedMs = member.lastTime - wait.rounds[0]!.time
-    const leaderlessLimit = wait.hasServed ? SHUTDOWN_MS : 0
-    const limit = isLeaderless ? leaderlessLimit : RESTART_MS
-    // The log of a member that was stopped in the LOOKING state is no evidence for the time after that.
-    const isCurrent = mayBeAtMost(end - member.lastTime, MAX_SILENCE_MS)
-    return isCurrent && mayBeAtLeast(waitedMs, limit) ? [wait.rounds[0]!] : []
-  })
+  const events = members.flatMap((member) => signOfNoLeader(member, end, isLeaderless))
   if (events.length === 0) return []
   events.sort((a, b) => a.order - b.order)
   const waitedMs = events[0]!.member.lastTime - events[0]!.time
   const message = `${namesOf(events)} had no leader when the logs end${waitedMs > 0 ? `, after ${secondsText(waitedMs)}` : ''}`
   return [{ code: 'diagnose.no-leader', severity: 'error', message, events, shown: events[0]! }]
+}
+
+/** The event since which a member has been without a leader, if that still holds at the `end` of the logs. */
+function signOfNoLeader(member: Member, end: number, isLeaderless: boolean): MemberEvent[] {
+  if (member.states.length === 0) {
+    return member.events.filter(({ kind }) => SIGNS_OF_NO_LEADER.test(kind)).slice(-1)
+  }
+  const wait = waitsOf(member).at(-1)
+  if (wait === undefined || wait.end !== undefined || member.states.at(-1)!.kind !== 'looking') return []
+  const waitedMs = member.lastTime - wait.rounds[0]!.time
+  // The log of a member that was stopped in the LOOKING state is no evidence for the time after that.
+  const isCurrent = mayBeAtMost(end - member.lastTime, MAX_SILENCE_MS)
+  return isCurrent && mayBeAtLeast(waitedMs, toleratedWaitMs(isLeaderless, wait.hasServed)) ? [wait.rounds[0]!] : []
+}
+
+/** How long a member may wait for a leader before that is reported. */
+function toleratedWaitMs(isLeaderless: boolean, hasServed: boolean | undefined): number {
+  if (!isLeaderless) return RESTART_MS
+  // A member that has served may just be the last one in a shutdown of the ensemble.
+  return hasServed ? SHUTDOWN_MS : 0
 }

@@ -28,12 +28,21 @@ export interface Ranked {
   readonly isAlone: boolean
 }
 
+const UNEXPLAINED = new Set([
+  'diagnose.log-flood',
+  'diagnose.unknown-error',
+  'diagnose.unknown-warning',
+  'log.unknown-type',
+])
+const VAGUENESS = { known: 0, unexplained: 1, remainder: 2 }
+
 const INCIDENT_GAP_MS = 10 * 60_000
 /** Among faults that were last logged within this time of each other, the more frequent one comes first. */
 const SAME_END_MS = 30_000
 
 /** `endOf` returns the time at which the evidence for a problem ends. */
 export function rank(problems: readonly Problem[], endOf: (problem: Problem) => number): readonly Ranked[] {
+  // Causes sort before their effects, so the root of a cause is known by the time its effect is reached.
   const byDepth = [...problems].sort((a, b) => depthOf(a) - depthOf(b) || a.events[0]!.order - b.events[0]!.order)
   const causes = new Map<Problem, Problem>()
   const roots = new Map<Problem, Problem>()
@@ -69,9 +78,9 @@ interface Incident {
   readonly lastLoggedAt: number
   readonly vagueness: number
   /** The number of long gaps between this incident and the latest one. */
-  period: number
+  gapsToLatest: number
   /** The time between this incident and the latest one, in steps of SAME_END_MS. */
-  age: number
+  ageInSteps: number
 }
 
 function incidentOf(family: readonly Problem[], evidenceEnd: number): Incident {
@@ -81,12 +90,15 @@ function incidentOf(family: readonly Problem[], evidenceEnd: number): Incident {
     severityIndex: Math.min(...family.map(({ severity }) => SEVERITIES.indexOf(severity))),
     lastLoggedAt: Math.max(...family.map(({ events }) => lastTime(events) || 0)),
     vagueness: vaguenessOf(family),
-    period: 0,
-    age: 0,
+    gapsToLatest: 0,
+    ageInSteps: 0,
   }
 }
 
-/** Sets the period and the age of each incident. */
+/**
+ * Sets two measures of recency. The coarse one, `gapsToLatest`, outranks vagueness, so that an unknown error of today
+ * comes before a known fault of yesterday. The fine one, `ageInSteps`, only orders equally vague incidents.
+ */
 function assignRecency(incidents: readonly Incident[]): void {
   const [latest, ...earlierIncidents] = incidents.toSorted((a, b) => b.lastLoggedAt - a.lastLoggedAt)
   if (latest === undefined) return
@@ -94,9 +106,9 @@ function assignRecency(incidents: readonly Incident[]): void {
   let successor = latest
   for (const incident of earlierIncidents) {
     const gapMs = successor.lastLoggedAt - incident.lastLoggedAt
-    incident.period = gapMs > INCIDENT_GAP_MS ? successor.period + 1 : successor.period
+    incident.gapsToLatest = gapMs > INCIDENT_GAP_MS ? successor.gapsToLatest + 1 : successor.gapsToLatest
     if (incident.state !== 'ongoing') {
-      incident.age = Math.floor((latest.lastLoggedAt - incident.lastLoggedAt) / SAME_END_MS)
+      incident.ageInSteps = Math.floor((latest.lastLoggedAt - incident.lastLoggedAt) / SAME_END_MS)
     }
     successor = incident
   }
@@ -107,9 +119,9 @@ function likeliestFirst(a: Incident, b: Incident): number {
     Number(b.state === 'ongoing') - Number(a.state === 'ongoing') ||
     Number(a.state === 'stopped') - Number(b.state === 'stopped') ||
     a.severityIndex - b.severityIndex ||
-    a.period - b.period ||
+    a.gapsToLatest - b.gapsToLatest ||
     a.vagueness - b.vagueness ||
-    a.age - b.age ||
+    a.ageInSteps - b.ageInSteps ||
     frequencyOf(b) - frequencyOf(a)
   )
 }
@@ -122,9 +134,9 @@ function frequencyOf({ state, family }: Incident): number {
 /** Known faults rank before unknown ones, and the count of remaining errors ranks last. */
 function vaguenessOf(family: readonly Problem[]): number {
   const { code, variant } = family[0]!
-  if (variant === 'remainder') return 2
-  const isUnexplained = family.length === 1 && /unknown-|flood/.test(code)
-  return isUnexplained ? 1 : 0
+  if (variant === 'remainder') return VAGUENESS.remainder
+  const isUnexplained = family.length === 1 && UNEXPLAINED.has(code)
+  return isUnexplained ? VAGUENESS.unexplained : VAGUENESS.known
 }
 
 function stateOf(family: readonly Problem[], end: number): Ranked['incident'] {

@@ -1,4 +1,9 @@
-/* Splits the occurrences of a fault into incidents. One that logs no recovery is present until it misses its rhythm. */
+/*
+ * Splits the occurrences of a fault into incidents, and decides whether a fault that logs no recovery has stopped.
+ *
+ * Such a fault often comes in bursts. If an hourly backup slows the disk for five minutes, each cycle is a burst of 5
+ * minutes and a pause of 55, and the rhythm has a period of one hour. Half an hour of silence then proves nothing.
+ */
 
 import type { MemberEvent } from '../../serverlog/members.ts'
 import { MIN_PAUSE_MS, type Pause } from '../../serverlog/pauses.ts'
@@ -17,13 +22,17 @@ const MAX_INCIDENTS = 5
 const MAX_CYCLES = 512
 /** Long intervals are alike only if they are as regular as those of a scheduled job. */
 const JITTER = { ms: 20 * 60_000, share: 0.07 }
-/** The longest burst as a multiple of its pause, and the longest pause within a rhythm as a multiple of its period. */
-const SCALE = 4
+/** A burst counts as at most this many times as long as the pause after it. */
+const MAX_BURST_PER_PAUSE = 4
+/** A pause of this many periods ends a rhythm. */
+const BREAK_PERIODS = 4
 
 /** A burst and the pause after it. The pauses within a burst are less than half as long. */
 interface Cycle {
+  /** The duration of the burst and the pause together. */
   readonly ms: number
   readonly pauseMs: number
+  /** The time at which the next burst begins. */
   readonly end: number
 }
 
@@ -48,7 +57,7 @@ function cyclesOf(events: readonly MemberEvent[]): readonly Cycle[] {
   return recentPauses.map(([from, to], i) => {
     const pauseMs = to - from
     const pauseBeforeBurst = recentPauses.slice(0, i).findLast(([start, end]) => 2 * (end - start) >= pauseMs)
-    const burstStart = Math.max(pauseBeforeBurst?.[1] ?? firstTime, from - SCALE * pauseMs)
+    const burstStart = Math.max(pauseBeforeBurst?.[1] ?? firstTime, from - MAX_BURST_PER_PAUSE * pauseMs)
     return { ms: to - burstStart, pauseMs, end: to }
   })
 }
@@ -78,7 +87,7 @@ function repeatedPeriod(cycle: Cycle, laterCycles: readonly Cycle[]): number | u
   return filledMs > totalMs / 2 ? periodMs : undefined
 }
 
-const breaksRhythm = ({ pauseMs }: Cycle, periodMs: number): boolean => pauseMs >= SCALE * periodMs
+const breaksRhythm = ({ pauseMs }: Cycle, periodMs: number): boolean => pauseMs >= BREAK_PERIODS * periodMs
 
 function areAlike(a: Cycle, b: Cycle): boolean {
   const areShort = Math.max(a.pauseMs, b.pauseMs) <= MAX_PAUSE_MS
@@ -101,6 +110,7 @@ export function mayBeUnderWay({ events, shown }: Problem, time: number): boolean
   if (shown.kind === 'connection-limit') return mayBeAtMost(quietMs, CLOCK_TOLERANCE_MS)
   const periodMs = rhythmOf(events)?.periodMs
   const isDue = periodMs !== undefined && quietMs > periodMs / 2 && quietMs <= MAX_PAUSE_MS
+  // The value of a stall is its duration, and the next one may last as long before it is logged.
   return isDue || mayBeAtMost(quietMs, RETRY_MS + shown.value)
 }
 
@@ -113,6 +123,8 @@ export function incidentsOf(
   const boundaries: number[] = []
   let lastEventByMember = new Map<MemberEvent['member'], MemberEvent>()
   for (const [i, event] of events.entries()) {
+    // A new incident begins once every affected member has recovered and stayed quiet. Without a recovery, the
+    // difference is NaN and the comparison is false.
     const hasEnded = (last: MemberEvent): boolean =>
       event.time - last.until > RELAPSE_MS && event.time - (recoveryAfter(last)?.time ?? Number.NaN) > RELAPSE_MS
     if (lastEventByMember.size > 0 && event.time <= unbrokenSince && [...lastEventByMember.values()].every(hasEnded)) {
