@@ -21,10 +21,12 @@ export interface Period {
 }
 
 const LAST_LINES = 500
+/** The offsets of time zones are multiples of 15 minutes, and at most 14 hours. */
 const ZONE_STEP_MS = 900_000
 const MAX_OFFSET_MS = 14 * 3_600_000
 /** The maximum delay before a record is written to its file. */
 const WRITE_DELAY_MS = 2500
+/** Logs that end within this time of each other are taken to be from the same last run of the server. */
 const SAME_END_MS = 60_000
 /** Excludes transaction logs, snapshots and other binary files. */
 const BINARY = /^(?:ZKLG|ZKSN|\x1f\x8b|\x82SNAPPY|JAVA PROFILE|\x7fELF)/
@@ -35,6 +37,7 @@ export function excerptsOf(logs: readonly RawLog[], period: Period): readonly Ex
     .map((log) => trimToPeriod(log, period))
   const recentLogs = trimmedLogs.filter(({ excerpt }) => excerpt.text.trim() !== '')
   if (recentLogs.length > 0 || !period.keepsLastLines) return recentLogs.map(({ excerpt }) => excerpt)
+  // Nothing was logged in the period, so the logs that were written last may show why the server stopped.
   const end = Math.max(...trimmedLogs.map(({ endMs }) => endMs))
   return trimmedLogs
     .filter(({ endMs }) => endMs >= end - SAME_END_MS)
@@ -64,6 +67,7 @@ function trimToPeriod(log: RawLog, period: Period): TrimmedLog {
   const zone = timeZoneOf(timeZone ?? 'UTC')!
   const endMs = modifiedMs ?? endOfOutput(lastRecord, zone, period)
 
+  // A clock is a local time as the log prints it, before any offset is subtracted.
   const sinceClock = period.sinceMs + zone(period.sinceMs)
   const firstInPeriod = lines.findIndex((line) => {
     const record = parse(line)
@@ -91,7 +95,11 @@ function endOfOutput(lastRecord: LogLine | undefined, zone: TimeZone, { nowMs }:
   return clock - (Number.isNaN(offset) ? zone(clock) : offset)
 }
 
-/** A JVM can have its own time zone, which is inferred from the last record and the file's modification time. */
+/**
+ * A JVM can have its own time zone, which is inferred from the last record and the file's modification time. For
+ * example, a last record of 14:00:01 in a file modified at 12:00:02 UTC gives +02:00. If the difference is no possible
+ * offset, the file was modified later, and the expected zone applies.
+ */
 function zoneOf(
   lastRecord: LogLine | undefined,
   modifiedMs: number | undefined,

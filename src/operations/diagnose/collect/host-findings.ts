@@ -51,6 +51,7 @@ export function myidOf(bundle: Bundle, member: CollectedMember): bigint | null {
 }
 
 function duplicateIds(bundle: Bundle): readonly Finding[] {
+  // A member without a valid myid forms a group of its own.
   const byId = groupBy(bundle.members, (member) => myidOf(bundle, member) ?? member)
   return [...byId].flatMap(([myid, duplicates]) => {
     if (duplicates.length < 2) return []
@@ -83,6 +84,7 @@ function accessFaults(bundle: Bundle, member: CollectedMember, isServing: boolea
   return findings.flatMap((finding): Finding[] => {
     const isDiskFull = finding.code === 'data.disk-full'
     if (isServing && !isDiskFull) return []
+    // The member is running, so the fault has not stopped it yet.
     if (member.answered) return [{ ...finding, severity: 'warning' }]
     return [{ ...finding, severity: isDiskFull ? 'error' : finding.severity }]
   })
@@ -97,7 +99,9 @@ function epochFaults(bundle: Bundle, member: CollectedMember): readonly Finding[
   const files = { current, accepted, currentTmp: epochIn(undefined), updating: false, leftovers: [] }
   // Without the last zxid, only the rules that hold for every zxid and release apply.
   const start = simulateEpochCheck(files, 0n, 'plain', posix.dirname(sourceOf(member, 'currentEpoch') ?? ''))
-  if (start.outcome === 'serves' || (start.why !== 'unreadable' && accepted.state === 'missing')) return []
+  if (start.outcome === 'serves') return []
+  // A server derives a missing acceptedEpoch from the last zxid, so the outcome is then unknown.
+  if (start.why !== 'unreadable' && accepted.state === 'missing') return []
   const code = start.why === 'unreadable' ? 'data.epoch-unreadable' : 'data.epoch-accepted'
   const message = `server ${member.id} cannot start with ${start.file}: ${start.message}`
   return [knownFinding(code, 'error', message, { member: String(member.id) })]

@@ -61,7 +61,7 @@ export function logSources(survey: Survey): readonly string[] {
       logsIn(directory, /kafka|confluent/.test(directory) ? ZOOKEEPER_LOGS : ALL_LOGS),
     ),
     // The open files of a running server are reliable, whereas guesses could match another server's logs on the host.
-    ...(openLogs.length > 0 ? [] : guesses(survey)),
+    ...(openLogs.length > 0 ? [] : guessedPatterns(survey)),
   ]
   const paths = patterns.filter((pattern) => pattern.startsWith('/') && !/[\0\n$]/.test(pattern))
   return [...new Set([...unitsOf(survey).map((unit) => `journal:${unit}`), ...paths])].slice(0, MAX_SOURCES)
@@ -80,6 +80,10 @@ export function certainSources(survey: Survey): ReadonlySet<string> {
   ])
 }
 
+/**
+ * The logs that the process has open, including its standard output and error, and the files to which systemd sends
+ * those.
+ */
 function outputsOf({ logging, launchers }: Survey): Record<'openLogs' | 'redirections', readonly string[]> {
   const openLogs = logging.openFiles
     .filter(
@@ -91,6 +95,10 @@ function outputsOf({ logging, launchers }: Survey): Record<'openLogs' | 'redirec
   return { openLogs, redirections }
 }
 
+/**
+ * The systemd units whose journals are read. A template such as zk@.service becomes zk@*.service, to match its
+ * instances.
+ */
 function unitsOf({ installation }: Survey): readonly string[] {
   const { units = [], undecidedUnits = [], journalUnit } = installation ?? {}
   const names = (units.length > 0 ? units : undecidedUnits).map(({ name }) => name.replace('@.', '@*.'))
@@ -111,6 +119,7 @@ function appenderFiles(survey: Survey): readonly string[] {
   return survey.logging.configs.flatMap(({ content }) => {
     const config = utf8(content).replace(XML_COMMENT, '')
     const defaults = declaredVariables(config, survey)
+    // It is not certain that the launcher overrides the defaults, so the paths for both cases are searched.
     const variableSets = [withLauncherVariables(defaults, survey), defaults]
     // Kafka's logging configuration has additional appenders that only brokers use.
     const templates = [...config.matchAll(APPENDER_FILE)]
@@ -150,7 +159,7 @@ function filePatterns(template: string, variables: Variables, { process }: Surve
   return absolutePaths(path, process?.cwd).map((file) => escapeGlob(file).replace(ROTATION_PLACEHOLDER, '*'))
 }
 
-function guesses({ files: { config }, process }: Survey): readonly string[] {
+function guessedPatterns({ files: { config }, process }: Survey): readonly string[] {
   const cwd = process?.cwd
   const configDirectories = config === undefined ? [] : [posix.dirname(config.path)]
   const homes = configDirectories.map((directory) => posix.dirname(directory))
@@ -182,7 +191,10 @@ function absolutePaths(path: string, cwd: string | undefined): readonly string[]
   return cwd === undefined || path.startsWith('$') ? [] : [posix.join(cwd, path)]
 }
 
-/** A pattern that matches this path. */
+/**
+ * A pattern that matches this path: "a*b" becomes "a[*]b". Shells differ in how they treat a backslash, so "?" stands
+ * for it.
+ */
 function escapeGlob(path: string): string {
   return path.replace(/[*?[]/g, '[$&]').replaceAll('\\', '?')
 }

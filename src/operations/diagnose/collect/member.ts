@@ -32,6 +32,7 @@ export interface MemberRequest extends LogRequest {
   readonly writer: BundleWriter
 }
 
+/** myid and the epoch files contain one number, so only their beginning is copied. */
 const MAX_NUMBER_BYTES = 64
 const MAX_NAME_LENGTH = 100
 /** A special character, a leading dot or hyphen, or an empty name. */
@@ -82,6 +83,7 @@ export async function collectMember(
   const { id, host } = server
   const { writer } = request
   const rawLogs = hasAccess ? await readLogs(server, survey, request) : NO_LOGS
+  // The logs have the member's time, so the period is shifted by the least amount that its clock is ahead.
   const aheadMs = survey?.clock?.minMs ?? 0
   const nowMs = Date.now() + aheadMs
   const timeZone = survey === undefined ? null : zoneOf(survey, nowMs)
@@ -136,8 +138,11 @@ function disksOf({ dataDir, dataLogDir }: Survey): readonly CollectedDisk[] {
 
 function directoriesOf({ dataDir, dataLogDir }: Survey): readonly CollectedDirectory[] {
   const separateLogDir = dataLogDir?.path === dataDir?.path ? undefined : dataLogDir
-  return (['dataDir', 'dataLogDir'] as const).flatMap((setting) => {
-    const directory = setting === 'dataDir' ? dataDir : separateLogDir
+  const directories = [
+    ['dataDir', dataDir],
+    ['dataLogDir', separateLogDir],
+  ] as const
+  return directories.flatMap(([setting, directory]) => {
     if (directory === undefined) return []
     return [{ setting, path: directory.path, status: directory.status, owner: directory.owner?.user ?? null }]
   })
@@ -167,6 +172,7 @@ function writeFiles(writer: BundleWriter, id: number, { files }: Survey): readon
     const { path, status, content } = files[kind]
     if (status === 'read' && (kind === 'config' || kind === 'dynamic')) writer.properties(copyOf(id, kind), content)
     else if (status === 'read') writer.text(copyOf(id, kind), content.slice(0, MAX_NUMBER_BYTES))
+    // The manifest has no status for other read errors. Their reason is among the problems of the member.
     return [{ kind, source: path, status: status === 'failed' ? 'denied' : status }]
   })
 }

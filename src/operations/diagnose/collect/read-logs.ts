@@ -85,13 +85,15 @@ export async function readLogs(
   const container = loggingContainer(server)
   const sinceSeconds = Math.max(1, Math.ceil((Date.now() - request.sinceMs) / 1000))
   const onHost = survey === undefined ? [] : [readOnHost(server, survey, request)]
+  // A server that is down may have failed before the period, so its output is not limited by time.
   const periodSeconds = isUp ? sinceSeconds : undefined
   const commands = container ? containerLogs(container, periodSeconds) : []
   const parts = await Promise.all([...onHost, ...commands.map((command) => readContainerLog(command, survey, request))])
 
   const logs = withoutRepeatedOutput(parts.flatMap((part) => part.logs))
-  // The search also covers paths that this server does not use. Skip their problems if it is up and has a current log.
   const isFound = parts.some((part) => part.isFound)
+
+  // The search also covers paths that this server does not use. Skip their problems if it is up and has a current log.
   const reportsHidden = !isUp || logs.length === 0 || server.logs != null
   const allProblems = parts.flatMap(({ problems, hidden = [] }) =>
     reportsHidden ? [...problems, ...hidden] : problems,
@@ -139,6 +141,7 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const options = { ...request, args, maxBytes: OUTPUT_LIMIT_FACTOR * request.logBytes, name: 'exec' }
   const { sections, failure } = await runScript(server, packagedScript('logs'), options)
 
+  // A source that was only guessed may be shared with other programs, whose records are removed.
   const serverSources = certainSources(survey)
   const fetchedLogs = sections
     .flatMap(logOf)
@@ -146,6 +149,7 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const logs = fetchedLogs.filter(({ text }) => text !== '')
   const wasRead = (source: string): boolean =>
     fetchedLogs.some((log) => log.source.replace(/^journalctl -u /, '') === source)
+  // A file that was read is judged by its content, and any other by its path.
   const isServerLog = (path: string): boolean =>
     wasRead(path) ? logs.some(({ source }) => source === path) : serverSources.has(path) || STOCK_NAME.test(path)
 
@@ -154,11 +158,12 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   )
   const readFailures = sections.flatMap(readErrors)
   const scriptFailures = failure === undefined ? [] : [cutOffProblem(failure)]
+  const hasUnreadLog = sections.some(({ kind, detail }) => kind === 'exists' && !wasRead(detail))
   return {
     logs,
     problems: [...skippedFiles, ...readFailures, ...scriptFailures, ...unwritableLogs(sections, survey, isServerLog)],
     hidden: sections.flatMap(hiddenSource),
-    isFound: logs.length > 0 || sections.some(({ kind, detail }) => kind === 'exists' && !wasRead(detail)),
+    isFound: logs.length > 0 || hasUnreadLog,
   }
 }
 

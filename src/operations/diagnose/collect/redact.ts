@@ -6,7 +6,9 @@ import { systemProperties } from '../../../ensemble/survey/flags.ts'
 import { SECRET_PARAMETER, SECRET_WORD, SUSPECT_NAME } from '../../../support/secrets.ts'
 
 const SUSPECT_KEY = new RegExp(`${SUSPECT_NAME}$`, 'i')
+/** A value in escaped quotes (as inside a JSON string), in double quotes or in single quotes. */
 const QUOTED = String.raw`\\"[^"]*"|"(?:[^"\\]|\\.)*"|'[^']*'`
+/** Kafka's layout ends each message with the logger's name in parentheses. */
 const LOGGER_SUFFIX = String.raw` \(org\.apache\.[\w.$]+\)\r?$`
 /** Captures a secret's name, or the `user_NAME` of a JAAS file, together with the separator before its value. */
 const ASSIGNED = String.raw`((?:${SUSPECT_NAME}|\buser_[\w.@-]{1,64}(?= ?= ?\\?"))(?:\\?["'])?(?: *= *|: *| set to | is set to ))`
@@ -52,6 +54,7 @@ const SUSPECT = new RegExp(
   String.raw`${SECRET_WORD}|-[DX]|agent|curl |sig(?:nature)?=|user_|://|auth|\w=(?![\w=])|[+/]=|expected \[|#[0-9a-f]|request buffer|0x[0-9a-f]{17}|data ?[=:] ?\[|TLS record|\|[0-9a-f]{8}\|`,
   'i',
 )
+/** A shorter value would also match ordinary words and numbers in the log. */
 const MIN_KNOWN_LENGTH = 6
 
 export function isSecretKey(key: string): boolean {
@@ -74,6 +77,7 @@ export function redactLog(text: string, secrets: readonly string[]): string {
 }
 
 function redactLine(line: string): string {
+  // A value in double quotes keeps them, so that a JSON record stays valid.
   const withoutAssignments = line.replace(line.startsWith('{') ? IN_JSON : IN_TEXT, (match, key: string) =>
     match[key.length] === '"' ? `${key}"${REDACTED}"` : `${key}${REDACTED}`,
   )
@@ -103,6 +107,10 @@ export function redactProperties(text: string): string {
   return text.replace(/([^\r\n]*)(\r\n|\r|\n|$)/g, (_, line: string, end: string) => `${redact(line)}${end}`)
 }
 
+/**
+ * Replaces the value of an entry. A line with only a key loses its continuation mark, because the next line is
+ * blanked.
+ */
 function withoutValue(line: string, valueStart: number): string {
   const name = line.slice(0, valueStart)
   return name === line ? name.replace(/\\$/, '') : `${name}${REDACTED}`
@@ -142,8 +150,13 @@ export function commandSecrets(command: string): readonly string[] {
   return words.flatMap((word, i) => {
     const [, name = '', value] = /^([^=]*)=(.*)/s.exec(word) ?? []
     if (value !== undefined && isSecretKey(name)) return value
-    const flag = words[i - 1] ?? ''
-    const isPassword = flag === '-p' ? /sshpass$/.test(words[i - 2] ?? '') : /^-[^=]*$/.test(flag) && isSecretKey(flag)
-    return isPassword ? word : []
+    return isPasswordFlag(words[i - 1] ?? '', words[i - 2] ?? '') ? word : []
   })
+}
+
+/** Whether the word after `flag` is a password, as in "--password x" and "sshpass -p x", but not in "ssh -p 22". */
+function isPasswordFlag(flag: string, wordBeforeFlag: string): boolean {
+  if (flag === '-p') return wordBeforeFlag.endsWith('sshpass')
+  const isFlagWithoutValue = flag.startsWith('-') && !flag.includes('=')
+  return isFlagWithoutValue && isSecretKey(flag)
 }
