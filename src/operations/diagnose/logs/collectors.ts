@@ -23,8 +23,15 @@ async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<readonly 
   yield split(buffer.finish())
 }
 
+/** Only one flag is passed: with both, journalctl would print the first lines of the period instead of the last. */
+function journalWindowFlag(lines: number | undefined, sinceMs: number): string {
+  if (lines !== undefined) return `--lines=${lines}`
+  const sinceSeconds = Math.max(1, Math.floor(sinceMs / 1000))
+  return `--since=@${sinceSeconds}`
+}
+
 export function journalSource(executor: Executor, unit: string, isCertain: boolean, signal: AbortSignal): LogSource {
-  let continuation: readonly string[] = []
+  let startFlags: readonly string[] = []
   // By how many lines the output falls short of the window. If it fills the window, there may be earlier lines.
   let missingLines = 0
 
@@ -52,18 +59,16 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
     async *read(window) {
       if (window !== undefined) {
         const { lines, sinceMs = 0 } = window
-        // Only one flag is passed: with both, journalctl would print the first lines of the period instead of the last.
-        continuation = [
-          lines === undefined ? `--since=@${Math.max(1, Math.floor(sinceMs / 1000))}` : `--lines=${lines}`,
-        ]
+        startFlags = [journalWindowFlag(lines, sinceMs)]
         missingLines = lines ?? Number.POSITIVE_INFINITY
       }
 
-      const args = ['journal', '-u', unit, ...continuation]
+      const args = ['journal', '-u', unit, ...startFlags]
       const output = journalOutput(args)
       for await (const lines of linesOf(output)) {
+        // The notices of journalctl start with "-- ". One of them has the cursor at which the next read continues.
         const cursor = lines.findLast((line) => line.startsWith('-- cursor: '))?.slice('-- cursor: '.length)
-        if (cursor !== undefined) continuation = [`--after-cursor=${cursor.trim()}`]
+        if (cursor !== undefined) startFlags = [`--after-cursor=${cursor.trim()}`]
         const entries = lines.filter((line) => !line.startsWith('-- '))
         missingLines -= entries.length
         yield entries.join('')
@@ -106,6 +111,8 @@ export function containerSource(container: Container, signal: AbortSignal): LogS
       throw new ZkopsError('stopped.command', `${name} failed: ${lastLines(printed) || `exit code ${exitCode}`}`)
     })
 
+    // Several lines can share a timestamp. If two were read at the time of the mark, the first two with that time are
+    // repeats, and a third is new. Accepting a line advances the mark.
     let repeatsToSkip = startMark.count
     const acceptIfNew = (line: string): boolean => {
       const [, text, seconds, fraction = '', zone] = TIMESTAMP.exec(line) ?? []

@@ -16,18 +16,22 @@ import { LineBuffer, type LogSource, type Window } from './source.ts'
 
 interface LogFile {
   readonly path: string
-  /** Infinite for a compressed file. */
-  readonly size: number
+  readonly isCompressed: boolean
+  /** The offset at which the text ends. It is unknown for a compressed file, where Infinity stands for the end. */
+  readonly endOffset: number
   readonly modifiedMs: number
   /** The first bytes, in hexadecimal. */
   readonly head: string
 }
 
+/** How far the file that starts with `head` has been read. `lines` holds its incomplete last line. */
 interface Position {
   head: string
   offset: number
   lines: LineBuffer
 }
+
+type PendingRead = readonly [LogFile, Position]
 
 export interface FileOptions {
   readonly executor: Executor
@@ -64,25 +68,25 @@ export function logNameOf(path: string): string {
 /** Returns a function that lists the files again, and gives one source for each log. It throws `ZkopsError`. */
 export function fileSources(options: FileOptions): () => Promise<readonly LogSource[]> {
   const logs = new Map<string, RotatedLog>()
-  let listedAt = 0
-  async function refresh(since: number): Promise<readonly LogSource[]> {
-    const { now, files } = await listFiles(options, since)
-    listedAt = now
+  let listedAtSeconds = 0
+  async function refresh(sinceSeconds: number): Promise<readonly LogSource[]> {
+    const { nowSeconds, files } = await listFiles(options, sinceSeconds)
+    listedAtSeconds = nowSeconds
     for (const log of logs.values()) log.files = []
     for (const [name, rotations] of groupBy(files, ({ path }) => logNameOf(path))) {
       getOrInsert(logs, name, () => new RotatedLog(name, options)).files = oldestFirst(rotations)
     }
     return [...logs.values()]
   }
-  return async () => (options.patterns.length === 0 ? [] : refresh(Math.max(0, listedAt - RECENT_SECONDS)))
+  return async () => (options.patterns.length === 0 ? [] : refresh(Math.max(0, listedAtSeconds - RECENT_SECONDS)))
 }
 
 /** The files are sorted oldest first. */
 async function listFiles(
   { executor, patterns, signal, onProblem }: FileOptions,
-  since: number,
-): Promise<{ now: number; files: LogFile[] }> {
-  const args = ['list', String(since), NOT_SERVER_LOGS, ...patterns]
+  sinceSeconds: number,
+): Promise<{ nowSeconds: number; files: LogFile[] }> {
+  const args = ['list', String(sinceSeconds), NOT_SERVER_LOGS, ...patterns]
   const { sections, failure } = await runScript(executor, packagedScript('log-stream'), { signal, args, name: 'exec' })
   if (failure !== undefined) throw failure
 
@@ -93,18 +97,15 @@ async function listFiles(
     if (file !== undefined) files.push(file)
   }
   // The script prints the member's time, and then the files, newest first.
-  return { now: Number(sections[0]?.detail), files: files.reverse() }
+  return { nowSeconds: Number(sections[0]?.detail), files: files.reverse() }
 }
 
 function parseFileHeader(header: string): LogFile | undefined {
   const [, bytes, modifiedSeconds, head = '', path] = FILE_HEADER.exec(header) ?? []
   if (path === undefined) return undefined
-  const size = COMPRESSED.test(path) ? Number.POSITIVE_INFINITY : Number(bytes)
-  return { path, head, size, modifiedMs: 1000 * Number(modifiedSeconds) }
-}
-
-function isCompressed({ size }: LogFile): boolean {
-  return size === Number.POSITIVE_INFINITY
+  const isCompressed = COMPRESSED.test(path)
+  const endOffset = isCompressed ? Number.POSITIVE_INFINITY : Number(bytes)
+  return { path, head, isCompressed, endOffset, modifiedMs: 1000 * Number(modifiedSeconds) }
 }
 
 /** Copying or compressing a rotation can change its modification time, so its first timestamp decides if there is one. */
@@ -117,6 +118,16 @@ function oldestFirst(files: readonly LogFile[]): readonly LogFile[] {
     return clocks.find((clock) => !Number.isNaN(clock)) ?? modifiedMs
   }
   return files.toSorted((a, b) => startOf(a) - startOf(b))
+}
+
+/** While a file is being copied or compressed, it exists twice. The original is the longest uncompressed one. */
+function withoutCopies(files: readonly LogFile[]): LogFile[] {
+  const plainSize = (file: LogFile): number => (file.isCompressed ? 0 : file.endOffset)
+  const nonEmptyFiles = files.filter(({ head }) => head !== '')
+  const copiesByHead = groupBy(nonEmptyFiles, ({ head }) => head)
+  return [...copiesByHead.values()].map((copies) =>
+    copies.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best)),
+  )
 }
 
 class RotatedLog implements LogSource {
@@ -145,7 +156,7 @@ class RotatedLog implements LogSource {
   }
 
   async *read(window?: Window): AsyncGenerator<string> {
-    let pendingReads = window === undefined ? this.#withPositions() : this.#seek(window)
+    let pendingReads = window === undefined ? this.#resumeReads() : this.#seek(window)
     for (let attempt = 1; ; attempt++) {
       try {
         for (const [file, position] of pendingReads) yield* this.#readFile(file, position)
@@ -154,57 +165,55 @@ class RotatedLog implements LogSource {
         if (!isCode(error, 'input.changed') || attempt === MAX_ATTEMPTS) throw error
         const { files } = await listFiles(this.#options, 0)
         this.files = oldestFirst(files.filter(({ path }) => logNameOf(path) === this.name))
-        pendingReads = this.#withPositions()
+        pendingReads = this.#resumeReads()
       }
     }
   }
 
   /** Spends the wanted bytes on the newest files first, and returns where to start in each file, oldest first. */
-  #seek({ sinceMs = 0, lines = Number.POSITIVE_INFINITY }: Window): (readonly [LogFile, Position])[] {
+  #seek({ sinceMs = 0, lines = Number.POSITIVE_INFINITY }: Window): PendingRead[] {
     let wantedBytes = lines * TYPICAL_LINE_BYTES
     this.#hasEarlier = false
-    const pendingReads: [LogFile, Position][] = []
+    const pendingReads: PendingRead[] = []
     for (const file of this.files.filter(({ head }) => head !== '').reverse()) {
       // The modification time is rounded down to a second.
       const isOld = file.modifiedMs + 1000 < sinceMs
-      let offset = isCompressed(file) ? 0 : Math.max(0, file.size - wantedBytes)
-      if (isOld || wantedBytes <= 0) offset = file.size
+      let offset = file.isCompressed ? 0 : Math.max(0, file.endOffset - wantedBytes)
+      // A skipped file is positioned at its end, so that a later read does not take it for a new one.
+      if (isOld || wantedBytes <= 0) offset = file.endOffset
       this.#hasEarlier ||= offset > 0 && !isOld
-      wantedBytes -= isCompressed(file) ? ASSUMED_UNCOMPRESSED_BYTES : file.size
+      wantedBytes -= file.isCompressed ? ASSUMED_UNCOMPRESSED_BYTES : file.endOffset
 
-      const startsInLine = offset > 0 && offset < file.size
+      const startsInLine = offset > 0 && offset < file.endOffset
       pendingReads.push([file, { head: file.head, offset, lines: new LineBuffer(startsInLine) }])
     }
     this.#positions = pendingReads.map(([, position]) => position)
     return pendingReads.reverse()
   }
 
-  /** While a file is being copied or compressed, it exists twice, and the original is read. */
-  #withPositions(): (readonly [LogFile, Position])[] {
-    const plainSize = (file: LogFile): number => (isCompressed(file) ? 0 : file.size)
-    const copies = groupBy(
-      this.files.filter(({ head }) => head !== ''),
-      ({ head }) => head,
-    )
-    return [...copies.values()].map((twins) => {
-      const file = twins.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best))
+  /** Continues each file where the last read ended, and starts to track the files that are new. */
+  #resumeReads(): PendingRead[] {
+    const pendingReads: PendingRead[] = []
+    for (const file of withoutCopies(this.files)) {
       let position = this.#positions.find(({ head }) => file.head.startsWith(head))
       // A launcher overwrites its output at each start, which may begin with the same lines.
-      if (position === undefined || position.offset > file.size) {
+      if (position === undefined || position.offset > file.endOffset) {
         position = { head: file.head, offset: 0, lines: new LineBuffer() }
         this.#positions.unshift(position)
       }
+      // The head of a very short file grows with the file.
       position.head = file.head
-      return [file, position]
-    })
+      pendingReads.push([file, position])
+    }
+    return pendingReads
   }
 
   async *#readFile(file: LogFile, position: Position): AsyncGenerator<string> {
-    const { path, size, head } = file
-    if (position.offset >= size) return
+    const { path, endOffset, head } = file
+    if (position.offset >= endOffset) return
     const { executor, signal, follow, onProblem } = this.#options
-    const args = ['file', path, head, String(position.offset), String(size - position.offset)]
-    let isExact = true
+    const args = ['file', path, head, String(position.offset), String(endOffset - position.offset)]
+    let isByteExact = true
     const output = outputStream(signal, async (stream) => {
       const { failure, exitCode, stderr, terminal } = await runScript(executor, packagedScript('log-stream'), {
         ...stream,
@@ -214,14 +223,15 @@ class RotatedLog implements LogSource {
       if (failure !== undefined) throw failure
       if (exitCode === ROTATED) throw new ZkopsError('input.changed', `${path} keeps changing its content`)
       if (stderr.trim() !== '') onProblem(`cannot read all of ${path}: ${lastLines(stderr)}`)
-      isExact = !terminal
+      isByteExact = !terminal
     })
     for await (const bytes of output) {
       position.offset += bytes.length
       yield position.lines.add(bytes)
     }
     // A terminal changes the line endings, so the bytes received are then no offset in the file.
-    if (!isExact || isCompressed(file)) position.offset = size
-    if (!follow || path !== this.files.at(-1)?.path) yield position.lines.finish()
+    if (!isByteExact || file.isCompressed) position.offset = endOffset
+    const mayStillGrow = follow && path === this.files.at(-1)?.path
+    if (!mayStillGrow) yield position.lines.finish()
   }
 }

@@ -41,6 +41,7 @@ export interface LineContext {
 
 /** The JVM, the launcher and systemd report failures without a level. */
 const FAILURE = /Error\b|Exception\b|fatal error|\bFAIL|\b[Ff]ailed\b/
+/** A time zone changes its offset only at a quarter of an hour, so one lookup serves for 15 minutes. */
 const ZONE_STEP_MS = 900_000
 
 /** Returns a function that redacts and parses the consecutive parts of a log. */
@@ -70,6 +71,7 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
 
   return (part) => {
     const withoutLastLineFeed = part.slice(0, -1)
+    // A source that was only guessed, such as the syslog, may also have the records of other programs.
     const serverText = source.isCertain ? withoutLastLineFeed : ownRecords(withoutLastLineFeed, ownPrograms)
     if (serverText === '') return []
     const lines = utf8(redactLog(serverText, secrets))
@@ -104,6 +106,8 @@ export async function* mergeByTime(logs: readonly Batches[]): AsyncGenerator<rea
     const activeCursors = cursors.filter((_, i) => hasLines[i])
     let current = activeCursors[0]
     while (current !== undefined) {
+      // Takes the earliest line of all logs until one log has none left in memory. That log must be refilled before
+      // the merge continues, because its next line may be the earliest.
       const batch: ServerLine[] = []
       do {
         for (const other of activeCursors) {

@@ -47,7 +47,8 @@ export function memberLog(member: SurveyedMember, options: MemberLogOptions): Me
   const parsers = new Map<LogSource, ReturnType<typeof lineParser>>()
   const sourceNames = new Set<string>()
   const isFirstCopy = firstCopies()
-  const report = (error: unknown): [] => {
+  // One unreadable source does not end the others. The empty result replaces a listing that failed.
+  const reportUnreadable = (error: unknown): [] => {
     if (!(error instanceof ZkopsError) || signal.aborted) throw error
     onProblem(error.message)
     return []
@@ -59,6 +60,7 @@ export function memberLog(member: SurveyedMember, options: MemberLogOptions): Me
   /** These sources have been read from before the period, so a larger window would add nothing. */
   const exhaustedSources = new Set<LogSource>()
 
+  /** Without a window, continues where the last read of the source ended. */
   async function* read(source: LogSource, window?: Window): Batches {
     const parse = getOrInsert(parsers, source, () => lineParser(source, context))
     try {
@@ -70,13 +72,15 @@ export function memberLog(member: SurveyedMember, options: MemberLogOptions): Me
       }
       startedSources.add(source)
     } catch (error) {
-      report(error)
+      reportUnreadable(error)
     }
   }
 
+  /** Reads ever more of the end of a source, until enough lines pass the filter or nothing earlier is left. */
   async function* readSelection(source: LogSource): Batches {
     if (lineCount === undefined) return yield* read(source, options)
     for (let lines = lineCount + CONTEXT_LINES; ; lines *= WINDOW_GROWTH) {
+      // Each attempt starts further back, so the time and level that the parser remembers do not apply.
       parsers.delete(source)
       const lastLines = await lastOf(read(source, { sinceMs, lines }), lineCount)
       const mayHaveMore = startedSources.has(source) && source.hasEarlier() && !exhaustedSources.has(source)
@@ -91,7 +95,7 @@ export function memberLog(member: SurveyedMember, options: MemberLogOptions): Me
   }
 
   async function* mergeSources(reader: (source: LogSource) => Batches): Batches {
-    const files = await listFiles().catch(report)
+    const files = await listFiles().catch(reportUnreadable)
     const sources = [...files, ...collectors]
     for await (const lines of mergeByTime(sources.map(reader))) {
       yield sourceNames.size > 1 ? lines.filter(isFirstCopy) : lines
@@ -113,6 +117,7 @@ export function memberLog(member: SurveyedMember, options: MemberLogOptions): Me
   }
 }
 
+/** Collectors are the journals and the container log, which are fixed. Files rotate, so each read lists them again. */
 function sourcesOf(
   { server, survey }: SurveyedMember,
   { follow, signal, onProblem }: MemberLogOptions,
