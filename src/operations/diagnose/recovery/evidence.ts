@@ -32,11 +32,16 @@ export interface Evidence {
   readonly listed: ReadonlyMap<number, number> | undefined
   /** The members that may still have the writes of a quorum whose history has been replaced. */
   readonly overruled?: readonly (number | null)[]
-  /** The flags that select the bundle's ensemble in an inventory, without credentials. */
+  /** The flags that select the bundle's ensemble in an inventory, without credentials. Undefined without a bundle. */
   readonly bundleFlags: string | undefined
   /** The ensemble that was queried. It is also `collected` if its hosts were read in this run. */
   readonly target: CommandTarget | undefined
   readonly collected: CommandTarget | undefined
+}
+
+/** A bundle shows that an inventory gives access to the hosts. Without one, the operator must work on each host. */
+export function hasHostAccess({ bundleFlags }: Evidence): boolean {
+  return bundleFlags !== undefined
 }
 
 export interface MemberFacts extends Partial<Omit<HostFacts, 'id'>>, ObservedState {
@@ -53,23 +58,26 @@ export interface MemberFacts extends Partial<Omit<HostFacts, 'id'>>, ObservedSta
 export function memberFacts(faults: readonly Draft[], evidence: Evidence): readonly MemberFacts[] {
   const { present, observed, servers, hosts, listed: entryCounts, overruled = [] } = evidence
   const members = present?.members ?? servers.map(({ id, name }) => ({ id, host: name, condition: 'unknown' }) as const)
-  const hasPeers = members.length > 1 && [...(entryCounts?.values() ?? [])].some((entries) => entries > 1)
+  // A configuration without peers is a fault only if that of another member shows that they form an ensemble.
+  const isReplicated = members.length > 1 && [...(entryCounts?.values() ?? [])].some((entries) => entries > 1)
   return members.map((member, i) => {
     const { id, host } = member
     const entries = entryCounts?.get(id!)
     // A standalone server reports no id.
     const ownFaults = faults.filter((fault) => members.length === 1 || fault.member === String(id))
     const hostFacts = hosts.find((candidate) => candidate.id === id)
+    const wereFilesListed = hostFacts?.hasData !== undefined
+    const epochsFromLog = wereFilesListed ? undefined : loggedEpochs(ownFaults)
     return {
       // Later sources override earlier ones. `observed` has the same order as the members.
       state: undefined,
       ...hostFacts,
       ...observed[i],
       ...member,
-      ...(hostFacts?.hasData === undefined && loggedEpochs(ownFaults)),
+      ...epochsFromLog,
       name: id === null ? host : numberedName(id),
       logged: servers.find((server) => server.id === id || members.length === 1),
-      listsNoPeer: entries === undefined ? undefined : hasPeers && entries <= 1,
+      listsNoPeer: entries === undefined ? undefined : isReplicated && entries <= 1,
       isOverruled: overruled.includes(id) && member.condition !== 'serving',
       faults: ownFaults,
     }
@@ -95,7 +103,10 @@ export function isPod(id: number | null, { collected, hosts }: Evidence): boolea
   return container?.platform === 'kubernetes' || hosts.some((host) => host.id === id && host.container === 'kubectl')
 }
 
-/** A repair needs a pod without its server. A purge needs that only if the container keeps exiting. */
+/**
+ * --hold keeps a pod running without its server. A repair always needs that, and a purge only if the container keeps
+ * exiting.
+ */
 export function holdFlag(id: number | null, command: string, evidence: Evidence): string {
   const isServing = evidence.present?.members.some((member) => member.id === id && member.condition === 'serving')
   const needsHold = command === 'data repair' || (command === 'data purge' && !isServing)

@@ -2,13 +2,23 @@
 
 import { forbidsStop } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
-import { type Evidence, isError, type MemberFacts } from './evidence.ts'
+import { type Evidence, hasHostAccess, isError, type MemberFacts } from './evidence.ts'
 import { damageOf } from './obstacles.ts'
 import { ensembleStep, memberStep, type Step } from './steps.ts'
 
-export const OTHER_HISTORY = /^health\.(?:two-leaders|standalone|znodes-differ|digest-mismatches)|leader-epoch-behind/
+/** The findings which show that the members do not share one history of transactions. */
+export const OTHER_HISTORY = new Set([
+  'diagnose.leader-epoch-behind',
+  'health.digest-mismatches',
+  'health.standalone',
+  'health.two-leaders',
+  'health.znodes-differ',
+])
 
-/** Data of an epoch that neither the member nor the leader has reached comes from another ensemble. */
+/**
+ * Whether a member may have writes that the quorum never saw: it serves outside the quorum, it ran standalone, or its
+ * data comes from another ensemble. The sign of the last is an epoch that neither it nor the leader has reached.
+ */
 export function hasOtherHistory(member: MemberFacts, leader: MemberFacts | undefined): boolean {
   const { outsider, condition, hasData, listsNoPeer, logged, epoch = NaN, dataEpoch = 0 } = member
   const wasAlone = listsNoPeer || (logged?.role === 'standalone' && leader !== undefined)
@@ -29,29 +39,31 @@ export function historyChoice(
   const lacksMajority = leader === undefined && dataHolders.length > 0 && dataHolders.length <= members.length / 2
   const isLeaderBehind = members.some((member) => isAheadOfLeader(member, leader))
   const mayQuorumLackData = isLeaderBehind || lacksMajority || dataHolders.some(({ isOverruled }) => isOverruled)
-  if (mayQuorumLackData && dataHolders.length === 1) {
-    return [
-      memberStep(
-        'keep',
-        dataHolders[0]!,
-        `only ${dataHolders[0]!.name} has data, and the others were emptied`,
-        evidence,
-      ),
-    ]
-  }
+  if (!mayQuorumLackData) return conflictSteps(members, leader, faults, evidence)
+  if (dataHolders.length !== 1) return manualChoice(evidence)
 
-  const conflict = faults.find((fault) => isError(fault) && OTHER_HISTORY.test(fault.code))
-  const isExplained =
-    members.some(({ outsider }) => outsider) || (conflict?.source === 'log' && evidence.hosts.length > 0)
-  if (!mayQuorumLackData && (conflict === undefined || isExplained)) return undefined
+  const onlyHolder = dataHolders[0]!
+  return [memberStep('keep', onlyHolder, `only ${onlyHolder.name} has data, and the others were emptied`, evidence)]
+}
 
-  const divergentIds = [conflict?.evidence?.divergent].flat()
+/** The steps for a finding that reports different histories. Undefined if no history has to be chosen. */
+function conflictSteps(
+  members: readonly MemberFacts[],
+  leader: MemberFacts | undefined,
+  faults: readonly Draft[],
+  evidence: Evidence,
+): readonly Step[] | undefined {
+  const conflict = faults.find((fault) => isError(fault) && OTHER_HISTORY.has(fault.code))
+  if (conflict === undefined) return undefined
+  // A member that serves outside the quorum explains the conflict, and is set aside by a step of its own.
+  if (members.some(({ outsider }) => outsider)) return undefined
+  // The files on the hosts are better evidence than a log, and they show no member ahead of the leader.
+  if (conflict.source === 'log' && evidence.hosts.length > 0) return undefined
+
+  const divergentIds = [conflict.evidence?.divergent].flat()
   const outlier = members.find(({ id }) => divergentIds.includes(String(id)))
-  const isMajorityTrusted = !mayQuorumLackData && !leader?.emptyTree
-  if (outlier !== undefined && isMajorityTrusted) {
-    return [memberStep('resync', outlier, `the data of ${outlier.name} differs from that of the majority`, evidence)]
-  }
-  return manualChoice(evidence)
+  if (outlier === undefined || leader?.emptyTree) return manualChoice(evidence)
+  return [memberStep('resync', outlier, `the data of ${outlier.name} differs from that of the majority`, evidence)]
 }
 
 function isEmptied({ condition, emptyTree, hasData, faults }: MemberFacts): boolean {
@@ -68,7 +80,7 @@ function isAheadOfLeader(member: MemberFacts, leader: MemberFacts | undefined): 
 
 function manualChoice(evidence: Evidence): readonly Step[] {
   const why = 'the members have different histories, and the evidence does not decide which to keep'
-  if (evidence.bundleFlags === undefined) {
+  if (!hasHostAccess(evidence)) {
     return [
       { why, manual: 'Keep all files, and run "zkops data compare" on copies of the data directories of all members.' },
     ]

@@ -9,24 +9,48 @@ import { reasonOf, remedyStep, resolving, type Step } from './steps.ts'
 
 const FILE_FAULT = /^(?:data|log|epoch)\./
 
-const OBSTACLES = [
-  /^config\.(?!server-lists)/,
-  /^data\.(?:config|disk-full|heap|missing|not-writable|other-id|owner-|read-only|unlistable|unreadable)/,
-  /^diagnose\.(?:bind-|client-port|duplicate-id|host-dark|loopback|port-in-use)/,
-  /^diagnose\.(?:open-files|out-of-memory|start-failed|thread-limit)/,
-  /^health\.(?:client-port|next-start)/,
-]
-const ACCESS = /^data\.(?:not-writable|unreadable|missing)/
+const OBSTACLES = new Set([
+  'data.config',
+  'data.disk-full',
+  'data.heap',
+  'data.missing',
+  'data.not-writable',
+  'data.other-id',
+  'data.owner-mismatch',
+  'data.read-only',
+  'data.unlistable',
+  'data.unreadable',
+  'diagnose.bind-failed',
+  'diagnose.client-port',
+  'diagnose.duplicate-id',
+  'diagnose.host-dark',
+  'diagnose.loopback-bind',
+  'diagnose.open-files',
+  'diagnose.out-of-memory',
+  'diagnose.port-in-use',
+  'diagnose.start-failed',
+  'diagnose.thread-limit',
+  'health.client-port',
+  'health.next-start',
+])
+const ACCESS = new Set(['data.missing', 'data.not-writable', 'data.unreadable'])
 /** The log, the host, lint and the health check have their own names for one fault. */
-const SAME_FAULT = [
-  /^(?:data\.disk-full|health\.disk-usage)$/,
-  /^data\.(?:not-writable|read-only)$/,
-  /^(?:data\.config|config\.rejected|config\.myid)$/,
-  /^(?:jvm-options|config\.jvm-flag-invalid)$/,
+const SAME_FAULT: readonly FaultNames[] = [
+  ['data.disk-full', 'health.disk-usage'],
+  ['data.not-writable', 'data.read-only'],
+  ['data.config', 'config.rejected', 'config.myid'],
+  ['jvm-options', 'config.jvm-flag-invalid'],
 ]
 
-const isObstacleCode = (code: string): boolean => OBSTACLES.some((pattern) => pattern.test(code))
+/** Each name is the code, the variant or the `evidence.fault` of a finding. */
+type FaultNames = readonly string[]
 
+function isObstacleCode(code: string): boolean {
+  if (code.startsWith('config.')) return code !== 'config.server-lists-differ'
+  return OBSTACLES.has(code)
+}
+
+/** The variant `own-name` is a server that cannot resolve its own host name, and so cannot listen. */
 export const isObstacle = ({ code, variant }: Draft): boolean => isObstacleCode(code) || variant === 'own-name'
 
 const isMovedData = (fault: Draft): boolean => fault.evidence?.fault === 'moved-data' && !forbidsStop(fault)
@@ -102,22 +126,27 @@ export const isUnstartedPod = ({ id, platform, container }: MemberFacts, evidenc
 /** A log shows a failed start until the next one, but the host shows whether these obstacles are still there. */
 function isGone({ code, source }: Draft, { condition, listsNoPeer, hasData, access }: MemberFacts): boolean {
   if (source !== 'log' || condition !== 'down') return false
+  // If the configuration was read and is still wrong, lint has a finding of its own.
   const wasConfigLinted = listsNoPeer !== undefined
   if (code === 'data.config') return wasConfigLinted
-  return ACCESS.test(code) && hasData === true && access?.length === 0
+  return ACCESS.has(code) && hasData === true && access?.length === 0
 }
 
-/** A key that is the same for all findings about one fault. */
-function faultKey(fault: Draft, obstacles: readonly Draft[]): unknown {
+/**
+ * A key that is identical for all findings about one fault, so that they share a step. It is the row of SAME_FAULT if
+ * there is one, and otherwise the finding that represents the fault.
+ */
+function faultKey(fault: Draft, obstacles: readonly Draft[]): Draft | FaultNames | undefined {
   const { code, source, variant = '', evidence } = fault
   const directoryFault = obstacles.find((other) => other.code.startsWith('data.') && other.code !== 'data.config')
   if (evidence?.fault === 'data-rejected' && obstacles.some(isMovedData)) return obstacles.find(isMovedData)
+  // The health check sees only that the next start would fail. A finding about the directory has the reason.
   const isAboutDirectory = evidence?.fault === 'disk' || evidence?.fault === 'data-rejected'
   if (source === 'health' && isAboutDirectory && directoryFault !== undefined) {
     return faultKey(directoryFault, obstacles)
   }
   const names = [code, variant, String(evidence?.fault)]
-  return SAME_FAULT.find((pattern) => names.some((name) => pattern.test(name))) ?? fault
+  return SAME_FAULT.find((synonyms) => names.some((name) => synonyms.includes(name))) ?? fault
 }
 
 /** A pod that keeps exiting has no shell in which to free space. */

@@ -6,7 +6,7 @@ import type { Draft } from '../draft.ts'
 import { isSymptom } from '../order.ts'
 import { isDataFault } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
-import { type Evidence, isError, type MemberFacts } from './evidence.ts'
+import { type Evidence, hasHostAccess, isError, type MemberFacts } from './evidence.ts'
 import { damageOf, isDamage, isObstacle, isUnstartedPod, obstaclesOf } from './obstacles.ts'
 import {
   ensembleStep,
@@ -20,16 +20,34 @@ import {
   startStep,
 } from './steps.ts'
 
-const NETWORK = /^diagnose\.(?:isolated|election-loop|peer-un|sync-timeout|tls|sasl|server-lists)/
-const BROKEN_PROCESS = /^diagnose\.fatal-error|^health\.unrecoverable-errors/
-const NEEDS_NO_RESTART = /^health|client-port/
+const NETWORK = new Set([
+  'diagnose.election-loop',
+  'diagnose.isolated',
+  'diagnose.peer-unreachable',
+  'diagnose.peer-unresolved',
+  'diagnose.sasl',
+  'diagnose.server-lists-differ',
+  'diagnose.sync-timeout',
+  'diagnose.tls',
+])
+const BROKEN_PROCESS = new Set(['diagnose.fatal-error', 'health.unrecoverable-errors'])
+/** These obstacles concern the client port or a future start, so they do not keep a process out of the quorum. */
+const NEEDS_NO_RESTART = new Set([
+  'config.no-client-port',
+  'diagnose.client-port',
+  'health.client-port',
+  'health.next-start',
+])
 const WITHOUT_LEADER: ReadonlySet<MemberCondition> = new Set(['cut-off', 'no-leader'])
 
-/** What ends with the old process and its files. An obstacle that is still there has had its own step. */
+/**
+ * The findings that need no further step once the member has been repaired and restarted: damaged files, dead threads,
+ * and the errors that the old process logged about itself. Obstacles are removed by earlier steps.
+ */
 export function endedByRepair(member: MemberFacts): readonly Draft[] {
   return member.faults.filter((fault) => {
     const { code, source } = fault
-    if (source !== 'log') return isDamage(fault, member) || BROKEN_PROCESS.test(code) || source === 'doctor'
+    if (source !== 'log') return isDamage(fault, member) || BROKEN_PROCESS.has(code) || source === 'doctor'
     return !isSymptom(fault) && (isError(fault) || isDataFault(code))
   })
 }
@@ -38,18 +56,21 @@ export function endedByRepair(member: MemberFacts): readonly Draft[] {
 export function repairSteps(members: readonly MemberFacts[], hasLeader: boolean, evidence: Evidence): readonly Step[] {
   const inStartOrder = members.toSorted(startOrder)
   const [latestMember] = inStartOrder.toSorted((a, b) => latestFirst(a.lastZxid, b.lastZxid))
-  const runningHasLatest = members.some(
-    ({ condition, lastZxid }) => condition !== 'down' && lastZxid === latestMember!.lastZxid,
-  )
   const stepsOf = (member: MemberFacts): readonly Step[] =>
     repairOf(member, evidence).map((step) => resolving(step, endedByRepair(member)))
-  if (latestMember?.lastZxid === undefined || runningHasLatest) {
+
+  if (latestMember?.lastZxid === undefined) {
+    // No zxid is known, so an operator who starts several members by hand has to compare their data first.
     const steps = inStartOrder.flatMap(stepsOf)
-    const isByHand = evidence.bundleFlags === undefined || steps.some(({ manual }) => manual !== undefined)
-    const isOrderUnknown =
-      latestMember?.lastZxid === undefined && members.filter(({ condition }) => condition === 'down').length > 1
-    return !hasLeader && isByHand && isOrderUnknown ? [startOrderStep, ...steps] : steps
+    const isByHand = !hasHostAccess(evidence) || steps.some(({ manual }) => manual !== undefined)
+    const areSeveralDown = members.filter(({ condition }) => condition === 'down').length > 1
+    return !hasLeader && isByHand && areSeveralDown ? [startOrderStep, ...steps] : steps
   }
+
+  const runningHasLatest = members.some(
+    ({ condition, lastZxid }) => condition !== 'down' && lastZxid === latestMember.lastZxid,
+  )
+  if (runningHasLatest) return inStartOrder.flatMap(stepsOf)
 
   const reason = `; it has the latest data (${hex64(latestMember.lastZxid)}), so it starts first`
   const firstSteps = stepsOf(latestMember).map((step) => ({ ...step, why: step.why + reason }))
@@ -82,7 +103,7 @@ export function networkSteps(
   const hasLeader = members.some(({ state, outsider }) => state === 'leading' && !outsider)
   const shouldHaveJoined = hasLeader ? waitingMembers.length > 0 : waitingMembers.length > members.length / 2
   if (!shouldHaveJoined) return []
-  const cause = faults.find(({ code, consequenceOf }) => NETWORK.test(code) && !consequenceOf)
+  const cause = faults.find(({ code, consequenceOf }) => NETWORK.has(code) && !consequenceOf)
   const why = `the evidence does not decide which path ${waitingMembers[0]!.name} lacks`
   return [...(cause === undefined ? [] : [remedyStep(cause)]), ensembleStep('health network', why, evidence)]
 }
@@ -99,12 +120,13 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   if (damage !== undefined) {
     const why = `the files of ${name} need a repair (${damage.code})`
     const hasNextCommand = damage.next !== undefined || damage.inquiry !== undefined
-    const isLocal = evidence.bundleFlags === undefined && hasNextCommand
-    return isLocal
+    const isRepairedByHand = !hasHostAccess(evidence) && hasNextCommand
+    return isRepairedByHand
       ? [{ ...readingStep(damage), why }, startStep(member)]
       : [memberStep('repair', member, why, evidence)]
   }
   if (condition === 'down') {
+    // The repair command also starts a member whose files are intact.
     const isBlocked = obstaclesOf(member, evidence).length > 0
     const why = isBlocked ? `once that is corrected, ${name} has to start` : `${name} is not running`
     return [memberStep('repair', member, why, evidence)]
@@ -115,9 +137,9 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
 /** A running member needs a restart if a thread has died, or if an obstacle has kept its process from serving. */
 function restartOf({ id, name, faults, condition }: MemberFacts, evidence: Evidence): readonly Step[] {
   const isStuck = WITHOUT_LEADER.has(condition) || condition === 'unreachable'
-  const blocksProcess = (fault: Draft): boolean => isObstacle(fault) && !NEEDS_NO_RESTART.test(fault.code)
-  const processFault = faults.find((fault) => BROKEN_PROCESS.test(fault.code) || (isStuck && blocksProcess(fault)))
-  if (processFault === undefined || evidence.bundleFlags === undefined) return []
+  const blocksProcess = (fault: Draft): boolean => isObstacle(fault) && !NEEDS_NO_RESTART.has(fault.code)
+  const processFault = faults.find((fault) => BROKEN_PROCESS.has(fault.code) || (isStuck && blocksProcess(fault)))
+  if (processFault === undefined || !hasHostAccess(evidence)) return []
   const scope = evidence.present?.members.length === 1 ? '--accept downtime' : `--member ${id}`
   return [ensembleStep(`roll restart ${scope}`, `${name} needs a new process after ${processFault.code}`, evidence)]
 }

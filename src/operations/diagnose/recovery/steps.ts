@@ -1,4 +1,4 @@
-/* Words a step as a command for this machine or, without exec, for the member's host and with its condition. Pure. */
+/* Builds recovery steps: a command if this machine can reach the member, and otherwise instructions for its host. */
 
 import { basename } from 'node:path'
 import { memberCommand } from '../../../ensemble/member-command.ts'
@@ -15,7 +15,10 @@ export interface Step extends RecoveryStep {
   readonly isNextFor?: readonly Draft[]
 }
 
-/** The flags of `data repair --member`, and the same work on the host, where FILES selects the member's files. */
+/**
+ * For each action, the flags of `data repair --member`, and instructions for the same work on the host. In these,
+ * FILES stands for the path of zoo.cfg, and PEERS for the flags that connect to the other members.
+ */
 const ACTIONS = {
   save: {
     remedyFlags: ' --remedy data.save-tree',
@@ -51,6 +54,10 @@ const hostOf = ({ id }: Pick<MemberFacts, 'id'>): string => (id === null ? 'its 
 
 export const resolving = (step: Step, resolves: readonly Draft[]): Step => ({ ...step, resolves })
 
+/**
+ * Uses the most direct form that the evidence allows: a command for this machine if it has read the host, a command
+ * for the machine that collected the bundle, or instructions for the host.
+ */
 export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, why: string, evidence: Evidence): Step {
   const { id, logged, condition, faults } = member
   const { collected, bundleFlags, target, present } = evidence
@@ -63,7 +70,8 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   if (action === 'save' && doctorCommand !== undefined) return { why, command: doctorCommand }
   const command = memberCommand('data repair', collected, id)
   if (command !== undefined) return { why, command: command + flags, isNextFor: faults }
-  if (bundleFlags !== undefined && target === undefined) {
+  const isFromSavedBundle = bundleFlags !== undefined && target === undefined
+  if (isFromSavedBundle) {
     return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
   }
 
@@ -88,7 +96,9 @@ export const startOrderStep: Step = {
 
 export function ensembleStep(command: string, why: string, { target, bundleFlags }: Evidence): Step {
   if (target !== undefined) {
-    return { why, command: `zkops ${command}${command === 'data compare' ? bundleFlags : target.flags}` }
+    // A comparison reads the files on the hosts, so it needs the inventory rather than the client addresses.
+    const flags = command === 'data compare' ? bundleFlags : target.flags
+    return { why, command: `zkops ${command}${flags}` }
   }
   if (bundleFlags === undefined) return { why, manual: `Run "zkops ${command}" with --connect or --ensemble.` }
   return { why, manual: `Where the bundle was collected, run: zkops ${command}${bundleFlags}` }
@@ -108,10 +118,11 @@ export function remedyStep(finding: Draft): Step {
 /** The setting or the log message that a general remedy refers to. */
 function detailOf({ code, source, excerpt, file = 'zoo.cfg', key = basename(file) }: Draft): string {
   if (source === 'lint') return ` (${key})`
-  const isGeneralFailure = /start-failed|data\.config/.test(code)
+  const isGeneralFailure = code.endsWith('.start-failed') || code === 'data.config'
   return isGeneralFailure && excerpt ? ` (${excerpt})` : ''
 }
 
+/** A step that only examines a finding further, for when no remedy can be derived. */
 export function readingStep(finding: Draft): Step {
   const { code, next = `zkops explain ${code}`, nextHost } = worded(finding)
   const why = `the evidence does not decide how to resolve ${code}`
