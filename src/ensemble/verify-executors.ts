@@ -59,8 +59,8 @@ export async function verifyExecutors(options: ExecutorOptions): Promise<Judgeme
     refused: refusals.find(({ code }) => code === 'refused.wrong-member') ?? refusals[0] ?? null,
     findings: [
       ...judgements.flatMap(({ findings }) => findings),
-      ...opaqueFindings(selectedMembers, options),
-      ...nestedFindings(selectedMembers, options),
+      ...unknownTargetFindings(selectedMembers, options),
+      ...toolInContainerFindings(selectedMembers, options),
     ],
   }
 }
@@ -79,10 +79,12 @@ function execRoute(
   { actions, purpose, signal }: ExecutorOptions,
 ): Route {
   const { values, commands, overridden } = actions.executor(member, purpose)
+  // Without written commands, a restart uses the host's supervisor through exec. A member that is down needs no stop.
   const runsDerivedCommand = commands.length === 0 && purpose === 'restart' && !entersContainer(exec)
   const runsWrittenCommand = commands.some(
     ({ where, verb }) => where === 'member' && (member.up === true || verb !== 'stop'),
   )
+  // For example, "ssh admin@zk1" for the host zk1.
   const namesHost = execWords.some((word) => word.replace(/^.*@/, '') === values.host)
   return {
     member,
@@ -105,7 +107,10 @@ function podRoutes(
   const hosts = members.map((peer) => actions.executor(peer, purpose).values)
   for (const command of commands.filter(({ where }) => where === 'here' || exec === null)) {
     const podCommand = podCommandOf(memberCommand(command, null, values).text)
-    if (podCommand === undefined || (execWords.includes(podCommand.pod) && !overridden)) continue
+    if (podCommand === undefined) continue
+    const isVerifiedByExec = execWords.includes(podCommand.pod) && !overridden
+    if (isVerifiedByExec) continue
+
     const owner = hosts.find(({ host }) => podOfHost(host, hosts) === podCommand.pod)
     routes.push({
       member,
@@ -170,6 +175,7 @@ function judgeIdentity(route: Route, result: Probe, peers: readonly Probe[], opt
   if (isVerified && unverifiedPeer === undefined) return { refused: null, findings: [] }
 
   const message = `cannot verify that ${subject} reaches that server: ${(unverifiedPeer ?? result).detail}`
+  // A template that reaches the right server for every running peer is taken to do so for this member too.
   const isInferred = unverifiedPeer === undefined && (result.state === 'inferred' || peers.length > 0)
   if (plausible || isInferred || options.accept?.includes(RISK)) {
     return {
@@ -192,7 +198,7 @@ function probePeers({ template }: Route, options: ExecutorOptions): Promise<(Pro
 }
 
 /** The target of an arbitrary local command cannot be determined before it runs. */
-function opaqueFindings(
+function unknownTargetFindings(
   selectedMembers: readonly Member[],
   { actions, members, purpose }: ExecutorOptions,
 ): readonly Finding[] {
@@ -215,7 +221,10 @@ export const entersContainer = (exec: string | null): boolean =>
   exec !== null && CONTAINER_TOOL.test(exec) && /\sexec\s/.test(exec)
 
 /** A command that manages containers is rarely meant to run inside one, but an image may have the tool. */
-function nestedFindings(selectedMembers: readonly Member[], { actions, purpose }: ExecutorOptions): readonly Finding[] {
+function toolInContainerFindings(
+  selectedMembers: readonly Member[],
+  { actions, purpose }: ExecutorOptions,
+): readonly Finding[] {
   const affectedMembers = selectedMembers.filter((member) => {
     const { exec, commands } = actions.executor(member, purpose)
     return (
