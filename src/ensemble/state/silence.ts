@@ -60,9 +60,16 @@ export type WindowScope =
 
 const MAX_WINDOW_MS = 7 * DAY_MS
 
+/**
+ * A shared window applies to every check on this host that queries its addresses. A private window has no addresses: it
+ * is stored beside a state file, and applies to the checks that use that file.
+ */
 const isShared = ({ addresses }: StoredWindow): boolean => addresses.length > 0
 
-/** If neither `forMs` nor `end` is set, only reports the current window. Throws `usage` and `stopped.output`. */
+/**
+ * With `end`, ends the stored windows. With `forMs`, starts a window that replaces them. Otherwise only reports the
+ * active one. Throws `usage` and `stopped.output`.
+ */
 export async function silenceHealth(options: SilenceOptions): Promise<SilenceResult> {
   const { forMs, why, end, shared = false } = options
   const { target } = await findTarget(options)
@@ -70,6 +77,7 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
   const state = stateFileFor(target, options.state)
   const windows = await windowsOf(target, state)
   const storedWindows = windows.filter((window) => isShared(window) || window.file === `${state}.silence`)
+  // An existing window can be shown or ended without knowing which checks are meant.
   const needsScope = forMs !== undefined || storedWindows.length === 0
   if (state === undefined && !shared && needsScope) {
     throw new ZkopsError('usage', `cannot determine which checks of ${ensemble} the maintenance window is for`, {
@@ -92,9 +100,9 @@ export async function silenceHealth(options: SilenceOptions): Promise<SilenceRes
   }
 
   const silence = newSilence(forMs, why)
-  // Replacing a shared window with a private one would end it for the other users' checks.
-  const sharedWindow = lastToEnd(storedWindows.filter(isShared))
-  const destination = shared || sharedWindow === undefined ? { file, addresses } : sharedWindow
+  // Replacing a shared window with a private one would end it for the other users' checks, so it is renewed instead.
+  const sharedWindowToRenew = shared ? undefined : lastToEnd(storedWindows.filter(isShared))
+  const destination = sharedWindowToRenew ?? { file, addresses }
   await writeWindow(destination.file, silence, destination.addresses, target)
   const replacedWindows = storedWindows.filter((window) => window.file !== destination.file)
   await endWindows(replacedWindows, target)
@@ -147,6 +155,7 @@ async function endWindows(windows: readonly StoredWindow[], target: Target, ownF
     if (silence !== null) {
       await writeWindow(file, { ...silence, until: new Date().toISOString() }, addresses, target)
     } else if (file === ownFile && expired === undefined) {
+      // The file holds neither an active nor an expired window.
       await rm(file, { force: true }).catch((error) => Promise.reject(notWritable('remove', file, error)))
     }
   }
@@ -192,6 +201,7 @@ async function windowsOf(
   return [...privateWindows, ...(await sharedWindows(windowAddresses(target, discovered), now))]
 }
 
+/** Of the active windows, the one that ends last. */
 function lastToEnd(windows: readonly StoredWindow[]): StoredWindow | undefined {
   const activeWindows = windows.filter(({ silence }) => silence !== null)
   return activeWindows.sort((a, b) => Date.parse(b.silence!.until) - Date.parse(a.silence!.until))[0]
