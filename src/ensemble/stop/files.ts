@@ -45,6 +45,7 @@ interface NamedFile {
   readonly zxid: bigint
 }
 
+/** The files that a start would load, and the zxid that they have to reach. */
 interface Chain {
   readonly used: UsedDirectories
   readonly snapshot: NamedFile | undefined
@@ -81,7 +82,8 @@ export function judgeFiles(evidence: FileEvidence): FilesVerdict {
   const chain = { used, snapshot, logs: filesOf(used.logs, 'log'), zxid }
   const why = whyIncomplete(evidence, chain)
   if (why === undefined) {
-    const isChecked = (loaded !== undefined && zxid !== undefined) || hasCurrentLog(survey, chain)
+    const isConfirmedBySimulation = loaded !== undefined && zxid !== undefined
+    const isChecked = isConfirmedBySimulation || hasCurrentLog(survey, chain)
     return isChecked ? { answer: 'yes' } : { answer: 'unknown', why: 'its current transaction log was not identified' }
   }
   if (!belongToServer(evidence, chain)) {
@@ -108,7 +110,9 @@ function whyIncomplete(evidence: FileEvidence, chain: Chain): string | undefined
 function belongToServer(evidence: FileEvidence, { used, snapshot, logs }: Chain): boolean {
   const { survey } = evidence
   if (![used.snapshots, used.logs].every((directory) => isVisible(directory, survey))) return false
-  if (survey.process !== undefined || (snapshot === undefined && logs.length === 0)) return true
+  if (survey.process !== undefined) return true
+  // Empty directories cannot be an old copy.
+  if (snapshot === undefined && logs.length === 0) return true
   return survey.state === 'unknown' && pathInUse(evidence, 'dataLogDir') !== undefined
 }
 
@@ -116,8 +120,8 @@ function belongToServer(evidence: FileEvidence, { used, snapshot, logs }: Chain)
 const servedZxid = (answer: MemberResponse | null): bigint | undefined =>
   answer?.state === 'standalone' || isInQuorum({ answer }) ? (answer?.zxid ?? undefined) : undefined
 
-/** The first zxid of an epoch is not a transaction. */
-const isAfter = (zxid: bigint | undefined, last: bigint): zxid is bigint =>
+/** A zxid whose counter is 0, such as 0x500000000, marks the start of an epoch, and is in no log. */
+const isTransactionAfter = (zxid: bigint | undefined, last: bigint): zxid is bigint =>
   zxid !== undefined && zxid > last && counterOf(zxid) > 0n
 
 /** A server keeps appending to a log that was deleted or moved. The log before a roll stays open for a moment. */
@@ -134,26 +138,31 @@ function missingSnapshot(evidence: FileEvidence, { used, logs, zxid }: Chain): s
   const { id, answer, survey, release } = evidence
   const oldestLog = logs.at(-1)
   if (oldestLog === undefined) {
-    const hasWrites = isAfter(zxid, 0n) || (answer?.metrics.get('znode_count') ?? 0) > SYSTEM_ZNODES
+    const hasWrites = isTransactionAfter(zxid, 0n) || (answer?.metrics.get('znode_count') ?? 0) > SYSTEM_ZNODES
     return hasWrites ? `${used.snapshots.store.path} has no snapshot, and no transaction log is left` : undefined
   }
   const next = nextStartOf(id, survey)
-  const replays = isUnknownStart(next) || loaderSettings(release, 'quorum', propertiesOf(next)).trustEmpty
+  const mayStartFromLogs = isUnknownStart(next) || loaderSettings(release, 'quorum', propertiesOf(next)).trustEmpty
   // Several elections can precede the first transaction of an ensemble.
-  const isComplete = counterOf(oldestLog.zxid) === 1n
-  return replays && isComplete ? undefined : `${used.snapshots.store.path} has no snapshot`
+  const logsBeginAtFirstWrite = counterOf(oldestLog.zxid) === 1n
+  return mayStartFromLogs && logsBeginAtFirstWrite ? undefined : `${used.snapshots.store.path} has no snapshot`
 }
 
 function missingLog(evidence: FileEvidence, { used, logs, zxid }: Chain, snapshot: NamedFile): string | undefined {
   const oldestLog = logs.at(-1)
-  const isMissing =
-    oldestLog === undefined
-      ? isAfter(zxid, snapshot.zxid)
-      : !follows(snapshot.zxid, oldestLog.zxid) || (isAfter(zxid, snapshot.zxid) && lacksOwnLog(evidence, used))
-  return isMissing ? `${used.logs.store.path} lacks transactions that follow ${snapshot.file.name}` : undefined
+  const why = `${used.logs.store.path} lacks transactions that follow ${snapshot.file.name}`
+  const hasGapAfterSnapshot = oldestLog !== undefined && !follows(snapshot.zxid, oldestLog.zxid)
+  if (hasGapAfterSnapshot) return why
+
+  const needsLog = isTransactionAfter(zxid, snapshot.zxid)
+  if (!needsLog) return undefined
+  return oldestLog === undefined || lacksOwnLog(evidence, used) ? why : undefined
 }
 
-/** A process never appends to the log of an earlier one. This shows a deleted log if its descriptors are hidden. */
+/**
+ * Detects a deleted log when the open files of the process cannot be listed. A server that has logged a transaction
+ * since its start must have a log that was modified since then. An unknown time (0) counts as recent.
+ */
 function lacksOwnLog({ answer, survey: { process } }: FileEvidence, { snapshots, logs }: UsedDirectories): boolean {
   if (process?.startedAtMs === undefined || process.openLogs.length > 0) return false
   const isSinceStart = ({ modifiedMs }: DataFile): boolean =>
@@ -170,12 +179,15 @@ function lacksOwnLog({ answer, survey: { process } }: FileEvidence, { snapshots,
 function shortfall(loaded: Loaded, zxid: bigint | undefined): string | undefined {
   if ('damage' in loaded) return `a start fails on its files (${loaded.damage})`
   const { lastZxid, firstLostZxid } = loaded
-  if (isAfter(zxid, lastZxid)) return `it serves ${hex64(zxid)}, but its files reach only ${hex64(lastZxid)}`
+  if (isTransactionAfter(zxid, lastZxid)) return `it serves ${hex64(zxid)}, but its files reach only ${hex64(lastZxid)}`
   const isLost = firstLostZxid !== undefined && firstLostZxid <= (zxid ?? lastZxid)
   return isLost ? `a start drops transactions from ${hex64(firstLostZxid)} on` : undefined
 }
 
-/** Without an open log, no file may have been deleted since the last one was written. */
+/**
+ * Whether the log that the server writes is known to be in place, or is not needed. If no open log is visible, the
+ * change time of the directory decides: deleting a log would have moved it past the last write to the remaining files.
+ */
 function hasCurrentLog({ process, paths }: Survey, { used: { logs }, snapshot, zxid }: Chain): boolean {
   // Without a snapshot and a log, this point is reached only by a server that has had no transaction.
   const isNew = snapshot === undefined && filesOf(logs, 'log').length === 0

@@ -43,12 +43,16 @@ export const maxFailedWrites = (members: readonly SnapshotMember[]): number =>
 export const isServing = (member: Pick<SnapshotMember, 'answer'>): boolean =>
   member.answer?.state === 'standalone' || isInQuorum(member)
 
+/** The directories in use whose version-2 subdirectory does not exist. */
 export function missingStores({ used }: SnapshotMember): readonly Directory[] {
   if (used === undefined) return []
   return [...new Set([used.snapshots, used.logs])].filter(({ store }) => store.isMissing)
 }
 
-/** A member outside the quorum cannot be saved, but must not keep the others from it. */
+/**
+ * Chooses which of the `unsaved` members must write a snapshot. One that does not serve cannot, and would cause a
+ * refusal for all. It is therefore left out, unless it is `selected` or no unsaved member serves.
+ */
 export function membersToSave<M extends SnapshotMember>(unsaved: readonly M[], selected: readonly M[]): readonly M[] {
   return unsaved.some(isServing) ? unsaved.filter((member) => isServing(member) || selected.includes(member)) : unsaved
 }
@@ -59,11 +63,11 @@ export function snapshotRefusal(
   unsaved: readonly SnapshotMember[],
   writes: number,
 ): Refusal | undefined {
-  const hidden = members.find((member) => member.used === undefined && member.answer !== null)
-  if (hidden !== undefined && members.some((member) => missingStores(member).length > 0)) {
+  const unseenMember = members.find((member) => member.used === undefined && member.answer !== null)
+  if (unseenMember !== undefined && members.some((member) => missingStores(member).length > 0)) {
     return refusal(
       'unknown-fact',
-      `version-2 may be missing on server ${hidden.id} too, which would then exit. Pass --ensemble with an exec for every member, or first create version-2 on every member as the server's user`,
+      `version-2 may be missing on server ${unseenMember.id} too, which would then exit. Pass --ensemble with an exec for every member, or first create version-2 on every member as the server's user`,
     )
   }
   return [
@@ -73,14 +77,14 @@ export function snapshotRefusal(
 }
 
 function stateRefusal(member: SnapshotMember, writes: number): Refusal | undefined {
-  const { id, answer, survey, used } = member
+  const { id, answer, used } = member
   if (!isServing(member)) {
     return refusal(
       'no-quorum',
       `server ${id} is not known to serve, so it cannot be made to write a snapshot. Restore the quorum, or access to its client port`,
     )
   }
-  if (predatesConfig(survey) && !used!.isAssumed && ![survey!.dataDir, survey!.dataLogDir].includes(used!.snapshots)) {
+  if (usesFormerDirectory(member)) {
     return refusal(
       'config',
       `server ${id} writes to ${used!.snapshots.path}, which its zoo.cfg no longer names. Restore the setting`,
@@ -93,6 +97,13 @@ function stateRefusal(member: SnapshotMember, writes: number): Refusal | undefin
     )
   }
   return undefined
+}
+
+/** Whether zoo.cfg was edited after the server started, so that its next start would not find the new snapshot. */
+function usesFormerDirectory({ survey, used }: SnapshotMember): boolean {
+  if (!predatesConfig(survey) || used!.isAssumed) return false
+  const configuredDirectories = [survey!.dataDir, survey!.dataLogDir]
+  return !configuredDirectories.includes(used!.snapshots)
 }
 
 function diskRefusal({ id, answer, used }: SnapshotMember, writes: number): Refusal | undefined {
