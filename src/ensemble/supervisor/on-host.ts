@@ -1,4 +1,7 @@
-/* Asks a host what runs its server, and combines the answer with the written commands, which come first. */
+/*
+ * Determines how a server is stopped and started. The commands that the user has written take precedence. The missing
+ * ones are derived from what runs the server on its host: a systemd unit, an init script or a start script.
+ */
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { isKind, nullOnFailure } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
@@ -16,7 +19,7 @@ import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject
 import { examineUnit, type UnitFacts, unitActions, unitObstacle, withStopOfExited, withUnitState } from './systemd.ts'
 import { leavesToHost, writtenUnit } from './written.ts'
 
-/** What the host supplies. */
+/** The actions that the host supplies. `doubt` says why there are none, and `obstacle` why a start would fail. */
 interface Derived extends Actions, Pick<Supervisor, 'doubt' | 'obstacle'> {
   /** The unit that runs the server. */
   readonly unit?: Unit | undefined
@@ -53,16 +56,20 @@ async function observe(originalSubject: Subject, peers: readonly Subject[], sign
   const subject = { ...originalSubject, executor: { ...originalSubject.executor, config } }
   const { commands, executor } = subject
 
-  const mayDerive = leavesToHost(commands, false)
+  const entersContainer = false
+  const mayDerive = leavesToHost(commands, entersContainer)
   const derived: Derived = mayDerive ? await derive(survey, subject, peers, signal) : { unit: unitOf(survey) }
+
+  // A written command such as "systemctl start zk-new" may name another unit than the one that runs the server now.
   const namedUnit = hasSystemd ? writtenUnit(commands, executor.id) : undefined
   const unitName = namedUnit ?? derived.unit?.name
-  const isOwnUnit = unitName !== undefined && unitName === derived.unit?.name
-  const program = isOwnUnit ? derived.unit?.command[0] : undefined
+  const isCurrentUnit = unitName !== undefined && unitName === derived.unit?.name
+  const program = isCurrentUnit ? derived.unit?.command[0] : undefined
   const facts = unitName === undefined ? undefined : await examineUnit(subject, unitName, program, signal)
 
   const fromHost =
     facts !== undefined && mayDerive ? onlyForRoot(survey, facts.name, unitActions(facts, subject)) : derived
+  // A unit may not use the pid file, so a failure to remove a stale one is tolerated under systemd.
   const mustRemovePidFile = facts === undefined
   const actions = withPidFileGuard(
     writtenFirst(subject, fromHost),
@@ -71,8 +78,8 @@ async function observe(originalSubject: Subject, peers: readonly Subject[], sign
     subject,
   )
 
-  // An opaque command may itself supply what the unit lacks.
-  const startsUnit = isOwnUnit && (mayDerive || namedUnit !== undefined)
+  // The unit's faults count only if it is started directly. A user's own script may correct them first.
+  const startsUnit = isCurrentUnit && (mayDerive || namedUnit !== undefined)
   const obstacle = startsUnit ? unitObstacle(executor.id, facts!) : fromHost.obstacle
   const dependentsStart = dependentsCommand(facts?.dependents ?? [], commands, survey.callerUid)
   return {
@@ -164,6 +171,7 @@ async function fromScript(
   return { ...actions, obstacle: await scriptObstacle(launcher, launch, subject, signal) }
 }
 
+/** Surveys the peers, and keeps those that run from a start script. They show how to start a stopped server. */
 async function scriptPeers(peers: readonly Subject[], signal: AbortSignal): Promise<readonly Survey[]> {
   const surveys = await Promise.all(
     peers.map((peer) => surveySubject(peer, signal, { withInstallation: true }).catch(nullOnFailure)),

@@ -34,6 +34,7 @@ export interface ScriptLaunch {
 const DEFAULT_UMASK = '022'
 const LAUNCHER_FILES = ['java.env', 'zookeeper-env.sh', 'logback.xml', 'log4j.properties']
 
+/** The shell command that locates the saved launch for a configuration, so that `read_note` can print it. */
 export const noteOf = (config: string): string => `find_note launch "$(${call('readlink', '-f', config)})"`
 
 /** A text says why the launch is unknown. Throws the failures of `exec`. */
@@ -98,6 +99,7 @@ export async function launchOfStopped(
   const directory = posix.dirname(config)
   const logDirectory =
     systemProperties(survey.flags).get('zookeeper.log.dir') ?? `${posix.dirname(launcher.path)}/../logs`
+  // The section `own` lists the launcher's files beside zoo.cfg, and `output` the .out files of earlier starts.
   const lines = [
     call('describe_login', uid),
     `section own; ls ${call(...LAUNCHER_FILES.map((name) => `${directory}/${name}`))}`,
@@ -145,17 +147,27 @@ export function userOfStopped({ user, installation }: Survey, peers: readonly Su
 
 const nameOf = (flag: string): string => (flag.startsWith('-Xmx') ? '-Xmx' : flag.split('=')[0]!)
 
+/** As in the JVM, the last flag of a name takes effect. */
+const flagsByName = (flags: readonly string[]) => new Map(flags.map((flag) => [nameOf(flag), flag]))
+
+/** Whether a flag should be the same on all members, such as -Xmx. */
+function isEnsembleWide(flagName: string): boolean {
+  if (flagName === '-Xmx') return true
+  if (!flagName.startsWith('-D')) return false
+  const configKey = flagName.replace(/^-D(zookeeper\.)?/, '')
+  const hasSameRole = true
+  return mustAgree(configKey, hasSameRole)
+}
+
 /** The heap and the properties that all members need, if all `peers` have them and `own` lacks them. */
 export function flagsToBorrow(own: readonly string[], peers: readonly Pick<Survey, 'flags'>[]): readonly string[] {
-  const effective = (flags: readonly string[]) => new Map(flags.map((flag) => [nameOf(flag), flag]))
-  const isShared = (name: string): boolean =>
-    name === '-Xmx' || (name.startsWith('-D') && mustAgree(name.replace(/^-D(zookeeper\.)?/, ''), true))
-  const ownFlags = effective(own)
-  const [first = new Map<string, string>(), ...others] = peers.map(({ flags }) => effective(flags))
+  const ownFlags = flagsByName(own)
+  const [first = new Map<string, string>(), ...others] = peers.map(({ flags }) => flagsByName(flags))
   return [...first].flatMap(([name, flag]) => {
+    // The peers' heap size replaces a different one, whereas a property that the server already has is kept.
     const isMissing = name === '-Xmx' ? ownFlags.get(name) !== flag : !ownFlags.has(name)
     const isUnanimous = others.every((flags) => flags.get(name) === flag)
-    if (!isShared(name) || !isMissing || !isUnanimous) return []
+    if (!isEnsembleWide(name) || !isMissing || !isUnanimous) return []
     // The launcher splits its variables at whitespace.
     return /\s/.test(flag) ? [] : [flag]
   })
