@@ -27,6 +27,10 @@ const TAR_BLOCK = 512
 const TAR_SIZE_OFFSET = 124
 const TAR_REGULAR_FILE = '0'
 
+/**
+ * `survey` runs through exec when it is called without arguments. Otherwise it runs in a temporary container that the
+ * engine starts with the arguments `temporary`, after the shell code `prelude`.
+ */
 export async function surveyContainer(
   executor: Executor,
   signal: AbortSignal,
@@ -45,9 +49,15 @@ export async function surveyContainer(
   if (result.survey === undefined) return result
 
   const failure = volumeRefusal(inspection, dataPaths(result.survey))
-  if (failure === undefined && result.survey.dataDir !== undefined) onVolumes.add(inspection.inspected.Id)
+  if (failure === undefined) {
+    // Later scripts may use a temporary container, even while this one runs between two crashes.
+    if (result.survey.dataDir !== undefined) onVolumes.add(inspection.inspected.Id)
+    return result
+  }
+
+  // Data outside of volumes can be reached only through exec, while the container runs.
   const staysOnExec = wasEntered && inspection.inspected.State?.Status === 'running'
-  return failure === undefined || staysOnExec ? result : { survey: undefined, failure }
+  return staysOnExec ? result : { survey: undefined, failure }
 }
 
 /** Adapts the survey of a temporary container to the stopped one that it stands for. */
@@ -72,7 +82,7 @@ export async function requireReachableAfterStop(
   if (refusal !== undefined) throw refusal
 }
 
-/** The paths of a volume exist only in a container, and one that is stopped cannot be entered. */
+/** The prefix that runs a command as root on the volumes of a stopped container, which cannot be entered. */
 function asRootOnVolumes({ container, inspected: { Id = '', Image = '', HostConfig } }: Inspection): string {
   const engine = container.tool.replace('-compose', '')
   const namespace = HostConfig?.UsernsMode === 'host' ? ['--userns=host'] : []
@@ -83,6 +93,7 @@ function asRootOnVolumes({ container, inspected: { Id = '', Image = '', HostConf
 const dataPaths = ({ dataDir, dataLogDir }: Survey): readonly string[] =>
   [dataDir, dataLogDir].flatMap((directory) => directory?.realPath ?? directory?.path ?? [])
 
+/** Matches the path in a line of `docker container diff`, such as "A /conf/zoo.cfg". */
 const ADDED_OR_CHANGED_PATH = /(?<=^[AC] )\/.*/gm
 
 /** The shell code that restores the variables and configuration files of the stopped container. */
@@ -92,10 +103,11 @@ export async function preludeOf(
 ): Promise<string | ZkopsError> {
   const { Id = '' } = inspected
   const changes = await run(container.engineCommand('container', 'diff', Id))
+  const isMounted = (path: string): boolean => volumeRefusal({ container, inspected }, [path]) === undefined
   const paths = (changes.text.match(ADDED_OR_CHANGED_PATH) ?? [])
     .filter((path) => path === config || CONFIGURATION_FILE.test(path))
     // The point at which a file is mounted counts as a change, but that file must not be written.
-    .filter((path) => volumeRefusal({ container, inspected }, [path]) !== undefined)
+    .filter((path) => !isMounted(path))
   const copies = await Promise.all(paths.map((path) => run(container.engineCommand('cp', `${Id}:${path}`, '-'))))
   const problem = [changes, ...copies].find((output) => output.problem !== undefined)?.problem
   if (problem !== undefined) return new ZkopsError('stopped.command', problem)

@@ -27,9 +27,11 @@ function memberPaths(listedPaths: MemberPaths, survey: Survey | undefined): Memb
   const configSurvey = file?.status === 'read' ? survey : undefined
   const dataPath = configSurvey?.dataDir?.path
   const logPath = configSurvey?.dataLogDir?.path
+  // The inventory may name the version-2 subdirectory. That suffix is removed, unless zoo.cfg has the same path.
   const rootOf = (path: string | null): string | null =>
     path === null || path === dataPath || path === logPath ? path : withoutVersion(path)
   const dataDir = rootOf(listedPaths.dataDir) ?? dataPath ?? null
+  // If zoo.cfg keeps the logs with the snapshots, they follow a dataDir that the inventory overrides.
   const configuredLogs = logPath !== undefined && logPath === dataPath ? dataDir : logPath
   return {
     config: file?.path ?? listedPaths.config,
@@ -60,8 +62,10 @@ export async function locateMember(
   // A stopped container without a readable zoo.cfg is surveyed again with the directories of its image.
   const { state, files, imageDirectories = [] } = located.survey
   const [dataDir, imageLogDir = null] = imageDirectories
-  if (dataDir === undefined || state !== 'absent' || files.config?.status === 'read') return located
-  if (server.dataDir !== null && server.dataDir !== dataDir) return located
+  const isStoppedWithoutConfig = state === 'absent' && files.config?.status !== 'read'
+  if (dataDir === undefined || !isStoppedWithoutConfig) return located
+  const contradictsInventory = server.dataDir !== null && server.dataDir !== dataDir
+  if (contradictsInventory) return located
   return locate('any', { ...server, dataDir, dataLogDir: server.dataLogDir ?? imageLogDir })
 }
 
@@ -119,16 +123,16 @@ export async function locateDirectories(
 async function surveyUnguided(server: Locatable, survey: Survey, signal: AbortSignal): Promise<Survey | undefined> {
   const { config, dataDir, dataLogDir, ports } = server
   const file = survey.files.config
-  const isFound = config === null ? file !== undefined : survey.process?.config === config
+  const hasFoundConfigInUse = config === null ? file !== undefined : survey.process?.config === config
   const hasListedPath = [config, dataDir, dataLogDir].some((path) => path !== null)
-  if (isFound || !hasListedPath || containerOf(server) !== undefined) return undefined
+  if (hasFoundConfigInUse || !hasListedPath || containerOf(server) !== undefined) return undefined
   // Only a running server could contradict `config`.
   if (config !== null && survey.seesNoServer) return undefined
   // The placeholders of exec still need the inventory's values.
   const options = { signal, port: ports.client ?? ports.secure, isUnguided: true, timeoutMs: TIMEOUT_MS }
   const { survey: unguidedSurvey, failure } = await surveyHost(server, options)
   if (failure !== undefined) throw failure
-  // A stopped installation may be an unused one, and `config` says so.
+  // If the inventory names a zoo.cfg, another installation without a process is taken to be unused.
   return config === null || unguidedSurvey?.process !== undefined ? unguidedSurvey : undefined
 }
 

@@ -85,6 +85,8 @@ export function parseSurvey(
     process === undefined ? undefined : { pid: process.pid, words: lines('process') },
   )
   const { jvm } = installation
+  // For a running server, `jvm` has the flags of the process, which may differ from those now in the launcher's files.
+  // For a stopped one, it already describes the next start.
   const launcherFlags =
     process === undefined
       ? (jvm?.flags ?? flagsIn(text('inherited') + launcherText, variables))
@@ -148,6 +150,7 @@ function loggingFacts({ all, detail, lines }: SectionReader): Survey['logging'] 
   }
 }
 
+/** `detail` has the status, the modification time if known, and the path: "read 1700000000 /conf/zoo.cfg". */
 function fileOf({ detail, body, error: failure }: Section): RemoteFile {
   const error = body.length > LIMITS.configuration.bytes ? 'the file exceeds 16 MiB' : failure
   const [, status, seconds, path = ''] = /^(\w+) (\d*) (.*)/.exec(detail) ?? []
@@ -161,6 +164,7 @@ function fileOf({ detail, body, error: failure }: Section): RemoteFile {
   }
 }
 
+/** `stat` begins with the state letter of /proc/PID/stat. T is stopped by a signal, and t by a debugger. */
 function stateOf(process: string, stat: string): ProcessState {
   if (process === 'absent') return 'absent'
   if (/^[Tt] /.test(stat)) return 'suspended'
@@ -169,6 +173,7 @@ function stateOf(process: string, stat: string): ProcessState {
 
 const ARGUMENT_OF_MAIN_CLASS = /^org\.apache\.zookeeper\.server\..*Main\n(.+)/m
 
+/** A descriptor and its target, such as "45 /data/version-2/log.100000001 (deleted)". */
 const OPEN_LOG_LINE = /^\d+ (\/.*\/log\.[0-9a-f]+)( \(deleted\))?$/gm
 
 function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
@@ -182,6 +187,7 @@ function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
   const ticks = detail('stat').split(' ')[START_FIELD]
   return {
     pid: Number(detail('process')),
+    // The line has the real uid first, and then the effective one.
     uid: field('Uid:\\s+\\d+'),
     startedAtMs: bootSeconds && ticks ? 1000 * bootSeconds + TICK_MS * Number(ticks) : undefined,
     swappedBytes: swappedKib === undefined ? undefined : 1024 * swappedKib,
@@ -203,7 +209,10 @@ function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
 /** Captures the seconds, and the milliseconds if date has printed nanoseconds. */
 const CLOCK_READING = /^(\d{9,10})(?:(\d{3})\d{6})?$/
 
-/** The clock was read after the command started and before its reading arrived. */
+/**
+ * Bounds the offset of the host's clock from this machine's. Each reading was taken after the command started and
+ * before its output arrived, which gives an interval. The result is the intersection of the intervals.
+ */
 function clockOf(readings: readonly Section[], startedMs: number): ClockReading | undefined {
   const bounds = readings.flatMap(({ detail, arrivedMs }) => {
     const [, seconds, millis] = CLOCK_READING.exec(detail) ?? []
