@@ -27,6 +27,7 @@ export interface SnappyDecoder {
 }
 
 export function snappyDecoder(): SnappyDecoder {
+  // `pending` is the part of `buffer` that is not decoded yet, and `offset` is its position in the file.
   let buffer = new Uint8Array()
   let pending = buffer
   let offset = 0
@@ -50,6 +51,7 @@ export function snappyDecoder(): SnappyDecoder {
     *push(piece) {
       add(piece)
       while (pending.length >= BLOCK_LENGTH_BYTES) {
+        // A length that began with this byte would be negative, so it can only start a header.
         if (pending[0] === SNAPPY_MAGIC[0]) {
           if (pending.length < SNAPPY_HEADER_BYTES) break
           checkMagic(pending, offset)
@@ -80,6 +82,7 @@ function checkMagic(header: Uint8Array, offset: number): void {
 function readBlockLength(bytes: Uint8Array, offset: number): number {
   const length = new DataView(bytes.buffer, bytes.byteOffset).getInt32(0)
   if (length >= 0 && length <= MAX_BLOCK_BYTES) return length
+  // `length` is reserved for the lengths that would also terminate a server.
   const problem = length < 0 || length > MAX_CHUNK_BYTES ? 'length' : 'value'
   throw new FormatError(problem, `invalid snappy block length ${length}`, offset)
 }
