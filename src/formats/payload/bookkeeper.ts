@@ -95,6 +95,7 @@ function decodeVersion3(body: Uint8Array): LedgerMetadata | null {
 function decodeVersion2(body: Uint8Array): LedgerMetadata | null {
   const message = parseTextMessage(body)
   if (message === null) return null
+  // As in protobuf, the last occurrence of a field counts. A missing required number becomes '', which is rejected.
   const field = (name: string): string | undefined => stringField(message, name).at(-1)
   const quorumSize = field('quorumSize') ?? ''
   const ensembleSize = field('ensembleSize') ?? ''
@@ -107,7 +108,8 @@ function decodeVersion2(body: Uint8Array): LedgerMetadata | null {
     firstEntryId: stringField(fields, 'firstEntryId')[0] ?? '',
   }))
   const firstEntryIds = segment.map(({ firstEntryId }) => firstEntryId)
-  const integers = [quorumSize, ensembleSize, length, ackQuorumSize, lastEntryId ?? '0', ctime ?? '0', ...firstEntryIds]
+  const optionalIntegers = [lastEntryId, ctime].filter((text) => text !== undefined)
+  const integers = [quorumSize, ensembleSize, length, ackQuorumSize, ...optionalIntegers, ...firstEntryIds]
   if (!integers.every((text) => INTEGER.test(text))) return null
   return {
     quorumSize: Number(quorumSize),
@@ -127,6 +129,7 @@ function decodeVersion2(body: Uint8Array): LedgerMetadata | null {
   }
 }
 
+/** Version 1 has no state field. It marks a ledger in recovery with this value as its last entry id. */
 const V1_IN_RECOVERY = '-102'
 
 function version1State(lastEntryId: string | undefined): string {
