@@ -15,17 +15,42 @@ const DATABASE_DEFINITION = /^\s*(CREATE|ATTACH)\s+DATABASE\b/i
 
 const KEY_OR_TOKEN_NAME = /^key$|_token$/i
 const AUTHORIZATION_HEADER = /^'(Bearer|Basic) \S+'$/
+/** Matches the tokens `''` and `'[HIDDEN]'`, and a lone quote. */
 const EMPTY_OR_MASKED_STRING = /^('.?|'\[HIDDEN\]')$/
 /** A string, a quoted identifier, a word or one other character. A lone quote starts a string that does not end. */
 const TOKEN = /'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|`[^`]*`|"[^"]*"|\w+|\S/gs
 
-/** The position of the credential among the arguments of a table engine or function. */
-const POSITIONS: readonly (readonly [name: RegExp, position: number])[] = [
-  [/^((materialized?)?(mysql|postgresql)|mongodb|redis|remote(secure)?|azureblobstorage|azurequeue)$/, 4],
-  [/^(externaldistributed|azureblobstoragecluster|(iceberg|deltalake)azure(cluster)?)$/, 5],
-  [/^(redis|(try)?(en|de)crypt|aes_(en|de)crypt_mysql|ytsaurus)$/, 2],
-  [/^remote(secure)?$/, 3],
-]
+/**
+ * The positions, from 0, at which a table engine or function may take a credential, by its name in lower case. For
+ * example, it is 4 in `mysql('host:port', 'database', 'table', 'user', 'password')`. Some have two signatures.
+ */
+const CREDENTIAL_POSITIONS: ReadonlyMap<string, readonly number[]> = new Map([
+  ['mysql', [4]],
+  ['materializemysql', [4]],
+  ['materializedmysql', [4]],
+  ['postgresql', [4]],
+  ['materializepostgresql', [4]],
+  ['materializedpostgresql', [4]],
+  ['mongodb', [4]],
+  ['redis', [4, 2]],
+  ['remote', [4, 3]],
+  ['remotesecure', [4, 3]],
+  ['azureblobstorage', [4]],
+  ['azurequeue', [4]],
+  ['externaldistributed', [5]],
+  ['azureblobstoragecluster', [5]],
+  ['icebergazure', [5]],
+  ['icebergazurecluster', [5]],
+  ['deltalakeazure', [5]],
+  ['deltalakeazurecluster', [5]],
+  ['encrypt', [2]],
+  ['decrypt', [2]],
+  ['tryencrypt', [2]],
+  ['trydecrypt', [2]],
+  ['aes_encrypt_mysql', [2]],
+  ['aes_decrypt_mysql', [2]],
+  ['ytsaurus', [2]],
+])
 /** A database engine has no argument for the table. */
 const DATABASE_POSITION = 3
 /** These take a URL, and then either a key pair or a format. */
@@ -33,6 +58,7 @@ const OBJECT_STORE = /^(s3|s3queue|gcs|oss|cosn|hudi|iceberg(s3)?|deltalake(s3)?
 const FORMAT_OR_NOSIGN =
   /^'?(NOSIGN|auto|(CSV|TSV|TSKV|TabSep|JSON|Parquet|ORC|Avro|Arrow|Native|Values|Line|Raw|Row)[A-Za-z]*)'?$/i
 
+/** Whether an entry of the DDL queue, such as /clickhouse/task_queue/ddl/query-0000000001, contains a credential. */
 export function ddlVerdict(text: string, path: string): Verdict {
   if (!ENTRY_PATH.test(path)) return false
   const escapedQuery = ENTRY.exec(text)?.[1]
@@ -77,11 +103,12 @@ function isNamedSecret(tokens: readonly string[], at: number): boolean {
 function hasSecretArgument(tokens: readonly string[], at: number, isDatabase: boolean): boolean {
   if (tokens[at + 1] !== '(') return false
   const name = tokens[at]!.toLowerCase()
-  const positions = POSITIONS.filter(([pattern]) => pattern.test(name)).map(([, position]) => position)
-  if (positions.length === 0 && !OBJECT_STORE.test(name)) return false
+  const argumentsStart = at + 2
+  if (OBJECT_STORE.test(name)) return hasKeyPair(name, argumentsAt(tokens, argumentsStart))
+  const positions = CREDENTIAL_POSITIONS.get(name)
+  if (positions === undefined) return false
 
-  const callArguments = argumentsAt(tokens, at + 2)
-  if (positions.length === 0) return hasKeyPair(name, callArguments)
+  const callArguments = argumentsAt(tokens, argumentsStart)
   const secretPositions = isDatabase ? [DATABASE_POSITION] : positions
   return secretPositions.some((position) => hasValue(callArguments[position]))
 }
