@@ -48,6 +48,7 @@ export class NodeChecks {
   private readonly duplicates = emptyOccurrences()
   private readonly noSlash = emptyOccurrences()
   private readonly tooLong = emptyOccurrences()
+  /** The znodes that do not follow their parents. The caller determines which of them are orphans. */
   readonly strays: MisplacedNode[] = []
   private quotaOfRoot: NodeLocation | undefined
   private quotaHasChildren = false
@@ -83,6 +84,7 @@ export class NodeChecks {
     const { view, table } = batch
     const flags = table[row * ROW_WORDS + ROW.flags]!
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
+    // The kernel flags the first use of each ACL reference, so a defined ACL is not looked up for every znode.
     if (flags & NODE_FLAG.firstUse || this.noAcl.count > 0) {
       const ref = view.getBigInt64(aclAt)
       if (batch.acls.list(ref) === undefined) recordOccurrence(this.noAcl, batch, row, ref)
@@ -105,7 +107,11 @@ export class NodeChecks {
     if (nodeKind(owner) === 'ephemeral') recordOccurrence(this.noSession, batch, row, owner)
   }
 
-  /** A childless limits znode here sets a quota on the root, whose empty path PathTrie.addPath rejects. */
+  /**
+   * Looks for a quota on the root. A server takes each childless zookeeper_limits znode for a quota, on the path
+   * between /zookeeper/quota and the first /zookeeper_limits. At or below ROOT_QUOTA that path is empty, and
+   * PathTrie.addPath rejects it.
+   */
   private checkQuota(batch: NodeBatch, row: number): void {
     const path = pathText(batch, row)
     if (this.quotaOfRoot !== undefined && path.startsWith(`${this.quotaOfRoot.path}/`)) this.quotaHasChildren = true

@@ -30,8 +30,9 @@ export const MAX_TABLE_ENTRIES = 1 << 22
 const DOT = 0x2e
 /** The allowance for ACLs that are created while a snapshot is written. */
 const MAX_NEW_ACLS = 1 << 12
+/** References up to this one are always plausible, because the ACL table may be damaged or lost. */
 const MAX_ACLS = 1 << 24
-/** The upper word of 2^43 ms. */
+/** The upper 32 bits of 2^43 ms, which is in the year 2248. */
 const TIME_LIMIT_HIGH_WORD = 1 << 11
 
 /**
@@ -107,6 +108,7 @@ function isZxidAtLeast(view: DataView, zxidAt: number, otherAt: number): boolean
 /** The end of the znode that starts at `at`, or undefined if its data length is invalid. */
 export function nodeEnd(view: DataView, at: number, pathBytes: number, maxLength: number): number | undefined {
   const length = view.getInt32(at + INT_BYTES + pathBytes)
+  // A length of -1 is null data. A znode consists of two lengths, its path, its data, its ACL reference and its stat.
   if (length < -1 || length > maxLength) return undefined
   return at + 2 * INT_BYTES + pathBytes + Math.max(0, length) + AFTER_DATA_BYTES
 }
@@ -144,7 +146,10 @@ export async function pathLength(input: SnapshotInput, maxLength: number): Promi
   return length !== undefined && length <= maxLength ? length : undefined
 }
 
-/** The end of the znode that starts at `skip`, or undefined if it is implausible. */
+/**
+ * The end of the znode that starts `skip` bytes after the read position, also counted from the read position. Undefined
+ * if the znode is implausible.
+ */
 export async function plausibleEnd(
   input: SnapshotInput,
   skip: number,

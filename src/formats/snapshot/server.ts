@@ -44,7 +44,9 @@ export interface ServerFacts {
   readonly passesAsPlain?: boolean
   /** The longest string that the server accepts. */
   readonly limit: number
+  /** The number of znodes that exceed `limit`. */
   readonly overLimit: number
+  /** The number of znodes whose parent is not earlier in the file. */
   readonly orphans: number
   /** Whether the root has a quota, which makes PathTrie.addPath throw before 3.9.7. */
   readonly rootQuota: boolean
@@ -97,7 +99,9 @@ function fileVerdict({ end, form, namedForm, passesAsPlain }: ServerFacts): Serv
 }
 
 function aclVerdict({ problem, longAcl, nullAcl, nullAclText }: SnapshotEnd): ServerVerdict | undefined {
-  if (longAcl !== null && (nullAcl === null || longAcl.offset < nullAcl.offset)) return BAD_LENGTH
+  // A server stops at whichever comes first in the file: an overlong string or a null ACL.
+  const meetsLongAclFirst = longAcl !== null && (nullAcl === null || longAcl.offset < nullAcl.offset)
+  if (meetsLongAclFirst) return BAD_LENGTH
   if (nullAcl !== null) return refuses(NULL_ACL, MISSING_ACLS)
   // The server notices this only after reading the entire table.
   if (nullAclText !== null && problem?.section !== 'acls') return refuses(NULL_ACL, NULL_POINTER)
@@ -121,6 +125,10 @@ function treeVerdict(facts: ServerFacts): ServerVerdict | undefined {
   return undefined
 }
 
+/**
+ * The trailer is `checksum [digest checksum] [lastZxid checksum]`. The first verdict ends the reading. That can be
+ * ACCEPTS, if the file ends cleanly where an optional block would be.
+ */
 function trailerVerdict({ end, inputEnd, limit, reads = ALL_BLOCKS }: ServerFacts): ServerVerdict | undefined {
   const trailer = new TrailerReader(end.after!, inputEnd, limit)
   const checksum = () => trailer.checksum(reads.checksumTerminator)
