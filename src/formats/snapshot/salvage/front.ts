@@ -141,6 +141,7 @@ class FrontReader {
     const next = await this.peek(rootEnd, INT_BYTES)
     const length = next?.view.getInt32(next.at)
     if (length === undefined || length < 1 || length > maxLength) return false
+    // The root is followed by the end marker, which is the path "/", or by one of its children, such as "/app".
     if (length === 1) {
       const endMarker = await this.peek(rootEnd + INT_BYTES, 1)
       return endMarker?.bytes[endMarker.at] === SLASH
@@ -202,22 +203,25 @@ class FrontReader {
   async recoverBeforeRoot(end: number, header: Front['header']): Promise<Front> {
     await this.bufferUpTo(end)
     const storedCount = await this.intAt(SNAPSHOT_HEADER_BYTES)
-    // With an implausible count, the sessions are taken to reach the root, which fails both tests of `sessionsEnd`.
-    const sessionsEnd =
-      storedCount !== undefined && isPlausibleCount(storedCount) ? SESSIONS_AT + storedCount * SESSION_BYTES : end
-    if (sessionsEnd <= end - INT_BYTES) {
+    const hasPlausibleCount = storedCount !== undefined && isPlausibleCount(storedCount)
+    const sessionsEnd = hasPlausibleCount ? SESSIONS_AT + storedCount * SESSION_BYTES : undefined
+
+    // Only the ACL count may be damaged. The ACLs after it then end exactly at the root.
+    if (sessionsEnd !== undefined && sessionsEnd <= end - INT_BYTES) {
       const lists = await this.consecutiveAcls(sessionsEnd + INT_BYTES, end)
       if (lists !== undefined) {
         return this.finish(header, { sessions: storedCount!, lists, end }, { sessions: 'whole', acls: 'mended' })
       }
     }
 
+    // Only the session count may be damaged.
     const recounted = await this.recountSessions(end)
     if (recounted !== undefined) return this.finish(header, recounted, { sessions: 'mended', acls: 'whole' })
 
+    // The ACLs themselves are damaged. The sessions are kept if they end before the first readable ACL.
     const { lists, first } = await this.readableAcls(end)
     const aclCountAt = (first ?? end) - INT_BYTES
-    const sessions = sessionsEnd <= aclCountAt ? storedCount! : 0
+    const sessions = sessionsEnd !== undefined && sessionsEnd <= aclCountAt ? storedCount! : 0
     const states: PartStates = {
       sessions: sessions === storedCount ? 'whole' : 'lost',
       acls: lists.size === 0 ? 'lost' : 'partial',

@@ -7,6 +7,9 @@
  * 3. Znodes are in depth-first order, so the parent of an intact znode is the last attached znode or one of its
  *    ancestors, unless the parent is lost or either path is damaged. A znode without a parent is kept as an orphan.
  *
+ * A znode is "attached" if its ancestors lead to the root. A "break" is an offset at which compressed data is missing.
+ * A "row" is the index of a znode in the kernel's table of the current batch.
+ *
  * Memory use is constant, apart from a few words per damaged range. Lengths up to 64 MiB are accepted, so a znode above
  * the packet limit is not lost. In a plain file, the stat of such a znode is checked before its value is read, so a
  * damaged length costs no memory.
@@ -114,7 +117,7 @@ export class NodeSurvey {
     if (canContinue) return isLarge ? 'frame-large' : 'frame'
 
     if (stop === NODE_STOP.end && (await search.isEnd(0, true))) {
-      this.passBreaks(input.offset)
+      this.recordBreaksUpTo(input.offset)
       input.take(END_PATH_BYTES)
       return 'end-of-znodes'
     }
@@ -146,9 +149,10 @@ export class NodeSurvey {
       const flags = table[word + ROW.flags]!
       const end = aclAt + AFTER_DATA_BYTES
       if (this.breaksSeen < options.breaks.length) {
-        this.passBreaks(at + base, row)
+        this.recordBreaksUpTo(at + base, row)
         if (this.search.spansBreak(at + base, end + base)) break
       }
+      // The root has an empty path, and must come first. A server also takes any path without a slash for the root.
       const isRoot = dataAt === at + INT_BYTES
       const isSecondRoot = isRoot ? this.hasAcceptedNode : (flags & NODE_FLAG.noSlash) !== 0
       if (isSecondRoot) break
@@ -234,6 +238,8 @@ export class NodeSurvey {
   /** Skips to the next intact znode or the end of the znodes. */
   private async skipDamage(declaredBytes: number | undefined): Promise<NextStep> {
     const { input } = this
+    // If the next znode starts inside the last accepted one, reading moves back to it. The accepted znode is withdrawn,
+    // unless it appears to be intact.
     const overlap = await this.findOverlap()
     const keepsLast = overlap === undefined || this.isLastIntact()
     const discardedNode = keepsLast ? undefined : this.discardLast()
@@ -265,7 +271,10 @@ export class NodeSurvey {
     return undefined
   }
 
-  /** Two znodes may share a run of zeros. The pzxid shows whether the first one is still intact. */
+  /**
+   * An overlap can be harmless: the zeros that end one znode may also begin the next one's path length. The last field
+   * of a znode is its pzxid, which is taken to be intact if it does not exceed the zxid of the snapshot.
+   */
   private isLastIntact(): boolean {
     const { lastZxid } = this.options
     const pzxid = new DataView(this.kernel.bytes().buffer).getBigInt64(this.input.at - LONG_BYTES)
@@ -289,7 +298,7 @@ export class NodeSurvey {
   }
 
   /** Records each point of missing compressed data between two znodes as a lost range. */
-  private passBreaks(offset: number, row = 0): void {
+  private recordBreaksUpTo(offset: number, row = 0): void {
     const { breaks } = this.options
     for (; this.breaksSeen < breaks.length && breaks[this.breaksSeen]! <= offset; this.breaksSeen++) {
       const at = breaks[this.breaksSeen]!
