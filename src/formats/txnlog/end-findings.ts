@@ -89,6 +89,10 @@ function tornTail(location: Location, isLast: boolean): Finding {
   return makeFinding('log.torn-tail', isLast ? 'info' : 'warning', message, { ...location, remedy })
 }
 
+/**
+ * `rest` describes the bytes after the last readable record. Its `proof` is set if the rejected record matches its
+ * checksum, so that only the framing is damaged. Its `hidden` records are valid later ones that a server never reaches.
+ */
 function damage(location: Location, end: LogEnd & { kind: 'records' }): Finding {
   const { rest, stop } = end
   const description = rest.proof === null ? DAMAGE[stop]!(rest) : FRAMING_DAMAGE[rest.proof.wrong](rest, stop)
@@ -129,6 +133,7 @@ function endServers(end: LogEnd, tail: Tail, { isLast, juteMaxbuffer }: EndConte
     return isLast ? SERVERS.empty : SERVERS['empty.before-others']
   }
   const servers = stopServers(end, tail, isLast)
+  // Older releases have a lower limit for lengths, so they fail on some records that newer ones take for the end.
   const tooLong = (end.rest.head?.length ?? 0) > oldPayloadLimit(juteMaxbuffer)
   const olderRejectLength = tooLong && LENGTH_ONLY_STOPS.has(end.stop)
   const olderRejectBody = end.rest.rejectedByOlderReleases && end.stop === STOP.shortBody

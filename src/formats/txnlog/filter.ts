@@ -56,6 +56,7 @@ function matchesTime({ sinceMs, untilMs }: TxnFilter, view: DataView, at: number
 }
 
 function matchesBody({ path: matchesPath, errors }: TxnFilter, batch: RecordBatch, row: number, type: number): boolean {
+  // An error record matches `errors` by its type alone. A multi has to be decoded, and no other type can match.
   const mustBeFailedMulti = errors && type !== OP.error
   if (mustBeFailedMulti && type !== OP.multi) return false
   if (matchesPath === undefined && !mustBeFailedMulti) return true

@@ -42,6 +42,7 @@ export function compareTxns(a: Uint8Array, b: Uint8Array): TxnComparison {
   return attemptUnless(FormatError, () => compareDecoded(decodeTxn(a), decodeTxn(b))) ?? differenceIn('bytes', a, b)
 }
 
+/** Whether `longer` is `shorter` with a digest appended. This case is recognized without decoding either. */
 function differsOnlyByDigest(shorter: Uint8Array, longer: Uint8Array): boolean {
   const view = new DataView(longer.buffer, longer.byteOffset, longer.length)
   return (
