@@ -94,7 +94,10 @@ function enclosingRepository(path: string): string | undefined {
   return ancestors(canonical(path), MAX_ANCESTORS).find(isRepository)
 }
 
-/** `explicitLogDir` is a directory that the user specified and that contains logs. */
+/**
+ * The directories that a reader of logs opens: that of the logs, and the dataDir if it has snapshots, which can explain
+ * gaps between logs. `explicitLogDir` is a directory that the user specified and that contains logs.
+ */
 export async function logDirectories(
   options: LayoutOptions,
   explicitLogDir: string | undefined,
@@ -129,7 +132,10 @@ export function checkForOtherLogs(directory: string): void {
 }
 
 function warnOfOtherLogs({ unknowns: [unknown], candidates, snapshots }: Layout): void {
-  if (unknown?.fact !== 'dataLogDir' || candidates.length === 0 || storeAt(snapshots).logs.length === 0) return
+  if (unknown?.fact !== 'dataLogDir') return
+  // The logs beside the snapshots may be left over from before one of the candidates became the dataLogDir.
+  const mayReadOldLogs = candidates.length > 0 && storeAt(snapshots).logs.length > 0
+  if (!mayReadOldLogs) return
   warn(`the dataLogDir is unknown: ${unknown.why}. ${unknown.hint}`)
 }
 
