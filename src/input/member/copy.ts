@@ -30,13 +30,16 @@ export async function mirrorMember(
 ): Promise<MemberLocation> {
   const { server, survey, listing, isUnrelated } = member
   const { directory: root, remove } = await temporaryDirectory('zkops-member-', parent)
+  // The JVM flags of a stopped server come from an earlier copy that saw its process, or else from its launcher.
   const running = survey.process === undefined ? options.reuse?.running : survey
   const layout = { ...layoutOf(root, member), jvm: surveyedJvm(running ?? survey, member.config ?? '/', root) }
+  // Files are fetched before a reader asks for them only if there is space for all of them.
   const readsAhead = usableBytes(root) > bytes
   const mirror = new Mirror(root, server, { ...withServerLimit(options, { layout }), readsAhead })
 
-  printPathsAsOnMember(root, server, options)
+  registerMemberPaths(root, server, options)
   populate(mirror, member, options.reuse)
+  // Without `mayEvict`, a reader may open a file by its path alone, which does not start a transfer.
   if (!options.mayEvict) await fetchNamesakes(mirror, member.neededFiles)
   const addedLog = await addLogAfterGap(mirror, member)
 
@@ -51,7 +54,8 @@ export async function mirrorMember(
   }
 }
 
-function printPathsAsOnMember(root: string, { id, host }: InventoryServer, { showsHost }: MemberOptions): void {
+/** Makes later output show the member's own paths in place of those under the temporary `root`. */
+function registerMemberPaths(root: string, { id, host }: InventoryServer, { showsHost }: MemberOptions): void {
   const prefix = showsHost ? `${host}:` : ''
   const explanation = showsHost ? 'HOST:PATH is a path on that member' : `The paths are on server ${id} (${host})`
   registerTemporaryName(root, prefix, `${explanation}: run any command without --member there.`)
@@ -76,7 +80,8 @@ function adoptUnchanged(mirror: Mirror, files: readonly ListedFile[], earlierCop
   for (const file of files) {
     const original = originals.get(file.path)
     if (original?.bytes !== file.bytes || original.modifiedMs !== file.modifiedMs) continue
-    if (file.modifiedMs < earlierCopy.listing.listedMs - CLOCK_RESOLUTION_MS) {
+    const wasSettledWhenListed = file.modifiedMs < earlierCopy.listing.listedMs - CLOCK_RESOLUTION_MS
+    if (wasSettledWhenListed) {
       mirror.adopt(file, earlierCopy.mirror, original)
     }
   }
@@ -116,11 +121,13 @@ function layoutOf(root: string, member: ListedMember): Layout {
   const { survey, config, dataDir, dataLogDir } = member
   const copyOf = (path: string): string => join(root, resolve('/', path))
   const dataCopy = copyOf(dataDir)
+  // As in ZooKeeper, dataLogDir defaults to dataDir.
   const logCopy = copyOf(dataLogDir ?? dataDir)
   const configCopy = survey.files.config?.status === 'read' ? copyOf(config!) : null
 
   const hasLogs = member.logs.length > 0
   const fileId = survey.dataDir?.owner?.fileId
+  // If no zoo.cfg was read, the paths are attributed to the inventory.
   const source = configCopy ?? 'zkops.yaml'
   const why = `${dataDir} contains no transaction logs, and the configuration was not read`
   const hint = 'Set dataLogDir or config for the server in zkops.yaml.'

@@ -88,7 +88,8 @@ export class Mirror {
     this.#addPlaceholder(file)
     this.#files.add(file)
     if (mayGrow) this.#growingLog = file
-    if (file.head.length >= file.bytes && !mayGrow) this.#fetchedExtents.set(file, 'all')
+    const isPlaceholderComplete = file.head.length >= file.bytes && !mayGrow
+    if (isPlaceholderComplete) this.#fetchedExtents.set(file, 'all')
     deferredFiles.set(this.pathOf(file.path), {
       allocatedBytes: file.allocatedBytes,
       isReadable: file.isReadable,
@@ -106,7 +107,7 @@ export class Mirror {
     const completeFile = this.#inTurn(() => this.#fetchToRead(file, 'all', noProgress).then(open))
     const partialUpTo = (offset: number): string | undefined => {
       const { copy, arrivedBytes = 0 } = this.#activeRequests.get(file) ?? {}
-      // The last record may yet be dropped as unfinished.
+      // The reader stays one record of the maximum size behind the transfer, because the last may yet be dropped.
       return offset + payloadLimit(juteMaxbuffer) + BLOCK_BYTES < arrivedBytes ? copy : undefined
     }
     return arrivingSource(file.bytes, completeFile, partialUpTo, signal)
@@ -114,13 +115,11 @@ export class Mirror {
 
   /** Links the earlier copy of an unchanged file, unless that is a placeholder or has been rewritten. */
   adopt(file: ListedFile, earlier: Mirror, original: ListedFile): void {
-    if (
-      file === this.#growingLog ||
-      this.#fetchedExtents.has(file) ||
-      earlier.#fetchedExtents.get(original) !== 'all'
-    ) {
-      return
-    }
+    if (file === this.#growingLog || this.#fetchedExtents.has(file)) return
+    const hasEarlierContent = earlier.#fetchedExtents.get(original) === 'all'
+    if (!hasEarlierContent) return
+
+    // If the link fails, the file is fetched like any other.
     attempt(() => {
       const source = earlier.pathOf(file.path)
       const partial = this.#newPartialPath(file)
@@ -247,6 +246,7 @@ export class Mirror {
       return request
     })
     const tailBlocks = Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES) + PARTIAL_BLOCKS
+    // A negative block number counts from the end. The tail is large enough for a record of the maximum size.
     const fromBlock = extent === 'all' ? 0 : -tailBlocks
     const progress = { update: (done: number): void => this.#progress.update(done) }
     const wholeTransfer = transfer(this.#server, requests, fromBlock, { signal, progress })
@@ -298,7 +298,11 @@ export class Mirror {
     this.#fetchedExtents.set(file, extent)
   }
 
-  /** A last record that is complete at the second attempt was being written. Damage stays. */
+  /**
+   * The server may have been writing the last record while the log was copied. If the copy does not end cleanly, its
+   * end is fetched again. If more records are readable then, the copy is cut back to the earlier end, because the new
+   * end may be unfinished too. Otherwise the log is damaged, and is left for the reader to report.
+   */
   async #dropUnfinishedRecord({ path }: ListedFile, copy: string): Promise<void> {
     if (await logEnds(copy, payloadLimit(this.#options.juteMaxbuffer))) return
     const end = await this.#endOfRecords(copy)
