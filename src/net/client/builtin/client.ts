@@ -155,6 +155,7 @@ export class Client {
     const { xid, zxid, error } = header
     if (xid === CLOSE_XID) return this.#onClosed()
     if (this.#sessionEnd.signal.aborted || this.#options.signal?.aborted) return
+    // A client that only reads survives an expiry: it reconnects, and opens a new session.
     if (error === SESSION_EXPIRED && this.#options.readOnly) {
       return this.#connection?.end(this.#connection.lost('the session expired'))
     }
@@ -167,6 +168,7 @@ export class Client {
     this.#failedRounds = 0
   }
 
+  /** Ends the session for good. Unless the failure is `certain`, writes in flight have an unknown outcome. */
   #lose(reason: unknown, { certain }: { readonly certain: boolean }): void {
     if (this.#sessionEnd.signal.aborted) return
     const error =
@@ -218,6 +220,7 @@ export class Client {
   /** Returns undefined if the next server should be tried. Throws if the session cannot continue. */
   async #resume(address: Address, round: number): Promise<GrantedSession | undefined> {
     const { timeoutMs } = this.granted
+    // A read-only server may be stale, so the first round accepts one only if the session was already on one.
     const readOnly = this.#options.readOnly === true && (round > 0 || this.granted.readOnly)
     const request = {
       ...(this.#isResumable ? this.granted : NEW_SESSION),
@@ -226,13 +229,16 @@ export class Client {
       lastZxid: this.#lastZxid,
     }
     const attempt = new AbortController()
+    // The servers share the timeout, so that one that hangs leaves time for the others.
     const attemptMs = Math.max(MIN_ATTEMPT_MS, Math.min(timeoutMs, this.#options.timeoutMs) / this.#addresses.length)
     const timer = setTimeout(() => attempt.abort(), attemptMs)
     const { signal } = this.#sessionEnd
     const handshake = await performHandshake(address, request, this.#options, AbortSignal.any([signal, attempt.signal]))
       .catch((error) => {
+        if (!isKind(error, 'server')) throw error
         const expired = isCode(error, 'server.session-expired')
-        if (!isKind(error, 'server') || (expired && !this.#options.readOnly)) throw error
+        // Only a client that does not write may continue with a new session.
+        if (expired && !this.#options.readOnly) throw error
         if (expired) this.#isResumable = false
       })
       .finally(() => clearTimeout(timer))
@@ -255,6 +261,7 @@ export class Client {
       signal.throwIfAborted()
       return true
     } catch (error) {
+      if (isInterruptedLogin(error)) this.#interruptedLogins++
       if (!this.#mayRetryAfter(error)) {
         close()
         throw error
@@ -267,10 +274,9 @@ export class Client {
     }
   }
 
-  /** Counts an interrupted login, of which only a few are tolerated in a row. */
+  /** Only a few interrupted logins are tolerated in a row. */
   #mayRetryAfter(error: unknown): boolean {
     if (!isInterruptedLogin(error)) return isTransient(error) || isCode(error, 'server.answer', 'server.unimplemented')
-    this.#interruptedLogins++
     return this.#interruptedLogins < MAX_INTERRUPTED_LOGINS
   }
 }

@@ -30,6 +30,7 @@ const FIRST_BACKOFF_MS = 50
 const MAX_BACKOFF_MS = 1000
 
 const NOT_READ_ONLY = -119
+/** If every server fails with one of these, no further round is tried. */
 const FINAL_ERROR_CODES = ['server.refused', 'server.tls', 'server.answer', 'server.closed']
 
 export const CLOSE_XID = 2 ** 31 - 1
@@ -59,6 +60,8 @@ export async function performHandshake(
   signal: AbortSignal,
 ): Promise<GrantedSession> {
   const connection = await connectTo(address, { tls, replyLimit, routes, signal }).catch((error) => {
+    // The signal is the time limit of this attempt. The route log records whether a relay was at fault, and not the
+    // server.
     const isLate = isCode(error, 'interrupted')
     const fault = isLate ? new RelayError(hostPort(address), 'no relay was ready in time') : error
     routeLog?.attempted(async () => (fault instanceof RelayError ? fault : null))
@@ -109,8 +112,9 @@ export async function dialNew(addresses: readonly Address[], options: DialOption
   const { timeoutMs, tls } = options
   const controller = new AbortController()
   const signal = options.signal === undefined ? controller.signal : AbortSignal.any([controller.signal, options.signal])
-  let why: string | undefined
-  const timer = setTimeout(() => controller.abort(noSession(options, why)), timeoutMs)
+  let readOnlyReason: string | undefined
+  const timer = setTimeout(() => controller.abort(noSession(options, readOnlyReason)), timeoutMs)
+  // A probe in the background ends the attempts early if it finds that the servers require TLS.
   if (tls == null) {
     missingTls(addresses, options, signal).then(
       (error) => {
@@ -133,7 +137,7 @@ export async function dialNew(addresses: readonly Address[], options: DialOption
       if (outcome.length === addresses.length && outcome.every((error) => isCode(error, ...FINAL_ERROR_CODES))) {
         throw await finalError(outcome, addresses, options, signal)
       }
-      why = outcome.find(({ code }) => code === 'server.not-read-only')?.message ?? why
+      readOnlyReason = outcome.find(({ code }) => code === 'server.not-read-only')?.message ?? readOnlyReason
       await sleep(backoffMs(round), undefined, { signal }).catch(() => signal.throwIfAborted())
     }
   } finally {
@@ -159,7 +163,8 @@ async function finalError(
   }
   if (tls != null) return error
   // The invalid response may have been a TLS alert.
-  return (await missingTls(addresses, options, signal, 0).catch(() => null)) ?? error
+  const probeDelayMs = 0
+  return (await missingTls(addresses, options, signal, probeDelayMs).catch(() => null)) ?? error
 }
 
 /**

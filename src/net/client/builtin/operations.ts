@@ -24,8 +24,12 @@ import { Client } from './client.ts'
 import type { RequestQueue } from './queue.ts'
 
 const NO_NODE = -101
+/** These are valid results for one znode, and do not mean that its batch has failed. */
 const ZNODE_STATE_ERRORS: readonly ErrorCode[] = ['server.no-node', 'server.no-auth']
-/** Matches relative paths and those with an empty or relative segment. Servers check this only for some requests. */
+/**
+ * Matches, in this order, paths like "a", "/a//b", "/a/" and "/a/../b", and those with a NUL character. Servers check
+ * this only for some requests.
+ */
 const MALFORMED_PATH = /^(?!\/)|\/\/|.\/$|\/\.\.?(?:\/|$)|\0/s
 const VERBS = { create: 'create', setData: 'set', delete: 'delete', check: 'check' } as const
 
@@ -42,7 +46,10 @@ function operationsOf(client: Client): Session {
       ? Promise.reject(serverError(BAD_ARGUMENTS, what, path))
       : queue.submit({ request, what, path, onReply })
   const batches = new Batches()
-  /** `missing` is the kind of watch that the server sets if the znode does not exist. */
+  /**
+   * Returns the reply handler that records a watch once the server has set it. `missing` is the kind of watch that the
+   * server sets if the znode does not exist.
+   */
   const watchRegistrar = (
     path: string,
     onEvent: OnEvent | undefined,
@@ -158,6 +165,7 @@ async function statInBatches(
   })
 }
 
+/** Never sent. It identifies the request type, which `multiStat` uses too, for `queue.lacks`. */
 const MULTI_READ = multiRead([])
 
 const errorResult = ({ error }: Failure) => ({ type: 'error', code: errorCodeOf(error) }) as const

@@ -3,6 +3,7 @@
  *
  * - Requests are sent in order, with a bounded number in flight. The others wait here.
  * - A request times out if no reply at all arrives for `timeoutMs`, so a long queue or a large reply does not fail it.
+ * - An optional request is of a type that not all servers know. The first on each connection is sent alone, as a probe.
  * - After a lost connection or a throttled reply, reads are sent again and writes never are.
  */
 
@@ -164,17 +165,21 @@ export class RequestQueue {
     const sentCalls = [...this.#sentCalls.values()]
     const waitingCalls = this.#waitingCalls.slice(this.#nextIndex)
     const isOutcomeUnknown = sentCalls.some(({ request }) => isWrite(request))
+    // A server replies in order, so only the oldest unanswered request is suspected of causing the disconnect.
     const [oldestCall] = sentCalls
     const isConnectionLoss = isCode(error, 'server.connection-loss')
     if (oldestCall !== undefined) oldestCall.losses++
     const losses = oldestCall?.losses ?? 0
 
+    // A probe is no longer among the sent calls if `answer` has already rejected it as unimplemented.
     const isUnconfirmedType =
       this.#isProbing && (oldestCall === undefined || !this.#everSupportedTypes.has(oldestCall.request.type))
     // ClickHouse Keeper closes the connection without a reply if it does not know a request.
     const isUnsupported =
       isUnconfirmedType && isConnectionLoss && losses >= MAX_LOSSES_WITH_FALLBACK && !isOutcomeUnknown
     if (isUnsupported) this.#unsupportedTypes.add(oldestCall!.request.type)
+    // The oldest read fails after too many lost connections, and at once after any other error, such as an oversized
+    // reply. An unsupported one is queued again, so that `#sendSome` rejects it as unimplemented.
     const maxLosses = oldestCall?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES
     const isExhausted = !isUnsupported && (!isConnectionLoss || losses >= maxLosses)
 
