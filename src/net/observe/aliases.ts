@@ -26,8 +26,8 @@ export async function findAliases(
   const aliases = await filterAsync(seeds, (seed) => isAlias(seed, membership, options.timeoutMs))
   if (seeds.length > 1) await Promise.all(aliases.map((alias) => refuseForeign(alias, membership, options)))
   // If every member has a mapped port, those are kept, because the members' own addresses would only time out.
-  const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.address.expanded
-  return isComplete ? [] : aliases
+  const hasAliasPerMember = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.address.expanded
+  return hasAliasPerMember ? [] : aliases
 }
 
 async function isAlias(seed: ObservedMember, membership: Membership, timeoutMs: number): Promise<boolean> {
@@ -78,8 +78,10 @@ function routableHosts({ servers }: Membership): readonly string[] {
   return firstAddresses.map(({ host }) => host).filter((host) => hostKind(host) === 'other')
 }
 
+/** Whether a member was queried at the client address of this `server.N` entry, under any name of that host. */
 async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember, timeoutMs: number): Promise<boolean> {
   const { host, port } = entryClientAddress(line)
+  // If the entry has no client port, the one that the server reports is used. Without either, the port cannot differ.
   const listeningPort = port ?? (Number(answer?.settings.get('clientPort')) || address.clientPort)
   if (address.clientPort !== null && listeningPort !== address.clientPort) return false
   const isLocal = hostKind(address.host) === 'loopback'
@@ -87,6 +89,7 @@ async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember
   if (host === address.host || (hostKind(host) === 'loopback' && !isLocal)) return true
   const [entryIps, seedIps] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(address.host, timeoutMs)])
   if (seedIps.length > 0 && seedIps.every((ip) => entryIps.includes(ip))) return true
+  // A seed such as localhost also matches an entry that has one of this machine's network addresses.
   return isLocal && entryIps.some((ip) => hostKind(ip) === 'other' && ownNames().has(ip))
 }
 
@@ -106,6 +109,8 @@ export async function queryAtOwnAddresses(
     ? await queryWithPortsOf([{ ...aliases[0]!.address, clientPort: DEFAULT_CLIENT_PORT }])
     : []
   const discoveredMembers = membersAtDefaultPort.some(hasAnswer) ? membersAtDefaultPort : membersAtGuessedPort
+  // If a quorum serves behind the aliases although no member responds directly, the members are not down: their
+  // addresses cannot be reached from this host.
   const unroutable = ![...directMembers, ...discoveredMembers].some(hasAnswer) && aliases.some(isInQuorum)
   return discoveredMembers.map((member) => {
     if (hasAnswer(member)) return member

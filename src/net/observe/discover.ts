@@ -19,7 +19,10 @@ import {
   type ObserveOptions,
 } from './model.ts'
 
-/** `all` lists the client address of every member, including this one. */
+/**
+ * Whether several entries have the same loopback client address, such as 127.0.0.1:2181, which then means another host
+ * in each. `all` lists the client address of every member, including this one.
+ */
 export function isSharedLoopback({ host, port }: ClientAddress, all: readonly ClientAddress[]): boolean {
   if (port === null || hostKind(host) !== 'loopback') return false
   return all.filter((other) => other.host === host && other.port === port).length > 1
@@ -45,18 +48,24 @@ async function resolveGroup(
   group: readonly MemberAddress[],
   options: ObserveOptions,
 ): Promise<readonly MemberAddress[]> {
-  const { query = observeMember, knownMembers } = options
+  const { query = observeMember } = options
   const loopbackAddress: MemberAddress = { ...group[0]!, id: null, role: null, peerHost: undefined }
   const member = await query(loopbackAddress, options)
-  let id: number | null | undefined = member.answer?.id ?? null
-  if (id === null) {
-    const config = hasConfigZnode(member) ? await readConfig(member, options) : undefined
-    const storedId = knownMembers?.[addressKey(loopbackAddress)]?.id
-    id = config === undefined || isReadFailure(config) ? storedId : config.id
-  }
+  const id = member.answer?.id ?? (await unreportedId(member, loopbackAddress, options))
   const owner = group.find((address) => address.id === id)
   const others = group.filter((address) => address !== owner).map((address) => atPeerHost(address, address.peerHost!))
   return [{ ...(owner ?? loopbackAddress), peerHost: undefined }, ...others]
+}
+
+/** The id of a server that reports none. It comes from a session, or else from an earlier run. */
+async function unreportedId(
+  member: ObservedMember,
+  address: MemberAddress,
+  options: ObserveOptions,
+): Promise<number | null | undefined> {
+  const config = hasConfigZnode(member) ? await readConfig(member, options) : undefined
+  if (config !== undefined && !isReadFailure(config)) return config.id
+  return options.knownMembers?.[addressKey(address)]?.id
 }
 
 /** Server ids fit in one byte. The limit keeps a bogus membership from causing connections to any number of hosts. */
@@ -79,7 +88,8 @@ export function unqueriedMembers(
     const id = Number(server.id)
     if (ids.has(id)) return []
     const { host, port: configuredPort } = entryClientAddress(server)
-    const guess = configuredPort === null && !queriedKeys.has(`${host}:${usualPort}`) ? usualPort : null
+    const isUsualPortTaken = queriedKeys.has(`${host}:${usualPort}`)
+    const guess = isUsualPortTaken ? null : usualPort
     const securePort = usesOnlyTls ? (server.secureClient?.port ?? templates[0]?.securePort ?? null) : null
     const address: MemberAddress = {
       id,
@@ -176,6 +186,7 @@ async function queryDiscovered(
   const host = secureHostOf(servers.get(BigInt(address.id!))!)
   const isHostShared = [...servers.values()].filter((line) => secureHostOf(line) === host).length > 1
   const tlsResult = isHostShared ? null : await query({ ...address, host, clientPort: null }, options)
+  // After a TLS attempt, plaintext is tried only if the port was wrong: it is closed, or it is the plaintext port.
   const isPlainPort = host === address.host && address.securePort === address.clientPort
   const lacksTlsPort =
     tlsResult?.answer == null && (isPlainPort || tlsResult?.failures.at(-1)?.code === 'server.refused')
@@ -215,8 +226,9 @@ export function withVerifiedId(member: ObservedMember): ObservedMember {
   const { id, host, clientPort, loopbackOnly = false } = member.address
   // An anonymous response on this machine may come from the server that owns the shared loopback address.
   const isAmbiguous = loopbackOnly && clientPort !== null && member.answer !== null && hostKind(host) !== 'other'
-  const isVerified = reportedId === null ? !isAmbiguous : id === null || reportedId === id
-  if (isVerified) return member
+  if (reportedId === null && !isAmbiguous) return member
+  const hasExpectedId = reportedId !== null && (id === null || reportedId === id)
+  if (hasExpectedId) return member
 
   const responder = reportedId === null ? 'an unidentified server' : `server ${reportedId}`
   const message = `${addressKey(member.address)} answers as ${responder}`

@@ -49,6 +49,7 @@ export async function observeEnsemble(
   if (!options.keeper) refuseKeeper(queriedMembers)
   const writeHazard = await options.writeHazard?.(queriedMembers)
   const timing = () => ({ at, tookMs: performance.now() - started })
+  // The remaining steps may open a session, which is a write, so they are skipped if writing is unsafe.
   if (writeHazard !== undefined) {
     return { ...timing(), members: queriedMembers, membership: newestMembership(queriedMembers), writeHazard }
   }
@@ -77,11 +78,17 @@ async function completeRoster(
     seeds !== undefined && membership !== null ? await findAliases(identified.known, membership, options) : []
   const { specifiedMembers, discoveredMembers } = await queryRemaining(identified, aliases, options)
   let members = [...specifiedMembers, ...discoveredMembers]
+  // A list without a version, or with version 0, comes from one server's zoo.cfg, and the others may disagree.
   const isStatic = membership !== null && !membership.version
   if (!isStatic) return { members, membership }
 
   if (options.ownLists) members = await withOwnLists(members, options)
-  const roster = await byCommonList(members, specifiedMembers.length, { membership, unassignedIds }, options)
+  const roster = await rediscoverFromCommonList(
+    members,
+    specifiedMembers.length,
+    { membership, unassignedIds },
+    options,
+  )
   if (seeds?.length !== 1) return roster
   return { ...roster, members: await withoutWildcardAlias(roster.members, seeds[0]!, membership, options) }
 }
@@ -142,7 +149,7 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
 }
 
 /** Repeats the discovery if it used an uncommon list. The first `specifiedCount` members were specified by the user. */
-async function byCommonList(
+async function rediscoverFromCommonList(
   members: readonly ObservedMember[],
   specifiedCount: number,
   { membership, unassignedIds }: { readonly membership: Membership; readonly unassignedIds: ReadonlySet<number> },
@@ -150,6 +157,7 @@ async function byCommonList(
 ): Promise<Roster> {
   const commonList = listGroups(members)[0]?.list
   if (commonList === undefined || listDifferences(membership, commonList).length === 0) return { members, membership }
+  // A discovered member is dropped if it does not respond and the common list does not have it.
   const keptMembers = members.filter(
     (member, i) => i < specifiedCount || member.answer !== null || commonList.servers.has(BigInt(idOf(member)!)),
   )

@@ -63,8 +63,11 @@ class SessionSection {
 
     const session = /^\t?(0x[0-9a-f]{1,16})(?:\t(\d{1,10})ms)?$/.exec(line)
     if (session === null) return
-    const timeoutMs = session[2] === undefined ? null : Number(session[2])
-    this.sessions.set(BigInt(session[1]!), { expiresAt: timeoutMs === null ? this.#expiresAt : null, timeoutMs })
+    const [, id, timeoutDigits] = session
+    const timeoutMs = timeoutDigits === undefined ? null : Number(timeoutDigits)
+    // A line with a timeout belongs to "Global Sessions", and not to the last "expire at" heading.
+    const expiresAt = timeoutMs === null ? this.#expiresAt : null
+    this.sessions.set(BigInt(id!), { expiresAt, timeoutMs })
   }
 }
 
@@ -111,6 +114,7 @@ export function dumpOfText(text: string): Dump | null {
   return { sessions: sessionSection.sessions, ephemerals: ephemeralSection.ephemerals }
 }
 
+/** Reads the JSON of the AdminServer's dump. Returns null if one of its two maps is missing. */
 export function dumpOfBody(body: Readonly<Record<string, unknown>>): Dump | null {
   const { expiry_time_to_session_ids: expiry, session_id_to_ephemeral_paths: owned } = body
   if (typeof expiry !== 'object' || typeof owned !== 'object' || owned === null) return null

@@ -28,10 +28,11 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   const { admin } = context.address
   if (admin === null) throw new ZkopsError('server.no-port', 'no AdminServer is configured')
   const queryWith = (tls: Endpoint['tls']) => queryAll({ ...admin, tls }, context)
-  const [configuration, monitor, stats, zab, view, environment, snapshot] = await overHttpOrHttps(context, queryWith)
+  const { configuration, monitor, stats, zab, view, environment, snapshot } = await overHttpOrHttps(context, queryWith)
   const identity = identityOf(configuration, zab)
   if (!isMember(context.address, identity)) throw wrongServerError(hostPort(admin), identity)
 
+  // Every field of `monitor` is data, except the two that all replies have.
   const { command: _command, error: _error, ...counters } = bodyOf(monitor)
   const { voting, zabstate, last_zxid: lastZxid } = bodyOf(zab)
   const statsBody = bodyOf(stats)
@@ -46,6 +47,7 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   // Sending the four-letter commands last keeps them out of the connection count.
   const [conf, srvr] = await Promise.all([
     queryFourLetter('conf', context, answerMs),
+    // Only srvr shows that a leader refuses clients (leaderServes=no).
     state === 'leading' ? queryFourLetter('srvr', context, answerMs) : undefined,
   ])
   const confText = conf ?? ''
@@ -81,8 +83,19 @@ function stateOfReplies(configuration: AdminReply, stats: Fields, role: string |
   return stateFrom(role) ?? (configuration.error === null ? 'serving' : 'looking')
 }
 
-/** The reply to `configuration`, followed by those to `OTHER_COMMANDS` in their order. */
-type Replies = readonly [AdminReply, ...(readonly (AdminReply | undefined)[])]
+/** A release that lacks one of these commands responds with an error. */
+const OTHER_COMMANDS = ['monitor', 'server_stats', 'zabstate', 'voting_view', 'environment', 'last_snapshot']
+
+/** Only `configuration` must be answered. Any other reply is undefined if its request has failed. */
+interface Replies {
+  readonly configuration: AdminReply
+  readonly monitor: AdminReply | undefined
+  readonly stats: AdminReply | undefined
+  readonly zab: AdminReply | undefined
+  readonly view: AdminReply | undefined
+  readonly environment: AdminReply | undefined
+  readonly snapshot: AdminReply | undefined
+}
 
 async function queryAll(endpoint: Endpoint, context: SourceContext): Promise<Replies> {
   let otherReplies: readonly Promise<AdminReply | undefined>[] | undefined
@@ -93,16 +106,14 @@ async function queryAll(endpoint: Endpoint, context: SourceContext): Promise<Rep
   }
   // A relay reports no local port, so its other queries wait until the first has shown that the server responds.
   const configuration = await adminCommand(endpoint, 'configuration', { ...options(), onLocalPort: queryOthers })
-  return [configuration, ...(await Promise.all(queryOthers()))]
+  const [monitor, stats, zab, view, environment, snapshot] = await Promise.all(queryOthers())
+  return { configuration, monitor, stats, zab, view, environment, snapshot }
 }
 
 /** Ignores a failed command, but not a failed relay, because the member would then appear to have no role. */
 function unlessRouteFault(error: unknown): undefined {
   if (error instanceof RelayError) throw error
 }
-
-/** A release that lacks one of these commands responds with an error. */
-const OTHER_COMMANDS = ['monitor', 'server_stats', 'zabstate', 'voting_view', 'environment', 'last_snapshot']
 
 /** The body of a successful command, or no fields if it failed. */
 function bodyOf(reply: AdminReply | undefined): Fields {
@@ -138,7 +149,11 @@ function portsIn(value: unknown): readonly number[] {
   return [...(JSON.stringify(value) ?? '').matchAll(/:(\d{1,5})"/g)].map(([, port]) => Number(port))
 }
 
-/** Whether the identity that an AdminServer reports matches the intended member. */
+/**
+ * Whether the identity that an AdminServer reports matches the intended member. The same client port is sufficient.
+ * Otherwise the ids must match. On the guessed port 8080, the client ports must also not differ, and a member without a
+ * known client port must have the same quorum port.
+ */
 export function isMember(endpoint: MemberAddress, { id, clientPort, quorumPorts = [] }: Identity): boolean {
   if (endpoint.clientPort !== null && endpoint.clientPort === clientPort) return true
   if (endpoint.admin?.port === GUESSED_ADMIN_PORT) {

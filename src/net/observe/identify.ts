@@ -35,6 +35,7 @@ export async function identify(
   { discover }: { readonly discover: boolean },
   options: ObserveOptions,
 ): Promise<Identified> {
+  // At most one session is opened with each member. Its failure is added to that member's failures at the end.
   const sessions = new Map<ObservedMember, Promise<ConfigZnode | SourceFailure>>()
   const fetchConfig = async (member: ObservedMember) => {
     if (!discover || !hasConfigZnode(member)) return null
@@ -75,9 +76,9 @@ async function identifyWith(
   const isOnlyIdLeft =
     unassignedIds.size === 1 && unidentifiedMembers.length === 1 && unidentifiedMembers[0]!.answer?.state === 'looking'
   const ids = isOnlyIdLeft ? foundIds.map((id) => id ?? [...unassignedIds][0]!) : foundIds
-  if (reportedList === null && queriedMembers.some(({ answer }, i) => answer !== null && ids[i] === null)) {
-    return withoutMembership
-  }
+  const isFromSessionOnly = reportedList === null
+  const hasUnidentifiedResponder = queriedMembers.some(({ answer }, i) => answer !== null && ids[i] === null)
+  if (isFromSessionOnly && hasUnidentifiedResponder) return withoutMembership
 
   const known = queriedMembers.map((member, i) => {
     const id = ids[i] ?? null
@@ -98,6 +99,7 @@ async function sessionCandidates(
   if (reportedList === null) return servingMembers
   if (reportedList.from !== 'voting-view') return []
 
+  // The AdminServer's voting view lacks the observers and the weights, so a session is opened if either is needed.
   const forObservers = servingMembers.filter(
     (member) => observers === true || (member.address.id === null && hasOpenClientPort(member)),
   )
@@ -126,7 +128,8 @@ async function storedMembership(
     // A session id has only the lowest byte of the server's id.
     const listedBytes = [...membership.servers.keys()].map((listedId) => Number(listedId % BigInt(SESSION_SERVER_IDS)))
     const listsItself = id === null || listedBytes.includes(id % SESSION_SERVER_IDS)
-    if (listsItself || membership.version) return membership
+    const isDynamic = Boolean(membership.version)
+    if (listsItself || isDynamic) return membership
     doubtfulList ??= membership
   }
   return reportedList ?? doubtfulList

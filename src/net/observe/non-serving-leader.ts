@@ -75,6 +75,7 @@ function observedVoters(
   return voters.every((voter) => voter !== undefined) ? voters : undefined
 }
 
+/** A host that refuses the connection shows that its server is stopped. A server that is unreachable may still lead. */
 function cannotLead(member: ObservedMember): boolean {
   const { code, unreached = false } = member.failures.at(-1) ?? {}
   const refusesConnections = stateOf(member) === 'down' && code === 'server.refused' && !unreached
@@ -92,6 +93,7 @@ async function byQuorumPort(
     const { host, quorumPort } = member.address
     const entry = membership === null ? undefined : serverWithId(membership, idOf(member))
     const configuredPort = entry?.addresses[0]?.quorumPort ?? quorumPort
+    // Members usually have the same quorum port, so that of the follower is the last guess.
     const port = configuredPort ?? Number(follower.answer?.settings.get('quorumPort'))
     const isValidPort = port > 0 && port <= MAX_PORT
     if (!isValidPort) return false

@@ -31,12 +31,13 @@ export async function querySeeds(
   // A certificate is verified against the name, so TLS connections keep it.
   const mayExpand = firstSeed !== undefined && addresses.length === 1 && tls === null
   const hosts = mayExpand ? await addressesOf(firstSeed.host, timeoutMs) : []
-  if (hosts.length < 2) return Promise.all(addresses.map((endpoint) => query(endpoint, options)))
+  if (hosts.length < 2) return Promise.all(addresses.map((address) => query(address, options)))
   const members = await Promise.all(
     hosts.map((host) =>
       query({ ...firstSeed!, host, admin: { host, port: GUESSED_ADMIN_PORT }, expanded: true }, options),
     ),
   )
+  // A standalone server has no peers, so it is reported once, under the name that the user specified.
   const standalone = members.find(({ answer }) => answer?.state === 'standalone')
   return standalone === undefined ? members : [{ ...standalone, address: firstSeed! }]
 }
@@ -71,8 +72,8 @@ async function identifyWithRemembered(
   options: ObserveOptions,
 ): Promise<Identified> {
   const { query = observeMember, knownMembers = {} } = options
-  const rememberedMembers = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
-  const rememberedSeeds = seedResult.known.filter(({ address: endpoint }) => addressKey(endpoint) in knownMembers)
+  const rememberedMembers = await Promise.all(addresses.map((address) => query(address, options)))
+  const rememberedSeeds = seedResult.known.filter(({ address }) => addressKey(address) in knownMembers)
   const unresponsiveSeeds = seedResult.known.filter(
     (seed) => !rememberedSeeds.includes(seed) && seed.answer === null && !seed.address.expanded,
   )
@@ -87,6 +88,7 @@ async function identifyWithRemembered(
     if (result.membership !== null) return result
   }
 
+  // The membership is still unknown. The remembered members replace the seeds, unless only a new seed responds.
   const known = [...rememberedSeeds, ...rememberedMembers]
   const usesRemembered = known.some(({ answer }) => answer !== null) || seeds.every(({ answer }) => answer === null)
   return usesRemembered ? { ...seedResult, known } : seedResult
@@ -97,7 +99,7 @@ function rememberedAddresses(
   seeds: readonly ObservedMember[],
   knownMembers: NonNullable<ObserveOptions['knownMembers']>,
 ): MemberAddress[] {
-  const seedIds = new Set(seeds.map(({ address: endpoint }) => knownMembers[addressKey(endpoint)]?.id))
+  const seedIds = new Set(seeds.map(({ address }) => knownMembers[addressKey(address)]?.id))
   const secure = seeds[0]?.address.clientPort === null
   const byId = groupBy(Object.entries(knownMembers), ([, member]) => member?.id ?? undefined)
   return [...byId].flatMap(([id, entries]): MemberAddress[] => {
@@ -113,8 +115,8 @@ function rememberedAddresses(
 function withoutDuplicates(identified: Identified): Identified {
   const [first] = identified.known
   const state = first?.answer?.state
-  const isSameServer = ({ address: endpoint, answer }: ObservedMember): boolean =>
-    endpoint.expanded === true && answer?.state === state
+  const isSameServer = ({ address, answer }: ObservedMember): boolean =>
+    address.expanded === true && answer?.state === state
   return state !== undefined && state !== 'looking' && identified.known.every(isSameServer)
     ? { ...identified, known: [first!] }
     : identified
@@ -124,19 +126,19 @@ const BACKEND_ATTEMPTS = 5
 
 /** A load balancer may have chosen a non-serving member. Further connections can then reach a serving one. */
 async function servingBackend(
-  { address: endpoint, answer, failures }: ObservedMember,
+  { address, answer, failures }: ObservedMember,
   { tls, timeoutMs, routes, signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
-  const client = clientEndpoint({ address: endpoint, tls })
+  const client = clientEndpoint({ address, tls })
   if (answer?.state !== 'looking' || client === null) return undefined
   const options = { timeoutMs: timeoutMs / BACKEND_ATTEMPTS, tls: client.tls, routes, signal }
   for (let i = 0; i < BACKEND_ATTEMPTS; i++) {
-    const reply = await fourLetterCommand(endpoint.host, client.port, 'srvr', options).catch(() => undefined)
+    const reply = await fourLetterCommand(address.host, client.port, 'srvr', options).catch(() => undefined)
     if (reply === undefined) break
     const fields = srvrFields(reply)
     const state = stateFrom(fields?.get('Mode'))
     const version = versionFrom(fields?.get('Zookeeper version'))
-    if (state !== undefined) return { address: endpoint, failures, answer: { ...answer, state, version } }
+    if (state !== undefined) return { address, failures, answer: { ...answer, state, version } }
   }
   return undefined
 }
