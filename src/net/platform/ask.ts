@@ -57,13 +57,18 @@ export async function askPlatform(
 
 /** The error of `exec` is kept unless the platform explains it. */
 function combine(reply: Reply, execError: string | undefined, container: Container): PlatformState {
-  const hasQueryFailed = isQueryError(reply)
-  if (!hasQueryFailed && (reply.state !== 'running' || execError === undefined)) return reply
+  if (isQueryError(reply)) return unexplainedFailure(execError ?? reply, 'this user can run', container)
+  if (execError === undefined || reply.state !== 'running') return reply
 
+  // The container runs, so its state does not explain why exec has failed.
+  return unexplainedFailure(`${execError}; ${reply.reason}`, 'the container has sh and its host responds', container)
+}
+
+/** `check` completes the remedy "Check that …", which is used unless `reason` is a denial by RBAC. */
+function unexplainedFailure(reason: string, check: string, container: Container): PlatformState {
   const listArgs = container.platform === 'kubernetes' ? ['get', 'pods', '-o', 'wide'] : ['ps']
   const list = container.command(...listArgs).text
-  const reason = hasQueryFailed ? (execError ?? reply) : `${execError}; ${reply.reason}`
-  const check = hasQueryFailed ? 'this user can run' : 'the container has sh and its host responds'
+
   return judgeForbidden(reason, container) ?? { state: 'unknown', reason, remedy: `Check that ${check}: ${list}` }
 }
 
@@ -76,6 +81,7 @@ async function queryPod(container: Container, run: Run): Promise<Reply> {
   const subject = podText(container, objectIn(config))
   if (object !== undefined) return judgePod(object, container, subject)
   if (!pod.problem?.includes('(NotFound)')) return pod.problem ?? UNREADABLE
+  // A pod such as zk-2 would belong to the StatefulSet zk.
   const owner = /^(.+)-\d+$/.exec(name)?.[1]
   const statefulSet = owner === undefined ? undefined : objectIn(await get('get', 'statefulset', owner))
   return judgeMissingPod(statefulSet, container, subject)
@@ -105,6 +111,7 @@ export async function inspectContainer(
   const object = objectIn(output)
   if (object !== undefined) return object
   const { problem = UNREADABLE } = output
+  // A container that Compose has just listed may be being replaced, so its service does not count as missing.
   const isMissing = id === container.name && /no such (?:container|object)/i.test(problem)
   return isMissing ? undefined : problem
 }

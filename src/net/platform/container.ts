@@ -42,7 +42,12 @@ interface CommandLine {
   readonly scriptArgs?: readonly string[]
 }
 
-/** A command line that is split at its tool and at the verb `exec`. */
+/**
+ * A command line that is split at its tool and at the verb `exec`. SLOT stands for the shell command to run.
+ *
+ *   sudo kubectl   -n prod   exec   zk-0 -- sh -c SLOT
+ *   wrapper        before    verb   after
+ */
 interface ExecLine extends CommandLine {
   readonly tool: string
   /** The words up to and including the tool. */
@@ -58,6 +63,7 @@ export function containerOf(executor: Executor): Container | undefined {
   if (executor.exec === null) return undefined
   const { program, args } = throughExec(SLOT, executor.exec, executor)
   const words = [program, ...args]
+  // The tool may also be inside one argument, as in: ssh zk1 'docker exec zk …'
   const inScript = (script: string, index: number): Container | undefined =>
     containerIn({
       words: script.match(RAW_WORD) ?? [],
@@ -110,6 +116,7 @@ function kubernetesContainer(line: ExecLine): Container | undefined {
 
 function engineContainer(line: ExecLine): Container | undefined {
   const { words, tool, before, after } = line
+  // The name is the first word that is neither an option nor its value: zk in "-u root zk sh -c".
   const nameAt = after.findIndex((word, i) => !word.startsWith('-') && !DOCKER_FLAG_WITH_VALUE.test(after[i - 1] ?? ''))
   const name = after[nameAt]
   if (!name || name === SLOT) return undefined
@@ -179,6 +186,7 @@ function commandOf(line: ExecLine, head: readonly string[], tail: readonly strin
   return (...args) => {
     const words = line.build([...head, ...quotedIfSplit(line, args), ...tail])
     const text = words.map(quoted).join(' ')
+    // The text is shown to the user, so the wrapper and the options are omitted if the line contains a secret.
     const safeText = findLiteralSecret(text) === undefined ? text : [line.tool, ...args].map(quoted).join(' ')
     return { program: words[0]!, args: words.slice(1), text: safeText }
   }

@@ -1,6 +1,10 @@
 /*
  * The steps that hold pods with `sleep` in place of their servers, and release them. Pure.
  *
+ * A pod cannot stop its server and keep running. To hold it, the StatefulSet's template is patched to run `sleep`, the
+ * pod is deleted and thereby re-created, and the template is restored. Deleting the pod again wakes it. Annotations on
+ * the set record the held pods (pod-set.ts).
+ *
  * The template sleeps only while those pods are re-created, and OnDelete keeps the set from restarting the others. The
  * steps follow from the state of the set alone, so they continue from wherever an earlier run has ended.
  */
@@ -53,7 +57,10 @@ function movesOf(set: PodSet, { hold = [], release = [] }: HoldGoal): Moves {
   return { podsToStop, podsToWake, mustBeReady: isOrdered(set) ? set.pods.slice(0, Math.max(lastMovedIndex, 0)) : [] }
 }
 
-/** Under OrderedReady, the controller creates a pod only while all lower ones are ready. These are not. */
+/**
+ * The pods that would keep a deleted pod from being created again. Under OrderedReady, the controller creates a pod
+ * only while all pods with lower ordinals are ready.
+ */
 export function blockersOf(set: PodSet, goal: HoldGoal): readonly SetPod[] {
   const { podsToStop, mustBeReady } = movesOf(set, goal)
   const becomesReady = ({ sleeps, object }: SetPod): boolean =>
@@ -63,11 +70,39 @@ export function blockersOf(set: PodSet, goal: HoldGoal): readonly SetPod[] {
 
 /** Empty once the set is in the state of the goal. */
 export function holdSteps(set: PodSet, goal: HoldGoal): readonly HoldStep[] {
-  const { hold = [], release = [], restart = [], isManual } = goal
+  const { isManual } = goal
   const needsHistory = set.templateSleeps && !(ORIGINAL in annotationsOf(set))
   // The original template has to be read before it can be recorded.
   if (needsHistory && !isManual) return [rollBack(set)]
 
+  const plan = planPods(set, goal)
+  return [
+    ...(needsHistory ? [rollBack(set)] : []),
+    ...plan.awaitedBlockers.map(waitUntil('ready')),
+    ...recordSteps(set, goal, { editsTemplate: plan.podsToPutToSleep.length > 0 }),
+    ...sleepSteps(set, plan.podsToPutToSleep, { dropsProbes: plan.dropsProbes, isManual }),
+    ...wakeSteps(set, plan.podsToRecreateAwake),
+    ...plan.podsToAwait.map(waitUntil('started')),
+    ...closeSteps(set, plan.podsStayingHeld),
+  ]
+}
+
+/** The pods that each phase acts on, in the order of the phases. */
+interface PodPlan {
+  /** The blockers that may not be restarted, and so have to become ready by themselves. */
+  readonly awaitedBlockers: readonly SetPod[]
+  /** The pods to hold, and the other blockers, which become ready by sleeping without a probe. */
+  readonly podsToPutToSleep: readonly SetPod[]
+  readonly dropsProbes: boolean
+  /** The pods to release, and the blockers that slept only to let a higher pod be created. */
+  readonly podsToRecreateAwake: readonly SetPod[]
+  /** The held and released pods whose containers have yet to start. */
+  readonly podsToAwait: readonly SetPod[]
+  readonly podsStayingHeld: readonly SetPod[]
+}
+
+function planPods(set: PodSet, goal: HoldGoal): PodPlan {
+  const { hold = [], release = [], restart = [] } = goal
   const { podsToStop, podsToWake, mustBeReady } = movesOf(set, goal)
   const blockers = blockersOf(set, goal)
   const restartedBlockers = blockers.filter((pod) => pod.sleeps || restart.includes(pod.name))
@@ -80,19 +115,18 @@ export function holdSteps(set: PodSet, goal: HoldGoal): readonly HoldStep[] {
   )
   const startingPods = set.pods.filter((pod) => hold.includes(pod.name) && !(pod.sleeps && pod.hasStarted))
   // A returning pod may have begun to serve, unless the template sleeps again before it exists.
-  const sleepingPods = releasedPods.filter((pod) => !pod.isReturning || podsToPutToSleep.length > 0)
+  const podsToRecreateAwake = releasedPods.filter((pod) => !pod.isReturning || podsToPutToSleep.length > 0)
   // A held pod that is ready gets connections, and counts for a disruption budget, so it keeps its probe if it can.
   const dropsProbes = podsToPutToSleep.some((pod) => mustBeReady.includes(pod))
 
-  return [
-    ...(needsHistory ? [rollBack(set)] : []),
-    ...blockers.filter((pod) => !restartedBlockers.includes(pod)).map(waitUntil('ready')),
-    ...recordSteps(set, goal, { editsTemplate: podsToPutToSleep.length > 0 }),
-    ...sleepSteps(set, podsToPutToSleep, { dropsProbes, isManual }),
-    ...wakeSteps(set, sleepingPods),
-    ...[...startingPods, ...releasedPods].map(waitUntil('started')),
-    ...closeSteps(set, podsStayingHeld),
-  ]
+  return {
+    awaitedBlockers: blockers.filter((pod) => !restartedBlockers.includes(pod)),
+    podsToPutToSleep,
+    dropsProbes,
+    podsToRecreateAwake,
+    podsToAwait: [...startingPods, ...releasedPods],
+    podsStayingHeld,
+  }
 }
 
 /** The steps as shell lines. Each must run only if the one before it has succeeded. */
@@ -186,7 +220,10 @@ function wakeSteps(set: PodSet, pods: readonly SetPod[]): readonly HoldStep[] {
   return pods.toReversed().flatMap((pod) => recreate([pod], { areAsleep: true }))
 }
 
-/** The original strategy would restart any pod that stays held. */
+/**
+ * Removes the records of the released pods. The original update strategy is restored only with the last of them,
+ * because it would restart any pod that stays held.
+ */
 function closeSteps(set: PodSet, podsStayingHeld: readonly SetPod[]): readonly HoldStep[] {
   if (!set.isOpen) return []
   const isLast = podsStayingHeld.length === 0

@@ -1,4 +1,7 @@
-/* Reads a StatefulSet with its pods, and what it records about a hold. */
+/*
+ * Reads a StatefulSet with its pods, and what its annotations record about a hold. A held pod runs `sleep` in place of
+ * its server, so that its files can be reached while the server is stopped (pod-hold.ts).
+ */
 import { ZkopsError } from '../../support/errors.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
@@ -34,11 +37,13 @@ export interface SetPod {
   readonly hasStarted: boolean
   /** True in every phase of a crash loop. */
   readonly keepsCrashing: boolean
+  /** The set has a HELD annotation for the pod. */
   readonly isRecorded: boolean
   /** It is recorded, and sleeps or is about to. */
   readonly isHeld: boolean
   /** It is recorded, but is about to start its server. */
   readonly isReturning: boolean
+  /** The set has an UNCHANGED annotation for the pod. */
   readonly isUnchanged: boolean
 }
 
@@ -76,6 +81,7 @@ export async function podHold(executor: Executor, signal: AbortSignal): Promise<
   const container = containerOf(executor)
   if (container?.platform !== 'kubernetes') return undefined
   const command = container.command('get', 'pod', container.name, '-o', 'json')
+  // A workload such as deploy/zk1 is not a pod. It is passed on as an empty object, which `holdOf` refuses.
   const [pod = {}] = container.name.includes('/') ? [] : await objectsFrom<Pod>(command, signal)
   return holdOf(container, pod, executor)
 }
@@ -196,6 +202,7 @@ export function podSetOf(access: SetAccess, set: StatefulSet, objects: readonly 
     const isAsleep = sleeps(object, access.container)
     const hasStarted = hasExited || state?.running !== undefined
     const isRecorded = HELD + name in annotations
+    // A pod that does not exist will be created from the current template.
     const isHeld = isRecorded && (object === undefined ? templateSleeps : isAsleep)
     return {
       name,

@@ -91,7 +91,8 @@ function runningVerdict(
   nowMs: number,
 ): PodVerdict {
   // The time stamp is the end of the grace period, at which a node that reports has killed the container.
-  if (Date.parse(metadata?.deletionTimestamp ?? '') < nowMs) {
+  const isDeletionOverdue = Date.parse(metadata?.deletionTimestamp ?? '') < nowMs
+  if (isDeletionOverdue) {
     return { state: 'unknown', predicate: `was deleted, but node ${spec?.nodeName} has not reported its end` }
   }
   if (lastExitOf(containerStatus) !== undefined && !containerStatus.ready) {
@@ -129,6 +130,7 @@ function exitRemedy(containerStatus: ContainerStatus, container: Container): str
   return `To find the cause and repair the data, see "${REPAIR_A_POD}". For the log, run: ${logs.text}`
 }
 
+/** Explains a container that has not started: by a stuck init container, by the scheduler, or by its own reason. */
 function waitingVerdict(status: NonNullable<Pod['status']>, waiting: Cause | undefined): PodVerdict {
   const { phase, conditions = [], initContainerStatuses = [] } = status
   // The init containers after the one that is stuck wait with PodInitializing. A sidecar that works is ready.
@@ -147,7 +149,10 @@ function terminationText({ reason, exitCode }: Termination, restarts = 0): strin
   return detailsText(reason !== 'Error' && reason, `exit code ${exitCode}`, restartText)
 }
 
-/** The StatefulSet of a pod that does not exist shows that `exec` looks in a namespace where the pod belongs. */
+/**
+ * If the pod's StatefulSet exists, `exec` has the right namespace and the member is down. Otherwise `exec` is probably
+ * wrong.
+ */
 export function judgeMissingPod(set: StatefulSet | undefined, { command }: Container, subject: string): PlatformState {
   const name = set?.metadata?.name
   const replicas = set?.spec?.replicas

@@ -54,7 +54,10 @@ export function keepsRestarting({ State = {}, RestartCount = 0 }: InspectedConta
 export const needsTemporary = (inspected: InspectedContainer, nowMs: number): boolean =>
   AT_REST.test(inspected.State?.Status ?? '') || keepsRestarting(inspected, nowMs)
 
-/** Undefined if a script must go through `exec` itself. The root is read-only, so only a volume can take a change. */
+/**
+ * The engine's arguments that start a temporary container for a script, or undefined if the script must go through
+ * `exec`. The root file system is read-only, so that a write outside the volumes fails instead of being lost.
+ */
 export async function temporaryFor(executor: Executor, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const inspection = await inspect(executor, signal)
   if (inspection === undefined) return undefined
@@ -62,6 +65,7 @@ export async function temporaryFor(executor: Executor, signal: AbortSignal): Pro
   return needsTemporary(inspection.inspected, Date.now()) ? runArguments(inspection, '--read-only') : undefined
 }
 
+/** The `run` command for a container with the image, volumes and identity of the inspected one, but no server. */
 export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, ...flags: string[]): readonly string[] {
   const { Id, Image = '', Config, HostConfig } = inspected
   const values = [
@@ -101,6 +105,7 @@ export async function temporaryRefusal(
   signal: AbortSignal,
 ): Promise<ZkopsError | undefined> {
   if (inspection.inspected.State?.Status !== 'running') return undefined
+  // Prints a `denied` section for each path that exists, but cannot be listed or written.
   const script =
     'for path do [ ! -e "$path" ] || { ls "$path/" >/dev/null && [ -w "$path" ]; } || section denied "$path"; done'
   const options = { args: paths, temporary: runArguments(inspection, '--read-only'), signal }
