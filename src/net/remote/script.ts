@@ -77,8 +77,10 @@ export async function runScript(executor: Executor, script: string, options: Scr
 
   const { args = [], input } = options
   const program = args.length === 0 ? script : `set -- ${args.map(quoted).join(' ')}\n${script}`
-  const encoded = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
-  if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES) {
+  const urlQuery = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
+  const fitsInUrl = urlQuery.length <= MAX_ENCODED_BYTES
+  const isStdinTaken = input !== undefined
+  if (executor.exec === null || isStdinTaken || fitsInUrl) {
     return send(executor, program, 'argument', options)
   }
 
@@ -91,7 +93,12 @@ export async function runScript(executor: Executor, script: string, options: Scr
   return send(executor, program, transport, options)
 }
 
-/** Returns the shell code that obtains and runs the program, and its standard input. */
+/**
+ * Returns the shell code that obtains and runs the program, and its standard input. The code reads the text into `$_p`,
+ * and evaluates it only if both its first and its last line arrived. Otherwise it prints a `resend` section, which
+ * tells `runScript` the transport to try next. `mark` is the random token of this run, which the frame stores in
+ * `$mark`.
+ */
 function loader(program: string, transport: Transport, mark: string): { code: string; input?: string } {
   if (transport === 'argument') return { code: program }
   // The guard stops any other shell that reads the text, and the last line shows that all of it arrived.

@@ -21,9 +21,13 @@ export interface SshCommand {
  * pattern is matched against the following words, each of which ends with a NUL character.
  */
 const WRAPPERS: Readonly<Record<string, RegExp>> = {
+  // env [-i] [-u NAME] [NAME=VALUE]…, except PATH, which could select another ssh
   env: /^(?:(?:-i|-u\0\w+|(?!PATH=)\w+=[^\0]*)\0)*/,
+  // nice [-n N]
   nice: /^(?:-n\0?\d+\0)?/,
+  // sshpass with -e, -v, -f FILE or -P PROMPT
   sshpass: /^(?:(?:-e\w*|-v|-[fP]\0?[^\0]+)\0)+/,
+  // timeout [-k DURATION] [-s SIGNAL] [--foreground] [--preserve-status] DURATION
   timeout:
     /^(?:(?:-[ks]\0?[\w.]+|--(?:kill-after|signal)[=\0][\w.]+|--foreground|--preserve-status)\0)*[\d.]+[smhd]?\0/,
 }
@@ -32,6 +36,7 @@ const SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 }
 /** `[ssh://][USER@]HOST[:PORT]` */
 const JUMP_HOST = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/
 
+/** The letters of the ssh options that are understood: those without a value, and those with one. */
 const SWITCHES = '46AaCgKkMnqTtvXxYy'
 const WITH_VALUE = 'BbcDEeFIiJLlmoPpRS'
 const SHARING_FLAGS = ['-M', '-S']
@@ -82,6 +87,7 @@ function takeDashes(words: string[]): boolean {
 function takeOptions(words: string[]): readonly Option[] | undefined {
   const options: Option[] = []
   while (words[0]?.startsWith('-') && words[0] !== '--') {
+    // One word can combine switches with a last option that takes a value: "-qTp22" is "-q -T -p 22".
     let letters = words.shift()!.slice(1)
     while (letters !== '' && SWITCHES.includes(letters[0]!)) {
       options.push([`-${letters[0]}`])
@@ -117,6 +123,7 @@ const isTimeout = ([program]: readonly string[]): boolean => basename(program!) 
 
 /**
  * The same login without a remote command. A `timeout` limits each command, and not the connection that they share.
+ * With -G, ssh prints its configuration, and with -N it only keeps the connection open.
  * It is never quiet, because only its message tells a failed login from a socket that cannot be created.
  */
 export function loginOf(command: SshCommand, flag: '-G' | '-N'): SshCommand {
