@@ -47,6 +47,7 @@ const REFRESH_MS = 600_000
 const IDLE_INTERVALS = 3
 export const REPEAT_FINDING_MS = 600_000
 
+/** The state of archiving one member into one timeline. It is rebuilt if the member's data may have been replaced. */
 interface Attachment {
   readonly shipper: Shipper
   readonly snapshots: SnapshotQueue
@@ -68,8 +69,9 @@ export class Archiver {
   #attached: Attachment | undefined
   #confirmedMs = 0
   #timeline: number | undefined
+  /** Whether anything was stored or replayed since the last status was written. */
   #hasNewData = false
-  #serverSeen = false
+  #hasEverSeenServer = false
 
   constructor(catalog: Catalog, source: Source, options: ArchiverOptions, signal: AbortSignal) {
     this.#catalog = catalog
@@ -156,8 +158,9 @@ export class Archiver {
     // The names of objects differ between attempts.
     const name = finding.message.replace(OBJECT_PATHS, '')
     const reportedMs = this.#reported.get(name)
-    if (reportedMs !== undefined && (finding.severity !== 'error' || Date.now() - reportedMs < REPEAT_FINDING_MS)) {
-      return
+    if (reportedMs !== undefined) {
+      const isRepeatDue = finding.severity === 'error' && Date.now() - reportedMs >= REPEAT_FINDING_MS
+      if (!isRepeatDue) return
     }
     this.#reported.set(name, Date.now())
     this.#options.onFinding(finding)
@@ -192,12 +195,16 @@ export class Archiver {
     return this.#attached
   }
 
+  /**
+   * Writes the status that says that the repository was up to date at `confirmedMs`. Without new data, it is written
+   * less often, and not at all once the server has stopped.
+   */
   async #confirm(timeline: number, confirmedMs: number): Promise<void> {
     if (!this.#hasNewData && confirmedMs - this.#confirmedMs < IDLE_INTERVALS * this.#options.intervalMs) return
     const serverSeen = await this.#source.isRunning()
     // The files of a stopped server may be behind the ensemble.
-    const hasStopped = this.#serverSeen && !serverSeen
-    this.#serverSeen ||= serverSeen
+    const hasStopped = this.#hasEverSeenServer && !serverSeen
+    this.#hasEverSeenServer ||= serverSeen
     if (this.#hasNewData || !hasStopped) {
       const { label: source } = this.#source
       const name = `archive-${timeline}-${sha256(source).slice(0, 16)}`

@@ -38,6 +38,10 @@ interface Expiry {
   readonly retiring: readonly Succession[]
 }
 
+/**
+ * Each timeline is kept whole, closed so that all of it expires, or trimmed to the oldest snapshot that is needed to
+ * restore `cutoffMs`. Live timelines are kept whole while there are several, because any of them may be the right one.
+ */
 export async function newStates(
   catalog: Catalog,
   { statuses, cutoffMs, retiring }: Expiry,
@@ -54,11 +58,12 @@ export async function newStates(
     const history = catalog.history(id)
     const state = { ...catalog.state(id), acceptedEpoch: catalog.highestEpoch(id) }
     const confirmedMs = statuses.find(({ timeline }) => timeline === id)?.confirmedMs ?? 0
-    const activeMs = Math.max(createdMs, history.timeOf(history.headZxid ?? 0n) ?? 0, confirmedMs)
+    const lastActiveMs = Math.max(createdMs, history.timeOf(history.headZxid ?? 0n) ?? 0, confirmedMs)
     const hasRival = liveIds.length > 1 && liveIds.includes(id)
+    const isObsolete = !liveIds.includes(id) && hasSuccessor && lastActiveMs < cutoffMs
     if (keepsEverything || hasRival) {
       states.push(state)
-    } else if (!liveIds.includes(id) && hasSuccessor && activeMs < cutoffMs) {
+    } else if (isObsolete) {
       states.push({ ...state, closed: true })
     } else {
       const limits = { cutoffMs, limitZxid: replayedUpTo(catalog, id) }
@@ -91,9 +96,10 @@ function withFloor(catalog: Catalog, state: TimelineState, floorZxid: bigint): T
 function replayedUpTo(catalog: Catalog, timeline: number): bigint {
   const { snapshots } = catalog.content(timeline)
   const marks = replaysOf(catalog, timeline)
-  const successfulMarks = marks.filter(
-    ({ failed, fromZxid }) => !failed && !marks.some((other) => other.failed && other.toZxid === fromZxid),
-  )
+  // A snapshot at which another replay found a mismatch is not a trusted start, even if its own replay succeeded.
+  const hasMismatchAt = (zxid: bigint): boolean => marks.some(({ failed, toZxid }) => failed && toZxid === zxid)
+  const successfulMarks = marks.filter(({ failed, fromZxid }) => !failed && !hasMismatchAt(fromZxid))
+  // The releases that recorded no replays also stored no `seal`, which is the snapshot's checksum.
   const legacySnapshotZxids = snapshots.filter(({ seal }) => seal === undefined).map(({ zxid }) => zxid)
   return [...successfulMarks.map(({ fromZxid }) => fromZxid), ...legacySnapshotZxids].reduce(maxOf, NEVER_REPLAYED)
 }

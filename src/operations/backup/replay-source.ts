@@ -73,6 +73,10 @@ export class SourceReplay {
     this.#early?.setLimit({ zxid, isFinal: false })
   }
 
+  /**
+   * Replays the newest stored range that starts at one of the member's snapshots, or at the empty tree (a null
+   * snapshot). With `isolate`, a large replay runs in a thread.
+   */
   async verify(listing: Listing, history: History, isolate = false): Promise<VerificationResult> {
     // A discarded log may follow a snapshot sync that is not part of the stored history.
     if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n)) {
@@ -128,7 +132,10 @@ export class SourceReplay {
     const result = await this.#early.result
     signal.removeEventListener('abort', stop)
     if (result === undefined || result.proof.verdict === 'differs') return undefined
-    return this.#storedZxid! <= result.proof.toZxid && result.proof.toZxid <= toZxid ? result : undefined
+    const replayedZxid = result.proof.toZxid
+    const coversStoredRecords = replayedZxid >= this.#storedZxid!
+    const staysInRange = replayedZxid <= toZxid
+    return coversStoredRecords && staysInRange ? result : undefined
   }
 
   async #attempt(
@@ -154,7 +161,9 @@ export class SourceReplay {
 
 /** Links the snapshots and the logs that continue the first of them. */
 async function linkFiles(source: Source, snapshots: readonly SourceFile[], listing: Listing): Promise<Links> {
-  const firstLogIndex = listing.logs.findLastIndex(({ zxid }) => zxid <= (snapshots[0]?.zxid ?? 0n) + 1n)
+  const firstNeededZxid = (snapshots[0]?.zxid ?? 0n) + 1n
+  // A log is named after its first transaction.
+  const firstLogIndex = listing.logs.findLastIndex(({ zxid }) => zxid <= firstNeededZxid)
   const logs = listing.logs.slice(Math.max(0, firstLogIndex))
   const { directory: linkDirectory, remove } = await temporaryDirectory('zkops-backup-')
   const replayDirectories = { snapshots: [linkDirectory], logs: logs.length === 0 ? [] : [linkDirectory] }

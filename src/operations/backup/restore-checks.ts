@@ -52,7 +52,11 @@ function addressesOf({ servers }: Ensemble): string[] {
   return [...servers.values()].flatMap(({ addresses }) => addresses.map(peerAddress))
 }
 
-/** The members also have data that no backup has. Their zxids measure it only if they continue the backup's history. */
+/**
+ * Adds the members' own data to `backupLoss`, which has the backed-up transactions after the restored `zxid`. If the
+ * backup is of other members (`isForeign`), or no member has reached `zxid`, the zxids cannot be compared, and the
+ * members' whole tree counts as lost.
+ */
 export function lossOnMembers(
   backupLoss: Loss,
   zxid: bigint,
@@ -65,9 +69,11 @@ export function lossOnMembers(
     const size = znodes === 0 ? '' : ` of ${plural(znodes, 'znode')}`
     return { ...backupLoss, uncounted: `the members' whole tree${size}, which stays in the undo bundles` }
   }
-  const lastZxid = [...servedZxids, backupLoss.lastZxid ?? zxid].reduce(maxOf)
+  const lastBackedUpZxid = backupLoss.lastZxid ?? zxid
+  const lastZxid = [...servedZxids, lastBackedUpZxid].reduce(maxOf)
   const uncounted = 'later writes on the members; all stay in the undo bundles'
-  if (lastZxid <= (backupLoss.lastZxid ?? zxid)) return { ...backupLoss, uncounted }
+  if (lastZxid <= lastBackedUpZxid) return { ...backupLoss, uncounted }
+  // Zxids are consecutive only within an epoch, so transactions cannot be counted across epochs.
   const txns = epochOf(lastZxid) === epochOf(zxid) ? Number(lastZxid - zxid) : 0
   return { ...backupLoss, txns, firstZxid: backupLoss.firstZxid ?? zxid + 1n, lastZxid, uncounted }
 }
@@ -92,11 +98,13 @@ export function restoreRefusal(
   const nextStart = nextStartOf(executor.id, survey)
   const isConfigUnknown = typeof nextStart === 'string'
   if (isConfigUnknown) {
+    // Only a file that is known to be missing is refused. A container may generate its configuration when it starts.
     if (containerOf(executor) || survey.files.config?.status !== 'missing') return null
     return refusal('config', `${siteName(site)} has no configuration: ${nextStart}`)
   }
 
   const properties = propertiesOf(nextStart)
+  // A numeric requirement, such as jute.maxbuffer, is a minimum.
   const isSatisfied = ({ name, value }: RequiredProperty): boolean =>
     properties.get(name) === value || Number(properties.get(name)) >= Number(value)
   const missingProperty = requiredProperties.find((property) => !isSatisfied(property))

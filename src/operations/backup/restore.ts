@@ -34,6 +34,7 @@ export interface RestoreOptions
 }
 
 const KIND = 'backup restore'
+/** New members have accepted no epoch yet. A standalone server has no epoch at all. */
 const NEW_MEMBER_EPOCH = 0
 
 /** Plans the restore, and passes it to `use`. The fetched files are deleted afterwards. Throws `usage` and `input.*`. */
@@ -68,6 +69,10 @@ export async function withRestoredTree<T>(
   })
 }
 
+/**
+ * Without `newMembers`, the output is the data directory of a standalone server. Otherwise it has one subdirectory for
+ * each member, named after its id, with the same snapshot, a raised epoch and the member's configuration.
+ */
 async function planRestore(
   catalog: Catalog,
   restored: RestoredTree,
@@ -87,6 +92,7 @@ async function planRestore(
     : generateMembers(newMembers, release, options, draft.required, bundleId(KIND))
   const generated = generation?.generated ?? []
   const launcherFiles = isStandalone ? launcherTexts(draft.required) : []
+  // `serverEntries` and `subdirectories` are in the order of `generated`.
   const serverEntries = generated.map(({ own: server }) => `server.${server.id}=${server.value}`)
 
   const step = (action: string, target: string, detail: string) => reversibleStep(action, join(output, target), detail)
