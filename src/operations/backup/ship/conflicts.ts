@@ -1,4 +1,9 @@
-/* The ways in which a chain can contradict a timeline without a differing record. Each returns the affected zxids. */
+/*
+ * The ways in which a chain can contradict a timeline without a differing record. Each returns the affected zxids.
+ *
+ * A chain is a continuous history in a member's files, and a timeline is a history in the repository. A link records
+ * the zxid `after` which a new epoch began. It discards the later proposals of the old epoch, from `after + 1` on.
+ */
 
 import type { Position } from '../../../backup/format.ts'
 import {
@@ -56,39 +61,59 @@ export function laggingConflicts({ subject, content, history }: Comparison, { is
 }
 
 /** The zxids at which a snapshot on one side contradicts the tree on the other. */
-export function treeConflicts({ subject, content, storedMarks, lastCommonZxid, terms }: Comparison): bigint[] {
-  const { chain, snapshots } = subject
-  const differs = ({ exact, tree }: SnapshotFacts, other: string | undefined): boolean =>
-    exact && other !== undefined && other !== tree
-  const lacksChangesOf = (later: SnapshotFacts, earlier: SnapshotFacts): boolean =>
-    earlier.endZxid <= later.zxid && lastChangeOf(later) < lastChangeOf(earlier) && !terms.has(epochOf(later.zxid))
+export function treeConflicts(comparison: Comparison): bigint[] {
+  const { subject, content, lastCommonZxid } = comparison
   const unmatchedSnapshots = content.snapshots.filter(({ endZxid }) => endZxid > lastCommonZxid)
-  const ownSnapshotConflicts = snapshots.flatMap((ownSnapshot) => {
-    const storedSnapshots = ownSnapshot.endZxid > lastCommonZxid ? content.snapshots : unmatchedSnapshots
-    const matchingSnapshot = storedSnapshots.find(({ exact, endZxid }) => exact && endZxid === ownSnapshot.endZxid)
-    const treeDiffers =
-      ownSnapshot.endZxid > lastCommonZxid &&
-      differs(ownSnapshot, storedMarks.at(ownSnapshot.endZxid)?.tree ?? matchingSnapshot?.tree)
-    const incompleteSnapshots = storedSnapshots.flatMap((other) => {
-      if (lacksChangesOf(ownSnapshot, other)) return [ownSnapshot]
-      return lacksChangesOf(other, ownSnapshot) ? [other] : []
-    })
-    return [
-      ...(treeDiffers ? [ownSnapshot.endZxid] : []),
-      ...incompleteSnapshots.map((snapshot) => lastChangeOf(snapshot) + 1n),
-    ]
+  const ownConflicts = subject.snapshots.flatMap((ownSnapshot) => {
+    // The two sides agree up to `lastCommonZxid`, so two snapshots are compared only if one of them ends after it.
+    if (ownSnapshot.endZxid <= lastCommonZxid) return missingChanges(ownSnapshot, unmatchedSnapshots, comparison)
+    return [...digestConflicts(ownSnapshot, comparison), ...missingChanges(ownSnapshot, content.snapshots, comparison)]
   })
-  const treeAt = (zxid: bigint): string | undefined => chain.marks.find((mark) => mark.zxid === zxid)?.tree
-  return [
-    ...ownSnapshotConflicts,
-    ...unmatchedSnapshots.filter((other) => differs(other, treeAt(other.endZxid))).map(({ endZxid }) => endZxid),
-  ]
+
+  const ownDigestAt = (zxid: bigint): string | undefined => subject.chain.marks.find((mark) => mark.zxid === zxid)?.tree
+  const contradictedSnapshots = unmatchedSnapshots.filter((stored) =>
+    hasOtherDigest(stored, ownDigestAt(stored.endZxid)),
+  )
+  return [...ownConflicts, ...contradictedSnapshots.map(({ endZxid }) => endZxid)]
 }
 
+/** A digest can be compared only for an `exact` snapshot, which holds the tree of a single zxid. */
+function hasOtherDigest({ exact, tree }: SnapshotFacts, digest: string | undefined): boolean {
+  return exact && digest !== undefined && digest !== tree
+}
+
+/** Compares a member's snapshot with the stored record of the same zxid, or else with a stored snapshot. */
+function digestConflicts(ownSnapshot: SnapshotFacts, { content, storedMarks }: Comparison): bigint[] {
+  const { endZxid } = ownSnapshot
+  const matchingSnapshot = content.snapshots.find((stored) => stored.exact && stored.endZxid === endZxid)
+  const storedDigest = storedMarks.at(endZxid)?.tree ?? matchingSnapshot?.tree
+  return hasOtherDigest(ownSnapshot, storedDigest) ? [endZxid] : []
+}
+
+/**
+ * In one history, a snapshot that began after another had ended cannot have an older last change. For each pair that
+ * breaks this rule, returns the zxid after the last change of the later snapshot.
+ */
+function missingChanges(
+  ownSnapshot: SnapshotFacts,
+  storedSnapshots: readonly SnapshotFacts[],
+  { terms }: Comparison,
+): bigint[] {
+  // `terms` are the epochs in which both sides had the same leader. A snapshot from one of them is not a conflict.
+  const lacksChangesOf = (later: SnapshotFacts, earlier: SnapshotFacts): boolean =>
+    earlier.endZxid <= later.zxid && lastChangeOf(later) < lastChangeOf(earlier) && !terms.has(epochOf(later.zxid))
+  const incompleteSnapshots = storedSnapshots.flatMap((stored) => {
+    if (lacksChangesOf(ownSnapshot, stored)) return [ownSnapshot]
+    return lacksChangesOf(stored, ownSnapshot) ? [stored] : []
+  })
+  return incompleteSnapshots.map((snapshot) => lastChangeOf(snapshot) + 1n)
+}
 /** A link on one side that discards a commit on the other shows a rollback. Returns the first zxid of each. */
 export function lostCommits({ subject, content, history }: Comparison): bigint[] {
   const { chain, names, snapshots, isStandalone, position } = subject
+  // The zxids that the member's files show to be committed. A standalone server commits everything that it logs.
   const ownCommits = [
+    // The zxids in the names of its snapshots.
     ...names,
     ...snapshots.flatMap(({ applied }) => applied.map(({ zxid }) => zxid)),
     ...chain.links.map(({ afterZxid }) => afterZxid),
@@ -102,10 +127,10 @@ export function lostCommits({ subject, content, history }: Comparison): bigint[]
   const confirmedZxids = newLinks.length === 0 ? [] : confirmationsOf(content)
   // A member that has joined an epoch has no transactions that the leader of that epoch discarded.
   const zxidsKeptBy = (link: Link): bigint[] => (link.start <= epochStart(position?.epoch ?? 0) ? [chain.toZxid] : [])
-  return [
-    ...newLinks.filter((link) => confirmedZxids.some((zxid) => discardsZxid(link, zxid))),
-    ...history.links.filter(
-      (link) => link.firm && [...ownCommits, ...zxidsKeptBy(link)].some((zxid) => discardsZxid(link, zxid)),
-    ),
-  ].map(({ after }) => after + 1n)
+  const linksAgainstTimeline = newLinks.filter((link) => confirmedZxids.some((zxid) => discardsZxid(link, zxid)))
+  // A link that is not firm was only inferred from a member that has logged nothing in the new epoch.
+  const linksAgainstMember = history.links.filter(
+    (link) => link.firm && [...ownCommits, ...zxidsKeptBy(link)].some((zxid) => discardsZxid(link, zxid)),
+  )
+  return [...linksAgainstTimeline, ...linksAgainstMember].map(({ after }) => after + 1n)
 }

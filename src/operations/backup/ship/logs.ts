@@ -60,13 +60,15 @@ export class LogShipper {
   #currentLog: LiveLog | undefined
   /** The zxid in the name of the last log that was opened or skipped. */
   #logZxid = -1n
+  /** The record before the next one: `none` at the start, and `unknown` after a skipped or damaged log. */
   #previousRecord: EpochStart['previous'] = 'none'
   #lastZxid = 0n
   #isPastLimit = false
+  /** The repository object that is being filled with consecutive records. */
   #segment: Segment | undefined
   /** The previous segment, which is synced while the next one is filled. */
   #endingSegment: Promise<LogEntry> | undefined
-  #tail: { readonly log: LiveLog; readonly offset: number; readonly findings: readonly Finding[] } | undefined
+  #lastTailCheck: { readonly log: LiveLog; readonly offset: number; readonly findings: readonly Finding[] } | undefined
 
   constructor(source: Source, context: ReadContext, target: LogTarget) {
     this.#source = source
@@ -101,7 +103,7 @@ export class LogShipper {
 
     const damage = await this.#tailDamage(listing, deadline)
     await this.#endSegment(listing)
-    await this.#addEnded()
+    await this.#registerEndedSegment()
     const complete = damage.length === 0 && !this.#isPastLimit
     const previousRecord = this.#previousRecord
     const hasLastRecord = previousRecord !== 'none' && previousRecord !== 'unknown'
@@ -135,12 +137,16 @@ export class LogShipper {
       this.#context.progress.update(this.#currentLog!.offset)
       if (performance.now() < deadline) continue
       await this.#endSegment(listing)
-      await this.#addEnded()
+      await this.#registerEndedSegment()
       return false
     }
     return true
   }
 
+  /**
+   * Offers a run of consecutive records to the target, and stores the spans that it selects. The target sees only
+   * marks, which identify the first record, the last and those that it asks for, and a link if the run begins an epoch.
+   */
   async #take(batch: RecordBatch, { row, fromZxid, toZxid: end }: Run, listing: Listing): Promise<void> {
     const toZxid = minOf(end, this.#target.limit?.() ?? end)
     this.#isPastLimit ||= toZxid < end
@@ -175,26 +181,26 @@ export class LogShipper {
 
   async #endSegment(listing: Listing): Promise<void> {
     if (this.#segment === undefined) return
-    await this.#addEnded()
+    await this.#registerEndedSegment()
     this.#endingSegment = this.#segment.end(isStandalone(listing, this.#lastZxid))
-    // `addEnded` reports the failure.
+    // `registerEndedSegment` reports the failure.
     this.#endingSegment.catch(() => {})
     this.#segment = undefined
   }
 
-  async #addEnded(): Promise<void> {
+  async #registerEndedSegment(): Promise<void> {
     const entry = await this.#endingSegment
     this.#endingSegment = undefined
     if (entry !== undefined) await this.#target.store!.addLog(entry)
   }
 
   /** Closes the current log. Its end is examined only if the next log does not continue it. */
-  async #leave(nextName: bigint, listing: Listing): Promise<readonly Finding[]> {
+  async #leave(nextLogZxid: bigint, listing: Listing): Promise<readonly Finding[]> {
     const log = this.#currentLog
     if (log === undefined) return []
     // Objects that end where the server's logs end can expire together with a snapshot.
     await this.#endSegment(listing)
-    const end = nextName === this.#lastZxid + 1n ? undefined : await log.end(false)
+    const end = nextLogZxid === this.#lastZxid + 1n ? undefined : await log.end(false)
     log.close()
     this.#currentLog = undefined
     if (end?.tail !== 'damaged') return []
@@ -207,16 +213,22 @@ export class LogShipper {
     const log = this.#currentLog
     if (log === undefined) return []
     const { offset } = log
-    if (this.#tail?.log === log && this.#tail.offset === offset) return this.#tail.findings
-    if (this.#tail !== undefined && this.#tail.findings.length === 0 && !log.isStuck) return []
+    if (this.#lastTailCheck?.log === log && this.#lastTailCheck.offset === offset) return this.#lastTailCheck.findings
+    const wasIntact = this.#lastTailCheck?.findings.length === 0
+    if (wasIntact && !log.isStuck) return []
 
     const end = await log.end(true)
     if (end.tail === 'damaged') {
       await sleep(WRITE_MS, undefined, { signal: this.#context.signal })
       await this.#read(listing, deadline)
     }
+    // If the second read has advanced, the record was only being written.
     const isDamaged = end.tail === 'damaged' && log.offset === offset
-    this.#tail = { log, offset, findings: isDamaged ? end.findings.filter(({ severity }) => severity === 'error') : [] }
-    return this.#tail.findings
+    this.#lastTailCheck = {
+      log,
+      offset,
+      findings: isDamaged ? end.findings.filter(({ severity }) => severity === 'error') : [],
+    }
+    return this.#lastTailCheck.findings
   }
 }
