@@ -26,6 +26,10 @@ interface ReplayRange {
   readonly toZxid: bigint
 }
 
+/**
+ * One range per snapshot, which ends at the next snapshot or where its logs end. A later branch of a timeline omits the
+ * ranges up to its fork, which it shares with the branch before it.
+ */
 function replayRangesOf(catalog: Catalog, excludedKeys: ReadonlySet<string>): ReplayRange[] {
   return catalog.timelines.flatMap(({ id: timeline }) =>
     catalog.branches(timeline).flatMap(({ content, forkZxid }) => {
@@ -50,8 +54,8 @@ function isSettled(catalog: Catalog, { timeline, base, toZxid }: ReplayRange): b
     mark.fromZxid === startZxid || (startZxid < mark.toZxid && mark.toZxid <= toZxid)
   if (!marks.some((mark) => mark.failed && isInRange(mark))) return false
 
-  const isPassed = replayState(catalog.history(timeline), marks).failedZxid === undefined
-  return isPassed || !liveTimelines(catalog).includes(timeline)
+  const hasRecovered = replayState(catalog.history(timeline), marks).failedZxid === undefined
+  return hasRecovered || !liveTimelines(catalog).includes(timeline)
 }
 
 /** The listed ranges already omit the affected points, so such a failure is no worse than a gap. */
@@ -76,19 +80,33 @@ export async function checkChains(
   context.progress.start('replaying snapshots', replayRanges.length)
   for (const [i, replayRange] of replayRanges.entries()) {
     const result = await replayFrom(catalog, replayRange.history, replayRange.base, replayRange.toZxid, context.signal)
-    const quietContext = { ...context, progress: noProgress }
-    // The objects may expire in the meantime.
-    const mixture =
-      result === undefined ? undefined : findMixture(catalog.repository, replayRange, result.proof, quietContext)
-    const timeMs = await mixture?.catch(ignoreCodes('input.damaged-object'))
-    if (timeMs !== undefined && catalog.addRollback({ timeline: replayRange.timeline, timeMs })) {
-      return checkChains(catalog, excludedKeys, context)
+    if (result !== undefined) {
+      // A rollback divides the timeline into branches, which changes the ranges, so the check starts again.
+      if (await recordRollback(catalog, replayRange, result, context)) {
+        return checkChains(catalog, excludedKeys, context)
+      }
+      results.push(isSettled(catalog, replayRange) ? asWarnings(result) : result)
     }
-    if (result !== undefined) results.push(isSettled(catalog, replayRange) ? asWarnings(result) : result)
     context.progress.update(i + 1)
   }
   context.progress.finish()
   return summarizeReplays(results)
+}
+
+/**
+ * After an ensemble went back to older data, earlier releases could append its new history to the same timeline. Adds
+ * such a rollback in this range to the catalog, and returns whether it is new.
+ */
+async function recordRollback(
+  catalog: Catalog,
+  range: ReplayRange,
+  { proof }: ReplayResult,
+  context: TaskContext,
+): Promise<boolean> {
+  const search = findMixture(catalog.repository, range, proof, { ...context, progress: noProgress })
+  // The objects may expire in the meantime.
+  const timeMs = await search.catch(ignoreCodes('input.damaged-object'))
+  return timeMs !== undefined && catalog.addRollback({ timeline: range.timeline, timeMs })
 }
 
 function summarizeReplays(results: readonly ReplayResult[]): { check: Check; findings: Finding[] } {
@@ -148,12 +166,10 @@ async function replayFrom(
   } catch (error) {
     if (!isCode(error, 'input.damaged-object', 'input.no-snapshots')) throw error
     const currentObjects = (await new Catalog(catalog.repository).refresh()).objects()
-    if (
+    const hasExpired =
       error.code === 'input.damaged-object' &&
       !currentObjects.some(({ key }) => catalog.repository.name(key) === error.file)
-    ) {
-      return undefined
-    }
+    if (hasExpired) return undefined
     throw new ZkopsError(
       'input.damaged-object',
       `cannot replay the backup from ${hex64(base.afterZxid)}: ${error.message}`,

@@ -58,6 +58,7 @@ export async function verifyBackups(options: VerifyOptions): Promise<VerifyResul
 
 async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyResult> {
   const { repository } = catalog
+  // Fail on an unusable key before the long check of the objects.
   if (repository.readable || options.drill !== undefined) await repository.decryption()
   const objects = catalog.objects()
   const bytes = objects.reduce((sum, { size }) => sum + size, 0)
@@ -66,20 +67,21 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   // In the meantime, objects may have expired and an archiver may have published new ones.
   const refreshedCatalog = await new Catalog(repository).refresh()
   const currentKeys = new Set(refreshedCatalog.objects().map(({ key }) => key))
-  const excludedKeys = new Set([
-    ...objects.map(({ key }) => key).filter((key) => !currentKeys.has(key)),
-    ...damage.keys(),
-  ])
+  const expiredKeys = objects.map(({ key }) => key).filter((key) => !currentKeys.has(key))
+  const excludedKeys = new Set([...expiredKeys, ...damage.keys()])
+  // An object that is missing because it has expired cannot be replayed, but is not damage.
   for (const key of damage.keys()) if (DATA_KEY.test(key) && !currentKeys.has(key)) damage.delete(key)
+
   const chain = await checkChains(catalog, excludedKeys, options)
   const histories = catalog.timelines
     .map(({ id }) => ({ id, history: catalog.history(id, { without: excludedKeys }) }))
     .filter(({ id }) => catalog.history(id).headZxid !== undefined)
   const liveIds = liveTimelines(catalog)
 
+  const damageMessages = [...damage.values()]
   const findings = [
-    ...[...damage.values()].map((message) => backupFinding('backup.damaged-object', 'error', message)),
-    ...damagedFindings(refreshedCatalog, 'error').filter(({ message }) => ![...damage.values()].includes(message)),
+    ...damageMessages.map((message) => backupFinding('backup.damaged-object', 'error', message)),
+    ...damagedFindings(refreshedCatalog, 'error').filter(({ message }) => !damageMessages.includes(message)),
     ...chain.findings,
     ...histories.flatMap(({ id, history }) =>
       adjustFindings(timelineFindings(catalog, id, history), liveIds.includes(id), chain.findings),
@@ -173,6 +175,7 @@ async function findDamage(
   })
   options.progress.finish()
   const storeListing = await listAll(repository.store, '')
+  // The catalog has checked the current manifests. That leaves the replaced ones and the status files.
   const documents = storeListing.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
   await mapConcurrent(documents, PARALLEL_CHECKS, ({ key }) => recordDamage(key, readDocument(repository.store, key)))
   return { damage, storeListing }
@@ -181,6 +184,7 @@ async function findDamage(
 async function runDrill(catalog: Catalog, { drill: settings, signal, progress }: VerifyOptions): Promise<Check> {
   const { drill } = await import('./drill.ts')
   return drill(catalog, { ...settings!, signal, progress }).catch((error) => {
+    // If the user chose the point in time, a refusal concerns that choice and not the backup.
     const isDrillFailure =
       isCode(error, 'input.damaged-object', 'server.start-failed') ||
       (isKind(error, 'refused') && settings!.at === undefined)
