@@ -14,11 +14,16 @@ import type { ReadContext } from './logs.ts'
 import { positionOf, readOutline } from './outline.ts'
 import { type Proof, prove, type Subject } from './proof.ts'
 
+/** Higher than every zxid. */
 const NO_LIMIT = 1n << 64n
 
 /** The source has to be identified again. */
 export class SourceChanged extends Error {}
 
+/**
+ * A writer calls `admit` and `admitSnapshot` for what it reads, `newPositions` at the end of each pass over the source,
+ * and `holds` after it has published a manifest. Writers take no lock, so `holds` is what detects a conflict.
+ */
 export class Permit {
   /** Set when another writer has published something that the proof did not take into account. */
   isStale = false
@@ -44,11 +49,12 @@ export class Permit {
   /** The end of the source at the time of the proof. The first backup has no limit until its first manifest. */
   #headZxid: bigint
   #marks: StoredMarks
-  #wasRead = false
+  #isFirstPassDone = false
 
   constructor(catalog: Catalog, source: Source, listing: Listing, identified: Identified, context: ReadContext) {
     const { timeline, outline } = identified
     const content = catalog.content(timeline.id)
+    // One subject per chain of the source, oldest first. The first backup has no outline, and needs no proof.
     const subjects = outline?.subjects ?? []
     this.#catalog = catalog
     this.#source = source
@@ -74,15 +80,17 @@ export class Permit {
 
   /** With a final proof, the first pass stops at the last checked zxid, so that a growing source can be stored. */
   get limitZxid(): bigint | undefined {
-    return this.#isFinal && !this.#wasRead ? this.#headZxid : undefined
+    return this.#isFinal && !this.#isFirstPassDone ? this.#headZxid : undefined
   }
 
+  /** Whether the zxid is in the part of the source that was examined, and not on an excluded chain. */
   allows(zxid: bigint): boolean {
     return (
       zxid >= this.#fromZxid && !this.#excludedChains.some((chain) => isOnChain(chain, zxid) || chain.toZxid === zxid)
     )
   }
 
+  /** The zxids in this range for which the timeline has a mark that `admit` can compare with the source's record. */
   wanted(fromZxid: bigint, toZxid: bigint): bigint[] {
     return this.#marks.between(fromZxid, toZxid).map(({ zxid }) => zxid)
   }
@@ -111,9 +119,12 @@ export class Permit {
     return { ...entry, detached: true }
   }
 
-  /** Returns the member's position if the repository does not contain it yet. */
+  /**
+   * Ends a pass over the source, which lifts `limitZxid` and lowers the proven head to what was read. Returns the
+   * positions to publish, or none if the repository already has the member's.
+   */
   newPositions(listing: Listing): Position[] {
-    this.#wasRead = true
+    this.#isFirstPassDone = true
     const snapshots = listing.snapshots.filter(({ zxid }) => this.#snapshotZxids.includes(zxid))
     const chain = withSnapshots(this.#chains, { ...listing, snapshots }, this.#fromZxid).at(-1)
     if (chain === undefined) return []
@@ -160,15 +171,7 @@ export class Permit {
   async holds(ownKey?: string): Promise<boolean> {
     if (ownKey !== undefined) this.#seenManifests.add(ownKey)
     await this.refresh()
-    if (this.isStale) {
-      const listing = await this.#source.list()
-      const content = this.#catalog.content(this.#timeline, ownKey)
-      const subject = (await readOutline(this.#source, listing, [content], this.#context)).subjects.at(-1)
-      if (subject === undefined) return false
-      const proof = prove({ ...subject, position: undefined }, content)
-      const isUnrelated = this.#proof === undefined && proof.common === 0n && !isBlank(content)
-      return proof.verdict === 'continues' && !isUnrelated && !this.#catalog.state(this.#timeline).closed
-    }
+    if (this.isStale) return await this.#proveAgain(ownKey)
     if (ownKey === undefined) return true
 
     // The timeline now has records of this source, so both had the same leader in that epoch.
@@ -176,17 +179,29 @@ export class Permit {
     if (lastLog !== undefined && !lastLog.committed) this.#sharedEpochs.add(epochOf(lastLog.last.zxid))
     return true
   }
+
+  /** Compares the source with the timeline without the manifest `ownKey`, which would only confirm its own source. */
+  async #proveAgain(ownKey: string | undefined): Promise<boolean> {
+    const listing = await this.#source.list()
+    const content = this.#catalog.content(this.#timeline, ownKey)
+    const subject = (await readOutline(this.#source, listing, [content], this.#context)).subjects.at(-1)
+    if (subject === undefined) return false
+    const proof = prove({ ...subject, position: undefined }, content)
+    // Two first backups ran at once, and the other one stored data that has nothing in common with this source.
+    const isUnrelated = this.#proof === undefined && proof.common === 0n && !isBlank(content)
+    return proof.verdict === 'continues' && !isUnrelated && !this.#catalog.state(this.#timeline).closed
+  }
 }
 
 /** Whether later records of the source can change which timeline is live. */
 function mayChangeTimeline(catalog: Catalog, source: Source, { timeline, successions }: Identified): boolean {
   const liveIds = liveTimelines(catalog)
-  const isCopy = timeline.reason === 'unproven' && !liveIds.includes(timeline.id)
-  const mayLeave = catalog.facts.positions.some(
+  const isOnSupersededCopy = timeline.reason === 'unproven' && !liveIds.includes(timeline.id)
+  const wasOnOtherLiveTimeline = catalog.facts.positions.some(
     (position) =>
       position.source === source.label && position.timeline !== timeline.id && liveIds.includes(position.timeline),
   )
-  return isCopy || (mayLeave && successions.length === 0)
+  return isOnSupersededCopy || (wasOnOtherLiveTimeline && successions.length === 0)
 }
 
 function peersOnBranch(catalog: Catalog, { timeline, isNew, outline }: Identified): Position[] {
@@ -199,11 +214,13 @@ function peersOnBranch(catalog: Catalog, { timeline, isNew, outline }: Identifie
     .map((peer) => ({ ...peer, timeline: timeline.id, behind: undefined }))
 }
 
+/** Whether an earlier chain of the source is stored on the timeline that was chosen for its newest chain. */
 function belongsToTimeline(subject: Subject, catalog: Catalog, { timeline, isNew }: Identified): boolean {
   const content = catalog.content(timeline.id)
   if (timeline.reason === 'restore' && subject.chain.toZxid < timeline.forkZxid!) return false
   if (!isNew) return prove(subject, content).verdict === 'continues'
   if (timeline.reason === 'restore') return true
+  // A new branch takes only the chains that its parent does not already have.
   const proof = prove(subject, catalog.content(timeline.parent!))
   return proof.verdict !== 'continues' || proof.isNew
 }

@@ -54,7 +54,10 @@ export class Shipper {
   readonly #target: UploadTarget
   /** The intact snapshots of the timeline, and those that are waiting for their manifest. */
   #snapshots: SnapshotEntry[]
-  /** The detached snapshots that also exist on the source. */
+  /**
+   * The detached snapshots that also exist on the source. A snapshot is detached while no stored log is known to be on
+   * its branch. It is published again, as attached, once such a log has been read.
+   */
   readonly #detached = new Set<SnapshotEntry>()
   readonly #links: Set<string>
   #successions: readonly Succession[]
@@ -86,7 +89,9 @@ export class Shipper {
     this.#snapshots = snapshots.filter(isIntact)
     this.#links = new Set(links.map(linkKey))
     this.#successions = identified.successions
-    const storedSpans = union([{ fromZxid: 0n, toZxid: floorZxid - 1n }, ...logs.filter(isIntact).map(spanOf)])
+    // Expired records count as stored, so that they are not uploaded again.
+    const expiredSpan = { fromZxid: 0n, toZxid: floorZxid - 1n }
+    const storedSpans = union([expiredSpan, ...logs.filter(isIntact).map(spanOf)])
     this.logs = new LogShipper(source, options, this.#logTarget(outline?.fromZxid ?? 0n, storedSpans))
   }
 
@@ -160,6 +165,7 @@ export class Shipper {
       if ('problem' in examination) {
         return backupFinding('backup.skipped-file', 'warning', `${file.name} was not backed up: ${examination.problem}`)
       }
+      // Different snapshots with the same zxid are numbered from 0, and revision 0 is omitted from the entry.
       const revision = Math.max(0, ...sameZxidSnapshots.map((snapshot) => (snapshot.revision ?? 0) + 1))
       const entry = {
         ...(await upload!.end()),
@@ -186,11 +192,12 @@ export class Shipper {
     const { permit } = this
     const timeline = this.timeline.id
     const { logs, links } = this.#pending
+    // A snapshot waits for the logs that lead to it. If there are none by the end, it is published as detached.
     const waitingSnapshots = this.#pending.snapshots.filter(({ zxid }) => !isAtEnd && !permit.isAttached(zxid))
     const addedSnapshots = this.#pending.snapshots
       .filter((snapshot) => !waitingSnapshots.includes(snapshot))
       .map((snapshot) => permit.admitSnapshot(snapshot))
-    const attachedSnapshots = [...this.#detached].filter(({ zxid }) => permit.isAttached(zxid))
+    const newlyAttached = [...this.#detached].filter(({ zxid }) => permit.isAttached(zxid))
 
     const positions = listing === undefined || !isAtEnd ? [] : permit.newPositions(listing)
     const recordedEpoch = catalog.state(timeline).acceptedEpoch
@@ -199,20 +206,15 @@ export class Shipper {
     const hasData = logs.length + addedSnapshots.length > 0
     // A timeline supersedes another only once it has data of its own.
     const successions = hasData || catalog.history(timeline).headZxid !== undefined ? this.#successions : []
-    if (
-      [logs, links, addedSnapshots, attachedSnapshots, positions, states, successions].every(
-        ({ length }) => length === 0,
-      )
-    ) {
-      return
-    }
+    const updates = [logs, links, addedSnapshots, newlyAttached, positions, states, successions]
+    if (updates.every(({ length }) => length === 0)) return
 
     await this.#requirePublishable()
-    const snapshots = [...addedSnapshots, ...attachedSnapshots.map((snapshot) => ({ ...snapshot, detached: false }))]
+    const snapshots = [...addedSnapshots, ...newlyAttached.map((snapshot) => ({ ...snapshot, detached: false }))]
     const manifest = { snapshots, logs, links, states, positions, ...(successions.length > 0 && { successions }) }
     await this.#publish(manifest)
 
-    this.#trackDetached(addedSnapshots, attachedSnapshots)
+    this.#trackDetached(addedSnapshots, newlyAttached)
     if (successions.length > 0) this.#successions = []
     this.#pending = { snapshots: waitingSnapshots, logs: [], links: [] }
     if (waitingSnapshots.length === 0) this.#pendingSinceMs = undefined
@@ -242,10 +244,10 @@ export class Shipper {
     }
   }
 
-  #trackDetached(addedSnapshots: readonly SnapshotEntry[], attachedSnapshots: readonly SnapshotEntry[]): void {
-    for (const snapshot of attachedSnapshots) this.#detached.delete(snapshot)
+  #trackDetached(addedSnapshots: readonly SnapshotEntry[], newlyAttached: readonly SnapshotEntry[]): void {
+    for (const snapshot of newlyAttached) this.#detached.delete(snapshot)
     this.#snapshots = this.#snapshots.map((snapshot) =>
-      attachedSnapshots.includes(snapshot) ? { ...snapshot, detached: false } : snapshot,
+      newlyAttached.includes(snapshot) ? { ...snapshot, detached: false } : snapshot,
     )
     for (const snapshot of addedSnapshots) if (snapshot.detached) this.#detached.add(snapshot)
   }

@@ -1,9 +1,15 @@
-/* Determines from a source which timelines the ensemble has left. */
+/*
+ * Determines from a source which timelines the ensemble has left. A succession `{ timeline: 1, zxid, by: 2 }` records
+ * that timeline 2 supersedes timeline 1, unless timeline 1 later grows beyond `zxid`.
+ */
 import type { Catalog } from '../../../backup/catalog.ts'
 import type { Position, Succession, TimelineDocument } from '../../../backup/format.ts'
 import { endOf } from '../../../backup/live-timelines.ts'
 import { progressOf } from './conflicts.ts'
 import type { Proof, Subject } from './proof.ts'
+
+/** A succession with this zxid revokes the earlier one between the same timelines. */
+const REVOKED = 0n
 
 export interface Candidate extends Proof {
   readonly timeline: TimelineDocument
@@ -46,7 +52,8 @@ function successionWith(catalog: Catalog, placement: Placement, candidate: Candi
   // There is no conflict with the other timeline, so the one with the higher zxid is live.
   if (isNew && reason === 'unproven' && otherId === parent) {
     if (headZxid > supersedesOther.zxid) return { ...supersedesOther, zxid: headZxid }
-    return hasRegressed(catalog, otherId, position) ? undefined : { timeline: id, zxid: headZxid, by: otherId }
+    const supersededByOther = { timeline: id, zxid: headZxid, by: otherId }
+    return hasRegressed(catalog, otherId, position) ? undefined : supersededByOther
   }
 
   const extendsOther = conflict === undefined && agreed === supersedesOther.zxid && headZxid > agreed
@@ -54,7 +61,7 @@ function successionWith(catalog: Catalog, placement: Placement, candidate: Candi
   if (hasLeft(catalog, placement, candidate) && !hasMovedBetween(catalog, source, [id, otherId])) {
     return { ...supersedesOther, source }
   }
-  return refutesSuccession(catalog, placement, candidate) ? { timeline: id, zxid: 0n, by: otherId } : undefined
+  return refutesSuccession(catalog, placement, candidate) ? { timeline: id, zxid: REVOKED, by: otherId } : undefined
 }
 
 function positionsOn(catalog: Catalog, timeline: number, source: string): Position[] {
@@ -77,9 +84,12 @@ function hasLeft(catalog: Catalog, { timeline, position, chain }: Placement, can
   const divergedFromOther = timeline.reason === 'diverged' && timeline.parent === otherTimeline.id
   const isPastFork = (zxid: bigint): boolean =>
     divergedFromOther && zxid > timeline.forkZxid! && catalog.history(timeline.id).isDiscarded(zxid)
-  const isLost = ({ zxid, hash }: Position): boolean =>
-    (zxid >= (conflict ?? Infinity) || isPastFork(zxid)) &&
-    !chain.marks.some((mark) => mark.zxid === zxid && mark.hash === (hash ?? mark.hash))
+  const isPastConflict = (zxid: bigint): boolean => conflict !== undefined && zxid >= conflict
+  // A position that was taken from a snapshot has no hash, so its zxid alone must match.
+  const isStillOnMember = ({ zxid, hash }: Position): boolean =>
+    chain.marks.some((mark) => mark.zxid === zxid && (hash == null || mark.hash === hash))
+  const isLost = (earlier: Position): boolean =>
+    (isPastConflict(earlier.zxid) || isPastFork(earlier.zxid)) && !isStillOnMember(earlier)
   return positionsOn(catalog, otherTimeline.id, position.source).some(isLost)
 }
 

@@ -25,6 +25,7 @@ export class TimelineMatcher {
   readonly #catalog: Catalog
   readonly #source: Source
   readonly #listing: Listing
+  /** The record that a restore or an edit left in the source's data directory. */
   readonly #marker: RestoreMarker | undefined
   readonly #liveIds: readonly number[]
 
@@ -41,31 +42,34 @@ export class TimelineMatcher {
   async identify(options: IdentifyOptions): Promise<Identified> {
     const catalog = this.#catalog
     const specifiedId = options.timeline
-    if (
-      specifiedId !== undefined &&
-      (specifiedId > Math.max(1, catalog.timelines.length) || catalog.state(specifiedId).closed)
-    ) {
+    // Timeline 1 may be specified before the first backup has created it.
+    const highestId = Math.max(1, catalog.timelines.length)
+    if (specifiedId !== undefined && (specifiedId > highestId || catalog.state(specifiedId).closed)) {
       throw new ZkopsError('usage', `${catalog.repository.store.location} has no timeline ${specifiedId}`)
     }
     const usedTimelines = catalog.timelines.filter(({ id }) => catalog.history(id).headZxid !== undefined)
-    if (usedTimelines.length === 0) {
-      const firstTimeline = {
-        ...this.#document(),
-        parent: null,
-        forkZxid: null,
-        minEpoch: null,
-        reason: 'first',
-      } as const
-      return {
-        timeline: catalog.timelines.find(({ id }) => !catalog.state(id).closed) ?? firstTimeline,
-        isNew: catalog.timelines.every(({ id }) => catalog.state(id).closed),
-        outline: undefined,
-        successions: [],
-      }
-    }
+    if (usedTimelines.length === 0) return this.#matchEmptyRepository()
 
     const quickMatch = await this.#matchNewestLogs(usedTimelines, options)
     return quickMatch ?? this.#matchAllFiles(usedTimelines, options)
+  }
+
+  /** With no data to compare, the source takes the first timeline that has not expired, or starts one. */
+  #matchEmptyRepository(): Identified {
+    const catalog = this.#catalog
+    const firstTimeline = {
+      ...this.#newTimelineFields(),
+      parent: null,
+      forkZxid: null,
+      minEpoch: null,
+      reason: 'first',
+    } as const
+    return {
+      timeline: catalog.timelines.find(({ id }) => !catalog.state(id).closed) ?? firstTimeline,
+      isNew: catalog.timelines.every(({ id }) => catalog.state(id).closed),
+      outline: undefined,
+      successions: [],
+    }
   }
 
   /** In the usual case, the newest logs prove that the source continues the only live timeline. */
@@ -106,14 +110,15 @@ export class TimelineMatcher {
     const subject = outline.subjects.at(-1)
     if (subject === undefined) throw this.#unrelatedError([], { isEmpty: true })
 
-    const candidates = usedTimelines.map((timeline) =>
-      this.#candidate(timeline, specifiedId === undefined ? subject : { ...subject, position: undefined }),
-    )
+    // With --timeline, only the files are compared, and not the position that the member has reached.
+    const comparedSubject = specifiedId === undefined ? subject : { ...subject, position: undefined }
+    const candidates = usedTimelines.map((timeline) => this.#candidate(timeline, comparedSubject))
     const continuation =
       specifiedId === undefined
         ? this.#continuedCandidate(candidates)
         : this.#specifiedCandidate(candidates, specifiedId)
     const timeline = continuation?.timeline ?? this.#branch(candidates, subject)
+    // Earlier releases could store two branches on one timeline. Record the boundary if the source reveals it.
     const rollbacks = candidates.flatMap(
       ({ timeline: { id } }) => findMixedBranches(catalog, id, subject.chain.marks) ?? [],
     )
@@ -126,7 +131,11 @@ export class TimelineMatcher {
     }
   }
 
-  /** A restore or an edit starts a separate history. This applies to the source as well as to the timeline. */
+  /**
+   * Compares the source with a timeline. A restore or an edit starts a separate history even if no record conflicts, so
+   * the timeline is eligible only if it includes the source's restore, the source includes the timeline's, and no jump
+   * in the epochs separates them.
+   */
   #candidate(timeline: TimelineDocument, subject: Subject): Candidate {
     const { id, restore, minEpoch, startZxid = 0n } = timeline
     const marker = this.#marker
@@ -138,7 +147,7 @@ export class TimelineMatcher {
     const firstZxid = subject.chain.runs[0]?.fromZxid ?? subject.chain.toZxid + 1n
     const isAfterStart = restore === marker?.id || minEpoch !== null || maxOf(firstZxid, proof.agreed) > startZxid
     const lowestEpoch = minEpoch ?? this.#catalog.highestEpoch(id) - EPOCH_JUMP
-    const isInEpochs = this.#epoch() >= lowestEpoch && (isEmpty || !this.#hasJumped(timeline))
+    const isInEpochs = this.#sourceEpoch() >= lowestEpoch && (isEmpty || !this.#hasJumped(timeline))
     return { ...proof, timeline, isEligible: isAfterMarker && isAfterStart && isInEpochs }
   }
 
@@ -157,9 +166,13 @@ export class TimelineMatcher {
     const isRelated = ({ common, timeline }: Candidate): boolean =>
       common > 0n || isBlank(this.#catalog.content(timeline.id)) || timeline.restore === this.#marker?.id
     const isLive = ({ timeline }: Candidate): boolean => this.#liveIds.includes(timeline.id)
-    const isCopy = (candidate: Candidate): boolean => candidate.timeline.reason === 'unproven' && !isLive(candidate)
-    const bestLast = (a: Candidate, b: Candidate): number =>
-      Number(isCopy(b)) - Number(isCopy(a)) || Number(a.agreed - b.agreed) || Number(isLive(a)) - Number(isLive(b))
+    const isSupersededCopy = (candidate: Candidate): boolean =>
+      candidate.timeline.reason === 'unproven' && !isLive(candidate)
+    const bestLast = (a: Candidate, b: Candidate): number => {
+      if (isSupersededCopy(a) !== isSupersededCopy(b)) return isSupersededCopy(a) ? -1 : 1
+      if (a.agreed !== b.agreed) return Number(a.agreed - b.agreed)
+      return Number(isLive(a)) - Number(isLive(b))
+    }
     const mayExtend = (candidate: Candidate): boolean =>
       candidate.agreed > 0n || !candidate.isNew || isLive(candidate) || candidate.timeline.restore === this.#marker?.id
     return candidates
@@ -181,7 +194,7 @@ export class TimelineMatcher {
     const isRestore = marker !== undefined && !candidates.some(({ timeline }) => timeline.restore === marker.id)
     if (isRestore && marker.timeline !== undefined) {
       return {
-        ...this.#document(),
+        ...this.#newTimelineFields(),
         parent: marker.timeline,
         forkZxid: marker.zxid,
         minEpoch: marker.acceptedEpoch ?? null,
@@ -189,6 +202,7 @@ export class TimelineMatcher {
       }
     }
 
+    // The parent shares the longest history with the source. In a tie, one that lacks only the proof is preferred.
     const rank = ({ verdict, isEligible }: Candidate): number => Number(verdict === 'unproven' && isEligible)
     const parentCandidate = candidates
       .filter(({ common }) => common > 0n)
@@ -200,27 +214,29 @@ export class TimelineMatcher {
     const hasJumped = this.#hasJumped(timeline)
     const forkReason = verdict === 'unproven' && isEligible ? 'unproven' : 'diverged'
     const reason = isRestore || hasJumped ? 'restore' : forkReason
-    const minEpoch = hasJumped ? this.#epoch() - EPOCH_JUMP / 2 : null
+    // The exact epoch of the restore is unknown. The margin admits members that have missed some elections since.
+    const minEpoch = hasJumped ? this.#sourceEpoch() - EPOCH_JUMP / 2 : null
     // An epoch link gives the exact fork point.
     const forkZxid =
       chain.links.find(({ afterZxid }) => afterZxid + 1n === parentCandidate.conflict)?.afterZxid ?? common
-    return { ...this.#document(), parent: timeline.id, forkZxid, minEpoch, reason }
+    return { ...this.#newTimelineFields(), parent: timeline.id, forkZxid, minEpoch, reason }
   }
 
-  #document(): Pick<TimelineDocument, 'id' | 'createdMs' | 'restore' | 'startZxid'> {
+  #newTimelineFields(): Pick<TimelineDocument, 'id' | 'createdMs' | 'restore' | 'startZxid'> {
     const start = this.#marker ? { restore: this.#marker.id, startZxid: this.#marker.zxid } : { restore: null }
     return { id: this.#catalog.timelines.length + 1, createdMs: Date.now(), ...start }
   }
 
   /** The highest epoch that the source has seen. */
-  #epoch(): number {
+  #sourceEpoch(): number {
     const { logs, snapshots, acceptedEpoch, currentEpoch } = this.#listing
     const lastZxid = [...logs, ...snapshots].map(({ zxid }) => zxid).reduce(maxOf, 0n)
     return Math.max(acceptedEpoch ?? 0, currentEpoch ?? 0, Number(epochOf(lastZxid)))
   }
 
+  /** Whether the source's epoch is so far above the timeline's that a restore must have raised it. */
   #hasJumped({ id, minEpoch }: TimelineDocument): boolean {
-    return this.#epoch() >= Math.max(this.#catalog.highestEpoch(id), minEpoch ?? 0) + EPOCH_JUMP
+    return this.#sourceEpoch() >= Math.max(this.#catalog.highestEpoch(id), minEpoch ?? 0) + EPOCH_JUMP
   }
 
   #unrelatedError(candidates: readonly Candidate[], { isEmpty }: { readonly isEmpty: boolean }): ZkopsError {
