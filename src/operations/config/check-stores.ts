@@ -18,7 +18,7 @@ type Code = keyof typeof OTHER_FINDINGS
 
 const EXPIRY_WARNING_DAYS = 30
 
-const CODES: Partial<Record<Problem['fault'], Code>> = {
+const CODE_BY_FAULT: Partial<Record<Problem['fault'], Code>> = {
   missing: 'config.store-missing',
   access: 'config.store-missing',
   password: 'config.store-password',
@@ -44,7 +44,7 @@ export function checkStores(configs: readonly Member[], release: Release, user?:
   )
 }
 
-function report(
+function findingFor(
   { location }: MemberStore,
   code: Code,
   level: Level,
@@ -59,9 +59,13 @@ function report(
 }
 
 function unusableStore(store: MemberStore, { answer, fault, why, remedy }: Problem): Finding {
-  if (answer === 'no') return report(store, CODES[fault] ?? 'config.store-unreadable', 'ERROR', why, {}, remedy)
-  const level = remedy || fault !== 'format' ? 'HIGH' : 'INFO'
-  return report(store, 'config.store-not-checked', level, why, {}, remedy)
+  if (answer === 'no') {
+    return findingFor(store, CODE_BY_FAULT[fault] ?? 'config.store-unreadable', 'ERROR', why, {}, remedy)
+  }
+  // The verdict is unknown. A format that zkops cannot read may still work on the server.
+  const isOnlyUnsupported = fault === 'format' && !remedy
+  const level = isOnlyUnsupported ? 'INFO' : 'HIGH'
+  return findingFor(store, 'config.store-not-checked', level, why, {}, remedy)
 }
 
 function* storeFindings(store: MemberStore, now: number): Generator<Finding> {
@@ -74,17 +78,19 @@ function* storeFindings(store: MemberStore, now: number): Generator<Finding> {
     const problem = dateProblem(certificate, now)
     const message = `the certificate of ${subject} ${problem ?? `expires in ${Math.floor(daysLeft)} days`}`
     const evidence = { subject, validFrom, validTo }
-    // Java ignores the dates in a trust store.
     if (problem !== undefined) {
-      yield report(store, 'config.certificate-expired', role === 'keyStore' ? 'ERROR' : 'LOW', message, evidence)
+      // Java ignores the dates in a trust store.
+      const level = role === 'keyStore' ? 'ERROR' : 'LOW'
+      yield findingFor(store, 'config.certificate-expired', level, message, evidence)
     } else if (daysLeft < EXPIRY_WARNING_DAYS) {
-      yield report(store, 'config.certificate-expires', 'HIGH', message, evidence)
+      yield findingFor(store, 'config.certificate-expires', 'HIGH', message, evidence)
     }
   }
 }
 
 const isAboutChain = ({ fault }: Problem): boolean => fault === 'untrusted' || fault === 'chain'
 
+/** Checks a key store's certificate as its peers would, for each side of a connection on which it is presented. */
 function* certificateFindings(
   store: MemberStore,
   { id, config }: StoredMember,
@@ -107,12 +113,13 @@ function* certificateFindings(
 
   yield* chainFindings(store, problems)
 
-  const failure = problems.find(({ answer, fault }) => answer === 'no' && (fault === 'usage' || fault === 'host'))
-  const problem = failure ?? hostMismatch(leaf, host)
+  const leafRejection = problems.find(({ answer, fault }) => answer === 'no' && (fault === 'usage' || fault === 'host'))
+  // A wrong host name is reported even if no member verifies it.
+  const problem = leafRejection ?? hostMismatch(leaf, host)
   if (problem === undefined) return
-  const code = CODES[problem.fault] ?? 'config.store-unreadable'
+  const code = CODE_BY_FAULT[problem.fault] ?? 'config.store-unreadable'
   const evidence = { host, names: leaf.subjectAltName ?? leaf.subject }
-  yield report(store, code, 'HIGH', certificateMessage(store, problem), evidence, problem.remedy)
+  yield findingFor(store, code, 'HIGH', certificateMessage(store, problem), evidence, problem.remedy)
 }
 
 function chainFindings(store: MemberStore, problems: readonly Problem[]): Finding[] {
@@ -120,8 +127,8 @@ function chainFindings(store: MemberStore, problems: readonly Problem[]): Findin
   if (verdict.answer === 'yes') return []
   const message = certificateMessage(store, verdict)
   const isLikelyRejected = verdict.answer === 'no' || verdict.remedy !== undefined
-  if (!isLikelyRejected) return [report(store, 'config.store-not-checked', 'INFO', message)]
-  return [report(store, CODES[verdict.fault]!, 'HIGH', message, {}, verdict.remedy)]
+  if (!isLikelyRejected) return [findingFor(store, 'config.store-not-checked', 'INFO', message)]
+  return [findingFor(store, CODE_BY_FAULT[verdict.fault]!, 'HIGH', message, {}, verdict.remedy)]
 }
 
 function hostMismatch(leaf: X509Certificate, host: string | null): Problem | undefined {

@@ -52,11 +52,13 @@ export interface PlannedConvert extends PlannedFiles {
 export function planConvert(options: ConvertOptions): PlannedConvert {
   const { path: inputPath, layout, output } = options
   const release = releaseFor(options.zookeeper)
-  if (layout === 'dynamic' && release.minor === 4) throw new ZkopsError('usage', '3.4 has no dynamic file')
+  const isRelease34 = release.minor === 4
+  if (layout === 'dynamic' && isRelease34) throw new ZkopsError('usage', '3.4 has no dynamic file')
 
   const configs = configsAt(inputPath)
   const members = configs.map(({ file }) => readConfig(file))
   const conversions = members.map((member, i): Converted => {
+    // The name is relative to the input directory, and empty if the input is a single configuration.
     const name = configs[i]!.name === '' ? basename(member.file) : configs[i]!.name
     const directory = output === undefined ? dirname(member.file) : join(output, dirname(name))
     const dynamicFile = join(confDirOf(member, options), 'zoo.cfg.dynamic')
@@ -125,10 +127,10 @@ function draftsOf({ member, directory, result }: Converted, { output }: ConvertO
     if (draft !== undefined) drafts.push(draft)
   }
 
-  const dynamicCopies = copiesAll && dynamic === null ? copyOfDynamic(member, result) : []
+  const keptDynamic = copiesAll && dynamic === null ? unchangedDynamicFile(member, result) : undefined
   write(basename(member.file), zooCfg)
   write('zoo.cfg.dynamic', dynamic)
-  for (const [name, text] of dynamicCopies) write(name, text)
+  if (keptDynamic !== undefined) write(keptDynamic.name, keptDynamic.text)
 
   const envFiles = member.jvm?.files ?? [join(dirname(member.file), 'java.env')]
   for (const file of envFiles) {
@@ -143,11 +145,14 @@ function draftsOf({ member, directory, result }: Converted, { output }: ConvertO
   return drafts
 }
 
-function copyOfDynamic({ dynamic, settings }: Member, { changes }: ConvertedMember): (readonly [string, string])[] {
+function unchangedDynamicFile(
+  { dynamic, settings }: Member,
+  { changes }: ConvertedMember,
+): { name: string; text: string } | undefined {
   const path = settings.get('dynamicConfigFile')?.value
   const text = dynamic === null ? null : textOf(dynamic.file)
   const isRemoved = changes.some(({ key, after }) => key === 'dynamicConfigFile' && after === null)
-  return path === undefined || text === null || isRemoved ? [] : [[basename(path), text]]
+  return path === undefined || text === null || isRemoved ? undefined : { name: basename(path), text }
 }
 
 function conversionRefusal(
@@ -174,7 +179,10 @@ function conversionRefusal(
   return undefined
 }
 
-/** Checks the result with the model of the server's parser. */
+/**
+ * Checks the result with the model of the server's parser. `dynamic` and `env` are null if the conversion did not write
+ * them, and the member's existing files are used instead. `env` replaces the last file that the launcher reads.
+ */
 function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }: ConvertedMember, release: Release) {
   const path = member.settings.get('dynamicConfigFile')?.value
   const oldDynamicText = textOf(member.dynamic?.file)

@@ -70,10 +70,7 @@ export interface LintResult {
 export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const requestedRelease = assumeRelease(options.zookeeper)
   const { signal } = options
-  const releases =
-    requestedRelease.zookeeper === undefined
-      ? RELEASE_LINES.map((line) => releaseOf(line)!)
-      : [releaseFor(requestedRelease.zookeeper)]
+  const checkedReleases = releasesToCheck(requestedRelease.zookeeper)
   const files = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
   const ignore = ignoredCodes(options.ignore ?? [])
 
@@ -81,14 +78,16 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
 
   const live = await compareWithRunning(members, options)
+  // Each checked release gets a verdict, but the findings and `accepted` are for one release only.
   const inferredRelease = releaseInUse(live?.zookeeper ?? remote?.zookeeper, allFiles)
   const assumedRelease = requestedRelease.zookeeper === undefined ? inferredRelease : requestedRelease
   const release = releaseFor(assumedRelease.zookeeper)
 
   const loadedFiles = [...configs, ...dynamicFiles]
-  const dynamicReleases = releases.filter(({ minor, name }) => minor > 4 || name === release.name)
+  // 3.4 has no dynamic files, so it is skipped for them unless the findings are for 3.4.
+  const dynamicReleases = checkedReleases.filter(({ minor, name }) => minor > 4 || name === release.name)
   const verdicts = new Map([
-    ...(await allVerdicts(configs, releases, signal)),
+    ...(await allVerdicts(configs, checkedReleases, signal)),
     ...(await allVerdicts(dynamicFiles, dynamicReleases, signal)),
   ])
   const verdictsOf = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
@@ -106,10 +105,11 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     ...(remote?.findings ?? []),
     ...separationFindings(ensembles),
     ...loadedFiles.flatMap(loadFindings),
+    // A file that could not be loaded has a verdict to report, but is not a member whose settings can be checked.
     ...ruleFindings(unloadedVerdicts, release, optionalChecks.facts, []),
     ...ensembles.flatMap((group) => ruleFindings(verdictsOfEnsemble(group), release, facts)),
     ...dynamicFiles.flatMap((config) => ruleFindings(verdictsOf([config]), release).filter(isMembershipFinding)),
-    ...[...optionalChecks.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
+    ...[...optionalChecks.findings, ...(live?.findings(release) ?? [])].map(withDefaultRemedy),
     ...patchFindings(members, release),
     ...members.flatMap((member) => absentSecurity(member, release)),
   ]
@@ -130,6 +130,12 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   }
 }
 
+/** The releases whose parsers give a verdict: the requested one, or else every release line. */
+function releasesToCheck(requested: string | undefined): readonly Release[] {
+  if (requested !== undefined) return [releaseFor(requested)]
+  return RELEASE_LINES.map((line) => releaseOf(line)!)
+}
+
 /** Prefers the release that the members report to the one that their settings suggest. */
 function releaseInUse(
   reportedVersion: string | null | undefined,
@@ -148,8 +154,9 @@ async function compareWithRunning(
   return compareLive(members, live, signal)
 }
 
+/** config.read-beside only reports which file was read, so it gets no remedy. */
 function loadFindings({ findings }: LoadedMember): readonly Finding[] {
-  return findings.map((finding) => (finding.code === 'config.read-beside' ? finding : withRemedy(finding)))
+  return findings.map((finding) => (finding.code === 'config.read-beside' ? finding : withDefaultRemedy(finding)))
 }
 
 /** Runs every rule. `members` excludes those whose files could not be read. */
@@ -193,7 +200,7 @@ export async function allVerdicts(
   return verdicts
 }
 
-function withRemedy(finding: Finding): Finding {
+function withDefaultRemedy(finding: Finding): Finding {
   return { remedy: (OTHER_FINDINGS as FindingCatalogue)[finding.code]?.remedy, ...finding } as Finding
 }
 

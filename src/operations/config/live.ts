@@ -71,11 +71,17 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
     const cause = id === null ? 'the member cannot be identified without myid' : `server ${id} does not respond`
     return [{ ...NOT_SEEN, message: `not compared with the running configuration: ${cause}`, ...location }]
   }
-  const differences = differencesOf(member, server, running, release).map(({ key, a, b }): Finding => {
-    const message = `${server.name} runs with ${key} ${b.value ?? 'unset'}, but its files have ${a.value ?? 'unset'}`
-    const evidence = { running: b.value, file: a.value, ...(a.line === null ? {} : { line: a.line }) }
-    return { ...DIFFERS, ...location, file: a.file ?? member.file, message, key, evidence }
-  })
+  const differences = differencesOf(member, server, running, release).map(
+    ({ key, a: inFile, b: onServer }): Finding => {
+      const message = `${server.name} runs with ${key} ${onServer.value ?? 'unset'}, but its files have ${inFile.value ?? 'unset'}`
+      const evidence = {
+        running: onServer.value,
+        file: inFile.value,
+        ...(inFile.line === null ? {} : { line: inFile.line }),
+      }
+      return { ...DIFFERS, ...location, file: inFile.file ?? member.file, message, key, evidence }
+    },
+  )
   if (server.requiredSetting === null) return differences
   const message = `${server.name} does not report its settings`
   return [{ ...NOT_SEEN, ...location, message, evidence: { setting: server.requiredSetting } }, ...differences]
@@ -85,6 +91,7 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
 function runningMember(member: Member, { members, silent }: RunningConfig): RunningMember | undefined {
   const id = memberId(member)
   if (id === null) return members.length === 1 && silent.length === 0 ? members[0] : undefined
+  // A server that reports no id, such as a standalone one, matches if it is the only one.
   return members.find((candidate) => candidate.id === Number(id) || (candidate.id === null && members.length === 1))
 }
 
@@ -94,7 +101,9 @@ function differencesOf(
   running: RunningConfig,
   release: Release,
 ): readonly Difference[] {
-  return compareRunning(member, { ...server, membership: running.votersOnly ? null : running.membership }, release)
+  // A membership without the observers is not compared, because they would appear to be missing.
+  const membership = running.votersOnly ? null : running.membership
+  return compareRunning(member, { ...server, membership }, release)
 }
 
 /** Compares a file with one running member, given as an id or `host:port`. Throws `usage`, `server.*`. */
@@ -106,6 +115,7 @@ export async function diffLive(
   signal: AbortSignal,
 ): Promise<Omit<DiffedPair, 'a'>> {
   const byId = /^\d+$/.test(idOrAddress)
+  // An address replaces the selected ensemble, but keeps the other options, such as the credentials.
   const singleServer = {
     ...query.options,
     ensemble: undefined,
@@ -136,5 +146,9 @@ export async function diffLive(
 function isAt({ host, settings }: RunningMember, address: string): boolean {
   const port = /:(\d+)$/.exec(address)?.[1] ?? '2181'
   const name = unbracketed(address.replace(/:\d+$/, ''))
-  return host === name && [settings.get('clientPort') ?? port, settings.get('secureClientPort')].includes(port)
+  if (host !== name) return false
+
+  // A server that does not report its port is matched by its host alone.
+  const clientPort = settings.get('clientPort')
+  return clientPort === undefined || clientPort === port || settings.get('secureClientPort') === port
 }
