@@ -45,6 +45,9 @@ export interface DetectResult {
   readonly findings: readonly Finding[]
 }
 
+/** sysfs puts the active mode in brackets: "always [madvise] never". */
+const SELECTED_MODE = /\[(\w+)\]/
+
 /** `probe` is the directory in which to measure fsync. Only that measurement throws `input.*`. */
 export async function detect(probe: string | undefined, signal: AbortSignal): Promise<DetectResult> {
   const { swapBytes, swappiness, openFiles } = hostFacts()
@@ -58,7 +61,7 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
     swapBytes,
     swappiness,
     openFiles,
-    hugePages: /\[(\w+)\]/.exec(textOrEmptySync('/sys/kernel/mm/transparent_hugepage/enabled'))?.[1] ?? null,
+    hugePages: SELECTED_MODE.exec(textOrEmptySync('/sys/kernel/mm/transparent_hugepage/enabled'))?.[1] ?? null,
     // systemd-timesyncd creates this file. Other time services have no such marker.
     clockSynchronized: existsSync('/run/systemd/timesync/synchronized') ? true : null,
     java: findJava(),
@@ -108,6 +111,7 @@ const SECTOR_BYTES = 512
 function mountPointsByDevice(): ReadonlyMap<string, readonly string[]> {
   const mountPoints = new Map<string, string[]>()
   for (const line of textOrEmptySync('/proc/self/mountinfo').split('\n')) {
+    // For example "36 25 8:1 / /data rw": mount id, parent id, device numbers, root, mount point, options.
     const [, , numbers, , point] = line.split(' ')
     if (numbers === undefined || point === undefined) continue
     // mountinfo writes a space as an octal escape.
@@ -142,13 +146,14 @@ function findJava(): DetectResult['java'] {
   return { path, version: /^JAVA_VERSION="([^"]*)"/m.exec(release)?.[1] ?? null }
 }
 
-const SLOW_MS = 20
-const VERY_SLOW_MS = 100
+const SLOW_FSYNC_MS = 20
+const VERY_SLOW_FSYNC_MS = 100
+const MAX_SWAPPINESS = 1
 const MIN_OPEN_FILES = 8192
 
 function* detectFindings(machine: Omit<DetectResult, 'findings'>): Generator<Finding> {
   const { swapBytes, swappiness, hugePages, openFiles, fsync } = machine
-  if (swapBytes > 0 && (swappiness ?? DEFAULT_SWAPPINESS) > 1) {
+  if (swapBytes > 0 && (swappiness ?? DEFAULT_SWAPPINESS) > MAX_SWAPPINESS) {
     yield finding('detect.swap', 'warning', `swap is enabled, and vm.swappiness is ${swappiness}`, {
       evidence: { swapBytes, swappiness },
     })
@@ -159,8 +164,8 @@ function* detectFindings(machine: Omit<DetectResult, 'findings'>): Generator<Fin
   if (openFiles !== null && openFiles < MIN_OPEN_FILES) {
     yield finding('detect.open-files', 'info', `the open file limit is ${openFiles}`, { evidence: { openFiles } })
   }
-  if (fsync !== null && fsync.p99Ms > SLOW_MS) {
-    const severity = fsync.p99Ms > VERY_SLOW_MS ? 'error' : 'warning'
+  if (fsync !== null && fsync.p99Ms > SLOW_FSYNC_MS) {
+    const severity = fsync.p99Ms > VERY_SLOW_FSYNC_MS ? 'error' : 'warning'
     const { directory, p50Ms, p99Ms } = fsync
     yield finding('detect.fsync-slow', severity, `the p99 fsync latency in ${directory} is ${p99Ms} ms`, {
       evidence: { p50Ms, p99Ms },

@@ -13,12 +13,12 @@ const KEY_AND_VALUE = /^([^=\s]+)=([^\p{Cc}]*)$/u
 const SHELL_SAFE_FLAG = /^[\w.,:/@%+=-]+$/
 const MIN_LOG_DEVICE_BYTES = 16 * MIB
 
-const MAX_RAM = 64 * 2 ** 40
+const MAX_RAM_BYTES = 64 * 2 ** 40
 
 /** Rejects implausible capacities, which usually mean that the unit was omitted. */
 export function checkCapacities({ ramBytes, logDeviceBytes }: SizingFacts): void {
   const hint = 'A number without a unit means bytes. Add a unit, for example 8GiB or 8192MiB.'
-  if (ramBytes !== null && (ramBytes < MIN_RAM || ramBytes > MAX_RAM)) {
+  if (ramBytes !== null && (ramBytes < MIN_RAM || ramBytes > MAX_RAM_BYTES)) {
     throw new ZkopsError('usage', `invalid --ram of ${ramBytes} bytes: expected 256 MiB to 64 TiB`, { hint })
   }
   if (logDeviceBytes !== null && logDeviceBytes < MIN_LOG_DEVICE_BYTES) {
@@ -38,6 +38,7 @@ export function memberPathsOf({ id, onHost, own }: NewMember, { confDir, dataDir
   return { confDir: ownPath(own.confDir) ?? perMember(confDir), dataDir: data, logDir: log === data ? null : log }
 }
 
+/** In the result, `logDir` is null if the logs are in the data directory. */
 export function checkedMemberPaths(
   { confDir, dataDir, logDir }: MemberPaths,
   { name, logDevice }: Profile,
@@ -64,6 +65,7 @@ export function checkedPath(flag: string, path: string): string {
   throw new ZkopsError('usage', `invalid ${flag} "${path}": expected an absolute path of letters, digits and . _ @ + -`)
 }
 
+/** The keys that have a flag of their own, and that --set therefore rejects. */
 const FLAG_FOR_KEY: ReadonlyMap<string, string> = new Map([
   ['dataDir', '--data-dir'],
   ['dataLogDir', '--log-dir'],
@@ -71,20 +73,21 @@ const FLAG_FOR_KEY: ReadonlyMap<string, string> = new Map([
 ])
 
 export function settingsOf(set: readonly string[]): Map<string, string> {
-  return new Map(
-    set.map((text) => {
-      const [, key, value] = KEY_AND_VALUE.exec(text) ?? []
-      if (key === undefined || value === undefined) {
-        throw new ZkopsError('usage', `invalid --set "${text}": expected key=value`, {
-          hint: 'For example --set maxSessionTimeout=60000.',
-        })
-      }
-      const flag = key.startsWith('server.') ? '--server' : FLAG_FOR_KEY.get(key)
-      if (flag !== undefined) throw new ZkopsError('usage', `--set cannot set ${key}: use ${flag}`)
-      if (targetOfKey(key).place === 'java.env' && !SHELL_SAFE_FLAG.test(text)) {
-        throw new ZkopsError('usage', `invalid --set "${text}": shell special characters are not allowed in JVM flags`)
-      }
-      return [key, value] as const
-    }),
-  )
+  return new Map(set.map(parseSetting))
+}
+
+/** Parses one value of --set, such as `maxSessionTimeout=60000`. */
+function parseSetting(text: string): readonly [key: string, value: string] {
+  const [, key, value] = KEY_AND_VALUE.exec(text) ?? []
+  if (key === undefined || value === undefined) {
+    throw new ZkopsError('usage', `invalid --set "${text}": expected key=value`, {
+      hint: 'For example --set maxSessionTimeout=60000.',
+    })
+  }
+  const flag = key.startsWith('server.') ? '--server' : FLAG_FOR_KEY.get(key)
+  if (flag !== undefined) throw new ZkopsError('usage', `--set cannot set ${key}: use ${flag}`)
+  if (targetOfKey(key).place === 'java.env' && !SHELL_SAFE_FLAG.test(text)) {
+    throw new ZkopsError('usage', `invalid --set "${text}": shell special characters are not allowed in JVM flags`)
+  }
+  return [key, value]
 }
