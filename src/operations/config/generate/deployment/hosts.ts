@@ -24,6 +24,10 @@ import {
 
 const INVENTORY = 'your zkops.yaml'
 
+/**
+ * Each method returns instructions for the operator, and runs nothing. `from` is the server list of the replaced files,
+ * if any, and `to` is the new one. `target` has the flags that select the ensemble in printed commands.
+ */
 export class HostDeployment implements Deployment {
   readonly from: ServerList | undefined
   readonly to: ServerList
@@ -82,6 +86,7 @@ export class HostDeployment implements Deployment {
       ...this.#joinSteps(change),
       ...this.#members(change.staying).flatMap((server) => this.#copySteps(server, this.#changedFiles(server))),
       ...this.#inventorySteps([...addSteps(change), ...hostSteps(change)]),
+      // The restart needs downtime if either list loses its quorum without one member.
       this.#restartStep(survivesRestart(change.from) ? change.to : change.from),
       ...stopSteps(change.from, change.leaving),
       ...this.#inventorySteps(retireStep(change, INVENTORY)),
@@ -98,21 +103,26 @@ export class HostDeployment implements Deployment {
       ...this.#inventorySteps(hostSteps(change)),
       ...stopSteps(change.from, change.leaving),
       ...this.#inventorySteps(retireStep(change, INVENTORY)),
+      // The new list is in effect by now, so only the settings remain.
       ...this.#settingSteps({ ...change, from: change.to }),
     ]
   }
 
+  /**
+   * "roll config" deploys zoo.cfg and restarts the member. The other files are copied by hand, and need a restart of
+   * their own unless that roll or an upgrade provides it.
+   */
   #settingSteps(change: ListChange): string[] {
     // With reconfig, the servers own the dynamic file.
-    const isCopied = (name: string): boolean =>
+    const isCopiedByHand = (name: string): boolean =>
       name !== 'zoo.cfg' && !(name === 'zoo.cfg.dynamic' && change.from.reconfig)
     const members = this.#members(change.staying).map((server) => ({ server, names: this.#changedFiles(server) }))
     const membersWithNewConfig = members.filter(({ names }) => names.includes('zoo.cfg'))
-    const needsRestart = members.some(({ names }) => names.some(isCopied) && !names.includes('zoo.cfg'))
+    const needsRestart = members.some(({ names }) => names.some(isCopiedByHand) && !names.includes('zoo.cfg'))
     const upgradeSteps = this.#upgradeSteps(change)
     const { directory } = this.#inputs.output
     return [
-      ...members.flatMap(({ server, names }) => this.#copySteps(server, names.filter(isCopied))),
+      ...members.flatMap(({ server, names }) => this.#copySteps(server, names.filter(isCopiedByHand))),
       ...(upgradeSteps.length === 0 && needsRestart ? [this.#restartStep(change.to)] : upgradeSteps),
       ...stepIf(membersWithNewConfig, rollStep('Deploy zoo.cfg', change.to, ['config', directory, ...this.target])),
     ]
@@ -128,8 +138,10 @@ export class HostDeployment implements Deployment {
     const renameCheckSteps = (advice: string): string[] => [
       `Check that ${renames.join(', ')}. For another machine, undo this change and ${advice}.`,
     ]
-    if (from.reconfig || to.reconfig || !survivesRestart(from)) return renameCheckSteps('give the machine a new id')
-    if (movedMembers.length + joining.length + leaving.length > 1) {
+    const needsNewId = from.reconfig || to.reconfig || !survivesRestart(from)
+    if (needsNewId) return renameCheckSteps('give the machine a new id')
+    const changedMemberCount = movedMembers.length + joining.length + leaving.length
+    if (changedMemberCount > 1) {
       return renameCheckSteps('replace one host per run, without changing other members')
     }
 

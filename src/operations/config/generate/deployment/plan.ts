@@ -73,10 +73,12 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
   }
 
   const isUpdate = !deployments.every(isNew)
+  // A first deployment installs every job, and an update only those whose files change.
+  const needsInstalling = (name: string): boolean => !isUpdate || isChanged(output, name)
   const next = [
     ...(options.adopted === undefined ? [] : profileSteps(inputs, options)),
     ...deployments.flatMap((deployment) => deploymentSteps(deployment, rollout, options.superuser)),
-    ...pendingJobSteps(inputs, options, onHosts, (name) => !isUpdate || isChanged(output, name)),
+    ...pendingJobSteps(inputs, options, onHosts, needsInstalling),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
 }
@@ -115,7 +117,7 @@ function deploymentsOf(
       return new KubernetesDeployment({ ...inputs, target }, options.name)
     })
   }
-  // --install and a rolled profile need none of the steps on the hosts.
+  // With --install (`units`), zkops does the steps itself. Adopted members get `profileSteps` instead.
   if (options.units !== undefined || options.adopted !== undefined) return []
   return [new HostDeployment({ ...inputs, target: inventoryFlags(options) }, inputs.zookeeperHome)]
 }
@@ -159,6 +161,7 @@ function pendingJobSteps(
   isPending: (name: string) => boolean,
 ): string[] {
   const pendingFiles = extras.filter(({ name }) => isPending(name))
+  // The expiry job names the repository, so its file changes whenever the repository does.
   const hasNewRepository = pendingFiles.some(({ name }) => name.includes('/zkops-backup-expire'))
   const hostMembers = onHosts ? generated.map(({ member }) => member) : []
 
