@@ -11,28 +11,35 @@ import type { ExtraInputs } from './extra.ts'
 
 /** TLS is enabled only by a flag with a value, so empty TLS settings name the CA certificates of the system. */
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
-/** Matches the check as a shell command, and captures its target flag, or as the argument list of a container. */
+/**
+ * Matches a shell command such as `zkops health check --connect zk1:2181`, and captures "connect" or "config". Also
+ * matches the argument list of a container, `"health", "check"`, and then captures nothing.
+ */
 const CHECK_COMMAND = /zkops health check --(connect|config) \S+|"health", "check"/
 const PLAIN_WORD = /^[\p{L}\w./:@+=,-]+$/u
 /** A check of hung members takes several timeouts. */
 const TIMEOUTS_PER_RUN = 6
 
-/** The flags are inserted here so that ejected templates get them too. Throws `usage`. */
+/**
+ * Adds the inventory's flags to each health check in a rendered file. Editing the text also covers ejected templates,
+ * the user's own copies. The alert rules only mention the command, so they are skipped. Throws `usage`.
+ */
 export function withCheckFlags(file: NewFile, { inventory, name, members }: ExtraInputs): NewFile {
   const [command, targetFlag] = CHECK_COMMAND.exec(file.text) ?? []
   if (inventory === undefined || command === undefined || file.name.endsWith('alerts.yml')) return file
 
   // The credential files are on this machine. A member needs a copy only if it has no plaintext port.
-  const isElsewhere =
-    file.name.startsWith('kubernetes/') || (targetFlag === 'config' && members[0]!.line.client !== null)
-  const credentials = isElsewhere ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
+  const runsInPod = file.name.startsWith('kubernetes/')
+  const usesOwnPlaintextPort = targetFlag === 'config' && members[0]!.line.client !== null
+  const credentials = runsInPod || usesOwnPlaintextPort ? [] : credentialArgs(inventory, `/etc/zkops/${name}`)
   const timeout = inventory.timeoutMs === null ? [] : ['--timeout', `${inventory.timeoutMs}ms`]
-  const args = [...credentials, ...timeout, ...limitArgs(inventory)]
+  const args = [...credentials, ...timeout, ...thresholdArgs(inventory)]
   // The client ports may be reachable only through the address, and that also finds later members.
   const address = targetFlag === 'connect' && inventory.source.kind === 'host' ? addressFlags(inventory.source) : []
   requirePlainWords([...address, ...args])
 
   let { text } = file
+  // The inventory's threshold replaces the template's default.
   if (inventory.thresholds['backup-age']?.warn !== undefined) text = text.replace(/ --warn backup-age=\S+/, '')
 
   const isArgumentList = targetFlag === undefined
@@ -59,12 +66,16 @@ function requirePlainWords(args: readonly string[]): void {
 /** Raises the time limit of a systemd service or an Icinga command, so that a check with this timeout can finish. */
 function withTimeLimit(text: string, timeoutMs: number): string {
   const seconds = Math.ceil((TIMEOUTS_PER_RUN * timeoutMs) / 1000)
+  // The number in "TimeoutStartSec=60" (systemd) or "timeout = 60s" (Icinga).
   const timeLimit = /(?<=TimeoutStartSec=)\d+$|(?<=timeout = )\d+(?=s$)/m
   return text.replace(timeLimit, (limit) => String(Math.max(Number(limit), seconds)))
 }
 
-/** cron and systemd interpret a percent sign, and a threshold means the same without it. */
-function limitArgs({ thresholds }: TargetBase): readonly string[] {
+/**
+ * Returns arguments such as `--warn RULE=80`. The canary thresholds belong to "health canary", and are omitted. cron
+ * and systemd interpret a percent sign, and a threshold means the same without it.
+ */
+function thresholdArgs({ thresholds }: TargetBase): readonly string[] {
   return Object.entries(thresholds)
     .filter(([rule]) => !rule.startsWith('canary-'))
     .flatMap(([rule, levels]) =>
@@ -75,14 +86,14 @@ function limitArgs({ thresholds }: TargetBase): readonly string[] {
     )
 }
 
-function credentialArgs(inventory: TargetBase, stem: string): readonly string[] {
-  const admin = inventory.admin && portOptions(inventory.admin, `${stem}.admin-password`)
-  const flags = credentialFlags({ ...portOptions(inventory, `${stem}.password`), jaas: inventory.jaas, admin })
+function credentialArgs(inventory: TargetBase, pathPrefix: string): readonly string[] {
+  const admin = inventory.admin && portOptions(inventory.admin, `${pathPrefix}.admin-password`)
+  const flags = credentialFlags({ ...portOptions(inventory, `${pathPrefix}.password`), jaas: inventory.jaas, admin })
   // The job formats have no common quoting, so a job reads a copy of a file whose path needs it.
   const needsCopy = (value: string): boolean => value.startsWith('/') && !PLAIN_WORD.test(value)
   return Object.entries(flags).flatMap(([flag, value]) => {
     if (!value) return []
-    return [`--${flag}`, needsCopy(value) ? `${stem}.${flag}` : value]
+    return [`--${flag}`, needsCopy(value) ? `${pathPrefix}.${flag}` : value]
   })
 }
 

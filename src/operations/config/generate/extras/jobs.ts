@@ -10,6 +10,7 @@ import { rendered } from '../templates.ts'
 import type { BackupTarget } from './backup-jobs.ts'
 import { configOf, type GeneratedMember } from './extra.ts'
 
+/** Names are relative to the output directory. A cron file is DIRECTORY/zkops-JOB, without an extension. */
 const CRON_FILE = /^[^/]+\/zkops-[\w-]+$/
 const TIMER_FILE = /\/zkops-[\w-]+\.timer$/
 const SERVICE_FILE = /\/zkops-[\w-]+\.service$/
@@ -28,6 +29,7 @@ const PURPOSES: Readonly<Record<string, string>> = {
 }
 
 const isCronFile = ({ name }: NewFile): boolean => CRON_FILE.test(name)
+const cronFirst = (a: NewFile, b: NewFile): number => Number(isCronFile(b)) - Number(isCronFile(a))
 
 /** A service counts as a job only if no timer starts it. */
 function jobsIn(files: readonly NewFile[]): readonly NewFile[] {
@@ -77,35 +79,37 @@ export function jobSteps(
   output: string,
   isPending: (name: string) => boolean,
 ): readonly string[] {
+  // A timer is also installed again if only its service has changed.
   const pendingJobs = jobsIn(files).filter(
     ({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')),
   )
   const byDirectory = groupBy(pendingJobs, ({ name }) => posix.dirname(name))
-  const step = (
-    jobs: readonly NewFile[],
-    purpose: string,
-    host: string,
-    { isAlternative }: { isAlternative: boolean },
-  ): string => {
-    const lead = isAlternative ? 'Or, with systemd instead of cron, install and run' : 'Install and run'
-    const directory = join(output, posix.dirname(jobs[0]!.name))
-    const args = jobs.map(({ name }) => posix.basename(name))
-    return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
-  }
 
   const memberSteps = members.flatMap(({ id, line }) => {
     const jobs = byDirectory.get(String(id)) ?? []
     // cron and systemd would do the same work twice, so the second kind is offered as an alternative.
     const kinds = [jobs.filter(isCronFile), jobs.filter((job) => !isCronFile(job))].filter(({ length }) => length > 0)
     return kinds.map((kind, i) =>
-      step(kind, `the jobs of member ${id}`, line.addresses[0]!.host, { isAlternative: i > 0 }),
+      installStep(kind, `the jobs of member ${id}`, { output, host: line.addresses[0]!.host, isAlternative: i > 0 }),
     )
   })
   const ensembleSteps = Object.entries(PURPOSES).flatMap(([prefix, purpose]) =>
     pendingJobs
       .filter(({ name }) => posix.basename(name).startsWith(`${prefix}-`))
-      .toSorted((a, b) => Number(isCronFile(b)) - Number(isCronFile(a)))
-      .map((job, i) => step([job], purpose, 'localhost', { isAlternative: i > 0 })),
+      .toSorted(cronFirst)
+      .map((job, i) => installStep([job], purpose, { output, host: 'localhost', isAlternative: i > 0 })),
   )
   return [...memberSteps, ...ensembleSteps]
+}
+
+/** The jobs are in one directory, and are either all cron files or all systemd units. */
+function installStep(
+  jobs: readonly NewFile[],
+  purpose: string,
+  { output, host, isAlternative }: { output: string; host: string; isAlternative: boolean },
+): string {
+  const lead = isAlternative ? 'Or, with systemd instead of cron, install and run' : 'Install and run'
+  const directory = join(output, posix.dirname(jobs[0]!.name))
+  const args = jobs.map(({ name }) => posix.basename(name))
+  return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
 }
