@@ -57,6 +57,7 @@ export function checkMembership(inputs: MembershipInputs): MembershipChange | un
   const oldLists = listsIn(output.before)
   const [to] = generatedLists
   if (to === undefined) return undefined
+  // The members' old files can disagree, and any of those lists may be running.
   const [from, ...alsoRunning] = oldLists.filter((list) => listText(list) !== listText(to))
   if (from === undefined) return undefined
 
@@ -113,6 +114,7 @@ function judgeChange(lists: ComparedLists): Judgement {
 
 function judgeRestarts({ from, to, alsoRunning, lines, statefulSet }: ComparedLists): Judgement {
   const verdict = judgeRollingChange({ from, to, alsoRunning })
+  // The list that is deployed next. For an unsafe change, `verdict.lists` has safe intermediate lists, if any exist.
   const firstList = verdict.safe ? to : verdict.lists?.[0]
   const hasStaticPods = statefulSet !== null && !to.reconfig
   if (hasStaticPods && firstList !== undefined && !canJoin(from, firstList)) {
@@ -167,6 +169,7 @@ function movedPod(from: Membership, to: Membership, statefulSet: string): string
   return `pod ${statefulSet}-${pod} would become member ${newIds[pod]}, but has the volume of member ${oldIds[pod]}`
 }
 
+/** The flags of config generate that produce this membership, such as `--server 1=zk1 2=zk2 3=zk3`. */
 export function serverFlags({ servers, groups, weights }: Membership, lines: ServerList['lines']): string {
   const members = [...servers]
     .sort(([a], [b]) => a - b)

@@ -18,6 +18,7 @@ export interface ServerList extends ParsedMembership {
   readonly hasLogDir: boolean
 }
 
+/** The list in the ConfigMap, which holds zoo.cfg and the dynamic file under `data`. */
 export function podList(read: ReadFile): ServerList | undefined {
   const manifest = parseDocument(read(CONFIG_MAP) ?? '')
   return listIn((name) => {
@@ -32,6 +33,7 @@ export function memberLists(read: ReadFile, ids: readonly number[]): ServerList[
     const list = listIn((name) => read(`${id}/${name}`))
     return list === undefined ? [] : [{ id, list }]
   })
+  // A member that another list omits was removed. If that rules out every directory, all of them count.
   const currentDirectories = directories.filter(({ id }) => directories.every(({ list }) => list.servers.has(id)))
   return (currentDirectories.length > 0 ? currentDirectories : directories).map(({ list }) => list)
 }
@@ -52,9 +54,11 @@ export function podLists(output: Output, generated: readonly GeneratedMember[]):
   const to = podList(output.after)
   if (to !== undefined) return { from: podList(output.before), to }
   const lists = serverLists(output, generated)
+  // Without an old ConfigMap, no pods were deployed, whatever the members' directories contain.
   return output.before(CONFIG_MAP) === undefined ? { ...lists, from: undefined } : lists
 }
 
+/** Undefined if the files are missing or list no voter. */
 function listIn(read: ReadFile): ServerList | undefined {
   const settings = (name: string): readonly Setting[] =>
     settingsOf(name, parseProperties(Buffer.from(read(name) ?? '')))
@@ -123,7 +127,8 @@ function previousId(newId: number, from: ServerList, to: ServerList): number | u
   const line = to.lines.get(newId)!
   const oldIds = idsOnHost(from, line)
   const newIds = idsOnHost(to, line)
-  if (newIds.every((id) => oldIds.includes(id))) return newId
+  const hostKeepsIds = newIds.every((id) => oldIds.includes(id))
+  if (hostKeepsIds) return newId
   if (oldIds.length === 1 && newIds.length === 1) return oldIds[0]
   // Members that share a host differ in their ports.
   return oldIds.find((id) => from.lines.get(id)!.addresses[0]!.quorumPort === line.addresses[0]!.quorumPort)
