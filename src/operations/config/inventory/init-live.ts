@@ -43,10 +43,11 @@ export async function discoverLiveInventory(
   const servers = await Promise.all(
     reachableServers.map(async (server) => {
       if (server.dataDir !== null || live.executor === undefined || hostKind(server.host) === 'wildcard') return server
-      const executor = { ...server, ...podOf(server, reachableServers, name), exec: live.executor.exec, config }
-      return { ...server, ...(await directoriesOnHost(executor, target, signal)) }
+      const serverWithExec = { ...server, ...podOf(server, reachableServers, name), exec: live.executor.exec, config }
+      return { ...server, ...(await directoriesOnHost(serverWithExec, target, signal)) }
     }),
   )
+  // If no member could be listed, as for a standalone server, the entry has only a connect string.
   const connect = servers.length > 0 ? null : parseConnect(live.connect!).addresses.map(hostPort).join(',')
   const standalone = members.every(({ state }) => state === 'standalone')
   const fields = members.some(({ isRelayed }) => isRelayed) ? { via: 'exec' } : {}
@@ -78,15 +79,21 @@ function serversFrom(membership: Ensemble, members: readonly RunningMember[]): r
   return serversOf(membership, NO_DEFAULTS).map((server) => {
     const member = members.find(({ id }) => id === server.id)
     if (member !== undefined) return withReportedSettings(server, member)
-    // An unreachable member on a separate host most likely uses the same port as all the others.
-    const commonPort = (key: 'clientPort' | 'securePort'): number | null => {
-      const [port = null, ...others] = new Set(members.flatMap(({ address }) => address[key] ?? []))
-      return others.length === 0 && members.every(({ host }) => host !== server.host) ? port : null
-    }
-    const client = server.ports.client ?? commonPort('clientPort')
-    const secure = server.ports.secure ?? commonPort('securePort')
+    const client = server.ports.client ?? likelyPort('clientPort', server, members)
+    const secure = server.ports.secure ?? likelyPort('securePort', server, members)
     return { ...server, ports: { ...server.ports, client, secure } }
   })
+}
+
+/** An unreachable member on a separate host most likely uses the same port as all the others. */
+function likelyPort(
+  kind: 'clientPort' | 'securePort',
+  server: InventoryServer,
+  members: readonly RunningMember[],
+): number | null {
+  const portsInUse = [...new Set(members.flatMap(({ address }) => address[kind] ?? []))]
+  const hasOwnHost = members.every(({ host }) => host !== server.host)
+  return hasOwnHost && portsInUse.length === 1 ? portsInUse[0]! : null
 }
 
 /** Falls back to the address at which a member responded if its configured one is unreachable from this machine. */
@@ -111,9 +118,9 @@ async function withReachableAddress(
   if (isUnreported && (await listens(client))) return { ...server, ports: { ...ports, client } }
 
   const endpoint = member?.address
-  if (endpoint?.clientPort == null || (endpoint.host === clientHost && endpoint.clientPort === ports.client)) {
-    return server
-  }
+  if (endpoint?.clientPort == null) return server
+  const respondedAsConfigured = endpoint.host === clientHost && endpoint.clientPort === ports.client
+  if (respondedAsConfigured) return server
   if (ports.client !== null && (await listens(ports.client))) return server
   return { ...server, clientHost: endpoint.host, ports: { ...ports, client: endpoint.clientPort } }
 }

@@ -94,9 +94,11 @@ export async function planInit(
     connect: live?.connect ?? null,
     servers: entry.servers.map(({ id }) => id),
   }
+  // A new file has no diff, so all of its lines are shown.
+  const wholeFileDiff = { file, before: [], after: text.trimEnd().split('\n') }
   return {
     change: createWriteChange('config inventory init', drafts, planBase, dirname(file), findings),
-    diffs: drafts.map((written) => diffOf(written)[0] ?? { file, before: [], after: text.trimEnd().split('\n') }),
+    diffs: drafts.map((written) => diffOf(written)[0] ?? wholeFileDiff),
     jobs: live === undefined || entry.servers.length === 0 ? [] : await tryEntry(text, file, name, options, signal),
   }
 }
@@ -127,6 +129,7 @@ async function findEnsemble(
   })
 }
 
+/** Tries the jobs with the entry in `text`, the new inventory that has not been written yet. */
 async function tryEntry(
   text: string,
   file: string,
@@ -159,7 +162,10 @@ function nameOf(name: string | undefined, file: string): string {
   throw new ZkopsError('usage', `invalid ensemble name "${entryName}": expected letters, digits and . _ -`)
 }
 
-/** Throws `usage`. */
+/**
+ * Validates the fields. `restart` normally runs on the member through `exec`, but a command such as `docker restart
+ * zk1` is recorded as `{ here }`, which runs on this machine. Throws `usage`.
+ */
 function executorFields(executor: InitOptions['executor']): Readonly<Record<string, unknown>> {
   const fields: Record<string, string> = {}
   for (const [key, value] of Object.entries(executor ?? {})) {
@@ -172,8 +178,8 @@ function executorFields(executor: InitOptions['executor']): Readonly<Record<stri
   }
   const { exec = '', restart = '' } = fields
   // A container does not include its runtime's CLI, so such a command must be meant for this machine.
-  const isLocal = entersContainer(exec) && !/\bssh\s/.test(exec) && CONTAINER_TOOL.test(restart)
-  return isLocal ? { ...fields, restart: { here: restart } } : fields
+  const restartsFromHere = entersContainer(exec) && !/\bssh\s/.test(exec) && CONTAINER_TOOL.test(restart)
+  return restartsFromHere ? { ...fields, restart: { here: restart } } : fields
 }
 
 /** An executor applies to listed servers, so a standalone server is listed as server 1. Throws `usage`. */

@@ -15,6 +15,8 @@ import { containerOf } from '../../../net/platform/container.ts'
 import { nullOnFailure } from '../../../support/errors.ts'
 import { groupBy } from '../../../support/group.ts'
 
+const HOST_TIMEOUT_MS = 30_000
+
 export interface JobReadiness {
   readonly job: 'status' | 'backup' | 'roll' | 'repair' | 'reconfig'
   /** @description Empty if the job is ready. */
@@ -42,12 +44,13 @@ type Failure = string
 
 const isFailure = (result: object | Failure): result is Failure => typeof result === 'string'
 
-function messageOf(error: Error): Failure {
+function failureOf(error: Error): Failure {
   // This rethrows an error that must end the command.
   nullOnFailure(error)
   return error.message
 }
 
+/** Queries the client ports, then inspects each host. A step that fails yields a `Failure`, which the jobs report. */
 export async function tryJobs(
   entry: TargetBase,
   live: LiveOptions,
@@ -55,25 +58,15 @@ export async function tryJobs(
   signal: AbortSignal,
 ): Promise<readonly JobReadiness[]> {
   const target = await targetOf(entry, { timeoutMs: live.timeoutMs }).catch((error) =>
-    `${messageOf(error)}. ${error.hint ?? ''}`.trim(),
+    `${failureOf(error)}. ${error.hint ?? ''}`.trim(),
   )
-  const silentIds = isFailure(target) ? target : await silentMembers(target, signal).catch(messageOf)
+  const silentIds = isFailure(target) ? target : await silentMembers(target, signal).catch(failureOf)
   const portProblem = ({ id }: TargetServer): string | undefined => {
     if (isFailure(silentIds)) return silentIds
     return silentIds.includes(id) ? 'the client port does not answer' : undefined
   }
 
-  const members = entry.servers.map((server): ActionMember => {
-    const { id, clientHost: host, ports } = server
-    return {
-      id,
-      host,
-      clientPort: ports.client ?? ports.secure,
-      dataDir: null,
-      dataLogDir: null,
-      up: portProblem(server) === undefined,
-    }
-  })
+  const members = entry.servers.map((server) => actionMemberOf(server, portProblem(server) === undefined))
   const actions = await memberActions({
     target: entry,
     members,
@@ -82,6 +75,7 @@ export async function tryJobs(
   })
   const attempts = entry.servers.map(async (server, i): Promise<TriedMember> => {
     const host = await surveyOf(server, remedies, signal)
+    // This detects the supervisor, such as systemd, that `actions.supervisor` then returns.
     if (!isFailure(host)) await actions.observe([members[i]!], signal).catch(nullOnFailure)
     return { server, portProblem: portProblem(server), host, supervisor: actions.supervisor(members[i]!) }
   })
@@ -89,7 +83,9 @@ export async function tryJobs(
   return judgeJobs(await Promise.all(attempts), hasLogin, remedies)
 }
 
-const HOST_TIMEOUT_MS = 30_000
+function actionMemberOf({ id, clientHost, ports }: TargetServer, up: boolean): ActionMember {
+  return { id, host: clientHost, clientPort: ports.client ?? ports.secure, dataDir: null, dataLogDir: null, up }
+}
 
 async function silentMembers(target: Target, signal: AbortSignal): Promise<readonly (number | null)[]> {
   const { overview } = await observeFound({ target, findings: [] }, { signal })
@@ -98,7 +94,7 @@ async function silentMembers(target: Target, signal: AbortSignal): Promise<reado
 
 async function surveyOf(server: TargetServer, { access }: Remedies, signal: AbortSignal): Promise<Survey | Failure> {
   if (server.exec === null) return `no access to the host. Run: ${access}`
-  return locateMember({ ...server, reachesStopped: true }, { signal }).then(({ survey }) => survey, messageOf)
+  return locateMember({ ...server, reachesStopped: true }, { signal }).then(({ survey }) => survey, failureOf)
 }
 
 interface JobContext {
@@ -125,6 +121,7 @@ export function judgeJobs(
 ): readonly JobReadiness[] {
   const context = { hasLogin, remedies }
   return Object.entries(NEEDS).map(([job, needs]) => {
+    // groupBy omits the members that lack nothing, whose key is undefined.
     const byProblem = groupBy(members, (member) => needs.map((need) => need(member, context)).find(Boolean))
     const lacks = [...byProblem].map(([problem, affected]) => {
       const ids = affected.map(({ server }) => String(server.id))
