@@ -18,9 +18,13 @@ const DERIVED_VARIABLES = ['ZOOCFG', 'ZOOCFGDIR', 'ZOOBINDIR', 'ZOOMAIN']
 const RELATIVE_TO_BIN = /(^|\/)bin\/\.\.\//
 const LOG_FLAG = /^-Dzookeeper\.log\.(dir|file)=/
 
-const isApache = ({ launcher }: Peer): boolean => launcher!.endsWith('/zkServer.sh')
+const usesZkServerScript = ({ launcher }: Peer): boolean => launcher!.endsWith('/zkServer.sh')
 
-/** The flags that the launcher's files do not give, and those that overrode them on the member. Pure. */
+/**
+ * The JVM flags in the member's `command` that the launcher alone (`plainCommand`) would not pass. A flag of the
+ * launcher is kept if it overrides one of those: with the caller's -Xmx1g before the launcher's -Xmx2g, both are
+ * returned, so that -Xmx2g still wins.
+ */
 export function callerFlags(command: readonly string[], plainCommand: readonly string[]): readonly string[] {
   const launcherFlags = new Set(jvmOptions(plainCommand))
   const flags = jvmOptions(command).filter((flag) => !LOG_FLAG.test(flag) && !/\s/.test(flag))
@@ -51,7 +55,7 @@ export function withCallerEnvironment(
   peer: Peer | undefined,
   jvm: JvmEnv | null,
 ): readonly JoinerFile[] {
-  if (peer?.byHand === undefined || !isApache(peer)) return companions
+  if (peer?.byHand === undefined || !usesZkServerScript(peer)) return companions
   const name = flagFileName(jvm)
   const flags = callerFlags(peer.command, peer.byHand.plainCommand)
   const exports = [...callerVariables(peer)].map(([variable, value]) => `export ${variable}=${quoted(value)}\n`)
@@ -62,6 +66,7 @@ export function withCallerEnvironment(
   const flagLines =
     flags.length === 0 ? '' : `\n# The flags that ${origin}${flagAssignment(jvm, escapeInQuotes(flags.join(' ')))}\n`
   const oldBytes = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
+  // The variables come first, because the file's own lines may use them.
   const bytes = Buffer.concat([Buffer.from(variableLines), oldBytes, Buffer.from(flagLines)])
   return [{ name, bytes, isPrivate: true }, ...companions.filter((file) => file.name !== name)]
 }
@@ -70,31 +75,36 @@ export function withCallerEnvironment(
 export function byHandFiles(peer: Peer, { openFiles }: ByHand, target: Target): readonly PeerFile[] {
   const { id, confDir, configName, dataDir, logDir, unit } = target
   const variableFile = `${UNIT_DIRECTORY}/${unit}.d/variables`
-  const command = [peer.launcher!, ...(isApache(peer) ? ['start-foreground'] : []), `${confDir}/${configName}`]
+  const command = [
+    peer.launcher!,
+    ...(usesZkServerScript(peer) ? ['start-foreground'] : []),
+    `${confDir}/${configName}`,
+  ]
   const text = rendered('config/by-hand.service', {
     id,
     dataDir: quoteForUnit(dataDir),
     logDir: quoteForUnit(logDir),
     user: peer.user,
-    environment: isApache(peer)
+    environment: usesZkServerScript(peer)
       ? `Environment=${quoteForUnit(`ZOOCFGDIR=${confDir}`)}`
       : `EnvironmentFile=${variableFile}`,
     workingDirectory: peer.cwd.replaceAll('%', '%%'),
     command: command.map(quoteForUnit).join(' '),
     openFiles,
   })
+  // The text of a PeerFile has one character per byte.
   const file = (role: PeerFile['role'], path: string, mode: string, content: string): PeerFile => {
     return { role, path, mode, owner: 'root', group: 'root', text: Buffer.from(content).toString('latin1') }
   }
   const unitFile = file('unit', `${UNIT_DIRECTORY}/${unit}`, '644', text)
-  if (isApache(peer)) return [unitFile]
+  if (usesZkServerScript(peer)) return [unitFile]
   const variables = [...callerVariables(peer)].map(([name, value]) => `${name}="${escapeInQuotes(value)}"\n`)
   return [unitFile, file('variable-file', variableFile, '640', variables.join(''))]
 }
 
 /** The commands that stop and start the server without its unit. Undefined if the launcher cannot stop one server. */
 export function byHandCommands(peer: Peer, { confDir, configName }: Target): InstallPaths['commands'] {
-  if (peer.byHand === undefined || !isApache(peer)) return undefined
+  if (peer.byHand === undefined || !usesZkServerScript(peer)) return undefined
   const variables = [`PATH=${SERVICE_PATH.join(':')}`, `USER=${peer.user}`, `ZOOCFGDIR=${confDir}`]
   const run = (verb: string): string => {
     const words = ['runuser', '-u', peer.user, '--', 'env', '-i', ...variables, peer.launcher!, verb]

@@ -72,11 +72,15 @@ export function adaptedText(text: string, id: number, moves: Moves): string {
     .replace(ABSOLUTE_PATH, (path) => movedPath(path, moves, quoteForUnit))
 }
 
-/** systemd expands the name of a unit in its paths, so each such path of the member becomes another for the new unit. */
+/**
+ * systemd expands the name of a unit in its paths, so such paths move with the name. For example, /data/%i is /data/1
+ * for zookeeper@1.service, and /data/4 for zookeeper@4.service.
+ */
 export function instanceMoves({ files, unit: oldUnit = '' }: Peer, unit: string, moves: Moves): Moves {
   const expand = (path: string, name: string): string => {
     const stem = name.replace(/\.service$/, '')
     const instance = stem.split('@')[1] ?? ''
+    // %i is the instance, %I the unescaped instance, %n the name of the unit, and %N that name without its suffix.
     const values: Readonly<Record<string, string>> = { i: instance, I: instance.replaceAll('-', '/'), n: name, N: stem }
     return path.replace(/%([iInN])/g, (_, letter: string) => values[letter]!)
   }
@@ -96,6 +100,7 @@ function destinationOf({ role, path }: PeerFile, peer: Peer, { unit, moves }: Co
 
 /** Only the server's user is created, so root takes the place of any other owner. */
 function attributesOf({ mode, owner, group }: Attributes, { user }: Peer): Attributes {
+  // stat prints UNKNOWN for a group that has no name.
   return { mode, owner: owner === user ? user : 'root', group: group === 'UNKNOWN' ? 'root' : group }
 }
 
@@ -112,12 +117,15 @@ function copiedFile(file: PeerFile, peer: Peer, target: CopyTarget, isGenerated:
   const { id, unit, moves, keepsFiles } = target
   const path = destinationOf(file, peer, target)
   const text = isGenerated ? file.text : adaptedText(file.text, id, moves)
+  // A file that the new host already has, from the same package or from a member on it, is left as it is.
   const isPackaged = PACKAGED_PATH.test(file.path) && text === file.text && unit === peer.unit
   const isShared = keepsFiles && peer.files.some((other) => other.path === path)
+  // The files are staged in one directory: /etc/default/zookeeper becomes etc-default-zookeeper.
+  const flatName = path.slice(1).replaceAll('/', '-')
   return {
     ...attributesOf(file, peer),
     path,
-    name: file.role === 'unit' ? unit : path.slice(1).replaceAll('/', '-'),
+    name: file.role === 'unit' ? unit : flatName,
     bytes: Buffer.from(text, 'latin1'),
     unless: isPackaged || isShared ? file.path : undefined,
     hasVariables: file.role === 'variable-file' && !isGenerated,
@@ -136,9 +144,9 @@ export function copyOf(
   const installedPaths = new Set(confPaths.values())
   const files = distinctBy(copies, ({ path }) => path).filter(({ path }) => !installedPaths.has(path))
 
-  const hasConfDir = movedPath(peer.confDir.path, moves) === peer.confDir.path
-  const confDir = hasConfDir ? directoryOf(peer.confDir, peer, moves) : undefined
-  const confFiles = [...(hasConfDir ? peer.confFiles : [])]
+  const keepsConfDirPath = movedPath(peer.confDir.path, moves) === peer.confDir.path
+  const confDir = keepsConfDirPath ? directoryOf(peer.confDir, peer, moves) : undefined
+  const confFiles = [...(keepsConfDirPath ? peer.confFiles : [])]
     .filter(([name]) => name !== privateFile)
     .map(([name, attributes]) => ({ ...attributesOf(attributes, peer), path: confPaths.get(name)! }))
   const directories = peer.directories.map((entry) => directoryOf(entry, peer, moves))

@@ -132,6 +132,7 @@ async function loadListing(target: Target): Promise<Listing | undefined> {
 
 function draftsOf(files: readonly SiteFile[], directory: string, source: Source): readonly Draft[] {
   return files.flatMap(({ name, bytes }) => {
+    // The copied files may contain secrets and get the source's mode. The install script gets the default.
     const mode = name === 'install.sh' ? undefined : source.mode
     return draftOf(join(directory, name), Buffer.from(bytes), mode) ?? []
   })
@@ -139,9 +140,12 @@ function draftsOf(files: readonly SiteFile[], directory: string, source: Source)
 
 type PathOptions = Pick<JoinerOptions, 'confDir' | 'dataDir' | 'logDir' | 'adminPort'>
 
+/** `present` has the entries of the current membership. */
 interface JoinerContext extends Pick<JoinerInputs, 'release' | 'present'> {
   readonly source: Source
+  /** The settings that the running members report. */
   readonly live: readonly LiveSetting[]
+  /** The ensemble's entry in zkops.yaml, if it has one. */
   readonly listing: Listing | undefined
 }
 
@@ -186,10 +190,15 @@ export function generateJoiners(
   })
 
   const { paths } = generated[0]!
+  // A joiner on a member's host needs its own dataDir, and the check takes any defined one as such. A dataDir that the
+  // inventory only repeats from the copied member must not pass, so the check sees it as unset.
   const inheritsDataDir = options.dataDir === undefined && paths.dataDir === settingOf(sourceMember, 'dataDir')?.value
-  const inputs: JoinerInputs = { ...commonInputs, paths: inheritsDataDir ? { ...paths, dataDir: undefined } : paths }
+  const checkedInputs: JoinerInputs = {
+    ...commonInputs,
+    paths: inheritsDataDir ? { ...paths, dataDir: undefined } : paths,
+  }
   const refused =
-    refuseJoiners(inputs, members, live) ??
+    refuseJoiners(checkedInputs, members, live) ??
     generated.flatMap((joiner) => parserRefusal(joiner.own.id, joiner.files, { paths: joiner.paths, release }) ?? [])[0]
   const installers = refused === undefined ? generated.map((joiner) => installerOf(joiner, service)) : []
   const findings = [
@@ -221,6 +230,7 @@ function pathsOf(
   }
 }
 
+/** Names the unit like the copied member's, unless another server on the same host would have that name. */
 function freeUnitName(peer: Peer | undefined, id: bigint, confDir: string, sharesHost: boolean): string {
   const copiedName = unitLike(peer, id, confDir) ?? DEFAULT_UNIT
   const isTaken = sharesHost && copiedName === (peer?.unit ?? DEFAULT_UNIT)

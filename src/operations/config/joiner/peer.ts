@@ -77,6 +77,7 @@ const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'adm', 'docker', 'lxd']
 
 type Received = Pick<Section, 'kind' | 'detail' | 'body'>
 
+/** Parses an ENTRY such as "640 root zookeeper /etc/zookeeper/zoo.cfg". The path may contain spaces. */
 function entryOf(detail: string): PeerEntry {
   const [mode = '', owner = '', group = '', ...path] = detail.split(' ')
   return { mode, owner, group, path: posix.resolve('/', path.join(' ')) }
@@ -105,21 +106,26 @@ export function parsePeer(
 
   const launcher = firstDetail('launcher')
   const plainCommand = shellWords(lines('by-hand').at(-1) ?? '').words
+  // A service can add groups to those of the account. A server that was started by hand only inherited its caller's.
+  const serviceGroups = lines('groups').filter((name) => hasService && !otherGroups.includes(name))
+  // systemd knows the init scripts zookeeper and zookeeper.sh as zookeeper.service.
+  const unit = firstDetail('service')?.replace(/(\.sh|\.service)?$/, '.service')
   return {
     id,
     config: posix.normalize(config),
     user: firstDetail('account')!,
     memberOf: [primaryGroup, ...otherGroups.filter((name) => !ADMIN_GROUPS.includes(name))],
-    groups: lines('groups').filter((name) => hasService && !otherGroups.includes(name)),
+    groups: serviceGroups,
     cwd: firstDetail('cwd') ?? '/',
     launcher: launcher && posix.normalize(launcher),
     java: firstDetail('java'),
     command: lines('arguments'),
     variables: new Map(lines('variables').map(parseVariable)),
-    unit: firstDetail('service')?.replace(/(\.sh|\.service)?$/, '.service'),
+    unit,
     byHand: isByHand ? { openFiles: firstDetail('by-hand') ?? 'infinity', plainCommand } : undefined,
     files,
     confDir: entryOf(firstDetail('conf') ?? ''),
+    // Each configuration file has a section that is named after it, with its ENTRY as the detail.
     confFiles: new Map(confNames.flatMap((name) => details(name).map((text) => [name, entryOf(text)] as const))),
     directories: details('directory').map(entryOf),
     privateFiles: details('private'),

@@ -1,4 +1,10 @@
-/* A new server's service and install script. The service is copied from an existing member if possible. */
+/*
+ * A new server's service and install script. The service comes from the first of these that is available:
+ *
+ * 1. A peer: a member whose host was inspected, so that its service, files and accounts can be copied.
+ * 2. The text of a member's unit, with the paths adapted.
+ * 3. The template, which --zookeeper-home always selects.
+ */
 
 import { posix } from 'node:path'
 import type { SiteFile } from '../../../change/install/site.ts'
@@ -58,6 +64,7 @@ interface Service extends Pick<Installer, 'user' | 'requires' | 'origin' | 'comm
 export const DEFAULT_UNIT = 'zookeeper.service'
 const OPEN_FILES = 65_536
 const SERVICE_COMMAND = /\bservice +([\w.@-]+) +(?:re)?start\b/
+/** Captures the program in a value of ExecStart, after systemd's prefix characters and an opening quote. */
 const EXEC_START_PROGRAM = /^[-@+!"]*(\/[^\s"]+)/
 
 /** The unit that a server's commands control, such as `sudo systemctl restart zookeeper@{id}`. */
@@ -117,8 +124,10 @@ export function installerOf(
     peer === undefined ? unitService(target, inputs, bundle) : peerService(peer, joiner, target, inputs, confPaths)
 
   const hasOwnSettings = String(inputs.hasOwnSettings ?? false)
-  const script = installScript(`config/install-${bundle === undefined ? 'joiner' : 'restored'}.sh`, {
-    ...(bundle === undefined ? {} : { bundle, hasOwnSettings, swap: packagedScript('swap').trimEnd() }),
+  const restoreValues = bundle === undefined ? {} : { bundle, hasOwnSettings, swap: packagedScript('swap').trimEnd() }
+  const template = bundle === undefined ? 'config/install-joiner.sh' : 'config/install-restored.sh'
+  const script = installScript(template, {
+    ...restoreValues,
     id: String(own.id),
     confDir: quoted(confDir),
     dataDir: quoted(dataDir),
@@ -129,6 +138,7 @@ export function installerOf(
     service: serviceFunctions(copy, target.configName, service.requires.groups, privateFileOf(inputs)),
   })
 
+  // The staged name of each file that is always installed, by its path on the host.
   const destinations = new Map([
     ...[...confPaths].map(([name, path]) => [path, name] as const),
     ...copy.files.filter(({ unless }) => unless === undefined).map(({ path, name }) => [path, name] as const),
@@ -150,6 +160,7 @@ function targetOf({ own, paths, unit }: Omit<GeneratedJoiner, 'directory'>, inpu
   return { id: Number(own.id), confDir, configName: paths.configName ?? CONFIG_NAME, dataDir, logDir, unit }
 }
 
+/** Maps the member's paths to the new server's. If two of the member's paths are equal, the later pair wins. */
 function movesOf({ source }: ServiceInputs, config: string, target: Target): Moves {
   const sourceMember = source.members[0]!
   return [
@@ -234,6 +245,7 @@ function unitRequirements(unit: MemberUnit): Requirements {
   return {
     ...plainRequirements(launcher, undefined),
     groups: groupLists.flatMap((list) => list.split(/\s+/)),
+    // A file with a leading dash is optional, and therefore not required.
     serviceFiles: directives(unit, 'EnvironmentFile').filter((path) => path.startsWith('/')),
   }
 }

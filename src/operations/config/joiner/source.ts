@@ -30,6 +30,7 @@ import { type MemberUnit, unitOf } from './service.ts'
 export interface Source {
   /** The first member is copied, and the others must agree with it. */
   readonly members: readonly Member[]
+  /** The files beside zoo.cfg that are copied with it, such as java.env. */
   readonly companions: readonly JoinerFile[]
   /** The mode of the new files, or undefined for the default. */
   readonly mode: number | undefined
@@ -138,8 +139,10 @@ function sourceFromSections(
   const companionFiles = COMPANION_NAMES.filter(sectionOf).map((name) => ({ name, bytes: bytesOf(name) }))
   const companions = withCallerEnvironment(companionFiles, peer, launcherOf(companionFiles))
   const { properties } = readConfig(config, bytesOf(CONFIG_NAME))
+  // The dynamic file only supplies the membership. It has no path on this machine, so the result omits it.
   const dynamic = { file: config, settings: settingsOf(config, parseProperties(bytesOf('dynamic'))) }
   const member = buildMember(config, properties, launcherOf(companions), dynamic, id)
+  // The flags of the running JVM override those in the launcher's files.
   const flags = new Map([...member.flags, ...flagSettings(parseJvmFlags(config, jvmOptions(peer?.command ?? [])))])
   const hasOwnCommands = (server.restart !== null || server.start !== null) && unitOf(server) === undefined
   return {
@@ -155,11 +158,15 @@ function sourceFromSections(
   }
 }
 
-/** The install scripts that earlier releases ejected install nothing but one unit file. */
+/**
+ * Whether the install scripts can copy a whole service. A user's templates that were ejected from an earlier release
+ * install only one unit file, so they get `mergedUnit` instead.
+ */
 function scriptsCopyService(): boolean {
   return ['joiner', 'restored'].every((name) => hasPlaceholder(`config/install-${name}.sh`, 'service'))
 }
 
+/** The unit and its drop-ins as one file. */
 function mergedUnit({ files, config }: Peer): MemberUnit {
   const texts = files.filter(({ role }) => role === 'unit' || role === 'drop-in').map(({ text }) => utf8(text))
   return { text: texts.join('\n'), config }
