@@ -39,6 +39,8 @@ import { ignoreMissing, systemErrorCode, ZkopsError } from '../../support/errors
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 
+const BOOTSTRAP_MARKER = 'initialize'
+
 export interface InitOptions extends LayoutOptions {
   readonly myid: number
   readonly role: 'first' | 'joiner'
@@ -97,9 +99,9 @@ async function initSteps(
   const steps = [...directories].map((target): Step => {
     return { action: 'make', target, detail: `directory owned by user ${owner.uid}`, content: null }
   })
-  if (role === 'first' && !(await entriesOf(logDir))?.includes('initialize')) {
+  if (role === 'first' && !(await entriesOf(logDir))?.includes(BOOTSTRAP_MARKER)) {
     const detail = 'bootstrap marker: lets the member vote once without data'
-    steps.push({ action: 'write', target: join(logDir, 'initialize'), detail, content: '' })
+    steps.push({ action: 'write', target: join(logDir, BOOTSTRAP_MARKER), detail, content: '' })
   }
   steps.push({ action: 'write', target: join(dataDir, 'myid'), detail: String(myid), content: `${myid}\n` })
   return steps
@@ -140,8 +142,8 @@ async function inUseRefusal(dataDir: string, logDir: string, role: InitOptions['
     }
     const files = (await entriesOf(join(root, 'version-2'))) ?? []
     if (files.length > 0) return refusal('exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
-    if (role === 'joiner' && entries.includes('initialize')) {
-      return refusal('exists', `${join(root, 'initialize')} exists: a joiner would vote without data`)
+    if (role === 'joiner' && entries.includes(BOOTSTRAP_MARKER)) {
+      return refusal('exists', `${join(root, BOOTSTRAP_MARKER)} exists: a joiner would vote without data`)
     }
     const server = entries.length === 0 ? undefined : await runningServer(root)
     if (server !== undefined) return refusal('running-server', `a running server is using ${root}: ${server.why}`)
@@ -172,6 +174,7 @@ async function apply(
   owner: Owner,
   options: InitOptions,
 ): Promise<Applied> {
+  // The directories may have changed between the plan and the lock.
   const lateRefusal = await inUseRefusal(dataDir, logDir, options.role)
   if (lateRefusal !== undefined) throw new ZkopsError('refused.exists', lateRefusal.why)
   for (const [stepsDone, { target, content }] of steps.entries()) {
@@ -185,6 +188,7 @@ async function apply(
         await putFile(target, Buffer.from(content), { ...owner, mode: 0o644 })
       }
     } catch (error) {
+      // putFile wraps the system error, and mkdir does not.
       const code = systemErrorCode(error instanceof ZkopsError ? error.cause : error)
       if (code === undefined) throw error
       throw new ZkopsError('stopped.output', `cannot create ${target}: ${code}; ${stepsDone} steps were completed`, {
@@ -196,7 +200,7 @@ async function apply(
   }
 
   const myidText = await readFile(join(dataDir, 'myid'), 'utf8')
-  const hasMarker = (await entriesOf(logDir))?.includes('initialize') ?? false
+  const hasMarker = (await entriesOf(logDir))?.includes(BOOTSTRAP_MARKER) ?? false
   const verified = [
     { check: 'myid', ok: myidText === `${options.myid}\n`, detail: myidText.trim() },
     {

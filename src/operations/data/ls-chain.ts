@@ -6,6 +6,10 @@ import { type Finding, makeFinding } from '../../support/finding.ts'
 import { gapBetween } from '../log/repair/chain.ts'
 import type { ChainRun, DataLsResult, DescribedFile } from './ls.ts'
 
+/**
+ * A server loads the newest usable snapshot, and replays the logs from the next zxid. A snapshot that was not verified
+ * (`usable` is null) is assumed to load.
+ */
 export function filesLoadedAtStartup(files: readonly DescribedFile[]): DataLsResult['loads'] {
   const snapshot = files.findLast(
     ({ kind, usable, misplaced }) => kind === 'snapshot' && usable !== false && !misplaced,
@@ -19,6 +23,7 @@ export function filesLoadedAtStartup(files: readonly DescribedFile[]): DataLsRes
   return { snapshot: snapshot?.file ?? null, logs, lastZxid }
 }
 
+/** Merges the zxid ranges of the logs where they touch or overlap: 1..5, 6..9 and 12..15 give 1..9 and 12..15. */
 export function chainOf(files: readonly DescribedFile[]): ChainRun[] {
   const runs: ChainRun[] = []
   const logs = files
@@ -43,11 +48,12 @@ export function chainFindings(
   const snapshotZxid = files.find(({ file }) => file === loadedSnapshot)?.nameZxid ?? 0n
   const replayedRuns = chain.filter(({ toZxid }) => toZxid > snapshotZxid)
   return replayedRuns.flatMap((run, i) => {
-    const after = i === 0 ? snapshotZxid : replayedRuns[i - 1]!.toZxid
-    if (i === 0 && loadedSnapshot === null) return [noSnapshotFinding(run)]
+    const isFirstRun = i === 0
+    const after = isFirstRun ? snapshotZxid : replayedRuns[i - 1]!.toZxid
+    if (isFirstRun && loadedSnapshot === null) return [noSnapshotFinding(run)]
     const gap = run.fromZxid <= after ? undefined : gapBetween(after, run.fromZxid)
     if (gap === undefined) return []
-    const position = i === 0 ? 'after the loaded snapshot' : 'between the logs'
+    const position = isFirstRun ? 'after the loaded snapshot' : 'between the logs'
     const message = `transactions are missing ${position}`
     const remedy =
       'Run zkops log verify for details, and zkops data compare to find a member that has the transactions.'

@@ -93,6 +93,7 @@ export async function listData(request: DataLsOptions): Promise<DataLsResult> {
     findings.push(...problems, ...locationFindings(entry, location))
   }
   const ignoredData = ignoredDataFindings(location, entries, options)
+  // If the listed directory is itself one that a server ignores, none of its files is loaded.
   const isReadByServer = !ignoredData.some(({ file }) => file === location.snapshots)
   const loads = filesLoadedAtStartup(isReadByServer ? files : [])
   const chain = chainOf(files)
@@ -146,6 +147,7 @@ async function describeLog(description: DescribedFile, options: DataLsOptions): 
     const { tail, ...extent } = ends
     return { file: { ...description, ...extent, end: tail }, problems: [] }
   }
+  // The whole log is read with --verify, or if its ends alone do not describe it.
   const { files, findings } = await verifyLogs({ ...options, logPaths: [description.file] })
   const { usedBytes, firstZxid, lastZxid, records, tail } = files[0]!
   const usable = tail !== 'damaged' && !hasError(findings)
@@ -158,6 +160,7 @@ async function describeSnapshot(description: DescribedFile, options: DataLsOptio
   const snapshot = snapshotFile(description.file)
   if (!options.verify) {
     const problem = candidateProblem(snapshot)
+    // The quick check can rule a snapshot out, but cannot prove that it is usable.
     const usable = problem === undefined ? null : false
     return { file: { ...description, ...zxids, usable }, problems: problem === undefined ? [] : [problem] }
   }
@@ -184,7 +187,8 @@ function ignoredDataFindings(
   entries: readonly DataEntry[],
   { directory, config }: LayoutOptions,
 ): readonly Finding[] {
-  const isDataDir = (config !== undefined && directory === undefined) || existsSync(join(snapshots, 'myid'))
+  const isFromConfig = config !== undefined && directory === undefined
+  const isDataDir = isFromConfig || existsSync(join(snapshots, 'myid'))
   const hasDataFiles = entries.some(({ kind }) => kind === 'log' || kind === 'snapshot')
   const isNextToVersionDir = isDataDir && hasDataFiles && basename(resolve(snapshots)) !== 'version-2'
   // Without any data files, a renamed directory such as version-2.old is reported too.
