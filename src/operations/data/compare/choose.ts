@@ -12,11 +12,13 @@ export interface ChoiceEvidence {
   readonly members: readonly ComparedMember[]
   /** One row per member. */
   readonly rows: readonly ComparedDirectory[]
+  /** Its verdict names each member by its index in `members`, as a string: "0", "1" and so on. */
   readonly compared: MemberTrees
   readonly wouldWin: ComparedDirectory | undefined
   /**
-   * A recovery plan reports its loss, so it may drop an uncommitted tail and the end of a damaged log. Otherwise even a
-   * tail prevents a choice, because a member restored from an old copy makes committed transactions look uncommitted.
+   * True when planning a recovery from the surviving members. That plan reports its loss, so it may drop an uncommitted
+   * tail and the end of a damaged log. Otherwise even a tail prevents a choice, because a member restored from an old
+   * copy makes committed transactions look uncommitted.
    */
   readonly survivors: boolean
 }
@@ -24,6 +26,8 @@ export interface ChoiceEvidence {
 export type Choice = Pick<CompareDataResult, 'truth' | 'why' | 'findings'>
 
 const MAX_OBJECTIONS = 2
+/** With fewer members, the others cannot form a quorum without the chosen one. */
+const MIN_MEMBERS_TO_OUTVOTE = 3
 
 export async function chooseMember(evidence: ChoiceEvidence): Promise<Choice> {
   const { rows, wouldWin } = evidence
@@ -67,7 +71,8 @@ function reasonForNoChoice(objections: readonly string[]): string {
 function reasonForChoice(chosen: number, evidence: ChoiceEvidence): string {
   const { rows, survivors } = evidence
   const { myid, agreedTo } = rows[chosen]!
-  const isOnlyCopy = !survivors && rows.length > 2 && emptiedMembers(chosen, evidence).length === rows.length - 1
+  const isOnlyCopy =
+    !survivors && rows.length >= MIN_MEMBERS_TO_OUTVOTE && emptiedMembers(chosen, evidence).length === rows.length - 1
   if (isOnlyCopy) {
     return `the others were emptied; run "zkops data repair --member ${myid ?? 'ID'} --remedy data.resync-others"`
   }
@@ -85,8 +90,8 @@ async function objectionTo(candidate: number, evidence: ChoiceEvidence): Promise
   if (restored.mismatchZxid !== null) return `the tree of ${directory} does not match the digests in its own files`
   // Emptied members are no witnesses against a tree, even if they have formed a quorum.
   const emptiedIndexes = emptiedMembers(candidate, evidence)
-  const hasWitness = compared.verdict.majority.some((name) => !emptiedIndexes.includes(Number(name)))
-  if (hasWitness && isDivergent(candidate, evidence)) return `the tree of ${directory} differs from the majority`
+  const majorityHasData = compared.verdict.majority.some((name) => !emptiedIndexes.includes(Number(name)))
+  if (majorityHasData && isDivergent(candidate, evidence)) return `the tree of ${directory} differs from the majority`
 
   for (const i of rows.keys()) {
     if (i === candidate || emptiedIndexes.includes(i)) continue
@@ -105,10 +110,12 @@ async function objectionFrom(
   const { rows, compared, survivors } = evidence
   const { directory, lastZxid } = rows[candidate]!
   const other = rows[witness]!
-  if (other.sound && !isDivergent(witness, evidence) && treesDiffer(witness, candidate, evidence)) {
+  const isCredible = other.sound && !isDivergent(witness, evidence)
+  if (isCredible && treesDiffer(witness, candidate, evidence)) {
     return `the trees of ${directory} and ${other.directory} differ, and no majority shows which is right`
   }
 
+  // `lacking` are the writes of the witness that the candidate does not have.
   const { lacking, isLinked } = await compared.history(witness, candidate)
   const hasUnknownData = compared.trees[witness]!.restored === null && other.lastZxid > 0n && !isLinked
   if (hasUnknownData && !survivors) {

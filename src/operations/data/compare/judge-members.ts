@@ -7,6 +7,7 @@ import { type Finding, hasError, makeFinding } from '../../../support/finding.ts
 import type { ComparedDirectory, ComparedMember, MemberPair } from '../compare.ts'
 
 const BEFORE_FIRST_ZXID = 0n
+/** The last zxid of epoch 0. */
 const LAST_STANDALONE_ZXID = 0xffff_ffffn
 
 interface MemberAssessment {
@@ -44,6 +45,7 @@ function directoryRow(
   const { directory, myid, role, row, reach, location } = member
   const memberPairs = pairs.filter(({ a, b }) => a === member || b === member)
   const { agreedTo, sharedTo } = majorityReach(member, voters, memberPairs)
+  // `only` lists the runs that one side alone has, and `where` is that side. The gap is in the opposite one.
   const hasGap = memberPairs.some(({ logs }) =>
     logs.only.some(({ kind, where }) => kind === 'hole' && where !== location.logs),
   )
@@ -111,7 +113,7 @@ function agreement({ logs }: MemberPair): bigint {
   return logs.common === null ? BEFORE_FIRST_ZXID : [logs.common.toZxid, ...divergencePoints(logs)].reduce(minOf)
 }
 
-/** The last common zxid before each divergence. */
+/** The last common zxid before each divergence. A dead branch does not count: its member has discarded it. */
 function divergencePoints({ firstDifference, only, compared }: MemberPair['logs']): readonly bigint[] {
   const branchPoints = only.flatMap(({ kind, dead, after }) =>
     kind === 'branch' && !dead && after !== null ? [after] : [],
@@ -128,6 +130,7 @@ function divergencePoints({ firstDifference, only, compared }: MemberPair['logs'
 function maxSharedZxid(member: ComparedMember, other: ComparedMember, pair: MemberPair | undefined): bigint {
   if (pair === undefined || pair.logs.common === null || pair.logs.compared.different > 0) return member.reach.lastZxid
   const last = minOf(member.reach.lastZxid, other.reach.lastZxid)
+  // A snapshot can be ahead of the member's logs, which then understate what the two have in common.
   const endsInSnapshot = [member, other].some(({ reach }) => reach.snapshot?.nameZxid === reach.lastZxid)
   return endsInSnapshot && divergencePoints(pair.logs).length === 0 ? last : agreement(pair)
 }
@@ -166,11 +169,12 @@ function discardedFindings(
   return members.flatMap(({ location, directory }): readonly Finding[] => {
     const deadRuns = pairs.flatMap(({ a, b, logs }) => {
       const run = logs.only.find(({ dead, where }) => dead && where === location.logs)
-      const passedBy = a.location === location ? b : a
-      return run === undefined ? [] : [{ run, passedBy }]
+      const skippedBy = a.location === location ? b : a
+      return run === undefined ? [] : [{ run, skippedBy }]
     })
-    const votersWithoutRun = voters.filter((voter) => deadRuns.some(({ passedBy }) => passedBy === voter))
-    if (deadRuns.length === 0 || voters.length - votersWithoutRun.length < majority) return []
+    const votersWithoutRun = voters.filter((voter) => deadRuns.some(({ skippedBy }) => skippedBy === voter))
+    const possibleHolders = voters.length - votersWithoutRun.length
+    if (deadRuns.length === 0 || possibleHolders < majority) return []
     const { fromZxid, toZxid, records } = deadRuns[0]!.run
     const message = `this member discarded ${hex64(fromZxid)} to ${hex64(toZxid)} in a snapshot sync, and only ${votersWithoutRun.length} of ${voters.length} voters are known never to have had them: committed transactions may have been lost`
     const remedy =

@@ -9,6 +9,7 @@ import type { ChoiceEvidence } from './choose.ts'
 import { exclusiveFinding } from './exclusive.ts'
 
 export function treesDiffer(member: number, other: number, { compared }: ChoiceEvidence): boolean {
+  // The verdict names each member by its index, as a string.
   const names = [`${member}`, `${other}`]
   return compared.verdict.pairs.some(
     ({ a, b, verdict }) => verdict === 'different' && names.includes(a) && names.includes(b),
@@ -65,7 +66,9 @@ async function exclusivePaths(
   const others = [...members.keys()].filter((other) => other !== owner)
   const historyAgainst = (other: number) => compared.history(owner, other)
   const paths = new Set<string>()
-  for (const other of others.filter((member) => chosen === undefined || member === chosen)) {
+  // The owner is compared with the chosen member, or with every member if none was chosen.
+  const rivals = others.filter((member) => chosen === undefined || member === chosen)
+  for (const other of rivals) {
     // A member that only lags does not conflict.
     const isConflicting =
       other === chosen ||
@@ -76,6 +79,7 @@ async function exclusivePaths(
     for (const path of [...lacking.map((write) => write.path), ...altered]) paths.add(path)
   }
 
+  // Writes beyond all other members exist only here, even without a conflict. A tail has its own finding.
   const isAheadOfAll = others.length > 0 && others.every((other) => rows[other]!.lastZxid < rows[owner]!.lastZxid)
   if (isAheadOfAll && rows[owner]!.tail === null) {
     const newest = others.reduce((a, b) => (rows[b]!.lastZxid > rows[a]!.lastZxid ? b : a))

@@ -8,11 +8,16 @@ import { deletionsOf } from '../deletions.ts'
 import { type MemberTree, restoreTree, type Znodes } from '../member-tree.ts'
 
 /**
- * The relation between the trees of two members at the last zxid of the lagging one. "Once" means that the other tree
- * was restored from an older snapshot than its current one.
+ * How the lagging member's tree relates to that of the member ahead, which is restored to the same zxid if necessary.
+ *
+ * - `equal`: the final trees are the same.
+ * - `ancestor`, `different`: the member ahead had the same tree, or another one, at that zxid.
+ * - `once-equal`, `once-different`: likewise, but from an older snapshot, whose history a sync may have replaced.
+ * - `unknown`: a tree cannot be restored at that zxid.
  */
 type Relation = 'equal' | 'ancestor' | 'once-equal' | 'once-different' | 'different' | 'unknown'
 
+/** The result if the other member has every write of this one. */
 const CONTAINED: HistoryComparison = { differs: false, lacking: [], altered: [], isLinked: true }
 
 /** A member's tree, with the directories that it was read from. */
@@ -45,6 +50,7 @@ export async function compareBoth(
   { hasDiverged }: { readonly hasDiverged: boolean },
   options: ReadOptions,
 ): Promise<Record<'forward' | 'reverse', HistoryComparison>> {
+  // The reverse comparison runs first, because a difference in it proves a divergence to the forward one.
   const reverse = await compareHistory(ahead, behind, { hasDiverged: false }, options)
   const forward = await compareHistory(behind, ahead, { hasDiverged: reverse.differs || hasDiverged }, options)
   return {
@@ -68,10 +74,10 @@ async function relate(behind: Side, ahead: Side, options: ReadOptions): Promise<
     aheadAtSameZxid.fingerprint === behindTree.fingerprint ||
     (mayDifferInPzxid && haveSameWrites(behindTree, aheadAtSameZxid))
   // An older snapshot may belong to a history that the member has since replaced in a snapshot sync.
-  const isCurrent = aheadAtSameZxid.snapshot === aheadTree.snapshot
-  if (isEqual) return isCurrent ? 'ancestor' : 'once-equal'
+  const usesCurrentSnapshot = aheadAtSameZxid.snapshot === aheadTree.snapshot
+  if (isEqual) return usesCurrentSnapshot ? 'ancestor' : 'once-equal'
   if (!isSameZxid) return 'unknown'
-  return isCurrent ? 'different' : 'once-different'
+  return usesCurrentSnapshot ? 'different' : 'once-different'
 }
 
 /** Releases without digests do not keep pzxid equal on all members, and the checksums of znodes omit it. */
