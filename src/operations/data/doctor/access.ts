@@ -64,6 +64,7 @@ export function examineAccess(trial: Trial, options: AccessOptions & DoctorArgum
   const dataDirectories = judgement.directories.map(({ path }) => path)
   const unknowns = unknownUser(user)
   const readObstacles = obstacles.filter(({ code }) => code === 'data.unreadable' || code === 'data.unlistable')
+  // Obstacles have the paths of the member's host, but the simulation reads the local copy.
   const copyRoot = options.remote?.root ?? ''
   const denied = new Set(readObstacles.map(({ path }) => copyRoot + path))
   requireCallerAccess(trial, denied, options)
@@ -99,8 +100,11 @@ function refusalsOf(obstacles: readonly Obstacle[], { serverPaths, settings }: T
     if (obstacle === undefined) return null
     const { code, path } = obstacle
     if (code === 'data.disk-full') return { code, message: 'java.io.IOException: No space left on device', file: path }
-    if (code === 'data.unreadable' || obstacle !== beforeLoad) return deniedRefusal(code, path)
-    return unwritableRefusal(code, path, serverPaths.logs.endsWith(path) ? 'data' : 'snap', settings.release)
+    const failsDirectoryCheck = obstacle === beforeLoad && code !== 'data.unreadable'
+    if (!failsDirectoryCheck) return deniedRefusal(code, path)
+    // ZooKeeper's message calls the log directory "data", and the snapshot directory "snap".
+    const directoryLabel = serverPaths.logs.endsWith(path) ? 'data' : 'snap'
+    return unwritableRefusal(code, path, directoryLabel, settings.release)
   }
   return { before: refusalOf(beforeLoad), after: refusalOf(afterLoad) }
 }
@@ -135,7 +139,8 @@ function judgeAccess(
 function startFacts(start: Trial['start'], settings: Trial['settings']) {
   const { release, role, snapshotEnding } = settings
   const { dataBytes, znodes } = treeSizeOf(start.tree)
-  const isSizePredictable = start.picked?.snapshot != null && snapshotEnding === ''
+  const writesUncompressed = snapshotEnding === ''
+  const isSizePredictable = start.picked?.snapshot != null && writesUncompressed
   // A replay that stops at a log with records has not reached the last zxid.
   const replayRefusal = start.replayed?.refusal ?? null
   const isReplayed = replayRefusal === null || SHORT_LOGS.has(replayRefusal.code)
@@ -160,6 +165,10 @@ function unreadableFile(path: string, denial: Permission): readonly Obstacle[] {
   return [{ code: 'data.unreadable', path, effect: 'refuses', problem: `cannot read ${path}: ${denial.why}`, denial }]
 }
 
+/**
+ * The simulation reads as the user of zkops. A file that only this user cannot read would produce a fault that the
+ * server does not have, so it is an error. `denied` are the paths that the server cannot read either.
+ */
 function requireCallerAccess(
   { start, serverPaths }: Trial,
   denied: ReadonlySet<string>,
@@ -173,8 +182,8 @@ function requireCallerAccess(
     ...(refusal?.file === undefined ? [] : [refusal.file]),
     ...(serverPaths.role === 'quorum' ? epochFiles : []),
   ]
-  const isDenied = (path: string): boolean => denied.has(path) || denied.has(dirname(path))
-  const file = openedPaths.find((path) => isGranted(path, READ) === false && !isDenied(path))
+  const isDeniedToServer = (path: string): boolean => denied.has(path) || denied.has(dirname(path))
+  const file = openedPaths.find((path) => isGranted(path, READ) === false && !isDeniedToServer(path))
   if (file === undefined) return
   const { uid } = statOf(file) ?? statOf(dirname(file)) ?? {}
   const hint = `Run the command as its owner (uid ${uid}), or as root: ${SUDO_ZKOPS} ${doctorCommand(options)}`

@@ -45,7 +45,7 @@ import type { RemedyContext } from './proposals.ts'
 import { proposalsFor } from './remedies.ts'
 import type { Proposal, Remedy } from './remedy.ts'
 import type { RunningServer } from './running.ts'
-import { type Alternative, tryStarts } from './trials.ts'
+import { type Alternative, type Trial, tryStarts } from './trials.ts'
 import { qualify } from './uncertainty.ts'
 import { hasQuarantinedLogs, unfinishedRepairs } from './unfinished.ts'
 
@@ -201,78 +201,72 @@ async function runningLocally(options: DoctorOptions): Promise<RunningServer | u
 }
 
 /**
- * Resolves the layout once and makes inferred directories explicit. Printed commands and the check after a repair then
- * refer to the same directories, even if the repair changes the files from which they were inferred.
+ * Returns the options with the resolved `layout`, and with both `dir` and `logDir` replaced where they were inferred.
+ * Printed commands and the check after a repair then refer to the same directories, even if the repair changes the
+ * files from which they were inferred.
  */
 export function withLogDir<T extends ServerPathOptions>(options: T): T & { readonly layout: Layout } {
   const layout = options.layout ?? serverLayout({ ...options, directory: options.dir })
   const { dataDir, dataLogDir, config } = layout
-  const isInferred = layout.logs !== layout.snapshots && dataLogDir.status === 'inferred'
-  const dir = dataDir.status === 'inferred' && options.dir !== config.value ? dataDir.value : options.dir
-  return { ...options, layout, dir, logDir: isInferred ? dataLogDir.value : options.logDir }
+  const hasInferredLogDir = layout.logs !== layout.snapshots && dataLogDir.status === 'inferred'
+  // An argument that names the zoo.cfg is kept.
+  const isDirectoryArgument = options.dir !== config.value
+  const dir = dataDir.status === 'inferred' && isDirectoryArgument ? dataDir.value : options.dir
+  return { ...options, layout, dir, logDir: hasInferredLogDir ? dataLogDir.value : options.logDir }
 }
 
-/** Like `diagnose`, but also returns the evidence. */
+/**
+ * Diagnoses the files up to the first fault, and returns the evidence that a repair needs. `diagnose` adds the later
+ * faults, the ports and the state of a running server.
+ */
 export async function examine(request: DoctorOptions): Promise<Examination> {
   const { peers, findings: peerFindings } = await peerLogDirectories(request.peers)
   const options = { ...withLogDir(request), peers }
   const { signal, progress } = options
   const facts = await resolveServer(options.layout, options)
+  // The start is predicted in three stages: from the data alone, with the configuration, and as the server's user.
   const trials = await tryStarts(options, facts)
-  const { serverPaths, settings, start: dataOnlyStart, losses } = trials.chosen
+  const { serverPaths, settings, start: dataOnlyStart, losses: dataOnlyLosses } = trials.chosen
   const judgeOptions = { settings, signal, progress }
 
   const access = examineAccess(trials.chosen, options)
-  const size = treeSizeOf(dataOnlyStart.tree)
-  const rejection = await configRefusal(serverPaths, settings.release, options)
-  const start = withRefusal(
-    dataOnlyStart,
-    rejection ?? dataOnlyStart.refusal ?? heapRefusal(size, serverPaths.heapBytes),
-  )
-  const { loss, findings: lossFindings } = await withPeers(
-    start.refusal === null ? losses : [],
-    options.peers,
-    judgeOptions,
-  )
+  const configured = await startWithConfig(trials.chosen, options, judgeOptions)
+  const { start, losses } = configured
 
   const unfinished = await unfinishedRepairs(serverPaths, options)
-  const epochAndIdFindings = [
-    ...(await suspiciousEpochFindings(start, serverPaths, request.peers, judgeOptions)),
-    ...(await myidFindings(serverPaths, request.peers)),
-  ]
-  const noLogs = await missingLogs(start, serverPaths, () => hasQuarantinedLogs(serverPaths.dataDir))
-  const harmfulFindings = [...epochAndIdFindings, ...noLogs.findings].filter((finding) => !isHarmless(finding))
+  const hazards = await findHazards(start, serverPaths, request.peers, judgeOptions)
 
   const context: RemedyContext = {
     start,
-    losses: loss,
-    harmfulCodes: new Set(harmfulFindings.map(({ code }) => code)),
-    hasLostLogs: noLogs.losses.length > 0,
+    losses,
+    harmfulCodes: hazards.harmfulCodes,
+    hasLostLogs: hazards.noLogs.losses.length > 0,
     serverPaths,
     given: options,
     members: request.peers,
     options: judgeOptions,
     uid: access.user.value,
   }
+  // The remedies may depend on facts that were only assumed, such as the release. Those facts are `blocking`.
   const qualification = qualify(trials, [...unfinished.proposals, ...(await proposalsFor(context))], options)
   const prerequisites =
     qualification.blocking.length > 0 ? [] : await prerequisitesOf(access, context, qualification.proposals)
   const proposals = [...prerequisites, ...qualification.proposals].map(withPrivileges(serverPaths))
 
-  const userOutcome = await startWithAccess(context, access, rejection)
+  const userOutcome = await startWithAccess(context, access, configured.refusalByConfig)
   const result = {
     prediction: userOutcome.prediction,
-    loss: [...userOutcome.loss, ...noLogs.losses],
+    loss: [...userOutcome.loss, ...hazards.noLogs.losses],
     findings: [
       ...unfinished.findings,
       ...qualification.findings,
       ...access.findings,
-      ...findingsOf(start, loss, serverPaths, settings).filter(({ file = '' }) => !access.denied.has(file)),
-      ...noLogs.findings,
-      ...heapFindings(size, serverPaths.heapBytes),
+      ...findingsOf(start, losses, serverPaths, settings).filter(({ file = '' }) => !access.denied.has(file)),
+      ...hazards.noLogs.findings,
+      ...heapFindings(configured.treeSize, serverPaths.heapBytes),
       ...(await historyFindings(dataOnlyStart, judgeOptions, options.checkHistory)),
-      ...epochAndIdFindings,
-      ...lossFindings,
+      ...hazards.epochAndIdFindings,
+      ...configured.lossFindings,
       ...peerFindings,
     ],
     remedies: proposals.map(remedyOf),
@@ -283,23 +277,53 @@ export async function examine(request: DoctorOptions): Promise<Examination> {
     alternatives: trials.alternatives,
     ports: uncheckedPorts('only the files were examined').ports,
   }
-  const dataOnlyContext = { ...context, start: dataOnlyStart, losses }
+  const dataOnlyContext = { ...context, start: dataOnlyStart, losses: dataOnlyLosses }
   return { result, start, serverPaths, settings, proposals, unknowns: qualification.blocking, context: dataOnlyContext }
+}
+
+/** Applies the configuration and the heap limit to a start that was simulated from the data alone. */
+async function startWithConfig(trial: Trial, options: DoctorOptions, judgeOptions: RemedyContext['options']) {
+  const { serverPaths, settings } = trial
+  const treeSize = treeSizeOf(trial.start.tree)
+  const refusalByConfig = await configRefusal(serverPaths, settings.release, options)
+  const firstRefusal = refusalByConfig ?? trial.start.refusal ?? heapRefusal(treeSize, serverPaths.heapBytes)
+  const start = withRefusal(trial.start, firstRefusal)
+
+  // A server that does not start discards nothing.
+  const discarded = start.refusal === null ? trial.losses : []
+  const { loss: losses, findings: lossFindings } = await withPeers(discarded, options.peers, judgeOptions)
+  return { start, refusalByConfig, treeSize, losses, lossFindings }
+}
+
+/** Finds the faults that a server does not notice at startup: suspicious epochs, a wrong myid and missing logs. */
+async function findHazards(
+  start: Start,
+  serverPaths: ServerPaths,
+  peers: readonly string[],
+  judgeOptions: RemedyContext['options'],
+) {
+  const epochAndIdFindings = [
+    ...(await suspiciousEpochFindings(start, serverPaths, peers, judgeOptions)),
+    ...(await myidFindings(serverPaths, peers)),
+  ]
+  const noLogs = await missingLogs(start, serverPaths, () => hasQuarantinedLogs(serverPaths.dataDir))
+  const harmfulFindings = [...epochAndIdFindings, ...noLogs.findings].filter((finding) => !isHarmless(finding))
+  return { epochAndIdFindings, noLogs, harmfulCodes: new Set(harmfulFindings.map(({ code }) => code)) }
 }
 
 /**
  * Predicts the start as the server's user, who skips or fails on unreadable files even if the user of zkops can read
- * them. `rejection` is that of the configuration, which stops the server before it opens any data.
+ * them. `refusalByConfig` stops the server before it opens any data.
  */
 async function startWithAccess(
   { start, losses, serverPaths, options }: RemedyContext,
   { denied, refusals }: Access,
-  rejection: Start['refusal'],
+  refusalByConfig: Start['refusal'],
 ): Promise<Pick<DoctorResult, 'prediction' | 'loss' | 'chain'>> {
   const restrictedOptions = { ...options, denied }
-  const meetsDenial = denied.size > 0 && rejection === null
+  const meetsDenial = denied.size > 0 && refusalByConfig === null
   const userStart = meetsDenial ? await predictStart(serverPaths, restrictedOptions) : start
-  const firstRefusal = rejection ?? refusals.before ?? userStart.refusal ?? refusals.after
+  const firstRefusal = refusalByConfig ?? refusals.before ?? userStart.refusal ?? refusals.after
   return {
     prediction: predictionOf(withRefusal(userStart, firstRefusal), options.settings),
     loss: meetsDenial ? await lossesOf(userStart, restrictedOptions) : losses,

@@ -20,6 +20,8 @@ import type { DoctorOptions, Examination } from './doctor.ts'
 import { judgePorts, type Listener, type PortEvidence, type PortVerdict, uncheckedPorts } from './ports.ts'
 
 const UNSET_ID = -1n
+
+// The reasons for which the ports are not checked.
 const RUNNING = 'the server is running'
 const ELSEWHERE = "this may not be the server's host"
 const HIDDEN = 'the host does not show its sockets'
@@ -42,6 +44,7 @@ export async function examinePorts(
   const entry = isMember ? member.ensemble.servers.get(memberId(member) ?? UNSET_ID) : undefined
   if (isMember && entry === undefined) return uncheckedPorts('the server.N entry of this member is unknown')
 
+  // The AdminServer can also be configured with system properties, such as -Dzookeeper.admin.serverPort.
   const lookUp = (key: string): string | null => {
     const systemProperty = key.startsWith('admin.') ? properties.get(`zookeeper.${key}`) : undefined
     return systemProperty ?? effectiveOf(member, key, settings.release)
@@ -54,7 +57,8 @@ export async function examinePorts(
   if (process !== undefined || running?.evidence.answer) return uncheckedPorts(RUNNING)
   const listeners = await remoteListeners(remote.server, signal)
   if (listeners === undefined) return uncheckedPorts(HIDDEN)
-  return uncheckedIfOwnServer(judgePorts({ ...subject, listeners }), () => state !== 'absent')
+  const mayRunUnseen = state !== 'absent'
+  return uncheckedIfOwnServer(judgePorts({ ...subject, listeners }), () => mayRunUnseen)
 }
 
 async function examineLocalPorts(
@@ -67,7 +71,9 @@ async function examineLocalPorts(
   const { dataDir } = serverPaths
   if (!isConfiguredHere(serverPaths) || extractedArchiveOf(dataDir) !== undefined) return uncheckedPorts(ELSEWHERE)
   const server = await runningServer(dataDir)
-  if (running !== undefined || (server !== undefined && server.evidence !== 'port')) return uncheckedPorts(RUNNING)
+  // An open port does not prove that this server runs: it may be the very conflict that is being looked for.
+  const isProvenRunning = server !== undefined && server.evidence !== 'port'
+  if (running !== undefined || isProvenRunning) return uncheckedPorts(RUNNING)
 
   const localPorts = await Promise.all(wantedPorts.map(withLocalAddress))
   const foreignPort = wantedPorts.find((_, i) => localPorts[i] === undefined)
@@ -95,7 +101,10 @@ async function remoteListeners(server: Executor, signal: AbortSignal): Promise<r
   return isComplete ? readSockets(sections).map(({ local }) => local) : undefined
 }
 
-/** A server whose process is hidden still has its client port open. */
+/**
+ * Withdraws the verdict if the client port may be held by the examined server itself. Its process can be hidden, and
+ * its own ports must not be reported as conflicts.
+ */
 function uncheckedIfOwnServer(verdict: PortVerdict, mayBeOwn: (port: number) => boolean): PortVerdict {
   const clientPort = verdict.ports.checked.find(({ kind }) => kind === 'client' || kind === 'secure client')
   if (!clientPort?.inUse || !mayBeOwn(clientPort.port)) return verdict
@@ -106,6 +115,7 @@ function uncheckedIfOwnServer(verdict: PortVerdict, mayBeOwn: (port: number) => 
 async function withLocalAddress(wantedPort: ListeningPort): Promise<ListeningPort | undefined> {
   if (hostKind(wantedPort.host) === 'wildcard') return wantedPort
   const family = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4')
+  // BlockList serves only as a set that compares addresses regardless of their notation.
   const addresses = new BlockList()
   addresses.addSubnet('127.0.0.0', 8)
   for (const { address } of Object.values(networkInterfaces()).flatMap((all) => all ?? [])) {

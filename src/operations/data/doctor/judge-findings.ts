@@ -25,30 +25,32 @@ export function findingsOf(
   settings: LoaderSettings,
 ): readonly Finding[] {
   const logs = start.replayed?.logs ?? []
-  const logLevelFindings = [
+  const txnLogFindings = [
     ...limitFindings(serverPaths.properties, settings),
     ...logs.flatMap((read) => [...nameFindings(read.log, read.firstZxid), ...logFindings(read, start)]),
+    // Only releases that accept a suffix see files such as log.1.bak and log.1.gz.
     ...(settings.longNames ? strayLogFindings(start) : []),
   ]
   return [
-    ...refusalFindings(start, logLevelFindings),
+    ...refusalFindings(start, txnLogFindings),
     ...directoryListingFindings(start),
     ...uncheckedFindings(start, losses),
     ...elsewhereFindings(start, serverPaths),
     ...(start.picked?.unloaded ?? []).filter(({ how }) => how !== 'refuses').map(unloadedSnapshotFinding),
-    ...logLevelFindings.map(
-      (finding): Finding => (isRefusal(finding, start) ? { ...finding, severity: 'error' } : finding),
+    // A finding that prevents this start is an error, whatever its usual severity.
+    ...txnLogFindings.map(
+      (finding): Finding => (describesRefusal(finding, start) ? { ...finding, severity: 'error' } : finding),
     ),
     ...oversizedFindings(start.oversized, settings),
     ...riskFindings(start, settings),
     ...rootQuotaFindings(start, settings),
     ...replayFindings(start, losses),
     ...deletedFindings(start, serverPaths),
-    ...saveFindings(start, losses, serverPaths),
+    ...backUpFirstFindings(start, losses, serverPaths),
   ]
 }
 
-const isRefusal = ({ code, file }: Finding, { refusal }: Start): boolean =>
+const describesRefusal = ({ code, file }: Finding, { refusal }: Start): boolean =>
   code === refusal?.code && file === refusal.file
 
 /** The reader of a log sees only the first oversized record, but the advised limit must cover all of them. */
@@ -60,9 +62,9 @@ function logFindings({ end, findings }: ReadLog, { oversized }: Start): readonly
 }
 
 /** Reports why the server does not start, unless a log finding already does. */
-function refusalFindings(start: Start, logLevelFindings: readonly Finding[]): readonly Finding[] {
+function refusalFindings(start: Start, txnLogFindings: readonly Finding[]): readonly Finding[] {
   const { refusal } = start
-  if (refusal === null || logLevelFindings.some((finding) => isRefusal(finding, start))) return []
+  if (refusal === null || txnLogFindings.some((finding) => describesRefusal(finding, start))) return []
   const { code, message, file, offset, zxid } = refusal
   // heapFindings reports this refusal with the sizes.
   if (code === 'data.heap') return []
@@ -71,6 +73,7 @@ function refusalFindings(start: Start, logLevelFindings: readonly Finding[]): re
     ...(offset === undefined ? {} : { offset }),
     ...(zxid === undefined ? {} : { zxid }),
   }
+  // Only the data.* codes are in the catalogue of dataFinding.
   if (code.startsWith('data.')) {
     return [dataFinding(code as keyof typeof DATA_FINDINGS, 'error', `the server does not start: ${message}`, location)]
   }
@@ -177,7 +180,11 @@ function deletedFindings({ deleted }: Start, { snapshots }: ServerPaths): readon
   ]
 }
 
-function saveFindings(start: Start, losses: readonly Loss[], { snapshots, logs }: ServerPaths): readonly Finding[] {
+function backUpFirstFindings(
+  start: Start,
+  losses: readonly Loss[],
+  { snapshots, logs }: ServerPaths,
+): readonly Finding[] {
   const hasDigestMismatch = start.refusal === null && start.replayed?.digests.firstMismatch != null
   if (losses.length === 0 && !hasDigestMismatch && start.deleted.leaked === 0) return []
   const directories = snapshots === logs ? [snapshots] : [snapshots, logs]

@@ -21,7 +21,10 @@ import { NOTHING, type Proposal } from './remedy.ts'
 import { isRepairable, readOptions, trimProposals } from './repairable.ts'
 import { buildCommand } from './without-snapshot.ts'
 
-/** `others` are repaired in the same plan, if `files` can be. */
+/**
+ * Proposes a repair of the bytes around the records, if that is enough for `files`. `others` are logs that are already
+ * known to be repairable, and are added to the same plan.
+ */
 export async function framingRepairs(
   context: RemedyContext,
   files: readonly string[],
@@ -38,8 +41,9 @@ export async function logsWithoutMagic(context: RemedyContext): Promise<readonly
   const { logs } = context.start
   const files: string[] = []
   for (const log of logs) {
-    const isCopy = logs.some((other) => other !== log && other.nameZxid === log.nameZxid)
-    if (isCopy || isLog(log) || isShort(log)) continue
+    const sharesNameZxid = logs.some((other) => other !== log && other.nameZxid === log.nameZxid)
+    // A log with a valid header needs no repair. Copies and logs that are too short for a header have other remedies.
+    if (sharesNameZxid || isLog(log) || isShort(log)) continue
     if (!statOf(log.file)?.isFile()) continue
     if (await isRepairable([log.file], readOptions(context.options)).catch(() => false)) files.push(log.file)
   }
@@ -80,17 +84,19 @@ export async function gapRepairs(context: RemedyContext): Promise<readonly Propo
   return [...(await patchProposals(context)), ...(await trimProposals(context))]
 }
 
+/** Proposes a patch from the first peer that can fill every gap in the logs after the loaded snapshot. */
 async function patchProposals(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, serverPaths, given } = context
   const snapshotZxid = start.picked?.snapshot?.nameZxid ?? 0n
   const logs = logsFrom(start.logs, snapshotZxid + 1n).map(({ file }) => file)
+  // The planner requires an output path, but this plan is never applied.
   const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
   const request = { ...readOptions(context.options), logPaths: logs, output }
   if (logs.length === 0) return []
   for (const peer of given.peers) {
     const { refused, plan, findings } = await planPatch({ ...request, peers: [peer] })
-    // The peer must have every record that is missing between the existing ones.
-    if (refused !== null || plan.steps.length === 0 || findings.some(({ code }) => code === 'log.lost')) continue
+    const fillsEveryGap = refused === null && plan.steps.length > 0 && !findings.some(({ code }) => code === 'log.lost')
+    if (!fillsEveryGap) continue
     const why = 'copies the missing records from a peer with the same history and verifies each one'
     return [repairProposal(context, 'log.patch', { kind: 'patch', logs, peers: [peer] }, NOTHING, why)]
   }

@@ -1,4 +1,7 @@
-/* Remedies for files whose names put them at the wrong position in the chain. */
+/*
+ * Remedies for files whose names put them at the wrong position in the chain. A server selects and orders files by the
+ * zxid in their names. A stray file has an extra suffix, such as log.1.bak (a copy) or log.1.gz (compressed).
+ */
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { logEnds } from '../../../datadir/log-ends.ts'
@@ -35,7 +38,9 @@ async function unopenedSuccessors({ start, losses, serverPaths, options }: Remed
   const nextZxid = (start.lastZxid ?? 0n) + 1n
   const moves: Move[] = []
   for (const { file, firstZxid } of losses) {
-    if (firstZxid === null || openedFiles.has(file) || !start.listings.logs.names?.includes(basename(file))) continue
+    if (firstZxid === null || openedFiles.has(file)) continue
+    const isInLogDirectory = start.listings.logs.names?.includes(basename(file))
+    if (!isInLogDirectory) continue
     const ends = await endsIfReadable(file, options)
     const firstRecordZxid = ends?.firstZxid ?? null
     if (firstRecordZxid === null || !mayContinue(firstRecordZxid, nextZxid)) continue
@@ -56,12 +61,14 @@ async function strayCopies({ start, options }: RemedyContext): Promise<readonly 
   const copies: string[] = []
   for (const { log, firstZxid, lastZxid } of replayedLogs) {
     if (log.stray !== 'copy') continue
+    // The replay has the zxid range of an original that it opened. Any other is found by its name, and read here.
     const originalLog = start.logs.find(({ stray, nameZxid }) => stray === false && nameZxid === log.nameZxid)
     const replayedOriginal = replayedLogs.find((other) => other.log.stray === false && other.firstZxid === firstZxid)
     const isOriginalUnopened = replayedOriginal === undefined && originalLog !== undefined
-    const original = isOriginalUnopened ? await endsIfReadable(originalLog.file, options) : replayedOriginal
-    const holdsAll = original?.firstZxid === firstZxid && (original.lastZxid ?? 0n) >= (lastZxid ?? 0n)
-    if (firstZxid === null || holdsAll) copies.push(log.file)
+    const originalRange = isOriginalUnopened ? await endsIfReadable(originalLog.file, options) : replayedOriginal
+    const holdsAll = originalRange?.firstZxid === firstZxid && (originalRange.lastZxid ?? 0n) >= (lastZxid ?? 0n)
+    const isEmptyCopy = firstZxid === null
+    if (isEmptyCopy || holdsAll) copies.push(log.file)
   }
   return copies
 }
@@ -72,7 +79,9 @@ function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blo
   if (!snapshot) return { moves: [], blocked: [] }
   const { file, nameZxid, digest, lastZxid, stray } = snapshot
   const contentZxid = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  const isNameTooHigh = contentZxid !== null && contentZxid < nameZxid && counterOf(nameZxid) !== 0n
+  // A name such as snapshot.500000000 is rightly above the last transaction, which is from an earlier epoch.
+  const isEpochStart = counterOf(nameZxid) === 0n
+  const isNameTooHigh = contentZxid !== null && contentZxid < nameZxid && !isEpochStart
   if (!isNameTooHigh || stray) return { moves: [], blocked: [] }
   const suffix = /\.(gz|snappy)$/i.exec(file)?.[0] ?? ''
   const to = join(dirname(file), makeSnapshotName(contentZxid, suffix))
@@ -82,7 +91,8 @@ function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blo
 /** Renames logs whose names are swapped. */
 export async function logSwapProposals(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, losses, serverPaths, options } = context
-  if (losses.length === 0 && start.refusal === null && !start.replayed?.repeated) return []
+  const startsCleanly = losses.length === 0 && start.refusal === null && !start.replayed?.repeated
+  if (startsCleanly) return []
   const moves: Move[] = []
   for (const { file, nameZxid, stray } of start.logs) {
     const ends = await endsIfReadable(file, options)

@@ -18,6 +18,9 @@ import { quoted } from '../../../support/shell-words.ts'
 import { commandProposal, createDirectoryProposal, type RemedyContext, repairProposal } from './proposals.ts'
 import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
 
+/** Also lists files such as snapshot.1.gz, which older releases ignore. */
+const WITH_SUFFIXES = true
+
 /** `wrongDirectory` is the directory with the misplaced files. Empty or identical files with a name clash are quarantined. */
 export async function misplacedFilesProposal(
   context: RemedyContext,
@@ -35,6 +38,7 @@ export async function misplacedFilesProposal(
   }
   const source = statSync(from.path)
   const target = statSync(to)
+  // For a copy of a member's files, only the layout knows whether the two paths are one directory on its host.
   const isSame = context.serverPaths.layout.isOneDirectory ?? (source.dev === target.dev && source.ino === target.ino)
   if (isSame) return sameDirectoryProposal(context)
   return moveProposal(context, code, { kind, from, to })
@@ -51,6 +55,7 @@ async function moveProposal(context: RemedyContext, code: string, { kind, from, 
   const names = (from.names ?? []).filter((name) => name.startsWith(`${kind}.`))
   const allMoves = names.map((name): Move => ({ from: join(from.path, name), to: join(to, name) }))
   const nameClashes = allMoves.filter((move) => existsSync(move.to))
+  // A file that is shorter than a header has no data, so it cannot conflict.
   const conflict = nameClashes.find(
     (move) => statSync(move.from).size >= LOG_HEADER_BYTES && !sameBytes(move.from, move.to),
   )
@@ -100,28 +105,27 @@ function sameDirectoryProposal({ serverPaths, given }: RemedyContext): Proposal 
 function accompanyingMoves(listings: Start['listings'], kind: string): readonly Move[] {
   const { snapshots, logs } = listings
   const epochs = EPOCH_FILES.filter((name) => logs.names?.includes(name) && !snapshots.names?.includes(name))
-  const swappedLogs = kind === 'snapshot' && isSwapped(listings) ? logsIn(snapshots, true) : []
+  const swappedLogs = kind === 'snapshot' && isSwapped(listings) ? logsIn(snapshots, WITH_SUFFIXES) : []
   return [
     ...swappedLogs.map(({ file }) => ({ from: file, to: join(logs.path, basename(file)) })),
     ...epochs.map((name) => ({ from: join(logs.path, name), to: join(snapshots.path, name) })),
   ]
 }
 
+/** Whether each directory has files of the other kind, and none of its own. */
 function isSwapped({ snapshots, logs }: Start['listings']): boolean {
-  const hasBoth = snapshotsIn(logs, true).length > 0 && logsIn(snapshots, true).length > 0
-  return hasBoth && snapshotsIn(snapshots, true).length + logsIn(logs, true).length === 0
+  const hasBoth = snapshotsIn(logs, WITH_SUFFIXES).length > 0 && logsIn(snapshots, WITH_SUFFIXES).length > 0
+  return hasBoth && snapshotsIn(snapshots, WITH_SUFFIXES).length + logsIn(logs, WITH_SUFFIXES).length === 0
 }
+
+const hasMyidBeside = (versionDirectory: string): boolean => existsSync(join(dirname(versionDirectory), 'myid'))
 
 /** Handles a complete swap of the two directories. myid and the epoch files belong with the snapshots. */
 export function directorySwapProposals({ start, serverPaths, given }: RemedyContext): readonly Proposal[] {
   if (!isSwapped(start.listings)) return []
   // A 3.4.11 member swaps the files but keeps myid in dataDir, so its configuration is right (ZOOKEEPER-2960).
-  if (
-    existsSync(join(dirname(serverPaths.snapshots), 'myid')) &&
-    !existsSync(join(dirname(serverPaths.logs), 'myid'))
-  ) {
-    return []
-  }
+  if (hasMyidBeside(serverPaths.snapshots) && !hasMyidBeside(serverPaths.logs)) return []
+
   const file = serverPaths.config?.member.file
   const why = 'dataDir and dataLogDir are swapped'
   if (file === undefined) {
@@ -135,6 +139,7 @@ export function directorySwapProposals({ start, serverPaths, given }: RemedyCont
       ),
     ]
   }
+  // Exchanges the two keys in zoo.cfg through the temporary name "swapped".
   const renameKey = (from: string, to: string): string => `s/^( *)${from}( *[=:])/\\1${to}\\2/`
   const script = [
     renameKey('dataDir', 'swapped'),
@@ -148,8 +153,8 @@ export function directorySwapProposals({ start, serverPaths, given }: RemedyCont
 /** Describes the first log to be moved that overlaps the logs in the target directory, with both zxid ranges. */
 async function secondHistory({ start, options }: RemedyContext, moves: readonly Move[]): Promise<string | undefined> {
   const { snapshots, logs } = start.listings
-  const targetSpans = await spansOf(logsIn(logs, true), options)
-  const incomingLogs = logsIn(snapshots, true).filter(({ file }) => moves.some(({ from }) => from === file))
+  const targetSpans = await spansOf(logsIn(logs, WITH_SUFFIXES), options)
+  const incomingLogs = logsIn(snapshots, WITH_SUFFIXES).filter(({ file }) => moves.some(({ from }) => from === file))
   for (const span of await spansOf(incomingLogs, options)) {
     if (!targetSpans.some((other) => span.first <= other.last && other.first <= span.last)) continue
     const newest = targetSpans.reduce((latest, other) => (other.last > latest.last ? other : latest))

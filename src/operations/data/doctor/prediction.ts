@@ -48,7 +48,7 @@ export function predictionOf(start: Start, settings: LoaderSettings): Prediction
   const { refusal, picked, replayed, lastZxid, tree } = start
   const serves = refusal === null
   const comparedDigests = replayed?.digests.compared ?? 0
-  const hasMismatch = (replayed?.digests.mismatches ?? 0) > 0 || (replayed?.snapshotDigest ?? 'right') !== 'right'
+  const hasMismatch = (replayed?.digests.mismatches ?? 0) > 0 || hasSnapshotMismatch(replayed)
   const hasComparedDigests = comparedDigests > 0 || replayed?.snapshotDigest != null
   return {
     server: release.name,
@@ -67,23 +67,34 @@ export function predictionOf(start: Start, settings: LoaderSettings): Prediction
   }
 }
 
-/** Returns the most informative line that the server would log. */
+/** The server logs a stale snapshot digest as a mismatch, like a wrong one. */
+function hasSnapshotMismatch(replayed: Start['replayed']): boolean {
+  return replayed?.snapshotDigest === 'wrong' || replayed?.snapshotDigest === 'stale'
+}
+
+/**
+ * Returns the most informative line that the server would log, in ZooKeeper's own words: a refusal, a digest mismatch,
+ * a skipped snapshot, a note on the epoch files, or else the release's line for a normal start.
+ */
 export function messageOf(
   { refusal, picked, replayed, epochs, lastZxid }: Start,
   { release, role }: LoaderSettings,
 ): string {
   if (refusal !== null) return refusal.message
+
   const mismatch = replayed?.digests.firstMismatch ?? null
   if (mismatch !== null) return `First digest mismatch on txn: ${mismatch.header}`
-  const isLogged = replayed?.snapshotDigest === 'wrong' || replayed?.snapshotDigest === 'stale'
-  const mismatchedSnapshotDigest = isLogged ? picked?.snapshot?.digest : undefined
+  const mismatchedSnapshotDigest = hasSnapshotMismatch(replayed) ? picked?.snapshot?.digest : undefined
   if (mismatchedSnapshotDigest) return `Digests are not matching. Value is Zxid. Value:${mismatchedSnapshotDigest.zxid}`
+
   const skippedSnapshots = picked?.unloaded ?? []
   const reportedSnapshot =
     skippedSnapshots.find(({ how }) => how === 'fails') ?? skippedSnapshots.find(({ message }) => message !== null)
   if (reportedSnapshot?.message) return reportedSnapshot.message
+
   const note = epochs?.outcome === 'serves' ? epochs.notes[0] : undefined
   if (note !== undefined) return note
+
   if (isSince(release, '3.6.0')) return `highest zxid is ${hex64(lastZxid!)}`
   if (isSince(release, '3.5.0') && role === 'standalone') return `Snapshotting: ${hex64(lastZxid!)}`
   // Without a snapshot, the server logs nothing.

@@ -20,6 +20,7 @@ import { readOptions } from './repairable.ts'
 
 /** The space for the undo bundle of a repair that follows. */
 const REPAIR_BYTES = 64 * 1024
+/** The values of `data purge --keep` to try, from the mildest purge to the most drastic. */
 const KEEP_COUNTS = [3, 2, 1]
 /** The last fallback snapshot is purged only to allow a start, never to gain a reserve. */
 const MIN_KEEP_FOR_RESERVE = 2
@@ -37,7 +38,8 @@ export async function prerequisitesOf(
     ...(readOnlyPath === undefined ? [] : [remountProposal(readOnlyPath)]),
     ...fixes.map(({ command, needsRoot }) => commandProposal(needsRoot ? 'root' : 'shell', command, NOTHING, why)),
   ]
-  for (const obstacle of obstacles.filter(({ space, effect }) => space !== undefined && effect !== 'risk')) {
+  const fullDisks = obstacles.filter(({ space, effect }) => space !== undefined && effect !== 'risk')
+  for (const obstacle of fullDisks) {
     proposals.push(isRemote ? memberSpaceProposal(obstacle) : await spaceProposal(obstacle, context))
   }
   const distinctProposals = proposals.filter(
@@ -91,7 +93,9 @@ async function purgeProposal(
     const loses = 'no current data; the history before the oldest snapshot that is kept'
     const why = `frees ${amountText(shortage, freedBytes, files.length)}, which is enough for a start; then find what has filled the disk, or enlarge it`
     proposal = commandProposal('change', command, loses, why)
-    if (freedBytes >= shortage.bytes + reserveBytes || keep === MIN_KEEP_FOR_RESERVE) break
+    // This purge allows a start. A more drastic one replaces it only to gain the reserve.
+    const leavesReserve = freedBytes >= shortage.bytes + reserveBytes
+    if (leavesReserve || keep === MIN_KEEP_FOR_RESERVE) break
   }
   return proposal
 }
@@ -118,6 +122,7 @@ function memberSpaceProposal({ path, missing }: Obstacle): Proposal {
   return commandProposal('shell', `df ${missing!.inodes > 0 ? '-i' : '-h'} ${quoted(path)}`, NOTHING, why)
 }
 
+/** The files whose purge would free space on `device`. Empty if the purge cannot be planned. */
 async function purgedFiles(
   keep: number,
   device: number | undefined,

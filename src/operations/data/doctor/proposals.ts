@@ -118,8 +118,10 @@ export function jvmFlagProposal({ given }: RemedyContext, flag: string, bound: '
   return commandProposal('doctor', doctorCommand(given, flag), NOTHING, why)
 }
 
+/** Proposes nothing for a server that has no other member to copy from. */
 export function resyncProposals(context: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
-  if (context.serverPaths.role !== 'quorum' || context.serverPaths.config?.member.ensemble.servers.size === 1) return []
+  const isOnlyMember = context.serverPaths.config?.member.ensemble.servers.size === 1
+  if (context.serverPaths.role !== 'quorum' || isOnlyMember) return []
   const loses =
     'nothing, if a quorum without this member has its writes; otherwise, transactions that only this member has'
   const why =
@@ -168,16 +170,23 @@ export function lossRanges(losses: readonly Loss[]): string {
 export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Proposal {
   const sources = [...new Set([snapshots, logs])].filter(existsSync)
   let file = `${resolve(dataDir)}-before-start.tar`
+  // Never overwrite an earlier backup.
   while (existsSync(file)) file += '.1'
   const command = `tar -cf ${quoted(file)} ${sources.map(quoted).join(' ')}`
   return commandProposal('copy', command, NOTHING, 'a backup, not a repair: the next start overwrites the evidence')
 }
 
+/**
+ * Remedies for a tree that loads now but fails later: a session with so many ephemeral znodes that its closeSession
+ * record exceeds jute.maxbuffer, and znodes that refer to an undefined ACL.
+ */
 export async function forRisks(context: RemedyContext): Promise<readonly Proposal[]> {
   const { risks } = context.start
-  const bytes = risks.largeSessions[0]?.bytes ?? 0
+  const closeSessionBytes = risks.largeSessions[0]?.bytes ?? 0
   const proposals: Proposal[] = []
-  if (bytes > context.options.settings.limit) proposals.push(raiseLimitProposal(context, bytes, 'closeSession record'))
+  if (closeSessionBytes > context.options.settings.limit) {
+    proposals.push(raiseLimitProposal(context, closeSessionBytes, 'closeSession record'))
+  }
   if (risks.danglingCount > 0) {
     proposals.push(...(await fromOlderSnapshot(context, 'data.acl-missing')), ...resyncProposals(context))
   }

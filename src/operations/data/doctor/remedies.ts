@@ -55,14 +55,20 @@ export async function proposalsFor(context: RemedyContext): Promise<readonly Pro
   const listings = Object.values(context.start.listings)
   // The data in unreadable files is not lost, so it cannot be judged until the prerequisites have been met.
   if (skippedSnapshots.some(({ isDenied }) => isDenied)) return []
-  if (listings.some(({ state, names }) => state === 'there' && names === null)) return []
+  const hasUnlistableDirectory = listings.some(({ state, names }) => state === 'there' && names === null)
+  if (hasUnlistableDirectory) return []
+
+  // An unsuitable jute.maxbuffer makes intact files look damaged, so it is corrected before any file is changed.
   if (context.options.settings.limitOverflows) {
     return [jvmFlagProposal(context, overflowFlag(context.serverPaths.properties), 'or less')]
   }
   if (skippedSnapshots.some(({ requiredLength }) => requiredLength !== undefined)) {
     return [raiseLimitProposal(context, context.start.oversized!.longest, 'snapshot')]
   }
-  const swapProposals = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(context) : []
+
+  // Logs with each other's names are replayed out of order, which a server either misses or reports as a gap.
+  const mayHaveSwappedLogs = refusal === null || refusal.code === 'log.gap'
+  const swapProposals = mayHaveSwappedLogs ? await logSwapProposals(context) : []
   if (swapProposals.length > 0) return [...swapProposals, ...resyncProposals(context)]
   if (refusal === null) return forStart(context)
   const proposals = await withQuarantineLosses(await forRefusal(refusal, context), context)
@@ -172,6 +178,7 @@ async function forSetupRefusal({ code, file }: Refusal, context: RemedyContext):
       // A listed file that does not exist is a dangling symbolic link.
       return existsSync(file!) ? [] : badLogProposals(context, file!)
     case 'data.not-writable':
+      // Permissions are fixed by the prerequisites (prerequisites.ts).
       return []
     case 'data.config': {
       if (file === myidFile(serverPaths.dataDir)) return myidProposals(serverPaths)
@@ -187,6 +194,7 @@ async function forSetupRefusal({ code, file }: Refusal, context: RemedyContext):
 async function forStart(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, losses, harmfulCodes } = context
   if (start.empty && start.logs.length > 0) return withoutSnapshot(context)
+  // The server starts despite any files in the wrong directory, so they matter only if transactions are lost.
   const [mixedDirectory] = losses.length === 0 ? [] : mixedDirectories(start.listings)
   if (mixedDirectory !== undefined) {
     const swapProposals = directorySwapProposals(context)
@@ -240,7 +248,8 @@ async function forStartWithoutLoss(
 async function forStartWithLoss(context: RemedyContext, repairs: readonly Proposal[]): Promise<readonly Proposal[]> {
   const { start, losses } = context
   // Transactions also fail on a snapshot whose content is older than the zxid in its name.
-  const suspectsSnapshot = repairs.length === 0 && losses.every(({ path }) => path !== undefined)
+  const hasOnlyFailedTransactions = losses.every(({ path }) => path !== undefined)
+  const suspectsSnapshot = repairs.length === 0 && hasOnlyFailedTransactions
   const losslessProposals = suspectsSnapshot ? await fromOlderSnapshot(context, 'data.snapshot-name') : repairs
 
   const proposals = [...losslessProposals, ...resyncProposals(context), ...rebuildProposals(context)]

@@ -47,7 +47,9 @@ type Outcome = Omit<Alternative, 'servers'>
 export async function tryStarts(options: Options, { releases, role }: ServerFacts): Promise<Trials> {
   const assumedRelease = releaseFor(assumedReleaseLine(releases.value))
   const firstTrial = await tryStart(options, assumedRelease)
-  if (firstTrial.serverPaths.layout.unknowns.length > 0 || isRoutine(firstTrial)) return withoutAlternatives(firstTrial)
+  // Releases are worth comparing only if the directories are known and their files are irregular.
+  const isLayoutUncertain = firstTrial.serverPaths.layout.unknowns.length > 0
+  if (isLayoutUncertain || isRoutine(firstTrial)) return withoutAlternatives(firstTrial)
 
   const isReleaseGiven = releases.status === 'given'
   const releaseTrials =
@@ -57,6 +59,8 @@ export async function tryStarts(options: Options, { releases, role }: ServerFact
   // For a specified release line, its newest release is predicted. Faults of the others are reported as unknown.
   const byRelease = isReleaseGiven ? { ...releaseTrials, chosen: firstTrial } : releaseTrials
   if (byRelease.unknown !== undefined || role.status !== 'unknown') return byRelease
+
+  // The release makes no difference, but the role may.
   const otherRole = role.value === 'quorum' ? 'standalone' : 'quorum'
   return compareRoles(firstTrial, await tryStart({ ...options, role: otherRole }, assumedRelease), assumedRelease)
 }
@@ -81,16 +85,19 @@ function possibleReleases(names: readonly string[], { logs, snapshots }: ServerP
   return releases.filter(({ name }) => isSwapped || name !== SWAPS_DIRECTORIES)
 }
 
+/**
+ * Groups the possible releases by the outcome of their start. The first trial with a fault is chosen, so that its
+ * remedies are shown; without one, `firstTrial` is.
+ */
 async function tryReleases(options: Options, firstTrial: Trial, names: readonly string[]): Promise<Trials> {
   let chosen = firstTrial
   // One start is simulated for each behaviour. Null marks releases that cannot have written the files.
   const outcomes = new Map<string, Outcome | null>([[behaviourKey(firstTrial.settings), outcomeOf(firstTrial)]])
   const groups = new Map<string, Alternative>()
   for (const release of possibleReleases(names, firstTrial.serverPaths)) {
-    const { role } = firstTrial.serverPaths
-    const key = behaviourKey(
-      loaderSettings(release, role, systemProperties(firstTrial.serverPaths, options.jvmFlags, release)),
-    )
+    const { serverPaths } = firstTrial
+    const properties = systemProperties(serverPaths, options.jvmFlags, release)
+    const key = behaviourKey(loaderSettings(release, serverPaths.role, properties))
     if (!outcomes.has(key)) {
       const trial = await tryStart(options, release)
       // A release cannot have written a transaction type that it does not support.
@@ -125,12 +132,17 @@ async function tryStart(options: Options, release: Release): Promise<Trial> {
   return { serverPaths, settings, start, losses: await lossesOf(start, judgeOptions) }
 }
 
+/** Parts of the names of the system properties whose effect differs between releases. */
+const RELEASE_DEPENDENT_PROPERTIES = ['jute.maxbuffer', 'trust.empty']
+
 /** Releases that share a format differ only on irregular files and in a few settings, so intact data is loaded once. */
 function isRoutine(trial: Trial): boolean {
   const { start, losses, serverPaths, settings } = trial
   if (isFaulty(trial)) return false
   if (start.empty) return true
-  const isTuned = [...serverPaths.properties.keys()].some((key) => /jute\.maxbuffer|trust\.empty/.test(key))
+  const isTuned = [...serverPaths.properties.keys()].some((key) =>
+    RELEASE_DEPENDENT_PROPERTIES.some((part) => key.includes(part)),
+  )
   return !isTuned && findingsOf(start, losses, serverPaths, settings).length === 0
 }
 

@@ -25,11 +25,13 @@ import { isRepairable, readOptions } from './repairable.ts'
 export async function withoutSnapshot(context: RemedyContext): Promise<readonly Proposal[]> {
   const { start, serverPaths, options } = context
   const shortLogs = trailingShortLogs(start.logs)
-  if (shortLogs.length === start.logs.length && shortLogs.length > 0 && start.refusal?.code === 'data.no-snapshot') {
+  const hasOnlyEmptyLogs = shortLogs.length === start.logs.length && shortLogs.length > 0
+  if (hasOnlyEmptyLogs && start.refusal?.code === 'data.no-snapshot') {
     return [...resyncProposals(context), quarantineShortLogs(context, 'log.empty', shortLogs)]
   }
   const { digests, lastZxidBlock } = options.settings
-  if (lastZxidBlock && !digests && start.refusal?.code === 'data.no-valid-snapshot') {
+  const cannotReadOwnSnapshots = lastZxidBlock && !digests
+  if (cannotReadOwnSnapshots && start.refusal?.code === 'data.no-valid-snapshot') {
     const command = `zkops data doctor ${quoted(serverPaths.dir)} --zookeeper ${options.settings.release.name}`
     const why =
       'this release cannot read its own snapshots if only digest.enabled=false is set: start it without that property'
@@ -43,7 +45,8 @@ export async function withoutSnapshot(context: RemedyContext): Promise<readonly 
     return [...quarantineSnapshots(context, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(context)]
   }
   // A newer release has compressed the snapshots.
-  if (snapshotsIn(snapshots, true).length > recognizedCount) {
+  const countWithCompressed = snapshotsIn(snapshots, true).length
+  if (countWithCompressed > recognizedCount) {
     return [...(await forOldRelease(context)), ...resyncProposals(context)]
   }
   return fromLogsAlone(context)
@@ -71,6 +74,7 @@ async function seedProposal({ start, given, options }: RemedyContext): Promise<P
   let lastLoggedZxid = 0n
   for (const log of start.logs) lastLoggedZxid = maxOf(lastLoggedZxid, (await lastIntactZxid(log, options)) ?? 0n)
   const snapshotZxid = snapshotFilesIn(start.listings.snapshots)[0]?.nameZxid ?? 0n
+  // A zxid with counter 0 marks the start of an epoch and is not a transaction, so the logs never reach it.
   const isAhead = snapshotZxid > lastLoggedZxid && counterOf(snapshotZxid) !== 0n
   const loses = isAhead
     ? `${hex64(lastLoggedZxid + 1n)}..${hex64(snapshotZxid)}, which exist only in an unusable snapshot`
@@ -96,13 +100,12 @@ async function fromDamagedLogs({
     return [commandProposal('change', command, NOTHING, why)]
   }
 
+  // The build keeps the records up to the first damage or gap, whichever comes first.
   const firstDamagedIndex = files.findIndex(({ tail }) => tail === 'damaged')
   const replayableFiles = damagedFiles.length === 0 ? files : files.slice(0, firstDamagedIndex + 1)
   const lastLoggedZxid = replayableFiles.findLast(({ lastZxid }) => lastZxid !== null)?.lastZxid ?? 0n
-  const lastKeptZxid = minOf(
-    lastLoggedZxid,
-    gaps.find(({ expectedNormal }) => !expectedNormal)?.after ?? lastLoggedZxid,
-  )
+  const firstUnexpectedGap = gaps.find(({ expectedNormal }) => !expectedNormal)
+  const lastKeptZxid = minOf(lastLoggedZxid, firstUnexpectedGap?.after ?? lastLoggedZxid)
   const command = buildCommand(serverPaths, '--accept-loss')
   const why = 'builds a directory from the logs before the damage, to replace this one'
   return [commandProposal('change', command, `every transaction after ${hex64(lastKeptZxid)}`, why)]
