@@ -71,12 +71,7 @@ export interface RunningMembers {
 
 /** Throws `input.*` when a directory or a log cannot be opened. */
 export async function planEpochRepair(options: EpochRepairOptions): Promise<OfflineChange> {
-  const locks = new Map<MemberEpochs, RunLocked>()
-  for (const location of await locationsOf(options)) {
-    const { snapshots, logs } = location
-    const runLocked = await changeLockFor(rootOf(snapshots), [snapshots, logs])
-    locks.set(await readEpochs(location, { ...options, depth: 'whole' }), runLocked)
-  }
+  const locks = await readMembersWithLocks(options)
   const members = [...locks.keys()]
   const selectedMembers = options.firstOnly ? members.slice(0, 1) : members
   const targets = selectedMembers.flatMap((member): Target[] => {
@@ -113,11 +108,23 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
   }
   if (objections.length === 0) return change
 
+  // The data may be from another ensemble, so the user must accept the loss and confirm by typing the path.
   const confirmation = options.directories[0] ?? options.config!
   if (options.acceptLoss) return { ...change, plan: withNotes(change.plan, objections), typed: confirmation }
   const command = `${options.command ?? commandOf(options)} --accept-loss --confirm ${quoted(confirmation)}`
   const why = `${objections.join('; ')}. The data may be from another ensemble: zkops data doctor proposes a quarantine or a resync. If this is a deliberate restore, to accept the loss, run: ${command}`
   return refusedPreview(plan, refusal('loss', why))
+}
+
+/** Reads each member, in the order of the arguments. Its value runs a change under the lock of its directories. */
+async function readMembersWithLocks(options: EpochRepairOptions): Promise<ReadonlyMap<MemberEpochs, RunLocked>> {
+  const locks = new Map<MemberEpochs, RunLocked>()
+  for (const location of await locationsOf(options)) {
+    const { snapshots, logs } = location
+    const runLocked = await changeLockFor(rootOf(snapshots), [snapshots, logs])
+    locks.set(await readEpochs(location, { ...options, depth: 'whole' }), runLocked)
+  }
+  return locks
 }
 
 async function memberRefusal(member: MemberEpochs, options: EpochOptions): Promise<Refusal | undefined> {
@@ -145,8 +152,10 @@ function unknownLayoutRefusal(
 
 async function locationsOf({ copy, directories, ...options }: EpochRepairOptions): Promise<readonly DataLocation[]> {
   if (copy === undefined) return resolveAllServerDirectories(directories, options)
-  const peers = { ...options, logDirs: options.logDirs?.slice(1) }
-  return [copy, ...(directories.length > 1 ? await resolveAllServerDirectories(directories.slice(1), peers) : [])]
+  if (directories.length <= 1) return [copy]
+  // The copy stands for the first directory and the first log directory. The rest belong to its peers.
+  const peerOptions = { ...options, logDirs: options.logDirs?.slice(1) }
+  return [copy, ...(await resolveAllServerDirectories(directories.slice(1), peerOptions))]
 }
 
 /** Checks that the data of each repaired member is from its own ensemble. */
@@ -204,6 +213,7 @@ async function apply(targets: readonly Target[], locks: ReadonlyMap<MemberEpochs
   }
   for (const { location, reach } of byMember.keys()) {
     const files = await readEpochFiles(location.snapshots)
+    // 'tmp' selects the rules of current releases, which also read currentEpoch.tmp.
     const start = simulateEpochCheck(files, reach.lastZxid, 'tmp', location.snapshots)
     const detail = start.outcome === 'serves' ? `a member starts with epoch ${start.current}` : start.message
     verified.push({ check: `rules of a server for ${location.directory}`, ok: start.outcome === 'serves', detail })
