@@ -19,7 +19,8 @@ export function hostKind(host: string): HostKind {
 /** True if this configuration starts an ensemble member rather than a standalone server. */
 export function isEnsembleMember(member: Member): boolean {
   const allowsStandalone = member.settings.get('standaloneEnabled')?.value.toLowerCase() !== 'false'
-  return votersOf(member.ensemble).length > (allowsStandalone ? 1 : 0)
+  const minVoters = allowsStandalone ? 2 : 1
+  return votersOf(member.ensemble).length >= minVoters
 }
 
 /** Whether server entries may be missing because the dynamic file or a line could not be read. */
@@ -58,7 +59,9 @@ export function adminSettings(member: Member): readonly string[] {
 
 /** `enabled` is the value of admin.enableServer. */
 export function runsAdminServer(enabled: string | undefined, release: Release): boolean {
-  return release.minor > 4 && (isAdminOptIn(release) ? isTrue(enabled) : enabled !== 'false')
+  const hasAdminServer = release.minor > 4
+  if (!hasAdminServer) return false
+  return isAdminOptIn(release) ? isTrue(enabled) : enabled !== 'false'
 }
 
 /** Returns the bind address of the AdminServer, or null if it is disabled. */
@@ -90,6 +93,7 @@ export function unreachableLoopback(lines: readonly ServerLine[]): ServerLine | 
   return lines.every(isLocal) ? undefined : lines.find(isLocal)
 }
 
+/** The host of an entry: `0.0.0.0` in `0.0.0.0:2888:3888`, or `[::]` in `[::]:2888:3888`. */
 const LEADING_HOST = /^(\[[^\]]*\]|[^:]*)/
 
 /** Resolves wildcard hosts from the other members' lists, or else from the inventory. Unresolved ones are kept. */
@@ -103,6 +107,7 @@ export function withPeerHosts<T extends Ensemble>(
     const peerHosts = others.flatMap((other) => other.servers.get(id)?.addresses[0]?.host ?? [])
     const inventoryHosts = inventoryServers.filter((server) => BigInt(server.id) === id).map((server) => server.host)
     const host = [...peerHosts, ...inventoryHosts].find((candidate) => hostKind(candidate) !== 'wildcard')
+    // In an entry with several addresses, it is unknown which of them the host stands for.
     if (host === undefined || addresses.length > 1) continue
     const value = setting.value.replace(LEADING_HOST, () => bracketed(host))
     const resolvedEntry = readEnsemble([{ ...setting, value }]).servers.get(id)
