@@ -126,36 +126,44 @@ export function judgeStore(
 
 function judgeFile(member: Member, store: ConfiguredStore, evidence: StoreEvidence, release?: Release): MemberStore {
   const { outcome } = evidence
-  const setting = (key: string): string | undefined => settingOf(member, key)?.value || undefined
-  // A setting that zoo.cfg lacks may be in a JVM flag that is not visible, so a failure is then only likely.
-  const dependingOn = (keys: readonly string[], verdict: Verdict): Verdict => {
-    const mayBeInFlag = member.hasUnknownFlags && !keys.some((key) => setting(`${store.name}.${key}`))
-    return verdict.answer === 'no' && mayBeInFlag ? asLikely(verdict) : verdict
-  }
-
   const extension = store.location.value.replace(/.*\./, '.')
-  const type = setting(`${store.name}.type`)?.toUpperCase() ?? TYPE_BY_EXTENSION[extension]
-  const hasProvider = (setting(`${store.prefix}authProvider`) ?? 'x509') !== 'x509'
+  const type = nonEmptySetting(member, `${store.name}.type`)?.toUpperCase() ?? TYPE_BY_EXTENSION[extension]
   const isBouncyCastle = type === 'BCFKS' && outcome.state !== 'missing'
-  if (isBouncyCastle || hasProvider || setting(`${store.prefix}context.supplier.class`)) {
-    return {
-      ...store,
-      outcome,
-      certificates: null,
-      verdict: undecided('format', `${store.location.value}: a third-party provider loads the store`),
-    }
+  if (isBouncyCastle || hasCustomProvider(member, store.prefix)) {
+    const verdict = undecided('format', `${store.location.value}: a third-party provider loads the store`)
+    return { ...store, outcome, certificates: null, verdict }
   }
 
-  let contentVerdict = judgeContents(store, evidence)
-  if (contentVerdict.answer === 'no' && contentVerdict.fault === 'password') {
-    const passwordKey = setting(`${store.name}.passwordPath`) ? 'passwordPath' : 'password'
-    const remedy = contentVerdict.remedy ?? `Correct ${store.name}.${passwordKey}`
-    contentVerdict = dependingOn(['password', 'passwordPath'], { ...contentVerdict, remedy })
-  }
-  const fileVerdict = allOf([dependingOn(['type'], judgeType(store, type, evidence)), contentVerdict])
+  const contentVerdict = withPasswordAdvice(judgeContents(store, evidence), member, store)
+  const typeVerdict = allowForUnknownFlags(judgeType(store, type, evidence), member, [`${store.name}.type`])
+  const fileVerdict = allOf([typeVerdict, contentVerdict])
   const verdict =
     fileVerdict.answer === 'yes' ? fileVerdict : { ...fileVerdict, why: `${store.location.value}: ${fileVerdict.why}` }
   return { ...store, outcome, verdict, certificates: certificatesOf(store, evidence, release) }
+}
+
+function nonEmptySetting(member: Member, key: string): string | undefined {
+  return settingOf(member, key)?.value || undefined
+}
+
+function hasCustomProvider(member: Member, prefix: StorePrefix): boolean {
+  const authProvider = nonEmptySetting(member, `${prefix}authProvider`) ?? 'x509'
+  return authProvider !== 'x509' || nonEmptySetting(member, `${prefix}context.supplier.class`) !== undefined
+}
+
+/** For a wrong password, names the setting to correct, and allows for a password in a JVM flag. */
+function withPasswordAdvice(verdict: Verdict, member: Member, { name }: ConfiguredStore): Verdict {
+  if (verdict.answer !== 'no' || verdict.fault !== 'password') return verdict
+  const passwordKey = `${name}.password`
+  const pathKey = `${name}.passwordPath`
+  const remedy = verdict.remedy ?? `Correct ${nonEmptySetting(member, pathKey) ? pathKey : passwordKey}`
+  return allowForUnknownFlags({ ...verdict, remedy }, member, [passwordKey, pathKey])
+}
+
+/** If none of `keys` is set, one may be in a JVM flag that is not visible. A failure is then only likely. */
+function allowForUnknownFlags(verdict: Verdict, member: Member, keys: readonly string[]): Verdict {
+  const mayBeInFlag = member.hasUnknownFlags && !keys.some((key) => nonEmptySetting(member, key))
+  return verdict.answer === 'no' && mayBeInFlag ? asLikely(verdict) : verdict
 }
 
 function certificatesOf(
@@ -164,8 +172,10 @@ function certificatesOf(
   release?: Release,
 ): MemberStore['certificates'] {
   if (outcome.state !== 'opened') return null
+  // With several keys, the chain that the server presents is unknown.
   if (role === 'keyStore') return outcome.keyCount === 1 && outcome.sent.length > 0 ? outcome.sent : null
   if (outcome.trusted.length === 0) return null
+  // Older releases index a PEM trust store by subject, so a certificate replaces an earlier one of the same subject.
   const keepsAll = outcome.kind !== 'PEM' || release === undefined || hasBehavior(release, 'trustsEqualSubjects')
   if (keepsAll) return outcome.trusted
   const lastBySubject = new Map(outcome.trusted.map((certificate) => [certificate.subject, certificate]))
