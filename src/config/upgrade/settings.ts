@@ -28,23 +28,11 @@ function keepBehavior(key: string, value: string): FindingDetails {
 /** In messages, `{to}` stands for the target release. */
 export function* settingChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
   yield* adminChange(from, to, lookUp)
-  if (lacksPrometheusPort(lookUp, to) && !lacksPrometheusPort(lookUp, from)) {
-    const message = `{to} does not start with the Prometheus provider unless ${METRICS_PORT} or httpsPort is set`
-    yield upgradeFinding(
-      'roll.upgrade-metrics',
-      'warning',
-      message,
-      keepBehavior(METRICS_PORT, DEFAULT_PROMETHEUS_PORT),
-    )
-  }
-  const interval = purgeIntervalOf(lookUp(PURGE) ?? '0')
-  const overflows = interval !== undefined && interval.writtenMs !== interval.effectiveMs
-  if (from.minor < 10 && to.minor >= 10 && overflows) {
-    const message = `${PURGE} overflows in {to}, which can stop purging`
-    yield upgradeFinding('roll.upgrade-purge', 'warning', message, { key: PURGE })
-  }
+  yield* metricsChange(from, to, lookUp)
+  yield* purgeChange(from, to, lookUp)
   yield* fipsChanges(from, to, lookUp)
   for (const spec of KEYS) {
+    // adminChange has reported this key.
     if (spec.name === ADMIN) continue
     const value = lookUp(spec.name)
     if (value === undefined) yield* defaultChange(spec, from, to, lookUp)
@@ -62,8 +50,31 @@ function* adminChange(from: Release, to: Release, lookUp: LookUp): Generator<Fin
     ? `{to} starts an AdminServer on ${address}, port ${lookUp('admin.serverPort') ?? 8080}, which by default needs no login`
     : '{to} starts no AdminServer, so metrics, session lists and digests are available only through whitelisted four-letter commands'
   const isIntended = hasAdmin && (hostKind(address) === 'loopback' || isTrue(lookUp(ADMIN)))
-  const details = to.minor > 4 ? keepBehavior(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
+  const supportsAdmin = to.minor > 4
+  const details = supportsAdmin ? keepBehavior(ADMIN, String(hadAdmin)) : { key: ADMIN, remedy: 'Monitor with mntr.' }
   yield upgradeFinding('roll.upgrade-admin', isIntended ? 'info' : 'warning', message, details)
+}
+
+function* metricsChange(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  if (lacksPrometheusPort(lookUp, to) && !lacksPrometheusPort(lookUp, from)) {
+    const message = `{to} does not start with the Prometheus provider unless ${METRICS_PORT} or httpsPort is set`
+    yield upgradeFinding(
+      'roll.upgrade-metrics',
+      'warning',
+      message,
+      keepBehavior(METRICS_PORT, DEFAULT_PROMETHEUS_PORT),
+    )
+  }
+}
+
+/** Since 3.10, a long purge interval overflows when the server converts it to milliseconds. */
+function* purgeChange(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
+  const interval = purgeIntervalOf(lookUp(PURGE) ?? '0')
+  const overflows = interval !== undefined && interval.writtenMs !== interval.effectiveMs
+  if (from.minor < 10 && to.minor >= 10 && overflows) {
+    const message = `${PURGE} overflows in {to}, which can stop purging`
+    yield upgradeFinding('roll.upgrade-purge', 'warning', message, { key: PURGE })
+  }
 }
 
 function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
@@ -87,11 +98,17 @@ function* fipsChanges(from: Release, to: Release, lookUp: LookUp): Generator<Fin
 function* supportChange(spec: KeySpec, from: Release, to: Release, value: string): Generator<Finding> {
   const { name: key, implied: impliedValue } = spec
   const isRead = isReadBy(spec, to)
-  if (isRead === isReadBy(spec, from) || value === (impliedValue ?? spec.default)) return
+  if (isRead === isReadBy(spec, from)) return
+  // A release that does not read the key behaves as if it had this value, so nothing changes.
+  if (value === (impliedValue ?? spec.default)) return
+
+  // A key that ZooKeeper has not retired is ignored only because the target release lacks the feature.
+  const losesFeature = !isRead && spec.until === null
   const message = `{to} ${isRead ? 'applies' : 'ignores'} ${key}, unlike ${from.name}`
-  yield upgradeFinding('roll.upgrade-defaults', isRead || spec.until !== null ? 'info' : 'warning', message, { key })
+  yield upgradeFinding('roll.upgrade-defaults', losesFeature ? 'warning' : 'info', message, { key })
 }
 
+/** Reports a key that the member does not set, and whose effective value differs between the releases. */
 function* defaultChange(spec: KeySpec, from: Release, to: Release, lookUp: LookUp): Generator<Finding> {
   const { name: key, implied: impliedValue } = spec
   const before = isReadBy(spec, from) ? defaultOf(spec, from) : impliedValue
