@@ -20,13 +20,14 @@ export interface MembershipOptions extends LineContext {
   readonly oraclePath: boolean
 }
 
-/** parseDynamicConfig. */
+/** Parses the membership as 3.5 and later do (QuorumPeerConfig.parseDynamicConfig), and throws the server's errors. */
 export function readMembership(pairs: Pairs, options: MembershipOptions): Membership {
   for (const [key] of pairs) {
     const name = javaTrim(key)
     const isMembershipKey = isGrouping(name) || name.startsWith('server.') || name === 'version'
     if (!isMembershipKey && !options.isStaticFile) throw configError(`Unrecognised parameter: ${name}`)
   }
+  // With an oracle, the server counts a majority and ignores groups and weights.
   const usesGroups = isHierarchical(pairs) && !options.oraclePath
   const membership = readVerifier(pairs, usesGroups, options)
   const { servers, voters } = membership
@@ -95,6 +96,10 @@ function readGrouping(
   }
 }
 
+/**
+ * Gives each voter without a weight the default of 1 in `weights`, and checks the groups. Ids are visited in the order
+ * of Java's HashMap, so that the error names the same server.
+ */
 function checkGroups(
   servers: ReadonlyMap<bigint, ServerSpec>,
   groupByServer: ReadonlyMap<bigint, bigint>,
@@ -106,11 +111,15 @@ function checkGroups(
     if (!groupByServer.has(id)) throw configError(`Server ${id}is not in a group`)
     if (!weights.has(id)) weights.set(id, 1n)
   }
-  computeGroupWeights(groupByServer, weights)
+  checkGroupWeights(groupByServer, weights)
 }
 
-/** computeGroupWeight: an id that is in a group but has no weight causes a NullPointerException. */
-function computeGroupWeights(groupByServer: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
+/**
+ * Repeats the sums of QuorumHierarchical.computeGroupWeight only to fail as it does. An id that is in a group but has
+ * no weight causes a NullPointerException: during the addition if the group has other members, and otherwise when the
+ * sums are read. The two have different messages.
+ */
+function checkGroupWeights(groupByServer: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
   const sums = new Map<bigint, bigint | undefined>()
   const nullLong = (method: string) =>
     new JavaError(
@@ -174,6 +183,7 @@ export class OldMembership {
     if (myidFile === 'missing' || myidFile === 'hidden') {
       throw illegalArgument(`${javaPath(`${dataDir}/myid`)} file is missing`)
     }
+    // The id is only validated.
     readMyId(myidFile, dataDir)
   }
 
@@ -189,6 +199,6 @@ export class OldMembership {
     for (const id of this.voters.keys()) {
       if (!this.weights.has(id)) this.weights.set(id, 1n)
     }
-    computeGroupWeights(this.groupByServer, this.weights)
+    checkGroupWeights(this.groupByServer, this.weights)
   }
 }

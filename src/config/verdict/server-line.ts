@@ -61,6 +61,7 @@ function parse34(id: bigint, value: string): ServerSpec {
   if (role === undefined) throw configError(`Unrecognised peertype: ${value}`)
 
   checkPort(quorumPort)
+  // 3.4 treats an election port of zero or less as omitted.
   const hasElection = electionPort !== null && electionPort > 0
   if (hasElection) checkPort(electionPort)
   const addresses = [{ host, quorumPort, electionPort: hasElection ? electionPort : null }]
@@ -100,7 +101,8 @@ function formatError(entry: string, minor: number): JavaError {
 function peerParts(address: string, entry: string, minor: number): readonly string[] {
   const parts = hostAndPorts(address, minor)
   const hasExtraSection = minor < 10 && javaSplit(entry, ';').length > 2
-  if (hasExtraSection || parts.length < 3 || parts.length > 4) throw formatError(entry, minor)
+  const hasValidLength = parts.length === 3 || parts.length === 4
+  if (hasExtraSection || !hasValidLength) throw formatError(entry, minor)
   return parts
 }
 
@@ -137,6 +139,7 @@ function commonRole(earlierRole: Role | undefined, text: string, minor: number):
   return role
 }
 
+/** The sections of an entry are `peer;client;secureClient`. In `zk1:2888:3888;;2281`, only the TLS port is set. */
 function clientAddresses(entry: string, context: LineContext): Pick<ServerSpec, 'client' | 'secureClient'> {
   const sections = javaSplit(entry, ';')
   const allowsSecure = context.release.minor >= 10
@@ -166,7 +169,10 @@ function portOf(text: string, host: string): number {
   return port
 }
 
-/** ConfigUtils.getHostAndPort. */
+/**
+ * Splits an address as ConfigUtils.getHostAndPort does: `[::1]:2888:3888` gives `::1`, `2888` and `3888`. Since 3.6,
+ * `[::1]` alone is a host without ports, and `[::1]:` is an error.
+ */
 function hostAndPorts(text: string, minor: number): readonly string[] {
   if (!text.startsWith('[')) return javaSplit(text, ':')
   if (minor === 5) return splitBracketed(text, ']:')!

@@ -28,6 +28,10 @@ function numberValue(values: StaticKeys['values'], key: string): number | undefi
   return values.get(key) as number | undefined
 }
 
+/**
+ * Sorts the keys into parsed values and system properties. `oldMembership` is given only for 3.4, which parses servers,
+ * groups and weights in this same pass, and it collects those entries.
+ */
 export function readStaticKeys(
   pairs: Pairs,
   view: ServerView,
@@ -63,8 +67,8 @@ export function checkStaticKeys(
 ): StaticSettings {
   checkSasl(values)
   if (!values.has('dataDir')) throw illegalArgument('dataDir is not set')
-  const clientAddress = listener('clientPort', values, view, release)
-  const secureAddress = release.minor === 4 ? null : listener('secureClientPort', values, view, release)
+  const clientAddress = listenAddress('clientPort', values, view, release)
+  const secureAddress = release.minor === 4 ? null : listenAddress('secureClientPort', values, view, release)
   if (secureAddress !== null) checkSslScheme(properties)
   checkTimes(values, release)
   if (release.minor >= 6) checkMetricsProvider(textValue(values, 'metricsProvider.className'))
@@ -89,7 +93,7 @@ function checkSasl(values: StaticSettings['values']): void {
   }
 }
 
-function listener(
+function listenAddress(
   key: 'clientPort' | 'secureClientPort',
   values: StaticSettings['values'],
   view: ServerView,
@@ -97,7 +101,8 @@ function listener(
 ): SocketAddress | null {
   const port = numberValue(values, key)
   const host = textValue(values, `${key}Address`)
-  if (port === undefined || (port === 0 && release.minor < 9)) {
+  const zeroMeansUnset = release.minor < 9
+  if (port === undefined || (port === 0 && zeroMeansUnset)) {
     if (release.minor === 4) throw illegalArgument('clientPort is not set')
     if (host !== undefined) throw illegalArgument(`${key}Address is set but ${key} is not set`)
     return null
@@ -108,7 +113,7 @@ function listener(
   return { ...resolvedHost, port }
 }
 
-/** configureSSLAuth. */
+/** A TLS authentication scheme other than x509 needs a provider (QuorumPeerConfig.configureSSLAuth). */
 export function checkSslScheme(properties: StaticSettings['properties']): void {
   const scheme = properties.get('zookeeper.ssl.authProvider') ?? 'x509'
   if (scheme === 'x509' || properties.has(`zookeeper.authProvider.${scheme}`)) return
@@ -133,7 +138,10 @@ function checkTimes(values: StaticSettings['values'], release: Release): void {
   if (min > max) throw illegalArgument('minSessionTimeout must not be larger than maxSessionTimeout')
 }
 
-/** Classes that are on every server's class path. Other classes cannot be verified from the file alone. */
+/**
+ * Classes that are on every server's class path. The parser checks only that the class exists, so it also accepts JDK
+ * classes that are no providers. Other classes cannot be verified from the file alone.
+ */
 const LOADABLE_CLASSES = [
   'org.apache.zookeeper.metrics.impl.DefaultMetricsProvider',
   'org.apache.zookeeper.metrics.impl.NullMetricsProvider',
