@@ -51,14 +51,19 @@ export async function findLogs(inputPaths: readonly string[]): Promise<FoundLogs
     }
     const listing = await listLogs(await versionDirectoryIn(path))
     // With a separate dataLogDir, the user may pass both directories, so snapshots alone are not an error.
-    if (listing.logs.length + listing.logNamedDirectories.length + listing.snapshots.length === 0) throw noLogs(path)
+    if (!hasLogEntries(listing) && listing.snapshots.length === 0) throw noLogs(path)
     logs.push(...listing.logs)
     snapshots.push(...listing.snapshots)
     logNamedDirectories.push(...listing.logNamedDirectories)
   }
-  if (inputPaths.length > 0 && logs.length + logNamedDirectories.length === 0) throw noLogs(inputPaths[0]!)
+  if (inputPaths.length > 0 && !hasLogEntries({ logs, logNamedDirectories })) throw noLogs(inputPaths[0]!)
 
   return { logs: sortedByZxid(logs, await firstZxidsOfUnnamed(logs)), snapshots, logNamedDirectories }
+}
+
+/** A directory with the name of a log counts, so that the caller can report it. */
+function hasLogEntries({ logs, logNamedDirectories }: Omit<FoundLogs, 'snapshots'>): boolean {
+  return logs.length > 0 || logNamedDirectories.length > 0
 }
 
 /** Sorts before every zxid that a server assigns. */

@@ -83,7 +83,9 @@ function byOpenFiles(directoryPath: string, versionDirectory: string): RunningSe
 /** A program other than a JVM that only reads the file, such as a backup or a check, is not a server. */
 function couldBeServer({ pid, descriptor }: OpenFile): boolean {
   const flags = /^flags:\s*([0-7]+)/m.exec(textOrEmptySync(`/proc/${pid}/fdinfo/${descriptor}`))?.[1]
-  if (flags === undefined || (Number.parseInt(flags, 8) & ACCESS_MODE) !== constants.O_RDONLY) return true
+  const isReadOnly = flags !== undefined && (Number.parseInt(flags, 8) & ACCESS_MODE) === constants.O_RDONLY
+  if (!isReadOnly) return true
+  // A process whose libraries cannot be listed may be a JVM.
   const maps = textOrEmptySync(`/proc/${pid}/maps`)
   return maps === '' || maps.includes('/libjvm.so')
 }
@@ -97,13 +99,13 @@ async function byProcess(root: string): Promise<RunningServer | undefined> {
 
   for (const pid of processIds()) {
     const argv = await serverCommand(pid)
-    if (argv === undefined || !(await directoriesIn(pid, argv)).includes(rootId)) continue
+    if (argv === undefined || !(await directoryIdsOfServer(pid, argv)).includes(rootId)) continue
     return { evidence: 'process', pid, why: `process ${pid} is a ZooKeeper server started with ${argv.at(-1)}` }
   }
   for (const { pid, words: argv } of await embeddedCandidates()) {
     for (const path of argv.slice(1).map((arg) => arg.replace(OPTION_PREFIX, ''))) {
       // A program may name a directory such as "." for any purpose, so only configuration files count.
-      if (!(await configuredDirectories(pid, path)).includes(rootId)) continue
+      if (!(await directoryIdsInConfig(pid, path)).includes(rootId)) continue
       return { evidence: 'process', pid, why: `Java process ${pid} listens on a port and was started with ${path}` }
     }
   }
@@ -150,6 +152,7 @@ export async function clientPorts(file: string, root: string): Promise<readonly 
   const members =
     dynamicFile === undefined ? settings : parseSettings(await textOrEmpty(resolve(dirname(file), dynamicFile)))
   const dataDir = resolve(dirname(file), settings.get('dataDir') ?? root)
+  // `root` may be the dataLogDir, so the configured dataDir comes first. A moved volume has its myid only in `root`.
   const myid = ((await textOrEmpty(join(dataDir, 'myid'))) || (await textOrEmpty(join(root, 'myid')))).trim()
   // Use only this member's entry, because other members may run on the same host.
   const entryPort = ENTRY_CLIENT_PORT.exec(members.get(`server.${myid}`) ?? '')?.[1]
@@ -175,24 +178,23 @@ export async function isAnotherServer(socket: string, root: string): Promise<boo
   if (pid === undefined) return false
   const argv = await serverCommand(pid)
   if (argv === undefined) return false
-  const serverDirectoryIds = await directoriesIn(pid, argv)
+  const serverDirectoryIds = await directoryIdsOfServer(pid, argv)
   const rootId = await directoryId(root)
-  return (
-    serverDirectoryIds.length > 0 &&
-    serverDirectoryIds.every((directory) => directory !== undefined && directory !== rootId)
-  )
+  // An unknown or inaccessible directory may be this one.
+  if (serverDirectoryIds.length === 0 || serverDirectoryIds.includes(undefined)) return false
+  return !serverDirectoryIds.includes(rootId)
 }
 
 /** Identifies the configured directories from the server process's point of view, since it may run in a container. */
-async function directoriesIn(pid: number, command: readonly string[]): Promise<readonly (string | undefined)[]> {
+async function directoryIdsOfServer(pid: number, command: readonly string[]): Promise<readonly (string | undefined)[]> {
   // ZooKeeperServerMain also accepts "PORT DATADIR [TICKTIME [MAXCNXNS]]".
   const [, dataDir] = command.slice(command.findIndex(isServerMain) + 1)
   return dataDir === undefined
-    ? configuredDirectories(pid, command.at(-1)!)
+    ? directoryIdsInConfig(pid, command.at(-1)!)
     : [await directoryId(pathForProcess(pid, dataDir))]
 }
 
-async function configuredDirectories(pid: number, config: string): Promise<readonly (string | undefined)[]> {
+async function directoryIdsInConfig(pid: number, config: string): Promise<readonly (string | undefined)[]> {
   const stats = await stat(pathForProcess(pid, config)).catch(() => undefined)
   if (!stats?.isFile() || stats.size > MAX_CONFIG_BYTES) return []
   const settings = parseSettings(await textOrEmpty(pathForProcess(pid, config)))
