@@ -93,30 +93,45 @@ const EPOCH_FILES = ['acceptedEpoch', 'currentEpoch']
 type Need = Omit<Obstacle, 'problem' | 'denial'> & { readonly action: string; readonly permission: Permission }
 
 export function judgeWrites(evidence: StartEvidence): AccessVerdict {
-  const { release, role, snapshots, logs, lastZxid } = evidence
+  const { release, snapshots, logs } = evidence
   const directories = distinctDirectories([logs, snapshots])
   const needs = directories.map(({ store: { path, isMissing, writable } }): Need => {
     if (isMissing) return { code: 'data.missing', path, effect: 'refuses', action: 'create', permission: writable }
     const effect = hasBehavior(release, 'checksWritable') ? 'refuses' : 'fails'
     return { code: 'data.not-writable', path, effect, action: 'write to', permission: writable }
   })
-  const needOverwrite = (directory: DataDirectory, file: DataFile | undefined, effect: Need['effect']): void => {
-    if (file === undefined) return
-    const path = posix.join(directory.store.path, file.name)
-    needs.push({ code: 'data.not-writable', path, effect, action: 'overwrite', permission: file.writable })
-  }
-  const fileNamed = ({ dataFiles }: DataDirectory, name: string) => dataFiles?.find((file) => file.name === name)
-  if (role === 'quorum') {
-    for (const name of EPOCH_FILES) needOverwrite(snapshots, fileNamed(snapshots, `${name}.tmp`), 'refuses')
-  }
-  needOverwrite(snapshots, rewrittenSnapshot(evidence), lastZxid === undefined ? 'risk' : snapshotEffect(role))
-  if (lastZxid !== undefined) needOverwrite(logs, fileNamed(logs, makeLogName(lastZxid + 1n)), 'fails')
+  needs.push(...overwriteNeeds(evidence))
 
   const { obstacles, unknowns } = verdictOf(needs, directories)
   const unknownSpace = directories
     .filter(({ disk }) => disk === undefined)
     .map(({ store }) => ({ path: store.path, fact: 'space' }) as const)
   return { obstacles: [...obstacles, ...spaceObstacles(evidence)], unknowns: [...unknowns, ...unknownSpace] }
+}
+
+/** The existing files that a start writes again: temporary epoch files, its snapshot and its first log. */
+function overwriteNeeds(evidence: StartEvidence): Need[] {
+  const { role, snapshots, logs, lastZxid } = evidence
+  const epochNames = role === 'quorum' ? EPOCH_FILES : []
+  const needs = epochNames.map((name) => overwriteNeed(snapshots, fileNamed(snapshots, `${name}.tmp`), 'refuses'))
+  if (lastZxid === undefined) {
+    // The snapshot is then a guess, and the name of the log is unknown.
+    needs.push(overwriteNeed(snapshots, rewrittenSnapshot(evidence), 'risk'))
+  } else {
+    needs.push(overwriteNeed(snapshots, rewrittenSnapshot(evidence), snapshotEffect(role)))
+    needs.push(overwriteNeed(logs, fileNamed(logs, makeLogName(lastZxid + 1n)), 'fails'))
+  }
+  return needs.filter((need) => need !== undefined)
+}
+
+function overwriteNeed({ store }: DataDirectory, file: DataFile | undefined, effect: Need['effect']): Need | undefined {
+  if (file === undefined) return undefined
+  const path = posix.join(store.path, file.name)
+  return { code: 'data.not-writable', path, effect, action: 'overwrite', permission: file.writable }
+}
+
+function fileNamed({ dataFiles }: DataDirectory, name: string): DataFile | undefined {
+  return dataFiles?.find((file) => file.name === name)
 }
 
 /** A server skips the snapshots that it cannot open, and replays from the last log that starts before the loaded one. */
@@ -128,6 +143,7 @@ export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidenc
   const loadedSnapshot = candidates.find(
     ({ file, zxid }) => (snapshotZxid === undefined || zxid <= snapshotZxid) && file.readable.answer !== 'no',
   )
+  // The server tries each snapshot down to the one that loads. Skipping one is only a risk if an older one loads.
   for (const candidate of candidates) {
     const hasFallback = loadedSnapshot !== undefined && candidate !== loadedSnapshot
     needs.push(readNeed(snapshots, candidate.file, hasFallback ? 'risk' : 'refuses'))
@@ -138,16 +154,23 @@ export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidenc
   if (snapshots.dataFiles === undefined) return verdictOf(needs, directories)
 
   const startSnapshot = loadedSnapshot ?? candidates[0]
-  for (const { file, zxid } of filesOf(logs, 'log')) {
-    needs.push(readNeed(logs, file, 'refuses'))
-    if (zxid <= (startSnapshot?.zxid ?? 0n)) break
-  }
+  for (const file of replayedLogs(logs, startSnapshot?.zxid ?? 0n)) needs.push(readNeed(logs, file, 'refuses'))
 
   // An unreadable epoch file is only a risk, because a member writes it again with the epoch of its data.
   const epochNames = role === 'quorum' ? [...EPOCH_FILES, 'currentEpoch.tmp'] : []
   const epochFiles = snapshots.dataFiles.filter(({ name }) => epochNames.includes(name))
   needs.push(...epochFiles.map((file) => readNeed(snapshots, file, 'risk')))
   return verdictOf(needs, directories)
+}
+
+/** The logs that start after the snapshot, and the last one that starts at or before it. Newest first. */
+function replayedLogs(logs: DataDirectory, snapshotZxid: bigint): readonly DataFile[] {
+  const files: DataFile[] = []
+  for (const { file, zxid } of filesOf(logs, 'log')) {
+    files.push(file)
+    if (zxid <= snapshotZxid) break
+  }
+  return files
 }
 
 function listNeeds({ store: { path, listable } }: DataDirectory): Need[] {
@@ -222,22 +245,24 @@ function spaceDemand(evidence: StartEvidence, directory: DataDirectory, hasLog: 
 function diskFullObstacle(path: string, disk: DiskSpace, demand: SpaceDemand, role: Role): Obstacle | undefined {
   const { snapshotBytes, growthBytes, newFiles, hasEpochFiles } = demand
   const freeBytes = disk.freeBytes + (disk.reservedBytes ?? 0)
-  const free = disk.freeInodes === 0 ? 0 : freeBytes
+  // Without an inode, no file can be created in the free space.
+  const usableBytes = disk.freeInodes === 0 ? 0 : freeBytes
   const needed = growthBytes + LOG_BYTES
   const missing = { bytes: needed - freeBytes, inodes: newFiles - (disk.freeInodes ?? Infinity) }
   const isShort = missing.bytes > 0 || missing.inodes > 0
   if (!isShort && disk.freeBytes >= FULL_DISK_BYTES) return undefined
 
   let shortage: Obstacle['effect'] = 'risk'
-  if (free < growthBytes) shortage = snapshotEffect(role)
+  if (usableBytes < growthBytes) shortage = snapshotEffect(role)
   else if (isShort) shortage = 'fails'
 
   const files = growthBytes > 0 ? `a snapshot of about ${snapshotBytes} bytes` : 'new files'
   const failure = shortage === 'risk' ? 'will soon be unable to write' : `cannot write ${files}`
-  const problem = `${failure} to ${path}: the disk is full (${freeSpaceText(disk, free, missing.inodes)})`
-  const lacksEpochSpace = hasEpochFiles && free < BLOCK_BYTES
+  const problem = `${failure} to ${path}: the disk is full (${freeSpaceText(disk, usableBytes, missing.inodes)})`
+  // A member that has no block for an epoch file does not start at all.
+  const lacksEpochSpace = hasEpochFiles && usableBytes < BLOCK_BYTES
   const effect = lacksEpochSpace ? 'refuses' : shortage
-  return { code: 'data.disk-full', path, effect, problem, space: { free, needed }, missing }
+  return { code: 'data.disk-full', path, effect, problem, space: { free: usableBytes, needed }, missing }
 }
 
 function freeSpaceText(disk: DiskSpace, freeBytes: number, missingInodes: number): string {

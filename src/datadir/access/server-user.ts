@@ -39,9 +39,13 @@ const CAP_DAC_READ_SEARCH = 4
 /** Root passes every check, so this assumption is the one that can hide a fault. */
 export const isAssumedRoot = (user: ServerUser): boolean => user.uid === 0 && user.origin === 'directory-owner'
 
-/** Undefined if there is no evidence, not even a directory. */
+/**
+ * Takes the first evidence that exists: --user, the running process, the server's service, its container, and the owner
+ * of its directories. Undefined if there is no evidence, not even a directory.
+ */
 export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
   const { given, process, servicesProblem, container, groupsOf } = evidence
+  // With DynamicUser=, systemd chooses the uid at the start, so such a unit names no fixed user.
   const services = (evidence.services ?? []).filter(({ hasDynamicUser }) => !hasDynamicUser)
   if (given !== undefined) return userOf(evidence, given, 'given', '--user')
 
@@ -86,10 +90,12 @@ const isNonRootUid = (uid: number | undefined): boolean => Boolean(uid)
 
 const storeOf = (root: string): string => posix.join(root, 'version-2')
 
+/** Guesses the server's uid from the owner of a data directory, or of the version-2 in it. */
 function likelyOwner({ directories, inodeOf }: UserEvidence): { path: string; uid: number } | undefined {
   const owners = directories.flatMap((root) => {
     const rootInode = inodeOf(root)
-    // A server creates version-2. If its owner could not have done so, it is a copy from elsewhere.
+    // A server creates version-2, so its owner is the better evidence. But inside a directory that is private to a
+    // regular user, no other user could have created it: it is then a copy, and its owner is ignored.
     const isOpenToOthers = rootInode === undefined || rootInode.uid === 0 || (rootInode.mode & SHARED_WRITE) !== 0
     const path = isOpenToOthers && isNonRootUid(inodeOf(storeOf(root))?.uid) ? storeOf(root) : root
     const uid = inodeOf(path)?.uid
@@ -104,6 +110,7 @@ function withDoubt(assumedUser: ServerUser, services: readonly ServiceEvidence[]
   const rival = services.find(({ isOwn, user, account }) => {
     const hasAsMuchAccess = account?.uid === assumedUser.uid || account?.uid === 0
     if (isOwn === false || hasAsMuchAccess) return false
+    // A service whose user is unknown casts doubt only on root, for which every check would pass.
     return user !== undefined || assumedUser.uid === 0
   })
   if (rival === undefined) return assumedUser
