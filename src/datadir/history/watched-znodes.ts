@@ -76,6 +76,8 @@ export class WatchedZnodes {
     for (const op of ops) {
       const change = this.applyOperation(op, txn.header)
       if (change === undefined) continue
+      // The cause `multi` marks a delete inside a multi. `withParent` says that the same multi deletes the parent too,
+      // as a recursive delete does. The set is built only when such a delete is watched.
       if (change.cause === 'multi') pathsDeletedByMulti ??= deletedPaths(ops)
       const withParent = change.cause === 'multi' && pathsDeletedByMulti!.has(parentPath(change.path))
       const event = { ...head, type: op.type, inMulti, ...change }
@@ -98,7 +100,10 @@ export class WatchedZnodes {
     return this.states.ownedBy(session) !== undefined
   }
 
-  /** Whether any znode below the path may be an ephemeral that was created before these logs. */
+  /**
+   * Whether a watched znode may be an ephemeral that was created before these logs. For a single znode, its first
+   * create or delete settles that. A subtree may always contain znodes that the logs never mention.
+   */
   mayHoldUnknown(): boolean {
     return this.options.recursive || !this.hasSeenCreateOrDelete
   }
@@ -137,6 +142,7 @@ export class WatchedZnodes {
 
   private create(path: string, body: CreateBody, session: bigint): Change {
     this.hasSeenCreateOrDelete = true
+    // If the znode is still known, these logs lack the record that deleted it.
     const unrecordedEnd = this.states.has(path)
     const state = { ...this.dataFields(body.data), version: 0, acl: this.internAcl(body.acl), aversion: 0 }
     const traits = initialTraits(body, session)
@@ -157,6 +163,7 @@ export class WatchedZnodes {
     const storedNode = this.states.current(path)
     this.noteRegression(path, zxid, storedNode.version, changedFields.version)
 
+    // A skipped version means that changes are missing from the logs, so only what cannot change is still known.
     const isConsecutive =
       isNextVersion(storedNode.version, changedFields.version) &&
       isNextVersion(storedNode.aversion, changedFields.aversion)
