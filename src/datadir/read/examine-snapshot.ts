@@ -108,10 +108,11 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
   const { file, nameZxid } = snapshot
   const { trailer } = end
   const orphans = await trueOrphans(checks.strays, snapshot, options)
-  const block = trailer?.digest ?? null
+  const digestBlock = trailer?.digest ?? null
   const fuzzy = fuzzySpan(done, nameZxid)
   const isFuzzy = fuzzy !== null
-  const hasDigest = block !== null && block.zxid > 0n
+  // A server that has no digest yet writes a placeholder block with the zxid 0.
+  const hasDigest = digestBlock !== null && digestBlock.zxid > 0n
   const digest = hasDigest ? digestOf(done, nameZxid, { isFuzzy, isRequested: options.digest ?? false }) : null
 
   const server = serverVerdict({
@@ -182,6 +183,10 @@ export async function trueOrphans(
   return strays.filter(({ parent, offset }) => parentOffsets.get(parent)! >= offset)
 }
 
+/**
+ * A server keeps applying transactions while it writes a snapshot. Returns the zxids after the one in the name that the
+ * file may therefore contain in part, or null if it shows none.
+ */
 export function fuzzySpan(
   { end: { summary, trailer } }: SnapshotDone,
   nameZxid: bigint | null,
@@ -200,6 +205,7 @@ function digestOf(
   const { digest, asciiDigest } = end.summary
   if (!isRequested) return { stored, computed: null, version, zxid, match: null }
   const isKnownVersion = version === DIGEST_VERSION
+  // A JVM hashes paths in its default charset, so the digests for both UTF-8 and ASCII are accepted.
   const isEqual = stored === digest || stored === asciiDigest
   if (isKnownVersion && isEqual) return { stored, computed: stored, version, zxid, match: true }
 
@@ -208,7 +214,10 @@ function digestOf(
   return { stored, computed: digest, version, zxid, match: mustMatch ? false : null }
 }
 
-/** A pipe is not opened again, because that would block. */
+/**
+ * Whether the file is named like an uncompressed snapshot and passes a server's first check as one. A pipe is not
+ * opened again, because that would block.
+ */
 function passesAsPlain(snapshot: SnapshotFile): boolean {
   return snapshot.namedForm === 'none' && statSync(snapshot.file).isFile() && snapshotSkipReason(snapshot) === undefined
 }

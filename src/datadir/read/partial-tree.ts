@@ -36,10 +36,10 @@ export async function loadPartial(
 ): Promise<LoadedSnapshot | undefined> {
   const loader = new FocusLoader(tree, focus)
   for await (const part of readSnapshot(snapshot, { ...options, digest: true, progress: noProgress })) {
-    if (part.kind === 'acls' && !addAcls(tree, part.acls)) break
-    if (part.kind === 'nodes' && !loader.add(part)) break
+    if (part.kind === 'acls' && !addAcls(tree, part.acls)) return undefined
+    if (part.kind === 'nodes' && !loader.add(part)) return undefined
     if (part.kind !== 'end' || part.broken !== null || !isIntact(part.end)) continue
-    if (hasWrongDigest(part.end, snapshot.nameZxid)) break
+    if (hasWrongDigest(part.end, snapshot.nameZxid)) return undefined
     return loadedSnapshot(part.end, tree, loader)
   }
   return undefined
@@ -91,7 +91,7 @@ function addAcls({ kernel, limit }: Tree, acls: AclTable): boolean {
 class FocusLoader {
   readonly childCounts = new Map<number, number>()
   private readonly tree: Tree
-  /** The paths from the root down to the focus. The index is the depth. */
+  /** The paths from the root down to the focus, by depth: '', '/a' and '/a/b'. A snapshot stores the root as ''. */
   private readonly focusPaths: readonly Buffer[]
   /** The greatest depth at which znodes are loaded. */
   private readonly maxDepth: number
@@ -104,7 +104,8 @@ class FocusLoader {
     const names = path === '/' ? [''] : path.split('/')
     this.tree = tree
     this.focusPaths = names.map((_, depth) => Buffer.from(names.slice(0, depth + 1).join('/')))
-    this.maxDepth = names.length - (children ? 0 : 1)
+    const focusDepth = names.length - 1
+    this.maxDepth = children ? focusDepth + 1 : focusDepth
   }
 
   /** Returns false if the batch has a znode that is out of order, too large or a duplicate. */
@@ -115,6 +116,8 @@ class FocusLoader {
     const hasDuplicate = this.siblings.addRows(table, 0, count) < count
     if (hasDuplicate) return false
     for (let row = 0; row < count; row++) {
+      // Only a child of a loaded znode matters, so deeper rows are skipped. Below the greatest loaded depth, the
+      // children need only be counted, which skipRows does as well.
       const countsChildren = ancestors.length > maxDepth
       const skipped = skipRows(table, row, count, ancestors.length, countsChildren)
       row = skipped.next
@@ -143,6 +146,10 @@ class FocusLoader {
     if (children > 0) this.childCounts.set(row, children)
   }
 
+  /**
+   * Copies the znode's record to the kernel's scratch memory at FIRST_FREE and loads it from there. The kernel is also
+   * given the distance between that address and the file offset, because values stay in the file.
+   */
   private load(batch: NodeBatch, row: number): void {
     const { kernel, limit } = this.tree
     const from = batch.table[row * ROW_WORDS + ROW.at]!

@@ -96,6 +96,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const tree = createTree({ ...options.tree, limit: payloadLimit(juteMaxbuffer) })
   const logs = options.logs.length === 0 ? [] : (await findLogs(options.logs)).logs
   const rejected: Rejected[] = []
+  // All candidates are loaded into the same tree, so a rejection also empties it.
   const reject = (rejection: Rejected): void => {
     rejected.push(rejection)
     tree.kernel.reset()
@@ -121,13 +122,18 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   }
 
   const trustsEmptyTree = rejected.length === 0 && options.trustEmpty
-  if (logs.length > 0 && (trustsEmptyTree || isInitialZxid(logs[0]!.nameZxid ?? -1n))) {
+  if (logs.length > 0 && (trustsEmptyTree || beginsHistory(logs[0]!))) {
     return restoreFromLogs(tree, logs, rejected, options)
   }
   throw new ZkopsError('input.no-snapshots', noSnapshotMessage(eligibleSnapshots, rejected, until), {
     file: rejected.find(({ damaged }) => damaged)?.file,
     hint: 'Pass a later point in time, or a directory with older snapshots.',
   })
+}
+
+/** Whether a log is named after the very first transaction. A name without a zxid counts as -1, as in the server. */
+function beginsHistory({ nameZxid }: LogFile): boolean {
+  return isInitialZxid(nameZxid ?? -1n)
 }
 
 async function loadCandidate(
@@ -137,12 +143,15 @@ async function loadCandidate(
   options: RestoreOptions,
 ): Promise<(DatedSnapshot & LoadedSnapshot) | Rejected> {
   const { until = {} } = options
-  const notFileReason = options.snapshots.includes(candidate.file) ? undefined : whyNotAFile(candidate.file)
+  // Only the entries of a directory are checked here. A path that the user passed is always opened.
+  const isExplicit = options.snapshots.includes(candidate.file)
+  const notFileReason = isExplicit ? undefined : whyNotAFile(candidate.file)
   if (notFileReason !== undefined) return asDamaged(candidate.file, notFileReason)
 
-  const isFinal = async () => !(await hasLaterTxns(tree.kernel.log, candidate.zxid, logs, options))
+  // Loading only the focus is faster, but a replay needs the complete tree.
+  const needsNoReplay = async () => !(await hasLaterTxns(tree.kernel.log, candidate.zxid, logs, options))
   const loaded =
-    (await loadFocus(tree, candidate, options, isFinal)) ?? (await loadFile(tree, candidate.file, options.signal))
+    (await loadFocus(tree, candidate, options, needsNoReplay)) ?? (await loadFile(tree, candidate.file, options.signal))
   if (loaded instanceof ZkopsError) return asDamaged(candidate.file, loaded.message, loaded.offset)
   if (until.timeMs !== undefined && loaded.highestTimeMs > BigInt(until.timeMs)) {
     return asTooNew(candidate.file, 'the snapshot was written after the requested time')
