@@ -28,6 +28,7 @@ const CONFIG_DIRECTORIES: readonly string[] = [
   'opt/bitnami/zookeeper/conf',
   'opt/kafka/config',
 ]
+/** How far up from a directory the root of its volume is searched for. */
 const MAX_LEVELS = 5
 const MAX_LINKS = 8
 
@@ -97,7 +98,10 @@ export function configIn(directory: string): string | undefined {
   return CONFIG_NAMES.map((name) => join(directory, name)).find((file) => statOf(file)?.isFile())
 }
 
-/** Returns the configuration in a directory that has no data, if it applies to that directory. */
+/**
+ * Returns the configuration in a directory such as /etc/zookeeper, which only points to data elsewhere. Undefined if
+ * the directory has no configuration, or is itself a data directory or a volume.
+ */
 export function configDirectory(directory: string): ConfiguredPaths | undefined {
   const file = configIn(directory)
   const isUsed = (store: Store): boolean => hasData(store) || store.isVersioned
@@ -118,7 +122,10 @@ function myidText(dataDir: string): string | null | undefined {
   return stats.isFile() ? readBounded(file, LIMITS.myid).toString().trim() : null
 }
 
-/** Finds the configured dataDir inside the volume that contains the configuration. */
+/**
+ * Finds the configured dataDir inside the volume that contains the configuration. For /mnt/conf/zoo.cfg with
+ * dataDir=/var/lib/zk, the candidates include /mnt/var/lib/zk, /mnt/lib/zk and /mnt/zk.
+ */
 export function dataDirNear({ file, dataDir }: ConfiguredPaths): string | undefined {
   const parts = dataDir.split('/')
   const roots = rootsOf(file).filter((root) => root !== '/')
@@ -128,7 +135,7 @@ export function dataDirNear({ file, dataDir }: ConfiguredPaths): string | undefi
   return candidates.find((path) => storeAt(path).isVersioned)
 }
 
-/** Translates `path` by applying the same relocation that moved the directory `from` to `to`. */
+/** Moves `path` as `from` was moved to `to`: if /zk/data is now /mnt/data, then /zk/log becomes /mnt/log. */
 export function relocate(path: string, from: string, to: string): string {
   return join(to, relative(from, path))
 }

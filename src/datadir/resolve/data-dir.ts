@@ -18,7 +18,11 @@ const ARGUMENT = 'the argument'
 /** Files that the dataDir of a server may contain before its first start. */
 const SETUP_FILE = /^(\..*|lost\+found|zkops-undo|conf|java\.env|zoo\.cfg.*)$/
 
-/** Throws `input.foreign` if the directory contains only another product's data, and `input.unreadable`. */
+/**
+ * Tries three readings of `directory` in order: a flag or configuration confirms it as the dataDir; it is a volume that
+ * contains the dataDir; it is a dataLogDir. If none applies, it is taken as the dataDir. Throws `input.foreign` if it
+ * contains only another product's data, and `input.unreadable`.
+ */
 export function locateDataDir(
   directory: string,
   config: ConfiguredPaths | undefined,
@@ -31,15 +35,18 @@ export function locateDataDir(
   const effectiveConfig = config ?? configIfInDoubt(store)
   if (effectiveConfig !== undefined && isSamePath(effectiveConfig.dataDir, store.root)) {
     const pair = pairOf(store)
+    // The configuration outranks a pairing that takes this directory for the dataLogDir.
     return pair.data === store ? { ...asGiven, ...pair } : asGiven
   }
 
   const serverInVolume = isDataDirectory(store) ? undefined : searchVolume(store, logDir)
   if (serverInVolume !== undefined) return serverInVolume
+  // With --log-dir naming another directory, this one cannot be the dataLogDir.
   if (logDir !== undefined) return asGiven
 
   const pair = configuredPair(store, config) ?? pairOf(store)
-  if (pair.data !== store) {
+  const isLogDirOfPair = pair.data !== store
+  if (isLogDirOfPair) {
     return {
       ...pair,
       isFromLog: true,
@@ -133,14 +140,15 @@ function rejectForeignData(stores: readonly Store[]): void {
   }
 }
 
-/** Directories that a server can use take precedence over loose copies of their files. */
+/** Prefers servers' directories with data, then their empty directories, and last loose copies of their files. */
 function findServerPairs(stores: readonly Store[]): readonly Pair[] {
-  const usableStores = stores.filter((store) => store.isVersioned || store.hasMyid || !hasData(store))
+  const isLooseCopy = (store: Store): boolean => hasData(store) && !store.isVersioned && !store.hasMyid
+  const usableStores = stores.filter((store) => !isLooseCopy(store))
   const pairs = pairStores(usableStores)
   if (pairs.length > 0) return pairs
   // A myid next to a zoo.cfg is part of a configuration directory.
   const emptyStores = usableStores.filter((store) => isDataDirectory(store) && !store.names.some(isConfigName))
-  return emptyStores.length > 0
-    ? emptyStores.map((data) => ({ data, log: undefined, candidates: [] }))
-    : pairStores(stores)
+  if (emptyStores.length > 0) return emptyStores.map((data) => ({ data, log: undefined, candidates: [] }))
+
+  return pairStores(stores)
 }

@@ -103,6 +103,7 @@ function layoutOf(located: Located, explicitConfig: ConfiguredPaths | undefined,
   }
 }
 
+/** At least one of the two is set. */
 interface ClassifiedArguments {
   readonly directory: string | undefined
   readonly explicitConfig: ConfiguredPaths | undefined
@@ -117,12 +118,18 @@ function classifyArguments({ directory, config }: LayoutOptions): ClassifiedArgu
       { missing: 'files' },
     )
   }
-  const isDirectory = statOrThrow(directory).isDirectory()
-  if (isDirectory || isMemberFile(directory) || isServerFileName(basename(directory))) {
-    const explicitConfig = config === undefined ? undefined : namedConfig(config)
-    const containedConfig = isDirectory && explicitConfig === undefined ? configDirectory(directory) : undefined
+
+  if (statOrThrow(directory).isDirectory()) {
+    if (config !== undefined) return { directory, explicitConfig: namedConfig(config) }
+    // A directory such as /etc/zookeeper stands for the configuration in it.
+    const containedConfig = configDirectory(directory)
     if (containedConfig !== undefined) return { directory: undefined, explicitConfig: containedConfig }
-    return { directory: isDirectory ? directory : dirname(directory), explicitConfig }
+    return { directory, explicitConfig: undefined }
+  }
+
+  // A file such as myid or a snapshot stands for its directory.
+  if (isMemberFile(directory) || isServerFileName(basename(directory))) {
+    return { directory: dirname(directory), explicitConfig: config === undefined ? undefined : namedConfig(config) }
   }
   return { directory: undefined, explicitConfig: configArgument(directory) }
 }
@@ -146,6 +153,10 @@ export function namedConfig(path: string): ConfiguredPaths {
   return configuredPaths(statOrThrow(path).isDirectory() ? (configIn(path) ?? join(path, 'zoo.cfg')) : path)
 }
 
+/**
+ * Uses the configured dataDir if it has a version-2 or cannot be read. Otherwise the volume may be mounted elsewhere,
+ * so the directory is searched for near the configuration.
+ */
 function locateConfigured(config: ConfiguredPaths): Located {
   const { isVersioned, error } = storeAt(config.dataDir)
   const relocatedDataDir = isVersioned || error !== undefined ? undefined : dataDirNear(config)
@@ -156,6 +167,7 @@ function locateConfigured(config: ConfiguredPaths): Located {
   return { ...locateDataDir(dataDir.value, { ...config, dataDir: dataDir.value }, undefined), dataDir }
 }
 
+/** The directory to read: version-2, even if it is missing, unless the store is a loose copy of its files. */
 function versionDirectory(store: Store, isServerDirectory: boolean): string {
   const isCopy = !isServerDirectory && store.snapshots.length + store.logs.length > 0
   return store.isVersioned || isCopy ? store.path : join(store.root, VERSION_DIR)
@@ -178,11 +190,13 @@ function unknownsOf(
   const quotedRoot = quoted(data.root)
   const candidateList =
     candidates.length === 0 ? '' : ` (found: ${candidates.slice(0, MAX_LISTED_CANDIDATES).map(quoted).join(', ')})`
+  if (dataDir.status === 'unknown' && isSeparateLogDir(data)) {
+    const hint = `Pass the server's dataDir as the argument${candidateList}, with --log-dir ${quotedRoot}. If this directory is also the dataDir, add only that flag.`
+    return [{ fact: 'dataDir', why: dataDir.source, flag: '--log-dir', hint }]
+  }
   if (dataDir.status === 'unknown') {
-    const hint = isSeparateLogDir(data)
-      ? `Pass the server's dataDir as the argument${candidateList}, with --log-dir ${quotedRoot}. If this directory is also the dataDir, add only that flag.`
-      : `Pass the dataDir of one server as the argument${candidateList}, or its zoo.cfg with --config.`
-    return [{ fact: 'dataDir', why: dataDir.source, flag: isSeparateLogDir(data) ? '--log-dir' : '--config', hint }]
+    const hint = `Pass the dataDir of one server as the argument${candidateList}, or its zoo.cfg with --config.`
+    return [{ fact: 'dataDir', why: dataDir.source, flag: '--config', hint }]
   }
   if (dataLogDir.status !== 'unknown') return []
   const hint = `Pass the server's dataLogDir with --log-dir${candidateList}. If the server has no separate dataLogDir, pass --log-dir ${quotedRoot}.`

@@ -44,6 +44,7 @@ export function pairStores(stores: readonly Store[]): readonly Pair[] {
   const byContent = pairsByName.length === 0 ? pairByContent(unpairedStores) : undefined
   if (byContent !== undefined) return [byContent]
   const singles = unpairedStores.map((store) => unpairedResult(store, unpairedStores))
+  // A directory that is already a candidate for another's dataLogDir does not count as a server of its own.
   const otherLogCandidates = unpairedStores.flatMap((store) => likelierLogDirs(store, unpairedStores))
   return [...pairsByName, ...singles.filter(({ data }) => !otherLogCandidates.includes(data))]
 }
@@ -54,6 +55,7 @@ export function pairOf(origin: Store): Pair {
   const parent = resolve(origin.root, '..')
   const nearbyStores = stores.filter(({ root }) => `${resolve(root)}/`.startsWith(join(parent, '/')))
   const pairsByName = pairByName(stores)
+  // A pair within the parent directory is preferred, because more distant namesakes can make the match ambiguous.
   const matchingPair = [...pairByName(nearbyStores), ...pairsByName].find(
     ({ data, log }) => data === origin || log === origin,
   )
@@ -61,9 +63,9 @@ export function pairOf(origin: Store): Pair {
   const unpairedStores = unpaired(stores, pairsByName).filter(isInUse)
   const pairableStores = unpairedStores.filter((store) => isSeparateDataDir(store) || isSeparateLogDir(store))
   const pair = pairableStores.includes(origin) ? pairByContent(pairableStores) : undefined
-  // The user passed only one of the two directories, so their names must also match.
-  const isSupported = pair !== undefined && (hasDataName(pair.data) || hasLogName(pair.log!))
-  return isSupported && !looksRestored(pair.data) ? pair : unpairedResult(origin, unpairedStores)
+  // The user passed only one of the two directories, so at least one must also have a conventional name.
+  const hasConventionalName = pair !== undefined && (hasDataName(pair.data) || hasLogName(pair.log!))
+  return hasConventionalName && !looksRestored(pair.data) ? pair : unpairedResult(origin, unpairedStores)
 }
 
 /** Whether a directory contains logs but no snapshots, epoch files or myid. */
@@ -107,12 +109,16 @@ function isRelevant(store: Store): boolean {
   return isEmpty && hasDataName(store)
 }
 
+/**
+ * Within the directories of one stem, the dataDir is the one without logs that has the fewest log words in its path.
+ * The dataLogDir must have more: /zk1/data has none, and /zk1/txlog has two. An ambiguous group yields no pair.
+ */
 function pairByName(stores: readonly Store[]): readonly Pair[] {
   return [...groupBy(stores, stemOf).values()].flatMap((group): Pair[] => {
     const withoutLogs = group.filter(({ logs }) => logs.length === 0)
     const lowestRank = Math.min(...withoutLogs.map(logRank))
-    const data = onlyOne(withoutLogs.filter((store) => logRank(store) === lowestRank))
-    const log = onlyOne(group.filter((store) => logRank(store) > lowestRank && !hasDataDirFiles(store)))
+    const data = soleCandidate(withoutLogs.filter((store) => logRank(store) === lowestRank))
+    const log = soleCandidate(group.filter((store) => logRank(store) > lowestRank && !hasDataDirFiles(store)))
     return data === undefined || log === undefined || isUnusedRestore(data, log) ? [] : [{ data, log, candidates: [] }]
   })
 }
@@ -127,8 +133,8 @@ function likelierLogDirs(origin: Store, others: readonly Store[]): readonly Stor
     .filter((other) => stemOf(other) === stemOf(origin) && logRank(other) > logRank(origin))
 }
 
-/** Directories with data take precedence over empty ones. */
-function onlyOne(stores: readonly Store[]): Store | undefined {
+/** Undefined if the choice is ambiguous. Directories with data take precedence over empty ones. */
+function soleCandidate(stores: readonly Store[]): Store | undefined {
   const preferredStores = stores.some(hasData) ? stores.filter(hasData) : stores
   return preferredStores.length === 1 ? preferredStores[0] : undefined
 }
@@ -143,6 +149,7 @@ function pairByContent(stores: readonly Store[]): Pair | undefined {
   return digitsOf(data) === digitsOf(log) ? { data, log, candidates: [] } : undefined
 }
 
+/** Treats `origin` as a dataDir on its own, and lists the directories that might be its other half. */
 function unpairedResult(origin: Store, others: readonly Store[]): Pair {
   const candidates = others.filter((other) => {
     if (isSeparateDataDir(origin)) return isSeparateLogDir(other) && !isUnusedRestore(origin, other)
@@ -172,6 +179,7 @@ function neighbours(origin: Store): readonly Store[] {
   const children = directoriesIn(origin.root, (path) => hasSameStem(path) || mayBeCounterpart(path))
   const parents = mayBeSibling(parent) ? [parent] : []
   const siblings = directoriesIn(parent, mayBeSibling)
+  // Cousins have the same name under another parent, such as /data/zookeeper and /log/zookeeper.
   const cousins = directoriesIn(join(parent, '..'), (path) => hasSameStem(namesakeIn(path))).map(namesakeIn)
   const paths = [...children, ...parents, ...siblings, ...cousins].filter((path) => statOf(path)?.isDirectory())
 

@@ -26,6 +26,7 @@ import type { Layout } from './layout.ts'
 
 type ReleaseLines = readonly ReleaseLine[]
 
+/** Newest first, as are the lists that are cut from it. */
 const ALL_LINES: ReleaseLines = RELEASE_LINES.toReversed()
 const since = (line: ReleaseLine): ReleaseLines => ALL_LINES.slice(0, ALL_LINES.indexOf(line) + 1)
 const WITH_DIGESTS: ReleaseLines = since('3.6')
@@ -45,31 +46,34 @@ export async function inferReleases(
   properties: ReadonlyMap<string, string>,
   signal?: AbortSignal,
 ): Promise<Fact<ReleaseLines>> {
-  const isDisabled = (name: string): boolean => !isTrue(properties.get(`zookeeper.${name}.enabled`) ?? 'true')
   // Misplaced files are evidence too.
   const listings = [...new Set([layout.snapshots, layout.logs])].map(listDirectory)
   const snapshotEvidence = await firstEvidence(listings.flatMap(snapshotFilesIn), releasesFromSnapshot, signal)
-  const logEvidence = await firstEvidence(
-    listings.flatMap((listing) => logsIn(listing, true)).reverse(),
-    releasesFromLog,
-    signal,
-  )
+  const acceptsLongNames = true
+  const newestLogsFirst = listings.flatMap((listing) => logsIn(listing, acceptsLongNames)).reverse()
+  const logEvidence = await firstEvidence(newestLogsFirst, releasesFromLog, signal)
   // After an upgrade, the newest log can be in a newer format than the newest snapshot.
   const isUpgraded =
     logEvidence?.value === WITH_DIGESTS && !snapshotEvidence?.value.some((line) => WITH_DIGESTS.includes(line))
   const evidence = isUpgraded ? logEvidence : (snapshotEvidence ?? logEvidence)
   if (evidence === undefined) return unknown(ALL_LINES, 'no readable snapshot or transaction')
 
-  // A newer release writes the older format if its own is disabled.
-  const hasDigests = WITH_DIGESTS.includes(evidence.value[0]!)
-  const withFormatsDisabled: ReleaseLine[] = []
-  if (!hasDigests && isDisabled('digest')) withFormatsDisabled.push(...DIGESTS_ONLY)
-  const maySupportDigests = hasDigests || isDisabled('digest')
-  if (maySupportDigests && isDisabled('serializeLastProcessedZxid')) withFormatsDisabled.push(...WITH_LAST_ZXID)
+  const withFormatsDisabled = linesWritingOlderFormat(evidence.value[0]!, properties)
   return {
     ...evidence,
     value: ALL_LINES.filter((line) => evidence.value.includes(line) || withFormatsDisabled.includes(line)),
   }
+}
+
+/** The release lines that write the format of `observedLine` because the properties disable their own. */
+function linesWritingOlderFormat(observedLine: ReleaseLine, properties: ReadonlyMap<string, string>): ReleaseLines {
+  const isDisabled = (name: string): boolean => !isTrue(properties.get(`zookeeper.${name}.enabled`) ?? 'true')
+  const hasDigests = WITH_DIGESTS.includes(observedLine)
+  const lines: ReleaseLine[] = []
+  if (!hasDigests && isDisabled('digest')) lines.push(...DIGESTS_ONLY)
+  const maySupportDigests = hasDigests || isDisabled('digest')
+  if (maySupportDigests && isDisabled('serializeLastProcessedZxid')) lines.push(...WITH_LAST_ZXID)
+  return lines
 }
 
 /** Selects the default release line if it is possible, or else the newest possible one. */
@@ -148,6 +152,7 @@ async function releasesFromLog(source: ByteSource): Promise<ReleaseLines | undef
     const from = at + RECORD_HEAD_BYTES
     const payloadBytes = bytes.readUInt32BE(at + FIELD.length)
     const to = from + payloadBytes
+    // A record begins with the Adler-32 of its payload. Reading stops at the first that is incomplete or damaged.
     if (to > bytes.length || Number(bytes.readBigInt64BE(at)) !== adler32(bytes, 1, from, to)) break
     if (decodeTxn(bytes, from, to).digest !== null) return WITH_DIGESTS
     lines = ['3.5', '3.4']

@@ -44,14 +44,14 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
     server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--zookeeper')
   // 3.9 writes the same files as 3.10, but rejects a TLS address in a server entry.
   const hasTlsEntry = [...(config?.member.ensemble.servers.values() ?? [])].some((line) => line.secureClient)
-  const is310 = server === undefined && hasTlsEntry && possibleReleases.value.includes('3.10')
+  const requiresTlsEntrySupport = server === undefined && hasTlsEntry && possibleReleases.value.includes('3.10')
   return {
     dataDir: layout.dataDir,
     dataLogDir: layout.dataLogDir,
     config: layout.config,
     myid: resolveMyid(layout),
     role: resolveRole(layout, config, options.role),
-    releases: is310 ? inferred(['3.10'], 'the TLS address in a server entry') : possibleReleases,
+    releases: requiresTlsEntrySupport ? inferred(['3.10'], 'the TLS address in a server entry') : possibleReleases,
     jvmFlags: resolveJvmFlags(config?.member.jvm ?? layout.jvm ?? null, jvmFlags),
   }
 }
@@ -60,12 +60,15 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
 export function loadConfig({ config, dataDir, relocatedFrom, root, jvm }: Layout): LoadedMember | null {
   if (config.value === null) return null
   const { settings } = loadMember(config.value).member
+  // Maps each path as the configuration names it to the place where that file is now.
   const relocatedFiles = new Map([[`${settings.get('dataDir')?.value}/myid`, myidFile(dataDir.value)]])
   const dynamicFile = settings.get('dynamicConfigFile')?.value
   if (relocatedFrom !== undefined && dynamicFile !== undefined && isAbsolute(dynamicFile)) {
     relocatedFiles.set(dynamicFile, relocate(dynamicFile, relocatedFrom, dataDir.value))
   }
-  if (root !== undefined) return onOtherHost(loadMember(config.value, undefined, relocatedFiles, jvm))
+
+  const isImageOfOtherHost = root !== undefined
+  if (isImageOfOtherHost) return onOtherHost(loadMember(config.value, undefined, relocatedFiles, jvm))
   const existingFiles = new Map([...relocatedFiles].filter(([, file]) => existsSync(file)))
   const loaded = loadMember(config.value, undefined, existingFiles)
   return config.status === 'given' ? requireReadable(loaded) : loaded
@@ -81,7 +84,9 @@ export function resolveRole(layout: Layout, config: LoadedMember | null, flag: R
   const fromData = roleFromData(layout)
   if (config === null) return fromData
   const { member } = config
-  if (member.dynamic !== null && member.ensemble.servers.size === 0) return fromData
+  const lacksDynamicEntries = member.dynamic !== null && member.ensemble.servers.size === 0
+  if (lacksDynamicEntries) return fromData
+
   const allowsStandalone = settingOf(member, 'standaloneEnabled')?.value.toLowerCase() !== 'false'
   const maxStandaloneEntries = allowsStandalone ? 1 : 0
   const role = member.ensemble.servers.size > maxStandaloneEntries ? 'quorum' : 'standalone'
@@ -103,12 +108,15 @@ function roleFromData(layout: Layout): Fact<Role> {
     : unknown('standalone', 'zxids from an elected leader, but no myid and no epoch files')
 }
 
+/** Up to 15 digits always fit a JavaScript number exactly. */
+const SERVER_ID = /^[+-]?\d{1,15}$/
+
 export function resolveMyid({ dataDir }: Layout): Fact<number | null> {
   const file = myidFile(dataDir.value)
   if (!statOf(file)?.isFile()) return unknown(null, 'no myid file')
   try {
     const text = readBounded(file, LIMITS.myid).toString().split('\n', 1)[0]!.trim()
-    return /^[+-]?\d{1,15}$/.test(text) ? inferred(Number(text), file) : unknown(null, `${file} contains no server id`)
+    return SERVER_ID.test(text) ? inferred(Number(text), file) : unknown(null, `${file} contains no server id`)
   } catch (error) {
     if (isKind(error, 'input')) return unknown(null, error.message)
     throw error
