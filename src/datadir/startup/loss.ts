@@ -40,6 +40,7 @@ export interface Loss {
 export async function lossesOf(start: Start, options: JudgeOptions): Promise<readonly Loss[]> {
   const { refusal, listings } = start
   if (refusal !== null || start.lastZxid === null) return []
+  // A server without a database reports the zxid -1, which counts as having reached nothing.
   const reachedZxid = BigInt.asIntN(64, start.lastZxid) < 0n ? 0n : start.lastZxid
   const reachedIn = start.replayed?.reachedIn ?? (() => reachedZxid)
   const isMissing = missingRangeCheck(start, reachedIn)
@@ -74,15 +75,18 @@ function skippedRecordLosses({ log, end, tail, lastZxid }: ReadLog, isMissing: I
   if (intactRecords === null) return []
   const { first, last, records } = intactRecords
   const { offset, bytes } = end
-  const next = lastZxid === null ? log.nameZxid : lastZxid + 1n
+  const firstUnread = lastZxid === null ? log.nameZxid : lastZxid + 1n
   const losses: Loss[] = []
-  const hasDestroyedRecords = intactRecords.offset > offset && next < first && epochOf(next) === epochOf(first)
-  if (hasDestroyedRecords && isMissing(next, first - 1n)) {
+  // The log consists of the records that were read, damaged bytes, and the intact records `first` to `last`. Zxids are
+  // consecutive only within an epoch, so only there does a jump show what the damaged bytes held.
+  const hasDestroyedRecords =
+    intactRecords.offset > offset && firstUnread < first && epochOf(firstUnread) === epochOf(first)
+  if (hasDestroyedRecords && isMissing(firstUnread, first - 1n)) {
     losses.push({
       file: log.file,
       offset,
       bytes: intactRecords.offset - offset,
-      ...span(next, first - 1n),
+      ...span(firstUnread, first - 1n),
       silent: true,
       why: DESTROYED,
     })
@@ -133,6 +137,7 @@ interface Range {
   readonly last: bigint
 }
 
+/** All ranges are inclusive: 1 to 9 without 4 to 6 leaves 1 to 3 and 7 to 9. Each of `covered` must have both zxids. */
 function subtractRanges(range: Range, covered: readonly Loss[]): readonly Range[] {
   let remaining: readonly Range[] = [range]
   for (const { firstZxid, lastZxid } of covered) {
@@ -158,7 +163,11 @@ function misnamedSnapshotLosses({ picked }: Start): readonly Loss[] {
   if (!snapshot) return []
   const { file, nameZxid, digest, lastZxid } = snapshot
   const trailerZxid = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  if (trailerZxid === null || trailerZxid >= nameZxid || counterOf(nameZxid) === 0n) return []
+  if (trailerZxid === null || trailerZxid >= nameZxid) return []
+  // A zxid such as 0x500000000 only marks a new epoch. No transaction has it, so an older trailer implies no loss.
+  const isEpochStart = counterOf(nameZxid) === 0n
+  if (isEpochStart) return []
+
   const why = `the snapshot was taken at ${hex64(trailerZxid)}, but servers trust the zxid in its name and skip the transactions in between`
   return [{ file, ...NO_LOCATION, ...span(trailerZxid + 1n, nameZxid), silent: true, why }]
 }

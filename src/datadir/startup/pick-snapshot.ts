@@ -108,6 +108,7 @@ async function loadCandidate(
 
   const verdict = await judgeSnapshot(snapshot, options)
   if (!verdict.accepts) return { verdict }
+  // The server tolerates the flaws, so the file is loaded again leniently, with the server's digest setting.
   const judged = { digest: options.settings.digests }
   const reloaded = await tryLoad(tree, snapshot, leak, options, judged)
   return reloaded === undefined ? { verdict } : { loaded: reloaded }
@@ -119,6 +120,7 @@ function failedSnapshot({ file, nameZxid }: NamedSnapshot, verdict: JudgedSnapsh
   return { file, nameZxid, how: how ?? 'fails', why: why ?? 'unreadable', nodes, message, requiredLength }
 }
 
+/** Adds the sessions and ephemeral paths that a failed load leaves in the server's memory. */
 function addLeak(leak: Leak, added: Leak): void {
   for (const [session, timeoutMs] of added.sessions) leak.sessions.set(session, timeoutMs)
   for (const [session, paths] of added.paths) {
@@ -157,7 +159,10 @@ async function tryLoad(
 /** Whether an intact snapshot loads in the same way with every release and setting. */
 function isOrdinary(tree: Tree, { digest, lastZxid }: LoadedSnapshot, settings: LoaderSettings): boolean {
   // Long file names and the blocks after the znodes both came with 3.6.
-  if (settings.longNames) {
+  const knowsTrailerBlocks = settings.longNames
+  if (knowsTrailerBlocks) {
+    // The digest and last-zxid blocks have no labels. A server reads those that its settings enable, in that order, so
+    // it takes one for the other if the writer had different settings.
     const hasOnlyLastZxid = digest === null && lastZxid !== null
     const readsLastZxidAsDigest = settings.digests && hasOnlyLastZxid
     const readsDigestAsLastZxid = !settings.digests && settings.lastZxidBlock && digest !== null

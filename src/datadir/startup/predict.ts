@@ -101,12 +101,13 @@ async function load(
   const { snapshot, leak } = picked
   if (snapshot === null) {
     loadFresh(tree)
-    if (!settings.trustEmpty || logs.length === 0) return withoutSnapshot(serverPaths, state, settings)
+    const replaysOntoEmptyTree = settings.trustEmpty && logs.length > 0
+    if (!replaysOntoEmptyTree) return withoutSnapshot(serverPaths, state, settings)
   }
   const from = { zxid: snapshot?.nameZxid ?? 0n, digest: snapshot?.digest ?? null, leak }
   const replayed = await replayLogs(tree, logs, from, options)
   if (replayed.refusal !== null) return { ...state, replayed, ...REFUSED, refusal: replayed.refusal }
-  return finish({ ...state, replayed }, replayed.lastZxid, serverPaths, settings, leak)
+  return completeStart({ ...state, replayed }, replayed.lastZxid, serverPaths, settings, leak)
 }
 
 /** A server with a negative length limit fails at the first snapshot or log that it reads. */
@@ -124,6 +125,7 @@ function overflowRefusal(
   return { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
 }
 
+/** Lists a directory as the server would see it: without the `absent` files, and not at all if it is `denied`. */
 function listingOf(directory: string, { absent, denied }: JudgeOptions): DirectoryListing {
   const listing = listDirectory(directory)
   if (denied?.has(directory)) return { ...listing, names: null }
@@ -147,7 +149,7 @@ async function withoutSnapshot(
     settings.createsDatabase ||
     (isSince(settings.release, '3.6.0') && existsSync(join(dirname(serverPaths.logs), 'initialize')))
   // A server that may not create a database reports the zxid -1.
-  const start = await finish(state, mayCreateDatabase ? 0n : -1n, serverPaths, settings, state.picked!.leak)
+  const start = await completeStart(state, mayCreateDatabase ? 0n : -1n, serverPaths, settings, state.picked!.leak)
   return { ...start, empty: true }
 }
 
@@ -158,7 +160,8 @@ const EPOCH_CODES: Readonly<Record<RefusedEpoch, string>> = {
   'accepted-behind': 'data.epoch-accepted',
 }
 
-async function finish(
+/** The steps after the data is loaded: a member checks its epochs, and a standalone server writes a snapshot. */
+async function completeStart(
   state: PartialStart,
   lastZxid: bigint,
   serverPaths: ServerPaths,
@@ -208,6 +211,7 @@ async function checkEpochs(
   return { ...checkedState, refusal, lastZxid: null, digest: null }
 }
 
+/** The digest is unknown once the remains of a snapshot that failed to load have affected the tree. */
 function digestOf(tree: Tree, leak: Leak, settings: LoaderSettings): bigint | null {
   return settings.digests && !leak.touched ? tree.digest() : null
 }
@@ -223,16 +227,16 @@ function snapshotRefusal(
     return { code: 'data.no-valid-snapshot', message, file: snapshots }
   }
   const { file, why, message } = unloaded.at(-1)!
-  const hasNoMessage = message?.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')
-  // "Incorrent" is ZooKeeper's own misspelling, which later releases correct.
-  const releaseMessage = hasBehavior(release, 'missingAclsSpelling')
-    ? message?.replace('Incorrent', 'Incorrect')
-    : message
-  return {
-    code: 'data.snapshot-refused',
-    message: hasNoMessage ? 'java.lang.NullPointerException' : (releaseMessage ?? why),
-    file,
+  return { code: 'data.snapshot-refused', message: snapshotMessage(message, release) ?? why, file }
+}
+
+/** Early releases have no message for missing ACLs. Later ones misspell it as "Incorrent", and the latest correct that. */
+function snapshotMessage(message: string | null, release: LoaderSettings['release']): string | null {
+  if (message === null) return null
+  if (message.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')) {
+    return 'java.lang.NullPointerException'
   }
+  return hasBehavior(release, 'missingAclsSpelling') ? message.replace('Incorrent', 'Incorrect') : message
 }
 
 /** Early releases swap the two epochs in this message. */

@@ -83,9 +83,9 @@ export async function replayLogs(
 ): Promise<Replayed> {
   const { settings, signal, progress } = options
   // The increment overflows like a Java long.
-  const first = maxOf(0n, BigInt.asIntN(64, from.zxid + 1n))
-  const logs = logsFrom(allLogs, first) as readonly NamedLog[]
-  const replay = new ServerReplay(tree, from, first, options)
+  const resumeZxid = maxOf(0n, BigInt.asIntN(64, from.zxid + 1n))
+  const logs = logsFrom(allLogs, resumeZxid) as readonly NamedLog[]
+  const replay = new ServerReplay(tree, from, resumeZxid, options)
   const readLogs: ReadLog[] = []
   for (const [i, log] of logs.entries()) {
     // The snapshot is source 0.
@@ -112,7 +112,7 @@ class ServerReplay {
   private readonly tree: Tree
   private readonly snapshotZxid: bigint
   /** Records are skipped until one reaches this zxid. */
-  private readonly first: bigint
+  private readonly resumeZxid: bigint
   private readonly options: JudgeOptions
   private readonly apply: ApplyRows
   private readonly order: ZxidCheck
@@ -123,18 +123,18 @@ class ServerReplay {
   private firstMismatch: Replayed['digests']['firstMismatch'] = null
   private hasStarted = false
 
-  constructor(tree: Tree, { zxid, digest, leak }: ReplayFrom, first: bigint, options: JudgeOptions) {
+  constructor(tree: Tree, { zxid, digest, leak }: ReplayFrom, resumeZxid: bigint, options: JudgeOptions) {
     this.tree = tree
     this.snapshotZxid = zxid
-    this.first = first
+    this.resumeZxid = resumeZxid
     this.options = options
 
     const hasDigest = digest !== null && digest.zxid > 0n && digest.version === DIGEST_VERSION
     const isCompared = options.settings.digests && hasDigest
     this.awaitedDigest = isCompared && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
-    this.snapshotMatches = isCompared && digest.zxid === zxid ? this.matchesTree(digest.value) : null
+    this.snapshotMatches = isCompared && digest.zxid === zxid ? this.adoptMatchingCharset(digest.value) : null
 
-    tree.kernel.openReplay({ from: first, awaited: this.awaitedDigest })
+    tree.kernel.openReplay({ from: resumeZxid, awaited: this.awaitedDigest })
     this.apply = leakedReplay(tree, leak)
     this.order = new ZxidCheck(zxid, options.settings)
   }
@@ -202,7 +202,8 @@ class ServerReplay {
 
     const end = next.value
     const { undigested, compared } = kernel.state()
-    const dropsDigests = undigested > initialState.undigested && compared === initialState.compared && compared > 0
+    const hasOnlyUndigested = undigested > initialState.undigested && compared === initialState.compared
+    const dropsDigests = hasOnlyUndigested && initialState.compared > 0
     const context = { file: log.file, isLast, lastZxid, juteMaxbuffer: settings.juteMaxbuffer }
     this.refusal ??= endRefusal(end, log, isLast, lastZxid, settings)
     return {
@@ -218,12 +219,14 @@ class ServerReplay {
   }
 
   private replayBatch(batch: RecordBatch, log: NamedLog, sourceNumber: number): Refusal | null {
-    const { tree, first } = this
+    const { tree, resumeZxid } = this
     const { kernel } = tree
     const { settings } = this.options
     const row = this.firstRowToApply(batch)
     const checked = this.order.batch(batch, row, log)
     const unreadableBefore = kernel.state().ignored.unreadable
+    // `checked.end` is the row that the zxid check refuses, or the end of the batch. `apply` returns early, just after
+    // a record whose digest differs, so that record is the row before `at`.
     for (let at = row; at < checked.end; ) {
       at = this.apply(batch, at, checked.end, sourceNumber)
       this.checkDigest(batch, at - 1)
@@ -233,7 +236,7 @@ class ServerReplay {
     let { refusal } = checked
     const { listMissingAt, ignored } = kernel.state()
     if (ignored.unreadable > unreadableBefore) refusal = pathRefusal(batch, row, checked.end, log) ?? refusal
-    if (!settings.ignoresRootQuota) refusal = rootQuotaRefusal(tree, batch, first, log) ?? refusal
+    if (!settings.ignoresRootQuota) refusal = rootQuotaRefusal(tree, batch, resumeZxid, log) ?? refusal
     if (settings.looksUpAcls && listMissingAt !== null) refusal ??= aclRefusal(listMissingAt, log)
     return refusal
   }
@@ -241,7 +244,7 @@ class ServerReplay {
   private firstRowToApply(batch: RecordBatch): number {
     if (this.hasStarted) return 0
     let row = 0
-    while (row < batch.count && zxidAt(batch, row) < this.first) row++
+    while (row < batch.count && zxidAt(batch, row) < this.resumeZxid) row++
     this.hasStarted = row < batch.count
     return row
   }
@@ -251,7 +254,7 @@ class ServerReplay {
     const { kernel } = this.tree
     const { stop, expected } = kernel.state()
     if (!this.options.settings.digests || stop !== REPLAY.mismatch || this.firstMismatch !== null) return
-    if (!this.matchesTree(expected)) {
+    if (!this.adoptMatchingCharset(expected)) {
       this.firstMismatch = mismatchAt(batch, row)
       return
     }
@@ -259,8 +262,8 @@ class ServerReplay {
     if (expected === this.awaitedDigest?.value) this.snapshotMatches = true
   }
 
-  /** Switches the tree to another charset if that makes the digest match. */
-  private matchesTree(digest: bigint): boolean {
+  /** Returns whether the tree has this digest in some charset, and switches the tree to that charset. */
+  private adoptMatchingCharset(digest: bigint): boolean {
     const { kernel } = this.tree
     return digest === kernel.digest() || adoptCharset(kernel, digest)
   }

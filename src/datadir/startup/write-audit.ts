@@ -41,7 +41,9 @@ export class WriteAudit {
     this.sessions = tree.sessions()
     this.deletions = order === 'ordered' ? null : new Map()
     this.keepsTtls = deleted.ttls === 0
-    this.infersZnodes = order === 'ordered' && deleted.ttls + deleted.ephemerals + deleted.leaked === 0
+    // If the start itself deleted znodes, any znode of unknown kind may be one of them.
+    const startDeletedNothing = deleted.ttls + deleted.ephemerals + deleted.leaked === 0
+    this.infersZnodes = order === 'ordered' && startDeletedNothing
   }
 
   add({ header, body }: Txn, file: string, offset: number): void {
@@ -51,6 +53,7 @@ export class WriteAudit {
       return
     }
     const ops = body.kind === 'multi' ? (body.ops ?? []) : [{ type: header.type, body }]
+    // A failed multi is logged, but none of its operations takes effect.
     if (ops.some(({ type }) => type === OP.error)) return
     for (const op of ops) {
       if ('path' in op.body && op.body.kind !== 'check') this.addWrite(op.body, header.session, origin)
@@ -100,7 +103,7 @@ export class WriteAudit {
     const write = { path, ...origin }
     const stat = this.tree.lookup(path)?.stat
     if (stat !== undefined) {
-      if (isNewer(body, origin.zxid, stat)) this.staleWrites.push(write)
+      if (isUnapplied(body, origin.zxid, stat)) this.staleWrites.push(write)
       return
     }
     const parent = parentOf(path)
@@ -117,6 +120,9 @@ export class WriteAudit {
     }
   }
 
+  /**
+   * If the creation of the znode was not seen, its kind is unknown, so the end of a session may explain its absence.
+   */
   private addAbsentUpdate(write: LostWrite): void {
     if (!this.absentWrites.has(write.path)) {
       if (!this.infersZnodes) return
@@ -157,9 +163,12 @@ export class WriteAudit {
   }
 }
 
-function isNewer(body: Write, zxid: bigint, stat: Stat): boolean {
+function isUnapplied(body: Write, zxid: bigint, stat: Stat): boolean {
   if (body.kind === 'setData') return stat.mzxid < zxid
-  return stat.czxid < zxid && (body.kind !== 'setACL' || stat.aversion < body.version)
+  // A setACL leaves no zxid in the znode, so its version is compared, unless the znode was created again later.
+  if (body.kind === 'setACL') return stat.czxid < zxid && stat.aversion < body.version
+  // After a create or a delete, no older znode can remain at that path.
+  return stat.czxid < zxid
 }
 
 /** Servers change their own znodes without transactions. */
