@@ -52,18 +52,14 @@ export async function assessEnsemble(foundTarget: FoundTarget, options: AssessOp
 
   const queriedMembers = await examineMembers(observed.overview.members, target, access, options)
   const reportedList = observed.overview.membership
+  // If there is no quorum and no server reports the membership, it is read from the members' files, because the
+  // inventory can be out of date.
   const hasOnlyInventory = hasInventory(target) && reportedList === null && !queriedMembers.some(isInQuorum)
   const needsStored = hasOnlyInventory && readsFiles && server === undefined && queriedMembers.some(isElecting)
   const storedList = needsStored ? await readStoredMembership(queriedMembers, target, signal) : null
 
   const rules = storedList ?? quorumRules(observed.overview, target)
-  // Members are marked twice: first without a confirmed quorum, and then with the result of the check.
-  const sampledMembers = markUnreachable(withMissingContainers(queriedMembers), rules, false)
-  const quorumCheck = await checkQuorum(sampledMembers, rules, access, options)
-  const markedMembers = markUnreachable(quorumCheck.members, rules, quorumCheck.confirmed)
-  // The inventory may still list a server that a reconfig has removed. It is not a fault if that server is down.
-  const currentMembers = markedMembers.filter((member) => !isFormerMember(member, rules))
-  const members = server === undefined ? markCutOff(currentMembers, rules) : markedMembers
+  const { members, confirmed } = await inferStates(queriedMembers, rules, access, options)
   const tookMs = performance.now() - startedMs
 
   if (testLogin && (target.sasl !== undefined || target.admin !== undefined)) {
@@ -76,11 +72,28 @@ export async function assessEnsemble(foundTarget: FoundTarget, options: AssessOp
   const overview: Overview = {
     ...directOverview,
     ...votes,
-    hasQuorum: quorumCheck.confirmed || votes.quorum.serving >= votes.quorum.needed,
+    hasQuorum: confirmed || votes.quorum.serving >= votes.quorum.needed,
     majorityAssumed: directOverview.isEnsemble && !areRulesKnown(rules, target),
     votersAssumed: hasOnlyInventory && storedList === null,
   }
   return { ...observed, overview, tookMs }
+}
+
+/** Checks for a quorum, and marks the unresponsive members that may only be unreachable from this machine. */
+async function inferStates(
+  queriedMembers: readonly ObservedMember[],
+  rules: Membership | null,
+  access: ObserveOptions,
+  options: AssessOptions,
+): Promise<QuorumCheck> {
+  // Members are marked twice: first without a confirmed quorum, and then with the result of the check.
+  const sampledMembers = markUnreachable(withMissingContainers(queriedMembers), rules, false)
+  const quorumCheck = await checkQuorum(sampledMembers, rules, access, options)
+  const markedMembers = markUnreachable(quorumCheck.members, rules, quorumCheck.confirmed)
+  // The inventory may still list a server that a reconfig has removed. It is not a fault if that server is down.
+  const currentMembers = markedMembers.filter((member) => !isFormerMember(member, rules))
+  const members = options.server === undefined ? markCutOff(currentMembers, rules) : markedMembers
+  return { members, confirmed: quorumCheck.confirmed }
 }
 
 async function readStoredMembership(
@@ -124,6 +137,7 @@ function quorumRules({ membership, members }: Overview, { servers }: Target): Me
   const needsListedVoters = membership === null && members.some(({ address }) => address.loopbackOnly)
   if (groups.size === 0 && !needsListedVoters) return membership
 
+  // The rules are written as lines of a zoo.cfg, so that the usual parser builds the membership.
   const entries = servers.map(
     ({ id, host, ports, role }) => `server.${id}=${hostPort({ host, port: ports.quorum })}:${ports.election}:${role}`,
   )
@@ -152,7 +166,11 @@ async function checkQuorum(
   return confirmQuorum(witness, members, rules, access)
 }
 
-/** A member keeps its role for a short time after the quorum is lost, so one response is not enough. */
+/**
+ * A member keeps its role for a short time after the quorum is lost, so one response is not enough. A new session on
+ * the serving member (`witness`) confirms the quorum, and a timeout leaves it unconfirmed. If the attempt is
+ * inconclusive, the members are sampled again one tick later.
+ */
 async function confirmQuorum(
   witness: ObservedMember,
   members: readonly ObservedMember[],

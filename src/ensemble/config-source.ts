@@ -26,7 +26,14 @@ const FLAG_SOURCES: Readonly<Record<string, string>> = {
 /**
  * Prints one `name=value` line per fact. A `source` is a second zoo.cfg from which a start script builds the one in use,
  * even on a persistent volume: the one in a mounted ConfigMap or Secret, or in /conf, where operators put it. The start
- * script of generated containers names its source in `.zkops-source`.
+ * script of generated containers names its source in `.zkops-source`. The other facts are:
+ *
+ *   file       the real path of the zoo.cfg
+ *   host       the name of the host or container
+ *   writable   present if its directory is writable
+ *   public     present if every user can read the file and enter all directories above it
+ *   image      the container image, recognised by its paths; a key of SETTING_SOURCES
+ *   mount      "POINT OPTIONS ROOT", once for each mount that contains the file
  */
 export const factsScript = (file: string): string => `file=$(readlink -f -- ${quoted(file)}); dir=$(dirname -- "$file")
 echo "file=$file"; echo "host=$(uname -n)"
@@ -80,7 +87,8 @@ export function regenerationOf(facts: string, recreated: boolean): Regeneration 
   const source = factOf(facts, 'source')
   const image = factOf(facts, 'image')
   const place = SETTING_SOURCES[image ?? '']
-  if (image === 'pravega' || image === 'strimzi' || image === 'confluent') {
+  const alwaysRegenerates = image === 'pravega' || image === 'strimzi' || image === 'confluent'
+  if (alwaysRegenerates) {
     return { reason: 'is regenerated at every start', remedy: `Edit ${place}` }
   }
   if (source !== undefined) {
@@ -96,6 +104,7 @@ export function regenerationOf(facts: string, recreated: boolean): Regeneration 
 
   const isEphemeral = mount.point === '/' || EPHEMERAL_VOLUME.test(mount.root)
   const hasNoConfigVolume = image === 'bitnami' || image === 'pulsar'
+  // If the script reports this machine's host name, it did not run in a separate container, and its files persist.
   const isLost = hasNoConfigVolume || (isEphemeral && factOf(facts, 'host') !== hostname())
   if (!recreated || !isLost) return undefined
   return {

@@ -5,6 +5,9 @@
  * 2. The inventory's restart, stop and start.
  * 3. Those of a local sandbox that has these members.
  * 4. Those that follow from what the host or the platform of each server says (supervisor/).
+ *
+ * Those of 1 and 2 are called written commands. The flag --exec (`options.exec`) differs from the `exec` of a server in
+ * the inventory, which is the command that runs a script on its host, such as ssh.
  */
 
 import type { ServerCommand } from '../config/inventory/inventory.ts'
@@ -96,7 +99,9 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   /** Whether zkops can run a script on the member's host. */
   function canAskHost(member: ActionMember): boolean {
     if (sandbox !== null) return false
-    return inventoryServer(member, options)?.exec != null || (exec === undefined && isLocalHost(member.host))
+    if (inventoryServer(member, options)?.exec != null) return true
+    // With --exec, the user has supplied the restart, so this machine is not searched for a supervisor.
+    return exec === undefined && isLocalHost(member.host)
   }
 
   function findSupervisor(member: ActionMember, signal: AbortSignal): Promise<Supervisor> {
@@ -140,6 +145,7 @@ function writtenCommands(member: ActionMember, options: ActionOptions): WrittenC
   return inventoryServer(member, options) ?? NO_COMMANDS
 }
 
+/** What is needed to find a member's supervisor: how to reach its host, recognise its process and control it. */
 function memberSubject(member: ActionMember, options: ActionOptions): Subject {
   const { exec, timeoutMs } = options
   const executor = { ...valuesOf(member, options), exec: inventoryServer(member, options)?.exec ?? null }
@@ -194,6 +200,7 @@ export function noServiceRefusal(name: string, { doubt }: Pick<Supervisor, 'doub
   return refusal('no-executor', `cannot stop and start ${name}${why}. ${remedy}`)
 }
 
+/** The values of placeholders such as `{host}` in a command. The inventory outranks the server's report. */
 function valuesOf(member: ActionMember, { target, members, to }: ActionOptions): CommandValues {
   const { id, host, dataDir, dataLogDir } = member
   const server = target.servers.find((listed) => listed.id === id)

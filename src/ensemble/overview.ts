@@ -49,6 +49,7 @@ export function votingMembers(
   members: readonly ObservedMember[],
   membership: Ensemble | null,
 ): readonly ObservedMember[] {
+  // If several addresses have the same id, one that serves is kept.
   const servingFirst = [...members.filter(isServingVoter), ...members.filter((member) => !isServingVoter(member))]
   const distinctMembers = servingFirst.filter((member, i) => {
     const id = voterId(member)
@@ -73,7 +74,8 @@ export function syncedVoters(members: readonly ObservedMember[], membership: Ens
   const leader = leaderMetrics(members)
   const followers = leader?.get('synced_followers')
   if (followers === undefined) return null
-  return 1 + followers - (leader!.get('synced_non_voting_followers') ?? nonVotingFollowers(members, membership))
+  const nonVoters = leader!.get('synced_non_voting_followers') ?? nonVotingFollowers(members, membership)
+  return 1 + followers - nonVoters
 }
 
 /** An upper bound: ClickHouse Keeper counts a dead follower as synced until it is stale_log_gap entries behind. */
@@ -109,6 +111,7 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   const leader = leaderMetrics(members)
   // From 3.6 on, the leader reports the number of voters. Some specified members that are down may be observers.
   const voters = membership === null ? (leader?.get('quorum_size') ?? knownVoters.length) : votersOf(membership).length
+  // A lone standalone server is reported as a quorum of one.
   const isAlone = members.length === 1 && voters === 1 && stateOf(members[0]!) === 'standalone'
   const servingVoters = isAlone ? knownVoters : knownVoters.filter(isServingVoter).slice(0, keeperLimit(members))
 
@@ -120,9 +123,7 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   const seenCount = servingVoters.length
   const unseenCount = hiddenVoters.length + unlisted
   const syncedCount = syncedVoters(members, membership)
-  // The members' own responses are more recent than the leader's count, so that count decides only about the others.
-  const furtherSyncedCount = syncedCount === null ? 0 : Math.max(0, syncedCount - seenCount)
-  const serving = unseenCount === 0 ? seenCount : seenCount + Math.min(furtherSyncedCount, unseenCount)
+  const serving = seenCount + unseenServingCount(seenCount, unseenCount, syncedCount)
 
   const activeVoters = [...servingVoters, ...hiddenVoters.slice(0, serving - seenCount)]
   const needed = neededVoters({ voters, serving }, servingVoters, new Set(activeVoters.map(serverIdOf)), membership)
@@ -138,6 +139,15 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
     unseenVoters: syncedCount === null ? unseenCount : 0,
     moreVoters: membership === null && leader?.get('quorum_size') === undefined && isIncomplete(members),
   }
+}
+
+/**
+ * How many of the voters that cannot be queried are serving. If 2 voters are seen serving and the leader counts 3, then
+ * one of the others serves. Responses are more recent than the leader's count, so it decides only about those others.
+ */
+function unseenServingCount(seenCount: number, unseenCount: number, syncedCount: number | null): number {
+  if (unseenCount === 0 || syncedCount === null) return 0
+  return Math.min(Math.max(0, syncedCount - seenCount), unseenCount)
 }
 
 /** The size of a quorum, given that the voters in `activeIds` are serving. */
@@ -170,6 +180,7 @@ function isIncomplete(members: readonly ObservedMember[]): boolean {
   const states = members.map(stateOf)
   const isSoleMember = members.length === 1 && hasEnsembleState(members[0]!)
   const learners = leaderMetrics(members)?.get('learners')
+  // `members` includes the leader, so a complete list is longer than the number of its learners.
   if (learners !== undefined) return learners >= members.length
   const hasOnlyLearners = states.every((state) => ['following', 'observing', 'looking'].includes(state))
   return isSoleMember || (hasOnlyLearners && states.some((state) => state !== 'looking'))

@@ -17,9 +17,11 @@ export function quorumWitness(
   const voting = votingMembers(members, membership)
   const { quorum } = votesOf(members, membership)
   const hasLeader = members.some((member) => ['leading', 'serving'].includes(stateOf(member)))
-  if (!voting.some(isSilent) || (hasLeader && quorum.serving >= quorum.needed)) return undefined
+  const hasVisibleQuorum = hasLeader && quorum.serving >= quorum.needed
+  if (!voting.some(isSilent) || hasVisibleQuorum) return undefined
   // The leader's own count is better evidence than the fact that it still serves.
-  if ((syncedVoters(members, membership) ?? Infinity) <= voting.filter(isServingVoter).length) return undefined
+  const synced = syncedVoters(members, membership)
+  if (synced !== null && synced <= voting.filter(isServingVoter).length) return undefined
   return members.find((member) => isSynced(member) && !member.answer?.refusesClients)
 }
 
@@ -54,6 +56,7 @@ function mayVoterServe(
   if (isCertainlyStopped(member, voters)) return false
   if (quorumConfirmed) return true
   if (isStalled(member)) return false
+  // Without a count, silence is excused only if the client port is bound to loopback, and so cannot be reached.
   if (synced === null) return member.address.loopbackOnly === true
   return synced > accountedFor(voters)
 }
@@ -69,7 +72,10 @@ function mayObserverServe(
   return synced !== null && synced > accountedFor(observers)
 }
 
-/** The platform is doubted only if no other unresponsive member can account for the quorum or the leader's count. */
+/**
+ * Whether to believe a platform, such as Docker, that reports the member as stopped. It is believed if another
+ * unresponsive member can account for the quorum or the leader's count. Otherwise that evidence decides.
+ */
 function isCertainlyStopped(member: ObservedMember, peers: readonly ObservedMember[]): boolean {
   return isStopped(member) && peers.some((other) => isSilent(other) && !isStopped(other))
 }

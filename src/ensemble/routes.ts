@@ -41,16 +41,21 @@ export function routesOf(target: RoutedTarget): Routes | null {
 
 const mayRelay = ({ exec, via }: RoutedServer): boolean => exec !== null && via !== 'direct'
 
-function createRoutes(target: RoutedTarget): Routes {
-  const discoveredServers = new Map<string, RoutedServer>()
+/** Returns a check of whether a name fails to resolve on this machine. It remembers failures for a short time. */
+function createUnresolvedCheck(): (host: string) => Promise<boolean> {
   const unresolvedUntil = new Map<string, number>()
-  const isUnresolved = async (host: string): Promise<boolean> => {
+  return async (host: string): Promise<boolean> => {
     if (isIP(unbracketed(host)) !== 0) return false
     if ((unresolvedUntil.get(host) ?? 0) > performance.now()) return true
     if ((await addressesOf(host).catch(() => null)) !== null) return false
     unresolvedUntil.set(host, performance.now() + UNRESOLVED_MS)
     return true
   }
+}
+
+function createRoutes(target: RoutedTarget): Routes {
+  const discoveredServers = new Map<string, RoutedServer>()
+  const isUnresolved = createUnresolvedCheck()
   const serverAt = (address: HostPort, id: number | null): RoutedServer | undefined =>
     listedServer(target.servers, address) ??
     discoveredServers.get(address.host) ??
@@ -69,9 +74,11 @@ function createRoutes(target: RoutedTarget): Routes {
       const server = serverAt(address, id)
       if (server === undefined || !mayRelay(server)) return null
       const inventoryServers: readonly RoutedServer[] = target.servers
+      // A later call may come without the id that was needed to find this server.
       if (!inventoryServers.includes(server)) discoveredServers.set(host, server)
       const key = JSON.stringify([server, host])
       const isFallback = server.via !== 'exec'
+      // A relay that already runs is used without another lookup.
       const needsRelay = server.via === 'exec' || pools.get(key)?.isRunning || (await isUnresolved(host))
       if (!needsRelay) return null
 
@@ -124,6 +131,7 @@ export function unlistedServer(target: RoutedTarget, host: string, id: number | 
   }
 
   const { exec = null, via } = target.executor ?? commonExecutor(servers) ?? {}
+  // While no server is known, exec was given for this very host, so it needs no placeholder.
   const isFirstContact = id === null && servers.length === 0
   const serverId = isFirstContact ? idInName(host) : id
   if (exec === null || serverId === null) return undefined

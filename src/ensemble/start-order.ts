@@ -138,7 +138,7 @@ export function canElect({ members, isQuorum }: Election): boolean {
 }
 
 /** The member with the latest data. Among equals, a voter is preferred, and then one that runs. */
-function holderIn({ members }: Election): ReadMember | undefined {
+function latestDataHolder({ members }: Election): ReadMember | undefined {
   const votersFirst = (a: ReadMember, b: ReadMember): number => Number(b.votes) - Number(a.votes)
   const runningFirst = (a: ReadMember, b: ReadMember): number =>
     Number(b.state === 'running') - Number(a.state === 'running')
@@ -152,7 +152,7 @@ function holderIn({ members }: Election): ReadMember | undefined {
 export function judgeStart(election: Election, id: number): StartVerdict {
   const { members, isQuorum } = election
   const runningVoters = members.filter(({ votes, state }) => votes && state === 'running').filter(isRead)
-  const holder = holderIn(election)
+  const holder = latestDataHolder(election)
   const startingMember = members.find((member) => member.id === id)
   if (holder === undefined || !startingMember?.votes) return { answer: 'yes' }
 
@@ -164,14 +164,18 @@ export function judgeStart(election: Election, id: number): StartVerdict {
   const reachedZxid = winnerOf(runningVoters)?.data.loadedZxid ?? 0n
   if (reachedZxid < holder.data.lastZxid) return { answer: 'no', reason: whyNotLeader(holder), holder, reachedZxid }
 
+  // The expected winner has the latest known data. That is enough unless a running voter may have lost writes: a quorum
+  // with that voter need not contain every acknowledged write.
   const doubtful = runningVoters.find(({ data }) => data.lossSign !== undefined)
   if (doubtful === undefined) return { answer: 'yes' }
 
-  // If the others could have elected the holder already, something keeps it out of their election.
+  // The voters with older data may form a quorum of their own. The running members could then have elected the holder
+  // already, so something keeps it out of their election.
   const laggingVoters = runningVoters.filter(({ data }) => data.loadedZxid < holder.data.lastZxid)
   if (isQuorum(idsOf(laggingVoters)) && laggingVoters.some(({ data }) => data.lossSign !== undefined)) {
     return { answer: 'no', reason: 'cut-off', holder, reachedZxid: winnerOf(laggingVoters)!.data.loadedZxid }
   }
+  // The lost writes may survive only on a voter that does not run and whose files could not be read.
   const unread = members.filter((member) => member.votes && member.state !== 'running' && !isRead(member))
   return unread.length === 0 ? { answer: 'yes' } : { answer: 'unknown', doubtful, unread }
 }
@@ -185,6 +189,7 @@ function winnerOf(runningVoters: readonly ReadMember[]): ReadMember | undefined 
   return runningVoters.toSorted((a, b) => electionOrder(voteOf(b), voteOf(a)))[0]
 }
 
+/** A running member that has not loaded all of its data counts as absent, because its vote lacks that data. */
 function whyNotLeader({ votes, state, data }: ReadMember): 'absent' | 'observer' | 'outvoted' {
   if (!votes) return 'observer'
   return state === 'running' && data.loadedZxid >= data.lastZxid ? 'outvoted' : 'absent'
@@ -235,7 +240,7 @@ export function electionNotes({ members }: Election): readonly string[] {
 export function leaderCheck(election: Election, leaderId: number): Check {
   const check = 'the leader has the latest data'
   const leader = election.members.find(({ id }) => id === leaderId)
-  const holder = holderIn(election)
+  const holder = latestDataHolder(election)
   if (leader === undefined || !isRead(leader) || holder === undefined) {
     return { check, ok: null, detail: `the files of the leader, server ${leaderId}, were not read` }
   }
