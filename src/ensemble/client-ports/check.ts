@@ -42,7 +42,9 @@ export async function checkClientPorts(
   const ports = configuredPorts(sources)
   const probes = await Promise.all(ports.map((port) => probePort(port, sources, access)))
   const hasFailure = probes.some((probe) => !hasSucceeded(probe) && probe.outcome !== 'untested')
-  const load = loadOf(sources, hasFailure ? await observeMember(member.address, access) : member)
+  // A second sample shows whether a probe failed because the server stopped serving or reached a connection limit.
+  const laterSample = hasFailure ? await observeMember(member.address, access) : member
+  const load = loadOf(sources, laterSample)
   return ports.map((port, i) => ({ ...port, ...judgePort(port, probes[i]!, load), probe: probes[i]! }))
 }
 
@@ -60,6 +62,7 @@ async function sourcesOf(member: ObservedMember, target: Target, options: PortCh
     membership: member.answer?.membership ?? options.membership ?? file?.config.ensemble,
     fileSetting: file === undefined ? undefined : (key) => settingOf(file.config, key)?.value,
     isFileUncertain: file?.isUncertain,
+    // A server has the pid 1 only as the main process of a container.
     isContainer: isInContainer || options.survey?.process?.pid === 1,
   }
 }
@@ -70,6 +73,10 @@ async function runsInContainer(server: Target['servers'][number] | undefined): P
   return containerOf(server) !== undefined
 }
 
+/**
+ * Finds the member's zoo.cfg: the one surveyed on its host, or else the one passed as the target. It is uncertain if it
+ * was edited after the server started, or belongs to another member.
+ */
 async function configOf(
   member: ObservedMember,
   { source, servers }: Target,
@@ -84,7 +91,9 @@ async function configOf(
 
   const { loadMember } = await import('../../config/files/load.ts')
   const config = loadMember(source.file).member
-  if (servers.length === 0 || memberId(config) === BigInt(idOf(member) ?? -1)) return { config, isUncertain: false }
+  const isStandalone = servers.length === 0
+  const isOwnConfig = isStandalone || memberId(config) === BigInt(idOf(member) ?? -1)
+  if (isOwnConfig) return { config, isUncertain: false }
   // Another member probably has the same ports, unless it shares its host.
   const hasOwnHost = servers.filter(({ clientHost }) => clientHost === member.address.host).length === 1
   return hasOwnHost ? { config, isUncertain: true } : undefined

@@ -38,7 +38,9 @@ export function keepsPort(kind: ClientPortKind, id: number, current: Member, nex
   const isChanged = [key, `${key}Address`].some(
     (setting) => settingOf(current, setting)?.value !== settingOf(next.config, setting)?.value,
   )
-  return !isChanged && (next.list === undefined || settingOf(next.config, key) !== undefined)
+  if (isChanged) return false
+  // If the server list is unknown, its entry may still open the port. Otherwise only the setting can.
+  return next.list === undefined || settingOf(next.config, key) !== undefined
 }
 
 /** Omits a port unless it is known to be open now and closed after the restart. */
@@ -49,6 +51,7 @@ export function closedPorts({ id, address, answer, current, next }: PortChange):
   const isComplete = PORT_KINDS.some((kind) => portIn(kind, id, current) !== undefined)
   return PORT_KINDS.flatMap((kind) => {
     const answeringPort = kind === 'plain' && answer.via !== 'admin' ? address.clientPort : null
+    // The server's own report outranks its files. A port that is not open gives a number of zero or less.
     const port = Number(answer.settings.get(PORT_KEYS[kind]) ?? portIn(kind, id, current) ?? answeringPort)
     const isClosed = isComplete && port > 0 && portIn(kind, id, next) === undefined
     // With client.portUnification, zkops may use TLS on the plaintext port.
@@ -61,7 +64,10 @@ export function closedPorts({ id, address, answer, current, next }: PortChange):
 export const entryOpensPlainPort = ({ id, next }: PortChange): boolean =>
   entryPort('plain', id, next) !== undefined && portIn('tls', id, next) !== undefined
 
-/** A roll polls the members, and holds its lock, on the client ports that they had at its start. */
+/**
+ * The ports that zkops uses and that the restart moves or closes. A roll polls the members, and holds its lock, on the
+ * client ports that they had at its start.
+ */
 function lostPorts(change: PortChange): readonly Omit<ClosedPort, 'isQueried'>[] {
   const { id, address, answer, current, next } = change
   const kind = address.clientPort === null ? 'tls' : 'plain'
@@ -71,10 +77,14 @@ function lostPorts(change: PortChange): readonly Omit<ClosedPort, 'isQueried'>[]
   return isMoved ? [{ kind, port }] : closedPorts(change).filter(({ isQueried }) => isQueried)
 }
 
-/** Refuses to close or move the port that zkops uses. The AdminServer replaces it while another member has the lock. */
+/**
+ * Refuses to close or move the port that zkops uses. A member that is polled through its AdminServer is exempt, as long
+ * as another member keeps a client port on which the roll can hold its lock.
+ */
 export function closingRefusal(changes: readonly PortChange[], memberCount: number): Refusal | null {
   const losses = changes.flatMap((change) => lostPorts(change).map((closed) => ({ ...change, ...closed })))
-  const blockingLoss = losses.find(({ answer }) => answer?.via !== 'admin' || losses.length === memberCount)
+  const leavesNoPortForLock = losses.length === memberCount
+  const blockingLoss = losses.find(({ answer }) => answer?.via !== 'admin' || leavesNoPortForLock)
   if (blockingLoss === undefined) return null
 
   const { id, kind, port, next } = blockingLoss

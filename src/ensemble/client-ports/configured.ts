@@ -69,6 +69,7 @@ function givenPort(kind: ClientPortKind, { member, inventory }: PortSources): nu
   return kind === 'plain' ? inventory?.client : inventory?.secure
 }
 
+/** A port that has replied or that the user named. Undefined if the server's settings have to decide. */
 function confirmedOrListedPort(kind: ClientPortKind, sources: PortSources): ExposedPort | undefined {
   const { member, inventory } = sources
   const port = givenPort(kind, sources)
@@ -88,6 +89,7 @@ function inferredPort(kind: ClientPortKind, sources: PortSources): ExposedPort |
 
   const queried = queriedPortOf(sources.member)
   const port = givenPort(kind, sources) ?? (kind === queried.kind ? queried.port : null)
+  // There is no listener at this point, so a reported setting can only say that the port is closed.
   const isReportedClosed = sources.member.answer?.settings.has(PORT_KEYS[kind])
   return port === null || isReportedClosed ? undefined : { port, exposure: 'possible' }
 }
@@ -95,12 +97,14 @@ function inferredPort(kind: ClientPortKind, sources: PortSources): ExposedPort |
 function exposureOf(listener: Listener, kind: ClientPortKind, sources: PortSources): Exposure {
   const { member } = sources
   const { host } = member.address
+  // For this machine, a bind to the very address that it connects to is as good as a wildcard.
   const binding = listener.host === undefined || listener.host === host ? 'wildcard' : hostKind(listener.host)
   const isRemoteLoopback = binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed(member)
   if (isMapped(sources) || isRemoteLoopback) return 'none'
 
   const isQueried = kind === queriedPortOf(member).kind
   if (isBehindContainer(sources)) return isQueried ? 'expected' : 'possible'
+  // The bind address of a port that was not queried may be set in zoo.cfg, so that file must have been read.
   const isBindingKnown = !listener.isUncertain && (isQueried || sources.fileSetting !== undefined)
   return isBindingKnown && binding === 'wildcard' ? 'required' : 'expected'
 }
@@ -114,6 +118,7 @@ function isMapped(sources: PortSources): boolean {
 
 const isRelayed = ({ answer }: ObservedMember): boolean => answer?.relay !== undefined
 
+/** A container need not publish its ports. That does not matter to a relay, which connects from inside it. */
 const isBehindContainer = ({ member, isContainer = false }: PortSources): boolean => isContainer && !isRelayed(member)
 
 /** Whether the client port at which the member was queried has replied. */
