@@ -33,6 +33,7 @@ export const configOf = (address: HostAddress): string | undefined => ('config' 
 export function candidatesIn(report: HostReport, config?: string): readonly FoundServer[] {
   const hostServers = outsideContainers(report)
   if (config !== undefined) {
+    // The same file may have been found several times, also through links. Its first entry stands for all.
     const realPath = hostServers.find((server) => server.config === config)?.realConfig
     return hostServers.filter(({ realConfig }) => realConfig === realPath).slice(0, 1)
   }
@@ -49,6 +50,7 @@ export function candidatesIn(report: HostReport, config?: string): readonly Foun
   const usedServers = stoppedServers.filter(
     ({ origin, data, unread }) => origin === 'service' || data !== 'none' || unread,
   )
+  // If a server runs in a container here, an unused zoo.cfg on the host is not what the user means.
   const hasContainers = hostServers.length < report.servers.length
   if (usedServers.length > 0 || hasContainers) return usedServers
   return stoppedServers.filter((server) => server.config.endsWith('.cfg'))
@@ -62,8 +64,10 @@ export function chooseServer(report: HostReport, address: HostAddress): FoundSer
   const config = configOf(address)
   const candidates = candidatesIn(report, config)
   if (candidates.length > 1) throw severalServers(candidates, address)
+  if (candidates.length === 1) return candidates[0]
+
   const containers = [...new Set(report.servers.flatMap(({ container }) => container ?? []))]
-  if (candidates.length > 0 || containers.length === 0 || config !== undefined) return candidates[0]
+  if (containers.length === 0 || config !== undefined) return undefined
   const flags = containers.map((container) => `--connect ${container}`).join(' or ')
   const remote = address.scheme === 'ssh' ? ` For Docker, also set DOCKER_HOST=${hostAddressText(address)}.` : ''
   throw new ZkopsError('usage', `ZooKeeper runs only in a container ${placeOf(address)}`, {

@@ -35,6 +35,20 @@ const nameOf = ({ Name = '' }: ListedContainer): string => Name.replace(/^\//, '
 const labelOf = ({ Config }: ListedContainer, key: string): string | undefined =>
   Config?.Labels?.[`com.docker.compose.${key}`]
 
+/** A container of `docker compose run` has the labels of its service, but is not a member. */
+const isOneOff = (container: ListedContainer): boolean => labelOf(container, 'oneoff') === 'True'
+
+/** Whether `host` is a name or an address of the container on one of `networks`. A domain after the name is ignored. */
+function isKnownAs(container: ListedContainer, host: string, networks: readonly string[]): boolean {
+  const attachments = Object.entries(container.NetworkSettings?.Networks ?? {})
+  return attachments.some(([network, { Aliases, IPAddress, IPAMConfig }]) => {
+    if (!networks.includes(network)) return false
+    const names = [nameOf(container), container.Config?.Hostname, labelOf(container, 'service'), ...(Aliases ?? [])]
+    const addresses = [IPAddress, IPAMConfig?.IPv4Address]
+    return names.includes(host) || names.includes(firstLabel(host)) || addresses.includes(host)
+  })
+}
+
 /**
  * The containers that `origin` may mean by `host`, the likeliest first. Two Compose projects can use the same names, so a
  * name counts only on a common network. Members that use published ports are found by their project and image.
@@ -45,14 +59,9 @@ export function containersFor(
   containers: readonly ListedContainer[],
 ): readonly string[] {
   const ownNetworks = Object.keys(origin.NetworkSettings?.Networks ?? {})
-  const hasName = (container: ListedContainer): boolean =>
-    Object.entries(container.NetworkSettings?.Networks ?? {}).some(([network, { Aliases, IPAddress, IPAMConfig }]) => {
-      const names = [nameOf(container), container.Config?.Hostname, labelOf(container, 'service'), ...(Aliases ?? [])]
-      const isNamed = [...names, IPAddress, IPAMConfig?.IPv4Address].includes(host) || names.includes(firstLabel(host))
-      return ownNetworks.includes(network) && isNamed
-    })
+  const hasName = (container: ListedContainer): boolean => isKnownAs(container, host, ownNetworks)
 
-  const others = containers.filter((container) => container !== origin && labelOf(container, 'oneoff') !== 'True')
+  const others = containers.filter((container) => container !== origin && !isOneOff(container))
   const inProject = others.filter((container) => labelOf(container, 'project') === labelOf(origin, 'project'))
   const sameImage = inProject.filter(({ Image }) => Image === origin.Image)
   const sharesNetwork = ({ NetworkSettings }: ListedContainer): boolean =>
@@ -70,7 +79,7 @@ export function containerNamed(name: string, containers: readonly ListedContaine
   const matches = [
     containers.filter((container) => nameOf(container) === name),
     containers.filter(({ Id }) => Id?.startsWith(name)),
-    containers.filter((container) => labelOf(container, 'service') === name && labelOf(container, 'oneoff') !== 'True'),
+    containers.filter((container) => labelOf(container, 'service') === name && !isOneOff(container)),
   ].find(({ length }) => length > 0)
   return matches?.length === 1 ? matches[0] : undefined
 }
@@ -102,6 +111,7 @@ export async function discoverContainers(address: ContainerAddress, search: Sear
 
   async function reachPeer({ id, host }: TargetServer): Promise<Reach> {
     const isRemoteName = hostKind(host) === 'other'
+    // If the engine did not list the named container, the peer's host name is tried as the name of its container.
     const guessedNames = isRemoteName ? [host] : []
     const names = origin === undefined ? guessedNames : containersFor(host, origin, containers)
     const reaches = await Promise.all(names.map((name) => askPeer(id, wayTo(name), named.server, search)))

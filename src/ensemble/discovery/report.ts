@@ -74,6 +74,7 @@ const MYID_NUMBER = /^\s*\+?(\d{1,15})(\s|$)/
 
 function serverOf(sections: readonly ReportSection[], ownPlacement: string): FoundServer {
   const [, origin, realConfig] = /^(\w+) ?(.*)/.exec(sections[0]!.detail) ?? []
+  // A configuration that the script could not even locate counts as unreadable.
   const config = fileOf(sections, 'config') ?? { path: '', status: 'denied', body: '' }
   const dynamic = fileOf(sections, 'dynamic')
   const myid = fileOf(sections, 'myid')
@@ -81,7 +82,7 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
   const placement = sectionOf(sections, 'placement')?.body ?? ''
   const id = MYID_NUMBER.exec(myid?.body ?? '')?.[1]
   const unread = unreadFile(config, dynamic)
-  const withoutData = myid?.status === 'denied' ? 'denied' : 'none'
+  const hasData = id !== undefined || sectionOf(sections, 'data') !== undefined
   return {
     origin: origin as FoundServer['origin'],
     config: withoutBinDetour(config.path),
@@ -92,9 +93,15 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
     unread,
     dataDir: myid === undefined ? undefined : posix.dirname(myid.path),
     myid: id === undefined ? undefined : Number(id),
-    data: id !== undefined || sectionOf(sections, 'data') !== undefined ? 'present' : withoutData,
+    data: dataState(hasData, myid),
     resolved: resolvedIn(sectionOf(sections, 'resolved')?.body ?? ''),
   }
+}
+
+/** If myid may not be read, the directory may have data that the script cannot see. */
+function dataState(hasData: boolean, myid: FileReading | undefined): FoundServer['data'] {
+  if (hasData) return 'present'
+  return myid?.status === 'denied' ? 'denied' : 'none'
 }
 
 function unreadFile(config: FileReading, dynamic: FileReading | undefined): FileReading | undefined {
@@ -131,6 +138,7 @@ function resolvedIn(text: string): FoundServer['resolved'] {
   })
 }
 
+/** The effective uid, which is the second number of the Uid line. */
 function uidIn(placement: string): number | undefined {
   const digits = /^Uid:\s+\d+\s+(\d+)/m.exec(placement)?.[1]
   return digits === undefined ? undefined : Number(digits)
@@ -139,7 +147,11 @@ function uidIn(placement: string): number | undefined {
 const CONTAINER_ID = /\b[0-9a-f]{64}\b/g
 const SHORT_ID_LENGTH = 12
 
-/** The mount namespace is no sign of a container, because a unit with PrivateTmp has its own too. */
+/**
+ * A process is in a container if its control groups have a container id that those of the script lack, or if it is in a
+ * deeper pid namespace: `NSpid: 4211 1` lists one pid for each level. The mount namespace is no sign, because a unit
+ * with PrivateTmp has its own too. Capitals in the result are placeholders for the user to fill in.
+ */
 function containerOf(placement: string, ownPlacement: string): string | undefined {
   const pidLevels = (text: string): number => /^NSpid:.*/m.exec(text)?.[0].match(/\d+/g)?.length ?? 1
   const id = placement.match(CONTAINER_ID)?.findLast((candidate) => !ownPlacement.includes(candidate))
