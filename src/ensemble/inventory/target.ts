@@ -47,7 +47,7 @@ export interface FoundTarget {
 /** Throws `usage.*` if the target is ambiguous or missing, and `input.*` if a file cannot be read. */
 export async function findTarget(flags: LiveOptions, search: SearchContext = searchContext()): Promise<FoundTarget> {
   const options = withConnectVariable(flags, search.environment)
-  // Invalid settings must not be mistaken for a member's failure later.
+  // This throws for invalid client settings now, so that they are not mistaken for a member's failure later.
   clientSettings()
   const { base, findings, isSandbox } = await baseOf(options, search)
   // A sandbox's superuser has its own password. The one in the environment belongs to a real ensemble.
@@ -88,6 +88,7 @@ export async function findServers(flags: LiveOptions, search: SearchContext = se
 export async function findListedTarget(flags: LiveOptions): Promise<Target | undefined> {
   const search = searchContext()
   if (flags.sudo || isHostAddress(withConnectVariable(flags, search.environment).connect)) return undefined
+  // ZKOPS_NO_LOCAL keeps hostBase from searching this host for a server.
   const environment = { ...search.environment, ZKOPS_NO_LOCAL: 'yes' }
   const foundTarget = await findTarget(flags, { ...search, environment }).catch((error) =>
     isNoTarget(error) ? undefined : Promise.reject(error),
@@ -120,6 +121,7 @@ async function clientConfigsOf(base: TargetBase, options: LiveOptions): Promise<
   return { client, admin }
 }
 
+/** The servers and settings of the selected source, before flags and environment variables are applied. */
 interface FoundBase {
   readonly base: TargetBase
   readonly findings: readonly Finding[]
@@ -174,7 +176,8 @@ async function ensembleBase(name: string | null, options: LiveOptions, search: S
   const file = explicitFile ?? findInventory(search)
   if (file === undefined && name === null) return hostBase(options, search)
   const inventory = file === undefined ? undefined : await loadInventory(file)
-  if (name !== null && explicitFile === undefined && !inventory?.names.includes(name)) {
+  const mayBeSandbox = name !== null && explicitFile === undefined && !inventory?.names.includes(name)
+  if (mayBeSandbox) {
     const { sandboxEnsemble } = await import('./sandbox-ensemble.ts')
     const sandbox = await sandboxEnsemble(name)
     if (sandbox !== undefined) {
@@ -196,15 +199,15 @@ export function withPaths(base: TargetBase, file: string, home: string): TargetB
     path.startsWith('~/') ? join(home, path.slice('~/'.length)) : resolve(dirname(file), path)
   const optionalPath = <Unset extends null | undefined>(path: string | Unset): string | Unset =>
     path ? absolutePath(path) : path
-  const withPortPaths = ({ tls, auth, clientConfig }: InventoryAdmin): InventoryAdmin => ({
+  const withCredentialPaths = ({ tls, auth, clientConfig }: InventoryAdmin): InventoryAdmin => ({
     tls: tls && { ...tls, ca: optionalPath(tls.ca), cert: optionalPath(tls.cert), key: optionalPath(tls.key) },
     auth: auth && { ...auth, passwordFile: optionalPath(auth.passwordFile) },
     clientConfig: optionalPath(clientConfig),
   })
   const credentialPaths = {
-    ...withPortPaths(base),
+    ...withCredentialPaths(base),
     jaas: optionalPath(base.jaas),
-    admin: base.admin && withPortPaths(base.admin),
+    admin: base.admin && withCredentialPaths(base.admin),
   }
   if (base.backup === undefined) return { ...base, ...credentialPaths }
   const { repo, identity } = base.backup
