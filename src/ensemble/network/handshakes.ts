@@ -40,6 +40,7 @@ type Certificates = readonly X509Certificate[]
 interface Endpoint {
   readonly member: QuorumTls
   readonly restarted: boolean
+  /** The protocol of its outgoing connections. */
   readonly dials: Protocol | null
   readonly accepts: readonly Protocol[] | null
   /** Why this end cannot be fully checked. */
@@ -63,13 +64,14 @@ export function judgeHandshakes(
     const peers = [...new Set(group.map(({ peer }) => peer))].sort((a, b) => a - b)
     const reportAfterRestart = judgePairs(evidence, [...restarted, member], now)
     const stores = storesOf(evidence.find(({ id }) => id === member)!)
+    const areStoresKnown = stores.every((store) => store?.certificates)
     const persists = reportAfterRestart.problems.some((problem) => problem.member === member)
     return {
       member,
       peers,
       remedy,
       message: `server ${member} ${why}, so its connections with ${nameList(peers.map(String))} would fail`,
-      repairedByRestart: stores.every((store) => store?.certificates) && !persists,
+      repairedByRestart: areStoresKnown && !persists,
     }
   })
   return { ...report, faults }
@@ -153,6 +155,7 @@ const presentedChain = ({ port }: QuorumTls): Certificates | null =>
 
 function problemsOf(from: Endpoint, to: Endpoint, now: number): readonly PairProblem[] {
   if (from.dials !== null && to.accepts !== null && !to.accepts.includes(from.dials)) {
+    // If only one end restarts, its new setting causes the mismatch. Otherwise the connecting end is blamed.
     return [to.restarted && !from.restarted ? protocolMismatch(to, from) : protocolMismatch(from, to)]
   }
   const requiresTlsAfterRestart = to.restarted && to.accepts?.includes('plaintext') === false
@@ -166,6 +169,7 @@ function protocolMismatch(culprit: Endpoint, peer: Endpoint): PairProblem {
   return blame(culprit, peer, `${verb} ${culprit.dials} for quorum traffic, unlike its peers (sslQuorum)`)
 }
 
+/** The problem is certain, unless its `cause` is undecided. The cause also supplies the remedy. */
 function blame(culprit: Endpoint, peer: Endpoint, why: string, cause?: Problem): PairProblem {
   return { answer: 'no', ...cause, member: culprit.member.id, peer: peer.member.id, why }
 }
@@ -186,7 +190,7 @@ function certificateProblems(owner: Endpoint, side: Side, verifier: Endpoint, no
   if (storeVerdict.answer === 'no') {
     return [blame(owner, verifier, `could not load its TLS stores (${storeVerdict.why})`, storeVerdict)]
   }
-  const gaps =
+  const storeDoubts =
     storeVerdict.answer === 'yes'
       ? []
       : [blame(owner, verifier, `has an unverified store, ${storeVerdict.why}`, storeVerdict)]
@@ -195,13 +199,14 @@ function certificateProblems(owner: Endpoint, side: Side, verifier: Endpoint, no
   // A port does not present the separate certificate for outgoing connections.
   const currentChain = keyStore?.sides.includes('server') === false ? null : presentedChain(owner.member)
   const chain = owner.restarted ? keyStore?.certificates : currentChain
-  if (chain?.[0] === undefined) return gaps
+  if (chain?.[0] === undefined) return storeDoubts
 
   const { disk } = verifier.member
   const trusted = trustedBy(verifier, side, currentChain)
   const view = { policy: disk?.policy ?? BASIC_POLICY, trusted, peer: disk?.peers.get(owner.member.id) }
   const problem = worstOf(judgePeer(chain, side, view, now))
-  if (problem.answer === 'yes') return gaps
+  if (problem.answer === 'yes') return storeDoubts
+  // An untrusted certificate is blamed on the verifier if that is about to load another trust store.
   if (problem.fault === 'untrusted' && verifier.restarted) {
     return [
       blame(verifier, owner, `would load a trust store without the issuer ${oneLine(chain.at(-1)!.issuer)}`, problem),
@@ -210,5 +215,5 @@ function certificateProblems(owner: Endpoint, side: Side, verifier: Endpoint, no
   const source = owner.restarted
     ? `would load a certificate from ${keyStore!.location.value}`
     : 'presents a certificate'
-  return [...gaps, blame(owner, verifier, `${source} that ${problem.why}`, problem)]
+  return [...storeDoubts, blame(owner, verifier, `${source} that ${problem.why}`, problem)]
 }

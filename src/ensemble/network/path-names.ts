@@ -10,7 +10,7 @@ import type { Socket } from './script.ts'
 
 export async function nameFaults(probes: readonly MemberProbe[]): Promise<readonly PathFault[]> {
   const binds = await Promise.all(probes.map((probe) => bindFault(probe, probes)))
-  return [...binds.flat(), ...probes.flatMap(sharedAddresses)]
+  return [...binds.flat(), ...probes.flatMap(sharedAddressFaults)]
 }
 
 const isLoopback = (address: string): boolean => hostKind(address) === 'loopback'
@@ -53,6 +53,7 @@ function bindProblem(
   return changesAddress && peersUseOldAddress ? wouldBind(nextAddress) : undefined
 }
 
+/** Whether the next start binds a wildcard address. Without its zoo.cfg, the current listeners decide. */
 async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<boolean> {
   const bytes = await member.nextConfig()
   if (bytes === null) return listeners?.some(isWildcard) === true
@@ -63,7 +64,7 @@ async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<bo
 }
 
 /** A name that resolves to another member passes the probe, because that member uses the same ports. */
-function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): readonly PathFault[] {
+function sharedAddressFaults({ member, links, preferred, listeners }: MemberProbe): readonly PathFault[] {
   const addressOf = (host: string): string => normalizeHost(preferred.get(host) ?? host)
   // Members on one machine see each other's listeners, so those bound to this member's own address are preferred.
   const ownAddresses = member.addressesOf(member.id).map(({ host }) => addressOf(host))
@@ -83,6 +84,7 @@ function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): 
   })
 }
 
+/** An open link to an election port whose resolved `address` is not known to belong to the member `to`. */
 interface Doubt {
   readonly from: MemberProbe
   readonly to: MemberProbe
@@ -131,9 +133,12 @@ function doubtsOf(from: MemberProbe, probes: readonly MemberProbe[]): readonly D
     const to = probes.find(({ member }) => String(member.id) === link.to)
     if (link.outcome !== 'open' || to?.listeners == null || link.number !== to.member.electionPort) return []
     // The host of a container listens on a published port, but has no sockets for the connections that it forwards.
-    if (to.sockets.length === 0 && to.listeners.some((listener) => hostKind(listener) === 'wildcard')) return []
+    const isPublishedPort = to.sockets.length === 0 && to.listeners.some(isWildcard)
+    if (isPublishedPort) return []
+
     const targetAddresses = [...to.listeners, ...to.sockets.map(({ local }) => local.host)]
     const address = normalizeHost(from.preferred.get(link.host) ?? link.host)
+    // An existing connection to an address that the target really has shows that nothing translates between the two.
     const isDirect = from.sockets.some(
       ({ remote }) => hostKind(remote.host) === 'other' && targetAddresses.includes(remote.host),
     )

@@ -60,7 +60,9 @@ export async function probePaths(members: readonly PathMember[], options: PathOp
 /** A member without an `exec` can be probed from this machine if it runs here and its peers do not. */
 export function executorOf(server: Executor | undefined): Executor | null {
   if (server === undefined) return null
-  return server.exec !== null || (isLocalHost(server.host) && hostKind(server.host) === 'other') ? server : null
+  if (server.exec !== null) return server
+  // A loopback name would mean that the peers run here too.
+  return isLocalHost(server.host) && hostKind(server.host) === 'other' ? server : null
 }
 
 async function probeOnce(members: readonly PathMember[], options: PathOptions): Promise<PathReport> {
@@ -71,9 +73,29 @@ async function probeOnce(members: readonly PathMember[], options: PathOptions): 
     if (result.kind === 'unchecked') unchecked.set(members[i]!.id, result.why)
   }
 
+  const { passed, faults, inconclusive } = judgeLinks(probes, members, results)
+  for (const [id, why] of inconclusive) unchecked.set(id, why)
+
+  const resolutionFaults = await nameFaults(probes)
+  const misdirected = await misdirectedLinks(probes, resolutionFaults, options.signal)
+  return { passed, faults: [...faults, ...masterFaults(probes, members), ...resolutionFaults], misdirected, unchecked }
+}
+
+interface LinkVerdicts extends Pick<PathReport, 'passed' | 'faults'> {
+  /** The members that have a link without a verdict, with the reason. */
+  readonly inconclusive: ReadonlyMap<number, string>
+}
+
+/** `results` has one entry for each of `members`, in the same order. */
+function judgeLinks(
+  probes: readonly MemberProbe[],
+  members: readonly PathMember[],
+  results: readonly MemberResult[],
+): LinkVerdicts {
   const triedLinks = probes.flatMap(({ links }) => links)
   const passed: ProbedLink[] = []
   const faults: PathFault[] = []
+  const inconclusive = new Map<number, string>()
   // One working address is enough for a member that has several.
   for (const links of groupBy(triedLinks, ({ from, to, port }) => `${from} ${to} ${port}`).values()) {
     const link = links[0]!
@@ -84,17 +106,21 @@ async function probeOnce(members: readonly PathMember[], options: PathOptions): 
     if (workingLink !== undefined) {
       passed.push(workingLink)
     } else if (link.outcome === 'failed') {
-      unchecked.set(from, `the probe failed: ${link.detail}`)
-    } else if (to.assumed && !triedLinks.some((other) => other.to === link.to && other.outcome === 'open')) {
-      unchecked.set(from, `server ${to.id} does not report its addresses, and those in zkops.yaml do not respond`)
+      inconclusive.set(from, `the probe failed: ${link.detail}`)
+    } else if (mayHaveOtherAddresses(to, triedLinks)) {
+      inconclusive.set(from, `server ${to.id} does not report its addresses, and those in zkops.yaml do not respond`)
     } else {
       faults.push(faultOf(link, results[index]!))
     }
   }
 
-  const resolutionFaults = await nameFaults(probes)
-  const misdirected = await misdirectedLinks(probes, resolutionFaults, options.signal)
-  return { passed, faults: [...faults, ...masterFaults(probes, members), ...resolutionFaults], misdirected, unchecked }
+  return { passed, faults, inconclusive }
+}
+
+/** If addresses come only from the inventory and no member reaches them, the inventory may be wrong, not the network. */
+function mayHaveOtherAddresses({ id, assumed }: PathMember, links: readonly ProbedLink[]): boolean {
+  if (!assumed) return false
+  return !links.some(({ to, outcome }) => to === String(id) && outcome === 'open')
 }
 
 /** Only a leader listens on its quorum port, and only some followers are observer masters, so refusals are expected. */
@@ -108,7 +134,8 @@ function masterFaults(probes: readonly MemberProbe[], members: readonly PathMemb
     const masters = links.filter(({ port }) => port === 'observer-master')
     const isProbed = ({ id }: PathMember): boolean => masters.some(({ to }) => to === String(id))
     const allRefuse = masters.every(({ outcome }) => outcome === 'refused')
-    const everyVoterRefuses = members.filter(({ votes }) => votes).every((voter) => isProbed(voter) && allRefuse)
+    const voters = members.filter(({ votes }) => votes)
+    const everyVoterRefuses = voters.every((voter) => isProbed(voter) && allRefuse)
     if (masters.length === 0 || !everyVoterRefuses) return []
     const problem = `finds no observer master: every voter refuses port ${masters[0]!.number}`
     return [{ from: member.id, to: member.id, problem, unbound: false }]
@@ -144,6 +171,7 @@ async function probeMember(
   if (peers.length === 0) return { kind: 'not-needed' }
   if (member.executor === null) return notChecked(SETUP_GAPS.noExec)
 
+  // An observer with observerMasterPort syncs through that port of the voters, instead of their quorum port.
   const config = member.votes ? null : await member.nextConfig()
   const masterPort = observerMasterPortOf(config === null ? null : loadMember('zoo.cfg', config).member)
   const links = peers.flatMap((to) => linksTo(member, to, masterPort))

@@ -21,6 +21,7 @@ type Sections = readonly Pick<Section, 'kind' | 'detail'>[]
 /** Whether a host name needs no quoting in a shell command. */
 export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._:-]{0,254}$/.test(unbracketed(host))
 
+/** The exit status with which the script reports that getent is missing. */
 const NOT_INSTALLED = 126
 /** The exit statuses after SIGKILL and SIGTERM. */
 const TERMINATED = [137, 143]
@@ -28,6 +29,9 @@ const TERMINATED = [137, 143]
 /**
  * Defines `limited COMMAND…`, for use in a subshell. It replaces `timeout`, whose BusyBox version leaves an orphan at
  * every call.
+ *
+ * The command runs in the background, beside a watchdog that sleeps and then terminates it. When the command ends, the
+ * watchdog is terminated, and its trap kills and reaps the sleep. The result is the command's exit status.
  */
 export const limitedFunction = (seconds: number): string => `limited() {
 "$@" & job=$!
@@ -60,6 +64,7 @@ export function probeScript(
   ].join('\n')
 }
 
+/** The detail of a port or name section, such as `3 1 bash: connect: Connection refused`. */
 const INDEX_STATUS_TEXT = /^\d+ (\d{1,3})(?: |$)(.*)/
 
 function reportOf(sections: Sections, kind: string, index: number): { status: number; text: string } | undefined {
@@ -93,6 +98,7 @@ export function preferredAddress(addresses: readonly string[]): string | undefin
   return addresses.find((address) => !address.includes(':')) ?? addresses[0]
 }
 
+/** The error messages of bash and the variants of nc. The first match decides. */
 const MESSAGES: readonly (readonly [RegExp, ReachOutcome])[] = [
   [/connection refused/i, 'refused'],
   [
