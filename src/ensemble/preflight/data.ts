@@ -26,6 +26,7 @@ const KEYS = ['dataDir', 'dataLogDir'] as const
 const NOT_LISTED = 'cannot list the data directory'
 const MOVE_DATA = 'Restore the setting that the running server uses'
 
+/** Also counts names with a suffix, such as snapshot.5.gz, whichever release reads them. */
 const WITH_LONG_NAMES = true
 
 const dataNames = (directory: Directory | undefined): readonly string[] | undefined =>
@@ -34,12 +35,13 @@ const dataNames = (directory: Directory | undefined): readonly string[] | undefi
 export const hasData = (directory: Directory | undefined): boolean => (dataNames(directory)?.length ?? 0) > 0
 
 /** The survey falls back on the directories in use, which may differ from those of the next start. */
-function configuredDirectories({ survey, next }: DataEvidence): readonly CheckItem[] {
+function directoryCheckItems({ survey, next }: DataEvidence): readonly CheckItem[] {
   if (isUnknownStart(next)) return [{ subject: 'zoo.cfg', gap: next }]
   const { settings } = next.config
   return KEYS.map((key) => {
     const path = (settings.get(key) ?? settings.get('dataDir'))?.value ?? key
     const surveyedPath = survey[key]?.path
+    // A relative path in zoo.cfg is the end of the surveyed path.
     const isExamined = surveyedPath === path || surveyedPath?.endsWith(`/${path}`) === true
     return checkItem(path, isExamined, `the ${key} of zoo.cfg was not examined`)
   })
@@ -103,10 +105,11 @@ export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): O
 
   const versionDirs = versionDirectoriesOf(evidence)
   const isStandalone = roleOf(evidence) === 'standalone'
-  if (versionDirs === undefined || (!isStandalone && survey.dataDir?.myid !== id)) return unknown(NOT_LISTED)
+  const isOwnDirectory = isStandalone || survey.dataDir?.myid === id
+  if (versionDirs === undefined || !isOwnDirectory) return unknown(NOT_LISTED)
 
   const checkItems = [
-    ...configuredDirectories(evidence),
+    ...directoryCheckItems(evidence),
     { subject: 'the files in use', gap: stop.answer === 'yes' ? undefined : stop.why },
   ]
   if (!hasData(survey.dataDir) && !hasData(survey.dataLogDir)) {
@@ -141,6 +144,7 @@ function isNewServer({ answer }: DataEvidence, stop: StopVerdict): boolean {
 function areFilesCurrent({ answer, survey }: DataEvidence, snapshots: DirectoryListing, hasLogs: boolean): boolean {
   const runsWithThisConfig = survey.process?.startedAtMs !== undefined && !predatesConfig(survey)
   if (runsWithThisConfig) return true
+  // A running server may write its logs elsewhere, so the logs are trusted only if it is known to be stopped.
   if (hasLogs) return answer === null && survey.state === 'absent'
   // A member that was synced by a snapshot has no log until the next transaction.
   return answer?.zxid != null && answer.zxid <= (snapshotsIn(snapshots, WITH_LONG_NAMES)[0]?.nameZxid ?? 0n)
@@ -174,11 +178,11 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
     return rejectedByRelease(`${versionDirs.snapshots.path} has no snapshot, but there are log entries`)
   }
 
-  const reads = judgeReads(startOf(evidence)!)
+  const reads = judgeReads(startEvidenceOf(evidence)!)
   const unreadable = reads.obstacles.find(({ effect }) => effect !== 'risk')
   if (unreadable !== undefined) return rejected(unreadable.problem, accessRemedy(reads, survey, 'Correct the owner'))
   const snapshot = snapshots.find(({ file }) => !reads.obstacles.some(({ path }) => path === file))
-  const checkItems = [...configuredDirectories(evidence), ...gapsOf(reads)]
+  const checkItems = [...directoryCheckItems(evidence), ...gapsOf(reads)]
   if (settings.role === 'standalone') return passIfExamined(checkItems)
 
   const epochs = predictEpochCheck(evidence, snapshot?.nameZxid ?? 0n)
@@ -207,7 +211,7 @@ const GAPS = { permission: UNKNOWN_USER, files: NOT_LISTED, space: 'the free spa
 const gapsOf = ({ unknowns }: AccessVerdict): readonly CheckItem[] =>
   unknowns.map(({ path, fact }) => ({ subject: path, gap: GAPS[fact] }))
 
-function startOf(evidence: DataEvidence): StartEvidence | undefined {
+function startEvidenceOf(evidence: DataEvidence): StartEvidence | undefined {
   const { snapshots, logs } = nextDirectories(evidence)
   const { release, answer } = evidence
   if (snapshots === undefined || logs === undefined) return undefined
@@ -222,9 +226,10 @@ function accessRemedy({ obstacles }: AccessVerdict, { user, directories }: Surve
 
 export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undefined): Outcome {
   const { id, answer, survey } = evidence
-  const start = startOf(evidence)
+  const start = startEvidenceOf(evidence)
   if (start === undefined) return unknown(NOT_LISTED)
   const writes = judgeWrites(start)
+  // A mere risk does not block the change, except that of a nearly full disk.
   const obstacle = writes.obstacles.find(({ effect, space }) => effect !== 'risk' || space !== undefined)
   if (obstacle !== undefined) {
     const purge = memberCommand('data purge --keep 3', target, id)
@@ -240,5 +245,5 @@ export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undef
   const freeBytes = Math.min(...[start.snapshots, start.logs].flatMap(({ disk }) => disk?.freeBytes ?? []))
   const warning = freeBytes < bytes ? `server ${id} has ${freeBytes} bytes free and ${bytes} bytes of data` : undefined
   const risks = writes.obstacles.map(({ path, problem }) => ({ subject: path, gap: `the server ${problem}` }))
-  return passIfExamined([...configuredDirectories(evidence), ...risks, ...gapsOf(writes)], warning)
+  return passIfExamined([...directoryCheckItems(evidence), ...risks, ...gapsOf(writes)], warning)
 }

@@ -58,8 +58,9 @@ const myidsOf = (survey: Survey | undefined): readonly number[] =>
 /** Returns the reason if the configuration of the member's next start is unknown. */
 export function nextStartFor({ id, survey, newConfig, answer = null }: ConfigEvidence): NextStart | UnknownStart {
   const ids = myidsOf(survey)
+  const hasOnlyOtherIds = ids.length > 0 && !ids.includes(id)
   // The files may be another server's, because this one may run in a container or behind a forwarded port.
-  const isForeign = ids.length > 0 && !ids.includes(id) && !seesOwnFiles({ id, answer, survey: survey! })
+  const isForeign = hasOnlyOtherIds && !seesOwnFiles({ id, answer, survey: survey! })
   return isForeign ? `the files that were found belong to server ${ids[0]}` : nextStartOf(id, survey, newConfig)
 }
 
@@ -88,6 +89,7 @@ export function judgeMember(
   const filesOutcome = data ? judgeDataFiles(data) : noData
   outcomes.set('data-files', filesOutcome)
 
+  // If stopping the member would lose data, that fault replaces the answer about its data directory.
   if (stop.answer === 'no') {
     const stopFault = unsafeStopFault(evidence, stop, filesOutcome, target?.flags ?? '')
     outcomes.set('data-directory', stopFault)
@@ -171,5 +173,6 @@ function judgeConfigDirectory(id: number, { survey, config }: NextStart): Outcom
   const command = configDirectoryCommand(survey)
   const example = command === undefined ? '' : `, as with "sudo ${command}" on each member`
   const fault = no('config-read-only', problem, `Make that directory writable for the server${example}`)
+  // A server that already has a dynamic file still starts. It fails only to store a later membership.
   return { ...fault, starts: config.dynamic !== null }
 }

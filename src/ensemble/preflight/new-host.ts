@@ -49,23 +49,28 @@ type Fault = readonly [code: CodeName<'refused'>, problem: string] | undefined
 
 function faultOf(needs: HostNeeds, host: NewHost, expected: Occupancy): Fault {
   if (!host.isRoot) return ['other-user', `needs root for the installation. In zkops.yaml, set "${SUDO_EXEC}"`]
-  if (expected === 'member') return missingResource({ ...needs, ports: [] }, host)
+  // A member that has already run here has its software, files and ports.
+  if (expected === 'member') return missingStorage(needs, host)
   return (
     occupant(needs, host, expected) ??
     missingJava(needs, host) ??
     missingSoftware(needs, host) ??
     missingFile(needs, host) ??
-    missingResource(needs, host)
+    portConflict(needs, host) ??
+    missingStorage(needs, host)
   )
 }
 
+/** Reports another server, or its data, that the installation would disturb. */
 function occupant({ id, confDir, dataDir, sharesHost }: HostNeeds, host: NewHost, expected: Occupancy): Fault {
   const { stoppedServer } = host
   const hasOwnLeftover = expected === 'leftover'
   if (hasOwnLeftover && host.otherData === undefined) return undefined
 
   const otherServer = sharesHost ? undefined : host.otherServers[0]
-  const runningConfig = host.isRunning && !host.runsSample ? (otherServer ?? confDir) : otherServer
+  // A sample is a standalone server that no client has used. It does not count as an occupant.
+  const runsConfiguredServer = host.isRunning && !host.runsSample
+  const runningConfig = runsConfiguredServer ? (otherServer ?? confDir) : otherServer
   if (runningConfig !== undefined) {
     return [
       'running-server',
@@ -101,6 +106,11 @@ function missingJava({ java, releases }: HostNeeds, host: NewHost): Fault {
     : undefined
 }
 
+/** 3.8.4 belongs to the releases 3.8 and 3.8.4, but 3.10.0 does not belong to 3.1. */
+function belongsTo(version: string, release: string): boolean {
+  return version === release || version.startsWith(`${release}.`)
+}
+
 function missingSoftware({ releases, unit }: HostNeeds, host: NewHost): Fault {
   const wantedRelease = `ZooKeeper ${releases.join(' or ')}`.trim()
   const lacksLibraries = host.releases.length === 0 && host.launcher.endsWith('/zkServer.sh')
@@ -112,9 +122,7 @@ function missingSoftware({ releases, unit }: HostNeeds, host: NewHost): Fault {
       `has no ZooKeeper at ${host.launcher}${elsewhereNote}. Install ${wantedRelease} at the expected path`,
     ]
   }
-  const wrongRelease = host.releases.find(
-    (version) => !releases.some((release) => `${version}.`.startsWith(`${release}.`)),
-  )
+  const wrongRelease = host.releases.find((version) => !releases.some((release) => belongsTo(version, release)))
   if (wrongRelease !== undefined && releases.length > 0) {
     return ['releases-differ', `has ZooKeeper ${wrongRelease}. Install ${wantedRelease}`]
   }
@@ -131,14 +139,16 @@ function missingFile({ user }: HostNeeds, host: NewHost): Fault {
   return host.unreadable && !host.hasUnit ? ['host', `needs a user ${user} who can read ${host.unreadable}`] : undefined
 }
 
-function missingResource(needs: HostNeeds, host: NewHost): Fault {
+function portConflict(needs: HostNeeds, host: NewHost): Fault {
   // A name may resolve to any address of the host.
   const isTaken = (port: HostPort): boolean =>
     host.listeners.some((listener) => portsConflict(listener, port) !== false)
   const takenPort = host.isRunning ? undefined : needs.ports.find(isTaken)
-  if (takenPort !== undefined) {
-    return ['host', `has another process on port ${takenPort.port}. Free the port, or choose another`]
-  }
+  if (takenPort === undefined) return undefined
+  return ['host', `has another process on port ${takenPort.port}. Free the port, or choose another`]
+}
+
+function missingStorage(needs: HostNeeds, host: NewHost): Fault {
   if (host.unmounted !== undefined) {
     return [
       'disk',

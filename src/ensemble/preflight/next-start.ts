@@ -55,6 +55,7 @@ function parseNextStart(id: number, survey: Survey, file: string, bytes: Uint8Ar
   const dynamic = dynamicFile === undefined ? null : dynamicOf(dynamicFile, survey)
   const isDynamicRead = dynamic != null && dynamic !== 'missing'
   const dynamicSettings = isDynamicRead ? settingsOf(dynamicFile!, dynamic) : undefined
+  // If zoo.cfg names a dynamic file, only that file has the server list, even if it could not be read.
   const entries = dynamic === null ? staticSettings : dynamicSettings
 
   const flags = [...systemProperties([...survey.launcherFlags, ...survey.flags])]
@@ -107,7 +108,10 @@ export function predatesConfig(survey: Survey | undefined): boolean {
 }
 
 function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextStart['dynamic'] {
-  if (dynamic === undefined || (dynamic.path !== path && !dynamic.path.endsWith(`/${path}`))) return undefined
+  if (dynamic === undefined) return undefined
+  // A new zoo.cfg may name another file than the one that was surveyed. A relative path matches by its end.
+  const isSurveyedFile = dynamic.path === path || dynamic.path.endsWith(`/${path}`)
+  if (!isSurveyedFile) return undefined
   // If the process was not found, exec may be running outside the server's container, where its paths do not exist.
   if (dynamic.status === 'missing') return process === undefined ? undefined : 'missing'
   const bytes = bytesOf(dynamic)
@@ -142,14 +146,16 @@ export function viewOf(
   id: number,
   myid: string | null | undefined,
 ): ServerView {
-  const proposed = bytesOf(survey.files.next)
+  const nextDynamicBytes = bytesOf(survey.files.next)
   return {
     flags: new Map([...config.flags].map(([key, { value }]) => [key, value])),
     properties(path) {
       if (path === config.file) return config.properties
       if (path === config.dynamic?.file) return dynamic ?? 'missing'
-      return proposed === undefined ? 'missing' : parseProperties(proposed)
+      // The only other file that the parser opens is zoo.cfg.dynamic.next, which an unfinished reconfig leaves.
+      return nextDynamicBytes === undefined ? 'missing' : parseProperties(nextDynamicBytes)
     },
+    // An unread myid is assumed to be right, so that the rest can be checked.
     myid: () => (myid === null ? 'missing' : { line: myid ?? String(id) }),
     lookup: () => ({ address: PLACEHOLDER_ADDRESS }),
     // Write permission is checked separately.

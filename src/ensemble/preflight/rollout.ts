@@ -53,7 +53,9 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   const change = { from: quorumList(completeVotingView(from, to)), to: quorumList(to), leader }
   const otherIds = [...change.to.servers.keys()].filter((id) => id !== leader)
   const leaderLast = [...otherIds, leader]
-  if (listChange(to, from) === undefined) {
+
+  const leaderHasNewList = listChange(to, from) === undefined
+  if (leaderHasNewList) {
     const isLeaderListAssumed = from.from === 'file'
     if (isLeaderListAssumed) return judgeNewcomers(members, to)
     // The leader already uses the new list, so each restart only brings another member in line with it.
@@ -63,13 +65,17 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
 
   const alsoRunning = outdatedMembers.map(({ running }) => quorumList(completeVotingView(running, to)))
   const verdict = judgeRollingChange({ ...change, alsoRunning })
-  const steps = verdict.safe ? verdict.order.filter(({ action, id }) => action !== 'stop' || id === leader) : undefined
-  const order = steps?.map(({ id }) => id) ?? leaderLast
+  const order = verdict.safe ? restartOrder(verdict, leader) : leaderLast
   const rollout = { from: completeVotingView(from, to), to, order, files }
   if (verdict.safe) return { rollout }
 
   const fault = splitBrainFault(verdict, listText(change.from), listText(change.to))
   return { rollout, unsafe: withReplacementHint(fault, members, from, to) }
+}
+
+/** Leaving members are not restarted, except a leader, which has to hand over the leadership. */
+function restartOrder({ order }: RollingVerdict & { safe: true }, leader: number): readonly number[] {
+  return order.filter(({ action, id }) => action !== 'stop' || id === leader).map(({ id }) => id)
 }
 
 /** Extends the remedy if the change replaces a dead voter. A list with both has no quorum while a third voter restarts. */
@@ -92,10 +98,11 @@ function withReplacementHint(
 function isDeployed(list: Membership, members: readonly RolloutMember[], from: Membership): boolean {
   const listedMembers = members.filter(({ id }) => list.servers.has(BigInt(id)))
   const stays = ({ id }: RolloutMember): boolean => from.servers.has(BigInt(id))
-  const agrees = (member: RolloutMember): boolean =>
-    member.deployed === undefined
-      ? !stays(member)
-      : listChange(member.deployed, { ...list, from: from.from, version: from.version }) === undefined
+  const agrees = (member: RolloutMember): boolean => {
+    if (member.deployed === undefined) return !stays(member)
+    // Ports are compared only if the leader reports a static list, so `list` takes that list's source and version.
+    return listChange(member.deployed, { ...list, from: from.from, version: from.version }) === undefined
+  }
   return votersOf(list).length > 1 && listedMembers.some(stays) && listedMembers.every(agrees)
 }
 
@@ -119,6 +126,7 @@ function splitBrainFault(
  * still runs with an outdated zoo.cfg.
  */
 function judgeNewcomers(members: readonly RolloutMember[], to: Membership): RolloutVerdict {
+  // The hosts' clocks differ, so each time is corrected by the offset of its host. An unknown time counts as long ago.
   const localTime = (survey: Survey, ms: number | undefined): number => (ms ?? 0) - (survey.clock?.minMs ?? 0)
   const staleSurveys = members.flatMap(({ survey }) => (predatesConfig(survey) ? [survey!] : []))
   const oldestStart = Math.min(...staleSurveys.map((survey) => localTime(survey, survey.process!.startedAtMs)))
