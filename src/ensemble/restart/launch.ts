@@ -72,7 +72,10 @@ export function lastWriterOf({ dataDir, dataLogDir }: Survey): number | undefine
   return written.sort((a, b) => b.modifiedMs - a.modifiedMs)[0]?.uid
 }
 
-/** `peers` decide what `before` does not. They are needed only if it has no flags. */
+/**
+ * Compares a started server with its earlier process. If none was seen, the peers stand in for it, and without peers,
+ * the flags that its launcher sets.
+ */
 export function compareLaunch(
   before: Launch,
   server: SurveyedLaunch,
@@ -110,14 +113,19 @@ function compareFlags(before: NonNullable<Launch['flags']>, survey: Survey): Com
     ([name, value]) => !currentProperties.has(name) || disclosedValue(name, currentProperties.get(name)!) !== value,
   )
   if (changedFlags.length === 0) return SAME
-  // A new value may come from an edit of a file that the survey does not read.
-  const isLost = ([name, value]: readonly [string, string]): boolean =>
-    currentProperties.has(name) ? launcherProperties.get(name) === value : survey.flagsComplete
-  const lostFlags = changedFlags.filter(isLost)
-  const flags = (lostFlags.length > 0 ? lostFlags : changedFlags)
-    .map(([name, value]) => flagText(name, value))
-    .join(' ')
-  return lostFlags.length > 0 ? different(`it runs without ${flags}`) : unknown(`it no longer shows ${flags}`)
+
+  const lostFlags = changedFlags.filter(([name, oldValue]) => {
+    // An absent flag is certainly lost only if all flags of the process are visible.
+    if (!currentProperties.has(name)) return survey.flagsComplete
+    // A new value may come from an edit of a file that the survey does not read, unless the launcher has the old one.
+    return launcherProperties.get(name) === oldValue
+  })
+  if (lostFlags.length > 0) return different(`it runs without ${flagsText(lostFlags)}`)
+  return unknown(`it no longer shows ${flagsText(changedFlags)}`)
+}
+
+function flagsText(flags: readonly (readonly [name: string, value: string])[]): string {
+  return flags.map(([name, value]) => flagText(name, value)).join(' ')
 }
 
 /** For a server without an earlier process and without peers. With several units, the flags may be another server's. */
@@ -179,6 +187,7 @@ function comparePeerFlags(
   const differingNames = names.filter((name) =>
     peerConfigs.every((peer) => meaningIn(peer!, keyOf(name), release) !== meaningIn(config!, keyOf(name), release)),
   )
+  // A difference is certain only if each server either shows this flag or shows all of its flags.
   const certainNames = differingNames.filter((name) =>
     servers.every((member) => member.survey!.flagsComplete || flagOf(member, name)),
   )
@@ -191,6 +200,7 @@ function comparePeerFlags(
     const ownFlag = flagOf(server, name)
     const peerFlag = peers.map((peer) => flagOf(peer, name)).find(Boolean)
     if (ownFlag === undefined) return `without ${peerFlag}`
+    // Different values have the same text if both are redacted.
     return ownFlag === peerFlag ? `with another value of -D${name}` : `with ${ownFlag}`
   })
   return different(`it runs ${texts.join(' and ')}, unlike ${namesOf(peers)}`)
