@@ -53,6 +53,7 @@ function failedRead(error: unknown): StoreEvidence {
 async function readRemoteStore(config: Member, store: ConfiguredStore, host: MemberHost): Promise<StoreEvidence> {
   const file = store.location.value
   const setting = (key: string): string => settingOf(config, `${store.name}.${key}`)?.value ?? ''
+  // A trust store may be the same file as a key store. It then has a private key, which must stay on the host.
   const holdsKey = configuredStores(config).some(({ role, location }) => role === 'keyStore' && location.value === file)
   const args = [file, setting('passwordPath'), holdsKey ? 'key' : ''].map(quoted).join(' ')
   const { stdout } = await host.run(`set -- ${args}\n${packagedScript('store')}`, `${setting('password')}\n`)
@@ -73,6 +74,11 @@ async function readRemoteStore(config: Member, store: ConfiguredStore, host: Mem
 /** The messages with which the versions of openssl reject the password of a key. */
 const WRONG_KEY_PASSWORD = /bad decrypt|wrong password|pbe crypt error|decrypt_d2i.*decode error/
 
+/**
+ * Parses what templates/exec/store.sh prints for a PEM file: its certificates, a line `key:LABEL:HEADER` in place of
+ * the private key, and the public key that openssl derives from it, or the error of openssl. `padded-key` marks a key
+ * that the server ignores because it contains spaces.
+ */
 function pemEvidence(output: string, hasPassword: boolean): StoreEvidence {
   const text = withoutPaddedBlocks(output)
   const isKeyPadded = /^padded-key/m.test(text)
@@ -85,11 +91,14 @@ function pemEvidence(output: string, hasPassword: boolean): StoreEvidence {
     return { ...evidence, key: 'locked' }
   }
   if (!text.includes('-----END PUBLIC KEY')) return evidence
-  const expected = String(outcome.own[0]?.publicKey.export({ type: 'spki', format: 'pem' }))
-  return { ...evidence, key: text.replaceAll('\r', '').includes(expected) ? 'matches' : 'differs' }
+  const certificateKey = String(outcome.own[0]?.publicKey.export({ type: 'spki', format: 'pem' }))
+  return { ...evidence, key: text.replaceAll('\r', '').includes(certificateKey) ? 'matches' : 'differs' }
 }
 
-/** keytool and openssl refuse to store a key with the certificate of another. */
+/**
+ * Parses the listing of keytool. A key that can be decrypted is taken to match its certificate, because keytool and
+ * openssl refuse to store a key with the certificate of another.
+ */
 function keytoolEvidence(text: string): StoreEvidence {
   if (text.includes('password was incorrect')) return { outcome: { state: 'password', why: 'incorrect password' } }
   if (/keystore format|EOFException|but is empty/.test(text)) {
@@ -99,6 +108,7 @@ function keytoolEvidence(text: string): StoreEvidence {
   if (kind !== 'JKS' && kind !== 'PKCS12') return unknown('keytool cannot read the file')
   const entries = text.split(/^Alias name: /m).slice(1)
   const chains = entries.filter((entry) => /^Entry type: PrivateKeyEntry/m.test(entry)).map(certificateBlocks)
+  // Java trusts the first certificate of every entry, also of one with a private key.
   const trusted = entries.flatMap((entry) => certificateBlocks(entry).slice(0, 1))
   const key = text.includes('Cannot recover key') ? 'locked' : 'matches'
   return { outcome: storeOf(kind, { chains, trusted, others: trusted, keyCount: chains.length }), kind, key }
