@@ -31,6 +31,7 @@ function scene(given: Case): readonly [RollView, Parameters<typeof checkPaths>[2
   const roll = {
     found,
     observer: { first: view },
+    members: view.members,
     kind: { phases: [phase] },
     actions: { sandbox: null, executor: () => ({ exec: null }) },
     flags: '',
