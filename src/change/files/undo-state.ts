@@ -43,7 +43,10 @@ export async function currentBundles(root: string, states: readonly BundleState[
   return current
 }
 
-/** `directory` is the bundle's directory. */
+/**
+ * Which version of a file is on disk. `old` is null if the change creates the file, and `fresh` is null if it removes
+ * the file. `directory` is the bundle's directory.
+ */
 export async function entryState(
   { target, old, fresh }: BundleEntry,
   directory: string,
@@ -58,11 +61,11 @@ export async function entryState(
     // The saved file is a hard link to the target.
     if (savedStats?.ino === targetStats.ino && savedStats.dev === targetStats.dev) return 'old'
   }
-  // Hash the file only if its size matches.
-  const sizeMatches = [old, fresh].some(
+  // Hashing is slow, so it is skipped for a file that cannot be either version.
+  const kindAndSizeMatch = [old, fresh].some(
     (version) => version !== null && kindOf(targetStats) === version.kind && sizeOf(targetStats) === version.bytes,
   )
-  if (!sizeMatches) return 'other'
+  if (!kindAndSizeMatch) return 'other'
   const content = await contentOf(target)
   if (sameContent(content, old)) return 'old'
   return sameContent(content, fresh) ? 'new' : 'other'
