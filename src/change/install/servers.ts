@@ -43,7 +43,8 @@ const QUIET_MS = 3000
 /** A server without commands in the inventory is controlled through the unit that is installed for it. */
 export function withUnitCommands<T extends InventoryServer>(server: T, unit: string): T {
   const command = (verb: string): ServerCommand => ({ command: call('systemctl', verb, unit), where: 'member' })
-  if (server.restart != null || server.start !== null) return server
+  const hasOwnWayToStart = server.restart != null || server.start !== null
+  if (hasOwnWayToStart) return server
   return { ...server, start: command('start'), stop: server.stop ?? command('stop') }
 }
 
@@ -110,12 +111,16 @@ export async function stillRuns(site: ServiceSite, work: ServerWork): Promise<bo
 /** A server that is down is stopped too, because its supervisor may be about to start it. Throws `stopped.*`. */
 export async function stopServer(site: ServiceSite, work: ServerWork): Promise<void> {
   await site.service?.stop.run(work.signal).catch(async (error) => {
+    // A stop command may fail because the server is already down, which is the wanted result.
     if (!isCode(error, 'stopped.command') || (await stillRuns(site, work))) throw error
   })
   await waitWhile(siteName(site), work, () => stillRuns(site, work))
 }
 
-/** Starts the servers that do not run, reports each change of their state, and waits until all serve. */
+/**
+ * Starts the servers, reports each change of their state, and waits until all serve. If some `mayRun` already, each is
+ * checked first, and those that run are not started again.
+ */
 export async function startServers(sites: readonly ServiceSite[], work: ServerWork, mayRun: boolean): Promise<void> {
   const sinceMs = Date.now()
   await onEach(sites, async (site) => {
@@ -150,7 +155,8 @@ async function waitUntilServing(site: ServiceSite, sinceMs: number, work: Server
     reportedState = state
 
     const waitedMs = clock.now() - startedMs
-    const exit = member.answer === null && waitedMs > QUIET_MS ? await watch.failure() : undefined
+    const mayHaveExited = member.answer === null && waitedMs > QUIET_MS
+    const exit = mayHaveExited ? await watch.failure() : undefined
     if (exit !== undefined || waitedMs > waitMs) {
       const problem = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
       const hint = failureHint(member, await watch.cause(), exit)
