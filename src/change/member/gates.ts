@@ -35,6 +35,7 @@ function mayServe({ member, survey, isPortOpen, isInCrashLoop }: StopRequest, vi
   const { answer, state, unreached } = member
   if (answer !== null) return state !== 'looking' && state !== 'read-only'
   if (survey.state === 'absent') return false
+  // While another member serves, there is a quorum that this one may belong to.
   if (view.members.some(({ ready }) => ready)) return true
   // A standalone server opens its port before it loads its data, so in a crash loop the port proves nothing.
   if (isInCrashLoop) return false
@@ -48,6 +49,10 @@ function hasOutlivedCrashLoop({ process, clock }: StopRequest['survey']): boolea
   return hostNowMs - (process.startedAtMs ?? 0) > CRASH_LOOP_MS
 }
 
+/**
+ * A stop must neither lose data nor cause an outage. Data is at risk if the member's files lack what it has in memory
+ * (`files.answer` is 'no'), unless it can get that data back from the other members.
+ */
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
   const { member, files, flags } = request
   const { id, name } = member
@@ -56,8 +61,9 @@ export function stopRefusal(view: RollView, request: StopRequest): Refusal | nul
   const servesOnlyCopy = serves && files.answer === 'no' && files.isOnlyCopy
   const othersHaveItsData = isSpare && !member.isOutsider && !servesOnlyCopy
   if (files.answer === 'no' && !othersHaveItsData) return unsavedRefusal(name, files, flags)
-  if (!serves || isSpare || member.role === 'observer') return null
-  return outageRefusal(view, request)
+
+  const mayCauseOutage = serves && !isSpare && member.role !== 'observer'
+  return mayCauseOutage ? outageRefusal(view, request) : null
 }
 
 /** Judges the stop of a serving voter without which the others are not known to serve. */
@@ -104,6 +110,8 @@ export function otherEnsembleRefusal(
   configured: Ensemble | undefined,
 ): Refusal | null {
   if (membership === null || configured === undefined) return null
+  // Each entry is scored alone: 1 if the member with its id has the same address, -1 if that member has another
+  // address, and 0 if they cannot be compared.
   const scores = [...configured.servers].map((entry) =>
     similarity({ ...configured, servers: new Map([entry]) }, membership),
   )
@@ -119,7 +127,8 @@ export function setAsideRefusal(view: RollView, { id, name, answer }: RollMember
   if (!othersServe(view, id)) {
     return refusal('no-leader', `the other members have no quorum, so ${name} may have the only copy of the data`)
   }
-  if (hasEmptyTree(answer) || !hasEmptyTree(view.overview.leader?.answer)) return null
+  const isOnlyMemberWithZnodes = !hasEmptyTree(answer) && hasEmptyTree(view.overview.leader?.answer)
+  if (!isOnlyMemberWithZnodes) return null
   const keepCommand = `zkops data repair${flags} --remedy ${RESYNC_OTHERS}`
   return refusal(
     'other-command',
@@ -137,6 +146,7 @@ interface KeeperChoice {
   readonly flags: string
 }
 
+/** Judges `data.resync-others`, which replaces the data of all other members with that of one member, the keeper. */
 export function keeperRefusal({ keeper, kept, lost, accept, flags }: KeeperChoice): Refusal | null {
   if (kept.length === 0) return refusal('no-help', `server ${keeper} has no znodes that the others could receive`)
   if (!accept.includes(DOWNTIME)) return refusal('no-spare', `all members are stopped. ${ACCEPT_DOWNTIME}`)

@@ -5,6 +5,8 @@
  *    checksums are verified there. A failure removes them.
  * 2. One script checks that nothing has changed, publishes the bundle and renames the files. It needs no space. If it is
  *    interrupted, each file is old or new, and the bundle shows what is left.
+ *
+ * Commands such as `place`, `duplicate` and `flush` are shell functions, which are defined in templates/exec/.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -90,12 +92,17 @@ function pendingFiles({ swap, files }: FileEdits): ReturnType<typeof incomingFil
   return incomingFiles(swap).filter(({ source }) => swap.kind === 'create' || files.entries.has(source))
 }
 
+/**
+ * The commands that put the staged files in position. A swap applies a new bundle (`create`), completes an interrupted
+ * one (`finish`), or restores the old files and retires their bundle (`undo`).
+ */
 function swapLines({ kind, bundle }: Swap, edits: FileEdits): readonly string[] {
   const { id, directory, entries, folders } = bundle
   const incoming = pendingFiles(edits)
-  const outgoing = entries.filter(
-    ({ target, old, fresh }) => (kind === 'undo' ? old : fresh) === null && edits.files.entries.has(target),
-  )
+  const outgoing = entries.filter(({ target, old, fresh }) => {
+    const wantedVersion = kind === 'undo' ? old : fresh
+    return wantedVersion === null && edits.files.entries.has(target)
+  })
   const renames = [
     ...incoming.map((file) =>
       call('place', file.kind === 'directory' ? file.source : temporaryOf(file.target), file.target),
@@ -142,11 +149,13 @@ async function newFileScript(
   const { root, files } = edits
   const { target } = file
   const stagedPath = join(partialOf(bundle), file.name)
+  // `duplicate` makes a hard link if it can. currentEpoch and acceptedEpoch are often equal, but stay separate files.
   const identicalEntry = bundle.entries.find(({ old }) => old?.sha256 === file.sha256 && !target.endsWith('Epoch'))
   if (identicalEntry !== undefined) {
     return { lines: [duplicateLine(identicalEntry.target, stagedPath, file, lengthOf(edits, target))] }
   }
 
+  // The new file is the first `head` bytes of the old file, `sent` bytes from here, and `tail` more old bytes.
   const { from, head, sent, tail, tailFrom } = smallestDelta(target, bundle, root)
   const readSentBytes = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
   const isInline = sent <= INLINE_BYTES
@@ -154,6 +163,7 @@ async function newFileScript(
   const pieces: string[] = []
   if (head !== 0) pieces.push(call('head', '-c', head, from))
   pieces.push(isInline ? `printf '${inline}'` : call('head', '-c', sent))
+  // `tail -c +N` counts from 1.
   if (tail !== 0) pieces.push(`${call('tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`)
 
   const attributes = files.entries.get(target) ?? { ...nearestEntry(files, target)!, mode: 0o644 }
