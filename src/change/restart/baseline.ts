@@ -45,6 +45,7 @@ export async function takeBaseline(
     const isConfigUnknown = typeof currentStart === 'string' || typeof nextStart === 'string'
     return isConfigUnknown || keepsPort(kind, id, currentStart.config, nextStart)
   }
+  // If the member does not serve, a login at the leader shows whether one should work after the restart.
   const loginMember = member.ready ? member : view.members.find((peer) => peer.id === view.leaders[0])
   const canLogIn =
     loginMember !== undefined && !mustAvoidWrites(view.members) && (await loginFailure(loginMember, env)) === undefined
@@ -54,12 +55,15 @@ export async function takeBaseline(
 
   const ports = await portsOf(member, view, survey, env)
   const loginPort = ports.find(({ kind }) => kind === (env.found.target.tls === null ? 'plain' : 'tls'))
-  const parents = canLogIn && votersIn(view).length === 1 ? await parentsOf(member, env) : undefined
+  // An only voter has no peer to be compared with, so some of its parent znodes are recorded instead.
+  const isOnlyVoter = votersIn(view).length === 1
+  const parents = canLogIn && isOnlyVoter ? await parentsOf(member, env) : undefined
   const data = (await sampleData(env)).get(id)
   return {
     ports: Object.fromEntries(
       ports.filter(({ kind }) => isKept(kind)).map(({ kind, answer }) => [kind, answer === 'yes']),
     ),
+    // No login is expected afterwards if the new configuration closes the port that zkops uses.
     login: canLogIn && (loginPort === undefined || isKept(loginPort.kind)) ? 'itself' : null,
     data: data ? { ...data, parents } : undefined,
     launch,
@@ -80,9 +84,11 @@ export async function compareWith(
   // A leader with leaderServes=no closes its ports to clients.
   if (member.answer?.refusesClients) return { data, ...launch }
 
-  const isNewLogin = (port: PortAnswer): boolean => port.probe.outcome === 'mismatch' && env.accept.includes('login')
+  // With --accept login, a port may stop working with the TLS settings of zkops.
+  const isAcceptedTlsMismatch = (port: PortAnswer): boolean =>
+    port.probe.outcome === 'mismatch' && env.accept.includes('login')
   for (let attempt = 1; ; attempt++) {
-    const portAnswers = (await portsOf(member, view, survey, env)).filter((port) => !isNewLogin(port))
+    const portAnswers = (await portsOf(member, view, survey, env)).filter((port) => !isAcceptedTlsMismatch(port))
     const ports = before.ports ? comparePorts(before.ports, portAnswers) : undefined
     const login = before.login ? compareLogin(before.login, await loginFailure(member, env)) : undefined
     const isSettled = regressionOf(member, { ports, login }, env.accept) === undefined
@@ -98,6 +104,7 @@ async function launchComparison(
   view: RollView,
   env: RestartEnv,
 ): Promise<LaunchComparison> {
+  // If the old process was not seen, the JVM flags of the other voters are the reference.
   const others = before.flags === undefined ? votersIn(view).filter(({ id, ready }) => ready && id !== member.id) : []
   const peers = await Promise.all(others.map(async (peer) => ({ id: peer.id, survey: await surveyOf(peer, env) })))
   const release = nearestRelease(member.version ?? '') ?? nearestRelease(DEFAULT_RELEASE_LINE)!

@@ -23,7 +23,7 @@ export interface StartWatch {
 }
 
 export interface StartFailure {
-  /** What the supervisor reports. */
+  /** What the supervisor reports. Absent if the failure was inferred from the missing process. */
   readonly reason?: string
 }
 
@@ -61,8 +61,9 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
  * must have had time to retry.
  */
 export function startWatch(oldPid: number | undefined, { state, survey, cause }: StartEvidence): StartWatch {
-  let isVisible = oldPid !== undefined
-  let hasStarted = false
+  let canSeeProcesses = oldPid !== undefined
+  let hasSeenNewProcess = false
+  // A survey runs a command on the host, so `isNew` and `failure` share one rate limit.
   let nextSurveyMs = 0
   let failedAtMs: number | undefined
   const sinceMs = Date.now()
@@ -71,7 +72,7 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
 
   /** Whether the absence of a process means that a start was tried and has failed. */
   const hasFailedStart = async (reboots: boolean): Promise<boolean> => {
-    if (hasStarted) return true
+    if (hasSeenNewProcess) return true
     return !reboots && (await cause())?.severity === 'error'
   }
 
@@ -89,12 +90,13 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
     async failure(reboots = false) {
       if (clock.now() < nextSurveyMs) return undefined
       const service = await state()
+      // The supervisor gives a reason only if it knows that the start has failed.
       if ('reason' in service) return service
       const host = await survey()
-      if (host?.process !== undefined && host.process.pid !== oldPid) hasStarted = true
+      if (host?.process !== undefined && host.process.pid !== oldPid) hasSeenNewProcess = true
       // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
-      isVisible ||= hasStarted || host?.files.myid?.status === 'read'
-      const isAbsent = isVisible && host?.state === 'absent'
+      canSeeProcesses ||= hasSeenNewProcess || host?.files.myid?.status === 'read'
+      const isAbsent = canSeeProcesses && host?.state === 'absent'
       if (isAbsent && failedAtMs === undefined && (await hasFailedStart(reboots))) {
         failedAtMs = clock.now()
       }

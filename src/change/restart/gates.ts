@@ -32,7 +32,8 @@ export function inRestartOrder(members: readonly RollMember[], rollout?: RollVie
     // The successor of a departing leader also goes last, or the election could make the old leader win again.
     const isLast = member.state === 'leading' && votesIn(rollout.to, member.id)
     const position = isLast ? rollout.order.length : rollout.order.indexOf(member.id)
-    return RANK.notReady + 1 + position
+    const firstServingRank = RANK.notReady + 1
+    return firstServingRank + position
   }
   return [...members].sort((a, b) => rank(a) - rank(b) || a.id - b.id)
 }
@@ -114,10 +115,14 @@ export function stateText({ state, answer, unreached }: RollMember): string {
 
 const versionText = (version: bigint | null): string => (version === null ? 'unknown' : hex64(version))
 
-/** The gate just before `id` is restarted. `config` is the membership that the plan is based on. */
+/**
+ * The gate just before `id` is restarted. `config` is the membership that the plan is based on, and `downtime` says
+ * that the user has accepted an outage.
+ */
 export function blockedBy(view: RollView, id: number, config: string | null, downtime = false): string | undefined {
   const { members, rollout } = view
   const candidate = members.find((member) => member.id === id)
+  // Silence from all members suggests a network fault on this side, but an only member may simply be down.
   const mayBeAllDown = downtime && members.length === 1
   if (isCutOff(view.overview) && !mayBeAllDown) return CUT_OFF
   if (candidate === undefined) return `server ${id} is no longer a member`
@@ -154,7 +159,10 @@ function otherVotersProblem(view: RollView, id: number): string | undefined {
   return syncCountProblem(view)
 }
 
-/** Also compares versions, if all members had the same one. A 3.4 member in a partial upgrade reports neither. */
+/**
+ * Compares the server lists, and also their versions if all members had the same version before the restart. A 3.4
+ * member in a partial upgrade reports no list, and never counts as different.
+ */
 function configDiffers(restartedMember: RollMember, leader: RollMember, before: RollView): boolean {
   if (restartedMember.config === null || leader.config === null) return false
   if (!sameConfig(restartedMember.config, leader.config)) return true

@@ -20,7 +20,9 @@ import { hasQuorumWithout, listsDiffer, type RollMember, type RollView, votersIn
 /** Returns why the roll may not begin, if anything prevents it. `ids` are the members to restart. */
 export function refusalOf(view: RollView, ids: readonly number[], downtime = false): Refusal | null {
   const { members, overview } = view
-  if (downtime && isOnlyMissingVoter(view, ids[0]) && ids.length === 1) return null
+  // Starting the one voter that is down stops nothing, and may restore the quorum.
+  const startsOnlyMissingVoter = ids.length === 1 && isOnlyMissingVoter(view, ids[0])
+  if (downtime && startsOnlyMissingVoter) return null
 
   const respondingMembers = overview.members.filter(({ answer }) => answer !== null)
   const standalone = respondingMembers.find((member) => stateOf(member) === 'standalone')
@@ -37,7 +39,7 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   )
 }
 
-/** The states of the `shownMembers` are the counterexample. */
+/** A refusal that lists the states of `shownMembers` as its evidence. */
 function refuse(code: CodeName<'refused'>, why: string, shownMembers: readonly RollMember[]): Refusal {
   return refusal(code, why, Object.fromEntries(shownMembers.map((member) => [member.name, stateText(member)])))
 }
@@ -72,10 +74,10 @@ function membershipRefusal(view: RollView): Refusal | null {
       members,
     )
   }
-  const alias = members.find(({ id, answer }) => Boolean(answer?.id) && answer!.id !== id)
-  if (alias !== undefined) {
-    const why = `the address of ${alias.name} leads to server ${alias.answer!.id}: correct zkops.yaml or the name resolution of this host`
-    return refuse('wrong-member', why, [alias])
+  const misaddressed = members.find(({ id, answer }) => Boolean(answer?.id) && answer!.id !== id)
+  if (misaddressed !== undefined) {
+    const why = `the address of ${misaddressed.name} leads to server ${misaddressed.answer!.id}: correct zkops.yaml or the name resolution of this host`
+    return refuse('wrong-member', why, [misaddressed])
   }
   const learnerProblem = unknownLearnersProblem(view)
   if (learnerProblem !== undefined) return refuse('members-unknown', learnerProblem, members)
@@ -113,7 +115,9 @@ function noSpareRefusal(view: RollView, ids: readonly number[], downtime: boolea
   const { members, membership } = view
   const missing = missingVoters(view)
   const essentialMember = members.find((member) => ids.includes(member.id) && !hasQuorumWithout(view, member.id))
-  if (essentialMember === undefined || (downtime && missing.length === 0)) return null
+  if (essentialMember === undefined) return null
+  // An outage cannot be accepted while a voter is missing, because starting that voter may avoid it.
+  if (downtime && missing.length === 0) return null
 
   const system = membership !== null && membership.groups.size > 0 ? 'quorum of the groups' : 'majority'
   const others = votersIn(view).filter(({ ready, id }) => ready && id !== essentialMember.id)

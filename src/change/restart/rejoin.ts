@@ -15,7 +15,7 @@ const PROCESS_VISIBLE_MS = 3000
 
 /** In an accepted outage, a running member gets this long to rejoin before the next one is restarted. */
 const REJOIN_MS = 10_000
-/** Where it cannot rejoin, the next start waits only this long. */
+/** Replaces REJOIN_MS while there is no quorum to rejoin: the wait only shows that the process stays up. */
 const SURVIVAL_MS = 2000
 
 /** After its command was cut short, a member gets this long to go down. */
@@ -91,8 +91,12 @@ interface Restart extends CommandOutcome {
 class RejoinJudge {
   private readonly restart: Restart
   private readonly work: RestartWork
+  /** Whether the whole host appears to reboot, in which case `bootMs` replaces `waitMs` as the limit. */
   private reboots: boolean
-  /** A member that has only just returned may not have been recognized as a new process until then. */
+  /**
+   * A member that has just rejoined needs time to be recognized as a new process. Until the wait has lasted this long,
+   * it is not reported as not restarted.
+   */
   private undecidedUntilMs = 0
 
   constructor(restart: Restart, work: RestartWork) {
@@ -132,12 +136,16 @@ class RejoinJudge {
     }
   }
 
+  /**
+   * The member serves, but nothing shows a new process. That is an error once the old process has had time to go down,
+   * and a new one has had time to be recognized.
+   */
   private throwIfNotRestarted(waitedMs: number, why: string): void {
     const { member, cutShort } = this.restart
     const { waitMs } = this.work
-    const patienceMs = cutShort === undefined ? waitMs : Math.min(waitMs, SHUTDOWN_MS)
-    const graceMs = Math.min(this.undecidedUntilMs, this.limitMs)
-    if (waitedMs <= patienceMs || waitedMs <= graceMs) return
+    const shutdownLimitMs = cutShort === undefined ? waitMs : Math.min(waitMs, SHUTDOWN_MS)
+    const recognitionLimitMs = Math.min(this.undecidedUntilMs, this.limitMs)
+    if (waitedMs <= shutdownLimitMs || waitedMs <= recognitionLimitMs) return
     if (cutShort !== undefined) throw cutShort
     throw new ZkopsError('stopped.not-restarted', `${member.name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
   }

@@ -28,6 +28,7 @@ export function rolloutObserver(observer: Observer, rollout: Rollout): Observer 
     const members = knownServers(view)
       .filter(({ id, ready }) => to.servers.has(BigInt(id)) || (ready && from.servers.has(BigInt(id))))
       .map((member): RollMember => {
+        // Both lists are in use during the roll, so a vote in either of them counts.
         const votes = member.state !== 'observing' && (votesIn(from, member.id) || votesIn(to, member.id))
         return { ...member, role: votes ? 'participant' : 'observer' }
       })
@@ -56,10 +57,14 @@ const servingVoters = (view: RollView, rollout: Rollout): readonly Voter[] =>
 
 /** Returns why restarting `id` now would interrupt the service or prevent that member from rejoining. */
 export function stepProblem(view: RollView, rollout: Rollout, id: number): string | undefined {
-  return problemOf(servingVoters(view, rollout), view.leaders[0], rollout, id)
+  return restartProblem(servingVoters(view, rollout), view.leaders[0], rollout, id)
 }
 
-function problemOf(voters: readonly Voter[], leader: number | undefined, rollout: Rollout, id: number) {
+/**
+ * Member `id` must be able to follow the leader afterwards. While it is down, the other `voters` must be a quorum of
+ * the list that it will start with, and of each list that one of them uses.
+ */
+function restartProblem(voters: readonly Voter[], leader: number | undefined, rollout: Rollout, id: number) {
   const listAfterRestart = nextList(rollout, id)
   if (leader !== undefined && leader !== id && !votesIn(listAfterRestart, leader)) {
     return `server ${id} could not follow the leader, server ${leader}, which has no vote in the deployed list. Restart server ${leader} first with zkops roll restart and its old zoo.cfg`
@@ -94,13 +99,14 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
   let voters = servingVoters(view, rollout)
   let leader = view.leaders[0]
   for (const id of ids) {
-    const problem = problemOf(voters, leader, rollout, id)
+    const problem = restartProblem(voters, leader, rollout, id)
     if (problem !== undefined) {
       return refusal('no-spare', `${problem}. ${ACCEPT_DOWNTIME}`, { server: id })
     }
     const list = nextList(rollout, id)
     voters = voters.filter((voter) => voter.id !== id)
     if (votesIn(list, id)) voters = [...voters, { id, list }]
+    // The winner of the election cannot be predicted, so the later steps are not checked against a leader.
     if (id === leader) leader = undefined
   }
   return null
@@ -113,7 +119,8 @@ export function listMismatch({ id, name, answer }: RollMember, rollout: Rollout)
 }
 
 export function rolloutNotes(view: RollView, { from, to }: Rollout): readonly string[] {
-  const source = from.from === 'file' ? ' (the members in zkops.yaml, because the servers report no list)' : ''
+  const isOldListFromInventory = from.from === 'file'
+  const source = isOldListFromInventory ? ' (the members in zkops.yaml, because the servers report no list)' : ''
   const change = listChange(to, from) ?? `the servers ${textOf(to)}, which not all members use yet`
   const leavingNames = view.members.filter(({ id }) => isLeaving(view, id)).map(({ name }) => name)
   const notes = [`the deployed server list has ${change}${source}`]

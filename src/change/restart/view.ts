@@ -76,12 +76,12 @@ export function viewOf(overview: Overview, first?: RollView): RollView {
   const members = membersAmong(servers, membership, first)
   const leaders = members.filter(({ state, ready }) => state === 'leading' || (ready && state === 'standalone'))
   // The voting view has no groups or weights, so the quorum is judged by the complete membership.
-  const votes = membership === reportedMembership ? {} : overviewOf({ ...overview, tookMs: 0, membership })
+  const recountedOverview = membership === reportedMembership ? {} : overviewOf({ ...overview, tookMs: 0, membership })
   return {
     members,
     leaders: leaders.map(({ id }) => id),
     membership,
-    overview: { ...overview, ...votes, membership: reportedMembership },
+    overview: { ...overview, ...recountedOverview, membership: reportedMembership },
   }
 }
 
@@ -98,13 +98,15 @@ function membersAmong(
 ): RollMember[] {
   // An only server that was down has not shown whether it is standalone.
   const wasDown = first?.members.length === 1 && first.members[0]!.answer === null
-  const standalone = standaloneOf(first === undefined || wasDown ? servers : first.members)
+  const earliestKnownStates = first === undefined || wasDown ? servers : first.members
+  const standalone = standaloneOf(earliestKnownStates)
   if (standalone === undefined) return servers.filter(isMemberOf(membership))
   return servers
     .filter(({ id }) => id === standalone.id)
     .map((member) => ({ ...member, ready: member.ready || member.state === 'standalone' }))
 }
 
+/** The voting view, which a server reports without a session, lacks observers, groups and weights. */
 const isComplete = (membership: Membership | null): boolean => membership !== null && membership.from !== 'voting-view'
 
 /** The standalone server, if no other server serves. The inventory may already list its future peers. */
