@@ -28,6 +28,7 @@ export type AclPattern = Omit<Acl, 'perms'> & { readonly perms?: number | undefi
 const SEPARATOR_AFTER_PERMS = /(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)/
 const SEPARATOR_BEFORE_SCHEME = /,(?=(?:world|auth|digest|sasl|ip|x509):)/
 const ENTRY_SEPARATOR = new RegExp(`${SEPARATOR_AFTER_PERMS.source}|${SEPARATOR_BEFORE_SCHEME.source}`, 'i')
+/** `scheme:id` with optional `:perms`. In `ip:::1:rw`, the id is `::1`. */
 const ENTRY = /^(?<scheme>[\w-]+):(?<id>.*?)(?::(?<letters>[cdrwa]*))?$/is
 /** `auth:cdrwa`, which is short for `auth::cdrwa`. */
 const SHORT_AUTH_ENTRY = /^(?<scheme>auth):(?<letters>[cdrwa]+)$/i
@@ -124,7 +125,9 @@ export const isMasked = (acl: readonly Acl[]): boolean => acl.some(isMaskedEntry
 /** Drops the masked entries. An ACL cannot be empty, so if all are masked they are kept, and match no identity. */
 export function withoutMasked(acl: readonly Acl[]): readonly Acl[] {
   const rest = acl.filter((entry) => !isMaskedEntry(entry))
-  return rest.length === 0 || rest.length === acl.length ? acl : rest
+  const areAllMasked = rest.length === 0
+  const isNoneMasked = rest.length === acl.length
+  return areAllMasked || isNoneMasked ? acl : rest
 }
 
 function sameEntry(a: Acl, b: Acl): boolean {
@@ -142,6 +145,7 @@ export const sameAcl = (a: readonly Acl[], b: readonly Acl[]): boolean => sameSe
 
 /** Whether `stored` can result from writing `sent`. A server replaces an `auth` entry with the caller's identities. */
 export function isStoredAs(sent: readonly Acl[], stored: readonly Acl[]): boolean {
+  // A server does not count world and ip as authenticated identities, so `auth` never expands to them.
   const expandsTo = (sentEntry: Acl, storedEntry: Acl): boolean =>
     sentEntry.scheme === 'auth' &&
     sentEntry.perms === storedEntry.perms &&

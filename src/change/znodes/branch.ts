@@ -88,6 +88,7 @@ export function createBranch(
 
   function push(live: LiveZnode, { counter: saved, type }: DesiredState = {}): Frame {
     const { path, acl } = live
+    // An ephemeral znode cannot have children. One that may not be read is assumed to allow them.
     const exists = isFound(live) ? !isEphemeral(live) : live.state === 'denied'
     const children = live.stat?.numChildren ?? 0
     const expires = type === 'container' || type === 'ttl'
@@ -113,8 +114,10 @@ export function createBranch(
     return undefined
   }
 
+  /** Adds the edits that had to wait until all descendants of the znode were planned. */
   function close(frame: Frame): Promise<void> | undefined {
     const { path, live } = frame
+    // The first new child emits its parent's create, so one that is still pending is that of a leaf.
     emitCreate(frame, 'leaf')
     const permissionCheck = planCounter(frame)
     if (frame.restrict !== undefined) edits.add('restrict', frame.restrict)
@@ -124,6 +127,11 @@ export function createBranch(
     return permissionCheck
   }
 
+  /**
+   * A parent's counter numbers its sequential children. A recreated parent starts again at 0, and could assign a name
+   * such as `lock-0000000007` twice, so the counter is advanced. Returns a promise only if the server has to be asked
+   * for the permission.
+   */
   function planCounter(frame: Frame): Promise<void> | undefined {
     const { path, live, acl, saved, expires, highestSequence: highest, trustedSequence: trusted } = frame
     if (!frame.exists || acl === undefined) return undefined
@@ -148,6 +156,7 @@ export function createBranch(
   function emitDelete(live: FoundZnode): void {
     const { path, stat } = live
     edits.add('delete', { op: 'delete', path, seen: expectedStateOf(live), hadChildren: stat.numChildren > 0 })
+    // An undo restores the counter with a create and a delete for each step that the children do not account for.
     observed.pairsToUndo += Math.max(0, counterOf(stat) - stat.numChildren)
     if (isEphemeral(live)) record(observed.ephemerals, path)
     else if (isMasked(live.acl)) record(observed.masked, path)

@@ -68,7 +68,9 @@ export function createPlanner(
 
   /** Moves to an existing znode. An interrupted run may have restored it without advancing the counter of its parent. */
   async function moveToExisting(path: string, wanted: DesiredState | undefined): Promise<void> {
-    if (wanted?.counter === undefined || sequenceOf(path) === NO_SEQUENCE) return leave(path)
+    // Only the saved state of a znode has a counter. A value that the user supplies has none.
+    const isRestored = wanted?.counter !== undefined
+    if (!isRestored || sequenceOf(path) === NO_SEQUENCE) return leave(path)
     const parent = await parentOf(path, 'visit')
     if (parent !== undefined) noteSequence(parent, path, 'restored')
   }
@@ -96,7 +98,8 @@ export function createPlanner(
     path: string,
     { data, counter, version }: DesiredState,
   ): VersionRequirement | undefined {
-    if (data === undefined || (counter === undefined && version === undefined)) return undefined
+    const isSavedState = counter !== undefined || version !== undefined
+    if (data === undefined || !isSavedState) return undefined
     versions.observe(path, data)
     return versionRequirement(connection.real(path), data)
   }
@@ -175,11 +178,8 @@ export function createPlanner(
       const { data, acl } = wanted
       await moveToExisting(path, wanted)
       const frame = push(live, wanted)
-      if (
-        acl !== undefined &&
-        !sameAcl(access.expand(acl), live.acl) &&
-        (await checkPermission('admin', path, frame))
-      ) {
+      const changesAcl = acl !== undefined && !sameAcl(access.expand(acl), live.acl)
+      if (changesAcl && (await checkPermission('admin', path, frame))) {
         planAcl(frame, live, acl)
       }
       const requirement = versionRequirementOf(path, wanted)

@@ -38,6 +38,8 @@ export async function revert(
     if (!wasCreated) record(planner.observed.conflicts, { path, reason: 'deleted by another client' })
     return
   }
+  // An unreadable value matters only if the change wrote more than the ACL. A denial is no conflict if an earlier run
+  // set the ACL that causes it.
   if (!isFound(live) || (live.unreadable && writes.some(({ op }) => op !== 'setacl'))) {
     return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : keepAsConflict(planner, live, 'permission denied')
   }
@@ -58,6 +60,7 @@ function revertDelete(
   const deletes = writesOfType(writes, 'delete')
   // A resumed run may have logged the same znode again with a newer value, or a znode recreated at the same path.
   const { before } = deletes.findLast((write) => write.before.czxid === deletes[0]!.before.czxid)!
+  // The same creation zxid means the same znode: the delete was logged, but never applied.
   if (live.stat !== undefined && hex64(live.stat.czxid) === before.czxid) return planner.keep(live)
   if (before.ephemeral) return planner.skipEphemeral(path)
 
@@ -117,6 +120,9 @@ export async function revertEntries(planner: Planner, history: PathHistory, live
   if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl)))) {
     return recordConflict('permission denied')
   }
+
+  // If nobody has changed the ACL since, the old one is restored whole. Otherwise only the edited entries are
+  // reverted, and only on the same znode (czxid), not on one that was recreated at its path.
   const isUntouched = hasOurAcl(history, live)
   const writes = writesOfType(history.writes, 'setacl')
   const write = writes.findLast(({ before }) => isUntouched || before.czxid === hex64(live.stat.czxid))
@@ -133,21 +139,22 @@ function hasOurValue({ writes, later }: PathHistory, { stat, data }: FoundZnode)
   const hash = dataHash(data ?? null)
   const sameContent = (write: LoggedWrite) =>
     (write.op === 'create' || write.op === 'set') && write.after.sha256 === hash
-  const isLast = (write: LoggedWrite): boolean => {
+  const isLatestWrite = (write: LoggedWrite): boolean => {
     if (write.zxid !== null) return write.zxid === hex64(stat.mzxid)
     // The zxid was not recorded, so the versions have to show that no other write followed.
     if (write.op !== 'set') return stat.version === 0
     return write.before.czxid === hex64(stat.czxid) && stat.version === write.before.version + (write.after.times ?? 1)
   }
-  return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLast)
+  return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLatestWrite)
 }
 
+/** Like `hasOurValue`. A znode records no zxid for an ACL change, so its ACL version identifies the write. */
 function hasOurAcl({ writes, later }: PathHistory, { stat, acl }: FoundZnode): boolean {
   const sameContent = (write: LoggedWrite) =>
     (write.op === 'create' || write.op === 'setacl') && isStoredAs(decodeAcl(write.after.acl)!, acl)
-  const isLast = (write: LoggedWrite): boolean => {
+  const isLatestWrite = (write: LoggedWrite): boolean => {
     if (write.op !== 'setacl') return stat.aversion === 0 && (write.zxid === null || write.zxid === hex64(stat.czxid))
     return write.before.czxid === hex64(stat.czxid) && stat.aversion === write.before.aversion + 1
   }
-  return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLast)
+  return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLatestWrite)
 }

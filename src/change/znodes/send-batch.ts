@@ -61,6 +61,7 @@ class BatchSender {
   constructor(edits: readonly Edit[], options: SendOptions) {
     this.batch = edits.map((edit, index) => ({ edit, index }))
     this.options = options
+    // ZooKeeper does not allow setACL in a multi.
     this.useMulti = edits.length > 1 && edits[0]!.op !== 'setacl'
   }
 
@@ -94,6 +95,7 @@ class BatchSender {
       return this.recheck(failedWrites)
     }
 
+    // After a lost reply, the server may reject an edit because the earlier attempt has applied it.
     const rejectedWrites = new Set(this.lostReplies === 0 ? failedWrites : await this.recheck(failedWrites))
     for (const [index, write] of pending.entries()) {
       if (rejectedWrites.has(write)) this.handleRejection(write, errors[index])
@@ -155,14 +157,22 @@ class BatchSender {
     if (reason === undefined) this.fatal ??= error
   }
 
-  /** Servers delete empty containers automatically. The undo still has to recreate the container for its children. */
+  /** A missing znode or parent is a conflict, except for a delete. */
   private handleMissing(write: Pending): void {
     const { edit } = write
-    if (edit.op !== 'delete') this.abandon(write, edit.op === 'create' ? NO_PARENT : DELETED)
-    else if (!edit.hadChildren) this.abandon(write)
+    if (edit.op !== 'delete') {
+      this.abandon(write, edit.op === 'create' ? NO_PARENT : DELETED)
+      return
+    }
+    // A former parent may be a container, which the server deletes once it is empty. Its delete counts as applied,
+    // because the undo has to recreate it for its children.
+    if (!edit.hadChildren) this.abandon(write)
   }
 
-  /** After a lost reply, an edit that fails now may have been applied before. */
+  /**
+   * Gives up an edit, and reports a conflict if there is a `reason`. After a lost reply, the edit may have been
+   * applied by an earlier attempt, so it is not listed as unapplied.
+   */
   private abandon({ edit, index }: Pending, reason?: string): void {
     if (reason !== undefined) this.options.onConflict(edit, reason)
     if (this.lostReplies === 0) this.unapplied.push(index)

@@ -133,7 +133,10 @@ export interface LoggedBatch {
   readonly zxid: string | null
 }
 
-/** A change that ended before its first batch has no file. Throws `input.undo-file` for a damaged one. */
+/**
+ * `minBytes` is the size that the journal records. If it is 0, the change may have ended before its first batch, and
+ * the file may be missing. Throws `input.undo-file` for a damaged file.
+ */
 export async function* readUndoFile(file: string, minBytes: number, signal?: AbortSignal): AsyncGenerator<LoggedBatch> {
   const parser = new UndoParser(file)
   try {
@@ -213,6 +216,7 @@ function isEntry(fields: unknown): fields is UndoEntry {
   if (op === 'set') return hasData && isRecord(after)
   if (op === 'setacl') return hasAcl(before) && hasAcl(after)
   if (op !== 'delete' || !hasData || !hasAcl(before)) return false
+  // Files of earlier releases lack both fields.
   return Number.isInteger(before.version ?? 0) && isUint32(before.counter ?? 0)
 }
 

@@ -21,7 +21,7 @@ const CHECKS = [
   { check: 'deleted', phases: ['delete'], state: 'confirmed absent' },
 ] as const
 
-/** `skipped`: the paths that were not written. */
+/** Reads the edited znodes back, and compares them with the plan. `skipped` are the paths that were not written. */
 export async function verifyEdits(work: ZnodeWork, skipped: ReadonlySet<string>): Promise<Check[]> {
   const { connection, edits, progress } = work
   await connection.recover()
@@ -46,26 +46,26 @@ export async function verifyEdits(work: ZnodeWork, skipped: ReadonlySet<string>)
 }
 
 /** The znodes of a batch, in its order. A list is empty if the batch's operation does not need it. */
-type ReadBack = Record<'values' | 'stats', readonly LiveZnode[]>
+type ReadBack = Record<'values' | 'acls', readonly LiveZnode[]>
 
 type Verdicts = Record<Verdict, Tally<string>>
 
 async function readBack(connection: Connection, batch: readonly Edit[]): Promise<ReadBack> {
   const { op } = batch[0]!
   const values = op === 'setacl' ? [] : await readValues(connection, pathsOf(batch))
-  return { values, stats: op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : [] }
+  return { values, acls: op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : [] }
 }
 
 function recordVerdicts(
   verdicts: Verdicts,
   batch: readonly Edit[],
-  { values, stats }: ReadBack,
+  { values, acls }: ReadBack,
   { isHarmless }: ZnodeWork,
 ): void {
   for (const [i, edit] of batch.entries()) {
-    const reason = edit.op === 'setacl' ? conflictReason(edit, stats[i]!) : undefined
+    const reason = edit.op === 'setacl' ? conflictReason(edit, acls[i]!) : undefined
     if (reason !== undefined && isHarmless?.({ path: edit.path, reason })) continue
-    record(verdicts[verdictOf(edit, values[i], stats[i])], edit.path)
+    record(verdicts[verdictOf(edit, values[i], acls[i])], edit.path)
   }
 }
 
@@ -131,7 +131,11 @@ type Verdict = 'ok' | 'differs' | 'denied' | 'expired'
 function verdictOf(edit: Edit, value: LiveZnode | undefined, stat: LiveZnode | undefined): Verdict {
   const states = [value?.state, stat?.state]
   if (edit.op === 'delete') return states.includes('missing') ? 'ok' : 'differs'
-  if (states.includes('missing')) return edit.op === 'create' && edit.type !== 'persistent' ? 'expired' : 'differs'
+  if (states.includes('missing')) {
+    // The server itself removes empty container and TTL znodes.
+    const canExpire = edit.op === 'create' && edit.type !== 'persistent'
+    return canExpire ? 'expired' : 'differs'
+  }
   if (states.includes('denied')) return 'denied'
   return matchesEdit(edit, value, stat) ? 'ok' : 'differs'
 }
