@@ -26,6 +26,10 @@ import { plainProgress, terminalProgress } from './terminal/progress.ts'
 import { escapingSink, openSink, type Sink, writeAll } from './terminal/stdout.ts'
 import { type Terminal, terminalOf } from './terminal/terminal.ts'
 
+const STDOUT_FD = 1
+const STDERR_FD = 2
+
+/** From the most to the least severe. */
 const LOG_LEVELS = ['error', 'warning', 'info'] as const
 /** Output formats that do not escape control characters in data. */
 const RAW_FORMATS = ['csv', 'toolkit', 'prometheus']
@@ -87,6 +91,7 @@ export abstract class ZkopsCommand extends Command {
 
   private readonly controller = new AbortController()
   private sink: Sink | undefined
+  /** Color and progress are read from argv directly, so that they also apply if parsing fails. */
   private globals: { color: boolean; progress: boolean; verbose: boolean; logLevel: Severity } = {
     color: !this.argv.includes('--no-color'),
     progress: !this.argv.includes('--no-progress'),
@@ -154,6 +159,7 @@ export abstract class ZkopsCommand extends Command {
     onChosenTarget((target) => this.recordTarget(target, output.flags as OutputFlags))
 
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
+    // An input in an archive is extracted to a temporary file. The output shows its path in the archive instead.
     const { archiveInputs } = this.constructor as typeof ZkopsCommand
     await extractInputs(archiveInputs, output, this.signal, () => this.progress)
     this.sink = rewritingSink(this.output, this.jsonEnabled() || format === 'jsonl' ? 'json' : 'text')
@@ -199,7 +205,7 @@ export abstract class ZkopsCommand extends Command {
 
   /** The buffered stdout, which stream commands write to directly. */
   protected get output(): Sink {
-    this.sink ??= openSink(1, () => {
+    this.sink ??= openSink(STDOUT_FD, () => {
       this.isOutputClosed = true
       if (this.exitsOnClosedPipe && !this.signal.aborted) exitProcess(process.exitCode ?? ExitCode.Ok)
     })
@@ -209,7 +215,7 @@ export abstract class ZkopsCommand extends Command {
   /** Prints a line to stderr, unless `--log-level` suppresses it. */
   protected note(text: string, severity: Severity = 'info'): void {
     if (LOG_LEVELS.indexOf(severity) <= LOG_LEVELS.indexOf(this.globals.logLevel)) {
-      writeAll(2, Buffer.from(`${withArchivePaths(text)}\n`))
+      writeAll(STDERR_FD, Buffer.from(`${withArchivePaths(text)}\n`))
     }
   }
 
@@ -271,7 +277,7 @@ export abstract class ZkopsCommand extends Command {
     this.exitsOnClosedPipe = false
     if (this.jsonEnabled()) this.logJson(json)
     this.sink?.flush()
-    writeAll(2, Buffer.from(withArchivePaths(text(this.stderrTerminal.style))))
+    writeAll(STDERR_FD, Buffer.from(withArchivePaths(text(this.stderrTerminal.style))))
     this.suggestAccess(json.error.code)
     return undefined
   }

@@ -120,10 +120,9 @@ export class CommandPage extends CommandHelp {
       const flag = this.command.flags[name]
       return flag?.helpGroup === group.toUpperCase() && isShared(flag)
     })
-    const [firstLine, secondLine] = this.list(
-      names.map((name) => `--${name}`),
-      `  ${group}:  ... (zkops help flags)`.length,
-    )
+    const reservedWidth = `  ${group}:  ... (zkops help flags)`.length
+    const labels = names.map((name) => `--${name}`)
+    const [firstLine, secondLine] = this.list(labels, reservedWidth)
     if (firstLine === undefined) return []
     return [`${group}: ${firstLine}${secondLine === undefined ? '' : ' ...'} (zkops help flags)`]
   }
@@ -169,6 +168,7 @@ function flagUsage(flag: Flag): string {
   return `--${flag.name} ${flag.helpValue ?? '<value>'}${flag.multiple ? '...' : ''}`
 }
 
+/** Adds the default of a flag or argument to its help, and the allowed values unless the text names them all. */
 function withDefaultAndChoices(text: string = '', input: object): string {
   const { options, default: defaultValue = '' } = input as { options?: readonly string[]; default?: unknown }
   const words = text.split(/[^\w-]+/)

@@ -80,7 +80,8 @@ function usageHint(error: ZkopsError, { message, hint }: RedactedError, context:
 function argumentOrderHint(usage: Usage | undefined): string | undefined {
   const argumentNames = Object.keys(usage?.args ?? {})
   const order = argumentNames.join(' ').toUpperCase()
-  if (order !== 'ZNODE FILES' && order !== 'PLACE PATH') return undefined
+  const takesZnodeAndFile = order === 'ZNODE FILES' || order === 'PLACE PATH'
+  if (!takesZnodeAndFile) return undefined
   return `That path was read as a file. The order of the arguments is: ${order}`
 }
 
@@ -93,12 +94,12 @@ function redactError(error: ZkopsError, invocation: Invocation): RedactedError {
   const file = fileHasSecret ? undefined : error.file
 
   // The flag or variable in which a secret was passed instead of the name of the file that failed.
-  const source = secrets.find((secret) => secret.expectsFile && error.file?.endsWith(secret.text))?.expectsFile
-  if (source === undefined) {
+  const misusedFlag = secrets.find((secret) => secret.expectsFile && error.file?.endsWith(secret.text))?.expectsFile
+  if (misusedFlag === undefined) {
     return { message: hide(redactParserError(error.message, invocation))!, hint: hide(error.hint), file, stack }
   }
-  const hint = `${source} takes the name of a file, not its content. The value is not shown, because it may be a secret.`
-  return { message: hide(error.message.replaceAll(error.file!, `the file in ${source}`))!, hint, file, stack }
+  const hint = `${misusedFlag} takes the name of a file, not its content. The value is not shown, because it may be a secret.`
+  return { message: hide(error.message.replaceAll(error.file!, `the file in ${misusedFlag}`))!, hint, file, stack }
 }
 
 /** Keeps the line breaks in a message and escapes all other control characters. */

@@ -10,6 +10,7 @@ export type Usage = Pick<Command.Class, 'args' | 'examples' | 'flags'>
 const HOST = String.raw`(?:[a-z\d][\w.-]*|\[[\da-f:.]+\])`
 const ADDRESSES = new RegExp(String.raw`^${HOST}:\d{2,5}(?:,${HOST}(?::\d{2,5})?)*$`, 'i')
 const HOST_NAMES = new RegExp(`^${HOST}(?:,${HOST})*$`, 'i')
+/** Values such as `2`, `server.2` and `3.9.3`, which HOST_NAMES would also match. */
 const ID_OR_RELEASE = /^(server\.)?\d+(\.\d+){0,2}(,|$)/
 /** The flags that zkCli.sh, Kafka's tools and others use to specify servers. */
 const SERVER_FLAG = /^--?(?:servers?|hosts?|zk|zookeeper|bootstrap-server)$/
@@ -17,12 +18,14 @@ const TARGET_FLAG = /^-(?:c|-connect|-ensemble|-inventory)\b/
 /** Captures what follows the command in an example, up to a pipe or a redirection. */
 const EXAMPLE_ARGUMENTS = /<%= command\.id %>(.*?)(?: [|>] .*)?$/
 
+/** Whether --connect is the shared connection flag, which takes HOST:PORT. Its help group identifies it. */
 const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.connect?.helpGroup === 'CONNECTION'
 
 /** Suggests --connect if the error `message` is about servers that were specified in another way. */
 export function connectHint(message: string, argv: readonly string[], usage: Usage | undefined): string | undefined {
   if (usage?.args?.address !== undefined) return undefined
-  if (argv.some((word) => TARGET_FLAG.test(word))) return undefined
+  const alreadyNamesTarget = argv.some((word) => TARGET_FLAG.test(word))
+  if (alreadyNamesTarget) return undefined
 
   const address = argv.find((word) => isHostAddress(word) && message.includes(word))
   if (address && usage?.flags?.connect) return didYouMeanConnect(address)
@@ -47,6 +50,7 @@ function splitAttachedValue(word: string): string[] {
 }
 
 const didYouMeanConnect = (address: string): string => `Did you mean --connect ${address}?`
+/** Whether the message has `word` as a whole word. The colon and comma in `zk1:2181,zk2` do not split it. */
 const mentions = (message: string, word: string): boolean => message.split(/[\s"=]+|[:,] /).includes(word)
 
 /** For servers that were passed with the flag of another tool. */
@@ -75,6 +79,7 @@ function argumentHint(
 
 /** Mentions --member if the error is about missing files. */
 export function memberHint(missing: ErrorDetails['missing'], { flags }: Usage): string | undefined {
+  // In a roll, --member selects the servers to restart, and not the files to read.
   const readsMember = flags?.member !== undefined && flags.member.helpGroup !== 'ROLL'
   const lacksFiles = readsMember && missing === 'files'
   return lacksFiles ? "To read a member's files, pass --connect ssh://HOST, or --ensemble NAME --member ID." : undefined

@@ -86,6 +86,7 @@ function secretInValue(name: string, value: string): SecretArgument | undefined 
     return isFileName(value, PASSWORD_FILE.test(name)) ? undefined : { text: value, expectsFile: name }
   }
   if (SECRET_FLAG.test(name)) return { text: value }
+  // The flag takes only a name, but users of zkCli.sh pass USER:PASSWORD.
   if (name.endsWith('auth-user') && /:./.test(value)) return { text: value.slice(value.indexOf(':') + 1) }
   return undefined
 }
@@ -130,7 +131,9 @@ export function redactSecretArguments(message: string, secrets: readonly SecretA
 
 /** Redacts the arguments quoted in a parser error if they may contain a password or parts of a value. */
 export function redactParserError(message: string, { command = '', argv }: Invocation): string {
-  if (!TAKES_VALUES.test(command) && !argv.some((word) => /^--(admin-)?auth-user\b/.test(word))) return message
+  // A stray argument may be a password, as in `--auth-user alice SECRET`.
+  const hasLogin = argv.some((word) => /^--(admin-)?auth-user\b/.test(word))
+  if (!TAKES_VALUES.test(command) && !hasLogin) return message
   const hideUnlessFlag = (word: string): string => (argv.includes(word) && FLAG.test(word) ? word : HIDDEN)
   return message
     .replace(/^(Unexpected arguments?: ).*/s, `$1${HIDDEN}`)
