@@ -57,7 +57,9 @@ export function withKnownArguments(line: Line): Line {
 
   const address = /^(ensemble|health):/.test(id) ? addressIn(line) : undefined
   if (address !== undefined) return asFlag('--connect', args, address)
+  // zkCli.sh takes `create PATH DATA ACL`.
   if (id === 'znode:create' && ACL.test(thirdArg ?? '')) return asFlag('--acl', [args[2]!])
+  // An argument with wildcards is a pattern, and not the znode to start from.
   if (id === 'znode:find' && /[*?]/.test(firstArg ?? '')) return asFlag('--match', [args[0]!])
   // zkCleanup.sh takes the log directory before the snapshot directory.
   if (id === 'data:purge' && secondArg !== undefined) return asFlag('--log-dir', [args[0]!])
@@ -76,7 +78,8 @@ export function withKnownArguments(line: Line): Line {
 function withValueFromInput(line: Line): Line {
   const { implied, tokens } = line
   const hasValue = argumentsOf(tokens).length > 1 || tokens.some(({ flag }) => VALUE_FLAG.test(flag ?? ''))
-  if (implied.includes('--create') && !hasValue && !process.stdin.isTTY) {
+  const isPut = implied.includes('--create')
+  if (isPut && !hasValue && !process.stdin.isTTY) {
     return { ...line, implied: [...implied, '--file=-'] }
   }
   return line

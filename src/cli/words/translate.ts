@@ -64,9 +64,10 @@ export async function translate(
   if (advice !== undefined) throw adviceError(advice, { name, tokens: await tokensForAdvice(typedLine) })
 
   const isShortForm = name.join(':') !== match.id
-  const followsArguments = isShortForm && cwd === undefined
+  // `ls snapshot.1f` reads a file. In the shell, which sets `cwd`, the same argument is a znode.
+  const mayArgumentsSelectCommand = isShortForm && cwd === undefined
   let redirectedLine = redirectByFlag(typedLine, ids)
-  if (followsArguments) redirectedLine ??= redirectByArguments(typedLine, name)
+  if (mayArgumentsSelectCommand) redirectedLine ??= redirectByArguments(typedLine, name)
   let line = typedLine
   if (redirectedLine !== undefined) {
     // The new command has other flags, so the words are split again.
@@ -181,6 +182,7 @@ function withPlaceholdersFilled({ id, implied, tokens }: Line, name: readonly st
 /** Translates another tool's flag. If the command has no equivalent, it stays as typed, for the parser to report. */
 function translateToken(token: Token, flags: KnownFlags): readonly string[] {
   const { meaning, words, value = '' } = token
+  // A meaning is the replacement text, with `{}` for the value. An empty one drops the flag.
   if (typeof meaning !== 'string') return words
   if (meaning === '') return []
   const name = /^--([\w-]+)/.exec(meaning)?.[1] ?? ''
