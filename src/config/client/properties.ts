@@ -48,6 +48,7 @@ class Properties {
     for (const entry of entries) this.entries.set(entry.key.toLowerCase(), entry)
   }
 
+  /** Returns the untrimmed value. Also marks the keys as read, so that they are not reported as unsupported. */
   raw(...keys: readonly string[]): string | undefined {
     const names = keys.map((key) => key.toLowerCase())
     for (const name of names) this.readKeys.add(name)
@@ -168,6 +169,7 @@ function verifiesHostname(properties: Properties): boolean {
 
 function versionsOf(properties: Properties): Pick<JavaTls, 'minVersion' | 'maxVersion'> {
   const enabledProtocols = properties.list(`${SSL}enabledProtocols`, `${SSL}enabled.protocols`)
+  // These names select the JVM's defaults, and no particular version.
   const protocol = properties.list(`${SSL}protocol`).filter((name) => !/^(TLS|SSL|Default)$/i.test(name))
   const names = (enabledProtocols.length > 0 ? enabledProtocols : protocol).map((name) => name.toLowerCase())
   const versions = VERSIONS.filter((version) => names.includes(version.toLowerCase()))
@@ -189,6 +191,7 @@ function saslOf(properties: Properties): SaslSettings | null {
   return {
     section: properties.text('zookeeper.sasl.clientconfig') ?? DEFAULT_SASL.section,
     service: service ?? properties.text('zookeeper.sasl.client.username') ?? DEFAULT_SASL.service,
+    // _HOST stands for the server that is contacted, as null does.
     serviceHost: host === undefined || host === '_HOST' ? null : host,
     serviceRealm,
     canonicalize: properties.flag('zookeeper.sasl.client.canonicalize.hostname') ?? true,
