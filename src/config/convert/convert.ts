@@ -51,6 +51,7 @@ function keepPrometheusPort(member: Member, draft: Draft): void {
 function keepAdminServer(member: Member, draft: Draft): void {
   const key = 'admin.enableServer'
   const before = settingOf(member, key)?.value ?? null
+  // The user has set the key with a superfluous prefix, and `correctKeyName` has already handled it.
   if (draft.zooCfg.has(`zookeeper.${key}`)) return
   const isUnconfigured = before === null && adminSettings(member).length === 0
   const isExplicit = before !== null && /^(true|false)$/i.test(before)
@@ -60,6 +61,7 @@ function keepAdminServer(member: Member, draft: Draft): void {
 
 function convertKey(setting: Setting, member: Member, release: Release, draft: Draft): void {
   const { key } = setting
+  // The key that the user meant by a name that no server reads, such as snapCount for zookeeper.snapCount.
   const intendedSpec = key.startsWith('zookeeper.') ? keySpec(key.slice('zookeeper.'.length)) : aliasOf(key)
   const spec = keySpec(key)
   const newName = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
