@@ -44,6 +44,7 @@ export function loadMember(
   const adjacent = isOnDisk ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
   const pathOverrides = new Map([...adjacent.pathOverrides, ...(relocated ?? [])])
   // An adjacent file is not read, and therefore not reported, if the caller has relocated its path.
+  // `wanted` is the path as it is configured.
   const findings = adjacent.findings.filter(({ evidence }) => !relocated?.has(String(evidence?.wanted)))
   const view = diskView({
     flags,
@@ -108,6 +109,8 @@ function adjacentFiles(file: string, dataDir: string | undefined, dynamicFile: s
 /** Detects a generated member directory that is not installed. Its paths may belong to another server on this machine. */
 function isStaged(directory: string, dynamicFile: string | undefined): boolean {
   if (!existsSync(join(directory, 'myid'))) return false
+  // Without a dynamic file, the generated install script is the only sign. With one, the directory is staged if its
+  // copy is not the file that zoo.cfg refers to.
   if (dynamicFile === undefined) return existsSync(join(directory, 'install.sh'))
   const copy = join(directory, basename(dynamicFile))
   if (!isAbsolute(dynamicFile) || !existsSync(copy)) return false

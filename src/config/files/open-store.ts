@@ -61,6 +61,7 @@ function openJks(bytes: Uint8Array, password: string, skipsIntegrityCheck: boole
   const trusted = store.entries.filter(({ kind }) => kind === 'trusted').flatMap(({ certificates }) => certificates)
   return storeOf('JKS', {
     chains: keys.map(({ certificates }) => certificates),
+    // Java also trusts the first certificate of each key entry.
     trusted: [...trusted, ...keys.flatMap(({ certificates }) => certificates.slice(0, 1))],
     others: trusted,
     keyCount: keys.length,
@@ -162,6 +163,7 @@ interface StoreContents {
   /** One certificate chain per key. */
   readonly chains: readonly (readonly Uint8Array[])[]
   readonly trusted: readonly Uint8Array[]
+  /** The certificates that are stored apart from a key, whether or not they are trusted. */
   readonly others: readonly Uint8Array[]
   readonly keyCount: number
 }
