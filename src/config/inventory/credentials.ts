@@ -79,6 +79,7 @@ export function credentialsOf(
   { client, admin }: ClientConfigs,
 ): Credentials {
   const jaasFile = options.jaas ?? inventory.jaas ?? client?.jaas ?? undefined
+  // Null if the properties file switches SASL off with zookeeper.sasl.client=false.
   const saslSettings = client === undefined ? DEFAULT_SASL : client.sasl
   const adminTls = tlsOf(inventory.admin?.tls ?? null, options.admin ?? {}, admin, ADMIN_PORT)
   const adminAuth = authOf(inventory.admin?.auth ?? null, options.admin ?? {}, environment, ADMIN_PORT)
@@ -133,6 +134,7 @@ function authOf(
   const inheritedScheme = authUser === undefined ? storedAuth?.scheme : undefined
   const scheme = authScheme ?? inheritedScheme
   if (prefix === ADMIN_PORT.prefix && scheme !== undefined && isImplicitScheme(scheme)) {
+    // These schemes need no user or password, so both fields are placeholders.
     return { scheme, user: '', password: { kind: 'prompt' } }
   }
   if (user === undefined) {

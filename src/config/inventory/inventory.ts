@@ -196,6 +196,10 @@ function tlsFilesOf({ ca, cert, key, servername }: Raw<TlsFiles>): TlsFiles {
   return { ca: ca ?? null, cert: cert ?? null, key: key ?? null, servername: servername ?? null }
 }
 
+/**
+ * A field of the server overrides that of its ensemble. `{id}` and `{host}` are expanded in paths, as in
+ * `/data/zk{id}`, but commands keep their placeholders.
+ */
 export function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>): InventoryServer {
   const expandPlaceholders = (text: string): string =>
     text.replaceAll('{id}', String(rawServer.id)).replaceAll('{host}', rawServer.host)

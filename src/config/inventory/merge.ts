@@ -54,7 +54,7 @@ export function mergedInventory(text: string, { document, value }: YamlText, dis
     readonly ensembles: Readonly<Record<string, RawEnsemble>>
   }
   const [firstName, ...otherNames] = Object.keys(ensembles)
-  const remainingEnsemble = removeServers(document, discovered) ?? ensembles[discovered.name]
+  const remainingEnsemble = renameAndRemoveServers(document, discovered) ?? ensembles[discovered.name]
   putEnsemble(document, remainingEnsemble, discovered)
   // Make the former sole ensemble the default, so that commands without --ensemble still select it.
   const addsSecondEnsemble = firstName !== undefined && otherNames.length === 0 && firstName !== discovered.name
@@ -64,8 +64,11 @@ export function mergedInventory(text: string, { document, value }: YamlText, dis
   return textOf(document, style)
 }
 
-/** Renames and removes servers, and returns the resulting ensemble. Undefined if none was requested. */
-function removeServers(
+/**
+ * Returns the resulting ensemble, or undefined if no id is removed. The old id of a renamed server is also in
+ * `removed`: its entry survives under the new id, unless that id already has one.
+ */
+function renameAndRemoveServers(
   document: Document,
   { name, removed = [], renamed = [] }: DiscoveredEnsemble,
 ): RawEnsemble | undefined {
@@ -144,6 +147,8 @@ function putServer(
   // The server is compared with its inherited defaults applied, so that its entry does not repeat them.
   const current = inventoryEnsemble('', { ...ensemble, servers: [rawServer ?? { id, host }] }).servers[0]!
   const updates = [...differences(current, desired)]
+  // `differences` skips null as unknown, but a null client port can also mean that there is none. That is assumed if
+  // the data is exact, or if the server has a TLS port and the inventory has only the default plaintext port.
   const isClientPortKnown = exact || (desired.ports.secure !== null && current.ports.client === DEFAULT_PORTS.client)
   if (isClientPortKnown && desired.ports.client === null && current.ports.client !== null) {
     updates.push(['ports.client', null])

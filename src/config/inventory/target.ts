@@ -182,12 +182,14 @@ export function withOptions(
   environment: Environment,
   configs: ClientConfigs = {},
 ): Target {
+  // These four fields are inputs only, and must not be copied to the target as they are.
   const { jaas, clientConfig, admin, secureConnect, ...baseFields } = base
   const credentials = credentialsOf({ ...baseFields, jaas, clientConfig, admin }, options, environment, configs)
   const usesTls = credentials.tls !== null
   const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
   if (connect.length === 0) throw noClientPort(base, usesTls)
   const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
+  // Printed commands name the ensemble even if it was selected by default or by ZKOPS_ENSEMBLE.
   const selector = selectorOf({ ...options, ensemble: base.source.kind === 'inventory' ? base.ensemble! : undefined })
   const flags = targetFlags({ ...options, ...selector })
   const target = {
