@@ -101,7 +101,10 @@ function unknownHost(message: string): JavaError {
   return new JavaError('UnknownHostException', message)
 }
 
-/** Parses an IPv4 literal of one to four decimal parts, of which the last fills the remaining bytes. */
+/**
+ * Parses an IPv4 literal of one to four decimal parts, of which the last fills the remaining bytes. For example,
+ * `127.1` is 127.0.0.1, and `10.258` is 10.0.1.2.
+ */
 export function ipv4(text: string): string | undefined {
   if (text.length > MAX_IPV4_LENGTH || !/^\d+(\.\d+){0,3}$/.test(text)) return undefined
   const parts = text.split('.').map(Number)
@@ -121,6 +124,7 @@ function isAmbiguous(text: string): boolean {
   if (parts.length > IPV4_BYTES || !parts.every((part) => HEX_OCTAL_OR_DECIMAL.test(part))) return false
   const values = parts.map((part) => (/^0[0-7]/.test(part) ? Number.parseInt(part, 8) : Number(part)))
   const last = values.pop()!
+  // Numbers outside the ranges of `ipv4` are no address in any notation, so the text is looked up as a name.
   return values.every((value) => value <= 255) && last < 256 ** (IPV4_BYTES - values.length)
 }
 

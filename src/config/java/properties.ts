@@ -77,6 +77,7 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
   let nextEntry = { line: 1, start: 0 }
   let skipBlanks = true
   let isContinuation = false
+  // Backslashes escape each other in pairs, so only an unpaired one continues the line.
   let endsInOddBackslash = false
   for (let at = 0; at < end; ) {
     const from = at
@@ -182,6 +183,7 @@ function unescapeText(text: string): string | undefined {
   if (!text.includes('\\')) return text
   let isMalformed = false
   const unescapedText = text.replace(/\\(?:u([0-9a-fA-F]{4})|(.?))/gs, (_, hex: string | undefined, letter: string) => {
+    // A u matches as a plain letter only if four hexadecimal digits do not follow it.
     isMalformed ||= letter === 'u'
     return hex === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(hex, 16))
   })
@@ -191,7 +193,9 @@ function unescapeText(text: string): string | undefined {
 /** Formats a `key=value` line, without a line ending, that parses back unchanged. Only Latin-1 is left unescaped. */
 export function formatEntry(key: string, value: string): string {
   const text = escapeText(value, /\\/g)
-  return `${escapeText(key, /[\\=: #!]/g)}=${text.startsWith(' ') ? '\\' : ''}${text}`
+  // The parser would skip a leading space as a part of the separator.
+  const protectedText = text.startsWith(' ') ? `\\${text}` : text
+  return `${escapeText(key, /[\\=: #!]/g)}=${protectedText}`
 }
 
 const CONTROL: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r', '\f': '\\f' }

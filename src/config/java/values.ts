@@ -85,6 +85,7 @@ const PREFIXED_INTEGER = /^([+-]?)(?:(0[xX]|#)|(0(?=.)))?(.*)$/s
  */
 export function integerProperty(text: string | undefined): number | undefined {
   const [, sign, hexPrefix, octalPrefix, rest = ''] = PREFIXED_INTEGER.exec(text ?? '')!
+  // Octal digits are first validated as decimal ones, and 8 and 9 are rejected afterwards.
   const radix = hexPrefix === undefined ? 10 : 16
   const digits = asciiDigits(rest, radix)
   if (digits === undefined || (octalPrefix !== undefined && /[89]/.test(digits))) return undefined
