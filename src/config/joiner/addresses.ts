@@ -38,8 +38,11 @@ const hasTlsPort = (source: Member): boolean =>
 export const isTlsOnly = (source: Member): boolean => hasTlsPort(source) && plainPort(source) === undefined
 
 /** An inventory has a plaintext port by default, so its entry keeps one only if `source` has one too. */
-export const listedEntry = (entry: string, source: Member): string =>
-  isTlsOnly(source) || (hasTlsPort(source) && !entry.includes(';')) ? withoutPlainPort(entry) : entry
+export function listedEntry(entry: string, source: Member): string {
+  const namesClientAddress = entry.includes(';')
+  const omitsPlainPort = isTlsOnly(source) || (hasTlsPort(source) && !namesClientAddress)
+  return omitsPlainPort ? withoutPlainPort(entry) : entry
+}
 
 export function plainPortFindings(source: Member, { id, client }: ServerLine): readonly Finding[] {
   if (client === null || !isTlsOnly(source)) return []
@@ -51,7 +54,9 @@ export function plainPortFindings(source: Member, { id, client }: ServerLine): r
 export function reboundSettings(source: Member, { addresses, client }: ServerLine): ReadonlyMap<string, string> {
   const peer = addresses[0]!.host
   const newHosts = new Map<string, string>()
-  if (memberId(source) !== null && peerHosts(source).includes(normalizeHost(peer))) return newHosts
+  const isOnSourceHost = memberId(source) !== null && peerHosts(source).includes(normalizeHost(peer))
+  if (isOnSourceHost) return newHosts
+
   for (const key of BIND_KEYS) {
     const oldHost = settingOf(source, key)?.value
     if (oldHost === undefined || isPortable(oldHost)) continue
@@ -79,6 +84,8 @@ export function withMembersPorts(entries: readonly string[], { ensemble }: Membe
 
 /** Completes an entry with the client addresses of `source`. `offset` separates the ports of members on one host. */
 export function completeJoiner(id: bigint, entry: string, source: Member, offset?: number): Joiner | undefined {
+  // An entry is PEERS[;PLAIN[;TLS]]. An omitted address gets a default, and an empty one means no such port:
+  // `zk4:2888:3888;;2281` accepts only TLS.
   const [peers, plainAddress, tlsAddress] = entry.split(';')
   const host = joinerOf(id, fullLine(entry))?.line.addresses[0]?.host
   const hasNoClientPort = plainAddress === '' && !tlsAddress && !hasTlsPort(source)

@@ -32,17 +32,21 @@ export function refuseJoiners(
 
   const joinersNeedingGroup = groups.size > 0 ? joiners : []
   return (
-    oldRelease(release) ??
-    wildcardHost(inputs) ??
+    oldReleaseRefusal(release) ??
+    wildcardHostRefusal(inputs) ??
     // An id that appears only in a file has been used before.
-    firstRefusal(joiners, (joiner) => idTaken(joiner, [...currentServers, ...inputs.base.ensemble.servers.values()])) ??
-    firstRefusal(joiners, (joiner) => addressTaken(joiner, [...currentServers, ...joiners.map(({ line }) => line)])) ??
-    loopbackHost(currentServers, joiners) ??
-    twoParticipants(joiners) ??
+    firstRefusal(joiners, (joiner) =>
+      idTakenRefusal(joiner, [...currentServers, ...inputs.base.ensemble.servers.values()]),
+    ) ??
+    firstRefusal(joiners, (joiner) =>
+      addressTakenRefusal(joiner, [...currentServers, ...joiners.map(({ line }) => line)]),
+    ) ??
+    loopbackHostRefusal(currentServers, joiners) ??
+    twoParticipantsRefusal(joiners) ??
     firstRefusal(joinersNeedingGroup, ungroupedVoterRefusal) ??
-    membersDisagree(members, release) ??
-    liveDiffers(inputs.base, liveSettings, release) ??
-    firstRefusal(joiners, (joiner) => sharedDirectories(joiner, inputs, currentServers))
+    membersDisagreeRefusal(members, release) ??
+    liveDiffersRefusal(inputs.base, liveSettings, release) ??
+    firstRefusal(joiners, (joiner) => sharedDirectoriesRefusal(joiner, inputs, currentServers))
   )
 }
 
@@ -55,7 +59,7 @@ function standaloneRefusal({ file }: Member): Refusal {
   return refusal('no-ensemble', reason)
 }
 
-function wildcardHost({ present, joiners }: JoinerInputs): Refusal | undefined {
+function wildcardHostRefusal({ present, joiners }: JoinerInputs): Refusal | undefined {
   const [entry] = wildcardEntries(readEnsemble([...present, ...joiners.map(({ line }) => line.setting)]))
   if (entry === undefined) return undefined
   const remedy = joiners.some(({ id }) => id === entry.id)
@@ -65,7 +69,7 @@ function wildcardHost({ present, joiners }: JoinerInputs): Refusal | undefined {
   return refusal('wildcard-host', reason)
 }
 
-function loopbackHost(currentServers: readonly ServerLine[], joiners: readonly Joiner[]): Refusal | undefined {
+function loopbackHostRefusal(currentServers: readonly ServerLine[], joiners: readonly Joiner[]): Refusal | undefined {
   const entry = unreachableLoopback([...currentServers, ...joiners.map(({ line }) => line)])
   if (entry === undefined) return undefined
   const remedy = currentServers.includes(entry)
@@ -75,13 +79,13 @@ function loopbackHost(currentServers: readonly ServerLine[], joiners: readonly J
   return refusal('loopback-host', reason)
 }
 
-function oldRelease({ minor, name }: Release): Refusal | undefined {
+function oldReleaseRefusal({ minor, name }: Release): Refusal | undefined {
   if (minor > 4) return undefined
   const reason = `ZooKeeper ${name} has no dynamic reconfiguration: add the server entry to every member's zoo.cfg and run zkops roll restart`
   return refusal('no-reconfig', reason)
 }
 
-function idTaken({ id, value }: Joiner, currentServers: readonly ServerLine[]): Refusal | undefined {
+function idTakenRefusal({ id, value }: Joiner, currentServers: readonly ServerLine[]): Refusal | undefined {
   const holder = currentServers.find((server) => server.id === id)
   if (holder === undefined) return undefined
   const line = `server.${id}=${holder.setting.value}`
@@ -89,7 +93,7 @@ function idTaken({ id, value }: Joiner, currentServers: readonly ServerLine[]): 
   return refusal('id-taken', reason, { present: line, joining: `server.${id}=${value}` })
 }
 
-function addressTaken({ id, line, value }: Joiner, others: readonly ServerLine[]): Refusal | undefined {
+function addressTakenRefusal({ id, line, value }: Joiner, others: readonly ServerLine[]): Refusal | undefined {
   const endpointsOf = (server: ServerLine) =>
     server.addresses.flatMap(({ host, quorumPort, electionPort }) =>
       [quorumPort, electionPort].map((port) => `${host.toLowerCase()}:${port}`),
@@ -109,7 +113,7 @@ function addressTaken({ id, line, value }: Joiner, others: readonly ServerLine[]
   return undefined
 }
 
-function twoParticipants(joiners: readonly Joiner[]): Refusal | undefined {
+function twoParticipantsRefusal(joiners: readonly Joiner[]): Refusal | undefined {
   const voters = joiners.filter(({ line }) => line.role === 'participant')
   if (joiners.length < 2 || voters.length === 0) return undefined
   const ids = voters.map(({ id }) => id).join(' and ')
@@ -127,7 +131,7 @@ function ungroupedVoterRefusal({ id, line }: Joiner): Refusal | undefined {
 }
 
 /** If the members disagree on a shared setting, there is no value to copy. */
-function membersDisagree(members: readonly Member[], release: Release): Refusal | undefined {
+function membersDisagreeRefusal(members: readonly Member[], release: Release): Refusal | undefined {
   const context = { release, exactRelease: false, members, verdicts: new Map(), facts: NO_FACTS }
   const issues = [...CRITICAL_KEYS, ...SHARED_KEYS].flatMap((key) => findMismatches(members, key, release))
   issues.push(...RULES.find(({ code }) => code === 'config.server-lists-differ')!.check(context))
@@ -137,7 +141,7 @@ function membersDisagree(members: readonly Member[], release: Release): Refusal 
   return refusal('members-differ', reason, { differences })
 }
 
-function liveDiffers(base: Member, liveSettings: readonly LiveSetting[], release: Release): Refusal | undefined {
+function liveDiffersRefusal(base: Member, liveSettings: readonly LiveSetting[], release: Release): Refusal | undefined {
   const differences = liveSettings.flatMap(({ member, key, value }) => {
     const fileValue = effectiveOf(base, key, release)
     const isSame = fileValue === null || normalizeSettingValue(key, fileValue) === normalizeSettingValue(key, value)
@@ -150,7 +154,7 @@ function liveDiffers(base: Member, liveSettings: readonly LiveSetting[], release
 }
 
 /** Two servers on the same host must not share a directory. */
-function sharedDirectories(
+function sharedDirectoriesRefusal(
   { id, line }: Joiner,
   inputs: JoinerInputs,
   currentServers: readonly ServerLine[],
@@ -162,7 +166,8 @@ function sharedDirectories(
   const neighbour = [...currentServers, ...joiners.map((joiner) => joiner.line)].find(isOnSameHost)
   if (neighbour === undefined) return undefined
   const isNeighbourJoining = joiners.some((joiner) => joiner.id === neighbour.id)
-  // Only the directories of the base member are known.
+  // Without --data-dir, a joiner copies the directories of the base member. Those of other members are unknown, and are
+  // assumed to differ. Two joiners always get the same ones.
   const baseId = memberId(base)
   const isOtherThanBase = baseId !== null && baseId !== neighbour.id
   const hasOwnDirectory = paths.dataDir !== undefined || isOtherThanBase
