@@ -50,6 +50,10 @@ const BROKEN_BY_CARRIAGE_RETURN = /^(?:-XX:[+-]\w+|-XX:\w+=\d+[kmg]?|-server|-ea
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 }
 const MIN_HEAP_BYTES = 2 ** 21
 
+/**
+ * Each field is one argument after shell expansion. One that depends on a condition or an unknown value is not
+ * `certain`, and only its `prefix` is known: `-Xmx$HEAP` sets the heap, but to an unknown size.
+ */
 export function interpretFlags(mainFile: string, fields: readonly Field[]): JvmFlags {
   const { fieldsByName, others, unknown, fatal } = classifyFields(fields)
 
@@ -129,15 +133,16 @@ function heapErrors(
 }
 
 function removedFlags(fields: readonly Field[]): readonly RemovedFlag[] {
-  const leniency = fields.findLast(({ text }) => /^-XX:[+-]IgnoreUnrecognizedVMOptions$/.test(text))
-  if (leniency?.text.includes('+')) return []
+  const lastIgnoreSwitch = fields.findLast(({ text }) => /^-XX:[+-]IgnoreUnrecognizedVMOptions$/.test(text))
+  const ignoresUnknownOptions = lastIgnoreSwitch?.text.includes('+')
+  if (ignoresUnknownOptions) return []
   return fields.flatMap(({ text, file, line, certain }) => {
     const since = certain && text.startsWith('-') ? rejectedSince(text) : undefined
     return since === undefined ? [] : { file, line, option: text, since }
   })
 }
 
-/** Returns the part of a property or size flag that precedes its value. */
+/** Returns the part of a property or size flag that precedes its value, such as `-Djute.maxbuffer=` or `-Xmx`. */
 function nameOf({ prefix, text }: Field): string | undefined {
   const size = SIZE_FLAG.exec(prefix)?.[0]
   if (size !== undefined) return ALIASES[size] ?? size

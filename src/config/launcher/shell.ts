@@ -26,6 +26,7 @@ const OPAQUE_COMMANDS = ['.', 'source', 'eval', 'read', 'mapfile', 'let']
 type Execution = 'always' | 'maybe'
 
 export class Shell {
+  /** Null means known to be unset. A variable without an entry may be inherited from the environment. */
   readonly variables = new Map<string, ShellValue | null>()
   readonly exported = new Set<string>()
   /** Statements that may change any variable. */
@@ -36,6 +37,7 @@ export class Shell {
   #budget = EXPANSION_BUDGET
   #file = ''
   #lines = new Uint32Array()
+  /** Whether a `return` or `exit` has ended the current file. After a conditional one, nothing is certain to run. */
   #returned: 'no' | 'maybe' | 'yes' = 'no'
 
   /** The variables in `unset` are assumed not to be inherited from the environment. */
@@ -112,6 +114,7 @@ export class Shell {
       case 'unset':
         for (const { value } of words) this.#set(value, null, at, execution)
         break
+      // The command does nothing, but its arguments can assign, as in `: ${NAME:=default}`.
       case ':':
         for (const word of words) expand(word, this.#scope(at, execution))
         break
@@ -204,7 +207,10 @@ function lineNumbers(text: string): Uint32Array<ArrayBuffer> {
   return lines
 }
 
-/** Merges the values before and after a conditional assignment. Only fragments present in both remain certain. */
+/**
+ * Merges the values before and after a conditional assignment. Only fragments present in both remain certain: after
+ * `F=-Xmx1g; test -f x && F="$F -ea"`, -Xmx1g is certain and -ea is conditional.
+ */
 function mergeConditionalValue(before: ShellValue, after: ShellValue, at: SourceLine): ShellValue {
   const oldFragments = new Set(before)
   const newFragments = new Set(after)
