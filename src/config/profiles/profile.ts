@@ -67,15 +67,20 @@ interface ProfileFile extends Pick<Profile, VerbatimField> {
 /** Returns what is wrong with a value, or undefined if it is valid. */
 type Check = (value: unknown) => string | undefined
 
+const MAX_HEAP_SHARE = 0.75
+const MIN_SIZE_BYTES = 2 ** 20
+
 const checkText: Check = (value) =>
   typeof value === 'string' && /^[^\n\r]+$/.test(value) ? undefined : 'expected one line of text'
 const checkInteger: Check = (value) =>
   Number.isSafeInteger(value) && Number(value) > 0 ? undefined : 'expected a positive integer'
 const checkShare: Check = (value) =>
-  typeof value === 'number' && value > 0 && value <= 0.75 ? undefined : 'expected a number above 0, at most 0.75'
+  typeof value === 'number' && value > 0 && value <= MAX_HEAP_SHARE
+    ? undefined
+    : `expected a number above 0, at most ${MAX_HEAP_SHARE}`
 const checkBoolean: Check = (value) => (typeof value === 'boolean' ? undefined : 'expected true or false')
 const checkSize: Check = (value) =>
-  typeof value === 'string' && (sizeBytes(value) ?? 0) >= 2 ** 20 ? undefined : 'expected a size such as 4GiB'
+  typeof value === 'string' && (sizeBytes(value) ?? 0) >= MIN_SIZE_BYTES ? undefined : 'expected a size such as 4GiB'
 const orNull =
   (check: Check): Check =>
   (value) => {

@@ -106,6 +106,7 @@ function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs)
 
   yield setting('dataDir', paths.dataDir, dataDirReason(inputs))
   if (paths.logDir !== null) yield setting('dataLogDir', paths.logDir, logDirReason(inputs))
+  // tickTime is written first, because the limits after it are counted in ticks.
   yield* profileValues.filter(({ key }) => key === 'tickTime')
   if (settings.initLimit === undefined) yield* sizedSetting('initLimit', initTicks)
   for (const value of profileValues) {
@@ -137,7 +138,9 @@ function tlsValues({ line, secure }: NewMember, { set, profile }: ValueInputs): 
     [key, `zookeeper.${key}`].some((name) => set.has(name) || name in profile.settings)
   const netty = setting('serverCnxnFactory', NETTY, 'Only Netty supports TLS.')
   if (isConfigured('secureClientPort') || line.secureClient != null) return [netty]
-  if (secure === undefined || (line.client !== null && !isConfigured('ssl.keyStore.location'))) return []
+  if (secure === undefined) return []
+  const hasPlainPort = line.client !== null
+  if (hasPlainPort && !isConfigured('ssl.keyStore.location')) return []
   return [
     setting('secureClientPort', String(secure.port), 'The TLS client port from the inventory.'),
     ...(secure.host === null ? [] : [setting('secureClientPortAddress', secure.host, 'The TLS listen address.')]),
