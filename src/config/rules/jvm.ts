@@ -46,11 +46,12 @@ function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly 
   if (jvm.removed.length === 0) return []
   const installedJava = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
   const oldestPossibleJava = Math.max(installedJava ?? 0, minimumJava(release.name))
-  const isStrict = isFlagKnown(jvm, '-XX:+IgnoreUnrecognizedVMOptions')
+  // `removed` is empty if this switch is set, but it could still be among flags that were not evaluated.
+  const cannotBeIgnored = isFlagKnown(jvm, '-XX:+IgnoreUnrecognizedVMOptions')
   return jvm.removed.slice(0, MAX_REPORTED).flatMap(({ file, line, option, since }) => {
     const isRemoved = oldestPossibleJava >= since
     if (!isRemoved && installedJava !== undefined) return []
-    const isCertain = isRemoved && isStrict
+    const isCertain = isRemoved && cannotBeIgnored
     const javaNote =
       oldestPossibleJava === installedJava
         ? `Java ${installedJava} is installed`
@@ -104,6 +105,7 @@ function unknownClass(member: Member, key: string, release: Release): MemberIssu
   if (classes.includes(value) || isThirdParty) return undefined
 
   const nearestClass = classes.find((name) => name.endsWith(`.${value}`)) ?? didYouMean(value, classes)
+  // The package of another Apache project may resemble ZooKeeper's, without being a misspelling of it.
   const isPlugin = nearestClass === undefined && value.startsWith('org.apache.') && !value.startsWith(PACKAGE)
   if (isPlugin) return undefined
   return {

@@ -71,7 +71,7 @@ export function mustAgree(key: string, hasSameRole: boolean): boolean {
 export function outliers(
   members: readonly Member[],
   groupKey: (member: Member) => string,
-): readonly [Member, Member][] {
+): readonly [outlier: Member, majorityMember: Member][] {
   const [largestGroup, ...otherGroups] = [...groupBy(members, groupKey).values()].sort((a, b) => b.length - a.length)
   return otherGroups.flat().map((member) => [member, largestGroup![0]!])
 }
@@ -110,6 +110,7 @@ export function findMismatches(members: readonly Member[], key: string, release:
     return isLocal ? 'set' : meaning
   }
 
+  // A setting that is not the line in zoo.cfg comes from a JVM flag.
   const usesFlag = (member: Member): boolean =>
     settingIn(member) !== undefined && settingIn(member) !== member.settings.get(key)
   const [flag] = members.filter(usesFlag).map(settingIn)

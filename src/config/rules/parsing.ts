@@ -29,7 +29,8 @@ function remedyFor(member: Member, serverError: string): string | undefined {
     return `Set metricsProvider.httpPort=${DEFAULT_PROMETHEUS_PORT}, which was the default up to 3.9.`
   }
   if (/multiAddress/i.test(serverError)) return flagRemedy(member, '-Dzookeeper.multiAddress.enabled=true')
-  if (!/Name or service not known|name resolution/.test(serverError)) return undefined
+  const isDnsFailure = /Name or service not known|name resolution/.test(serverError)
+  if (!isDnsFailure) return undefined
   return 'The name does not resolve on this machine. Correct it, or run lint where it resolves.'
 }
 
@@ -159,7 +160,8 @@ export const PARSING_RULES: readonly Rule[] = [
     *check({ release, verdicts }) {
       for (const [member, { accepted, serverError }] of verdicts) {
         if (accepted) continue
-        if (serverError?.endsWith('(Is a directory)') && member.settings.size === 0) {
+        const isDirectoryWithoutConfig = serverError?.endsWith('(Is a directory)') && member.settings.size === 0
+        if (isDirectoryWithoutConfig) {
           yield {
             member,
             message: `no configuration in ${member.file}: found no zoo.cfg, zookeeper.properties or zookeeper.conf`,

@@ -34,6 +34,7 @@ function incompleteClientTls(member: Member, release: Release): readonly MemberI
   const port = settingOf(member, 'secureClientPort')
   // Before 3.9, port 0 disables the listener.
   const isPortOpen = port !== undefined && (port.value !== '0' || release.minor >= 9)
+  // From 3.10 on, a server entry can open the TLS port. If several entries may be this member's, all must have one.
   const entries = release.minor >= 10 ? ownEntries(member) : []
   const tlsEntry = entries.every(({ secureClient }) => secureClient != null) ? entries[0]?.setting : undefined
   if (!isPortOpen && tlsEntry === undefined) return []
