@@ -11,7 +11,10 @@ import { asLikely, fails, type Problem, undecided } from './verdict.ts'
 
 type Certificates = readonly X509Certificate[]
 
-/** Without `anchors`, only the links within the chain are judged, and a trust store might still override them. */
+/**
+ * `chain` starts with the leaf, and `anchors` are the certificates of the trust store. Without anchors, only the links
+ * within the chain are judged, and a trust store might still override them.
+ */
 export function judgeChain(chain: Certificates, anchors: Certificates | null, now: number): readonly Problem[] {
   const leaf = chain[0]!
   if (anchors === null) return isSelfIssued(leaf) ? [] : judgeWithoutAnchor(chain, now)
@@ -118,9 +121,10 @@ function dateProblems(path: Certificates, now: number): readonly Problem[] {
 function pathProblems(path: Certificates, { mayEndInRoot = false } = {}): readonly Problem[] {
   return path.flatMap((certificate, i) => {
     const descendants = path.slice(0, i)
-    const linkProblems = i === 0 ? [] : signatureProblems(descendants.at(-1)!, certificate)
+    const isLeaf = i === 0
+    const linkProblems = isLeaf ? [] : signatureProblems(descendants.at(-1)!, certificate)
     if (mayEndInRoot && isSelfIssued(certificate)) return [...linkProblems, ...anchorProblems(certificate)]
-    if (i === 0) return [...contentProblems(certificate, 'has')]
+    if (isLeaf) return [...contentProblems(certificate, 'has')]
     const issuerProblems = contentProblems(certificate, `has an issuer, ${oneLine(certificate.subject)}, with`)
     return [...linkProblems, ...issuerProblems, ...authorityProblems(certificate, descendants)]
   })
@@ -163,6 +167,7 @@ function* contentProblems(certificate: X509Certificate, reasonPrefix: string): G
   if (bits !== undefined && bits < MIN_RSA_BITS) {
     yield fails('chain', `${reasonPrefix} a key of only ${bits} bits`, REISSUE)
   }
+  // The map tells for each extension whether it is marked as critical.
   const criticalOids = [...extensions.keys()].filter((oid) => extensions.get(oid))
   const unsupportedOid = criticalOids.find((oid) => !SUPPORTED_EXTENSIONS.includes(oid))
   if (unsupportedOid !== undefined) {

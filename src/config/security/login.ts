@@ -22,6 +22,10 @@ export type LoginVerdict = Verdict & { readonly isRequired: boolean }
 const SASL_PROVIDER = 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule'
 const KERBEROS_MODULE = 'com.sun.security.auth.module.Krb5LoginModule'
+/**
+ * These settings name JAAS sections. A member logs in to its peers with the learner section (`username` and
+ * `password`), and checks their logins with the server section (`user_NAME=PASSWORD`).
+ */
 const LEARNER_KEY = 'quorum.auth.learner.saslLoginContext'
 const SERVER_KEY = 'quorum.auth.server.saslLoginContext'
 
@@ -57,6 +61,7 @@ function hasSaslProvider({ settings, flags }: Member): boolean {
 
 function judgeQuorumLogin(member: LoginEvidence, peers: readonly LoginEvidence[]): LoginVerdict {
   const { config, release, jaas } = member
+  // A server does not start without both sections, even if the login itself is optional.
   const lacksSection =
     jaas !== undefined && [LEARNER_KEY, SERVER_KEY].some((key) => modulesOf(member, key).length === 0)
   const verdict = worstOf([

@@ -59,24 +59,25 @@ export function ownHost(member: Member): string | null {
 export function tlsPolicy(config: Member, release: Release, prefix: StorePrefix = 'ssl.quorum.'): TlsPolicy {
   const setting = (key: string): string | undefined => settingOf(config, prefix + key)?.value.toLowerCase()
   const { isFips, skipsHosts } = fipsEffects(settingOf(config, 'fips-mode')?.value, release)
-  const isExempt =
-    prefix === 'ssl.' ||
-    !['sslQuorum', 'portUnification'].some((key) => isOn(config, key, release)) ||
-    setting('context.supplier.class') !== undefined ||
-    skipsHosts
+  const usesQuorumTls = prefix !== 'ssl.' && ['sslQuorum', 'portUnification'].some((key) => isOn(config, key, release))
+  // A custom SSL context replaces the trust manager that verifies the names.
+  const hasCustomContext = setting('context.supplier.class') !== undefined
+  const canVerifyNames = usesQuorumTls && !hasCustomContext && !skipsHosts
   const skipsClients = isSince(release, '3.9.4') && setting('clientHostnameVerification') === 'false'
   const verifiesNames: Side[] = []
-  if (!isExempt && setting('hostnameVerification') !== 'false') {
+  if (canVerifyNames && setting('hostnameVerification') !== 'false') {
     verifiesNames.push('server')
     if (!skipsClients) verifiesNames.push('client')
   }
 
+  // The setting exists from 3.8.6 and 3.9.5 on. Without it, reverse lookups are allowed before 3.10.
   const reverseDns = isSince(release, '3.8.6 3.9.5') ? setting('allowReverseDnsLookup') : undefined
+  const allowsReverseDns = reverseDns === undefined ? release.minor < 10 : reverseDns === 'true'
   return {
     clientAuth: setting('clientAuth') ?? 'need',
     verifiesNames,
     isFips,
-    usesReverseDns: !isFips && (reverseDns === undefined ? release.minor < 10 : reverseDns === 'true'),
+    usesReverseDns: !isFips && allowsReverseDns,
   }
 }
 

@@ -28,6 +28,7 @@ function judgePemKey({ name, role, location }: StoreUse, { pemKey }: StoreEviden
   const { label, header, hasPassword } = pemKey
   const encryption = hasPassword ? '-v1 PBE-SHA1-3DES' : '-nocrypt'
   const conversionRemedy = `Replace the key in the store with the output of "openssl pkcs8 -topk8 ${encryption} -in ${quoted(location.value)}"`
+  // The label is the word before PRIVATE KEY in the BEGIN line: none, ENCRYPTED, or an older format such as RSA.
   const isPlainPkcs8 = label === ''
   if (isPlainPkcs8 && hasPassword) {
     return fails('password', 'a password is set, but the key is not encrypted', `Remove the password of ${name}`)
@@ -54,6 +55,10 @@ function judgeEntries({ role }: StoreUse, evidence: StoreEvidence): Verdict {
   return gap ? undecided('format', gap) : WORKS
 }
 
+/**
+ * `gap` says why the store could not be examined fully, which makes a failure uncertain. A null `kind` means that the
+ * file is in none of the known formats.
+ */
 function openingProblem({ state, why }: Unopened, { kind, gap, timedOut }: StoreEvidence): Problem {
   if (state !== 'unknown') return gap ? undecided(FAULTS[state], why) : fails(FAULTS[state], why)
   if (timedOut) return undecided('timeout', why, 'Retry with a longer --timeout')
