@@ -163,7 +163,7 @@ interface StoreContents {
   /** One certificate chain per key. */
   readonly chains: readonly (readonly Uint8Array[])[]
   readonly trusted: readonly Uint8Array[]
-  /** The certificates that are stored apart from a key, whether or not they are trusted. */
+  /** Further certificates of the store, trusted or not. They may repeat those in `chains`. */
   readonly others: readonly Uint8Array[]
   readonly keyCount: number
 }
