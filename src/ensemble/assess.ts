@@ -168,8 +168,8 @@ async function checkQuorum(
 
 /**
  * A member keeps its role for a short time after the quorum is lost, so one response is not enough. A new session on
- * the serving member (`witness`) confirms the quorum, and a timeout leaves it unconfirmed. If the attempt is
- * inconclusive, the members are sampled again one tick later.
+ * the serving member (`witness`) confirms the quorum. A timeout leaves it unconfirmed, unless the witness was queried
+ * through its AdminServer. In every other case, the members are sampled again one tick later.
  */
 async function confirmQuorum(
   witness: ObservedMember,

@@ -140,7 +140,7 @@ function checkTimes(values: StaticSettings['values'], release: Release): void {
 
 /**
  * Classes that are on every server's class path. The parser checks only that the class exists, so it also accepts JDK
- * classes that are no providers. Other classes cannot be verified from the file alone.
+ * classes that are not providers. Other classes cannot be verified from the file alone.
  */
 const LOADABLE_CLASSES = [
   'org.apache.zookeeper.metrics.impl.DefaultMetricsProvider',

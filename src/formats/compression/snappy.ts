@@ -82,7 +82,7 @@ function checkMagic(header: Uint8Array, offset: number): void {
 function readBlockLength(bytes: Uint8Array, offset: number): number {
   const length = new DataView(bytes.buffer, bytes.byteOffset).getInt32(0)
   if (length >= 0 && length <= MAX_BLOCK_BYTES) return length
-  // `length` is reserved for the lengths that would also terminate a server.
+  // The problem 'length' is reserved for lengths that would also terminate a server.
   const problem = length < 0 || length > MAX_CHUNK_BYTES ? 'length' : 'value'
   throw new FormatError(problem, `invalid snappy block length ${length}`, offset)
 }

@@ -300,7 +300,7 @@ export class Mirror {
 
   /**
    * The server may have been writing the last record while the log was copied. If the copy does not end cleanly, its
-   * end is fetched again. If more records are readable then, the copy is cut back to the earlier end, because the new
+   * end is fetched again. If more records are readable then, the copy is zeroed after the earlier end, because the new
    * end may be unfinished too. Otherwise the log is damaged, and is left for the reader to report.
    */
   async #dropUnfinishedRecord({ path }: ListedFile, copy: string): Promise<void> {
