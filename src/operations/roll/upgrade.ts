@@ -26,6 +26,7 @@ import type { KindData, Reversal, RollEnv, RollKind, RollKindOf, RollWork } from
 
 /** `to` is a release or a release line. A resumed roll passes the `from` of its journal. Throws `usage`. */
 export function upgradeKind(to: string, progress: Progress, recordedFrom?: string): RollKindOf<'roll upgrade'> {
+  // A release line that is newer than any that zkops knows is judged by the rules of the nearest known release.
   const release = isNewerLine(to) ? nearestRelease(to)! : releaseFor(to)
   const version = versionOf(to)!
   return async (env) => {
@@ -40,7 +41,7 @@ export function upgradeKind(to: string, progress: Progress, recordedFrom?: strin
     const canRevert = votersIn(env.observer.first).length === 1 && isCommand
     const revertRelease = canRevert ? releaseOf(pendingMembers[0]!.version ?? '') : undefined
     const from = recordedFrom ?? revertRelease?.name
-    const inventory = recordRelease(release, version, env)
+    const inventory = inventoryUpdate(release, version, env)
     const sandboxHooks = actions.sandbox === null ? null : sandboxPhase(actions.sandbox, release, progress, env)
 
     return {
@@ -104,16 +105,21 @@ function releaseCheck(members: readonly RollMember[], to: Version): Check {
   return { check: 'the release', ok: members.every((member) => runsVersion(member, to)), detail: reported }
 }
 
-/** Updates an inventory that names another release, if all members will run this one. */
-function recordRelease({ line }: Release, to: Version, { found: { target }, observer, members }: RollEnv) {
+/**
+ * If the inventory names another release and all members will run this one, returns the closing phases that update it,
+ * and the check that it was updated.
+ */
+function inventoryUpdate({ line }: Release, to: Version, { found: { target }, observer, members }: RollEnv) {
   const file = inventoryFile(target)
   const inventoryVersion = versionOf(target.zookeeper ?? '')
-  const isComplete = observer.first.members.every(
+  const willAllRunTarget = observer.first.members.every(
     (member) => runsVersion(member, to) || members.some(({ id }) => id === member.id),
   )
   if (file === undefined || inventoryVersion === undefined) return undefined
-  if (compareVersions(inventoryVersion, to) === 0 || !isComplete) return undefined
+  if (compareVersions(inventoryVersion, to) === 0 || !willAllRunTarget) return undefined
 
+  // An inventory that names only a release line, such as 3.8, keeps that form. A newer line is recorded as the nearest
+  // known one.
   const zookeeper = inventoryVersion.patch === null || isNewerLine(to.name) ? line : to.name
   const closing = (): RollKind['closing'] =>
     attemptUnless(ZkopsError, () => inventoryPhases(target, { fields: { zookeeper } }, `record release ${zookeeper}`))
@@ -125,28 +131,32 @@ function recordRelease({ line }: Release, to: Version, { found: { target }, obse
   return { closing, check }
 }
 
-/** The roll back to the members' present release, if they have one in common and may return to it. */
+/**
+ * The roll back to the members' present release, if they have one in common and may return to it. `isCommand` is true
+ * if `undo` can be run as it is, and false if it is advice or needs a manual installation.
+ */
 function undoOf(pendingMembers: readonly RollMember[], to: string, env: RollEnv): { undo: string; isCommand: boolean } {
   const [from, ...others] = new Set(pendingMembers.flatMap(({ version }) => releaseOf(version ?? '')?.name ?? []))
   if (from === undefined || others.length > 0) {
     return { undo: 'roll each member back to its previous release with --member', isCommand: false }
   }
+  // Judges the way back for a placeholder member that already runs the new release.
   const refusalWith = (accept: readonly string[]): Refusal | null =>
     downgradeRefusal([{ id: 0, version: to }], from, accept)
-  if (
-    refusalWith([DOWNGRADE]) !== null ||
-    trapRefusal(changesBetween(nearestRelease(to)!, releaseOf(from)!)) !== null
-  ) {
+  const isRefusedEvenIfAccepted =
+    refusalWith([DOWNGRADE]) !== null || trapRefusal(changesBetween(nearestRelease(to)!, releaseOf(from)!)) !== null
+  if (isRefusedEvenIfAccepted) {
     return { undo: `not possible: a return to ${from} is refused. Take a backup first`, isCommand: false }
   }
-  const servers =
-    pendingMembers.length === env.observer.first.members.length
-      ? ''
-      : ` --member ${pendingMembers.map(({ id }) => id).join(',')}`
-  const risk = refusalWith(env.accept) === null ? '' : ` --accept ${DOWNGRADE}`
+
+  const upgradesAll = pendingMembers.length === env.observer.first.members.length
+  const memberFlag = upgradesAll ? '' : ` --member ${pendingMembers.map(({ id }) => id).join(',')}`
+  const downgradeFlag = refusalWith(env.accept) === null ? '' : ` --accept ${DOWNGRADE}`
   // If an only server is down, no member reports a release.
-  const ifDown = votersIn(env.observer.first).length === 1 ? ' --accept unknown-release' : ''
-  const command = `zkops roll upgrade --to ${from}${servers}${env.flags}${risk}${ifDown}`
+  const unknownReleaseFlag = votersIn(env.observer.first).length === 1 ? ' --accept unknown-release' : ''
+  const command = `zkops roll upgrade --to ${from}${memberFlag}${env.flags}${downgradeFlag}${unknownReleaseFlag}`
+
+  // A restart command that is given the release as {to} installs it.
   const { commands } = env.actions.executor(actionMember(pendingMembers[0]!), 'restart')
   const installs = env.actions.sandbox !== null || commands.some((template) => template.command.includes('{to}'))
   return { undo: installs ? command : `install ${from} again, then run: ${command}`, isCommand: installs }
