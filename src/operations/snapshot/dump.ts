@@ -55,7 +55,7 @@ export async function* dumpSnapshot(options: DumpSnapshotOptions): AsyncGenerato
   const { snapshot, findings } = await usableSnapshot(await openInput(options, 'tree'))
   yield { kind: 'file', file: snapshot.file, findings }
   const wantedKinds = kindsWanted(options)
-  const select = nodeSelector(filterOf(options))
+  const keepMatchingRows = nodeSelector(filterOf(options))
   const decoder = options.decode ? await loadDecoder() : {}
 
   let remainingNodes = options.limit ?? Number.POSITIVE_INFINITY
@@ -65,7 +65,7 @@ export async function* dumpSnapshot(options: DumpSnapshotOptions): AsyncGenerato
       continue
     }
     if (!wantedKinds.has('node')) continue
-    const count = select(part, remainingNodes)
+    const count = keepMatchingRows(part, remainingNodes)
     remainingNodes -= count
     if (count > 0) yield { ...part, count, ...decoder }
     if (remainingNodes <= 0) return
@@ -126,14 +126,16 @@ function kindsWanted({ path, kind, owner, acl }: SnapshotSelection): ReadonlySet
     const hasNodeKind = kind.some(isNodeKind)
     return new Set(hasNodeKind ? [...kind, 'node'] : kind)
   }
-  return new Set(path === undefined && owner === undefined && acl === undefined ? OTHER_KINDS : ['node'])
+  const hasNodeFilter = path !== undefined || owner !== undefined || acl !== undefined
+  return new Set(hasNodeFilter ? ['node'] : OTHER_KINDS)
 }
 
 function filterOf({ path, kind, owner, acl }: SnapshotSelection): NodeFilter | undefined {
   const kinds = (kind ?? []).filter(isNodeKind)
+  const allowsEveryType = kinds.length === 0 || kind?.includes('node')
   const filter: NodeFilter = {
     ...(path === undefined ? {} : { path: pathGlob(path) }),
-    ...(kinds.length === 0 || kind?.includes('node') ? {} : { kinds: new Set(kinds) }),
+    ...(allowsEveryType ? {} : { kinds: new Set(kinds) }),
     ...(owner === undefined ? {} : { owner }),
     ...(acl === undefined ? {} : { acl: aclPattern(acl) }),
   }
@@ -144,6 +146,7 @@ function isNodeKind(kind: DumpKind): kind is NodeKind {
   return (NODE_KINDS as readonly string[]).includes(kind)
 }
 
+/** The returned function changes a batch so that its first rows are the matching ones, and returns their count. */
 function nodeSelector(filter: NodeFilter | undefined): (batch: NodeBatch, maxRows: number) => number {
   if (filter === undefined) return ({ count }, maxRows) => Math.min(count, maxRows)
   const passes = nodeFilter(filter)
