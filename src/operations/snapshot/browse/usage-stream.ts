@@ -2,6 +2,10 @@
  * The streaming equivalent of disk-usage.ts, for a snapshot without logs. Servers write znodes in depth-first order
  * (DataTree.serializeNode), so only the open ancestors need counters. Memory use is constant, apart from the listed
  * prefixes.
+ *
+ * A level is a depth below the target, which has level 0. A prefix is a znode that is shallow enough to be listed. A
+ * znode is open while its descendants are read, and the size of its subtree is how much the totals have grown when it
+ * closes. The counters are one array of numbers, because they are shared with the kernel, which counts most znodes.
  */
 
 import { INT_BYTES } from '../../../formats/jute/reader.ts'
@@ -93,7 +97,8 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
       dataBytes: counters[USAGE.dataBytes]! - counters[slot + USAGE_LEVEL.bytesBefore]!,
     }
     const parentListing = level === 0 ? null : listingAt(level - 1)
-    if (parentListing !== null && parentListing.least !== null && bySize(subtreeSize, parentListing.least) >= 0) {
+    // The parent's list is full, and this subtree is no larger than its smallest entry.
+    if (parentListing !== null && parentListing.least !== null && largestFirst(subtreeSize, parentListing.least) >= 0) {
       addOmitted(parentListing, subtreeSize)
       return
     }
@@ -164,6 +169,7 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
     const length = dataAt - start
     const nodeDepth = flags >>> DEPTH_SHIFT
     if (targetDepth === OUTSIDE_TARGET) {
+      // Skip the znodes before the target, and all those after its subtree.
       if (usage !== undefined || length !== target.length || target.compare(bytes, start, dataAt) !== 0) return true
       targetDepth = nodeDepth
     } else if (nodeDepth <= targetDepth) {
@@ -173,6 +179,7 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
     }
     const level = nodeDepth - targetDepth
     closeTo(level)
+    // The znode has no open parent, or is too deep for the counters.
     if (level > counters[USAGE.level]! + 1 || level === USAGE_LEVELS) return false
     openNode(level, bytes, start, dataAt, table[at + ROW.aclAt]! - dataAt - INT_BYTES)
     return true
@@ -230,13 +237,13 @@ function pathText(bytes: Uint8Array, from: number, to: number): string {
 
 type SubtreeSize = Pick<Usage, 'nodes' | 'dataBytes'>
 
-function bySize(a: SubtreeSize, b: SubtreeSize): number {
+function largestFirst(a: SubtreeSize, b: SubtreeSize): number {
   return b.dataBytes - a.dataBytes || b.nodes - a.nodes
 }
 
 /** Moves all but the `maxListed` largest entries to `omitted`. Earlier entries win ties. */
 function trim(listing: Listing, maxListed: number): void {
-  listing.listed.sort(bySize)
+  listing.listed.sort(largestFirst)
   if (listing.listed.length < maxListed) return
   for (const usage of listing.listed.splice(maxListed)) addOmitted(listing, usage)
   listing.least = listing.listed.at(-1) ?? null
