@@ -101,12 +101,13 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const refused = (await targetRefusal(options.output)) ?? releaseProblem ?? riskRefusal(options, risks)
 
   const droppedSessions = sessions === 'drop' && refused === null ? dropSessions(tree, zxid) : undefined
+  const hasCheckedDigests = restored.proof.checked > 0
   const content = {
     tree,
     sources: restored.sources,
     sessions: sessions === 'drop' ? new Map<bigint, number>() : tree.sessions(),
     zxid,
-    blocks: blocksOf(zookeeper, snapshot, restored.proof.checked > 0, compression),
+    blocks: blocksOf(zookeeper, snapshot, hasCheckedDigests, compression),
     closedLists: [...lostAcls.keys()],
     aclOf: editResult.aclOf,
   }
@@ -144,12 +145,16 @@ function removedData(ephemerals: Dropped | undefined, { removed }: EditedTree): 
   return { znodes, bytes }
 }
 
+/** The `ok` of the digest check, where null means that it neither passed nor failed. */
 const VERIFIED_BY_VERDICT = { proved: true, partly: null, unproved: null, differs: false } as const
 
 /** The zxid of the tree. A fuzzy snapshot that is ahead of the logs may be the exact tree at its digest's zxid. */
 function treeZxid({ tree, snapshot, proof, stopped }: Restored): bigint {
   const digest = snapshot?.digest ?? null
-  if (stopped || digest?.version !== DIGEST_VERSION || digest.zxid <= proof.toZxid) return proof.toZxid
+  if (stopped) return proof.toZxid
+  const isDigestAheadOfLogs = digest?.version === DIGEST_VERSION && digest.zxid > proof.toZxid
+  if (!isDigestAheadOfLogs) return proof.toZxid
+
   const isExact = digest.value === tree.digest() && snapshot!.highestZxid <= digest.zxid
   return isExact ? digest.zxid : proof.toZxid
 }
@@ -182,7 +187,9 @@ function detailOf(
       ? ''
       : `, without ${droppedSessions.sessions} sessions and ${droppedSessions.count} ephemeral znodes`
   const aclNote = closedAcls.length === 0 ? '' : ', znodes with lost ACLs restricted to the superuser'
-  return `${tree.counts().nodes} znodes, ${plural(sessions.size, 'session')}, ${isExact ? 'exactly' : 'as of'} ${hex64(zxid)}${droppedNote}${aclNote}; ${proof}`
+  const counts = `${tree.counts().nodes} znodes, ${plural(sessions.size, 'session')}`
+  const point = `${isExact ? 'exactly' : 'as of'} ${hex64(zxid)}`
+  return `${counts}, ${point}${droppedNote}${aclNote}; ${proof}`
 }
 
 function acceptedFinding({ why }: RestoreRisk): Finding {
@@ -193,6 +200,7 @@ function acceptedFinding({ why }: RestoreRisk): Finding {
 /** Maps each ACL reference that no file defines to the number of znodes that use it. */
 function undefinedAcls({ kernel }: Tree, aclOf: (row: number) => bigint): ReadonlyMap<bigint, number> {
   const znodesByRef = new Map<bigint, number>()
+  // Without ACL edits, `aclOf` is the kernel's own lookup, so the kernel can answer without the loop below.
   const isUnedited = aclOf === kernel.aclId
   if (isUnedited && !kernel.hasUndefinedAcl()) return znodesByRef
   const acls = kernel.acls()

@@ -32,7 +32,9 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
 
   // There must also be no gap between the last replayed transaction and the restore point.
   const lastZxid = proof.fromZxid === null ? snapshotZxid : zxid
-  if (nextZxid !== null && until.zxid !== zxid && !follows(lastZxid, nextZxid)) risks.push(gapRisk(lastZxid, nextZxid))
+  const endsAtRequestedZxid = until.zxid === zxid
+  const hasGapAtEnd = nextZxid !== null && !endsAtRequestedZxid && !follows(lastZxid, nextZxid)
+  if (hasGapAtEnd) risks.push(gapRisk(lastZxid, nextZxid))
   if (reach.answer === 'no') risks.push({ ...reach.refusal!, missing: null })
 
   return [...risks, ...fuzzyRisks(restored, zxid), ...digestRisks(restored)]
@@ -42,8 +44,10 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
 function startRisks({ fromZxid, ignored }: ReplayProof, snapshotZxid: bigint | null): RestoreRisk[] {
   if (fromZxid === null || follows(snapshotZxid, fromZxid)) return []
   // An ensemble may have restarted before its first write, so logs that start in a later epoch can be complete.
-  const startsAtFirstTxn =
-    snapshotZxid === null && counterOf(fromZxid) === 1n && ignored.noNode + ignored.skippedOps === 0
+  // They must begin with the first transaction of that epoch, and never refer to a znode that they did not create.
+  const startsEpoch = counterOf(fromZxid) === 1n
+  const hasAppliedAll = ignored.noNode + ignored.skippedOps === 0
+  const startsAtFirstTxn = snapshotZxid === null && startsEpoch && hasAppliedAll
   return startsAtFirstTxn ? [] : [gapRisk(snapshotZxid, fromZxid)]
 }
 
@@ -95,11 +99,15 @@ function locationOf({ code, file, offset }: Finding): Refusal['counterexample'] 
 export function missingTxns(risks: readonly RestoreRisk[]): Loss {
   const gaps = risks.flatMap(({ missing }) => missing ?? [])
   if (gaps.length === 0) return LOSES_NOTHING
-  // The length of the older epoch is unknown, so only the transactions of the later one are counted.
-  const txns = gaps.reduce((sum, { after, before }) => {
-    const epochStart = epochOf(before) << 32n
-    const countFrom = epochOf(after) === epochOf(before) ? after : epochStart
-    return sum + Number(before - countFrom) - 1
-  }, 0)
+  const txns = gaps.reduce((sum, { after, before }) => sum + txnsBetween(after, before), 0)
   return { ...LOSES_NOTHING, txns, firstZxid: gaps[0]!.after + 1n, lastZxid: gaps.at(-1)!.before - 1n }
+}
+
+/**
+ * Counts the transactions between two zxids, excluding both. Across epochs, the length of the older epoch is unknown,
+ * so only those of the later one count: 2 between 0x100000007 and 0x200000003.
+ */
+function txnsBetween(after: bigint, before: bigint): number {
+  const distance = epochOf(after) === epochOf(before) ? before - after : counterOf(before)
+  return Number(distance) - 1
 }
