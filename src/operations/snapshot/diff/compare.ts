@@ -67,11 +67,15 @@ export class NodeComparison {
   private aclComparer: ReturnType<typeof sameAcls> | undefined
   private readonly counts = { added: 0, removed: 0, changed: 0 }
   private readonly countsByField = [0, 0, 0, 0, 0]
-  /** The location of the current right znode, and the bytes of the last left candidate. */
+  /**
+   * The current right znode has `length` bytes from `at` in `right`: the path, the value (from `dataAt`), the ACL
+   * reference and the stat. These are fields so that `matchCandidate` needs no closure for each znode.
+   */
   private right: Buffer = Buffer.alloc(0)
   private at = 0
   private dataAt = 0
   private length = 0
+  /** The last left candidate, read with the length of the right znode. It may therefore be cut off or too long. */
   private leftBytes: Buffer = Buffer.alloc(0)
   /** Whether the entire record of the candidate equals the right one. */
   private isRecordEqual = false
@@ -108,6 +112,7 @@ export class NodeComparison {
         this.countChange(changedBits)
       }
       if (onChange === undefined) continue
+      // The fast path reports a change without decoding it if it can. An added znode has no changed fields.
       const isReported = isFast && fast!.report(changedBits === ADDED ? 0 : changedBits)
       if (!isReported) onChange(this.changeOf(batch, row, entry, changedBits))
     }
@@ -175,12 +180,14 @@ export class NodeComparison {
   private differences(offset: number, aclAt: number): number {
     const { right, at, length, leftBytes } = this
     const aclFrom = aclAt - at
+    // Each snapshot has its own ACL table, so equal references can still mean different ACLs.
     if (this.isRecordEqual) return this.sameAcl(right, aclAt, aclAt) ? 0 : ACL
     const dataFrom = this.dataAt - at
     if (leftBytes.length < dataFrom + INT_BYTES) throw fileChangedError(this.options.leftFile, offset)
     const dataDiffers =
       leftBytes.length < aclFrom || right.compare(leftBytes, dataFrom, aclFrom, this.dataAt, aclAt) !== 0
     if (!dataDiffers && leftBytes.length === length) return this.statDifferences(leftBytes, aclFrom, aclAt)
+    // The left value may have another length (-1 for null), so its ACL reference and stat are read from after it.
     const leftAcl = dataFrom + INT_BYTES + Math.max(0, leftBytes.readInt32BE(dataFrom))
     const aclAndStat = this.options.left.bytes(offset + leftAcl, AFTER_DATA_BYTES)
     if (aclAndStat.length < AFTER_DATA_BYTES) throw fileChangedError(this.options.leftFile, offset)
