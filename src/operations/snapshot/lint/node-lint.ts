@@ -11,13 +11,13 @@ import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import type { FindingCollector } from './collector.ts'
 
-/** The overhead of a value in a response: xid, zxid, error, length and stat. */
+/** The overhead of a value in a response: the header of xid, zxid and error (16), a length (4) and the stat (68). */
 const REPLY_BYTES = 16 + 4 + 68
 /** The fraction of a limit at which warnings start. */
 const WARNING_FRACTION = 0.8
 const NOT_CACHED = -1
 const LAST_SEQUENCE = 2 ** 31 - 1
-const CRITICAL_SEQUENCE = 0.95
+const CRITICAL_SEQUENCE_FRACTION = 0.95
 const MODIFYING_PERMS = PERM.write | PERM.create | PERM.delete | PERM.admin
 /** Servers create these with the open ACL. */
 const BUILT_IN: ReadonlySet<string> = new Set(['/zookeeper', '/zookeeper/quota'])
@@ -39,6 +39,7 @@ export class NodeLint {
   /** The depth of the previous znode, or -1 at the start. */
   private depth = -1
   private isOrdered = true
+  /** The topmost world-writable znode of the current branch. Writable descendants are counted in its finding. */
   private writableSubtree:
     | { readonly path: string; readonly perms: number; readonly depth: number; nodes: number }
     | undefined
@@ -62,6 +63,7 @@ export class NodeLint {
       const aclAt = table[word + ROW.aclAt]!
       const dataBytes = aclAt - dataAt - INT_BYTES
       if (dataBytes + REPLY_BYTES >= this.limit * WARNING_FRACTION) this.reportLargeValue(batch, row, dataBytes)
+      // The stored cversion is the number that the next sequential child gets.
       const counter = view.getInt32(aclAt + STAT.cversion)
       if (counter < 0 || counter >= LAST_SEQUENCE * WARNING_FRACTION) this.reportSequence(batch, row, counter)
       if (this.isOrdered) this.enterNode(batch, row, flags, dataAt - at - INT_BYTES)
@@ -134,7 +136,7 @@ export class NodeLint {
   }
 
   private reportSequence(batch: NodeBatch, row: number, counter: number): void {
-    const isCritical = counter < 0 || counter >= LAST_SEQUENCE * CRITICAL_SEQUENCE
+    const isCritical = counter < 0 || counter >= LAST_SEQUENCE * CRITICAL_SEQUENCE_FRACTION
     this.collector.add('tree.sequence-near-overflow', () => ({
       severity: isCritical ? 'error' : 'warning',
       message:
@@ -193,6 +195,7 @@ export class NodeLint {
     this.writableSubtree = undefined
     const { path, perms, nodes } = subtree
     this.collector.add('tree.world-writable', () => ({
+      // Write access to this znode permits a reconfig.
       severity: path === '/zookeeper/config' ? 'error' : 'warning',
       message: `the znode is world-writable (${permsText(perms)})${descendantsText(nodes - 1)}`,
       file: this.file,
