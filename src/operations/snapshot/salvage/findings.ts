@@ -12,6 +12,10 @@ const MAX_REPORTED = 100
 /** The maximum number of paths or ids in one finding. */
 const MAX_EXAMPLES = 10
 
+/**
+ * `intact` is what could be read from the damaged file, and `choice` is the tree that will be written. `lostAcls` maps
+ * each lost ACL to the number of znodes that use it.
+ */
 export function salvageFindings(intact: Intact, choice: Choice, lostAcls: ReadonlyMap<bigint, number>): Finding[] {
   const { survey, snapshot } = intact
   const { file } = snapshot
@@ -26,7 +30,7 @@ export function salvageFindings(intact: Intact, choice: Choice, lostAcls: Readon
     ...(isComplete ? damage.map(asRecovered) : damage),
     ...aclFindings(lostAcls, file),
     ...sessionFindings(survey, choice, file),
-    ...repairFindings(intact),
+    ...trailerFindings(intact),
     ...filledFindings(choice),
     {
       code: isComplete ? 'snapshot.proved' : 'snapshot.unproved',
@@ -67,6 +71,7 @@ const STATES = {
   lost: 'cannot be read',
 } as const
 
+/** Damage at the front of the file: the header, the session list, the ACL table and the root znode. */
 function frontFindings({ front, hasRoot, nodesAt }: SnapshotSurvey, file: string): Finding[] {
   const findings: Finding[] = []
   if (front.header === 'mended') {
@@ -104,6 +109,7 @@ function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
   return [...findings, lostFinding(file, lost[MAX_REPORTED]!.from, `${omittedCount} more ranges are lost, ${bytes} B`)]
 }
 
+/** Intact znodes whose ancestors are lost. This is an error unless an older snapshot has filled the gaps. */
 function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choice, file: string): Finding[] {
   const nodes = runs.reduce((sum, run) => sum + (run.kind === 'orphans' ? run.nodes : 0), 0)
   if (nodes === 0) return []
@@ -124,6 +130,9 @@ function aclFindings(lostAcls: ReadonlyMap<bigint, number>, file: string): Findi
   return [makeFinding('snapshot.acl-lost', 'error', message, { file, evidence: { lists: refs, nodes }, remedy })]
 }
 
+/**
+ * Ephemeral znodes whose owners were in a lost session list. A tree that was replayed from the logs has its sessions.
+ */
 function sessionFindings({ front }: SnapshotSurvey, { preview, filled }: Choice, file: string): Finding[] {
   const { unknownSessions } = preview
   if (front.sessions !== 'lost' || filled?.replayed === true || unknownSessions.size === 0) return []
@@ -133,7 +142,7 @@ function sessionFindings({ front }: SnapshotSurvey, { preview, filled }: Choice,
   return [makeFinding('snapshot.ephemeral-without-session', 'warning', message, { file, evidence })]
 }
 
-function repairFindings({ checksums, survey, snapshot: { file } }: Intact): Finding[] {
+function trailerFindings({ checksums, survey, snapshot: { file } }: Intact): Finding[] {
   const { trailer, bytes } = survey
   if (trailer === null) return []
   const findings: Finding[] = []
@@ -148,6 +157,10 @@ function repairFindings({ checksums, survey, snapshot: { file } }: Intact): Find
   return findings
 }
 
+/**
+ * Reports how an older snapshot was used to fill the gaps, or why it was not. Comparing the two can also reveal znodes
+ * that were readable but corrupted.
+ */
 function filledFindings({ filled, notFilled }: Choice): Finding[] {
   if (notFilled !== null) {
     const message = `the older snapshot is not used: ${notFilled}`
