@@ -34,6 +34,7 @@ const ROOT_REFUSAL = 'cannot delete or empty the root znode /. Name a subtree, w
 export async function planRemove(connection: Connection, options: RemoveOptions): Promise<PreparedZnodes> {
   const { recursive, keepRoot, criteria } = options
   const { below: path, limit, olderThan, newerThan, owner, ownerHexReading: _, ...rest } = criteria
+  // The key identifies the change, so that the same command continues an unfinished run.
   // An age resolves to a different time in every run, so the key records only whether one was specified.
   const key = { recursive, keepRoot, limit, ...rest, owner: String(owner), times: [!olderThan, !newerThan] }
   const planning = await openPlanContext(connection, { kind: 'znode rm', path, key, limit }, options)
@@ -41,6 +42,7 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
   if (refused !== undefined) return prepare(planning, { refused })
 
   const [root] = await readStats(connection, [path])
+  // An interrupted run may already have deleted the root.
   if (root!.state === 'missing' && planning.resumed === undefined) throw noZnode(path)
   const versionRefusal = otherVersionRefusal(root!, options.ifVersion)
   if (versionRefusal !== undefined) return prepare(planning, { refused: versionRefusal })
@@ -86,7 +88,9 @@ async function planDeletes(
     const valueMatches = matches?.(batch.map(valueText), (index) => batch[index]!.path)
     for (const [index, live] of batch.entries()) {
       observe(live)
+      // A null value is passed to the matcher as empty text, but never counts as a match.
       const matchesValue = valueMatches === undefined || (valueMatches[index] && live.data !== null)
+      // Deleting needs READ permission here, because the value is saved for the undo.
       if (!matchesValue || !isSelected(live)) await planner.keep(live)
       else if (await access.allows('read', live.path, live.acl)) await planner.remove(live)
       else record(planner.observed.unreadable, live.path)

@@ -131,6 +131,7 @@ class SubtreeRestore {
 
   private readonly planning: PlanContext
   private readonly options: RestoreOptions
+  /** The latest znode of the walk that is unreadable because an earlier run has restored its ACL. */
   private restrictedPath: string | undefined
 
   constructor(planning: PlanContext, options: RestoreOptions) {
@@ -148,9 +149,17 @@ class SubtreeRestore {
     )) {
       this.planning.tick()
       if (this.isAlreadyRestored((storedZnode ?? live).path)) continue
-      if (storedZnode === undefined) await this.planExtra(live)
-      else if (storedZnode.type !== 'ephemeral') await this.planStored(storedZnode, live)
-      else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, storedZnode.path)
+      if (storedZnode === undefined) {
+        await this.planExtra(live)
+        continue
+      }
+      if (storedZnode.type !== 'ephemeral') {
+        await this.planStored(storedZnode, live)
+        continue
+      }
+
+      // A stored ephemeral znode is never restored, because only its own session could create it.
+      if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, storedZnode.path)
       else if (isFound(live) && isEphemeral(live)) await planner.keep(live)
       else await this.planExtra(live)
     }
@@ -180,13 +189,15 @@ class SubtreeRestore {
     if (!isFound(live) || live.unreadable) {
       if (earlier.hasRestrictiveAcl(live.path)) this.restrictedPath = live.path
       else record(observed.unreadable, live.path)
-    } else if (isEphemeral(live)) {
-      record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
-    } else {
-      if (!sameData(content.data, live.data)) this.changedValue ??= { live, data: content.data }
-      return planner.update(live, content)
+      return planner.keep(live)
     }
-    return planner.keep(live)
+    if (isEphemeral(live)) {
+      record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
+      return planner.keep(live)
+    }
+
+    if (!sameData(content.data, live.data)) this.changedValue ??= { live, data: content.data }
+    return planner.update(live, content)
   }
 }
 
@@ -203,6 +214,7 @@ async function outdatedReason(connection: Connection, { tree, path }: RestoreOpt
   if (reach.answer === 'yes') return undefined
   if (reach.answer === 'no') return reach.why
   const stored = offlineRecords(tree, connection.real(path), path)
+  // Without a time to restore to, the subtree must be unchanged up to now.
   const isCurrent = await wasUnchangedAt(reach.timeMs ?? Infinity, stored, walkSubtree(connection, path))
   return isCurrent ? undefined : `${reach.why}; they may lack changes to ${path}`
 }

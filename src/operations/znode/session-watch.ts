@@ -18,7 +18,10 @@ export interface WatchState {
   eventsLeft: number
 }
 
-/** `check` compares the znode with the last report, because no event fires if a server reverts to older data. */
+/**
+ * Why a znode is read: a watch has fired, or `is` asks for the report of its initial state. `check` compares the znode
+ * with the last report, because no event fires if a server reverts to older data.
+ */
 type Trigger = WatchReport['event'] | 'check'
 
 /** Each znode of a recursive watch costs the server two watches. */
@@ -67,13 +70,18 @@ export class SessionWatch {
         continue
       }
       const { path, trigger } = next
-      if (trigger === 'child') this.armed.children.delete(path)
-      else if (trigger !== 'check') this.armed.znodes.delete(path)
+      this.markFired(path, trigger)
       const state = await this.readAgain(path)
       onResponse()
       this.report(path, trigger, state)
     }
     signal.removeEventListener('abort', stop)
+  }
+
+  /** A watch fires only once, so the next read must set it again. A `check` does not come from a watch. */
+  private markFired(path: string, trigger: Trigger): void {
+    if (trigger === 'child') this.armed.children.delete(path)
+    else if (trigger !== 'check') this.armed.znodes.delete(path)
   }
 
   private enqueue(path: string, trigger: Trigger): void {
@@ -95,8 +103,9 @@ export class SessionWatch {
     const onChildEvent: OnEvent = ({ type }) =>
       type === 'deleted' ? armed.children.delete(path) : this.enqueue(path, type)
 
-    const read = path === root ? readAndWatch : readDescendant
+    const read = path === root ? readRoot : readDescendant
     const state = await read(session, real(path), armed.znodes.has(path) ? undefined : onZnodeEvent)
+    // Only the root is watched while it is missing.
     if (path === root || state.stat !== null) armed.znodes.add(path)
     if (state.stat === null || !(children || recursive)) return { ...state, names: [] }
 
@@ -118,6 +127,7 @@ export class SessionWatch {
     }
     for (const path of paths) {
       watchState.znodes.set(path, { stat: null, names: [] })
+      // A child that appears after the initial listing is stored as missing, so its check reports it as created.
       this.enqueue(path, trigger === 'is' ? 'is' : 'check')
     }
   }
@@ -125,11 +135,11 @@ export class SessionWatch {
   private report(path: string, trigger: Trigger, { stat, data, names: currentNames }: ListedState): void {
     const { watchState } = this
     const { path: root, children, recursive, onChange } = this.options
-    const { stat: before = null, names = [] } = watchState.znodes.get(path) ?? {}
-    const previousSet = new Set(names)
+    const { stat: before = null, names: previousNames = [] } = watchState.znodes.get(path) ?? {}
+    const previousSet = new Set(previousNames)
     const currentSet = new Set(currentNames)
     const added = currentNames.filter((name) => !previousSet.has(name))
-    const removed = names.filter((name) => !currentSet.has(name))
+    const removed = previousNames.filter((name) => !currentSet.has(name))
     const event = trigger === 'check' ? missedEvent(before, stat, added.length + removed.length > 0) : trigger
 
     if (stat === null && path !== root) watchState.znodes.delete(path)
@@ -176,7 +186,7 @@ async function readDescendant(session: Session, path: string, onEvent?: OnEvent)
   return state ?? { stat: null, data: undefined }
 }
 
-async function readAndWatch(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
+async function readRoot(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
   // An exists watch fires on creation, change and deletion.
   const stat = await session.exists(path, onEvent)
   if (stat === null) return { stat, data: undefined }

@@ -37,6 +37,7 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
   const planning = await openPlanContext(connection, { kind: 'znode setacl', path, key }, options)
   const { access } = planning
   const isEdit = isAclEdit(request)
+  // These entries are only validated and described. PERM.all stands in for perms that an edit copies znode by znode.
   const entries = isEdit ? request.add.map(({ scheme, id, perms = PERM.all }) => ({ perms, scheme, id })) : request.acl
   const summary = aclSummary(entries)
 
@@ -44,13 +45,15 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
   if (root!.state === 'missing') throw noZnode(path)
   if (isFound(root!)) await checkServerAccepts(access, root, entries)
 
+  // A whole ACL is checked for a lockout once. The result of an edit differs by znode, so `planAcls` checks it.
   const deniesCaller = !isEdit && !access.grants(entries, PERM.read | PERM.admin)
   if (deniesCaller && !options.accept.includes('lockout')) {
     return prepare(planning, { refused: lockoutRefusal(access, `the ACL ${summary}`) })
   }
 
   const unseenIdentities = new Set(isEdit ? request.remove.map(identityText) : [])
-  const mayLockOut = (await planAcls(planning, { request, recursive }, unseenIdentities)) || deniesCaller
+  const editLocksOut = await planAcls(planning, { request, recursive }, unseenIdentities)
+  const mayLockOut = editLocksOut || deniesCaller
   for (const identity of unseenIdentities) warn(`no ACL that was read has the identity ${identity}.`)
 
   const assumesSha1 = options.digestAlgorithm === undefined && entries.some(({ scheme }) => scheme === 'digest')
@@ -136,6 +139,7 @@ async function planAcls(
     // A masked hash may or may not be the named one, so an ACL that seems unchanged proves nothing.
     const isNamedHashMasked = isMasked(live.acl.filter((entry) => names.has(identityText(entry))))
     const isLockout = isAclEdit(request) && locksOut(access, live.acl, acl)
+    // In both cases, a missing ADMIN permission is the real obstacle, so it is reported first.
     if ((isNamedHashMasked || isLockout) && !(await access.allows('admin', path, live.acl))) {
       record(denied, { path, reason: denialText('admin', path, live.acl) })
     } else if (acl.length === 0) {

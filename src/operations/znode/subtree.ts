@@ -62,6 +62,7 @@ export async function planSubtree(
   let refused = systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
 
+  /** Gives each record its target path. One that would land in the system subtree is dropped, and sets `refused`. */
   async function* rebasedRecords(): AsyncGenerator<ZnodeRecord> {
     for await (const znode of source.records) {
       const target = rebase(znode.path, source.root, path)
@@ -84,6 +85,7 @@ export async function planSubtree(
   return prepare(planning, {
     ...extras,
     refused: extras.refused ?? refused,
+    // Another client may create a missing ancestor in the meantime.
     isHarmless: (conflict) => !isWithin(conflict.path, path) && conflict.reason === CREATED,
     findings: [
       ...tallyWarning('znode.newer-value', newer, `this overwrites the newer value of ${tallyText(newer)}`),
@@ -164,6 +166,7 @@ class SubtreeMerge {
     const { planner, observed, earlier } = this.planning
     const content = contentOf(sourceZnode, live)
     const isWritable = isFound(live) && !live.unreadable && !isEphemeral(live)
+    // An interrupted run has created this znode with a temporary ACL, so it is completed under any policy.
     if (isWritable && earlier.isProvisional(live)) return planner.update(live, content)
 
     const isFromEarlierRun = live.unreadable && earlier.hasRestrictiveAcl(live.path)
@@ -195,5 +198,7 @@ function differenceOf({ data, acl }: Content, live: LiveZnode): string | undefin
   if (!isFound(live) || live.unreadable) return 'exists and may not be read'
   if (isEphemeral(live)) return 'exists as an ephemeral znode'
   if (!sameData(data, live.data)) return 'exists with another value'
-  return sameAcl(acl, live.acl) || sameAcl(withoutMasked(acl), live.acl) ? undefined : 'exists with another ACL'
+  // Masked entries cannot be written, so an earlier import has left them out.
+  const hasSameAcl = sameAcl(acl, live.acl) || sameAcl(withoutMasked(acl), live.acl)
+  return hasSameAcl ? undefined : 'exists with another ACL'
 }
