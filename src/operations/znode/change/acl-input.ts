@@ -35,6 +35,7 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
   const like = identityOf('--like', flags.like)
   const replaced = identityOf('--replace', flags.replace)
   const remove = (flags.remove ?? []).flatMap(parsePatterns)
+  // An added entry can copy its perms from the identity in `like`. `--replace A --with B` adds B like A, and removes A.
   const add = [
     ...(flags.with === undefined ? [] : parseGrants(flags.with)).map((entry) => ({ ...entry, like: replaced })),
     ...(flags.add ?? []).flatMap(parseGrants).map((entry) => ({ ...entry, like })),
@@ -48,17 +49,27 @@ export function aclRequest(text: string | undefined, flags: AclFlags): AclReques
     })
   }
   checkEntries(add, [...add, ...remove, like, replaced])
+  // Hashing a dummy login shows whether the algorithm is supported.
   if (attempt(() => superDigest('user', 'password', algorithm)) === undefined) {
     throw usage(`invalid --digest-algorithm "${algorithm}": expected a name such as SHA1 or SHA3-256`)
   }
 
   if (text !== undefined) return { acl: parseAcl(text, digestFor(parsePatterns(text), 'grant', flags)) }
 
-  // The password is that of the identity that gains access. Without one, it selects the hash to remove.
-  const hashesGrant = add.some(isHashless)
-  const digest = hashesGrant ? digestFor(add, 'grant', flags) : digestFor(remove, 'remove', flags)
-  const removed = hashesGrant || digest === undefined ? remove : remove.map((entry) => withHash(entry, digest))
-  return { remove: removed.concat(replaced ?? []), add: add.map((entry) => withHash(entry, digest)) }
+  const edit = withPasswordHash({ add, remove }, flags)
+  return { remove: edit.remove.concat(replaced ?? []), add: edit.add }
+}
+
+/** The password is that of an added digest user without a hash. If there is none, it selects the hash to remove. */
+function withPasswordHash({ add, remove }: AclEdit, flags: AclFlags): AclEdit {
+  if (add.some(isHashless)) {
+    const digest = digestFor(add, 'grant', flags)
+    return { remove, add: add.map((entry) => withHash(entry, digest)) }
+  }
+
+  const digest = digestFor(remove, 'remove', flags)
+  if (digest === undefined) return { remove, add }
+  return { remove: remove.map((entry) => withHash(entry, digest)), add }
 }
 
 /** `named` has the identities of all flags, with undefined for a flag that was not passed. */

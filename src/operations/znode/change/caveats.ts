@@ -19,13 +19,15 @@ export function conflictText({ count, first: [first] }: Tally<Conflict>): string
 
 function chrootRefusal(target: Target, parent: string): Refusal {
   const unrootedFlags = flagsWithoutChroot(target)
-  const advice =
-    unrootedFlags === target.flags
-      ? 'Create it over a connection without the chroot'
-      : `To create it, run: zkops znode create ${quoted(parent)} --parents${unrootedFlags}`
+  // A command can be suggested only if the chroot can be removed from the flags.
+  const keepsChroot = unrootedFlags === target.flags
+  const advice = keepsChroot
+    ? 'Create it over a connection without the chroot'
+    : `To create it, run: zkops znode create ${quoted(parent)} --parents${unrootedFlags}`
   return refusal('conflict', `the parent ${parent} of the chroot ${target.chroot} does not exist. ${advice}`)
 }
 
+/** The first reason to refuse the plan. Those that --accept cannot override come first. */
 export function observedRefusal({
   observed,
   accept,
@@ -121,7 +123,8 @@ const TYPES_UNREPORTED = 'Servers do not report which znodes are containers or h
 
 function lostMetadataNotes({ observed, edits: { phases }, kind }: PlanContext): string[] {
   const notes: string[] = []
-  const recreates = phases.create.count > 0 && kind !== 'znode create' && kind !== 'znode cp'
+  const createsNewZnodes = kind === 'znode create' || kind === 'znode cp'
+  const recreates = phases.create.count > 0 && !createsNewZnodes
   if (recreates) notes.push(`The client API cannot restore ${LOST_FIELDS}: created znodes get new ones.`)
   if (recreates && kind === 'znode undo') notes.push(`${TYPES_UNREPORTED}, so all are recreated as persistent.`)
   if (phases.delete.count > 0) {
