@@ -46,6 +46,10 @@ export interface DownloadOptions {
 /** A path below the copied root, and its value in Base64. */
 type SpooledZnode = readonly [path: string, value: string | null]
 
+/**
+ * A subtree that was read into a spool. The tallies count the znodes that are left out (`ephemerals`), have an ACL
+ * other than the open one (`restricted`), hold a secret (`secrets`), or cannot be a file name (`unsafe`).
+ */
 export interface Subtree extends Readonly<Record<'ephemerals' | 'restricted' | 'secrets' | 'unsafe', Tally<string>>> {
   readonly spool: Spool
   readonly znodes: number
@@ -62,6 +66,7 @@ export async function planDownload(connection: Connection, options: DownloadOpti
   const { source, target } = options
   const subtree = await readSubtree(connection, options)
   const { znodes, bytes, sha256, isFile, ephemerals, restricted } = subtree
+  // As with cp, a single file is put inside a target that is a directory.
   const goesInside = isFile && attempt(() => statSync(target.path).isDirectory())
   const file = resolve((goesInside ? inside(target, source) : target).path)
 
@@ -178,6 +183,7 @@ async function install(subtree: Subtree, file: string, signal: AbortSignal): Pro
   }
 }
 
+/** A leaf with a value becomes a file. Any other znode becomes a directory, with its value, if any, in VALUE_FILE. */
 async function writeFiles({ spool, restricted, secrets }: Subtree, root: string, signal: AbortSignal): Promise<void> {
   const isPrivate = restricted.count + secrets.count > 0
   const directoryMode = isPrivate ? 0o700 : 0o777
