@@ -29,7 +29,7 @@ export class Comparison {
   private readonly znodes = { left: 0, right: 0 }
   private readonly differences = tally<Difference>()
   private readonly incomplete = tally<string>()
-  /** The other side's znodes below an unreadable one are neither added nor removed. */
+  /** The latest znode that one side cannot read. Its descendants are skipped, or they would seem added or removed. */
   private unreadablePath: string | undefined
 
   constructor(left: Subtree, right: Subtree, options: DiffOptions) {
@@ -80,6 +80,7 @@ export class Comparison {
   private report(difference: Difference, before: ZnodeRecord | null, after: ZnodeRecord | null): void {
     const { left, right } = this
     const { change, path, fields } = difference
+    // Secrets are recognized by their path on the server, which can differ between the sides. Either path counts.
     const serverPaths = [
       Buffer.from(prefixChroot(left.chroot, path)),
       Buffer.from(prefixChroot(right.chroot, rebase(path, left.path, right.path))),
@@ -124,6 +125,7 @@ const isIncomplete = ({ data, acl, unreadable }: ZnodeRecord): boolean =>
 function changedFields(a: ZnodeRecord, b: ZnodeRecord, hasTypes: boolean): DiffField[] {
   const fields: DiffField[] = []
   if (valuesDiffer(a, b)) fields.push('data')
+  // A record without an ACL is incomplete, so its type is not compared either.
   if (a.acl === undefined || b.acl === undefined) return fields
   if (!sameAcl(a.acl, b.acl)) fields.push('acl')
   if (typesDiffer(a, b, hasTypes)) fields.push('type')
