@@ -65,6 +65,7 @@ function groupIdentical(findings: readonly Finding[]): readonly (readonly Findin
 }
 
 function headingOf(files: readonly string[], { files: allFiles, findings }: LintResult): string {
+  // Files of different ensembles are not members of one.
   const noun = findings.some(({ code }) => code === 'config.separate-ensembles') ? 'files' : 'members'
   const listedFiles = files.slice(0, MAX_NAMES)
   if (files.length > MAX_NAMES) listedFiles.push('…')
@@ -99,18 +100,19 @@ function findingEntry(group: readonly Finding[], configs: readonly string[], { c
   const files = [...new Set(group.map((finding) => finding.file ?? configs[0] ?? ''))].sort()
   const isCommon = files.length > 1 && files.length === configs.length
   const hasLine = evidence?.line !== undefined && group.every((finding) => lineOf(finding) === lineOf(first))
-  const parts = [
-    hasLine ? `line ${evidence.line}: ` : '',
-    key === undefined || message.includes(key) ? '' : `${key}: `,
-    message,
-    isCommon && !configs.includes(file) ? ` (in ${basename(file)})` : '',
-  ]
+
+  const linePrefix = hasLine ? `line ${evidence.line}: ` : ''
+  const keyPrefix = key === undefined || message.includes(key) ? '' : `${key}: `
+  const auxiliaryFileNote = isCommon && !configs.includes(file) ? ` (in ${basename(file)})` : ''
+  const description = `${linePrefix}${keyPrefix}${message}${auxiliaryFileNote}`
+
   const label = color[SEVERITY_COLORS[severity]](level.toLowerCase().padEnd('medium'.length))
   const remedyLine = remedy === undefined ? '' : `         ${color.dim(printable(remedy))}\n`
-  const text = `  ${label} ${printable(parts.join(''))} ${color.dim(`[${code}]`)}\n${remedyLine}`
+  const text = `  ${label} ${printable(description)} ${color.dim(`[${code}]`)}\n${remedyLine}`
   return { files: isCommon ? configs.toSorted() : files, text }
 }
 
+/** Sums up in one line what the hidden notes say was not checked. A note without a key is about the data. */
 function notCheckedText(notes: readonly Finding[]): string {
   const subjects = new Set<string>()
   for (const { code, key } of notes) {
