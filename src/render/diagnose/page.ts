@@ -28,6 +28,7 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
   const incident = incidentRange(result)
   const rows = timelineRows(result)
   const incidentRow = firstRowOf(incident, rows)
+  // Past findings get their own section, unless the leading finding is itself about an incident that is over.
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
   const chartTitle = incident ? 'Members during the incident' : 'Members over time'
 
@@ -131,6 +132,7 @@ function serverTable({ servers }: DiagnoseResult): Content {
   })
 }
 
+/** `part` is the end that is kept of a long timeline: the first rows of an incident, and otherwise the latest ones. */
 function timelineTable(rows: readonly TimelineRow[], part: 'first' | 'last'): Content {
   const shownRows = part === 'first' ? rows.slice(0, MAX_ROWS) : rows.slice(-MAX_ROWS)
   const limitNote = rows.length > MAX_ROWS ? `; the ${part} ${MAX_ROWS} of ${countText(rows.length)} rows` : ''

@@ -22,7 +22,9 @@ export function noCauseText({ logs, servers, directories, configs, health, findi
     .map(([count, singular, plural]) => `${count} ${count === 1 ? singular : plural}`)
   if (health !== null) parts.push('the health check')
   if (parts.length === 0) return NOTHING_EXAMINED
-  return `The evidence shows no ${findings.some(({ past }) => past) ? 'present fault' : 'cause'} (${parts.join(', ')}).`
+
+  const hasPastIncident = findings.some(({ past }) => past)
+  return `The evidence shows no ${hasPastIncident ? 'present fault' : 'cause'} (${parts.join(', ')}).`
 }
 
 /** The latest change of leader. A planned restart and a kill leave the same records, so it is no finding. */
@@ -55,6 +57,7 @@ export function outageLines(
   { events, leaderless }: DiagnoseResult,
   { time, until }: DiagnosisFinding,
 ): readonly string[] {
+  // The periods that overlap the incident. ISO times compare correctly as text. An ordinary election is no outage.
   const outages = leaderless.filter(({ from, to }) => to !== null && from <= until! && to >= time!)
   const [period] = outages
     .filter((outage) => durationMs(outage) >= ELECTION_MS)
@@ -84,5 +87,7 @@ export function unexplainedText({ unexplained: { errors, warnings } }: DiagnoseR
 /** A record that no rule explains is a lead, not a diagnosis. */
 export function causeHeading({ cause, findings }: DiagnoseResult): string {
   const isLead = cause === 'diagnose.unknown-error' || cause === 'diagnose.log-flood'
-  return `${isLead ? 'Possible' : 'Likely'} cause${findings[0]?.past ? ' of an incident that is over' : ''}`
+  const heading = isLead ? 'Possible cause' : 'Likely cause'
+  const [causeFinding] = findings
+  return causeFinding?.past ? `${heading} of an incident that is over` : heading
 }

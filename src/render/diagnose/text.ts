@@ -89,6 +89,7 @@ function findingBlocks(
   const cause = hasCause ? findings[0] : undefined
   const otherFindings = hasCause ? findings.slice(1) : findings
 
+  // Past findings get their own section, unless the cause is itself an incident that is over.
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && cause?.past !== true
   const linesOf = (finding: DiagnosisFinding): Block => {
     const isMinor = isHistory(finding) || finding.consequenceOf !== undefined || finding.severity === 'info'
@@ -113,15 +114,15 @@ function causeLines(result: DiagnoseResult, cause: DiagnosisFinding | undefined,
       ...outageLines(result, cause),
     ]
   }
-  const remarks = [failoverText(result), unexplainedText(result), missingEvidence(result)]
+  const remarks = [failoverText(result), unexplainedText(result), moreEvidenceHint(result)]
   return [style.color.bold(noCauseText(result)), ...remarks.filter((remark) => remark !== undefined)]
 }
 
 function recoveryLines({ recovery }: DiagnoseResult, { color }: Style): Block {
-  const lines = recovery.map(
-    ({ why, command, manual }, i) =>
-      `  ${i + 1}. ${printable(why)}: ${command === undefined ? printable(manual!) : color.bold(printable(command))}`,
-  )
+  const lines = recovery.map(({ why, command, manual }, i) => {
+    const action = command === undefined ? printable(manual!) : color.bold(printable(command))
+    return `  ${i + 1}. ${printable(why)}: ${action}`
+  })
   return lines.length === 0 ? [] : [color.bold('Recovery'), ...lines]
 }
 
@@ -147,7 +148,7 @@ function noFaultText(result: DiagnoseResult, style: Style): string {
     unexplainedText(result),
     ...directoryLines(result),
   ].filter((line) => line !== undefined)
-  const step = health !== null && hint !== undefined ? printable(hint) : missingEvidence(result)
+  const step = health !== null && hint !== undefined ? printable(hint) : moreEvidenceHint(result)
 
   const block = [...nowLines(result, style), style.color.bold(noCauseText(result)), ...lines]
   // The hint and the first caveat are added only if there is little else to read.
@@ -188,7 +189,8 @@ function joinBlocks(blocks: readonly Block[]): string {
   return `${paragraphs.join('\n\n')}\n`
 }
 
-function missingEvidence({ servers, health, collections }: DiagnoseResult): string | undefined {
+/** Suggests what else to pass. Undefined if zkops has collected the evidence itself. */
+function moreEvidenceHint({ servers, health, collections }: DiagnoseResult): string | undefined {
   if (collections !== undefined) return undefined
   const neededLogs = servers.every(({ files }) => files.length === 0)
     ? 'the server logs'
