@@ -24,7 +24,7 @@ export function networkText(check: NetworkCheck, style: Style): string {
     return links.length === 0 ? [] : [`\n${style.color.bold(title)}\n`, matrix(check, links, style)]
   })
   return [
-    `${style.color.bold(printable(check.ensemble))}: ${sentence(check)}\n`,
+    `${style.color.bold(printable(check.ensemble))}: ${headline(check)}\n`,
     ...tables,
     ...namesText(check, style),
     check.findings.length === 0 ? '' : '\n',
@@ -32,7 +32,7 @@ export function networkText(check: NetworkCheck, style: Style): string {
   ].join('')
 }
 
-function sentence(check: NetworkCheck): string {
+function headline(check: NetworkCheck): string {
   const { links, leader, findings } = check
   if (findings.some(({ code }) => code === 'network.cut-off')) return CUT_OFF
   const testedText = `${plural(links.length, 'port')} tested from ${sourcesText(check)}`
@@ -55,7 +55,8 @@ function sourcesText({ views }: NetworkCheck): string {
 function problemsText({ links, findings }: NetworkCheck): string {
   const faults = links.filter(({ verdict }) => verdict === 'fault').length
   const unreachedCount = findings.filter(({ code }) => code === 'network.member-unreached').length
-  const silentLinks = links.filter(
+  // A firewall may rightly keep this machine from the election ports, so a failure from here proves nothing.
+  const unansweredLinks = links.filter(
     ({ verdict, port, outcome }) => verdict === 'unjudged' && port === 'election' && outcome !== 'open',
   )
   const isTestedOnlyFromHere = links.every(({ from }) => from === HERE)
@@ -64,14 +65,15 @@ function problemsText({ links, findings }: NetworkCheck): string {
   if (faults > 0) problems.push(`${faults} blocked`)
   if (unreachedCount > 0) {
     problems.push(`${plural(unreachedCount, 'member')} not reached`)
-  } else if (silentLinks.length > 0 && isTestedOnlyFromHere) {
+  } else if (unansweredLinks.length > 0 && isTestedOnlyFromHere) {
     problems.push(
-      `unknown: ${plural(silentLinks.length, 'election port')} without an answer, which only the members can test`,
+      `unknown: ${plural(unansweredLinks.length, 'election port')} without an answer, which only the members can test`,
     )
   }
   return problems.join(', ') || 'no blocked ports found'
 }
 
+/** A cell is "." from a member to itself, and "-" if the route was not tested. A row with a fault is red. */
 function matrix({ views, members, leader }: NetworkCheck, links: readonly JudgedLink[], { color }: Style): string {
   const sources = views.filter(({ looked: hasProbed }) => hasProbed).map(({ from }) => from)
   const routeCell = (from: string, to: string): string => {
@@ -104,6 +106,7 @@ const CELL = {
 /** A failed connection that does not count as a fault is shown in parentheses. */
 function cellText({ outcome, verdict, ms }: JudgedLink): string {
   if (verdict === 'idle') return 'idle'
+  // The port accepted the connection, but the server behind it did not answer.
   if (outcome === 'open' && verdict === 'fault') return 'silent'
   if (outcome === 'open') return ms === null ? 'open' : `${ms} ms`
   return verdict === 'unjudged' ? `(${CELL[outcome]})` : CELL[outcome]
