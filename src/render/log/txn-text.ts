@@ -40,6 +40,7 @@ const TYPE_WIDTH = 15
 export const ZXID_WIDTH = 11
 const SESSION_WIDTH = 18
 const CLOCK_WIDTH = 'hh:mm:ss.sss'.length
+const OPEN_ACL_TEXT = 'world:anyone:cdrwa'
 const MAX_UTF8_BYTES = 4
 
 /** The formatter is stateful: it remembers the last file and date that it printed. */
@@ -54,6 +55,7 @@ export function txnTextForm(textOptions: TxnTextOptions): LineForm {
   return {
     format: 'text',
     data: textOptions.data ? Math.min(textOptions.dataWidth, MAX_WIDTH) : 0,
+    // The time of day up to the milliseconds, such as "13:36:34.".
     second: (seconds) =>
       new Date(seconds * 1000).toISOString().slice('YYYY-MM-DDT'.length, 'YYYY-MM-DDThh:mm:ss.'.length),
     head: ({ log, view, table }, row) => {
@@ -84,10 +86,9 @@ export function dayAndClock(file: string, timeMs: bigint): { readonly head: stri
 
 function opLine(op: SubTxn, indent: number, options: LineOptions): string {
   const name = op.type === OP.error ? 'error' : typeName(op.type, op.body)
-  const text =
-    op.type === OP.error && op.body.kind !== 'error'
-      ? `(not applied, ${lengthText(op.data)})`
-      : changeText(op.body, options)
+  // In a failed multi, an operation can have the type of an error without an error code as its body.
+  const isUnapplied = op.type === OP.error && op.body.kind !== 'error'
+  const text = isUnapplied ? `(not applied, ${lengthText(op.data)})` : changeText(op.body, options)
   return `${' '.repeat(indent)}${paint(name.padEnd(TYPE_WIDTH), name, options)} ${text}`.trimEnd().concat('\n')
 }
 
@@ -116,7 +117,8 @@ function changeText(body: TxnBody, options: LineOptions): string {
     case 'setData':
       return joinDetails(nameText(body.path), `version ${body.version}`, dataText(body, options))
     case 'setACL':
-      return joinDetails(nameText(body.path), `aversion ${body.version}`, aclText(body.acl) || 'world:anyone:cdrwa')
+      // The open ACL is usually left out, but here it is the change itself.
+      return joinDetails(nameText(body.path), `aversion ${body.version}`, aclText(body.acl) || OPEN_ACL_TEXT)
     case 'check':
       return joinDetails(nameText(body.path), `version ${body.version}`)
     case 'multi':
@@ -149,7 +151,7 @@ function nameText(text: Text): string {
 export function aclText(acls: AclList): string {
   if (acls === null) return 'acl (null)'
   const list = aclEntries(acls).join(',')
-  return list === 'world:anyone:cdrwa' ? '' : `acl ${list}`
+  return list === OPEN_ACL_TEXT ? '' : `acl ${list}`
 }
 
 /** `scheme:id:perms` for each entry. */
