@@ -57,6 +57,7 @@ function blockText(block: MarkedToken, width: number, style: Style): Lines {
 }
 
 function listText(list: Tokens.List, width: number, style: Style): Lines {
+  // If any item has several blocks, blank lines separate all items.
   const isLoose = list.items.some(({ tokens }) => contentTokens(tokens).length > 1)
   return list.items.flatMap(({ tokens }, i) => {
     const marker = `${markerOf(list, i)} `
@@ -138,8 +139,10 @@ function inlineText(tokens: readonly Token[] | undefined, style: Style, upperCas
   return parts.join('')
 }
 
+/** A link to a page of the manual becomes the command that shows it. A label that is only a file name is dropped. */
 function linkText({ text, href, raw }: Tokens.Link): string {
-  if (!raw.startsWith('[')) return text
+  const isBareUrl = !raw.startsWith('[')
+  if (isBareUrl) return text
   const label = text.replaceAll('`', '')
   const page = pageOf(href)
   if (page === undefined) return `${label} (${href})`
