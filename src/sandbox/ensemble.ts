@@ -55,6 +55,7 @@ export interface UpOptions extends Pick<SandboxSpec, 'properties' | 'jvmFlags'> 
 
 export type WaitOptions = Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>
 
+const FIRST_SERVER_ID = 1
 const POLL_MS = 100
 const STOP_TIMEOUT_MS = 15_000
 const PAUSE_POLLS = 100
@@ -97,7 +98,7 @@ async function reserve(options: UpOptions): Promise<SandboxSpec> {
       })
     }
 
-    const servers = await newServers(rolesOf(options), 1, installation.version, sandboxes)
+    const servers = await newServers(rolesOf(options), FIRST_SERVER_ID, installation.version, sandboxes)
     const spec: SandboxSpec = {
       name,
       dir,
@@ -259,6 +260,7 @@ export async function pause(spec: SandboxSpec, ids: readonly number[], paused: b
 export async function down(spec: SandboxSpec, { keepData }: { readonly keepData: boolean }): Promise<void> {
   const ids = spec.servers.map(({ id }) => id)
   const pidFiles = spec.servers.map((server) => serverFiles(spec, server).pidFile)
+  // A server that is being launched has no pid file yet. A ".stop" file beside it keeps that server from starting.
   await Promise.all(pidFiles.map(forbidStart))
   if (keepData) {
     await stop(spec, ids)
