@@ -15,6 +15,9 @@ import { ABORT } from './rules/start.ts'
 import { MAX_ID_DIGITS, MAX_MEMBERS, type Runs } from './runs.ts'
 
 const FATAL_KINDS: ReadonlySet<string> = new Set(['start-failed', 'fatal-error', 'out-of-memory'])
+const PEER_KINDS: ReadonlySet<EventKind> = new Set(['peer-unreachable', 'peer-unresolved', 'unlisted-peer'])
+/** The literals of the rules for the election port, such as "Invalid server id" and "unrecognized protocol version". */
+const ELECTION_PORT_LITERAL = / id$|version$/
 const LOAD_FAILED = /exiting abnormally|Unable to load database/
 const STARTING_FRAME = /at \S*(?:ZooKeeperServerMain|QuorumPeerMain)\.(?:main|runFromConfig)/
 export const EXPIRY_BURST_MS = 10_000
@@ -23,7 +26,10 @@ const EXIT_LINES = 100
 const MAX_SERIES_PER_MEMBER = 2 * MAX_MEMBERS
 const SECOND_MS = 1000
 
-/** A string is `STATE_SERIES`, `OVERFLOW_SERIES`, or a kind of symptom followed by the id of a peer. */
+/**
+ * A series holds one member's events of one sort, so that repeats can be merged into one event. A string key is
+ * `STATE_SERIES`, `OVERFLOW_SERIES`, or a kind of symptom and the id of a peer, such as "peer-unreachable 3".
+ */
 type SeriesKey = Rule | Advice | string
 const STATE_SERIES = 'state'
 const OVERFLOW_SERIES = 'other'
@@ -36,8 +42,10 @@ export class Faults {
   private readonly store: EventStore
   private readonly runs: Runs
   private readonly series = new Map<number | undefined, Map<SeriesKey, Series>>()
+  /** The latest failed start. Later records of the same failure may refine its cause. */
   private failure: LogEvent | undefined
   private failureLine = Number.NEGATIVE_INFINITY
+  /** Whether the last record of `failure` announced the exit. A timestamped failure after that is a new attempt. */
   private hasExited = false
   private burstStart = Number.NaN
   private burstSize = 0
@@ -67,11 +75,14 @@ export class Faults {
 
     const value = kind === 'session-expired' ? this.countExpiry(time) : valueIn(groups)
     const series = this.seriesOf(run, peer === undefined ? (advice ?? rule) : `${kind} ${peer}`)
-    if (this.store.merge(series, time, value)) return
+    const wasMerged = this.store.merge(series, time, value)
+    if (wasMerged) return
+
     const details = this.symptomDetails(match)
     // The server has survived a fault that would have aborted its start.
     const eventKind = kind === 'start-failed' ? 'data-error' : kind
     const event = newEvent(run, eventKind, match, { ...details, peer, value })
+    // A timeout does not name the other side. A leader's is taken from a later record, and a follower's is its leader.
     if (advice?.variant === 'follower-silent') run.stream.departures.awaitFollower(event)
     else if (kind === 'sync-timeout' && run.state !== 'leading') event.subject = run.leader
     this.store.add(series, event)
@@ -83,7 +94,7 @@ export class Faults {
     if (groups?.bytes === undefined) return { ...details, decoded: undefined }
 
     // The election port first reads an id or version of eight bytes. The other ports read a length of four.
-    const isElectionPort = / id$|version$/.test(rule.literal)
+    const isElectionPort = ELECTION_PORT_LITERAL.test(rule.literal)
     const decoded = foreignBytes(groups.bytes, isElectionPort ? 8 : 4).description
     const caller = isElectionPort ? this.caller : undefined
     return { ...details, subject: details.subject ?? caller, decoded }
@@ -114,7 +125,9 @@ export class Faults {
   exit(run: Run, match: Match): void {
     const isAfterFailure =
       match.lineNumber - this.failureLine <= EXIT_LINES && this.failure?.run.state === 'start-failed'
-    if (run.state === 'start-failed' || (isAfterFailure && run.state === undefined)) return
+    // The exit that ends a failed start is no event of its own, even if it was attributed to a run without a state.
+    const endsFailedStart = run.state === 'start-failed' || (isAfterFailure && run.state === undefined)
+    if (endsFailedStart) return
 
     const event = this.enter(run, 'exited', { ...match, time: exitTime(match) })
     Object.assign(event, detailsOf(match, match.rule.code), { value: valueIn(match.groups) })
@@ -122,7 +135,8 @@ export class Faults {
 
   private isStartFailure({ state }: Run, match: Match): boolean {
     const { rule, header, line } = match
-    if (line === header && header.isStamped && !FATAL_KINDS.has(rule.kind)) return false
+    const matchesLoggedMessage = line === header && header.isStamped
+    if (matchesLoggedMessage && !FATAL_KINDS.has(rule.kind)) return false
     if (this.isLaunching) return true
     const isRunning = state !== undefined && state !== 'start' && state !== 'start-failed'
     if (isRunning) {
@@ -167,15 +181,17 @@ function abortsStartup(state: Run['state'], match: Match): boolean {
   if (rule.kind === 'out-of-memory') return state !== undefined || LOAD_FAILED.test(header.text)
   if (MAIN_THREAD_DIED.test(header.text)) return true
 
+  // A quorum member continues to start without its AdminServer.
+  const isSurvivable = rule.code === 'diagnose.admin-port-in-use'
   // A trace whose first line was cut off still shows that the main class threw it.
-  const isBare = rule.code !== 'diagnose.admin-port-in-use' && levelOf(header.text) === undefined
+  const isBare = !isSurvivable && levelOf(header.text) === undefined
   if (isBare && recordLines(match).some((text) => STARTING_FRAME.test(text))) return true
   // A failed snapshot write logs the same message at startup and later.
   return LOAD_FAILED.test(header.text) || (state !== undefined && ABORT.test(header.text))
 }
 
 function peerIn(kind: EventKind, groups: Match['groups']): number | undefined {
-  if (!kind.includes('peer') || groups?.subject === undefined) return undefined
+  if (!PEER_KINDS.has(kind) || groups?.subject === undefined) return undefined
   return Number(groups.subject.slice(0, MAX_ID_DIGITS))
 }
 
@@ -188,6 +204,7 @@ function detailsOf(match: Match, code: string | undefined): Details {
   return { code: advice?.code ?? code, advice, subject: subject && detachedCopy(addressText(subject)) }
 }
 
+/** Whether a later record improves on a failure that has only the generic code, by another code or by a reason. */
 function isMoreSpecific({ code, advice }: Details, failure: LogEvent): boolean {
   if (failure.code !== 'diagnose.start-failed') return false
   const isVague = failure.advice === undefined || failure.advice.variant === 'no-reason'

@@ -83,11 +83,14 @@ export function syslogYears(text: string, fallback: number): YearOf {
     // These count the months since January of the year 0.
     const firstMonth = 12 * Number(firstDate[1]) + (Number(firstDate[2]) - 1)
     const earliestMonth = firstMonth - 1
+    // The first year in which `month` is not before the earliest month.
     return Math.ceil((earliestMonth - month) / 12)
   }
 }
 
 export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): LogLine {
+  // The common lines skip the patterns of the wrappers: a record that starts with the server's timestamp, and a stack
+  // frame. A leading timestamp is not trusted while it may be part of a custom prefix.
   const mayHaveTimePrefix = prefixes?.startsWithTime || prefixes?.isSampling
   const clock = mayHaveTimePrefix ? Number.NaN : log4jClock(raw)
   if (!Number.isNaN(clock)) return { tag: '', text: raw, clock, offset: Number.NaN, isStamped: true }
@@ -133,10 +136,17 @@ function stripCustomPrefix(
 ): LogLine {
   const prefixedLine = text.charCodeAt(0) === TAB ? undefined : prefixes?.split(text)
   if (prefixedLine === undefined) return parseServerLayout(tag, text, clock, offset)
+  // A time in the prefix is used only if the wrapper had none.
   const time = Number.isNaN(clock) ? PREFIX_TIME.exec(prefixedLine.prefix) : null
-  const origin = tag === '' || prefixedLine.tag === '' ? tag + prefixedLine.tag : `${prefixedLine.tag} ${tag}`
+  const origin = joinTags(prefixedLine.tag, tag)
   if (time === null) return parseServerLayout(origin, prefixedLine.text, clock, offset)
   return parseServerLayout(origin, prefixedLine.text, clockAt(time[1]!, 0), offsetOf(time[2]))
+}
+
+function joinTags(prefixTag: string, wrapperTag: string): string {
+  if (prefixTag === '') return wrapperTag
+  if (wrapperTag === '') return prefixTag
+  return `${prefixTag} ${wrapperTag}`
 }
 
 /** Whether a line belongs to the record above it, as the lines of a stack trace do. */
@@ -174,12 +184,16 @@ function parseServerLayout(tag: string, text: string, outerClock: number, outerO
     }
   }
   if (Number.isNaN(clock)) return { tag, text, clock: outerClock, offset: outerOffset, isStamped: false }
+
+  // Both timestamps show nearly the same instant: 12:00:00 inside a wrapper of 10:00:01Z means +02:00. Rounding removes
+  // the collector's delay. Without the wrapper's time or zone, the result is NaN and is not used.
   const inferredOffset = Math.round((clock - outerClock + outerOffset) / QUARTER_HOUR_MS) * QUARTER_HOUR_MS
   // Adding 0 turns -0 into 0.
   if (Number.isNaN(offset) && Math.abs(inferredOffset) <= MAX_OFFSET_MS) offset = inferredOffset + 0
   return { tag, text, clock, offset, isStamped: true }
 }
 
+/** Parses a line from Docker, `journalctl -o json` or a structured logger, which each name the fields differently. */
 function parseJson(raw: string): LogLine | undefined {
   const fields: Readonly<Record<string, unknown>> | undefined = attempt(() => JSON.parse(raw))
   if (fields === undefined) return undefined
@@ -200,7 +214,8 @@ function parseJson(raw: string): LogLine | undefined {
   const message = level && logger ? `${level.toUpperCase()} ${text} (${logger})` : text.trimEnd()
   const trace = field('stack_trace', 'stacktrace', 'error.stack_trace', 'exception', 'throwable')
   const fullText = trace === undefined ? message : `${message}\n${trace}`
-  return parseServerLayout(tag, fullText, Math.abs(time) < MAX_TIME_MS ? Math.floor(time) : Number.NaN, 0)
+  const utcClock = Math.abs(time) < MAX_TIME_MS ? Math.floor(time) : Number.NaN
+  return parseServerLayout(tag, fullText, utcClock, 0)
 }
 
 function pad(value: number): string {

@@ -28,7 +28,16 @@ const SAME_LOSS_MS = 10_000
 /** A member counts as still running if it logs anything this long after another member lost its leader. */
 const STILL_RUNNING_MS = 1000
 
-const OUT_OF_QUORUM = /^(?:election-stalled|join-failed|leader-lost|not-serving|peer-|quorum-lost)/
+/** The symptoms that a member may log while it is not part of a quorum. */
+const OUT_OF_QUORUM: ReadonlySet<EventKind> = new Set([
+  'election-stalled',
+  'join-failed',
+  'leader-lost',
+  'not-serving',
+  'peer-unreachable',
+  'peer-unresolved',
+  'quorum-lost',
+])
 
 /** Events before `since` are ignored. */
 export function leaderlessPeriods(history: History, since: number): readonly LeaderlessPeriod[] {
@@ -49,6 +58,7 @@ class Leadership {
   private readonly absences = new Map<Member, Absence>()
   private readonly states = new Map<Member, EventKind>()
   private leader: Member | undefined
+  /** Just after service last resumed. An election that began earlier cannot start another period. */
   private earliestNextStart: number
 
   constructor(history: History, since: number) {
@@ -78,7 +88,8 @@ class Leadership {
     const isStillLooking = [...this.absences.keys()].some((member) => this.states.get(member) === 'looking')
     if (period === undefined || !isStillLooking || this.isContradicted(period)) return undefined
 
-    // A healthy member can be silent while another one fails to join it.
+    // A healthy member can be silent while another one fails to join it. Silence therefore means a stop only if a
+    // member has lost its leader, or if the silent member was reported as a faulty peer after its own last line.
     const hasDropped = [...this.absences.values()].some((absence) => absence.hasDropped)
     const hasStopped = ({ id, lastTime }: Member): boolean =>
       hasDropped || this.history.events.some(({ peer, until }) => peer === id && until > lastTime)
@@ -87,6 +98,10 @@ class Leadership {
     return this.servingMembers().some(stillServes) ? undefined : period
   }
 
+  /**
+   * Ends the current period if this member shows that there is a leader again. A new leader proves that there was none
+   * before. A follower may only have rejoined, so its period counts only if no other log contradicts it.
+   */
   private startServing(member: Member, time: number, previousState: EventKind | undefined): void {
     const isNewLeader = previousState === 'leading'
     const isFirstToServe = this.leader === undefined && this.servingMembers().length === 0
@@ -121,9 +136,9 @@ class Leadership {
    */
   private isContradicted({ from, to }: LeaderlessPeriod): boolean {
     const showsLoss = ({ kind, time, until }: MemberEvent): boolean => {
-      // This is false for a period without an end.
+      // For a period without an end, `to` is NaN and no event is after it.
       const isAfterPeriod = time > to
-      return until >= from && !isAfterPeriod && OUT_OF_QUORUM.test(kind)
+      return until >= from && !isAfterPeriod && OUT_OF_QUORUM.has(kind)
     }
     return this.history.members.some((member) => {
       const showsNoState = !this.states.has(member) && member.states[0]?.kind !== 'start'

@@ -24,6 +24,7 @@ export interface MessageCode {
 
 export const APPLICATION_EVIDENCE = 'An exception or a message in the log of an application.'
 const ROUTINE: MessageCode = { code: 'diagnose.routine', alternatives: [] }
+/** The catalogue describes a burst of expiries, whereas a pasted message shows only one. */
 const ONE_EXPIRY: MessageCode = {
   code: 'diagnose.session-expiry',
   alternatives: [],
@@ -34,7 +35,10 @@ const ONE_EXPIRY: MessageCode = {
   },
 }
 
-/** Messages that the rules match only in the context of a log, or that do not produce events. */
+/**
+ * Messages that the rules match only in the context of a log, or that do not produce events. The first matching row
+ * applies. Its first code is explained, and any others are offered as alternatives.
+ */
 const WITHOUT_CONTEXT: readonly (readonly [pattern: RegExp, code: string, ...alternatives: string[]])[] = [
   [
     /Unreasonable length/i,
@@ -84,7 +88,8 @@ function withoutForeignErrors(text: string): string {
 
 /** Undefined for an unknown message. */
 export async function codeOfServerMessage(message: string): Promise<MessageCode | undefined> {
-  const text = normalizeLiterals(withoutForeignErrors(message.replace(/ {2,}/g, ' ')))
+  const singleSpaced = message.replace(/ {2,}/g, ' ')
+  const text = normalizeLiterals(withoutForeignErrors(singleSpaced))
   const event = await mostSpecificEvent(text)
   if (event === undefined || isAmbiguousLength(event, text)) return codeWithoutEvent(text)
   return codeOfEvent(event, text)
@@ -99,11 +104,12 @@ async function mostSpecificEvent(text: string): Promise<LogEvent | undefined> {
   return faults.sort((a, b) => RULES.indexOf(a.rule) - RULES.indexOf(b.rule))[0]
 }
 
-/** Without the line above it, this exception can come from a file or from the network. */
+/** "Unreasonable length" can come from a file or from the network, unless the text mentions a leader or a learner. */
 function isAmbiguousLength({ rule, kind }: LogEvent, text: string): boolean {
   return rule.literal === 'Unreasonable length' && kind === 'oversized-packet' && !/leader|Learner/i.test(text)
 }
 
+/** Tries, in this order: a routine message, a known fragment, a client's error, and an excerpt of routine lines. */
 function codeWithoutEvent(text: string): MessageCode | undefined {
   const lines = text.split('\n')
   const routine = routineOf(lines[0]!, causeExcerpt(lines, deepestCause(lines)))
@@ -144,6 +150,7 @@ function routineExcerpt(lines: readonly string[]): MessageCode | undefined {
 
 function codeOfEvent({ code, rule, advice, clientFault, subject, decoded, kind }: LogEvent, text: string): MessageCode {
   if (clientFault !== undefined) return codeOfClientFault(clientFault, subject, decoded)
+  // A single stray connection is routine, but the cause and remedy of the finding still explain it.
   if (code === 'diagnose.foreign-protocol') {
     const { cause, remedy } = SERVER_LOG_FINDINGS[code]
     return {

@@ -57,11 +57,12 @@ export function historyOf(
 
   const clientStreams = new Set(streams.filter((stream) => stream.isClient && isLog(stream, isNamed)))
   for (const stream of clientStreams) {
+    // `memberOf` creates the member, so that a client is listed even if it has no events.
     if (!roster.owners.has(stream)) roster.memberOf(stream, undefined)
   }
   const events = assignEvents(withoutEchoes(logEvents).sort(compareEvents), roster, clientStreams)
 
-  // A pasted routine message has neither a time nor an event.
+  // Members are created for facts and events. A pasted routine message has neither, but still comes from a server.
   if (roster.members.size === 0) {
     for (const [stream, owner] of roster.owners) {
       if (stream.isServer) roster.memberOf(stream, owner)
@@ -130,10 +131,12 @@ function assignEvents(
   for (const event of sortedEvents) {
     const { stream } = event.run
     const owner = roster.ownerOf(event)
-    if (owner === undefined) {
+    const isFromServer = owner !== undefined
+    if (!isFromServer) {
       if (!clientStreams.has(stream) || !isRelevantToClient(event)) continue
       reclassifyForClient(event)
     }
+    // Of systemd's own lines, only the exits describe the server.
     if (SUPERVISOR.test(stream.tag) && event.kind !== 'exited') continue
     appendEvent(timeline, roster.memberOf(stream, owner, event), event)
   }
@@ -208,6 +211,8 @@ function continuesPrevious({ kind, code, time, run }: LogEvent, previousState: L
   // A start that systemd did not attempt is not part of the preceding exit.
   if (kind === 'exited' && code === 'diagnose.start-failed') return false
   if (kind === 'exited') return previousState?.kind === 'exited' || previousState?.kind === 'start-failed'
-  if (previousState?.kind !== kind || !kind.startsWith('start')) return false
+
+  const isStartOrFailure = kind === 'start' || kind === 'start-failed'
+  if (!isStartOrFailure || previousState?.kind !== kind) return false
   return previousState.run.stream.file !== run.stream.file && time - previousState.time < SPLIT_MS
 }

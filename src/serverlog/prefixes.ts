@@ -12,9 +12,10 @@ export interface PrefixedLine {
   readonly text: string
 }
 
+/** The pattern of a prefix that an earlier line had. */
 interface Shape {
   readonly pattern: RegExp
-  /** False before a record in an unknown layout, where the prefix may be part of the layout, such as a thread name. */
+  /** Whether the prefix names a pod, host or file. In an unknown layout, it may instead be a thread name. */
   readonly namesOrigin: boolean
 }
 
@@ -43,20 +44,25 @@ export class Prefixes {
   startsWithTime = false
   private readonly shapes: Shape[] = []
 
+  /**
+   * Splits a line such as "zk-1.log:42:RECORD", and remembers a new prefix for later lines. Returns undefined if there
+   * is no prefix. A record in a known layout decides where the prefix ends. Without one, a remembered prefix is tried,
+   * then a record in another layout, and last a stack frame.
+   */
   split(line: string): PrefixedLine | undefined {
     const recordStart = line.search(KNOWN_LAYOUT_RECORD)
     if (recordStart === 0) return undefined
     const knownPrefix = this.splitAtLongestShape(line)
     if (recordStart > 0) {
-      return knownPrefix?.prefix.length === recordStart
-        ? knownPrefix
-        : this.registerPrefix(line, recordStart, { namesOrigin: true })
+      if (knownPrefix?.prefix.length === recordStart) return knownPrefix
+      return this.registerPrefix(line, recordStart, { namesOrigin: true })
     }
     if (knownPrefix !== undefined) return knownPrefix
 
     const otherRecordStart = line.search(OTHER_RECORD)
     if (otherRecordStart === 0) return undefined
     if (otherRecordStart > 0) {
+      // Only the prefix of a server's record is trusted, and not if it starts like a thread name such as "[main]".
       const namesOrigin = line.includes('org.apache.zookeeper.server') && !line.startsWith('[')
       return this.registerPrefix(line, otherRecordStart, { namesOrigin })
     }
@@ -107,7 +113,10 @@ function splitPrefix(line: string, length: number, namesOrigin: boolean): Prefix
   return { prefix, tag: namesOrigin ? tagOf(prefix) : '', text: line.slice(length) }
 }
 
-/** Generalizes a prefix to a pattern that also matches it with other numbers, dates and spacing. */
+/**
+ * Generalizes a prefix to a pattern that also matches it with other numbers, dates and spacing. For example, the
+ * pattern of "Jan 2 zk1: " also matches "Feb 13 zk2: ".
+ */
 function patternOf(prefix: string): RegExp {
   if (prefix.trim() === '') return /^\s+/
   const body = prefix.trim().replace(/[A-Za-z\d]+|\s+|\S/g, (token) => {
@@ -115,7 +124,9 @@ function patternOf(prefix: string): RegExp {
     if (VARIABLE_WORD.test(token)) return '[A-Za-z]+'
     if (/^\s/.test(token)) return String.raw`\s+`
     // Grep marks context lines with "-" instead of ":".
-    return token === ':' || token === '-' ? '[:-]' : token.replace(/[^A-Za-z]/, (sign) => `\\${sign}`)
+    if (token === ':' || token === '-') return '[:-]'
+    // A word stands for itself, and punctuation is escaped.
+    return token.replace(/[^A-Za-z]/, (sign) => `\\${sign}`)
   })
   const separator = /\s$/.test(prefix) ? String.raw`(?:\s+|$)` : ''
   return new RegExp(String.raw`^\s*${body}${separator}`)

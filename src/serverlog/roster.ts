@@ -1,4 +1,10 @@
-/* Decides which server or client wrote each stream and event. */
+/*
+ * Decides which server or client wrote each stream and event.
+ *
+ * A stream is the lines of one file that have the same tag (pod, or host and process). A family is the streams of one
+ * log, such as zookeeper.log, zookeeper.log.1 and zookeeper.out. A segment is one of several logs that were concatenated
+ * in a stream. Two servers that use the same id are told apart by family and segment.
+ */
 
 import { basename, dirname } from 'node:path'
 import { getOrInsert, groupBy } from '../support/group.ts'
@@ -23,6 +29,7 @@ export function isServerId(owner: Owner | undefined): owner is number {
 export class Roster {
   /** The members that `memberOf` has created so far. */
   readonly members = new Map<string, Member>()
+  /** The owner of the lines without an id, for each stream of a server or its supervisor. */
   readonly owners: Map<Stream, Owner>
   private readonly serverBySupervisor: ReadonlyMap<Stream, Stream>
   private readonly families: ReadonlyMap<Stream, string>
@@ -44,6 +51,7 @@ export class Roster {
     const runId = run.id ?? run.inheritedId
     if (runId !== undefined) return runId
     if (isServerId(streamOwner)) return streamOwner
+    // An id that the server rejected at startup is used only if the log shows no other.
     return run.rejectedId ?? streamOwner
   }
 
@@ -97,7 +105,7 @@ function familyOf({ file, tag }: Stream): string {
   return tag === '' ? `${dirname(file)}/${name}` : `${dirname(file)}/ ${withoutPid(tag)}`
 }
 
-/** Notes and documentation in a directory can quote messages too. */
+/** Whether a stream is a log, rather than notes that were found in a directory and only quote messages. */
 export function isLog({ isStamped, tag, file }: Stream, isNamed: (file: string) => boolean): boolean {
   return isStamped || tag !== '' || isNamed(file)
 }
@@ -115,7 +123,8 @@ function ownersOf(streams: readonly Stream[], isNamed: (file: string) => boolean
     const isServer = familyStreams.some((stream) => stream.isServer)
     const familyOwner = ids.size === 1 ? [...ids][0]! : family
     for (const stream of familyStreams) {
-      if (!isLog(stream, isNamed) || !(isServer || isBareTrace(stream))) continue
+      const isServerLog = isLog(stream, isNamed) && (isServer || isBareTrace(stream))
+      if (!isServerLog) continue
       const streamIds = idsOf(stream)
       owners.set(stream, streamIds.length === 1 ? streamIds[0]! : familyOwner)
     }
@@ -141,6 +150,8 @@ function newMember({ tag, file }: Stream, owner: Owner | undefined, hasDuplicate
   const origin = hasDuplicateId && line !== undefined ? `${log}:${line}` : log
   const id = isServerId(owner) ? owner : null
   const isClient = owner === undefined
+
+  // Without an id, the name is such as "the server of zk.log" or "the server on host1 (java)".
   const [, host, program] = HOST_AND_PROCESS.exec(tag) ?? []
   const location = host === undefined ? `of ${origin}` : `on ${host} (${program})`
   const kind = isClient ? CLIENT_NAME : 'the server'

@@ -16,6 +16,10 @@ export const MAX_ID_DIGITS = 15
 const ID_OFFSET = '[myid:'.length
 /** A larger backward jump of the timestamps marks the start of another member's log. */
 const MAX_BACKWARD_JUMP_MS = 2000
+/** Starts within this time of each other are those of different members, rather than restarts of one. */
+const CONCURRENT_START_MS = 2000
+/** The kinds of the records that a server logs while it starts. */
+const STARTUP_KINDS: ReadonlySet<string> = new Set(['start', 'start-failed', 'peer-start', 'standalone'])
 
 export class Runs {
   /** A standalone server reads its configuration a second time, which is not another start. */
@@ -28,6 +32,7 @@ export class Runs {
   /** Set once the lines of several members alternate, so that a line without an id may be from any of them. */
   private anonymousRun: Run | undefined
   private lastTime = Number.NaN
+  /** Numbers the logs that were concatenated in this stream. */
   private segment = 0
 
   constructor(stream: Stream) {
@@ -58,13 +63,15 @@ export class Runs {
     const id = groups?.id === undefined ? idIn(header.text) : Number(groups.id.slice(0, MAX_ID_DIGITS))
     this.detectNewLog(time, id)
 
-    // Only a server that has finished starting logs these.
-    if (id === undefined && (rule.kind === 'session' || groups?.caller !== undefined)) return this.latest
+    // Only a server that has finished starting accepts sessions, and connections to its election port.
+    const isFromRunningServer = rule.kind === 'session' || groups?.caller !== undefined
+    if (id === undefined && isFromRunningServer) return this.latest
     if (rule.kind === 'start' && !this.rereadsConfig) return this.beginRun()
     this.rereadsConfig = false
 
+    // While a start is pending, a record belongs to it unless it is an ordinary record of a member that already runs.
     const isKnown = id !== undefined && this.runsById.has(id)
-    const continuesStart = this.startingRuns.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))
+    const continuesStart = this.startingRuns.length > 0 && (!isKnown || STARTUP_KINDS.has(rule.kind))
     if (continuesStart) this.continueStart(time)
     if (id === undefined) return continuesStart ? this.currentRun : this.latest
 
@@ -94,7 +101,7 @@ export class Runs {
 
   private continueStart(time: number): void {
     // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
-    const isShared = this.anonymousRun !== undefined || time - this.startingRuns[0]!.startedAt < MAX_BACKWARD_JUMP_MS
+    const isShared = this.anonymousRun !== undefined || time - this.startingRuns[0]!.startedAt < CONCURRENT_START_MS
     if (isShared) {
       this.currentRun = this.startingRuns.shift()!
     } else {
@@ -109,6 +116,7 @@ export class Runs {
     if (id === currentRun.id || id === currentRun.rejectedId) return
 
     const knownRun = this.runsById.get(id)
+    // A run that has got past its configuration without an id takes this one. If the id is known, it is a restart.
     const awaitsId = currentRun.id === undefined && !this.startingRuns.includes(currentRun)
     if (knownRun !== undefined && !awaitsId) {
       // The lines of several members alternate.

@@ -72,7 +72,9 @@ export class Scanner {
   private lineEnd = 0
   private line: LogLine | undefined
   private origin!: Origin
+  /** The offset last added to `offsets`. It starts as a value that no line has, which NaN is not. */
   private lastOffset = Number.POSITIVE_INFINITY
+  /** Looking up a zone is slow, so `zoneOffset` is reused for all timestamps of this hour. */
   private zoneHour = Number.NaN
   private zoneOffset = 0
 
@@ -116,6 +118,7 @@ export class Scanner {
   /** Recognizes a server by its layout, because the log of a quiet server may not contain any literal. */
   private recognizeLayout(window: TextWindow): void {
     const head = window.text
+    // The position of either sign of a server, or -1. The stock layout without an id may also be that of a client.
     const server = Math.max(head.search(SERVER_LAYOUT), head.search(QUIET_SERVER))
     const at = server === -1 ? head.search(STOCK_LAYOUT) : server
     if (at === -1) return
@@ -254,6 +257,7 @@ export class Scanner {
     const hour = Math.floor(clock / HOUR_MS)
     if (hour !== this.zoneHour) {
       this.zoneHour = hour
+      // If a daylight saving change repeats the time, the first instant is used. If it skips it, a nearby offset is.
       this.zoneOffset = clock - (instantsAt(clock, zone)[0] ?? clock - zone(clock))
     }
     return clock - this.zoneOffset
@@ -264,7 +268,9 @@ export function withoutPid(tag: string): string {
   return tag.replace(/\[\d+\]$/, '')
 }
 
+/** Whether the literal is in text that a client chose, such as a znode path, rather than in the server's message. */
 function isClientSupplied({ text }: LogLine, literal: string): boolean {
+  // This is the body of a logged transaction, which begins with its path.
   if (text.startsWith(", '/")) return true
   // These fragments of CLIENT_TEXT are much cheaper to search for than the pattern.
   if (!text.includes('h:') && !text.includes('Invalid p')) return false

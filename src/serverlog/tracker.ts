@@ -75,11 +75,13 @@ export class Tracker {
     const { rule } = match
     const { stream } = this
     stream.isServer ||= !rule.isGeneric || verdict?.writer === 'server'
+    // These messages are no fault if their exception is a routine one, as when the other side has disconnected.
     const isDisconnect =
       (rule.kind === 'sasl-failure' || rule.kind === 'fatal-error') && verdict!.routine?.needsException
     if (rule.kind === 'unmatched' || rule.kind === 'client' || isDisconnect) {
       return this.countUnexplained(match, verdict!)
     }
+    // A complaint of the start script or the JVM is only a warning if the server went on to start.
     if (rule.launch === 'possible' && hasStartupContinued(match)) {
       return this.countUnexplained(match, { ...verdict!, level: 'warning' })
     }
@@ -195,6 +197,7 @@ export class Tracker {
     const { faults } = this
     run.isStandalone = rule.kind === 'standalone'
     facts.role = run.isStandalone ? 'standalone' : 'quorum'
+    // After "no quorum defined in config", QuorumPeerMain hands over to the standalone server, which reads it again.
     this.runs.rereadsConfig = rule.literal.startsWith('no quorum')
     if (run.state !== 'start') faults.enter(run, 'start', match)
   }
@@ -233,8 +236,11 @@ export class Tracker {
   private countUnexplained(match: Match, verdict: Verdict): void {
     const { level, routine, signature } = verdict
     if (level !== 'error' && level !== 'warning') return
-    if (routine !== undefined) countRoutine(this.stream.routineCounts, routine, match)
-    if (routine !== undefined && !routine.mayFlood) return
+    if (routine !== undefined) {
+      countRoutine(this.stream.routineCounts, routine, match)
+      // Some routine messages are still grouped, because they become a finding in large numbers.
+      if (!routine.mayFlood) return
+    }
 
     const run = this.writerOf(match, verdict)
     // The start-failed event already includes the launcher's output.
@@ -242,7 +248,9 @@ export class Tracker {
 
     const groups = this.groupsOf(run)
     const key = routine?.message.source ?? signature
-    if (groups.count(key, match.time, match.lineNumber)) return
+    const wasCounted = groups.count(key, match.time, match.lineNumber)
+    if (wasCounted) return
+
     const kind = unexplainedKind(verdict)
     const code = kind === 'flood' ? 'diagnose.log-flood' : `diagnose.${kind}`
     groups.add(key, newEvent(run, kind, match, { code, subject: key, value: 1 }))
@@ -276,17 +284,20 @@ function isFromOtherProgram(match: Match): boolean {
   return texts.length > 1 && !texts.some((text) => /zookeeper|sun\.(?:instrument|management)/i.test(text))
 }
 
+/** Whether a record of the kind `session`, `serving` or `synced` shows that the run has begun to serve clients. */
 function indicatesServing(run: Run, match: Match): boolean {
   const { state, stateSince, isStandalone, isReadOnly, version, logsPhases } = run
   const { rule, groups, time, header } = match
   if (state === 'serving') return false
   if (rule.kind === 'session') {
+    // A read-only server accepts sessions without a quorum. Early in an election, a session is left from the old role.
     if (isReadOnly || header.text.includes('ReadOnly') || state === 'exited') return false
     return state !== 'looking' || time - stateSince > SETTLED_MS
   }
   if (groups?.standaloneOnly !== undefined) return isStandalone && state === 'start'
   if (rule.kind === 'serving') return true
   // A follower of 3.4 logs nothing after the start of its sync, so that message counts as serving.
+  // If the version is unknown, a run that logs no protocol phases is assumed to be 3.4.
   return version === undefined ? !logsPhases : version.startsWith('3.4.')
 }
 
