@@ -18,7 +18,11 @@ export const clauseList = (clauses: readonly string[]): string => clauses.join(C
 /** A note on checks that could not run for the same reason. */
 export const uncheckedNote = (list: string, why: string): string => `${UNCHECKED_NOTE}${list}${REASON_SEPARATOR}${why}`
 
-/** The checks that a note lists after PASSED_NOTE or UNCHECKED_NOTE, without their reasons. */
+/**
+ * The checks that a note lists, without their reasons. A note is PASSED_NOTE or UNCHECKED_NOTE, then checks separated
+ * by semicolons. A reason follows one check in parentheses, or the whole list after a colon. For example, "not checked:
+ * disk space; Java: no host access" gives "disk space" and "Java".
+ */
 export function clausesOf(note: string): readonly string[] {
   const prefix = note.startsWith(PASSED_NOTE) ? PASSED_NOTE : UNCHECKED_NOTE
   const [list = ''] = withoutReasons(note.slice(prefix.length)).split(REASON_SEPARATOR)
@@ -28,22 +32,30 @@ export function clausesOf(note: string): readonly string[] {
 /** The reason or evidence that follows the name of a member or a check. */
 export const reasonText = (why: string): string => `(${why})`
 
+/** Whether a text contains a reason as `reasonText` writes it. */
 export const hasReason = (text: string): boolean => text.includes('(')
 
-/** The reason with which a detail ends, unless it has several. */
+/** The reason with which a detail ends: "timeout" for "server 1 (timeout)". Undefined if it has none or several. */
 export const soleReasonOf = (detail: string): string | undefined => /^[^(]*\(([^(]+)\)$/.exec(detail)?.[1]
 
 const withoutReasons = (text: string): string => text.replace(/\(.*?\)/g, '')
 
-/** Ends the detail of a reminder with a step that is specific to this run. */
+/**
+ * A reminder is a check whose detail begins with the same clause on every run. This suffix adds a step that is specific
+ * to the run, such as "; once retired, delete server 3 from zkops.yaml".
+ */
 export const nextStepText = (step: string): string => `${CLAUSE_SEPARATOR}${step}`
 
+/** Reads back what `nextStepText` appended: everything after the first clause. */
 export function nextStepOf(detail: string): string | undefined {
   const [, ...steps] = detail.split(CLAUSE_SEPARATOR)
   return steps.length === 0 ? undefined : clauseList(steps)
 }
 
-/** Marks the instruction to stop a removed server in the detail of a check. */
+/**
+ * The checks after a membership change are labelled POST1, POST2 and so on (docs/reconfig.md). POST7 is that a removed
+ * server has stopped. A detail with this label asks the operator to stop it, so it is always printed.
+ */
 export const STOP_REMOVED_LABEL = 'POST7'
 
 /** Starts the `undo` of a plan that needs none. */
@@ -52,13 +64,20 @@ export const NOTHING_TO_UNDO = 'nothing to undo'
 /** The name of the check that reports the state in which a roll has stopped. */
 export const QUORUM_CHECK = 'the ensemble has a quorum'
 
-/** Starts the detail of a check that follows from the earlier checks of a membership change. */
+/**
+ * Starts the detail of a check that follows from three earlier ones: every member has the new configuration (POST1), a
+ * write is replicated (POST2), and all voters are synced with one leader (POST3).
+ */
 export const VERIFIED_EARLIER = 'verified by POST1 to POST3'
 
 /** The detail of a step that only creates a file. */
 export const newFileDetail = (bytes: number): string => `${bytes} bytes`
 
-export const isNewFileDetail = (detail: string): boolean => detail === newFileDetail(Number(/\d+/.exec(detail)?.[0]))
+/** Whether a detail is exactly what `newFileDetail` writes, such as "120 bytes". */
+export function isNewFileDetail(detail: string): boolean {
+  const bytes = Number(/\d+/.exec(detail)?.[0])
+  return detail === newFileDetail(bytes)
+}
 
 /** The message of the warning or refusal that a pre-check causes. */
 export function precheckMessage({ check, detail }: { readonly check: string; readonly detail: string }): string {

@@ -37,7 +37,7 @@ const FORMATS: readonly RegExp[] = [
 
 const DATE_WITH_YEAR_LAST = /^\d\d?[./-]\d\d?[./-]\d{2,4}\b/
 
-/** Thirteen digits. */
+/** Thirteen digits after `@`, or thirteen that begin with 1 or 2 (the years 2001 to 2065). */
 const UNIX_MILLISECONDS = /^(@\d|[12])\d{12}$/
 
 /** Up to ten digits after `@`, or ten that begin with 1, and an optional fraction. */
@@ -90,6 +90,7 @@ function timestamp(input: string, fields: Fields, defaultZone: TimeZone | undefi
   const zone = zoneIn(input, fields, defaultZone)
   const isDate = fields.hour === undefined
   if (zone === undefined) {
+    // UTC is assumed. The local reading is returned too, in case the user meant that one.
     const localMs = firstInstant(clockMs, localZone)
     return {
       timeMs: clockMs,
@@ -111,6 +112,7 @@ function zoneIn(input: string, fields: Fields, defaultZone: TimeZone | undefined
   if (zone !== undefined) return zone
   const isAbbreviation = /^[A-Z]{3,5}$/.test(name)
   if (!isAbbreviation) throw invalidTime(input, `unknown time zone "${name}"`)
+  // An abbreviation such as CST stands for several zones, so --time-zone decides which one is meant.
   if (defaultZone !== undefined) return defaultZone
   throw invalidTime(input, `the time zone ${name} is ambiguous or unknown; pass --time-zone with a name or an offset`)
 }
@@ -121,6 +123,7 @@ function wallClockMs(input: string, fields: Fields): number {
   const month = /^\d/.test(fields.month!) ? numericField('month') - 1 : MONTHS.indexOf(fields.month!.toLowerCase())
   const date = new Date(0)
   date.setUTCFullYear(numericField('year'), month, numericField('day'))
+  // Date moves a day that does not exist, such as February 30, into another month.
   if (date.getUTCMonth() !== month) throw invalidTime(input, 'this date does not exist')
 
   const half = fields.half?.toLowerCase()
@@ -130,6 +133,7 @@ function wallClockMs(input: string, fields: Fields): number {
   const ms = ((hour * 60 + minute) * 60 + second) * 1000 + fractionMs(fields.fraction)
   const exceedsHalfDay = half !== undefined && numericField('hour') > 12
   const hasInvalidField = exceedsHalfDay || minute > 59 || second > 59
+  // Exactly 24:00:00 is valid: ISO 8601 allows it for the end of a day.
   if (hasInvalidField || ms > DAY_MS) {
     throw invalidTime(input, 'this time of day does not exist')
   }
