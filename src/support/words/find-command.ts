@@ -20,8 +20,22 @@ export interface FoundCommand extends Resolved {
 
 export const HELP_FLAGS = ['--help', '-h']
 const MAX_NAME_WORDS = 3
-/** Before the command, its flags are not known yet. Any flag but these is assumed to take a value. */
-const SWITCH = /^(--(json|verbose|no-[\w-]+|sudo|yes|execute|dry-run|help|cluster)|-[hyr]|-waitforconnection)$|=/
+/** Before the command, its flags are not known yet. These and the negated flags are assumed to take no value. */
+const SWITCHES: ReadonlySet<string> = new Set([
+  '--json',
+  '--verbose',
+  '--sudo',
+  '--yes',
+  '--execute',
+  '--dry-run',
+  '--help',
+  '--cluster',
+  '-h',
+  '-y',
+  '-r',
+  '-waitforconnection',
+])
+const NEGATED_FLAG = /^--no-[\w-]+$/
 /** The read-only mode of zkCli.sh, which every reading command has anyway. */
 const READ_ONLY = '-r'
 
@@ -37,9 +51,9 @@ export const isTopic = (ids: readonly string[], id: string): boolean => ids.some
 export const commandName = (id: string): string => id.replaceAll(':', ' ')
 
 export function findCommand(ids: readonly string[], argv: readonly string[]): FoundCommand {
-  const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
-  const isHelp = options.some((word) => HELP_FLAGS.includes(word))
-  const positions = wordPositions(options)
+  const beforeDoubleDash = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  const isHelp = beforeDoubleDash.some((word) => HELP_FLAGS.includes(word))
+  const positions = wordPositions(beforeDoubleDash)
 
   // The longest name wins.
   for (let count = Math.min(positions.length, MAX_NAME_WORDS); count > 0; count--) {
@@ -54,21 +68,24 @@ export function findCommand(ids: readonly string[], argv: readonly string[]): Fo
   }
 
   // No word names a command.
-  const end = positions[0] ?? options.length
+  const end = positions[0] ?? beforeDoubleDash.length
   const leading = argv.slice(0, end).filter((word) => word !== READ_ONLY)
   // As in zkCli.sh, servers without a command open the shell.
   const opensShell = end === argv.length && !isHelp && leading.some((word) => SERVER_FLAG.test(word))
   return { id: opensShell ? 'shell' : '', implied: [], name: [], leading, rest: argv.slice(end), isHelp }
 }
 
-/** The indexes of the words that may belong to the name. After its first word, only switches may interrupt a name. */
+/**
+ * The indexes of the words that may belong to the name: 2 and 4 in `-c host log --json dump`. After its first word,
+ * only --log-level and flags without a separate value may interrupt a name.
+ */
 function wordPositions(argv: readonly string[]): number[] {
   const positions: number[] = []
   for (let at = 0; at < argv.length; at++) {
     const word = argv[at]!
     if (!isFlag(word)) {
       positions.push(at)
-    } else if (!SWITCH.test(word)) {
+    } else if (takesNextWord(word)) {
       const endsName = positions.length > 0 && word !== '--log-level'
       if (endsName) break
       // Skip the value of the flag.
@@ -78,6 +95,15 @@ function wordPositions(argv: readonly string[]): number[] {
   return positions
 }
 
+function takesNextWord(flag: string): boolean {
+  const isSwitch = SWITCHES.has(flag) || NEGATED_FLAG.test(flag)
+  return !isSwitch && !flag.includes('=')
+}
+
+/**
+ * Tries a command's own name, then a word of the table, then a synonym within a topic. If a word is both a topic and in
+ * the table, `prefersTopic` decides.
+ */
 function resolveName(
   ids: readonly string[],
   typedWords: readonly string[],
