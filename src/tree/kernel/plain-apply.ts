@@ -27,10 +27,15 @@ interface CreateFields {
   readonly parentCversion?: number | null
 }
 
+/**
+ * Applies transactions as the release that `rules` describes would; each bit is explained in ../rules.ts. A replay over
+ * a fuzzy snapshot repeats some changes, so an operation that fails is counted in `ignored` and does not throw.
+ */
 export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<bigint, number>, rules: number) {
   const hasRule = (rule: number) => (rules & rule) !== 0
   const ignored = { noNode: 0, nodeExists: 0, unreadable: 0, skippedOps: 0 }
   let aclMissingAt: bigint | null = null
+  // The transaction being applied, and where its values are in the log. `txn` sets both.
   let header: TxnHeader = { session: 0n, cxid: 0, zxid: 0n, timeMs: 0n, type: 0 }
   let locate: Locate = () => NULL_VALUE
 
@@ -65,6 +70,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     if (parent === undefined) return 'noNode'
     checkAclDefined(parent)
     const name = path.slice(slash + 1)
+    // Converting an ACL registers it in the table. Some releases do that even if the znode turns out to exist.
     let aclId = hasRule(RULE.aclFirst) ? acls.convert(serializeAcl(acl)) : OPEN_ACL_REF
     const existingNode = nodes.get(path)
     const exists = hasRule(RULE.existsByPath) ? existingNode !== undefined : parent.children.has(name)
@@ -146,6 +152,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     for (const path of paths ?? []) countIfIgnored(remove(path))
   }
 
+  /** A failed multi changes nothing. Otherwise, the first unsupported or unreadable operation ends it. */
   function multi({ ops }: MultiTxn): void {
     if (ops === null || ops.some(({ type }) => type === OP.error)) return
     let attemptedOps = 0

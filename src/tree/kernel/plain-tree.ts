@@ -65,6 +65,7 @@ export function createPlainTree(): TreeKernel {
   const trailingDigest = ({ header, body, digest }: Txn, payloadAt: number, end: number): TxnDigest | null => {
     if (header.type !== OP.closeSession || (rules & RULE.closeByFlag) === 0) return digest
     if ((rules & RULE.closeList) !== 0) return body.kind === 'closeSession' && body.hasBody ? digest : null
+    // This server expects no list of paths, so it takes whatever follows the header for the digest.
     const at = payloadAt + TXN_HEADER_BYTES
     return end - at < DIGEST_BYTES ? null : { version: view().getInt32(at), value: view().getBigInt64(at + INT_BYTES) }
   }
@@ -158,8 +159,10 @@ export function createPlainTree(): TreeKernel {
         if (replay.firstZxid === null && txn.header.zxid < replay.from) continue
         apply.txn(txn, (data) => ({ length: data.length, source, offset: base + data.byteOffset }))
         countApplied(txn.header)
+        // A fuzzy snapshot is ahead of the log until the zxid of its own digest, so no digest can match before that.
         if (replay.awaited !== null) continue
 
+        // The replay returns to its caller whenever the digests begin or cease to match.
         const wasMatching = replay.matching
         compareDigest(txn.header.type, trailingDigest(txn, payloadAt, end))
         if (replay.matching === wasMatching) continue
@@ -232,11 +235,13 @@ function frameNode(bytes: Uint8Array, view: DataView, at: number, to: number, li
   const pathEnd = at + INT_BYTES + pathLength
   if (pathEnd > to) return { stop: LOAD.needMore, at }
   const path = latin1(bytes.subarray(at + INT_BYTES, pathEnd))
+  // The root is stored with an empty path, and "/" marks the end of the znodes.
   if (path === '/') return { stop: LOAD.end, at: pathEnd }
 
   const valueAt = pathEnd + INT_BYTES
   if (valueAt > to) return { stop: LOAD.needMore, at }
   const valueLength = view.getInt32(pathEnd)
+  // The length -1 means null. Any other negative length exceeds the limit when it is read as unsigned.
   if (valueLength !== -1 && valueLength >>> 0 > limit) return { stop: LOAD.badLength, at: pathEnd }
   const aclAt = valueAt + Math.max(0, valueLength)
   if (aclAt + AFTER_DATA_BYTES > to) return { stop: LOAD.needMore, at }
