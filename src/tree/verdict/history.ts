@@ -5,6 +5,10 @@
  * other member's log has the deletion, or if its history is known to include the write. For that, the trees must
  * share a write with its timestamp, so that its epoch number was not reused, and the other member must have reached the
  * write in that epoch or before it.
+ *
+ * "Own" refers to the member whose writes are looked for, and "other" to the member that should have them. If the other
+ * member is in an older epoch, its "tail" is the end of that epoch, which the ensemble may never have committed. A znode
+ * records the zxids of its creation (czxid), its last value (mzxid) and the last change to its list of children (pzxid).
  */
 
 import { epochOf } from '../../formats/zxid.ts'
@@ -137,6 +141,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     // A stat does not record when the ACL was set. With members in different epochs, one write may be uncommitted.
     const isConflictingAcl = hasOtherAcl && ownZnode.aversion > 0 && epochOf(ownZxid) !== epochOf(otherZxid)
 
+    // Only the first difference counts. An ACL change has no zxid in the stat, so it gets the latest possible one.
     if (!includesLastWrite(ownZnode, otherZnode)) newerWrites.push({ path, zxid: ownZnode.mzxid })
     else if (ownZnode.aversion > otherZnode.aversion || isConflictingAcl) newerWrites.push({ path, zxid: ownZxid })
     else if (hasOtherAcl || hasOtherValue(ownZnode, otherZnode)) alteredPaths.push(path)
@@ -144,13 +149,15 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     else if (hasOtherChecksum(ownZnode, otherZnode)) alteredPaths.push(path)
   }
 
-  /** A change alone does not imply that a znode exists: a server logs and ignores changes to missing znodes. */
+  /**
+   * Whether the other member's znode is not this member's, although it has the same path. `created` is null if only
+   * changes are known. Those do not imply that the znode exists: a server logs and ignores changes to missing znodes.
+   */
   function isRecreated(ownZnode: ZnodeState, { created }: ZnodeState): boolean {
     if (created === null) return ownZnode.created !== null
-    return (
-      created.zxid > ownZnode.mzxid ||
-      (ownZnode.created !== null && created.zxid > maxOf(ownZnode.created.zxid, ownZxid))
-    )
+    const isCreatedAfterLastWrite = created.zxid > ownZnode.mzxid
+    if (isCreatedAfterLastWrite) return true
+    return ownZnode.created !== null && created.zxid > maxOf(ownZnode.created.zxid, ownZxid)
   }
 
   /** A deletion changes the pzxid of the nearest ancestor that remains. */
@@ -162,6 +169,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     return ancestor
   }
 
+  /** Whether the other member changed the children of the remaining ancestor late enough to have deleted the znode. */
   function mayBeDeleted(path: string): boolean {
     const pzxid = changedParents.get(remainingAncestor(path))
     const isAncestorUnreadable = pzxid === null
@@ -214,9 +222,10 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
 
       // An absent child is already reported itself, so its creation is not reported again for the parent.
       const creations = new Set([...absentZnodes.values()].map(({ created }) => created?.zxid))
-      missingWrites.push(
-        ...newerChildWrites.filter(({ zxid }) => !creations.has(zxid) && (exactPzxid || !isPassed(zxid))),
-      )
+      const unreportedChildWrites = newerChildWrites.filter(({ zxid }) => !creations.has(zxid))
+      // Where the pzxid is unreliable, it shows a missing write only if the other member has not reached that zxid.
+      missingWrites.push(...unreportedChildWrites.filter(({ zxid }) => exactPzxid || !isPassed(zxid)))
+
       const hasSkipped = missingWrites.some(({ path, zxid }) => isSkipped(zxid) && !mayBeDeletedInTail(path))
       const lastSharedZxid = [...sharedEpochs].map((epoch) => otherZxidByEpoch.get(epoch)!).reduce(maxOf, NO_ZXID)
       // An unproven write counts as applied only within the history that both members are known to share.

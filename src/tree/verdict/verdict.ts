@@ -156,6 +156,7 @@ function comparePair(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence |
 function compareTrees(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence | undefined): PairVerdict | undefined {
   if (trees === undefined) return undefined
   const differingZnodes = trees.differing[trees.members.indexOf(a.name)]?.[trees.members.indexOf(b.name)]
+  // One differing znode proves a difference, but only complete trees prove agreement.
   const isConclusive = differingZnodes !== undefined && (differingZnodes > 0 || trees.complete)
   if (!isConclusive) return undefined
   return { a: a.name, b: b.name, verdict: differingZnodes === 0 ? 'same' : 'different', by: 'trees', zxid: trees.zxid }
@@ -226,9 +227,12 @@ function differsFromGroup(name: string, group: readonly string[], contentPairs: 
   // Digests omit ACLs, so equal digests are inconclusive if the difference may be in an ACL.
   const isKnownToDiffer = (other: string): boolean =>
     memberPairs.some((pair) => pair.by === 'digests' || involves(pair, other))
-  return group.every((other) =>
-    groupPairs.some((pair) => involves(pair, other) && (pair.by === 'trees' || isKnownToDiffer(other))),
-  )
+  const isConfirmedByGroup = (other: string): boolean => {
+    const agreements = groupPairs.filter((pair) => involves(pair, other))
+    if (agreements.some(({ by }) => by === 'trees')) return true
+    return agreements.length > 0 && isKnownToDiffer(other)
+  }
+  return group.every(isConfirmedByGroup)
 }
 
 function outliersOf(
@@ -246,7 +250,9 @@ function outliersOf(
 
 /** Whether complete trees show that the member `name` has no write that `other` lacks. */
 function isContained(name: string, other: string, trees: TreeEvidence | undefined): boolean {
-  return trees?.complete === true && trees.exclusive[trees.members.indexOf(name)]![trees.members.indexOf(other)] === 0
+  if (trees?.complete !== true) return false
+  const exclusiveWrites = trees.exclusive[trees.members.indexOf(name)]![trees.members.indexOf(other)]
+  return exclusiveWrites === 0
 }
 
 function unverifiedReasons(
@@ -256,7 +262,9 @@ function unverifiedReasons(
 ): readonly UnverifiedMember[] {
   if (pairs.some((pair) => pair.verdict === 'different' && involves(pair, name))) return []
   if (!examined.members.includes(name)) return [{ member: name, reason: 'not-compared' }]
-  if (examined.acls) return []
+  const isVerifiedByTrees = examined.acls
+  if (isVerifiedByTrees) return []
+
   // Equal trees or newer digests within a part of the group do not link that part to the rest.
   const links = pairs.filter(({ by, a }) => by === 'digests' && examined.members.includes(a))
   const agreedZxid = links.map(zxidOf).reduce(minOf)
