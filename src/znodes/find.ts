@@ -39,7 +39,7 @@ export interface FindCriteria {
 
 const BATCH_VALUES = 1000
 const BATCH_CHARS = 1 << 20
-/** The first bytes of gzip, zlib, zstd and Snappy streams. */
+/** The first bytes of gzip, zlib, zstd and Snappy streams, in hexadecimal. */
 const COMPRESSED = /^(1f8b08|78(01|5e|9c|da)|28b52ffd|82534e41)/
 
 /** Sorted by path. Throws the errors of `requireFound`, and `usage` for an invalid or slow regular expression. */
@@ -56,7 +56,9 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
   for await (const { nodes, sorted } of candidates(source, scan, criteria)) {
     const matchingNodes =
       matches === undefined ? nodes : await filterByValue(scan, nodes, matches, () => compressedValues++)
-    const sortedNodes = sorted && matches === undefined ? matchingNodes : sortByPath(scan, matchingNodes)
+    // Values are read in file order, so matching them loses the order of the paths.
+    const isStillSorted = sorted && matches === undefined
+    const sortedNodes = isStillSorted ? matchingNodes : sortByPath(scan, matchingNodes)
     const count = Math.min(remaining, sortedNodes.length)
     for (let from = 0; from < count; from += BATCH_VALUES) {
       yield sortedNodes.slice(from, Math.min(count, from + BATCH_VALUES)).map((node) => scan.znode(node))
@@ -75,6 +77,7 @@ async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteri
   const test = cheapTest(source, scan, criteria)
   // An ambiguous owner can be checked only against the whole subtree.
   if (scan.sorted !== undefined && hexReading === undefined) {
+    // The scan of an existing subtree yields at least one batch, even if nothing matches.
     let exists = false
     for await (const nodes of scan.sorted(test)) {
       exists = true
