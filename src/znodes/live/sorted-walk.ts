@@ -44,6 +44,7 @@ interface Task {
   readonly parent: VisitedZnode
   /** The sorted child names, as an array or joined by slashes. */
   readonly names: readonly string[] | string | null
+  /** The index of the first name that has not been read. */
   readonly from: number
 }
 
@@ -118,6 +119,7 @@ function isDue(tasks: readonly Task[], horizon: string | undefined): boolean {
   return tasks.length > 0 && (horizon === undefined || tasks[tasks.length - 1]!.path <= horizon)
 }
 
+/** Removes up to `size` operations from `tasks`. If only some names of a task fit, the rest is queued again. */
 function takeBatch(tasks: Task[], size: number, horizon: string | undefined): Batch {
   const reads: PendingRead[] = []
   const listings: Task[] = []
@@ -187,6 +189,7 @@ const descending = (a: { readonly path: string }, b: { readonly path: string }):
 /** Adds items to a list in descending order. They belong near its end, so only that part is touched. */
 function merge<T extends { readonly path: string }>(sorted: T[], items: T[]): void {
   if (items.length === 0) return
+  // The items usually arrive in ascending order, so reversing them saves the sort.
   items.reverse()
   if (items.some((item, i) => i > 0 && items[i - 1]!.path < item.path)) items.sort(descending)
   let from = sorted.length
