@@ -92,6 +92,7 @@ export function confirmDifference(
   const foundCopies = rounds.flat().filter((znode) => znode !== undefined && isFound(znode))
   const stateOf = partStates(path, foundCopies, comparePzxid)
   const faultyIndexes = faultyMembers(rounds)
+  // A fault is an internal error of the server. If it persists on some members only, it counts as an ACL difference.
   const isServedElsewhere =
     faultyIndexes.length > 0 && second.some((znode) => znode !== undefined && znode.fault === undefined)
   const parts = (['existence', 'data', 'acl', 'children'] as const).filter(
@@ -99,8 +100,10 @@ export function confirmDifference(
   )
   if (parts.length === 0) return null
 
+  const readableCopies = second.filter((znode) => znode !== undefined && isFound(znode))
   // Unless the znode is public, a member may deny access because it sees this client under another identity or address.
-  const isDenialProof = parts.includes('acl') && second.every((znode) => !znode || !isFound(znode) || isPublic(znode))
+  const isDenialProof = parts.includes('acl') && readableCopies.every(isPublic)
+  // A copy is null if the member lacks the znode, and undefined if nothing is known about it.
   const copies = second.map((znode, i): ZnodeCopy => {
     if (faultyIndexes.includes(i)) return unreadableCopy('fault')
     if (znode === undefined || znode.fault !== undefined) return undefined
@@ -129,6 +132,7 @@ function partDiffers(
       if (other === undefined || other.fault !== undefined) return false
       if (isFound(other)) return stateOf[part](other) !== state
       if (other.state === 'missing') return part === 'existence'
+      // The other member has denied access.
       return part === 'acl' && isPublic(before)
     })
   })

@@ -71,6 +71,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
     .filter((member) => !differsOnlyByFaults(comparison, memberKey(member)))
     .map((member) => divergentMemberFinding(member, comparison, target))
 
+  // A differing pair in which neither member is known to be the wrong one needs a finding of its own.
   const isAttributed = (name: string): boolean =>
     verdict.divergent.includes(name) || differsOnlyByFaults(comparison, name)
   const hasUnattributed = verdict.pairs.some(
@@ -99,6 +100,7 @@ function differsOnlyByFaults({ trees }: MemberComparison, name: string): boolean
   const faults = trees?.unservable.get(name)?.count
   if (faults === undefined) return false
   const { members, differing } = trees!.evidence
+  // The member's row has the number of znodes in which it differs from each of the others.
   return differing[members.indexOf(name)]!.every((count) => count <= faults)
 }
 
@@ -119,7 +121,8 @@ function memberRemedy(member: ObservedMember, comparison: MemberComparison, targ
     if (command) return `${resync} Run: ${command}`
     return `${resync} On its host, run "zkops data repair ZOO_CFG --remedy data.resync" with --connect and the addresses of servers ${verdict.majority.join(', ')}.`
   }
-  if (isFullComparison(comparison) && !trees!.exclusive.has(key)) {
+  const onlyLacksZnodes = isFullComparison(comparison) && !trees!.exclusive.has(key)
+  if (onlyLacksZnodes) {
     return `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
   }
   return keepDataAdvice(comparison, target)
@@ -202,7 +205,8 @@ function whyNotCompared(
   const failure = trees?.failures.get(member)
   if (failure !== undefined) return failure
   if (trees !== null && trees.evidence.members.length < 2) return 'no other member could be read'
-  if (trees?.evidence.members.some((name) => [...trees.failures.keys()].map(memberKey).includes(name))) {
+  const failedKeys = [...(trees?.failures.keys() ?? [])].map(memberKey)
+  if (trees?.evidence.members.some((name) => failedKeys.includes(name))) {
     return 'another member failed during the comparison'
   }
   if (line === '3.4' || line === '3.5') return `ZooKeeper ${line} records no digests`

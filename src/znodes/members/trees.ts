@@ -39,11 +39,13 @@ export interface TreeComparison extends Pick<Differences, 'exclusive'> {
   readonly failures: ReadFailures
 }
 
+/** A znode whose copies looked different at first. Two more reads show whether a client's write was the reason. */
 interface Suspect extends Row {
   /** For each member, the pzxid of the nearest ancestor that it has. No deletion of this znode is newer. */
   readonly ancestorPzxids: readonly (bigint | undefined)[]
 }
 
+/** From this size on, the growth of the heap is limited, so that the garbage of a long walk is collected sooner. */
 const MANY_ZNODES = 100_000
 const PROGRESS_EVERY = 256
 
@@ -123,6 +125,7 @@ class TreeComparer {
   /** Yields the znodes whose copies look different in the first round. */
   async *#suspects(): AsyncGenerator<Suspect> {
     let unreadableRoot: string | undefined
+    // The stack of the rows from the root down to the parent of the current znode.
     const ancestors: Row[] = []
     for await (const row of mergeWalks(this.#sources, this.#scope, this.#failures)) {
       const { path, round } = row
@@ -157,8 +160,10 @@ class TreeComparer {
     const faultyKeys = faultyMembers(rounds).map((member) => memberKey(this.#sources[member]!.member))
     for (const key of faultyKeys) record(getOrInsert(this.#unservable, key, tally<string>), path)
 
-    // A single member with a persistent fault differs from all others, so its hidden data is irrelevant.
-    const toleratedCount = difference === null ? 0 : Math.min(faultyKeys.length, 1)
+    // A fault hides data, which makes the comparison partial. There is one exception:
+    // a single member with a persistent fault differs from all others, so its hidden data is irrelevant.
+    const hasConfirmedFault = difference !== null && faultyKeys.length > 0
+    const toleratedCount = hasConfirmedFault ? 1 : 0
     const failingCount = first.filter((_, member) => rounds.some((round) => round[member]?.fault !== undefined)).length
     if (failingCount > toleratedCount) this.#isPartial = true
 
