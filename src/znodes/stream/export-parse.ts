@@ -121,6 +121,7 @@ class ExportParser {
     this.#records.push(record)
   }
 
+  /** Hashes a line as it was exported, with one line feed. An unchanged line needs only one update. */
   #addToChecksum(line: Buffer, content: Buffer): void {
     const isAsWritten = line.length === content.length + 1 && line.at(-1) === LINE_FEED
     if (isAsWritten) this.#hash.update(line)
@@ -163,7 +164,10 @@ function headerOf(fields: Fields | undefined): ExportHeader | string {
   }
 }
 
-/** Tree order makes it possible to find duplicates and missing parents, and to count children, by keeping only the current branch. */
+/**
+ * Returns a function that takes each record in turn, and describes the problem if it is out of place. It also adds the
+ * record to its parent's derived sequence counter. In tree order, both need only the current branch.
+ */
 function orderCheck(root: string): (record: ZnodeRecord) => string | undefined {
   const branch: ZnodeRecord[] = []
   return (record) => {
