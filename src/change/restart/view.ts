@@ -106,7 +106,7 @@ function membersAmong(
     .map((member) => ({ ...member, ready: member.ready || member.state === 'standalone' }))
 }
 
-/** The voting view, which a server reports without a session, lacks observers, groups and weights. */
+/** The AdminServer's voting view lacks observers, groups and weights. */
 const isComplete = (membership: Membership | null): boolean => membership !== null && membership.from !== 'voting-view'
 
 /** The standalone server, if no other server serves. The inventory may already list its future peers. */

@@ -124,7 +124,7 @@ function isAmbiguous(text: string): boolean {
   if (parts.length > IPV4_BYTES || !parts.every((part) => HEX_OCTAL_OR_DECIMAL.test(part))) return false
   const values = parts.map((part) => (/^0[0-7]/.test(part) ? Number.parseInt(part, 8) : Number(part)))
   const last = values.pop()!
-  // Numbers outside the ranges of `ipv4` are no address in any notation, so the text is looked up as a name.
+  // Numbers outside the ranges of `ipv4` are not an address in any notation, so the text is looked up as a name.
   return values.every((value) => value <= 255) && last < 256 ** (IPV4_BYTES - values.length)
 }
 
