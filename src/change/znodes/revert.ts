@@ -121,7 +121,7 @@ export async function revertEntries(planner: Planner, history: PathHistory, live
     return recordConflict('permission denied')
   }
 
-  // If nobody has changed the ACL since, the old one is restored whole. Otherwise only the edited entries are
+  // If the ACL has not changed since, the old one is restored whole. Otherwise only the edited entries are
   // reverted, and only on the same znode (czxid), not on one that was recreated at its path.
   const isUntouched = hasOurAcl(history, live)
   const writes = writesOfType(history.writes, 'setacl')

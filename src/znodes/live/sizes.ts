@@ -83,7 +83,7 @@ async function collect(
 
 /** Numbers the znodes level by level. `order` maps a number to the index in the walk. */
 function byLevel(count: number, parentOf: (index: number) => number) {
-  // Links the children of each znode into a list. The root is nobody's child, so its index 0 ends a list.
+  // Links the children of each znode into a list. The root is never a child, so its index 0 ends a list.
   const firstChild = new Uint32Array(count)
   const nextSibling = new Uint32Array(count)
   for (let index = count - 1; index > 0; index--) {

@@ -24,7 +24,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   const settings = referenceMember.answer!.settings
   const initLimitMs = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
   const syncTimeOf = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
-  // Without followers, nobody has to sync a snapshot, so initLimit does not apply.
+  // Without followers, no server has to sync a snapshot, so initLimit does not apply.
   const hasFollowers = !isStandalone(overview) && membership?.servers.size !== 1
   const isLimitReported = initLimitMs > 0
   if (hasFollowers && isLimitReported) {
