@@ -154,7 +154,7 @@ function sameConfigCheck({ configs }: Settled, committed: CommittedConfig, { dow
   if (silentIds.length > 0) {
     return { check, ok: false, detail: `${names(silentIds)} ${silentIds.length === 1 ? 'does' : 'do'} not answer` }
   }
-  const count = configs.length - unknownVersionIds.length
+  const count = configs.filter(({ membership }) => membership?.version != null).length
   const detail = `version ${version} on ${count} of ${committed.membership.servers.size} members`
   return unknownVersionIds.length === 0
     ? { check, ok: true, detail }
