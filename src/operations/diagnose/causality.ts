@@ -95,7 +95,6 @@ const NO_CAUSE_OF_DISCONNECT = new Set([
   'diagnose.server-lists-differ',
   'diagnose.unknown-error',
   'diagnose.unknown-warning',
-  'log.unknown-type',
 ])
 
 const STALLS = new Set(['data.disk-full', 'diagnose.jvm-pause', 'diagnose.out-of-memory', 'diagnose.slow-fsync'])

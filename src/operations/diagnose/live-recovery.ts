@@ -15,7 +15,6 @@ const ENDS_WITH_PROCESS = new Set([
   'diagnose.tls',
   'diagnose.unknown-error',
   'diagnose.unknown-warning',
-  'log.unknown-type',
 ])
 
 /** The default maxSessionTimeout, and the time to start serving. */

@@ -21,7 +21,6 @@ const ONLY_IN_LOGS = new Set([
   'diagnose.thread-limit',
   'diagnose.unknown-error',
   'diagnose.unknown-warning',
-  'log.unknown-type',
 ])
 
 /** Suggests a command that checks the server address from the client's host. */

@@ -32,7 +32,6 @@ const UNEXPLAINED = new Set([
   'diagnose.log-flood',
   'diagnose.unknown-error',
   'diagnose.unknown-warning',
-  'log.unknown-type',
 ])
 const VAGUENESS = { known: 0, unexplained: 1, remainder: 2 }
 

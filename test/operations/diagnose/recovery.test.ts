@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { planRecovery } from '../../../src/operations/diagnose/recovery/plan.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
-import { diagnoseFiles, recording } from '../../helpers/fixtures/server-logs.ts'
+import { diagnoseFiles, record, recording } from '../../helpers/fixtures/server-logs.ts'
 
 const LEADER = { state: 'leading', condition: 'serving' }
 const FOLLOWER = { state: 'following', condition: 'serving' }
@@ -258,4 +258,12 @@ test.each([
     ...expected,
     'zkops health check',
   ])
+})
+
+test('a record of an unknown type is examined like other damage, not like an unknown message', async () => {
+  const log =
+    record(0, 1, 'INFO', 'Reading configuration from: /conf/zoo.cfg') +
+    record(1, 1, 'ERROR', 'Unable to load database on disk', 'java.io.IOException: Unsupported Txn with type=99')
+  const { findings } = await diagnoseFiles({ 'zk.log': log })
+  expect(findings[0]).toMatchObject({ code: 'log.unknown-type', next: 'zkops data doctor /conf/zoo.cfg' })
 })
