@@ -99,7 +99,7 @@ function replayedUpTo(catalog: Catalog, timeline: number): bigint {
   // A snapshot at which another replay found a mismatch is not a trusted start, even if its own replay succeeded.
   const hasMismatchAt = (zxid: bigint): boolean => marks.some(({ failed, toZxid }) => failed && toZxid === zxid)
   const successfulMarks = marks.filter(({ failed, fromZxid }) => !failed && !hasMismatchAt(fromZxid))
-  // The releases that recorded no replays also stored no `seal`, which is the snapshot's checksum.
+  // The releases that recorded no replays also stored no `seal`, the hash that identifies a snapshot's content.
   const legacySnapshotZxids = snapshots.filter(({ seal }) => seal === undefined).map(({ zxid }) => zxid)
   return [...successfulMarks.map(({ fromZxid }) => fromZxid), ...legacySnapshotZxids].reduce(maxOf, NEVER_REPLAYED)
 }

@@ -41,7 +41,7 @@ interface SetHold {
 
 /** Whether the pod cannot be entered reliably, or is in a hold that was interrupted. Pure. */
 export function needsHoldFirst(set: PodSet, pod: SetPod): boolean {
-  // A returning pod has been released, and is about to start its server.
+  // A returning pod is still recorded as held, but is about to start its server.
   if (pod.isReturning) return false
   if (pod.object === undefined || pod.keepsCrashing) return true
   if (!pod.hasStarted) return pod.sleeps

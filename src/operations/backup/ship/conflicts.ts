@@ -108,6 +108,7 @@ function missingChanges(
   })
   return incompleteSnapshots.map((snapshot) => lastChangeOf(snapshot) + 1n)
 }
+
 /** A link on one side that discards a commit on the other shows a rollback. Returns the first zxid of each. */
 export function lostCommits({ subject, content, history }: Comparison): bigint[] {
   const { chain, names, snapshots, isStandalone, position } = subject

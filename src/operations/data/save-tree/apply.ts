@@ -26,7 +26,7 @@ const BATCHES_PER_SNAP_COUNT = 5
 const MIN_BATCH_WRITES = 10
 
 /**
- * A server writes a snapshot after about snapCount transactions, and a write that fails counts as one although it
+ * A server writes a snapshot within about snapCount transactions, and a write that fails counts as one although it
  * changes no znode. Each round verifies the snapshots that have appeared or grown. If there are none, it sends another
  * batch of such writes. Throws `stopped.*` and `server.*`.
  */

@@ -163,7 +163,7 @@ function kindOf(run: OpenRun): Pick<OneSidedRun, 'kind' | 'dead'> {
 
 /**
  * The other side steps to a later epoch, as from 0x100000005 to 0x200000001, which is valid without the run. The run is
- * then a branch that was never committed, unless the other side received a snapshot and may have got it that way.
+ * then a diverging branch, unless the other side received a snapshot and may have got it that way.
  */
 function kindAtEpochEnd({ side, toZxid }: OpenRun, otherSynced: boolean): Pick<OneSidedRun, 'kind' | 'dead'> {
   const next = side.nextZxid
