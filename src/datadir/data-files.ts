@@ -3,7 +3,7 @@
 import { type Dirent, statSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { LONG_BYTES } from '../formats/jute/reader.ts'
+import { LONG_BYTES } from '../formats/jute/sizes.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { FIELD } from '../formats/txnlog/ops.ts'
 import { openSource } from '../io/byte-source.ts'

@@ -5,7 +5,7 @@
 
 import type { FileHandle } from 'node:fs/promises'
 import { adler32 } from '../formats/checksum/adler32.ts'
-import { LONG_BYTES } from '../formats/jute/reader.ts'
+import { LONG_BYTES } from '../formats/jute/sizes.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { END_MARK, FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD, TXN_HEADER_BYTES } from '../formats/txnlog/ops.ts'
 import { openQuietly } from '../io/quiet-open.ts'

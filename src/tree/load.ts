@@ -13,7 +13,7 @@
  */
 
 import { FormatError } from '../formats/errors.ts'
-import { INT_BYTES, LONG_BYTES } from '../formats/jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../formats/jute/sizes.ts'
 import { CHUNK_BYTES, type ReadBytes, Window } from '../formats/kernel/kernel.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import { SLASH } from '../formats/snapshot/node.ts'

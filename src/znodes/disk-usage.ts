@@ -1,5 +1,5 @@
 /* The disk usage of a tree: bytes and znodes by prefix and by depth, and the largest and widest znodes. */
-import { INT_BYTES } from '../formats/jute/reader.ts'
+import { INT_BYTES } from '../formats/jute/sizes.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
 import { levelsOf, requireFound, type SubtreeSizes, type TreeSource } from './source.ts'

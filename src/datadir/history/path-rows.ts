@@ -3,7 +3,7 @@
  * of the path.
  */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { juteWriter } from '../../formats/jute/writer.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'

@@ -2,7 +2,7 @@
  * Visits the operations of a record without allocating objects. The kernel has validated the body of every record
  * passed here, but not the operations inside a multi.
  */
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { bodyStopAt } from '../../formats/kernel/body.ts'
 import { afterAcl, afterSized } from '../../formats/txnlog/body-extent.ts'
 import { OP } from '../../formats/txnlog/ops.ts'

@@ -1,7 +1,7 @@
 /* Determines which zxids, sessions and times the logs cover, and where they have gaps. */
 
 import { statSync } from 'node:fs'
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'

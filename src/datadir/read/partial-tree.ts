@@ -5,7 +5,7 @@
  * Only intact snapshots in depth-first order, as servers write them, are handled. Any other is rejected, so that
  * results and error messages come from the complete loader (tree/load.ts) alone.
  */
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { FIRST_FREE } from '../../formats/kernel/kernel.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'

@@ -1,5 +1,5 @@
 /* Refuses a snapshot whose tree is too large, before gigabytes of memory are spent on loading it. */
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'

@@ -4,7 +4,7 @@
  * leak into the next attempt.
  */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, nodeKind, pathAt, STAT } from '../../formats/snapshot/node.ts'
 import { NodeChecks } from '../../formats/snapshot/node-checks.ts'

@@ -7,7 +7,7 @@
  */
 
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
 import { payloadLimit, type RecordBatch } from '../../formats/txnlog/scan.ts'

@@ -3,7 +3,7 @@
  * and cannot read it back if it exceeds the length limit (ZOOKEEPER-4306).
  */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { pathAt, STAT } from '../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'

@@ -2,7 +2,7 @@
 
 import { readSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { LOG_MAGIC } from '../../formats/txnlog/header.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import { type LogEnd, type RecordBatch, recordOffset, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'

@@ -1,6 +1,6 @@
 /* Checks the sequence of zxids in a replay for gaps, duplicates, and jumps that a release rejects. */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
-import { INT_BYTES, LONG_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../formats/jute/sizes.ts'
 import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
 import { interrupted } from '../../support/errors.ts'
 import { coreCount } from '../../support/thread.ts'

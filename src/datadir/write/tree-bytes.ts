@@ -1,6 +1,6 @@
 /* Serializes a tree as a snapshot. The rows go to formats/snapshot/writer.ts without an object per znode. */
 
-import { LONG_BYTES } from '../../formats/jute/reader.ts'
+import { LONG_BYTES } from '../../formats/jute/sizes.ts'
 import { CLOSED_ACL } from '../../formats/snapshot/acls.ts'
 import { createSnapshotKernel } from '../../formats/snapshot/kernel/create.ts'
 import { snapshotWriter } from '../../formats/snapshot/writer.ts'

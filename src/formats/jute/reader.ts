@@ -7,12 +7,7 @@
  *   vector   count:int element[count]         -1: null; any other negative count is an empty list
  */
 import { FormatError } from '../errors.ts'
-
-export const BOOLEAN_BYTES = 1
-export const INT_BYTES = 4
-export const LONG_BYTES = 8
-/** The length -1 of a null buffer, when it is read as unsigned. */
-export const NULL_LENGTH = 0xffffffff
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from './sizes.ts'
 
 /** A cursor over bytes. Every read is checked against the end; errors carry the position. */
 export interface JuteReader {

@@ -1,5 +1,5 @@
 /* Writes Jute like BinaryOutputArchive. reader.ts describes the layouts. */
-import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from './reader.ts'
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from './sizes.ts'
 
 /** Appends to a buffer that grows. */
 export interface JuteWriter {

@@ -1,6 +1,6 @@
 /* Checks whether a server would accept a record's body. assembly/body.ts is equivalent and describes the layouts. */
 
-import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES, NULL_LENGTH } from '../jute/reader.ts'
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES, NULL_LENGTH } from '../jute/sizes.ts'
 import { OP, TXN_HEADER_BYTES, TXN_TYPE_AT } from '../txnlog/ops.ts'
 import { STOP, type StopKind } from './stop.ts'
 

@@ -1,7 +1,7 @@
 /* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
 
 import { adler32 } from '../checksum/adler32.ts'
-import { INT_BYTES } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import { END_MARK, FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD, TXN_HEADER_BYTES } from '../txnlog/ops.ts'
 import { bodyStop } from './body.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS } from './kernel.ts'

@@ -8,7 +8,8 @@
 import { createHash } from 'node:crypto'
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { INT_BYTES, type JuteReader, juteReader } from '../jute/reader.ts'
+import { type JuteReader, juteReader } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 
 export interface JksEntry {
   readonly alias: string

@@ -1,7 +1,7 @@
 /*
  * payload => version:00010001 (01 length:int item:byte[length])* 02     Curator: ItemSerializer
  */
-import { INT_BYTES } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 
 const VERSION = 0x00010001
 const ITEM = 1

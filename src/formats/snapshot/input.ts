@@ -1,5 +1,6 @@
 import { FormatError } from '../errors.ts'
-import { INT_BYTES, juteReader } from '../jute/reader.ts'
+import { juteReader } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import { type ReadBytes, Window } from '../kernel/kernel.ts'
 import { copyAcls, readAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'

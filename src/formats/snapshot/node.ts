@@ -6,7 +6,7 @@
  * The root's path is empty. cversion counts only child creations; clients see twice that, minus the child count.
  */
 
-import { INT_BYTES } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
 /**

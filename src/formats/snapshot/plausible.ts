@@ -8,7 +8,7 @@
  *            to the year 2248
  */
 
-import { INT_BYTES } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import type { PeekedBytes, SnapshotInput } from './input.ts'
 import { AFTER_DATA_BYTES, SLASH, STAT } from './node.ts'
 

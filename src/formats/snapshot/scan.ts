@@ -12,7 +12,7 @@
  * SnapshotEnd.
  */
 
-import { INT_BYTES } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import { CHUNK_BYTES, type ReadBytes } from '../kernel/kernel.ts'
 import { readLogHeader } from '../txnlog/header.ts'
 import type { AclList } from '../txnlog/types.ts'

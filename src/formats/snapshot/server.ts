@@ -10,7 +10,7 @@
  *    the input ends before or inside it.
  */
 import { adler32 } from '../checksum/adler32.ts'
-import { INT_BYTES, LONG_BYTES } from '../jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../jute/sizes.ts'
 import { DIGEST_VERSION } from '../txnlog/ops.ts'
 import type { SnapshotEnd } from './scan.ts'
 

@@ -3,7 +3,7 @@
  *
  * Only global sessions are stored, in no particular order. A negative count is treated as zero.
  */
-import { LONG_BYTES } from '../jute/reader.ts'
+import { LONG_BYTES } from '../jute/sizes.ts'
 
 export const SESSION_BYTES = 12
 

@@ -9,7 +9,7 @@
  * No flag marks which blocks are present. Servers rely on their own settings; this reader uses the checksums.
  */
 import { adler32 } from '../checksum/adler32.ts'
-import { INT_BYTES, LONG_BYTES } from '../jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../jute/sizes.ts'
 import { SLASH } from './node.ts'
 
 export const SNAPSHOT_CHECKSUM_BYTES = 13

@@ -4,7 +4,7 @@
  * reads all bodies.
  */
 
-import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from '../jute/reader.ts'
+import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from '../jute/sizes.ts'
 import { OP } from './ops.ts'
 
 /** Returned instead of a position if the body is not ordinary. */

@@ -19,7 +19,8 @@
 
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { INT_BYTES, type JuteReader, juteReader } from '../jute/reader.ts'
+import { type JuteReader, juteReader } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import { DIGEST_VERSION, OP, RECORD_HEAD_BYTES } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import { readAcls } from './txn/acl.ts'

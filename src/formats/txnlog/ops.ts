@@ -2,12 +2,7 @@
 
 import type { TxnBody } from './types.ts'
 
-/**
- * The offsets of fields from the start of a record. `adler` is the lower half of the checksum, whose upper half is zero.
- *
- *   record => checksum:long length:int payload:byte[length] 'B'
- */
-export const FIELD = { adler: 4, length: 8, session: 12, cxid: 20, zxid: 24, timeMs: 32, type: 40, body: 44 } as const
+// The bundler inlines these numbers into hot loops only if they are the first values of the module.
 
 /** The checksum and the length, which precede the payload. */
 export const RECORD_HEAD_BYTES = 12
@@ -15,6 +10,14 @@ export const RECORD_HEAD_BYTES = 12
 export const END_MARK = 0x42
 /** The bytes around the payload of a record: its head and its end mark. */
 export const RECORD_OVERHEAD = 13
+
+/**
+ * The offsets of fields from the start of a record. `adler` is the lower half of the checksum, whose upper half is zero.
+ *
+ *   record => checksum:long length:int payload:byte[length] 'B'
+ */
+export const FIELD = { adler: 4, length: 8, session: 12, cxid: 20, zxid: 24, timeMs: 32, type: 40, body: 44 } as const
+
 /** The size of the TxnHeader with which every payload starts, and the offset of the type in it. */
 export const TXN_HEADER_BYTES = 32
 export const TXN_TYPE_AT = 28

@@ -6,7 +6,7 @@
  *   reply   <= xid:int zxid:long error:int body        the body is absent if error is not 0
  */
 import { FormatError } from '../errors.ts'
-import { INT_BYTES } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 
 /** Reserved xids, which are not request sequence numbers. */
 export const XID = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const

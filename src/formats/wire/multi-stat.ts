@@ -3,7 +3,7 @@
  * one request. Walks spend most of their time here, so it works on the buffer directly and decodes fields on demand.
  */
 import { FormatError } from '../errors.ts'
-import { BOOLEAN_BYTES, INT_BYTES } from '../jute/reader.ts'
+import { BOOLEAN_BYTES, INT_BYTES } from '../jute/sizes.ts'
 import type { ZnodeStat } from './records.ts'
 import { REQUEST, type Request } from './requests.ts'
 

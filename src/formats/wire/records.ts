@@ -8,7 +8,8 @@
  */
 import { isAscii } from 'node:buffer'
 import { FormatError } from '../errors.ts'
-import { INT_BYTES, type JuteReader } from '../jute/reader.ts'
+import type { JuteReader } from '../jute/reader.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
 import type { JuteWriter } from '../jute/writer.ts'
 import type { NodeStat } from '../snapshot/node.ts'
 

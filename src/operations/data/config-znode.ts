@@ -1,7 +1,7 @@
 /* Reads the membership from /zookeeper/config in a snapshot. Servers maintain that znode since 3.5. */
 
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../datadir/read/read-snapshot.ts'
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 

@@ -28,11 +28,7 @@ export interface Ranked {
   readonly isAlone: boolean
 }
 
-const UNEXPLAINED = new Set([
-  'diagnose.log-flood',
-  'diagnose.unknown-error',
-  'diagnose.unknown-warning',
-])
+const UNEXPLAINED = new Set(['diagnose.log-flood', 'diagnose.unknown-error', 'diagnose.unknown-warning'])
 const VAGUENESS = { known: 0, unexplained: 1, remainder: 2 }
 
 const INCIDENT_GAP_MS = 10 * 60_000

@@ -1,6 +1,6 @@
 /* Decides which znode values are secrets. Output shows their size instead, and `redacted` in JSON. */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 
 const SLASH = 0x2f

@@ -1,6 +1,6 @@
 /* Finds the log records that may hold a secret. The kernel cannot redact, so it must stop before each of them. */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { isSecretPath } from '../../formats/payload/secret-path.ts'
 import { FIELD, OP, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'

@@ -1,6 +1,6 @@
 /* The Parquet columns of a transaction, and how the fields of its body fill them. */
 
-import { INT_BYTES, LONG_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../formats/jute/sizes.ts'
 import { bytesAfterAcl } from '../../formats/txnlog/body-extent.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { errorName, OP, opName } from '../../formats/txnlog/ops.ts'

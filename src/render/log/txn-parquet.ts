@@ -3,7 +3,7 @@
  * ordinary records are copied in place, and the other records are decoded first.
  */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import type { ParquetOutput } from '../../formats/parquet/types.ts'
 import { bodyEnd, multiEnd, UNUSUAL } from '../../formats/txnlog/body-extent.ts'
 import { DIGEST_BYTES, decodeTxn } from '../../formats/txnlog/decode.ts'

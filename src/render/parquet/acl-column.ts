@@ -1,6 +1,7 @@
 /* The column for a znode's ACL, and cached conversions from the forms in logs and snapshots. */
 
-import { INT_BYTES, juteReader } from '../../formats/jute/reader.ts'
+import { juteReader } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'

@@ -1,4 +1,5 @@
 import type { SchemaElement } from 'hyparquet-writer'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import type { Chunk } from '../../formats/parquet/types.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { type Column, element, GROUP_ROWS, type GroupSize, STRING } from './columns.ts'
@@ -15,7 +16,6 @@ const INITIAL_CAPACITY = 64 << 10
 /** The buffer grows by the fast factor up to GROUP_CAPACITY, and by the slow one beyond it. */
 const FAST_GROWTH = 8
 const SLOW_GROWTH = 2
-const WORD_BYTES = 4
 const LENGTH_BYTES = 4
 /** Up to this length, a loop is faster than creating a view to copy from. */
 const SHORT_BYTES = 128
@@ -114,7 +114,7 @@ export class BytesColumn implements Column {
 function copyWords(source: DataView, from: number, length: number, target: DataView, to: number): boolean {
   let bits = 0
   let i = 0
-  for (; i + WORD_BYTES <= length; i += WORD_BYTES) {
+  for (; i + INT_BYTES <= length; i += INT_BYTES) {
     const word = source.getInt32(from + i, true)
     target.setInt32(to + i, word, true)
     bits |= word

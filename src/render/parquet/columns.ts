@@ -5,7 +5,7 @@
  */
 
 import type { SchemaElement } from 'hyparquet-writer'
-import { INT_BYTES, LONG_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../formats/jute/sizes.ts'
 import type { Chunk, Statistics } from '../../formats/parquet/types.ts'
 
 export const GROUP_ROWS = 32_768

@@ -1,7 +1,7 @@
 /* The columns for a znode's value, which logs and snapshots share. */
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { isSecretPath } from '../../formats/payload/secret-path.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
 import { jsonLine } from '../common/json.ts'

@@ -1,6 +1,6 @@
 /* Streams the lines of `snapshot diff`, through the kernel where it can format them. */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { isSecretPath } from '../../formats/payload/secret-path.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'

@@ -1,6 +1,6 @@
 /* Streams the znodes of `snapshot dump`, through the kernel where it can format them. */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { isSecretPath } from '../../formats/payload/secret-path.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'

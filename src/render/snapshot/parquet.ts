@@ -1,6 +1,6 @@
 /* A snapshot as Parquet: one row per znode or other selected entry. docs/parquet.md lists the columns. */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import type { ParquetOutput } from '../../formats/parquet/types.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, nodeKind, STAT, ttlMs } from '../../formats/snapshot/node.ts'

@@ -3,7 +3,7 @@
  * the fallback for runtimes without WebAssembly SIMD, and the reference in tests. assembly/ is the fast implementation.
  */
 
-import { INT_BYTES } from '../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { FIRST_FREE, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
 import { plainKernel } from '../../formats/kernel/plain.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'

@@ -5,7 +5,7 @@
  *   memory => static data, output, formatted ACLs, a chunk of the right batch, the left side's cache
  */
 
-import { INT_BYTES } from '../../jute/reader.ts'
+import { INT_BYTES } from '../../jute/sizes.ts'
 import { VECTOR_GAP } from '../../kernel/kernel.ts'
 import { instantiate, type WasmMemory } from '../../kernel/webassembly.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'

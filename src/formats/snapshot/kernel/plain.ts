@@ -1,7 +1,7 @@
 /* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
 import { adler32 } from '../../checksum/adler32.ts'
 import { crc32 } from '../../checksum/crc32.ts'
-import { INT_BYTES, NULL_LENGTH } from '../../jute/reader.ts'
+import { INT_BYTES, NULL_LENGTH } from '../../jute/sizes.ts'
 import { PlainMemory } from '../../kernel/plain-memory.ts'
 import { AFTER_DATA_BYTES, SLASH, STAT, statInDigestOrder } from '../node.ts'
 import {

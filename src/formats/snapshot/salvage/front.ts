@@ -7,7 +7,8 @@
  * 3. Otherwise the individually readable ACLs are kept, as are the sessions if their count leads to an ACL.
  */
 import { FormatError } from '../../errors.ts'
-import { INT_BYTES, type JuteReader, juteReader } from '../../jute/reader.ts'
+import { type JuteReader, juteReader } from '../../jute/reader.ts'
+import { INT_BYTES } from '../../jute/sizes.ts'
 import { HEADER_VERSION, readLogHeader } from '../../txnlog/header.ts'
 import { PERM } from '../../txnlog/perms.ts'
 import { copyAcls, readAcls } from '../../txnlog/txn/acl.ts'

@@ -3,7 +3,7 @@
  * length and a slash are examined, so damaged regions are skipped at memory speed.
  */
 
-import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
 import { END_PATH_BYTES, SLASH } from '../node.ts'

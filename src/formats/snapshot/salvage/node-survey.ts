@@ -15,7 +15,7 @@
  * damaged length costs no memory.
  */
 
-import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
 import { textOf } from '../../txnlog/filter.ts'
 import { NO_PREVIOUS_NODE, type SnapshotInput } from '../input.ts'
 import { NODE_FLAG, NODE_STOP, type NodeStop, ROW, ROW_WORDS, type SnapshotKernel } from '../kernel/kernel.ts'

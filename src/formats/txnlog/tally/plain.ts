@@ -1,7 +1,7 @@
 /* The tally in plain JavaScript, for runtimes without SIMD and as the reference in tests. */
 
 import { getOrInsert } from '../../../support/group.ts'
-import { INT_BYTES, LONG_BYTES } from '../../jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
 import { SLASH } from '../../snapshot/node.ts'
 import { txnAt } from '../decode.ts'
 import { writtenPaths } from '../filter.ts'

@@ -8,7 +8,7 @@ import {
 } from '../../../datadir/read/read-logs.ts'
 import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
 import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'

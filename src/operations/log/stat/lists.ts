@@ -1,6 +1,6 @@
 /* Converts the counters of a tally to the sorted lists of `log stat`. */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { errorName, opName } from '../../../formats/txnlog/ops.ts'
 import { plainTally } from '../../../formats/txnlog/tally/plain.ts'

@@ -7,7 +7,7 @@
  */
 
 import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
 import type { Count, IsoTime, NonNegative } from '../../../support/json-types.ts'

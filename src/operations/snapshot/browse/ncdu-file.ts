@@ -7,7 +7,7 @@
 import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { refuseForeignOverwrite } from '../../../datadir/overwrite-guard.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { writeFully } from '../../../io/pieces.ts'

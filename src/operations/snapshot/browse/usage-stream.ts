@@ -8,7 +8,7 @@
  * closes. The counters are one array of numbers, because they are shared with the kernel, which counts most znodes.
  */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import {
   USAGE,

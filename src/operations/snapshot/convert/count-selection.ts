@@ -1,7 +1,7 @@
 /* Counts what a conversion keeps and removes, for its plan. */
 
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { AFTER_DATA_BYTES, type NodeKind, pathAt } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'

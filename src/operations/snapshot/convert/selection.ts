@@ -3,7 +3,7 @@
  * removed with its subtree.
  */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { type NodeKind, nodeKind, SLASH, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'

@@ -4,7 +4,7 @@
  * only on request.
  */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import type { AclTable } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { DIFFERS } from '../../../formats/snapshot/kernel/node-pair.ts'

@@ -1,6 +1,6 @@
 /* Compares ordinary nodes in the kernel. Other nodes fall back to compare.ts, which gives the same results. */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import type { AclTable } from '../../../formats/snapshot/acls.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { DIFFERS, type NodePair } from '../../../formats/snapshot/kernel/node-pair.ts'

@@ -1,6 +1,6 @@
 /* Checks znodes as they are read. Servers write them in depth-first order, so one entry per level is enough. */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'

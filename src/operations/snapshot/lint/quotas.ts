@@ -4,7 +4,7 @@
  * those of the values.
  */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { readQuota } from '../../../formats/payload/quota.ts'
 import { DEPTH_SHIFT, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { nodeAt, pathAt } from '../../../formats/snapshot/node.ts'

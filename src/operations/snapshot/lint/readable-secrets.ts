@@ -1,6 +1,6 @@
 /* Finds the secrets of known applications in znodes that any client can read. */
 
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { isSecretPath } from '../../../formats/payload/secret-path.ts'
 import { secretIn } from '../../../formats/payload/secrets.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'

@@ -10,7 +10,7 @@
  * 4. The intact znodes alone. Unverified data is never copied from the older tree.
  */
 
-import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/sizes.ts'
 import { CLOSED_ACL } from '../../../formats/snapshot/acls.ts'
 import { STAT_BYTES } from '../../../formats/snapshot/node.ts'
 import { iterateSessions, sessionTable } from '../../../formats/snapshot/sessions.ts'

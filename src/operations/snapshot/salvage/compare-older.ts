@@ -4,7 +4,7 @@
  */
 
 import { crc32 } from '../../../formats/checksum/crc32.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { AFTER_DATA_BYTES, STAT, statInDigestOrder } from '../../../formats/snapshot/node.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'

@@ -5,7 +5,7 @@ import { decompressedBytes, startReading } from '../../../datadir/read/decompres
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { type CompressionDamage, openSalvage } from '../../../datadir/salvage-source.ts'
 import { adler32 } from '../../../formats/checksum/adler32.ts'
-import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES, LONG_BYTES } from '../../../formats/jute/sizes.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { SLASH } from '../../../formats/snapshot/node.ts'
 import { MAX_EPOCH } from '../../../formats/snapshot/plausible.ts'

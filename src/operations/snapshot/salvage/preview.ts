@@ -1,7 +1,7 @@
 /* Summarizes a salvaged snapshot by scanning its bytes before anything is written. */
 
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'

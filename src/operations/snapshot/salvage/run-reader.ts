@@ -2,7 +2,7 @@
 
 import type { SnapshotFile } from '../../../datadir/data-files.ts'
 import { openSalvage } from '../../../datadir/salvage-source.ts'
-import { INT_BYTES } from '../../../formats/jute/reader.ts'
+import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'
 import { rangesOf } from '../../../io/range-reader.ts'
 
