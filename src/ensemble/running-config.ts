@@ -74,36 +74,41 @@ export async function runningConfig(options: LiveOptions, signal: AbortSignal): 
       foundTarget.target.flags,
     )
   }
-  const lines = new Set(respondingMembers.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
+
+  const releaseLines = new Set(respondingMembers.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
   const detailedMembers = await Promise.all(respondingMembers.map((member) => withAdminSettings(member, access)))
   return {
     name,
     membership: overview.membership,
     votersOnly: overview.membership?.from === 'voting-view',
-    members: detailedMembers.map(runningMember),
+    members: detailedMembers.map(toRunningMember),
     silent: silentMembers.map(memberName),
-    zookeeper: lines.size === 1 ? [...lines][0]! : null,
+    zookeeper: releaseLines.size === 1 ? [...releaseLines][0]! : null,
     newerRelease: respondingMembers.map(({ answer }) => answer?.version ?? '').find(isNewerLine) ?? null,
     flags: foundTarget.target.flags,
     findings,
   }
 }
 
-/** The first source to respond wins. If that had no settings, a slower AdminServer gets a timeout of its own. */
+/**
+ * Adds the AdminServer's settings to a member that has responded without any. An observation takes the first source
+ * that responds, so a slower AdminServer is queried again here, with a timeout of its own.
+ */
 async function withAdminSettings(
   member: ObservedMember,
   options: ObserveOptions & { readonly signal: AbortSignal },
 ): Promise<ObservedMember> {
   const { address, answer, failures } = member
-  const hasFailed = address.admin === null || failures.some(({ source }) => source === 'admin')
-  if (hasFailed || answer!.via === 'admin' || answer!.settings.size > 0) return member
+  const isAdminUnavailable = address.admin === null || failures.some(({ source }) => source === 'admin')
+  if (isAdminUnavailable || answer!.via === 'admin' || answer!.settings.size > 0) return member
+
   const adminAnswer = await orUndefined(
     fromAdmin({ ...options, address, deadline: performance.now() + options.timeoutMs }),
   )
   return adminAnswer === undefined ? member : { ...member, answer: { ...answer, ...adminAnswer } }
 }
 
-function runningMember(member: ObservedMember): RunningMember {
+function toRunningMember(member: ObservedMember): RunningMember {
   const { address, answer } = member
   const settings = answer?.settings ?? new Map<string, string>()
   return {

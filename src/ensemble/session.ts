@@ -40,7 +40,10 @@ export interface LiveSession {
   readonly real: (path: string) => string
 }
 
-/** A peer that its host has not confirmed may belong to another ensemble, so it is used only if the named server is down. */
+/**
+ * The addresses to connect to. If the target was discovered from a running server, a peer whose configuration was not
+ * found may belong to another ensemble, so such peers are left out unless no other address remains.
+ */
 function sessionAddresses({ source, servers, connect, tls }: Target): Target['connect'] {
   if (source.kind !== 'host' || !source.isRunning) return connect
   const confirmedHosts = clientAddresses(
@@ -51,7 +54,7 @@ function sessionAddresses({ source, servers, connect, tls }: Target): Target['co
   return confirmedAddresses.length > 0 ? confirmedAddresses : connect
 }
 
-/** Throws as findTarget and withSession do. */
+/** Runs `work` in a session, and then closes the session. Throws as findTarget and withSession do. */
 export async function withLiveSession<T>(
   options: LiveOptions | FoundTarget,
   { prompt, auth, signal, readOnly = false, onConnection }: LiveContext,
@@ -60,7 +63,8 @@ export async function withLiveSession<T>(
   const { target, findings } = 'target' in options ? options : await findTarget(options)
   const { chroot } = target
   const connect = sessionAddresses(target)
-  // If the caller supplies the login, the target's password is neither read nor prompted for.
+  // Any `auth` of the caller, including null for no login, replaces the target's, so no password is read or prompted
+  // for.
   const access = await sessionAccess(auth === undefined ? target : { ...target, auth: null }, prompt)
   const sessionOptions: SessionOptions = {
     connect: connect.map(hostPort).join(','),
@@ -77,13 +81,13 @@ export async function withLiveSession<T>(
   const real = (path: string): string => prefixChroot(chroot, path)
   const runWork = (session: Session): Promise<T> =>
     work({ session, target, findings, real }, sessionOptions).catch(async (error) => {
-      throw (await missingChroot(error, session, target)) ?? error
+      throw (await missingChrootError(error, session, target)) ?? error
     })
   try {
     return await withSession(sessionOptions, runWork)
   } catch (error) {
     if (readOnly || !isCode(error, 'server.timeout', 'server.connection-loss')) throw error
-    // A server in read-only mode drops other clients, which looks like a network failure.
+    // A read-only server drops read-write clients, which looks like a network failure, so check for that cause.
     const { readOnlyError } = await import('../net/client/read-only.ts')
     throw (await readOnlyError(connect, sessionOptions)) ?? error
   }
@@ -94,11 +98,14 @@ function announceConnection(event: ConnectionEvent): void {
   else if (event.announced) announce(`reconnected to ${event.server}${event.readOnly ? ' in read-only mode' : ''}`)
 }
 
+/** The target's command-line flags, with the chroot removed from the value of --connect. */
 export const flagsWithoutChroot = ({ flags, connect }: Target): string =>
   flags.replace(/ --connect ('[^']*'|\S+)/, () => ` --connect ${quoted(connect.map(hostPort).join(','))}`)
 
-/** If the chroot does not exist, every path is missing, so the error names the chroot instead. */
-async function missingChroot(error: unknown, session: Session, target: Target): Promise<ZkopsError | null> {
+/**
+ * If the chroot does not exist, every path is missing, so the error names the chroot instead. Null for any other cause.
+ */
+async function missingChrootError(error: unknown, session: Session, target: Target): Promise<ZkopsError | null> {
   const { chroot, source } = target
   if (chroot === null || !isCode(error, 'input.no-znode', 'server.no-node')) return null
   const isChrootMissing = await session.exists(chroot).then(

@@ -22,22 +22,28 @@ import { readStores, remoteHost } from './stores.ts'
 
 export type HostedMember = MemberEvidence & { readonly executor: Executor | null }
 
-function outcomeOf(
+/**
+ * Converts a verdict to a preflight outcome. In the message of a fault, `consequence` follows the server's name.
+ * `isRequired` is false for a login that the member does not need to start, join or serve.
+ */
+function verdictToOutcome(
   { id, answer }: HostedMember,
   verdict: Verdict,
   fault: Fault,
-  context: string,
+  consequence: string,
   isRequired = true,
 ): Outcome & Pick<Answer, 'cause'> {
   const subject = `server ${id}`
   if (verdict.answer === 'yes') return passIfExamined([{ subject }])
   const { why, remedy, cause } = verdict
   if (verdict.answer === 'unknown') {
+    // An unknown verdict has a remedy only if a failure is likely, and only then does it cause a warning.
     const warning = remedy ? `${subject}: ${why}. ${remedy}` : remedy
     return { ...passIfExamined([{ subject, gap: why }], warning), cause }
   }
-  const failure = no(fault, `${subject}${context}: ${why}`, remedy ?? 'Correct the file or its settings')
-  // Starting a member that is down restores its vote, and takes nothing from its clients.
+  const failure = no(fault, `${subject}${consequence}: ${why}`, remedy ?? 'Correct the file or its settings')
+  // Only a required login keeps the member from starting. A fault is tolerated if the login is optional, or if the
+  // member is down (`answer` is null): starting it restores its vote, and takes nothing from its clients.
   return { ...failure, cause, starts: fault !== 'login' || !isRequired, tolerated: answer === null || !isRequired }
 }
 
@@ -47,35 +53,42 @@ export function forEnsemble(outcome: Answer, flags: string | undefined): Answer 
   return { ...outcome, warning: outcome.warning && withFlags(outcome.warning, flags) }
 }
 
-/** A timeout is not a limit of the setup, so a change does not go ahead without the answer. */
+/**
+ * Returns a fault if the check of a store has timed out. Other unknown answers let a change proceed, but a timeout is
+ * not a limit of the setup, so the change is refused.
+ */
 export function timeoutOf(id: number, stores: readonly MemberStore[], fault: Fault): FaultOutcome | undefined {
   const verdict = stores
     .map((store) => store.verdict)
-    .find((found) => found.answer !== 'yes' && found.fault === 'timeout')
+    .find((storeVerdict) => storeVerdict.answer !== 'yes' && storeVerdict.fault === 'timeout')
   if (verdict?.answer !== 'unknown') return undefined
   return { ...no(fault, `a store of server ${id} was not checked: ${verdict.why}`, verdict.remedy!), starts: true }
 }
 
-/** A server starts with unusable client stores, and then fails every handshake. */
+/**
+ * Checks the client TLS stores of the next start. A server starts with unusable client stores, and then fails every
+ * handshake.
+ */
 export async function checkClientStores(
   member: HostedMember & { readonly observed: ObservedMember },
   { tls }: Pick<Target, 'tls'>,
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
   const { id, release, answer, observed } = member
-  const next = nextStartFor(member)
-  if (isUnknownStart(next) || !servesClientTls(next, release)) return []
+  const nextStart = nextStartFor(member)
+  if (isUnknownStart(nextStart) || !servesClientTls(nextStart, release)) return []
 
-  const stores = await readStores(next.config, release, remoteHost(member.executor, signal), 'ssl.')
+  const stores = await readStores(nextStart.config, release, remoteHost(member.executor, signal), 'ssl.')
   const caller = callerOf(await tlsMaterial(tls))
-  const verdict = judgeClientHandshake(member, next.config, stores, caller)
+  const verdict = judgeClientHandshake(member, nextStart.config, stores, caller)
 
-  const timeout = verdict.answer === 'no' ? undefined : timeoutOf(id, stores, 'client-port')
+  const timeoutFault = verdict.answer === 'no' ? undefined : timeoutOf(id, stores, 'client-port')
   const isAboutCaller = verdict.answer === 'no' && ['untrusted', 'host'].includes(verdict.fault)
   const clients = isAboutCaller ? 'clients that have the TLS settings of zkops' : 'clients'
   const outcome =
-    timeout ?? outcomeOf(member, verdict, 'client-port', ` would fail every TLS handshake with ${clients}`)
-  // Some servers read their stores for each connection, so the fault may be why a serving member does not answer.
+    timeoutFault ?? verdictToOutcome(member, verdict, 'client-port', ` would fail every TLS handshake with ${clients}`)
+  // The fault is tolerated only if the member is down. Some servers read their stores for each connection, so a member
+  // that fails the TLS handshake may still be serving, and does not count as down.
   const isDown = answer === null && tlsFailureOf(observed) === undefined
   const finalOutcome = outcome.answer === 'no' ? { ...outcome, tolerated: isDown } : outcome
   return [{ ...finalOutcome, question: 'client-tls', server: id }]
@@ -90,11 +103,11 @@ function judgeClientHandshake(
 ): Verdict {
   const keyStore = storeFor(stores, 'server', 'keyStore')
   const chain = keyStore?.certificates
-  const server = verifierOfCaller({ id, config, stores }, release)
+  const serverVerifier = verifierOfCaller({ id, config, stores }, release)
   const serverProblems = chain
     ? judgePeer(chain, 'server', callerVerifier(caller, observed.address.host), Date.now())
     : []
-  const callerProblems = caller.chain.length > 0 ? judgePeer(caller.chain, 'client', server, Date.now()) : []
+  const callerProblems = caller.chain.length > 0 ? judgePeer(caller.chain, 'client', serverVerifier, Date.now()) : []
   return allOf([
     keyStore?.verdict ?? undecided('missing', 'ssl.keyStore.location is not set'),
     ...stores.map((store) => store.verdict),
@@ -105,7 +118,10 @@ function judgeClientHandshake(
     // The other faults of the caller's certificate do not depend on the member's files.
     ...callerProblems
       .filter(({ fault }) => fault === 'untrusted')
-      .map((problem) => ({ ...problem, why: `with ${server.file}, the client certificate of zkops ${problem.why}` })),
+      .map((problem) => ({
+        ...problem,
+        why: `with ${serverVerifier.file}, the client certificate of zkops ${problem.why}`,
+      })),
   ])
 }
 
@@ -116,25 +132,26 @@ export async function checkLogins(
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
   if (ids.length === 0) return []
-  const logins = await Promise.all(members.map((member) => loginEvidence(member, signal)))
+  const logins = await Promise.all(members.map((member) => readLoginEvidence(member, signal)))
   return members.flatMap((member, i) => {
     const ownLogin = logins[i]
     if (ownLogin === undefined || !ids.includes(member.id)) return []
     // A peer whose configuration is unknown counts as one whose JAAS file cannot be read.
     const peers = logins.filter((peer) => peer !== ownLogin).map((peer) => peer ?? { ...ownLogin, jaas: undefined })
     const outcomes = judgeLogins(ownLogin, peers).map((verdict) =>
-      outcomeOf(member, verdict, 'login', '', verdict.isRequired),
+      verdictToOutcome(member, verdict, 'login', '', verdict.isRequired),
     )
     return outcomes.map((outcome): Answer => ({ ...outcome, question: 'logins', server: member.id }))
   })
 }
 
-async function loginEvidence(member: HostedMember, signal: AbortSignal): Promise<LoginEvidence | undefined> {
-  const next = nextStartFor(member)
-  if (isUnknownStart(next)) return undefined
-  const path = jaasPath(next.config)
+/** Undefined if the next start's configuration is unknown. `jaas` is undefined if no JAAS file could be read. */
+async function readLoginEvidence(member: HostedMember, signal: AbortSignal): Promise<LoginEvidence | undefined> {
+  const nextStart = nextStartFor(member)
+  if (isUnknownStart(nextStart)) return undefined
+  const path = jaasPath(nextStart.config)
   const read = async (file: string) => remoteHost(member.executor, signal)?.read(file) ?? readBytes(file)
   const bytes = path?.startsWith('/') ? await read(path).catch(nullOnFailure) : null
   const jaas = Buffer.isBuffer(bytes) ? parseJaas(bytes.toString(), true) : undefined
-  return { config: next.config, release: member.release, jaas }
+  return { config: nextStart.config, release: member.release, jaas }
 }

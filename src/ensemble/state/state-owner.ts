@@ -14,19 +14,21 @@ import { targetName } from '../observe-target.ts'
 import { type HealthState, type ReadState, readHealthState, stateFileOf } from './state.ts'
 import { normalizedAddress, windowAddresses } from './window-files.ts'
 
+/** The fields that tie a state to an ensemble: the recorded owner, and the sampled members by `host:port`. */
 type Owned = Partial<Pick<HealthState, 'owner' | 'places'>>
 
 const INVENTORY_HASH_LENGTH = 8
 
-/** Lists all client ports, so that it does not depend on the TLS settings. */
+/** The `owner` to record for a target. It lists all client ports, so that it does not depend on the TLS settings. */
 export const ownerOf = (target: Target): EnsembleName => ensembleName(target, windowAddresses(target))
 
 /** Whether the samples in a state are those of the target's members. */
-function isStateOf(stored: Owned, target: Target): boolean {
-  const { owner, places = {} } = validated(stored)
+function hasSamplesOfTarget(stored: Owned, target: Target): boolean {
+  const { owner, places = {} } = normalizeOwnership(stored)
   const selectedEnsemble = ownerOf(target)
   const sampledAddresses = Object.keys(places).map(normalizedAddress)
-  // Earlier releases stored only the members' own addresses, which a connect string need not contain.
+  // Earlier releases stored no owner, only the members' own addresses. A connect string need not contain those, so they
+  // are compared only if the target lists its servers.
   if (owner === undefined) {
     return (
       sampledAddresses.length === 0 || target.servers.length === 0 || sharesMember(sampledAddresses, selectedEnsemble)
@@ -36,59 +38,74 @@ function isStateOf(stored: Owned, target: Target): boolean {
   return sharesMember(members, selectedEnsemble) && isSameEnsemble({ ...owner, members }, selectedEnsemble)
 }
 
-/** A single server is a different target than its ensemble. */
+/** The target name to record in a state. A single server is a different target than its ensemble. */
 export function stateTarget(target: Target, server?: number): string {
   return server === undefined ? targetName(target) : `${targetName(target)} server ${server}`
 }
 
-/** Ignores a state of other hosts. */
+/** Reads a state file. If its samples are from other servers, the result has a problem instead of a state. */
 export async function readOwnState(file: string, target: Target, server?: number): Promise<ReadState> {
-  const read = await readHealthState(file, stateTarget(target, server))
-  if (read.state === null || isStateOf(read.state, target)) return read
+  const readResult = await readHealthState(file, stateTarget(target, server))
+  if (readResult.state === null || hasSamplesOfTarget(readResult.state, target)) return readResult
   return { state: null, problem: `${file} belongs to other servers with the name ${targetName(target)}` }
 }
 
-/** Undefined without --state or an ensemble name. A check of a single server has its own file. */
+/**
+ * Chooses the path of the target's state file. Undefined without --state or an ensemble name. A check of a single
+ * server has its own file.
+ */
 export function stateFileFor(target: Target, stateFlag: string | undefined, server?: number): string | undefined {
   if (stateFlag !== undefined || target.ensemble === null) return stateFlag
   const selectedEnsemble = ownerOf(target)
   const name = server === undefined ? target.ensemble : `${target.ensemble}.server-${server}`
   const plainFile = stateFileOf(name)
   const hashedFile = stateFileOf(`${name}@${sha256(selectedEnsemble.inventory!).slice(0, INVENTORY_HASH_LENGTH)}`)
-  const hashedFiles = storedFiles().filter((file) => basename(file).startsWith(`${name}@`))
-  const isOwn = (file: string): boolean => {
-    const stored = ownedIn(file)
-    if (stored.owner === undefined) return file === hashedFile || (file === plainFile && isStateOf(stored, target))
+  const hashedFiles = listStateFiles().filter((file) => basename(file).startsWith(`${name}@`))
+
+  const isUsableByTarget = (file: string): boolean => {
+    const stored = readOwnership(file)
+    // A file without an owner is new, damaged or from an earlier release, so its name and samples decide.
+    if (stored.owner === undefined) {
+      return file === hashedFile || (file === plainFile && hasSamplesOfTarget(stored, target))
+    }
     return isSameEnsemble(stored.owner, selectedEnsemble)
   }
-  return [...hashedFiles, plainFile].find(isOwn) ?? hashedFile
+  return [...hashedFiles, plainFile].find(isUsableByTarget) ?? hashedFile
 }
 
 /** What follows the ensemble's name in NAME[.server-N][@HASH].json. */
 const STATE_FILE_SUFFIX = /(\.server-\d+)?(@\w+)?\.json$/
 
-/** The state files of an ensemble and of its servers. A file may not exist yet if it has a maintenance window. */
+/**
+ * Lists the state files with the ensemble's name, including those of its single servers, that have either no owner or
+ * one from the same inventory. A listed file may not exist yet if it has a maintenance window.
+ */
 export function stateFilesOf({ ensemble, inventory }: EnsembleName): readonly string[] {
-  return storedFiles()
+  return listStateFiles()
     .filter((file) => basename(file).replace(STATE_FILE_SUFFIX, '') === ensemble)
-    .filter((file) => [undefined, inventory].includes(ownedIn(file).owner?.inventory))
+    .filter((file) => [undefined, inventory].includes(readOwnership(file).owner?.inventory))
 }
 
-export const silenceFileOf = (state: string): string => `${state}.silence`
+/** The file that holds the maintenance window of a state file. */
+export const silenceFileOf = (stateFile: string): string => `${stateFile}.silence`
 
-function storedFiles(): readonly string[] {
+/** Lists the state directory. A maintenance window is listed as the path of its state file. */
+function listStateFiles(): readonly string[] {
   const directory = dirname(stateFileOf(''))
   const names = namesIn(directory)
   return [...new Set(names.map((name) => join(directory, name.replace(/\.silence$/, ''))))]
 }
 
-/** A file that is missing or damaged has no owner. The command that reads it reports the damage. */
-function ownedIn(state: string): Owned {
-  const read = (file: string): Owned | undefined => attempt(() => JSON.parse(readTextFile(file, LIMITS.state)))
-  return validated(read(state) ?? read(silenceFileOf(state)) ?? {})
+/**
+ * Reads the owner from a state file, or else from its maintenance window. A file that is missing or damaged has no
+ * owner. The command that reads it reports the damage.
+ */
+function readOwnership(stateFile: string): Owned {
+  const readJson = (file: string): Owned | undefined => attempt(() => JSON.parse(readTextFile(file, LIMITS.state)))
+  return normalizeOwnership(readJson(stateFile) ?? readJson(silenceFileOf(stateFile)) ?? {})
 }
 
-const validated = ({ owner, places }: Owned): Owned => ({
+const normalizeOwnership = ({ owner, places }: Owned): Owned => ({
   owner: Array.isArray(owner?.members) ? owner : undefined,
   places: places ?? {},
 })

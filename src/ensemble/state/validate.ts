@@ -8,27 +8,33 @@ import type { HealthState, StoredRun } from './state.ts'
  */
 export const ALERT_TIMES = ['since', 'beganAt', 'turnedAt', 'seenAt', 'errorAt', 'toldAt'] as const
 
-export function isValidState({ places, trend = [], jobs = [], ...latest }: Partial<HealthState>): boolean {
+/** The fields of the latest run are at the top level of a state, and each entry of `jobs` has the same fields. */
+export function isValidState({ places, trend = [], jobs = [], ...latestRun }: Partial<HealthState>): boolean {
   return (
-    isMapOf(places, isMap) && isListOf(trend, isPoint) && [latest, ...jobs].every(isValidRun) && Array.isArray(jobs)
+    isRecordOf(places, isObject) &&
+    isListOf(trend, isTrendPoint) &&
+    [latestRun, ...jobs].every(isValidRun) &&
+    Array.isArray(jobs)
   )
 }
 
 function isValidRun(run: Partial<StoredRun>): boolean {
   const { job, at, members, breaches, leaderChanges, events = [], alerts = [] } = run
-  const hasValidMaps = job !== null && isMapOf(members, isStoredSample) && isMapOf(breaches, isBreach)
+  // `job` is optional, so only an explicit null is invalid.
+  const hasValidMaps = job !== null && isRecordOf(members, isStoredSample) && isRecordOf(breaches, isBreach)
   const hasValidLists = Array.isArray(leaderChanges) && isListOf(events, isEvent) && isListOf(alerts, isAlert)
   return hasValidMaps && hasValidLists && isTimestamp(at)
 }
 
+/** Each time and counter must be a non-negative integer. Testing the JSON text also rejects a string of digits. */
 const isAlert = (value: unknown): boolean =>
-  isMap(value) && [...ALERT_TIMES, 'times', 'runs'].every((name) => /^\d+$/.test(JSON.stringify(value[name])))
+  isObject(value) && [...ALERT_TIMES, 'times', 'runs'].every((name) => /^\d+$/.test(JSON.stringify(value[name])))
 
-const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
-const isMapOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
-  isMap(value) && Object.values(value).every(isValid)
+const isRecordOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
+  isObject(value) && Object.values(value).every(isValid)
 
 const isListOf = (value: unknown, isValid: (element: unknown) => boolean): boolean =>
   Array.isArray(value) && value.every(isValid)
@@ -36,21 +42,23 @@ const isListOf = (value: unknown, isValid: (element: unknown) => boolean): boole
 const isTimestamp = (value: unknown): boolean => typeof value === 'string' && !Number.isNaN(Date.parse(value))
 
 function isStoredSample(value: unknown): boolean {
-  if (!isMap(value) || !isMap(value.metrics)) return false
+  if (!isObject(value) || !isObject(value.metrics)) return false
   const { at, grown = {} } = value
-  if ((at !== undefined && !isTimestamp(at)) || !isMapOf(grown, isGrowth)) return false
+  if ((at !== undefined && !isTimestamp(at)) || !isRecordOf(grown, isGrowthList)) return false
   return value.highestZxid === null || /^0x[0-9a-f]{1,16}$/.test(String(value.highestZxid))
 }
 
-const isGrowth = (value: unknown): boolean =>
-  isListOf(value, (growth) => isMap(growth) && isTimestamp(growth.since) && typeof growth.by === 'number')
+const isGrowthList = (value: unknown): boolean =>
+  isListOf(value, (growth) => isObject(growth) && isTimestamp(growth.since) && typeof growth.by === 'number')
 
-const isPoint = (value: unknown): boolean => isMap(value) && isTimestamp(value.at) && isMapOf(value.members, isMap)
+const isTrendPoint = (value: unknown): boolean =>
+  isObject(value) && isTimestamp(value.at) && isRecordOf(value.members, isObject)
 
 function isEvent(value: unknown): boolean {
-  if (!isMap(value) || !isTimestamp(value.at)) return false
+  if (!isObject(value) || !isTimestamp(value.at)) return false
   if (value.severity !== 'warning' && value.severity !== 'error') return false
   return [value.code, value.message, value.member ?? '', value.remedy ?? ''].every((text) => typeof text === 'string')
 }
 
-const isBreach = (value: unknown): boolean => isMap(value) && isTimestamp(value.since) && typeof value.runs === 'number'
+const isBreach = (value: unknown): boolean =>
+  isObject(value) && isTimestamp(value.since) && typeof value.runs === 'number'

@@ -23,11 +23,12 @@ import { directoriesInUse, seesOwnFiles } from './directories.ts'
 import type { SnapshotMember } from './forced-snapshot.ts'
 import type { StopEvidence } from './verdict.ts'
 
+/** Stands in for the id of a server that has none. */
 const STANDALONE_ID = 0
 
 const QUERY_TIMEOUT_MS = 2000
-const NO_ADDRESS = { id: null, securePort: null, admin: null, role: null }
-const NO_ACCESS = { tls: null, routes: null }
+const ADDRESS_DEFAULTS = { id: null, securePort: null, admin: null, role: null }
+const DIRECT_PLAINTEXT_ACCESS = { tls: null, routes: null }
 const SURVEY_TIMEOUT_MS = 10_000
 
 /** The evidence about one server, without regard to the other members. */
@@ -57,25 +58,28 @@ export async function surveyRunning(
   const { address, answer } = observed
   const server = servers.find(({ id }) => id === idOf(observed))
   const isReachable = server?.exec != null || (includeLocal && (await isThisMachine(address.host)))
-  const result = isReachable
+  const surveyResult = isReachable
     ? await surveyMember(observed, server, execTimeoutMs(timeoutMs), signal)
     : { why: 'it is on another host, and has no exec in zkops.yaml' }
-  const survey = 'why' in result ? undefined : result
-  const failure = 'why' in result ? result.why : undefined
+  const survey = 'why' in surveyResult ? undefined : surveyResult
+  const failure = 'why' in surveyResult ? surveyResult.why : undefined
 
+  // A standalone server ignores its myid file, so the file does not supply its id.
   const myid = answer?.state === 'standalone' ? undefined : survey?.dataDir?.myid
   const id = idOf(observed) ?? myid ?? STANDALONE_ID
   const evidence = evidenceOf(id, answer, survey)
-  const surveyed = survey === undefined ? undefined : { id, answer, survey }
-  const used = surveyed && seesOwnFiles(surveyed) ? directoriesInUse(surveyed, evidence.release) : undefined
-  return { ...evidence, votes: address.role !== 'observer', observed, server, used, failure }
+  const surveyedServer = survey === undefined ? undefined : { id, answer, survey }
+  const usedDirectories =
+    surveyedServer && seesOwnFiles(surveyedServer) ? directoriesInUse(surveyedServer, evidence.release) : undefined
+  return { ...evidence, votes: address.role !== 'observer', observed, server, used: usedDirectories, failure }
 }
 
+/** Queries and surveys a server on this machine. If its zoo.cfg cannot be read, it is only surveyed. */
 export async function observeLocalServer({ config }: LocalServer, signal: AbortSignal): Promise<StopEvidence> {
   const member = attemptUnless(ZkopsError, () => readMember(config).member)
   const myid = member === undefined ? undefined : memberId(member)
   const address = member === undefined ? undefined : plaintextAddressOf(member)
-  const answer = address === undefined ? null : await query(address, NO_ACCESS, signal)
+  const answer = address === undefined ? null : await queryAddress(address, DIRECT_PLAINTEXT_ACCESS, signal)
 
   const id = Number(myid ?? STANDALONE_ID)
   const dataDir = answer?.settings.get('dataDir') ?? null
@@ -84,18 +88,22 @@ export async function observeLocalServer({ config }: LocalServer, signal: AbortS
   return evidenceOf(id, answer, (await surveyHost(executor, { signal, timeoutMs: SURVEY_TIMEOUT_MS })).survey)
 }
 
-/** A TLS port is not used, because it needs credentials, and would log a failed handshake. */
+/**
+ * The member's plaintext client address, if it has one. A TLS port is not used, because it needs credentials, and would
+ * log a failed handshake.
+ */
 function plaintextAddressOf(member: Member): MemberAddress | undefined {
   const target = attemptUnless(ZkopsError, () => baseOfConfig(member))
   if (target === undefined) return undefined
+  // Without a server list, the only address is in the connect string.
   if (target.servers.length === 0) {
     const [endpoint] = target.connect
-    return endpoint === undefined ? undefined : { ...NO_ADDRESS, host: endpoint.host, clientPort: endpoint.port }
+    return endpoint === undefined ? undefined : { ...ADDRESS_DEFAULTS, host: endpoint.host, clientPort: endpoint.port }
   }
 
   const server = target.servers.find(({ id }) => BigInt(id) === memberId(member))
   if (server?.ports.client == null) return undefined
-  return { ...NO_ADDRESS, host: server.clientHost, clientPort: server.ports.client }
+  return { ...ADDRESS_DEFAULTS, host: server.clientHost, clientPort: server.ports.client }
 }
 
 /** Null if the member does not respond. Throws `usage` and `input.*`. */
@@ -103,10 +111,10 @@ export async function queryMember(live: LiveOptions, id: number, signal: AbortSi
   const { target } = await findTarget(live)
   const address = memberAddressesOf(target).find((member) => member.id === id)
   if (address === undefined) return null
-  return query(address, { tls: await tlsMaterial(target.tls), routes: routesOf(target) }, signal)
+  return queryAddress(address, { tls: await tlsMaterial(target.tls), routes: routesOf(target) }, signal)
 }
 
-async function query(
+async function queryAddress(
   address: MemberAddress,
   access: Pick<SourceContext, 'tls' | 'routes'>,
   signal: AbortSignal,

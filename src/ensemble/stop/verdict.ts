@@ -24,7 +24,10 @@ export interface UnsafeStop extends Extract<FilesVerdict, { answer: 'no' }> {
 
 export type StopVerdict = Exclude<FilesVerdict, { answer: 'no' }> | UnsafeStop
 
-/** `members` may include `member`. Without `membership`, the voters are those among them. */
+/**
+ * Decides whether `member` can stop without losing data. `members` may include `member`. If `membership` is null, a
+ * quorum is a simple majority of `member` and the other voters in `members`.
+ */
 export function judgeStop(
   member: StopEvidence,
   members: readonly StopEvidence[] = [],
@@ -33,23 +36,24 @@ export function judgeStop(
   // An observer gets its data from the leader again, and need not write logs at all.
   const state = member.answer?.state
   if (state === 'observing' || (!member.votes && state !== 'standalone')) return { answer: 'yes' }
-  const files = filesVerdict(member)
-  if (files.answer !== 'no') return files
+  const ownVerdict = judgeMemberFiles(member)
+  if (ownVerdict.answer !== 'no') return ownVerdict
 
-  const others = members.filter(({ id, votes }) => votes && id !== member.id)
-  const copies = others.filter((other) => isInQuorum(other) && filesVerdict(other).answer === 'yes')
-  const isQuorum =
+  const otherVoters = members.filter(({ id, votes }) => votes && id !== member.id)
+  const votersWithData = otherVoters.filter((other) => isInQuorum(other) && judgeMemberFiles(other).answer === 'yes')
+  const hasQuorumWithData =
     membership === null
-      ? 2 * copies.length > others.length + 1
-      : spareVoters(membership, new Set(copies.map(({ id }) => BigInt(id)))) >= 0
-  // A server that runs standalone or beside another leader has writes of its own.
+      ? 2 * votersWithData.length > otherVoters.length + 1
+      : spareVoters(membership, new Set(votersWithData.map(({ id }) => BigInt(id)))) >= 0
+  // A server that runs standalone or beside another leader has writes of its own, which the other voters lack.
   const sharesHistory = isInQuorum(member) && members.filter(({ answer }) => answer?.state === 'leading').length === 1
-  return { ...files, isOnlyCopy: !(isQuorum && sharesHistory) }
+  return { ...ownVerdict, isOnlyCopy: !(hasQuorumWithData && sharesHistory) }
 }
 
-function filesVerdict({ survey, ...member }: StopEvidence): FilesVerdict {
+function judgeMemberFiles({ survey, ...member }: StopEvidence): FilesVerdict {
   if (survey === undefined) return { answer: 'unknown', why: 'its host was not examined' }
   if (survey.failure !== undefined) return { answer: 'unknown', why: survey.failure }
+  // A server that is not running has nothing in memory to lose.
   if (member.answer === null && survey.state === 'absent') return { answer: 'yes' }
   return judgeFiles({ ...member, survey, release: nearestRelease(member.answer?.version ?? '') ?? member.release })
 }
@@ -62,10 +66,12 @@ export function stopWarning(
 ): { readonly problem: string; readonly remedy: string; readonly command: string } {
   const command = `zkops data repair${flags} --remedy ${SAVE_TREE}`
   const risk = isOnlyCopy ? 'its tree exists only in memory' : 'it would forget writes that it has acknowledged'
-  const save = isAssumed ? 'If dataDir or dataLogDir was edited, restore the setting. Otherwise save' : 'Save'
+  const saveInstruction = isAssumed
+    ? 'If dataDir or dataLogDir was edited, restore the setting. Otherwise save'
+    : 'Save'
   return {
     problem: `do not stop ${name}: ${risk}, because ${why}`,
-    remedy: `${save} the tree while the server runs: ${command}`,
+    remedy: `${saveInstruction} the tree while the server runs: ${command}`,
     command,
   }
 }

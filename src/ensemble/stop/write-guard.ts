@@ -15,42 +15,49 @@ export interface WriteGuardOptions {
   readonly signal: AbortSignal
 }
 
-/** A transaction in the leader's epoch shows that logs are open. The zxid of a standalone server does not. */
+/** Whether zkops would open a session that may be the first transaction since the member's start. */
 function mayCreateLog(member: ObservedMember, { sasl }: Target, opensSessions: boolean): boolean {
   const { answer } = member
+  // The zxid of a standalone server does not show whether it has a log open, so any session is a risk.
   if (answer?.state === 'standalone') return opensSessions
+  // In an ensemble, the leader decides: a transaction in its epoch shows that the logs are already open.
   if (answer?.state !== 'leading' || answer.zxid === null || counterOf(answer.zxid) > 0n) return false
   if (opensSessions || sasl !== undefined) return true
   // Without the output of conf, the membership is read in a session.
   return answer.membership?.from !== 'conf' && hasConfigZnode(member)
 }
 
-/** Returns the warning if a session could end a server. */
+/** Returns a warning if opening a session could make a server exit, and undefined if no such risk is found. */
 export async function writeHazard(
   members: readonly ObservedMember[],
   target: Target,
   { includeLocal, opensSessions = false, signal }: WriteGuardOptions,
 ): Promise<string | undefined> {
   if (!members.some((member) => mayCreateLog(member, target, opensSessions))) return undefined
+  // Without `exec` or local access, no host can be surveyed.
   if (!includeLocal && target.servers.every(({ exec }) => exec === null)) return undefined
 
   const { surveyRunning } = await import('./observe.ts')
   const { isServing, missingStores } = await import('./forced-snapshot.ts')
   const { judgeStop, stopWarning } = await import('./verdict.ts')
-  const surveyed = await Promise.all(
+  const surveyedMembers = await Promise.all(
     members.filter(isServing).map((member) => surveyRunning(member, target, { includeLocal, signal })),
   )
-  for (const member of surveyed) {
+  for (const member of surveyedMembers) {
+    // A member is at risk only if a version-2 directory is missing and it has no log open.
     if (missingStores(member).length === 0 || member.survey?.process?.openLogs.length) continue
-    const stop = judgeStop(member, surveyed)
-    if (stop.answer !== 'no') continue
-    const { problem, remedy } = stopWarning(`server ${member.id}`, stop, `${target.flags} --member ${member.id}`)
+    const stopVerdict = judgeStop(member, surveyedMembers)
+    if (stopVerdict.answer !== 'no') continue
+    const { problem, remedy } = stopWarning(`server ${member.id}`, stopVerdict, `${target.flags} --member ${member.id}`)
     return `${problem}. ${remedy}`
   }
   return undefined
 }
 
-/** Opening a session is a transaction. After the first one, 3.4 has a log but no snapshot, which 3.5 rejects. */
+/**
+ * Whether this is a 3.4 ensemble that shows no transaction yet. Opening a session is a transaction. After the first
+ * one, 3.4 has a log but no snapshot, which 3.5 rejects.
+ */
 export function mustAvoidWrites(members: readonly Pick<ObservedMember, 'answer'>[]): boolean {
   const hasTransactions = members.some(({ answer }) => counterOf(answer?.zxid ?? 0n) > 0n)
   return !hasTransactions && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))

@@ -6,7 +6,7 @@
 export type Environment = Readonly<Record<string, string>>
 
 /** The shell and the launcher set these again. */
-const DERIVED = ['_', 'SHLVL', 'PWD', 'OLDPWD', 'ZOOCFG']
+const DERIVED_VARIABLES = ['_', 'SHLVL', 'PWD', 'OLDPWD', 'ZOOCFG']
 const DEFAULT_HEAP = /^-Xmx\d+m ?/
 
 /** Parses /proc/PID/environ, or the output of `env -0`. */
@@ -21,51 +21,63 @@ export function environmentText(environment: Environment): string {
     .join('')
 }
 
-/** `exported` has what java.env and zookeeper-env.sh export on their own. */
-export function callerEnvironment(server: Environment, exported: Environment, confDir?: string): Environment {
-  const caller = withoutLauncher(server, confDir)
+/**
+ * Removes from the server's variables what the launcher and the environment files have added. `exported` has what
+ * java.env and zookeeper-env.sh export on their own.
+ */
+export function callerEnvironment(serverEnv: Environment, exported: Environment, confDir?: string): Environment {
+  const callerEnv = withoutLauncherAdditions(serverEnv, confDir)
   for (const [name, added] of Object.entries(exported)) {
-    const value = caller[name]
+    const value = callerEnv[name]
     if (value === undefined || name === 'PATH') continue
     const rest = withoutWords(value, added)
-    if (rest === '') delete caller[name]
-    else caller[name] = rest
+    if (rest === '') delete callerEnv[name]
+    else callerEnv[name] = rest
   }
-  for (const name of DERIVED) delete caller[name]
-  return caller
+  for (const name of DERIVED_VARIABLES) delete callerEnv[name]
+  return callerEnv
 }
 
-function withoutLauncher(server: Environment, confDir: string | undefined): Record<string, string> {
-  const caller = { ...server }
-  const { SERVER_JVMFLAGS: serverFlags, CLIENT_JVMFLAGS: clientFlags, JVMFLAGS: flags, CLASSPATH: classPath } = server
-  const replace = (name: string, value: string): void => {
-    if (value.trim() === '') delete caller[name]
-    else caller[name] = value.trim()
+function withoutLauncherAdditions(serverEnv: Environment, confDir: string | undefined): Record<string, string> {
+  const callerEnv = { ...serverEnv }
+  const {
+    SERVER_JVMFLAGS: serverFlags,
+    CLIENT_JVMFLAGS: clientFlags,
+    JVMFLAGS: flags,
+    CLASSPATH: classPath,
+  } = serverEnv
+  const setOrDelete = (name: string, value: string): void => {
+    if (value.trim() === '') delete callerEnv[name]
+    else callerEnv[name] = value.trim()
   }
-  if (serverFlags && flags?.startsWith(serverFlags)) replace('JVMFLAGS', flags.slice(serverFlags.length))
-  // Since 3.5, zkEnv.sh puts a heap size in front of both.
+
+  // zkServer.sh puts SERVER_JVMFLAGS in front of JVMFLAGS.
+  if (serverFlags && flags?.startsWith(serverFlags)) setOrDelete('JVMFLAGS', flags.slice(serverFlags.length))
+  // Since 3.5, zkEnv.sh puts a heap size in front of SERVER_JVMFLAGS and CLIENT_JVMFLAGS.
   if (serverFlags !== undefined && clientFlags !== undefined && DEFAULT_HEAP.test(clientFlags)) {
-    replace('SERVER_JVMFLAGS', serverFlags.replace(DEFAULT_HEAP, ''))
-    replace('CLIENT_JVMFLAGS', clientFlags.replace(DEFAULT_HEAP, ''))
+    setOrDelete('SERVER_JVMFLAGS', serverFlags.replace(DEFAULT_HEAP, ''))
+    setOrDelete('CLIENT_JVMFLAGS', clientFlags.replace(DEFAULT_HEAP, ''))
   }
-  if (server.KAFKA_LOG4J_OPTS) {
-    replace('KAFKA_LOG4J_OPTS', server.KAFKA_LOG4J_OPTS.replace(/^-Dkafka\.logs\.dir=\S*/, ''))
+  // Kafka's launcher puts its log directory in front of KAFKA_LOG4J_OPTS.
+  if (serverEnv.KAFKA_LOG4J_OPTS) {
+    setOrDelete('KAFKA_LOG4J_OPTS', serverEnv.KAFKA_LOG4J_OPTS.replace(/^-Dkafka\.logs\.dir=\S*/, ''))
   }
-  // Both launchers find their libraries relative to their own directory.
-  const isOwn = (entry: string): boolean => entry === confDir || entry.includes('/bin/../')
+
+  // The launchers of ZooKeeper and Kafka find their libraries relative to bin/, so their entries contain /bin/../.
+  const isLauncherEntry = (entry: string): boolean => entry === confDir || entry.includes('/bin/../')
   if (classPath) {
-    const callerEntries = classPath.split(':').filter((entry) => !isOwn(entry))
-    replace('CLASSPATH', callerEntries.join(':'))
+    const callerEntries = classPath.split(':').filter((entry) => !isLauncherEntry(entry))
+    setOrDelete('CLASSPATH', callerEntries.join(':'))
   }
-  return caller
+  return callerEnv
 }
 
-/** Removes each word of `removed` once. */
+/** Removes each word of `removed` once. If none occurs, the text keeps its original spacing. */
 function withoutWords(text: string, removed: string): string {
   const words = text.split(/\s+/).filter(Boolean)
-  const { length } = words
+  const { length: originalCount } = words
   for (const word of removed.split(/\s+/)) {
     if (words.includes(word)) words.splice(words.indexOf(word), 1)
   }
-  return words.length === length ? text : words.join(' ')
+  return words.length === originalCount ? text : words.join(' ')
 }

@@ -11,10 +11,13 @@ export type Choice =
 const INIT_PROGRAMS = ['systemd', 'init']
 
 const unknown = (why: string): Choice => ({ kind: 'unknown', why })
-const namesOf = (units: readonly Unit[]): string => units.map(({ name }) => name).join(' and ')
+const joinNames = (units: readonly Unit[]): string => units.map(({ name }) => name).join(' and ')
 const isAtRest = ({ activeState }: Unit): boolean => activeState === 'inactive' || activeState === 'failed'
 
-/** Undefined if the survey is that of the server. A stopped installation beside an embedded server is not. */
+/**
+ * Explains why a survey has not seen the server, or returns undefined if it has. A server that responds without a
+ * process is unseen, because the surveyed files may belong to a stopped installation beside it.
+ */
 export function whyUnseen({ state, process, files }: Survey, responds: boolean): string | undefined {
   if (state === 'unknown') return 'the user of exec cannot see its process'
   if (process !== undefined) return undefined
@@ -24,12 +27,13 @@ export function whyUnseen({ state, process, files }: Survey, responds: boolean):
   return files.config === undefined ? 'its host shows no such server' : undefined
 }
 
-/** For a stopped server, `script` is only a candidate: nothing else claims it. */
+/** For a stopped server, the kind `script` is only a guess, which means that no unit or init script was found. */
 export function chooseSupervisor(installation: Installation, isRunning: boolean): Choice {
   if (installation.unitsProblem !== undefined) return unknown(`systemd cannot be asked: ${installation.unitsProblem}`)
   return isRunning ? supervisorOfRunning(installation) : supervisorOfStopped(installation)
 }
 
+/** Tries a systemd unit, an init script and the start script, in this order. Conflicting evidence gives `unknown`. */
 function supervisorOfRunning(installation: Installation): Choice {
   const { units, undecidedUnits, initScript, launcher, pidFile, parent } = installation
   const unit = units.find(({ hasServer }) => hasServer)
@@ -38,12 +42,15 @@ function supervisorOfRunning(installation: Installation): Choice {
     ...units.filter((rival) => !isAtRest(rival)),
     ...undecidedUnits.filter(({ hasServer }) => hasServer),
   ]
-  if (claimants.length > 0) return unknown(`${namesOf(claimants)} is active, but is not known to run this process`)
+  if (claimants.length > 0) return unknown(`${joinNames(claimants)} is active, but is not known to run this process`)
+
   if (parent === undefined) return unknown('the parent of its process is hidden')
   // A server that runs in the foreground belongs to its parent, which may start it again or exit with it.
   if (parent.pid !== 1) return unknown(`it is a child of ${parent.program} (process ${parent.pid})`)
+  // `names` is `server` if the PID file contains the id of the server's process.
   const isDaemon = pidFile?.names === 'server' || INIT_PROGRAMS.includes(parent.program)
   if (!isDaemon) return unknown(`it is a child of ${parent.program} (process 1)`)
+
   if (initScript !== undefined && pidFile?.names !== 'server') return { kind: 'init', script: initScript }
   // A launcher that was only found beside the configuration would start the server with other flags.
   const isLaunched = launcher !== undefined && (launcher.origin === 'process' || pidFile?.names === 'server')
@@ -51,11 +58,12 @@ function supervisorOfRunning(installation: Installation): Choice {
 }
 
 function supervisorOfStopped({ units, undecidedUnits, initScript, launcher }: Installation): Choice {
+  // Choose the only unit, or else the only active one, or else the only enabled one.
   const preferences = [units, units.filter((unit) => !isAtRest(unit)), units.filter(({ isEnabled }) => isEnabled)]
   const [unit] = preferences.find((candidates) => candidates.length === 1) ?? []
   if (unit !== undefined) return { kind: 'systemd', unit }
-  if (units.length > 0) return unknown(`${namesOf(units)} can each start it`)
-  if (undecidedUnits.length > 0) return unknown(`${namesOf(undecidedUnits)} may start it`)
+  if (units.length > 0) return unknown(`${joinNames(units)} can each start it`)
+  if (undecidedUnits.length > 0) return unknown(`${joinNames(undecidedUnits)} may start it`)
   if (initScript !== undefined) return { kind: 'init', script: initScript }
   return launcher === undefined ? unknown('no unit or start script is known to run it') : { kind: 'script', launcher }
 }

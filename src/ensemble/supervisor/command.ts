@@ -29,11 +29,11 @@ export const HINT_LINES = 3
  * instead of the limit. The limit is reset only after a failed start, because sudo may not allow that.
  */
 export function commandAction(verb: Verb, written: ServerCommand, { executor, timeoutMs }: Route): MemberAction {
-  const resolved = (text: string): MemberCommand =>
+  const resolveCommand = (text: string): MemberCommand =>
     memberCommand({ ...written, command: text }, executor.exec, executor)
-  const command = resolved(written.command)
+  const command = resolveCommand(written.command)
   refuseLiteralSecret(command.text)
-  const reset = resetFailedCommand(written.command)
+  const resetCommand = resetFailedCommand(written.command)
   return {
     verb,
     text: command.text,
@@ -42,39 +42,44 @@ export function commandAction(verb: Verb, written: ServerCommand, { executor, ti
       const options = { timeoutMs, signal }
       let result = await runCommand(command, options)
       const advice: string[] = []
-      if (result.exitCode === JOB_FAILED && reset !== undefined) {
-        const resetResult = await runCommand(resolved(reset), options)
+      if (result.exitCode === JOB_FAILED && resetCommand !== undefined) {
+        const resetResult = await runCommand(resolveCommand(resetCommand), options)
         if (resetResult.exitCode === 0) result = await runCommand(command, options)
         else advice.push('If the unit has reached its start limit, run "systemctl reset-failed" on it as root.')
       }
-      if (result.exitCode !== 0) throw failureOf(command.text, result, advice)
+      if (result.exitCode !== 0) throw commandError(command.text, result, advice)
     },
   }
 }
 
-function failureOf(text: string, result: CommandResult, advice: readonly string[]): ZkopsError {
+function commandError(text: string, result: CommandResult, advice: readonly string[]): ZkopsError {
   const { exitCode, stderr, output } = result
   const exitText = exitCode === null ? 'was terminated by a signal' : `failed with exit code ${exitCode}`
-  // The greeting of a login is on standard output, but so are the errors of some start scripts.
+  // Standard output may have a login banner, so only stderr is shown for systemctl. Other commands keep both streams,
+  // because some start scripts print their errors to standard output.
   const printed = /systemctl /.test(text) && stderr.trim() !== '' ? stderr : output
   const lines = printed.trim().split(/\r?\n/).slice(-HINT_LINES)
   const hint = [...lines, ...advice].join('\n').trim() || undefined
-  const Failure = isCutShort(result) ? CutShortError : ZkopsError
-  return new Failure('stopped.command', `${text} ${exitText}`, { hint })
+  const ErrorClass = isCutShort(result) ? CutShortError : ZkopsError
+  return new ErrorClass('stopped.command', `${text} ${exitText}`, { hint })
 }
 
 const NEVER_CONNECTED = /permission denied|could not resolve|connect to host|host key verification/i
 
 const CONNECTION_LOST = /closed by remote|connection (lost|reset)|broken pipe/i
 
-/** ssh exits with 255, and a shell reports a signal as 128 plus its number. Other tools say it only in their output. */
+/**
+ * Whether the command was killed or lost its connection. ssh then exits with 255, and a shell reports a signal as 128
+ * plus its number. Other tools report a lost connection only in their output.
+ */
 function isCutShort({ exitCode, output }: CommandResult): boolean {
-  const last = lastLines(output)
-  if (NEVER_CONNECTED.test(last)) return false
-  return exitCode === null || exitCode > SIGNAL_EXIT_BASE || CONNECTION_LOST.test(last)
+  const outputTail = lastLines(output)
+  // ssh also exits with 255 if it cannot connect, but the command has then certainly not run.
+  if (NEVER_CONNECTED.test(outputTail)) return false
+  return exitCode === null || exitCode > SIGNAL_EXIT_BASE || CONNECTION_LOST.test(outputTail)
 }
 
-/** A command that zkops has derived. Placeholders in it stay text. */
+/** The action for a command that zkops has derived. Unlike `commandAction`, it does not expand placeholders. */
 export function derivedAction(verb: Verb, command: MemberCommand, route: Route): MemberAction {
   const { timeoutMs } = route
   return {
@@ -82,12 +87,12 @@ export function derivedAction(verb: Verb, command: MemberCommand, route: Route):
     text: command.text,
     async run(signal) {
       const result = await runCommand(command, { timeoutMs, signal })
-      if (result.exitCode !== 0) throw failureOf(command.text, result, [])
+      if (result.exitCode !== 0) throw commandError(command.text, result, [])
     },
   }
 }
 
-/** Adds steps around an action, and the note that tells the plan's reader of them. */
+/** Replaces an action's `run` with one that calls the original as `inner`. The plan shows `note` after the command. */
 export function wrapped(
   action: MemberAction | undefined,
   note: string | undefined,

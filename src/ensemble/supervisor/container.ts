@@ -17,10 +17,13 @@ export async function containerSupervisor(
   signal: AbortSignal,
 ): Promise<Supervisor> {
   const { commands, executor } = subject
-  const derived = await derive(container, subject, signal)
+  const derived = await deriveActions(container, subject, signal)
   const stopsInside = commands.stop?.where === 'member' || / exec /.test(commands.stop?.command ?? '')
 
-  /** The engine decides, unless the server is stopped inside its container. */
+  /**
+   * Whether the server runs. The container's state answers that, unless the stop command acts inside the container or
+   * no engine reports a state. In those cases `isAtRest` is undefined, and the member is surveyed instead.
+   */
   async function sighting(sightingSignal: AbortSignal): Promise<Sighting | undefined> {
     const isAtRest = stopsInside ? undefined : await isStopped(executor, sightingSignal)
     if (isAtRest === undefined) {
@@ -37,9 +40,11 @@ export async function containerSupervisor(
   }
 }
 
+/** The derived actions, or in `doubt` the reason why there are none. */
 type Derived = Actions & Pick<Supervisor, 'doubt'>
 
-async function derive(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
+/** Derives actions from the platform. The result is empty if only the inventory's commands may be used. */
+async function deriveActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
   if (!leavesToHost(subject.commands, true)) return {}
   if (container.platform !== 'kubernetes') return engineActions(container, subject, signal)
   return subject.commands.restart === null ? podActions(container, subject, signal) : {}
@@ -48,6 +53,7 @@ async function derive(container: Container, subject: Subject, signal: AbortSigna
 async function engineActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
   const action = (verb: 'stop' | 'start' | 'restart') =>
     derivedAction(verb, container.command(verb, container.name), subject)
+  // The check for another supervisor is skipped if the inventory has its own restart command.
   const inspection =
     subject.commands.restart === null ? await inspect(subject.executor, signal).catch(nullOnFailure) : null
   const owner = inspection ? ownerOf(inspection.inspected) : undefined
@@ -63,7 +69,10 @@ export function ownerOf({ Config }: InspectedContainer): string | undefined {
   return labels.PODMAN_SYSTEMD_UNIT?.startsWith('podman-compose@') ? undefined : labels.PODMAN_SYSTEMD_UNIT
 }
 
-/** A StatefulSet creates a deleted pod again, but only its persistent volumes keep their data. */
+/**
+ * Restarts a pod by deleting it. A StatefulSet creates a deleted pod again, but only its persistent volumes keep their
+ * data. The action is therefore offered only if the data is on such a volume.
+ */
 async function podActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
   const survey = await surveySubject(subject, signal).catch(nullOnFailure)
   const dataDir = survey?.dataDir?.path ?? subject.executor.dataDir
@@ -76,36 +85,37 @@ async function podActions(container: Container, subject: Subject, signal: AbortS
   return { restart: derivedAction('restart', container.command('delete', 'pod', container.name), subject) }
 }
 
-/** `before` is from before the start, and `first` is the first reading after it. */
+/** Classifies the current inspection, which is the last argument, by comparing it with the two earlier ones. */
 export function containerStateOf(
-  before: InspectedContainer,
-  first: InspectedContainer,
+  beforeStart: InspectedContainer,
+  firstAfterStart: InspectedContainer,
   { State, RestartCount = 0 }: InspectedContainer,
 ): ServiceState['kind'] {
-  const hasStarted = State?.StartedAt !== before.State?.StartedAt
+  const hasStarted = State?.StartedAt !== beforeStart.State?.StartedAt
   if (State?.Status === 'exited' || State?.Status === 'dead') return hasStarted ? 'failed' : 'stopped'
-  // The engine restarts a container after 100 ms at first, so one restart says little.
-  return RestartCount > (first.RestartCount ?? 0) + 1 ? 'crash-loop' : 'unknown'
+  // The engine restarts a container after only 100 ms at first, so it takes two restarts to count as a crash loop.
+  return RestartCount > (firstAfterStart.RestartCount ?? 0) + 1 ? 'crash-loop' : 'unknown'
 }
 
+/** Adds `state`, and makes each start and restart record the inspection that `state` compares with. */
 function withState(container: Container, actions: Actions, { executor }: Route): Actions & Pick<Supervisor, 'state'> {
-  let before: InspectedContainer | undefined
-  let first: InspectedContainer | undefined
-  const read = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullOnFailure))?.inspected
+  let beforeStart: InspectedContainer | undefined
+  let firstAfterStart: InspectedContainer | undefined
+  const tryInspect = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullOnFailure))?.inspected
 
   async function recordStart(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    before = await read(signal)
-    first = undefined
+    beforeStart = await tryInspect(signal)
+    firstAfterStart = undefined
     await inner()
   }
 
   async function state(signal: AbortSignal): Promise<ServiceState> {
-    const now = await read(signal)
-    if (before?.State === undefined || now === undefined) return { kind: 'unknown' }
-    first ??= now
-    const kind = containerStateOf(before, first, now)
+    const current = await tryInspect(signal)
+    if (beforeStart?.State === undefined || current === undefined) return { kind: 'unknown' }
+    firstAfterStart ??= current
+    const kind = containerStateOf(beforeStart, firstAfterStart, current)
     if (kind !== 'failed' && kind !== 'crash-loop') return { kind }
-    const condition = kind === 'failed' ? `has exited with code ${now.State?.ExitCode}` : 'keeps restarting'
+    const condition = kind === 'failed' ? `has exited with code ${current.State?.ExitCode}` : 'keeps restarting'
     return { kind, reason: `Container ${container.name} ${condition}. Its log: ${logsCommand(container).text}` }
   }
 

@@ -23,31 +23,32 @@ export interface UnitFacts {
 
 const SECRET_VALUE = new RegExp(`(${SUSPECT_NAME}["']? *[=:]).*`, 'i')
 
-function propertiesOf(output: HostOutput): UnitProperties {
+function parseProperties(output: HostOutput): UnitProperties {
   return Object.fromEntries(output.lines('unit').map((line) => line.split(/=(.*)/s, 2)))
 }
 
-/** `program` is that of its ExecStart. Throws the failures of `exec`. */
+/** Reads the facts of a unit from its host. `program` is the executable in ExecStart. Throws the failures of `exec`. */
 export async function examineUnit(
   route: Route,
   name: string,
   program: string | undefined,
   signal: AbortSignal,
 ): Promise<UnitFacts> {
-  const lines = [
+  const scriptLines = [
     call('describe_unit', name),
     `section dependents; ${call('dependents', name)}`,
     `section missing; ${call('missing_parts', name, program ?? '')}`,
   ]
-  const output = await askHost(route, lines, { signal })
+  const output = await askHost(route, scriptLines, { signal })
   return {
     name,
-    properties: propertiesOf(output),
+    properties: parseProperties(output),
     dependents: output.lines('dependents'),
     missing: output.lines('missing'),
   }
 }
 
+/** Returns a refusal if systemd would not stop or start the unit. */
 export function unitObstacle(id: number, { name, properties, missing }: UnitFacts): Refusal | undefined {
   const refuse = (why: string): Refusal => refusal('service', `${name} of server ${id} ${why}`, { server: id })
   if (properties.LoadState === 'masked') return refuse(`is masked. Run on its host: systemctl unmask ${name}`)
@@ -65,32 +66,40 @@ export const systemctl = (...words: readonly string[]): ServerCommand => ({
 export function unitActions({ name, dependents }: UnitFacts, route: Route): Actions {
   const action = (verb: MemberAction['verb'], ...options: string[]) =>
     commandAction(verb, systemctl(verb, ...options, name), route)
-  const keepsDependents = `${dependents.join(', ')} keeps running, but its next start would start ${name} too`
+  const dependentsNote = `${dependents.join(', ')} keeps running, but its next start would start ${name} too`
   return {
     restart: action('restart'),
     stop: action('stop'),
     start: action('start'),
+    // A server that leaves the ensemble is stopped without stopping the units that depend on it.
     finalStop:
       dependents.length === 0
         ? undefined
-        : wrapped(action('stop', '--job-mode=ignore-dependencies'), keepsDependents, (inner) => inner()),
+        : wrapped(action('stop', '--job-mode=ignore-dependencies'), dependentsNote, (inner) => inner()),
     disable: action('disable'),
   }
 }
 
-/** `before` is from before the start, and `first` is the first reading after it. */
-export function unitStateOf(before: UnitProperties, first: UnitProperties, now: UnitProperties): ServiceState['kind'] {
-  const { LoadState, ActiveState, SubState, NRestarts, InactiveExitTimestampMonotonic: startedAt } = now
+/** Classifies the current properties of a unit by comparing them with the two earlier readings. */
+export function unitStateOf(
+  beforeStart: UnitProperties,
+  firstAfterStart: UnitProperties,
+  current: UnitProperties,
+): ServiceState['kind'] {
+  const { LoadState, ActiveState, SubState, NRestarts, InactiveExitTimestampMonotonic: startedAt } = current
   if (LoadState !== 'loaded') return 'unknown'
   if (ActiveState === 'active') return 'running'
-  // A stop often leaves a unit failed, because the JVM exits with 143, and a command may return before the start.
-  const hasStarted = startedAt !== before.InactiveExitTimestampMonotonic
+  // A stop often leaves a unit failed, because the JVM exits with 143, and a command may return before the start. A
+  // failure therefore counts only if the start time has changed.
+  const hasStarted = startedAt !== beforeStart.InactiveExitTimestampMonotonic
   if (ActiveState === 'failed' && hasStarted) return 'failed'
   if (ActiveState === 'failed' || ActiveState === 'inactive') return 'stopped'
-  return SubState === 'auto-restart' && Number(NRestarts) > Number(first.NRestarts) ? 'crash-loop' : 'starting'
+  return SubState === 'auto-restart' && Number(NRestarts) > Number(firstAfterStart.NRestarts)
+    ? 'crash-loop'
+    : 'starting'
 }
 
-/** The unit of an init script stays active after a crash, and then ignores a start. */
+/** The unit of an init script stays active after a crash, and then ignores a start. Such a unit is stopped first. */
 export function withStopOfExited({ name, properties }: UnitFacts, actions: Actions): Actions {
   const { stop } = actions
   if (properties.SubState !== 'exited' || stop === undefined) return actions
@@ -101,21 +110,22 @@ export function withStopOfExited({ name, properties }: UnitFacts, actions: Actio
   return { ...actions, start }
 }
 
-/** Adds the state of the unit, and its status and journal to the error of a start. */
+/** Adds `state` to the actions. If a start or restart fails, its error also gets the unit's status and journal. */
 export function withUnitState(
   { name, properties }: UnitFacts,
   actions: Actions,
   route: Route,
 ): Actions & Pick<Supervisor, 'state'> {
-  let before = properties
-  let first: UnitProperties | undefined
+  let beforeStart = properties
+  let firstAfterStart: UnitProperties | undefined
 
-  async function read(signal: AbortSignal): Promise<UnitProperties> {
+  /** Empty if the host cannot be queried. */
+  async function readProperties(signal: AbortSignal): Promise<UnitProperties> {
     const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullOnFailure)
-    return output === null ? {} : propertiesOf(output)
+    return output === null ? {} : parseProperties(output)
   }
 
-  async function report(signal: AbortSignal): Promise<string> {
+  async function readStatusAndJournal(signal: AbortSignal): Promise<string> {
     const output = await askHost(route, [call('unit_report', name)], { signal }).catch(nullOnFailure)
     const journal = output?.lines('journal') ?? []
     const status = [`${name}:`, ...(output?.lines('report') ?? [])].join(' ')
@@ -124,24 +134,24 @@ export function withUnitState(
   }
 
   async function runStart(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    before = { ...before, ...(await read(signal)) }
-    first = undefined
+    beforeStart = { ...beforeStart, ...(await readProperties(signal)) }
+    firstAfterStart = undefined
     try {
       await inner()
     } catch (error) {
       if (!isCode(error, 'stopped.command') || error instanceof CutShortError) throw error
-      if ((await read(signal)).LoadState !== 'loaded') throw error
-      const hint = [error.hint, await report(signal)].filter((text) => text != null).join('\n')
+      if ((await readProperties(signal)).LoadState !== 'loaded') throw error
+      const hint = [error.hint, await readStatusAndJournal(signal)].filter((text) => text != null).join('\n')
       throw new ZkopsError('stopped.command', error.message, { hint, cause: error })
     }
   }
 
   async function state(signal: AbortSignal): Promise<ServiceState> {
-    const now = await read(signal)
-    if (now.LoadState === undefined) return { kind: 'unknown' }
-    first ??= now
-    const kind = unitStateOf(before, first, now)
-    return kind === 'failed' || kind === 'crash-loop' ? { kind, reason: await report(signal) } : { kind }
+    const current = await readProperties(signal)
+    if (current.LoadState === undefined) return { kind: 'unknown' }
+    firstAfterStart ??= current
+    const kind = unitStateOf(beforeStart, firstAfterStart, current)
+    return kind === 'failed' || kind === 'crash-loop' ? { kind, reason: await readStatusAndJournal(signal) } : { kind }
   }
 
   return {

@@ -8,17 +8,21 @@ export type WrittenCommands = Pick<InventoryServer, 'restart' | 'stop' | 'start'
 const OPTIONS = String.raw`(?: +-\S+(?: +[^\s-]\S*)?)*`
 /** Docker or Podman up to the verb, as in `docker compose -f FILE`. */
 const ENGINE = `(?:docker|podman)(?:-compose)?${OPTIONS}(?: +(?:compose|container)${OPTIONS})?`
+/** The name of a unit or container, which may contain a placeholder such as {id}. */
 const NAME = String.raw` +[\w{][\w.@{}-]*`
-const TIMEOUT = / +(?:-t|--time|--timeout)[ =]?\d+/
-/** Each has the text before the verb and after it, and acts on exactly one server. */
-const RESTARTS: readonly RegExp[] = [
+const TIMEOUT_OPTION = / +(?:-t|--time|--timeout)[ =]?\d+/
+/** The known commands that restart exactly one server. Each pattern captures the text before and after "restart". */
+const RESTART_PATTERNS: readonly RegExp[] = [
   [`systemctl${OPTIONS}`, `(?: +--user)?${NAME}`],
   [String.raw`(?:service${NAME}|/etc/init\.d/\S+)`, ''],
   [String.raw`zkServer\.sh${OPTIONS}`, String.raw`(?: +[\w./{}-]+)?`],
-  [ENGINE, `(?:${TIMEOUT.source})?${NAME}`],
-].map(([before, after]) => new RegExp(`^((?:.*[ /'"])?${before} +)restart(${after}['"]*)$`))
-/** A script may do more than restart, --no-block returns early, and a stopped container allows no exec. */
-const UNCERTAIN = /[;&|<>`#\n]|\$\(|--no-block| exec /
+  [ENGINE, `(?:${TIMEOUT_OPTION.source})?${NAME}`],
+].map(([beforeVerb, afterVerb]) => new RegExp(`^((?:.*[ /'"])?${beforeVerb} +)restart(${afterVerb}['"]*)$`))
+/**
+ * Restart commands from which no stop and start are derived. A script may do more than restart, --no-block returns
+ * early, and a stopped container allows no exec.
+ */
+const UNSAFE_TO_DERIVE = /[;&|<>`#\n]|\$\(|--no-block| exec /
 const USES_ENGINE = /\b(?:docker|podman)\b/
 
 /** Fills in `stop` and `start` where the restart is one call of a known program. */
@@ -26,12 +30,12 @@ export function withStopAndStart(written: WrittenCommands, entersContainer: bool
   const { restart } = written
   if (restart === null || runsInside(restart, entersContainer)) return written
   const command = restart.command.trim()
-  const [, before, after = ''] = RESTARTS.map((pattern) => pattern.exec(command)).find(Boolean) ?? []
-  if (before === undefined || UNCERTAIN.test(command)) return written
+  const [, beforeVerb, afterVerb = ''] = RESTART_PATTERNS.map((pattern) => pattern.exec(command)).find(Boolean) ?? []
+  if (beforeVerb === undefined || UNSAFE_TO_DERIVE.test(command)) return written
   return {
     ...written,
-    stop: written.stop ?? { ...restart, command: `${before}stop${after}` },
-    start: written.start ?? { ...restart, command: `${before}start${after.replace(TIMEOUT, '')}` },
+    stop: written.stop ?? { ...restart, command: `${beforeVerb}stop${afterVerb}` },
+    start: written.start ?? { ...restart, command: `${beforeVerb}start${afterVerb.replace(TIMEOUT_OPTION, '')}` },
   }
 }
 
@@ -45,7 +49,9 @@ const runsInside = ({ where }: ServerCommand, entersContainer: boolean): boolean
  */
 export function leavesToHost({ restart, stop, start }: WrittenCommands, entersContainer: boolean): boolean {
   if (start !== null) return false
+  // A written start rules out derived commands. Outside a container, so does a written restart.
   if (!entersContainer) return restart === null
+  // For a container, so do a written stop, and a restart that neither runs inside it nor calls Docker or Podman.
   if (stop !== null) return false
   return restart === null || runsInside(restart, entersContainer) || USES_ENGINE.test(restart.command)
 }

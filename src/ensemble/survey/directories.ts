@@ -17,31 +17,38 @@ const KIB = 1024
 
 export function parseDirectories(sections: readonly Section[], permissions: Permissions): readonly Directory[] {
   const starts = sections.flatMap(({ kind }, i) => (kind === 'directory' ? [i] : []))
-  return starts.map((start, i) => directoryOf(sections.slice(start, starts[i + 1]), permissions))
+  return starts.map((start, i) => parseDirectory(sections.slice(start, starts[i + 1]), permissions))
 }
 
-function directoryOf(sections: readonly Section[], permissions: Permissions): Directory {
-  const part = (kind: string): Section | undefined => sections.find((section) => section.kind === kind)
+/** Parses the sections of one directory. Its `store` is the version-2 subdirectory. */
+function parseDirectory(sections: readonly Section[], permissions: Permissions): Directory {
+  const findSection = (kind: string): Section | undefined => sections.find((section) => section.kind === kind)
   const { detail, body } = sections[0]!
   const [, status, path = ''] = /^(\w+) (.*)/.exec(detail) ?? []
-  const [realPath, realStore] = utf8(body).split('\n').filter(Boolean)
+  const [realPath, realStorePath] = utf8(body).split('\n').filter(Boolean)
 
   const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
-  const versioned = `${path}/version-2`
-  const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
-  const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
-  const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
+  const storePath = `${path}/version-2`
+  const mount = realPath === undefined ? undefined : permissions.mountOf(realStorePath ?? realPath)
+  // The mount is considered for single files only if it is a read-only bind mount of exec (`isView`).
+  const dataFiles = parseDataFiles(
+    findSection('files'),
+    storePath,
+    mount?.isView ? realStorePath : undefined,
+    permissions,
+  )
+  const myid = /^\s*\+?(\d+)(\s|$)/.exec(findSection('id')?.body ?? '')?.[1]
   return {
     path,
     status: status === 'present' || status === 'missing' ? status : 'denied',
     owner: permissions.inodes.get(path),
     writable,
     store:
-      realStore === undefined
-        ? unseenStore(versioned, dataFiles !== undefined, writable)
-        : existingStore(versioned, realStore, permissions),
-    disk: diskOf(part('disk'), permissions.user?.uid),
-    realPath: realStore ?? realPath,
+      realStorePath === undefined
+        ? unseenStore(storePath, dataFiles !== undefined, writable)
+        : existingStore(storePath, realStorePath, permissions),
+    disk: parseDiskUsage(findSection('disk'), permissions.user?.uid),
+    realPath: realStorePath ?? realPath,
     mountRoot: mount?.root,
     isReadOnlyView: mount?.isView,
     myid: myid === undefined ? undefined : Number(myid),
@@ -49,7 +56,10 @@ function directoryOf(sections: readonly Section[], permissions: Permissions): Di
   }
 }
 
-/** Without a listing, version-2 may exist and be hidden from the user of exec. `writable` is that of its parent. */
+/**
+ * Describes a version-2 that was not found. The script prints an empty listing if it is certainly missing, and
+ * `writable`, the permission on its parent, then applies. Otherwise it may only be hidden from the user of exec.
+ */
 function unseenStore(path: string, isListed: boolean, writable: Directory['writable']): Directory['store'] {
   return isListed ? { path, isMissing: true, writable } : { path, writable: UNKNOWN }
 }
@@ -65,9 +75,10 @@ function existingStore(path: string, realPath: string, permissions: Permissions)
 /** The total, used and available KiB, which precede the percentage. */
 const DF_LINE = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/
 
-function diskOf(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
+function parseDiskUsage(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
   const [, total, used, free] = DF_LINE.exec(section?.body ?? '') ?? []
   if (section === undefined || total === undefined || Number(total) === 0) return undefined
+  // The detail is the output of `stat -f`, and the last five names are the fields of statfs(2).
   const [inodes = 0, freeInodes, type = 0, bsize = 0, blocks = 0, bfree = 0, bavail = 0] = section.detail
     .split(' ')
     .map(Number)
@@ -83,26 +94,36 @@ function diskOf(section: Section | undefined, uid: number | undefined): DiskUsag
 /** SIZE MODIFIED UID:GID:MODE:USER:NAME */
 const FILE_LINE = /^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm
 
-/** If stat fails, as it does for a file that was just purged, every name is repeated without size and time. */
-function dataFilesOf(
+/** Parses the listing of version-2. Undefined if there is no usable listing. */
+function parseDataFiles(
   section: Section | undefined,
   directory: string,
   realPath: string | undefined,
   permissions: Permissions,
 ): DataFile[] | undefined {
   if (section === undefined || section.error !== undefined) return undefined
-  // ACLs on files are inherited from the directory, or set at the same time as the directory's.
+  // ACLs on files are inherited from the directory, or set at the same time as the directory's. The files are therefore
+  // assumed to have one unless the directory is known to have none.
   const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
   const files = new Map<string, DataFile>()
   const lines = utf8(section.body).matchAll(FILE_LINE)
   for (const [, bytes, seconds, uid = '', gid = '', mode = '', user = '', name = ''] of lines) {
+    // If stat fails, as for a file that was just purged, every name is repeated without size and time. The first line
+    // wins.
     if (files.has(name)) continue
     const inode = inodeOf([uid, gid, mode, user], hasAcl)
-    const may = (rights: number) =>
+    const checkAccess = (rights: number) =>
       mode ? permissions.check(`${directory}/${name}`, rights, { inode, realPath }) : UNKNOWN
     const modifiedMs = 1000 * Number(seconds)
     const owner = uid === '' ? undefined : Number(uid)
-    files.set(name, { name, bytes: Number(bytes), modifiedMs, uid: owner, readable: may(READ), writable: may(WRITE) })
+    files.set(name, {
+      name,
+      bytes: Number(bytes),
+      modifiedMs,
+      uid: owner,
+      readable: checkAccess(READ),
+      writable: checkAccess(WRITE),
+    })
   }
   // Unparsable output does not mean that the directory is empty.
   return files.size === 0 && section.body.trim() !== '' ? undefined : [...files.values()]

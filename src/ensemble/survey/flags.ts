@@ -23,8 +23,8 @@ const VARIABLE_REFERENCE = /\$(?:(\w+)|\{(?:sys:|env:)?([\w.-]+)(?::-([^{}]*))?\
 export function expand(text: string, variables: ReadonlyMap<string, string>): string {
   return text.replace(
     VARIABLE_REFERENCE,
-    (matchedText, plain?: string, braced?: string, fallback?: string) =>
-      variables.get(plain ?? braced!) ?? fallback ?? matchedText,
+    (matchedText, plainName?: string, bracedName?: string, fallback?: string) =>
+      variables.get(plainName ?? bracedName!) ?? fallback ?? matchedText,
   )
 }
 
@@ -36,8 +36,9 @@ export function flagsIn(text: string, variables: ReadonlyMap<string, string>): r
 
 /** The options before the main class, without the class path. */
 export function flagsOfCommand(words: readonly string[]): readonly string[] {
-  const main = words.findIndex((word) => word.startsWith('org.apache.zookeeper.server.'))
-  return words.slice(1, main).filter((word) => /^[-@]/.test(word) && !/^--?(cp|class-?path)$/.test(word))
+  const mainClassIndex = words.findIndex((word) => word.startsWith('org.apache.zookeeper.server.'))
+  // The first word is the java executable. A word that starts with @ names a file with further options.
+  return words.slice(1, mainClassIndex).filter((word) => /^[-@]/.test(word) && !/^--?(cp|class-?path)$/.test(word))
 }
 
 /** Adds the flags that Java takes from its environment, from the lowest precedence to the highest. */

@@ -32,11 +32,11 @@ export interface HostRequest {
   readonly groups: readonly string[]
   /** The files that the server reads and that are not installed, such as its key stores. */
   readonly ownFiles: readonly string[]
-  /** The same for the files that systemd reads. */
+  /** The files that systemd reads and that are not installed. */
   readonly serviceFiles: readonly string[]
   /** The files that will be written. */
   readonly destinations: readonly string[]
-  /** Those among them that are written only in place of a package's default. */
+  /** The destinations that are written only in place of a package's default. */
   readonly variableFiles: readonly string[]
   /** The directories that the server shares with other programs, if they exist. */
   readonly directories: readonly { readonly access: 'r' | 'w'; readonly path: string }[]
@@ -57,6 +57,7 @@ export async function surveyNewHost(
   const lists = [groups, ownFiles, serviceFiles, destinations, variableFiles, directories].map((list) =>
     list.join('\n'),
   )
+  // The script takes positional arguments. A switch is "yes" or empty, and a list has one entry per line.
   const args = [config, dataDir, logDir, user, unit ?? '', ...switches, launcher, java, ...lists]
   // An ejected install script may have no mode that only reads, so the packaged functions are used.
   const script = [
@@ -70,11 +71,12 @@ export async function surveyNewHost(
   return inputFault?.why ?? parseNewHost(sections)
 }
 
+/** Converts the script's output to facts about the host. The script prints a section for each fact that applies. */
 export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' | 'body'>[]) {
   const detailsOf = (kind: string): readonly string[] =>
     sections.flatMap((section) => (section.kind === kind ? section.detail : []))
-  const body = (kind: string): string => sections.find((section) => section.kind === kind)?.body ?? ''
-  const has = (kind: string): boolean => detailsOf(kind).length > 0
+  const sectionBody = (kind: string): string => sections.find((section) => section.kind === kind)?.body ?? ''
+  const hasSection = (kind: string): boolean => detailsOf(kind).length > 0
   const [_configDevice, snapshotDevice, logDevice] = detailsOf('device')
   return {
     isRoot: detailsOf('uid')[0] === '0',
@@ -82,7 +84,7 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     identity: detailsOf('identity')[0] ?? '',
     myid: detailsOf('myid')[0] ? Number(detailsOf('myid')[0]) : undefined,
     /** The server list in the existing configuration. */
-    list: membershipOf(body('entries').split('\n'), 'file'),
+    list: membershipOf(sectionBody('entries').split('\n'), 'file'),
     missing: detailsOf('missing'),
     unreadable: detailsOf('unreadable').join(', '),
     /** The SHA-256 of each destination that exists, by path. */
@@ -96,43 +98,48 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     /** A mount point above one of the directories that is configured, but not mounted. */
     unmounted: detailsOf('unmounted')[0],
     readOnly: detailsOf('read-only')[0],
-    /** For the directories of the configuration, the snapshots and the logs. */
+    /** The free space for the configuration, the snapshots and the logs, each printed as "BLOCKS BLOCK-SIZE". */
     freeBytes: detailsOf('free').map((text) =>
       text.split(' ').reduce((product, factor) => product * Number(factor), 1),
     ),
     separatesLogs: snapshotDevice !== logDevice,
     /** One of the two data directories, if it is not empty. */
     data: detailsOf('data')[0],
-    hasLogs: has('logs'),
+    hasLogs: hasSection('logs'),
     /** Another dataDir with data, which the existing configuration names. */
     otherData: detailsOf('other')[0],
     /** The configurations that were found, in the usual places and through processes and services. */
     configs: [...new Set(detailsOf('config'))],
     /** Another configuration, and its directory that has data. */
-    stoppedServer: has('elsewhere') ? { config: utf8(body('elsewhere')), data: detailsOf('elsewhere')[0]! } : undefined,
+    stoppedServer: hasSection('elsewhere')
+      ? { config: utf8(sectionBody('elsewhere')), data: detailsOf('elsewhere')[0]! }
+      : undefined,
     /** Why the services could not be listed. */
     servicesProblem: detailsOf('problem')[0] || undefined,
     /** A standalone server that no client has used runs in the unit, or has left its empty snapshot. */
-    hasSample: has('sample') || has('running-sample'),
-    runsSample: has('running-sample'),
+    hasSample: hasSection('sample') || hasSection('running-sample'),
+    runsSample: hasSection('running-sample'),
     /** A server runs with this configuration or unit. */
-    isRunning: has('running') || has('active'),
+    isRunning: hasSection('running') || hasSection('active'),
     /** The configuration files of all other running servers. */
     otherServers: detailsOf('server'),
     listeners: readSockets(sections).map(({ local }) => local),
-    lacksSystemd: has('no-systemd'),
-    hasUnit: has('kept-unit'),
+    lacksSystemd: hasSection('no-systemd'),
+    hasUnit: hasSection('kept-unit'),
     launcher: detailsOf('launcher')[0] ?? '',
-    lacksLauncher: has('no-launcher'),
+    lacksLauncher: hasSection('no-launcher'),
     launchers: shortestPaths(detailsOf('found')),
     releases: versionsOfJars(detailsOf('jar')),
-    java: javaMajor(body('java')),
+    java: javaMajor(sectionBody('java')),
     /** Another Java installation, if the requested one does not run. */
     javaHome: detailsOf('java-home')[0],
   }
 }
 
-/** The start scripts in the usual places, from lines of "PATH REAL-PATH". A link such as /opt/kafka outlasts an upgrade. */
+/**
+ * Keeps the shortest path to each start script, from lines of "PATH REAL-PATH". That is usually a link such as
+ * /opt/kafka, which outlasts an upgrade.
+ */
 function shortestPaths(lines: readonly string[]): readonly string[] {
   const pairs = lines.map((line) => line.split(' ')).sort(([a], [b]) => b!.length - a!.length)
   // The map keeps the last path for each real path, which is the shortest.

@@ -27,9 +27,10 @@ import { HOST, type InstallationRecord, serviceOf } from '../../datadir/installa
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 
 interface Mount {
+  /** The mount point without a trailing slash, which makes it empty for the root directory. */
   readonly point: string
   readonly readOnly: boolean
-  /** A read-only bind mount of exec, such as a sidecar's. The server's own mounts are not seen. */
+  /** A read-only bind mount of exec, such as a sidecar's. The server may still write through its own mount. */
   readonly isView: boolean
   /** The source directory within the mounted file system. */
   readonly root: string | undefined
@@ -43,35 +44,37 @@ export interface Permissions {
   check(path: string, rights: number, details?: { inode?: Inode; realPath?: string | undefined }): Permission
 }
 
-/** `roots` are dataDir and dataLogDir. */
+/** `roots` are dataDir and dataLogDir. With `assumesUser`, the server's user is inferred even if no process is seen. */
 export function permissionsOf(
   sections: readonly Section[],
   record: InstallationRecord,
   roots: readonly string[],
   assumesUser: boolean,
 ): Permissions {
-  const section = (kind: string): Section | undefined => sections.find((candidate) => candidate.kind === kind)
-  const text = (kind: string): string => utf8(section(kind)?.body ?? '')
-  const process = credentialsOf(text('status'))
-  const mounts = text('mounts')
+  const findSection = (kind: string): Section | undefined => sections.find((candidate) => candidate.kind === kind)
+  const sectionText = (kind: string): string => utf8(findSection(kind)?.body ?? '')
+  const process = credentialsOf(sectionText('status'))
+  const mounts = sectionText('mounts')
     .split('\n')
     .filter(Boolean)
     .map((line) => parseMount(line, { isServerMount: process !== undefined }))
-  const inodes = parseInodes(text('owners'), text('acls'))
+  const inodes = parseInodes(sectionText('owners'), sectionText('acls'))
 
   const evidence = {
     process,
     services: servicesOf(record),
     servicesProblem: record.get(HOST, 'problem'),
-    container: accountFromId(section('container')?.detail ?? ''),
+    container: accountFromId(findSection('container')?.detail ?? ''),
     directories: roots,
     inodeOf: (path: string) => inodes.get(path),
   }
-  // A server whose process is not seen may have other mounts than exec, or a launcher that changes the owners.
+  // A server whose process is not seen may have other mounts than exec, or a launcher that changes the owners. Its user
+  // therefore stays unknown, unless `assumesUser` is set.
   const user = evidence.process !== undefined || assumesUser ? serverUserOf(evidence) : undefined
-  const caller = accountFromId(section('grants')?.detail ?? '')
-  const grants = parseGrants(text('grants'))
+  const execAccount = accountFromId(findSection('grants')?.detail ?? '')
+  const grants = parseGrants(sectionText('grants'))
 
+  // The longest mount point that contains the path applies. Among equal ones, the last mount hides the others.
   const mountOf = (realPath: string): Mount | undefined =>
     mounts
       .filter(({ point }) => `${realPath}/`.startsWith(`${point}/`))
@@ -86,9 +89,9 @@ export function permissionsOf(
       const view: FileSystemView = {
         inodeOf: evidence.inodeOf,
         readOnlyMountOf: () => (mount?.readOnly && !mount.isView ? mount.point || '/' : undefined),
-        caller,
+        caller: execAccount,
         isGranted(entry, wanted) {
-          // On a read-only mount, a denied write says nothing about the permissions.
+          // On a read-only mount, a denied write says nothing about the permissions, so the answer is unknown.
           const wantsWrite = (wanted & WRITE) !== 0
           if (wantsWrite && (mount ?? mountOf(entry))?.readOnly) return undefined
           const granted = grants.get(entry)
@@ -117,6 +120,7 @@ function parseGrants(text: string): ReadonlyMap<string, number> {
   return new Map(text.split('\n').map((line) => [line.slice(2), Number(line[0])]))
 }
 
+/** The services that may run the server. `isOwn` is undefined where the survey could not decide that. */
 function servicesOf(record: InstallationRecord): readonly ServiceEvidence[] {
   return [
     ...record.all(HOST, 'own').map((name) => ({ ...serviceOf(record, name), isOwn: true })),
@@ -132,8 +136,11 @@ export function inodeOf([uid, gid, mode, name]: readonly [string, string, string
 
 function parseMount(line: string, { isServerMount }: { readonly isServerMount: boolean }): Mount {
   const [point = '', ...options] = line.split(' ')
-  const decoded = point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)))
+  // The kernel escapes whitespace and backslashes in a mount point as three octal digits.
+  const unescapedPoint = point.replace(/\\([0-7]{3})/g, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 8)),
+  )
   const [mountOption, superblockOption, root] = options
   const isView = !isServerMount && mountOption === 'ro' && superblockOption === 'rw'
-  return { point: decoded.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
+  return { point: unescapedPoint.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
 }

@@ -16,13 +16,16 @@ interface Places extends Partial<Record<Setting, Place | undefined>> {
 export interface HostEvidence {
   /** A survey that was given the inventory's paths. */
   readonly survey: Survey
-  /** A survey that has looked for the member's server without them. */
+  /** A survey that has looked for the member's server without the inventory's paths. */
   readonly unguided?: Survey | undefined
   /** The process may not have read the present zoo.cfg. */
   readonly isEdited: boolean
 }
 
-/** Links, bind mounts, slashes and a trailing version-2 only change the spelling. */
+/**
+ * Two places are the same directory if their normalized paths, inodes or real paths match. Links, bind mounts, slashes
+ * and a trailing version-2 only change the spelling.
+ */
 function isSamePlace(a: Place, b: Place): boolean {
   const aspects = [
     ({ path }: Place) => withoutVersion(posix.resolve('/', path)),
@@ -36,10 +39,14 @@ export function directoryAt({ directories }: Survey, wanted: string | null): Dir
   return directories.find(({ path }) => path === withoutVersion(wanted))
 }
 
-/** Outside the server's container, its paths do not exist, and cannot be compared. */
+/**
+ * A directory may be missing only because exec runs outside the server's container. It is therefore compared only if
+ * exec shares the server's mounts.
+ */
 const isComparable = (directory: Directory | undefined, { process }: Survey): boolean =>
   directory !== undefined && (directory.status !== 'missing' || process?.sharesMounts === true)
 
+/** The directories in the surveyed zoo.cfg. Undefined if that file was not read, or was only guessed. */
 function configuredPlaces(survey: Survey | undefined): Places | undefined {
   const file = survey?.files.config
   if (survey === undefined || file?.status !== 'read' || survey.configSource === 'guessed') return undefined
@@ -60,25 +67,29 @@ export function directoryConflicts(
   }
   const configured = configuredPlaces(survey)
 
-  const configs = [survey, unguided]
-    .filter((host) => host !== undefined && isComparable(host.dataDir, host))
+  const comparableConfigs = [survey, unguided]
+    .filter((hostSurvey) => hostSurvey !== undefined && isComparable(hostSurvey.dataDir, hostSurvey))
     .map(configuredPlaces)
     .filter((places) => places !== undefined)
   const hasListedPath = listedPaths.dataDir !== null || listedPaths.dataLogDir !== null
-  const openLogs = directoryAt(survey, survey.process?.logDirectory ?? null)
-  // If the process has read this zoo.cfg, a log that is open elsewhere was moved, and the inventory is right.
-  const needsProcess = (isEdited || configs.length === 0) && hasListedPath
-  const witnesses: readonly Places[] =
-    needsProcess && isComparable(openLogs, survey)
-      ? [...configs, { source: 'the running process', dataLogDir: openLogs }]
-      : configs
+  const openLogDirectory = directoryAt(survey, survey.process?.logDirectory ?? null)
+  // The process is consulted only if zoo.cfg was edited or cannot be compared. If the process has read this zoo.cfg, a
+  // log that is open elsewhere was moved, and the inventory is right.
+  const needsProcess = (isEdited || comparableConfigs.length === 0) && hasListedPath
+  const hostSources: readonly Places[] =
+    needsProcess && isComparable(openLogDirectory, survey)
+      ? [...comparableConfigs, { source: 'the running process', dataLogDir: openLogDirectory }]
+      : comparableConfigs
 
   return SETTINGS.flatMap((setting) => {
-    const claimant = inventory[setting] === undefined ? configured : inventory
-    const claimedPlace = claimant?.[setting]
+    // A directory that the inventory does not list is taken from the zoo.cfg that it names.
+    const claimingSource = inventory[setting] === undefined ? configured : inventory
+    const claimedPlace = claimingSource?.[setting]
     if (claimedPlace === undefined) return []
-    const witness = witnesses.find(({ [setting]: place }) => place !== undefined && !isSamePlace(claimedPlace, place))
-    if (witness === undefined) return []
-    return `its ${setting} is ${claimedPlace.path} in ${claimant!.source}, but ${witness[setting]!.path} in ${witness.source}`
+    const conflictingSource = hostSources.find(
+      ({ [setting]: place }) => place !== undefined && !isSamePlace(claimedPlace, place),
+    )
+    if (conflictingSource === undefined) return []
+    return `its ${setting} is ${claimedPlace.path} in ${claimingSource!.source}, but ${conflictingSource[setting]!.path} in ${conflictingSource.source}`
   })
 }

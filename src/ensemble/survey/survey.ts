@@ -41,12 +41,15 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
   )
 }
 
-/** A container has no services, and its script must fit into the URL of kubectl. */
+/**
+ * Assembles the script. A container gets a smaller library: it has no services, and kubectl puts the script in a URL.
+ */
 export function surveyScript(isContainer: boolean): string {
   const library = isContainer ? ['processes', 'container'].map(packagedScript) : [installationLibrary()]
   return [...library, packagedScript('survey')].join('\n')
 }
 
+/** `prelude` is shell code that prepares a temporary container. It is empty for an ordinary survey. */
 async function runSurvey(
   executor: Executor,
   options: SurveyOptions & ScriptOptions,
@@ -62,7 +65,7 @@ async function runSurvey(
   const result = await runScript(executor, script, { ...options, args })
 
   const { failure, startedMs } = result
-  const partialSections = diagnosis ? completeGroups(result.sections) : []
+  const partialSections = diagnosis ? usablePartialSections(result.sections) : []
   const sections = failure === undefined ? result.sections : partialSections
   const hasHost = sections.some(({ kind }) => kind === 'host')
   const assumesUser = options.assumesUser ?? diagnosis
@@ -70,17 +73,21 @@ async function runSurvey(
   const survey = hasHost ? parseSurvey({ sections, startedMs }, { assumesUser, withInstallation }) : undefined
   if (survey !== undefined || failure !== undefined || prelude === '') return { survey, failure }
 
+  // The script has ended in a temporary container before the survey began, so the prelude has failed.
   const message = `cannot copy the configuration of server ${id} into a temporary container: ${result.stderr}`
   return { survey, failure: new ZkopsError('stopped.command', message, { hint: 'Add "--user root" to exec.' }) }
 }
 
-/** The sections of the process and its configuration count only together: a zoo.cfg without its dynamic file lists no servers. */
-function completeGroups(sections: readonly Section[]): readonly Section[] {
+/**
+ * Selects the usable sections of a survey that failed midway. Those between `host` and `paths` describe the process and
+ * its configuration, and are dropped unless complete: a zoo.cfg without its dynamic file would list no servers.
+ */
+function usablePartialSections(sections: readonly Section[]): readonly Section[] {
   const indexOf = (kind: string): number => sections.findIndex((section) => section.kind === kind)
   return indexOf('paths') === -1 ? sections.slice(0, indexOf('host') + 1) : sections
 }
 
-/** For a check that reports why it has no answer. The survey of a failed `exec` has nothing but the failure. */
+/** Returns the survey, or after a failed `exec` an empty one whose `failure` tells a check why it has no answer. */
 export function surveyOrFailure({ survey, failure }: SurveyResult): Survey | undefined {
   if (survey !== undefined || failure === undefined) return survey
   const emptySurvey = parseSurvey({ sections: [], startedMs: 0 })
@@ -90,7 +97,7 @@ export function surveyOrFailure({ survey, failure }: SurveyResult): Survey | und
 /** A final version-2 and trailing slashes, but not the slash of the root directory. */
 const VERSION_SUFFIX = /(?<=.)(?:\/version-2)?\/*$/
 
-/** Servers report their directories with the suffix version-2. */
+/** Removes the suffix version-2, with which servers report their directories. Null becomes the empty string. */
 export function withoutVersion(directory: string | null): string {
   return directory?.replace(VERSION_SUFFIX, '') ?? ''
 }
