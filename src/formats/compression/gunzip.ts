@@ -26,6 +26,7 @@ const IGNORED_HEADER_BYTES = 6
 /** Yields decompressed pieces, and null when it needs more input: pass that to `next`, or null at the end. */
 export type Decompression = Generator<Uint8Array | null, void, Uint8Array | null>
 
+/** A step that yields null whenever it needs more input, and finally returns a T. */
 type Reading<T> = Generator<null, T, Uint8Array | null>
 
 /** The members of pako's Inflate that its type declarations keep private. */
@@ -37,19 +38,20 @@ interface Inflater extends Omit<Inflate, 'ended' | 'strm'> {
 /** Throws FormatError: `short` if the input is truncated, `value` if it cannot be decompressed. */
 export function* gunzip(): Decompression {
   const input = new Input()
-  yield* header(input)
+  yield* readHeader(input)
   for (;;) {
-    yield* member(input)
+    yield* inflateMember(input)
     try {
-      yield* header(input)
+      yield* readHeader(input)
     } catch (error) {
+      // Without another valid header, the previous member was the last, and any remaining bytes are ignored.
       if (error instanceof FormatError) return
       throw error
     }
   }
 }
 
-function* header(input: Input): Reading<void> {
+function* readHeader(input: Input): Reading<void> {
   input.checksum = 0
   for (const byte of GZIP_MAGIC) {
     if ((yield* input.uint(1)) !== byte) throw input.invalid('no gzip header')
@@ -64,6 +66,7 @@ function* header(input: Input): Reading<void> {
   if (flags & FLAG.name) yield* skipZeroTerminated(input)
   if (flags & FLAG.comment) yield* skipZeroTerminated(input)
 
+  // The optional header checksum is the lower half of the CRC-32 of the header bytes before it.
   const checksum = input.checksum & 0xffff
   if (flags & FLAG.checksum && (yield* input.uint(2)) !== checksum) throw input.invalid('gzip header checksum mismatch')
 }
@@ -73,7 +76,8 @@ function* skipZeroTerminated(input: Input): Reading<void> {
   while (byte !== 0) byte = yield* input.uint(1)
 }
 
-function* member(input: Input): Decompression {
+/** Yields the decompressed data of one member, and then verifies the checksum and size in its trailer. */
+function* inflateMember(input: Input): Decompression {
   const inflater = new Inflate({ raw: true }) as unknown as Inflater
   const { strm } = inflater
   const pieces: Uint8Array[] = []
@@ -84,16 +88,19 @@ function* member(input: Input): Decompression {
     size += piece.length
     pieces.push(piece)
   }
+
   while (!inflater.ended && (yield* input.fill())) {
     inflater.push(input.rest.subarray(0, STEP_BYTES))
     input.skip(strm.next_in)
     for (const piece of pieces.splice(0)) yield piece
   }
+
   if (!inflater.ended || inflater.err !== 0) {
-    // pako has not passed its last, partly filled buffer to onData.
+    // pako has not passed its last, partly filled buffer to onData, so that buffer is yielded before the error.
     if (strm.output !== null) yield strm.output.subarray(0, strm.next_out)
     throw inflater.ended ? input.invalid(inflater.msg) : input.truncated()
   }
+
   if ((yield* input.uint(4)) !== checksum) throw input.invalid('gzip checksum mismatch')
   if ((yield* input.uint(4)) !== size % 2 ** 32) throw input.invalid('gzip size mismatch')
 }

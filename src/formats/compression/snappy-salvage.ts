@@ -34,15 +34,20 @@ export interface SnappySalvage {
   end(): Generator<SalvagedPiece>
 }
 
-/** If the first block starts with `expectedPrefix`, no earlier data is lost. */
+/**
+ * Creates a salvaging decoder. `expectedPrefix` is how the decompressed content begins. If the first intact block
+ * starts with it, any damage before that block is not reported as a loss.
+ */
 export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   let pending: Uint8Array = new Uint8Array()
   /** The input offset of the first pending byte. */
   let offset = 0
+  /** The input offset at which the current damaged range began. Undefined outside such a range. */
   let lostFrom: number | undefined
   let hasInputEnded = false
   let hasYieldedBlock = false
 
+  /** The block length that is stored at `at`. Undefined if it is implausible, or the block is not fully buffered. */
   const lengthAt = (at: number): number | undefined => {
     if (at + BLOCK_LENGTH_BYTES > pending.length) return undefined
     const length = new DataView(pending.buffer, pending.byteOffset + at).getUint32(0)
@@ -52,7 +57,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   }
 
   /** Decompresses the block whose length field is at `at`. Returns undefined if it is invalid. */
-  const blockAt = (at: number): Uint8Array | undefined => {
+  const decodeBlockAt = (at: number): Uint8Array | undefined => {
     const length = lengthAt(at)
     if (length === undefined) return undefined
     return attemptUnless(FormatError, () =>
@@ -60,19 +65,19 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
     )
   }
 
-  const isHeader = (at: number) => SNAPPY_MAGIC.every((byte, i) => pending[at + i] === byte)
+  const hasMagicAt = (at: number) => SNAPPY_MAGIC.every((byte, i) => pending[at + i] === byte)
   const isEnd = (at: number) => hasInputEnded && at === pending.length
-  const isValidBoundary = (at: number) => isEnd(at) || isHeader(at) || blockAt(at) !== undefined
-  const isCompleteHeader = () =>
-    isHeader(0) && pending.length >= SNAPPY_HEADER_BYTES && isValidBoundary(SNAPPY_HEADER_BYTES)
+  const isValidBoundary = (at: number) => isEnd(at) || hasMagicAt(at) || decodeBlockAt(at) !== undefined
+  const startsWithValidHeader = () =>
+    hasMagicAt(0) && pending.length >= SNAPPY_HEADER_BYTES && isValidBoundary(SNAPPY_HEADER_BYTES)
 
   const canResumeAt = (at: number): boolean => {
-    const block = blockAt(at)
+    const block = decodeBlockAt(at)
     if (block === undefined) return false
     return block.length === SNAPPY_BLOCK_BYTES || isValidBoundary(at + BLOCK_LENGTH_BYTES + lengthAt(at)!)
   }
 
-  /** Finds the next block after the damaged one at the start of `pending`. */
+  /** Finds the next block after the damaged one at the start of `pending`. Returns the number of bytes to drop. */
   const findNextBlock = (): number => {
     const length = lengthAt(0)
     if (length !== undefined && isValidBoundary(BLOCK_LENGTH_BYTES + length)) return BLOCK_LENGTH_BYTES + length
@@ -92,20 +97,20 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   const isStreamStart = (block: Uint8Array) => !hasYieldedBlock && expectedPrefix.every((byte, i) => block[i] === byte)
 
   /** Reports the damaged range that ends at the current offset, if there is one. */
-  function* endLoss(): Generator<SalvagedPiece> {
+  function* reportPendingLoss(): Generator<SalvagedPiece> {
     if (lostFrom !== undefined) yield { kind: 'lost', from: lostFrom, to: offset }
     lostFrom = undefined
   }
 
   function* decodePending(): Generator<SalvagedPiece> {
     while (pending.length > 0 && (hasInputEnded || pending.length >= LOOKAHEAD_BYTES)) {
-      if (isCompleteHeader()) {
-        yield* endLoss()
+      if (startsWithValidHeader()) {
+        yield* reportPendingLoss()
         drop(SNAPPY_HEADER_BYTES)
         continue
       }
 
-      const block = blockAt(0)
+      const block = decodeBlockAt(0)
       if (block === undefined) {
         lostFrom ??= offset
         drop(Math.max(1, findNextBlock()))
@@ -114,12 +119,13 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
 
       // If only the stream header is damaged, no content is lost.
       if (isStreamStart(block)) lostFrom = undefined
-      yield* endLoss()
+      yield* reportPendingLoss()
       drop(BLOCK_LENGTH_BYTES + lengthAt(0)!)
       hasYieldedBlock = true
       yield { kind: 'bytes', bytes: block }
     }
   }
+
   return {
     *push(piece) {
       pending = Buffer.concat([pending, piece])
@@ -128,7 +134,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
     *end() {
       hasInputEnded = true
       yield* decodePending()
-      yield* endLoss()
+      yield* reportPendingLoss()
     },
   }
 }

@@ -1,4 +1,4 @@
-/* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
+/* The transaction log kernel in JavaScript. It is used where WebAssembly SIMD is missing, and as a test reference. */
 
 import { adler32 } from '../checksum/adler32.ts'
 import { INT_BYTES } from '../jute/sizes.ts'
@@ -15,16 +15,19 @@ export function plainKernel(): Kernel {
   let stopKind: StopKind = STOP.needMore
   let stopAt = 0
 
-  const stopOf = (at: number, to: number, limit: number): StopKind | undefined => {
+  /** Why framing must stop at `at`, or undefined if a valid record starts there. `limit` is the largest payload. */
+  const findStopReason = (at: number, to: number, limit: number): StopKind | undefined => {
     const { bytes, view } = memory
     if (to - at < RECORD_HEAD_BYTES) return STOP.needMore
     const length = view.getUint32(at + FIELD.length)
     if (length === 0) return STOP.zeroLength
     if (length > limit) return STOP.badLength
     const payload = at + RECORD_HEAD_BYTES
+    // The payload is followed by a one-byte end marker.
     if (payload + length + 1 > to) return STOP.needMore
     if (bytes[payload + length] !== END_MARK) return STOP.badEndMark
     const checksum = adler32(bytes, 1, payload, payload + length)
+    // The checksum field has eight bytes, and the Adler-32 fills only the lower four.
     if (view.getUint32(at) !== 0 || view.getUint32(at + FIELD.adler) !== checksum) return STOP.badChecksum
     return bodyStop(view, payload, length, limit)
   }
@@ -37,7 +40,7 @@ export function plainKernel(): Kernel {
       let rows = 0
       stopKind = STOP.tableFull
       while (rows < Math.min(capacity, TABLE_ROWS)) {
-        const stop = stopOf(at, to, limit)
+        const stop = findStopReason(at, to, limit)
         if (stop !== undefined) {
           stopKind = stop
           break
@@ -69,7 +72,10 @@ export function plainKernel(): Kernel {
   }
 }
 
-/** See Kernel.search. */
+/**
+ * The first position in [from, to) with a plausible record head, or `to`. A record starts with four zero bytes, the
+ * unused half of its checksum field. The end marker is checked only if it is within the range.
+ */
 function search({ bytes, view }: PlainMemory, from: number, to: number, limit: number): number {
   for (let at = from; at + RECORD_HEAD_BYTES <= to; at++) {
     if (bytes[at + 3] !== 0) {
@@ -86,7 +92,7 @@ function search({ bytes, view }: PlainMemory, from: number, to: number, limit: n
   return to
 }
 
-/** See Kernel.firstIrregularStep. */
+/** The first row in [row, count) whose zxid is not the previous one plus 1, or `count`. `row` must be above 0. */
 function firstIrregularStep(view: DataView, table: Uint32Array, row: number, count: number): number {
   // The halves of each zxid are compared separately, which allocates no bigint.
   const counter = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + FIELD.zxid + INT_BYTES)
@@ -98,7 +104,7 @@ function firstIrregularStep(view: DataView, table: Uint32Array, row: number, cou
   return Math.min(current, count)
 }
 
-/** Like Kernel.find, for needles of any length. */
+/** The position of the first occurrence of `needle` in [from, to), or `to`. The needle may have any length. */
 export function findBytes(bytes: Uint8Array, from: number, to: number, needle: Uint8Array): number {
   const at = Buffer.from(bytes.buffer, bytes.byteOffset + from, to - from).indexOf(needle)
   return at === -1 ? to : from + at

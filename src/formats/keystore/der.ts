@@ -13,11 +13,11 @@ export const SET = 0x31
 export const INTEGER = 0x02
 export const OCTETS = 0x04
 const OBJECT_IDENTIFIER = 0x06
-/** Constructed, context-specific, number 0. */
+/** The tag that ASN.1 writes as [0]: constructed, context-specific, number 0. */
 export const FIRST = 0xa0
 const CONSTRUCTED = 0x20
 const MULTIBYTE_TAG = 0x1f
-const INDEFINITE = 0x80
+const INDEFINITE_LENGTH = 0x80
 /** If this bit is set, the other bits count the bytes of the length. */
 const LONG_LENGTH = 0x80
 /** Real stores nest about ten levels deep. */
@@ -33,21 +33,21 @@ interface ParsedElement {
 export function readAll(bytes: Uint8Array): readonly Der[] {
   const elements: Der[] = []
   for (let at = 0; at < bytes.length; ) {
-    const { element, end } = readAt(bytes, at)
+    const { element, end } = readElementAt(bytes, at)
     elements.push(element)
     at = end
   }
   return elements
 }
 
-function readAt(bytes: Uint8Array, start: number, depth = 0): ParsedElement {
+function readElementAt(bytes: Uint8Array, start: number, depth = 0): ParsedElement {
   const tag = bytes[start]
   const lengthByte = bytes[start + 1]
   if (tag === undefined || lengthByte === undefined || (tag & MULTIBYTE_TAG) === MULTIBYTE_TAG) {
     throw new RangeError('missing or unsupported DER element')
   }
   const afterLengthByte = start + TAG_AND_LENGTH_BYTES
-  if (lengthByte === INDEFINITE) return readIndefinite(bytes, tag, afterLengthByte, depth)
+  if (lengthByte === INDEFINITE_LENGTH) return readIndefinite(bytes, tag, afterLengthByte, depth)
 
   let length = lengthByte
   let contentAt = afterLengthByte
@@ -64,7 +64,7 @@ function readAt(bytes: Uint8Array, start: number, depth = 0): ParsedElement {
 function readIndefinite(bytes: Uint8Array, tag: number, contentAt: number, depth: number): ParsedElement {
   if ((tag & CONSTRUCTED) === 0 || depth === MAX_DEPTH) throw new RangeError('invalid indefinite length')
   let at = contentAt
-  while (bytes[at] !== 0 || bytes[at + 1] !== 0) at = readAt(bytes, at, depth + 1).end
+  while (bytes[at] !== 0 || bytes[at + 1] !== 0) at = readElementAt(bytes, at, depth + 1).end
   return { element: { tag, content: bytes.subarray(contentAt, at) }, end: at + TAG_AND_LENGTH_BYTES }
 }
 
@@ -73,6 +73,7 @@ export function partsOf(element: Der | undefined, tag: number = SEQUENCE): reado
   return readAll(contentOf(element, tag))
 }
 
+/** The content of an element that must have this tag. An OCTET STRING in pieces is joined. */
 export function contentOf(element: Der | undefined, tag: number): Uint8Array {
   if (tag === OCTETS) return octetsOf(element)
   if (element?.tag !== tag) throw new RangeError(`unexpected tag ${element?.tag}`)
@@ -102,8 +103,8 @@ export function oidOf(element: Der | undefined): string {
   }
   // The first number encodes two components as 40 * X + Y, where X is at most 2.
   const [first = 0, ...rest] = numbers
-  const top = Math.min(2, Math.floor(first / 40))
-  return [top, first - top * 40, ...rest].join('.')
+  const firstComponent = Math.min(2, Math.floor(first / 40))
+  return [firstComponent, first - firstComponent * 40, ...rest].join('.')
 }
 
 /** Accepts only non-negative integers of at most four bytes. */

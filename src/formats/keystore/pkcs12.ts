@@ -32,9 +32,11 @@ export type Pkcs12 =
     }
   | { readonly state: 'password' | 'damaged' | 'unknown'; readonly why: string }
 
+/** The implicit [0] tag of the ciphertext, in its primitive form. */
 const IMPLICIT_FIRST = 0x80
-const DATA = '1.2.840.113549.1.7.1'
-const ENCRYPTED = '1.2.840.113549.1.7.6'
+
+const PLAIN_CONTENT = '1.2.840.113549.1.7.1'
+const ENCRYPTED_CONTENT = '1.2.840.113549.1.7.6'
 const CERTIFICATE_BAG = '1.2.840.113549.1.12.10.1.3'
 const PLAIN_KEY_BAG = '1.2.840.113549.1.12.10.1.1'
 const ENCRYPTED_KEY_BAG = '1.2.840.113549.1.12.10.1.2'
@@ -48,11 +50,11 @@ const WRONG_PASSWORD = { state: 'password', why: 'the password is incorrect' } a
 export function readPkcs12(bytes: Uint8Array, password: string): Pkcs12 {
   try {
     const [, authSafe, mac] = readSequence(bytes)
-    const content = dataOf(authSafe)
+    const content = readPlainContent(authSafe)
     if (mac !== undefined && !hasValidMac(mac, content, password)) return WRONG_PASSWORD
-    const bags = readSequence(content).flatMap((info) => bagsOf(info, password))
-    const privateKeys = bags.flatMap(privateKeyOf)
-    return { state: 'opened', keys: bags.flatMap(keyIdsIn), privateKeys, certificates: bags.flatMap(certificateOf) }
+    const bags = readSequence(content).flatMap((info) => readBags(info, password))
+    const privateKeys = bags.flatMap(privateKeysIn)
+    return { state: 'opened', keys: bags.flatMap(keyIdsIn), privateKeys, certificates: bags.flatMap(certificatesIn) }
   } catch (error) {
     if (error instanceof WrongPassword) return WRONG_PASSWORD
     if (error instanceof UnknownCipher) {
@@ -72,9 +74,9 @@ const readSequence = (bytes: Uint8Array): readonly Der[] => partsOf(readAll(byte
 const unwrapExplicit = (wrapper: Der | undefined): Der | undefined => partsOf(wrapper, FIRST)[0]
 
 /** The bytes of an unencrypted ContentInfo. */
-function dataOf(info: Der | undefined): Uint8Array {
+function readPlainContent(info: Der | undefined): Uint8Array {
   const [kind, value] = partsOf(info)
-  if (oidOf(kind) !== DATA) throw new RangeError(`unexpected content type ${oidOf(kind)}`)
+  if (oidOf(kind) !== PLAIN_CONTENT) throw new RangeError(`unexpected content type ${oidOf(kind)}`)
   return contentOf(unwrapExplicit(value), OCTETS)
 }
 
@@ -97,10 +99,12 @@ function hasValidMac(mac: Der, content: Uint8Array, password: string): boolean {
   return createHmac(hash, key).update(content).digest().equals(expected)
 }
 
-function bagsOf(info: Der, password: string): readonly Der[] {
+/** Reads the bags of a ContentInfo, and decrypts them if necessary. A failed decryption counts as a wrong password. */
+function readBags(info: Der, password: string): readonly Der[] {
   const [kind, value] = partsOf(info)
-  if (oidOf(kind) === DATA) return readSequence(dataOf(info))
-  if (oidOf(kind) !== ENCRYPTED) throw new UnknownCipher(`content type ${oidOf(kind)}`)
+  if (oidOf(kind) === PLAIN_CONTENT) return readSequence(readPlainContent(info))
+  if (oidOf(kind) !== ENCRYPTED_CONTENT) throw new UnknownCipher(`content type ${oidOf(kind)}`)
+
   const [, encryptedInfo] = partsOf(unwrapExplicit(value))
   const [, algorithm, content] = partsOf(encryptedInfo)
   const ciphertext = octetsOf(content, IMPLICIT_FIRST)
@@ -114,34 +118,41 @@ function bagsOf(info: Der, password: string): readonly Der[] {
   return readSequence(plaintext)
 }
 
+/** Empty unless the bag holds a key. The id is null if the key has none. */
 function keyIdsIn(bag: Der): readonly (string | null)[] {
   const [kind, , attributes] = partsOf(bag)
-  return KEY_BAGS.includes(oidOf(kind)) ? [keyId(attributes)] : []
+  return KEY_BAGS.includes(oidOf(kind)) ? [readKeyId(attributes)] : []
 }
 
-function privateKeyOf(bag: Der): readonly StoredKey[] {
+function privateKeysIn(bag: Der): readonly StoredKey[] {
   const [kind, value] = partsOf(bag)
   const type = oidOf(kind)
   if (!KEY_BAGS.includes(type)) return []
   return [{ encrypted: type === ENCRYPTED_KEY_BAG, encoded: contentOf(value, FIRST) }]
 }
 
-function certificateOf(bag: Der): readonly Pkcs12Certificate[] {
+function certificatesIn(bag: Der): readonly Pkcs12Certificate[] {
   const [kind, value, attributes] = partsOf(bag)
   if (oidOf(kind) !== CERTIFICATE_BAG) return []
   const [type, wrapper] = partsOf(unwrapExplicit(value))
   if (oidOf(type) !== X509) return []
   const encoded = contentOf(unwrapExplicit(wrapper), OCTETS)
-  return [{ encoded, keyId: keyId(attributes), trusted: attribute(attributes, TRUSTED_KEY_USAGE) !== undefined }]
+  return [
+    {
+      encoded,
+      keyId: readKeyId(attributes),
+      trusted: findAttributeValues(attributes, TRUSTED_KEY_USAGE) !== undefined,
+    },
+  ]
 }
 
-function keyId(attributes: Der | undefined): string | null {
-  const value = attribute(attributes, LOCAL_KEY_ID)?.[0]
+function readKeyId(attributes: Der | undefined): string | null {
+  const value = findAttributeValues(attributes, LOCAL_KEY_ID)?.[0]
   return value === undefined ? null : Buffer.from(value.content).toString('hex')
 }
 
-/** The values of an attribute. */
-function attribute(attributes: Der | undefined, id: string): readonly Der[] | undefined {
+/** Undefined if the bag has no attribute with the object identifier `id`. */
+function findAttributeValues(attributes: Der | undefined, id: string): readonly Der[] | undefined {
   const elements = attributes === undefined ? [] : partsOf(attributes, SET)
   const fields = elements.map((element) => partsOf(element, SEQUENCE)).find(([kind]) => oidOf(kind) === id)
   if (fields === undefined) return undefined

@@ -18,35 +18,44 @@ const KEY_WORDS = 64
 const MIXING_ROUNDS = [5, 6, 5]
 
 /** Removes the padding. Throws RangeError for invalid padding, which indicates a wrong key. */
-export function rc2Decrypt(bytes: Uint8Array, key: Uint8Array, iv: Uint8Array): Buffer {
-  if (bytes.length === 0 || bytes.length % BLOCK_BYTES !== 0) throw new RangeError('invalid ciphertext length')
-  const words = expandKey(key)
-  const out = Buffer.alloc(bytes.length)
-  for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
-    decryptBlock(bytes, at, words, out)
-    for (let i = 0; i < BLOCK_BYTES; i++) out[at + i]! ^= at === 0 ? iv[i]! : bytes[at - BLOCK_BYTES + i]!
+export function rc2Decrypt(ciphertext: Uint8Array, key: Uint8Array, iv: Uint8Array): Buffer {
+  if (ciphertext.length === 0 || ciphertext.length % BLOCK_BYTES !== 0) {
+    throw new RangeError('invalid ciphertext length')
   }
-  const padding = out.at(-1)!
-  const pad = out.subarray(out.length - padding)
-  if (padding < 1 || padding > BLOCK_BYTES || pad.some((byte) => byte !== padding)) {
+  const keyWords = expandKey(key)
+  const plaintext = Buffer.alloc(ciphertext.length)
+  for (let at = 0; at < ciphertext.length; at += BLOCK_BYTES) {
+    decryptBlock(ciphertext, at, keyWords, plaintext)
+    // CBC combines each block with the previous ciphertext block, and the first one with the IV.
+    for (let i = 0; i < BLOCK_BYTES; i++) plaintext[at + i]! ^= at === 0 ? iv[i]! : ciphertext[at - BLOCK_BYTES + i]!
+  }
+
+  // Every byte of the padding holds the length of the padding.
+  const paddingLength = plaintext.at(-1)!
+  const paddingBytes = plaintext.subarray(plaintext.length - paddingLength)
+  if (paddingLength < 1 || paddingLength > BLOCK_BYTES || paddingBytes.some((byte) => byte !== paddingLength)) {
     throw new RangeError('invalid padding')
   }
-  return out.subarray(0, out.length - padding)
+  return plaintext.subarray(0, plaintext.length - paddingLength)
 }
 
-/** Expands the key to 64 words. The effective key length equals the actual length. */
+/** Expands the key to 64 words (RFC 2268, section 2). The effective key length equals the actual length. */
 function expandKey(key: Uint8Array): Uint16Array {
-  const bytes = new Uint8Array(KEY_BYTES)
-  bytes.set(key)
-  for (let i = key.length; i < KEY_BYTES; i++) bytes[i] = PI_TABLE[(bytes[i - 1]! + bytes[i - key.length]!) & 0xff]!
-  bytes[KEY_BYTES - key.length] = PI_TABLE[bytes[KEY_BYTES - key.length]!]!
-  for (let i = KEY_BYTES - 1 - key.length; i >= 0; i--) bytes[i] = PI_TABLE[bytes[i + 1]! ^ bytes[i + key.length]!]!
-  return Uint16Array.from({ length: KEY_WORDS }, (_, i) => bytes[2 * i]! | (bytes[2 * i + 1]! << 8))
+  const expandedKey = new Uint8Array(KEY_BYTES)
+  expandedKey.set(key)
+  for (let i = key.length; i < KEY_BYTES; i++) {
+    expandedKey[i] = PI_TABLE[(expandedKey[i - 1]! + expandedKey[i - key.length]!) & 0xff]!
+  }
+  expandedKey[KEY_BYTES - key.length] = PI_TABLE[expandedKey[KEY_BYTES - key.length]!]!
+  for (let i = KEY_BYTES - 1 - key.length; i >= 0; i--) {
+    expandedKey[i] = PI_TABLE[expandedKey[i + 1]! ^ expandedKey[i + key.length]!]!
+  }
+  return Uint16Array.from({ length: KEY_WORDS }, (_, i) => expandedKey[2 * i]! | (expandedKey[2 * i + 1]! << 8))
 }
 
 /** The reverse mixing and mashing rounds of RFC 2268, section 4, on the four 16-bit words of a block. */
-function decryptBlock(bytes: Uint8Array, at: number, words: Uint16Array, out: Buffer): void {
-  const state = [0, 2, 4, 6].map((i) => bytes[at + i]! | (bytes[at + i + 1]! << 8))
+function decryptBlock(ciphertext: Uint8Array, at: number, keyWords: Uint16Array, plaintext: Buffer): void {
+  const state = [0, 2, 4, 6].map((i) => ciphertext[at + i]! | (ciphertext[at + i + 1]! << 8))
   let keyIndex = KEY_WORDS - 1
   const mix = () => {
     for (let i = 3; i >= 0; i--) {
@@ -55,18 +64,20 @@ function decryptBlock(bytes: Uint8Array, at: number, words: Uint16Array, out: Bu
       const secondPrevious = state[(i + 2) & 3]!
       const thirdPrevious = state[(i + 1) & 3]!
       const rotated = ((state[i]! >> shift) | (state[i]! << (16 - shift))) & 0xffff
-      state[i] = (rotated - words[keyIndex--]! - (previous & secondPrevious) - (~previous & thirdPrevious)) & 0xffff
+      state[i] = (rotated - keyWords[keyIndex--]! - (previous & secondPrevious) - (~previous & thirdPrevious)) & 0xffff
     }
   }
   const mash = () => {
     for (let i = 3; i >= 0; i--) {
       const previous = state[(i + 3) & 3]!
-      state[i] = (state[i]! - words[previous % KEY_WORDS]!) & 0xffff
+      state[i] = (state[i]! - keyWords[previous % KEY_WORDS]!) & 0xffff
     }
   }
+
   for (const rounds of MIXING_ROUNDS) {
     for (let i = 0; i < rounds; i++) mix()
+    // The last group uses up the key words, and no mashing round follows it.
     if (keyIndex >= 0) mash()
   }
-  for (const [i, word] of state.entries()) out.writeUInt16LE(word, at + 2 * i)
+  for (const [i, word] of state.entries()) plaintext.writeUInt16LE(word, at + 2 * i)
 }

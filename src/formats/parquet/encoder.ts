@@ -18,9 +18,10 @@ const DICTIONARY_PAGE_STATS = { page_type: 'DICTIONARY_PAGE', encoding: 'PLAIN',
  */
 function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress: Compress): ChunkMetadata {
   const { schemaPath, pages, statistics } = chunk
-  // If no value repeats, the dictionary equals the list of values, so indexes would only waste space.
+  // If no value repeats, the dictionary equals the list of values, so indexes would only waste space. The strings are
+  // then written as plain values, without a dictionary page.
   const hasOnlyDistinctStrings = chunk.dictionary?.length === pages[0]!.values.length
-  const strings = hasOnlyDistinctStrings ? chunk.dictionary : undefined
+  const plainStrings = hasOnlyDistinctStrings ? chunk.dictionary : undefined
   const dictionary = hasOnlyDistinctStrings ? undefined : chunk.dictionary
 
   const names = schemaPath.slice(1).map(({ name }) => name)
@@ -40,7 +41,7 @@ function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress:
   const start = writer.offset
   let uncompressedBytes = dictionary ? writeDictionaryPage(writer, column, dictionary) : 0
   const dataStart = writer.offset
-  for (const page of pages) uncompressedBytes += writePage({ writer, column, encoding }, page, strings)
+  for (const page of pages) uncompressedBytes += writePage({ writer, column, encoding }, page, plainStrings)
 
   const dataPageStats = { page_type: 'DATA_PAGE_V2', encoding, count: pages.length } as const
   const metadata: NonNullable<ChunkMetadata['meta_data']> = {
@@ -62,8 +63,10 @@ function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress:
 /** The repetition levels of a column that is not a list. Pages of the same length share the array. */
 let zeroLevels: number[] = []
 
-/** Returns the uncompressed size of the page. If `strings` is given, it is written instead of the page's values. */
-function writePage(options: Omit<PageOptions, 'pageData'>, page: Page, strings: string[] | undefined): number {
+/**
+ * Returns the uncompressed size of the page. If `plainStrings` is given, it is written instead of the page's values.
+ */
+function writePage(options: Omit<PageOptions, 'pageData'>, page: Page, plainStrings: string[] | undefined): number {
   const { column } = options
   const { values, definitionLevels } = page
   if (zeroLevels.length !== definitionLevels.length) zeroLevels = new Array<number>(definitionLevels.length).fill(0)
@@ -83,16 +86,16 @@ function writePage(options: Omit<PageOptions, 'pageData'>, page: Page, strings: 
       },
     })
 
-  if (strings !== undefined) return write(strings)
+  if (plainStrings !== undefined) return write(plainStrings)
   if (values.length === 0) return write([])
-  if (values instanceof Int32Array || column.element.type === 'BOOLEAN') return write(cellsOf(values))
+  if (values instanceof Int32Array || column.element.type === 'BOOLEAN') return write(toPlainArray(values))
   // The values are already encoded, so they are passed as one fixed-length value, which the library copies verbatim.
   // The false type does no harm, because a page does not record its type.
   return write([values], { ...column.element, type: 'FIXED_LEN_BYTE_ARRAY', type_length: values.length })
 }
 
-/** Indexes or booleans in a plain array, which the library reads faster. */
-function cellsOf(values: Page['values']): unknown[] {
+/** Copies dictionary indexes (an Int32Array) or booleans (bytes) to a plain array, which the library reads faster. */
+function toPlainArray(values: Page['values']): unknown[] {
   const cells = new Array<number | boolean>(values.length)
   if (values instanceof Int32Array) for (let i = 0; i < values.length; i++) cells[i] = values[i]!
   else for (let i = 0; i < values.length; i++) cells[i] = values[i] === 1
@@ -130,6 +133,7 @@ export class StreamWriter extends ByteWriter {
     this.offset += bytes.length
   }
 
+  /** Flushes the buffer. The writer remains usable afterwards. */
   override finish(): void {
     this.write(this.getBytes())
     this.index = 0

@@ -36,6 +36,7 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
     } else if (closingBrace !== undefined && messageStack.length > 1) {
       messageStack.pop()
     } else {
+      // This is either the end of the text, where every message must be closed, or a closing brace without a message.
       const isComplete = closingBrace === undefined && messageStack.length === 1
       return isComplete ? message : null
     }
@@ -51,6 +52,9 @@ function unescapeString(text: string): string {
   })
 }
 
+/**
+ * The scalar values of a field. Any field may be repeated, so the result is a list, which is empty for an absent one.
+ */
 export function bytesField(message: TextMessage, name: string): readonly Buffer[] {
   const scalars = (message.get(name) ?? []).filter((value) => typeof value === 'string')
   return scalars.map((scalar) => Buffer.from(scalar, 'latin1'))

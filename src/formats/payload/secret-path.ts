@@ -3,19 +3,20 @@
 import { LOCATIONS } from './secret-locations.ts'
 
 /**
- * Every path of a dump is searched, so only three bytes at every seventh position are sampled. The first nine bytes of
- * a `part` always contain one such sample. SAMPLES maps a sample's hash to one bit for each offset at which it occurs
- * in a `part`.
+ * Each location of secrets is recognized by a fragment of its path. Searching every path for every fragment is slow, so
+ * only a sample of three bytes at every seventh position is hashed. Wherever a fragment starts, its first nine bytes
+ * contain one such sample.
  */
 const STRIDE = 7
+/** Indexed by the hash of a sample. Bit n is set if a fragment has such a sample at offset n. */
 const SAMPLES = new Uint8Array(1 << 13)
-const PARTS = LOCATIONS.map(([part]) => new Uint8Array(Buffer.from(part)))
-for (const part of PARTS) {
-  for (let offset = 0; offset < STRIDE; offset++) SAMPLES[sampleAt(part, offset)]! |= 1 << offset
+const FRAGMENTS = LOCATIONS.map(([fragment]) => new Uint8Array(Buffer.from(fragment)))
+for (const fragment of FRAGMENTS) {
+  for (let offset = 0; offset < STRIDE; offset++) SAMPLES[hashSampleAt(fragment, offset)]! |= 1 << offset
 }
 
 /** Hashes three bytes to the 13 bits of an index in SAMPLES. */
-function sampleAt(bytes: Uint8Array, at: number): number {
+function hashSampleAt(bytes: Uint8Array, at: number): number {
   return Math.imul(bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16), 0x1e3779b1) >>> 19
 }
 
@@ -26,17 +27,21 @@ export function isSecretPath(bytes: Uint8Array, from: number, to: number): boole
   const stride = STRIDE
   for (let at = from + stride - 1; at + 3 <= to; at += stride) {
     // Bit n of `offsets` means that a location may start n bytes before the sample.
-    for (let offsets = samples[sampleAt(bytes, at)]!, start = at; offsets !== 0; offsets >>= 1, start--) {
+    for (let offsets = samples[hashSampleAt(bytes, at)]!, start = at; offsets !== 0; offsets >>= 1, start--) {
       if (offsets & 1 && startsWithLocation(bytes, start, to)) return true
     }
   }
-  return isLedger(bytes, from, to) || isDdlEntry(bytes, from, to) || endsWith(bytes, from, to, SQL)
+  return isLedger(bytes, from, to) || isDdlEntry(bytes, from, to) || endsWith(bytes, from, to, SQL_SUFFIX)
 }
 
 const SLASH = 0x2f
+/** The letter L. */
 const LEDGER_PREFIX = 0x4c
 
-/** BookKeeper's root path is configurable, but a ledger is always named `L` plus 4 or 10 digits. */
+/**
+ * BookKeeper's root path is configurable, but a ledger is always named `L` plus 4 or 10 digits. Only the position of
+ * "/L" is checked.
+ */
 function isLedger(bytes: Uint8Array, from: number, to: number): boolean {
   const shortNameAt = to - '/L0000'.length
   if (shortNameAt >= from && bytes[shortNameAt + 1] === LEDGER_PREFIX && bytes[shortNameAt] === SLASH) return true
@@ -44,15 +49,15 @@ function isLedger(bytes: Uint8Array, from: number, to: number): boolean {
   return longNameAt >= from && bytes[longNameAt + 1] === LEDGER_PREFIX && bytes[longNameAt] === SLASH
 }
 
-const QUERY = new Uint8Array(Buffer.from('/query-'))
+const DDL_ENTRY_PREFIX = new Uint8Array(Buffer.from('/query-'))
 
 /** The path of ClickHouse's DDL queue is configurable, but an entry is always named `query-` plus 10 digits. */
 export function isDdlEntry(bytes: Uint8Array, from: number, to: number): boolean {
-  return endsWith(bytes, from, to - 10, QUERY)
+  return endsWith(bytes, from, to - 10, DDL_ENTRY_PREFIX)
 }
 
 /** ClickHouse keeps its named collections at any path, with this suffix. */
-const SQL = new Uint8Array(Buffer.from('.sql'))
+const SQL_SUFFIX = new Uint8Array(Buffer.from('.sql'))
 
 function endsWith(bytes: Uint8Array, from: number, to: number, suffix: Uint8Array): boolean {
   const start = to - suffix.length
@@ -61,19 +66,21 @@ function endsWith(bytes: Uint8Array, from: number, to: number, suffix: Uint8Arra
   return true
 }
 
+/** Whether one of the fragments begins at `start`. */
 function startsWithLocation(bytes: Uint8Array, start: number, to: number): boolean {
-  // Check both ends of the nine bytes first: /state starts like /storm, and /brokers/ ends like /ledgers/.
+  // A single sample often matches by chance: /state starts like /storm, and /brokers/ ends like /ledgers/. The samples
+  // at offsets 0 and 6 must therefore both match before the fragments are compared byte by byte.
   const lastOffset = STRIDE - 1
-  const firstSampleOffsets = SAMPLES[sampleAt(bytes, start)]!
-  const lastSampleOffsets = SAMPLES[sampleAt(bytes, start + lastOffset)]!
+  const firstSampleOffsets = SAMPLES[hashSampleAt(bytes, start)]!
+  const lastSampleOffsets = SAMPLES[hashSampleAt(bytes, start + lastOffset)]!
   if ((firstSampleOffsets & (lastSampleOffsets >> lastOffset)) === 0) return false
 
-  for (let i = 0; i < PARTS.length; i++) {
-    const part = PARTS[i]!
-    if (start + part.length > to) continue
+  for (let i = 0; i < FRAGMENTS.length; i++) {
+    const fragment = FRAGMENTS[i]!
+    if (start + fragment.length > to) continue
     let matchedBytes = 0
-    while (matchedBytes < part.length && bytes[start + matchedBytes] === part[matchedBytes]) matchedBytes++
-    if (matchedBytes === part.length) return true
+    while (matchedBytes < fragment.length && bytes[start + matchedBytes] === fragment[matchedBytes]) matchedBytes++
+    if (matchedBytes === fragment.length) return true
   }
   return false
 }

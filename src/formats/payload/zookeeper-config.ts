@@ -12,7 +12,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { printableText } from './text.ts'
 import type { ConfigAddress, ConfigMember, Decoded } from './types.ts'
 
-const PATH = '/zookeeper/config'
+const CONFIG_PATH = '/zookeeper/config'
 const LINE = /^(?:(server|group|weight)\.(\d{1,10})|version) *= *(.*)$/
 const ADDRESS = /^(\[[^\]]*\]|[^:]+):(\d{1,5}):(\d{1,5})(?::(participant|observer))?$/i
 const CLIENT = /^(?:(\[[^\]]*\]|[^:]*):)?(\d{1,5})$/
@@ -27,8 +27,9 @@ interface Config {
   version: string | null
 }
 
+/** Decodes the membership in /zookeeper/config. Null for any other path, and for a malformed or empty membership. */
 export function readZookeeperConfig(path: string, bytes: Uint8Array): Decoded | null {
-  const text = path === PATH ? printableText(bytes) : null
+  const text = path === CONFIG_PATH ? printableText(bytes) : null
   if (text === null) return null
 
   const config: Config = { members: [], groups: new Map(), weights: new Map(), version: null }
@@ -44,12 +45,12 @@ export function readZookeeperConfig(path: string, bytes: Uint8Array): Decoded | 
 
 /** Returns false for a malformed line. */
 function addLine(config: Config, line: string): boolean {
-  const [, key, number, value] = LINE.exec(line) ?? []
+  const [, key, idText, value] = LINE.exec(line) ?? []
   if (value === undefined) return false
-  const id = Number(number)
+  const id = Number(idText)
   switch (key) {
     case 'server': {
-      const member = configMember(id, value)
+      const member = parseMember(id, value)
       if (member === null) return false
       config.members.push(member)
       return true
@@ -70,7 +71,7 @@ function addLine(config: Config, line: string): boolean {
   }
 }
 
-function configMember(id: number, value: string): ConfigMember | null {
+function parseMember(id: number, value: string): ConfigMember | null {
   const [addressList, clientText, ...extraParts] = value.split(';')
   const addresses = addressList!.split('|').map(parseAddress)
   const client = clientText === undefined ? NO_CLIENT : parseClient(clientText)
@@ -102,6 +103,7 @@ function stripBrackets(host: string): string {
   return host.startsWith('[') ? host.slice(1, -1) : host
 }
 
+/** Adds the group and weight of a hierarchical quorum. A member without a weight line has the weight 1. */
 function withGroup(member: ConfigMember, { groups, weights }: Config): ConfigMember {
   const group = groups.get(member.id)
   return group === undefined ? member : { ...member, group, weight: weights.get(member.id) ?? 1 }

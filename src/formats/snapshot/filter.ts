@@ -10,7 +10,7 @@ import type { NodeBatch } from './scan.ts'
 
 /** All specified conditions must match. */
 export interface NodeFilter {
-  readonly path?: (path: string) => boolean
+  readonly path?: (matchesPath: string) => boolean
   readonly kinds?: ReadonlySet<NodeKind>
   /** ephemeralOwner; signed or unsigned. */
   readonly owner?: bigint
@@ -19,30 +19,37 @@ export interface NodeFilter {
 }
 
 /** Returns a predicate for node `row` of a batch. */
-export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: NodeBatch, row: number) => boolean {
+export function nodeFilter({
+  path: matchesPath,
+  kinds,
+  owner,
+  acl: testAcl,
+}: NodeFilter): (batch: NodeBatch, row: number) => boolean {
   const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
-  const matchesAcl = acl === undefined ? undefined : byReference(acl)
+  const matchesAcl = testAcl === undefined ? undefined : byReference(testAcl)
   const needsOwner = wantedOwner !== undefined || kinds !== undefined
   return (batch, row) => {
     const { view, table } = batch
+    // The stat follows the ACL reference, so the offsets in STAT count from there.
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
     const storedOwner = needsOwner ? view.getBigInt64(aclAt + STAT.ephemeralOwner) : 0n
     if (wantedOwner !== undefined && storedOwner !== wantedOwner) return false
     if (kinds !== undefined && !kinds.has(nodeKind(storedOwner))) return false
     if (matchesAcl !== undefined && !matchesAcl(batch.acls, view.getBigInt64(aclAt))) return false
-    if (path === undefined) return true
-    const bytes = pathAt(batch, row)
-    return path(bytes.length === 0 ? '/' : textOf(bytes))
+    if (matchesPath === undefined) return true
+    const pathBytes = pathAt(batch, row)
+    // A snapshot stores the root with an empty path.
+    return matchesPath(pathBytes.length === 0 ? '/' : textOf(pathBytes))
   }
 }
 
-/** Caches the result by reference, because many znodes share few ACLs. */
-export function byReference(acl: (list: AclList | undefined) => boolean): (acls: AclTable, ref: bigint) => boolean {
+/** Turns a test of an ACL into a test of its reference. The results are cached, because many znodes share few ACLs. */
+export function byReference(testAcl: (list: AclList | undefined) => boolean): (acls: AclTable, ref: bigint) => boolean {
   const cache = new Map<bigint, boolean>()
   return (acls, ref) => {
     let passes = cache.get(ref)
     if (passes === undefined) {
-      passes = acl(acls.list(ref))
+      passes = testAcl(acls.list(ref))
       cache.set(ref, passes)
     }
     return passes
@@ -55,6 +62,7 @@ export function byReference(acl: (list: AclList | undefined) => boolean): (acls:
  */
 export function aclPattern(pattern: string): (list: AclList | undefined) => boolean {
   if (pattern === 'undefined') return (list) => list === undefined
+  // In a path glob only `**` matches a slash, which an id may contain.
   const matches = pathGlob(pattern.replaceAll(/\*+/g, '**'))
   return (list) =>
     (list ?? []).some(({ perms, scheme, id }) => {

@@ -1,3 +1,4 @@
+/* Buffered reading of a snapshot: a cursor in the kernel's memory, with lookahead and a running checksum. */
 import { FormatError } from '../errors.ts'
 import { juteReader } from '../jute/reader.ts'
 import { INT_BYTES } from '../jute/sizes.ts'
@@ -13,8 +14,8 @@ import { readTrailer } from './trailer.ts'
 /** How much of the data after the znodes is kept. */
 const AFTER_BYTES = 64 << 10
 /** Lookahead up to this distance is buffered. Beyond it, only the requested bytes are read. */
-const NEAR_BYTES = 2 << 20
-/** No znode can start at index 0 of the kernel's memory. */
+const MAX_BUFFERED_LOOKAHEAD = 2 << 20
+/** The value of `before` if no previous znode is buffered. No znode can start at index 0 of the kernel's memory. */
 export const NO_PREVIOUS_NODE = 0
 /** The length fields of a znode's path and data. */
 const LENGTH_FIELDS_BYTES = 2 * INT_BYTES
@@ -59,6 +60,7 @@ export class SnapshotInput {
     this.window = new Window(kernel, trackingRead, chunkBytes, { first: FIRST_FREE })
   }
 
+  /** The end of the buffered bytes in the kernel's memory. */
   get fill(): number {
     return this.window.fill
   }
@@ -72,6 +74,7 @@ export class SnapshotInput {
   async more(): Promise<boolean> {
     const { window } = this
     this.updateChecksum()
+    // The window discards the bytes before its head, and the positions must follow the bytes that it moves.
     window.head = this.before === NO_PREVIOUS_NODE ? this.at : this.before
     const base = window.base
     const hasMore = await window.more()
@@ -97,7 +100,7 @@ export class SnapshotInput {
   /** Like `peek`, but returns fewer bytes at the end of the input. */
   async peekUpTo(skip: number, count: number): Promise<PeekedBytes> {
     const { readAt } = this
-    if (readAt !== undefined && skip + count > Math.max(NEAR_BYTES, this.fill - this.at)) {
+    if (readAt !== undefined && skip + count > Math.max(MAX_BUFFERED_LOOKAHEAD, this.fill - this.at)) {
       const bytes = await readAt(this.offset + skip, count)
       return { bytes, view: viewOf(bytes), at: 0, count: bytes.length }
     }
@@ -116,16 +119,18 @@ export class SnapshotInput {
     }
   }
 
+  /** Consumes `count` bytes that `need` has buffered. The view is valid until the next read. */
   take(count: number): Uint8Array {
     this.at += count
     return this.kernel.bytes().subarray(this.at - count, this.at)
   }
 
+  /** Consumes a buffered 32-bit integer. */
   int(): number {
     return viewOf(this.take(INT_BYTES)).getInt32(0)
   }
 
-  /** Consumes and copies `count` bytes, or as many as remain. */
+  /** Consumes and copies `count` bytes. If fewer remain, it returns those and sets `short`. */
   async readBytes(count: number): Promise<{ bytes: Uint8Array; short: boolean }> {
     const pieces: Uint8Array[] = []
     let left = Math.max(0, count)
@@ -137,7 +142,10 @@ export class SnapshotInput {
     return { bytes: Buffer.concat(pieces), short: left > 0 }
   }
 
-  /** Reads one entry of the ACL table. Returns the problem if that fails. */
+  /**
+   * Reads one entry of the ACL table. Returns the problem if that fails. The size of an entry is not stored, so parsing
+   * is retried with more input until the entry is complete or exceeds `maxLength`.
+   */
   async aclEntry(maxLength: number): Promise<{ ref: bigint; list: AclList } | Pick<ReadProblem, 'kind' | 'value'>> {
     for (;;) {
       try {
@@ -168,6 +176,7 @@ export class SnapshotInput {
     this.updateChecksum()
   }
 
+  /** Presents the first `count` rows of the kernel's table as a batch, without copying them. */
   batch(count: number, acls: AclTable): NodeBatch {
     const { kernel, base } = this.window
     const bytes = kernel.bytes()
@@ -175,11 +184,15 @@ export class SnapshotInput {
     return { kind: 'nodes', bytes, view: viewOf(bytes), table: kernel.table(), count, base, acls, lines, usage }
   }
 
-  /** A server fails on a null path only after it has read the rest of the znode. */
+  /**
+   * Classifies a znode with a null path. A server fails on a null path only after it has read the rest of the znode. A
+   * truncation or an invalid data length is therefore reported first.
+   */
   async nullPath(limit: number): Promise<ReadProblem> {
     const problem = { section: 'nodes', offset: this.offset } as const
     if (!(await this.need(LENGTH_FIELDS_BYTES))) return { kind: 'truncated', ...problem }
     const length = this.intAt(this.at + INT_BYTES)
+    // The length -1 is valid, and stands for null data.
     if (length < -1 || length > limit) return { kind: 'length', value: length, ...problem }
     const isComplete = await this.need(LENGTH_FIELDS_BYTES + Math.max(0, length) + AFTER_DATA_BYTES)
     return { kind: isComplete ? 'null-path' : 'truncated', ...problem }
@@ -209,6 +222,7 @@ export class SnapshotInput {
   async finish(hasTrailer: boolean): Promise<Pick<SnapshotEnd, 'bytes' | 'trailer' | 'after' | 'lastBytes'>> {
     const after = hasTrailer ? await this.bytesAfterNodes() : null
     this.before = NO_PREVIOUS_NODE
+    // The rest is read and discarded, which yields the size of the input and its last bytes.
     do this.at = this.fill
     while (await this.more())
     const trailer = after === null ? null : { ...readTrailer(after.bytes, after.adler), offset: after.offset }

@@ -23,7 +23,10 @@ const MAX_LOAD_FACTOR = 0.75
 
 export class NodeIndex {
   private readonly chunks: Uint32Array[] = []
-  /** Entry numbers, starting at 1. The bits above `mask` come from the second hash word and reject most mismatches. */
+  /**
+   * A hash table with linear probing, in which 0 is an empty slot. The bits within `mask` hold the entry number plus 1.
+   * The bits above it come from the second hash word, and reject most mismatches without reading the entry.
+   */
   private slots = new Uint32Array(1)
   private mask = 0
   /** True if all hashes are distinct, so any matching entry is the first. */
@@ -37,12 +40,13 @@ export class NodeIndex {
     for (let row = 0; row < batch.count; row++) {
       if ((this.count & (CHUNK_ENTRIES - 1)) === 0) this.chunks.push(new Uint32Array(CHUNK_ENTRIES * ENTRY_WORDS))
       const chunk = this.chunks.at(-1)!
-      const word = (this.count & (CHUNK_ENTRIES - 1)) * ENTRY_WORDS
+      const entryStart = (this.count & (CHUNK_ENTRIES - 1)) * ENTRY_WORDS
       const offset = nodeIndex(batch, row) + batch.base
-      chunk[word + HASH1] = table[row * ROW_WORDS + ROW.hash]!
-      chunk[word + HASH2] = table[row * ROW_WORDS + ROW.hash + 1]!
-      chunk[word + OFFSET_HIGH] = Math.floor(offset / 2 ** 32)
-      chunk[word + OFFSET_LOW] = offset
+      chunk[entryStart + HASH1] = table[row * ROW_WORDS + ROW.hash]!
+      chunk[entryStart + HASH2] = table[row * ROW_WORDS + ROW.hash + 1]!
+      chunk[entryStart + OFFSET_HIGH] = Math.floor(offset / 2 ** 32)
+      // The Uint32Array keeps only the lower 32 bits.
+      chunk[entryStart + OFFSET_LOW] = offset
       this.count++
     }
   }
@@ -54,10 +58,10 @@ export class NodeIndex {
     this.slots = new Uint32Array(slotCount)
     this.mask = slotCount - 1
     for (let entry = 0; entry < this.count; entry++) {
-      const word = this.word(entry)
+      const entryStart = this.word(entry)
       const chunk = this.chunkOf(entry)
-      const hash1 = chunk[word + HASH1]!
-      const hash2 = chunk[word + HASH2]!
+      const hash1 = chunk[entryStart + HASH1]!
+      const hash2 = chunk[entryStart + HASH2]!
       let slot = this.slotOf(hash1, hash2)
       for (; this.slots[slot] !== 0; slot = (slot + 1) & this.mask) {
         if (this.entryIn(slot, hash1, hash2) !== -1) this.distinct = false
@@ -86,17 +90,18 @@ export class NodeIndex {
   hasDuplicate(entry: number, predicate: (offset: number) => boolean): boolean {
     if (this.distinct) return false
     const chunk = this.chunkOf(entry)
-    const word = this.word(entry)
+    const entryStart = this.word(entry)
     const entryOffset = this.offset(entry)
     const hasSamePath = (offset: number): boolean => offset === entryOffset || predicate(offset)
-    return this.find(chunk[word + HASH1]!, chunk[word + HASH2]!, hasSamePath) !== entry
+    // `find` returns the earliest match, which is the entry itself unless it is a duplicate.
+    return this.find(chunk[entryStart + HASH1]!, chunk[entryStart + HASH2]!, hasSamePath) !== entry
   }
 
   /** The file offset of an entry's znode. */
   offset(entry: number): number {
     const chunk = this.chunkOf(entry)
-    const word = this.word(entry)
-    return (chunk[word + OFFSET_HIGH]! & ~SEEN) * 2 ** 32 + chunk[word + OFFSET_LOW]!
+    const entryStart = this.word(entry)
+    return (chunk[entryStart + OFFSET_HIGH]! & ~SEEN) * 2 ** 32 + chunk[entryStart + OFFSET_LOW]!
   }
 
   /** Marks an entry as seen. Returns false if it was already marked. */
@@ -124,14 +129,15 @@ export class NodeIndex {
 
   private has(entry: number, hash1: number, hash2: number): boolean {
     const chunk = this.chunkOf(entry)
-    const word = this.word(entry)
-    return chunk[word + HASH1] === hash1 && chunk[word + HASH2] === hash2
+    const entryStart = this.word(entry)
+    return chunk[entryStart + HASH1] === hash1 && chunk[entryStart + HASH2] === hash2
   }
 
   private chunkOf(entry: number): Uint32Array {
     return this.chunks[entry >>> CHUNK_SHIFT]!
   }
 
+  /** The index of an entry's first word within its chunk. */
   private word(entry: number): number {
     return (entry & (CHUNK_ENTRIES - 1)) * ENTRY_WORDS
   }

@@ -145,6 +145,7 @@ class SectionReader {
 
   async *header(): SectionScan {
     if (!(await this.input.need(SNAPSHOT_HEADER_BYTES))) return this.truncated('header')
+    // A snapshot header has the same layout as a log header.
     const header = readLogHeader(this.input.take(SNAPSHOT_HEADER_BYTES))
     if (header.magic !== SNAPSHOT_MAGIC) return { kind: 'magic', section: 'header', offset: 0, value: header.magic }
     this.content.header = header
@@ -159,11 +160,12 @@ class SectionReader {
     const count = input.int()
     if (count > MAX_TABLE_ENTRIES) return { kind: 'length', section: 'sessions', offset, value: count }
 
-    const { bytes, short } = await input.readBytes(count * SESSION_BYTES)
+    const { bytes, short: isTruncated } = await input.readBytes(count * SESSION_BYTES)
+    // A truncated table still yields its complete sessions.
     const sessions = sessionTable(bytes.subarray(0, bytes.length - (bytes.length % SESSION_BYTES)))
     this.content.sessions = sessions.count
     yield { kind: 'sessions', sessions }
-    return short ? this.truncated('sessions') : null
+    return isTruncated ? this.truncated('sessions') : null
   }
 
   async *acls(): SectionScan {
@@ -179,22 +181,24 @@ class SectionReader {
     const { input, options } = this
     const { kernel } = input
     /** Whether the next znode is plausible although it exceeds the server's limit. */
-    let isLarge = false
+    let allowsLargeNode = false
     for (;;) {
-      const maxLength = isLarge ? this.maxStringBytes : Math.max(options.limit, UNCHECKED_BYTES)
+      const maxLength = allowsLargeNode ? this.maxStringBytes : Math.max(options.limit, UNCHECKED_BYTES)
       const count = kernel.frame(input.at, input.fill, input.before, { ...options, maxLength })
       const stop = kernel.stopKind()
       this.content.nodes += count
       if (count > 0) {
         yield input.batch(count, this.aclTable)
-        isLarge = false
+        allowsLargeNode = false
       }
       input.walked(kernel.stopAt(), count)
 
       if (stop === NODE_STOP.tableFull) continue
       if (stop === NODE_STOP.needMore && (await input.more())) continue
-      if (isLarge || !(await this.isAtLargeNode(stop))) return this.endOfNodes(stop)
-      isLarge = true
+      // If only the size of a plausible znode has stopped the kernel, that znode is tried once more with the higher
+      // limit.
+      if (allowsLargeNode || !(await this.isAtLargeNode(stop))) return this.endOfNodes(stop)
+      allowsLargeNode = true
     }
   }
 
@@ -223,10 +227,11 @@ class SectionReader {
   /** Whether the kernel stopped at a plausible znode only because of its size. */
   private async isAtLargeNode(stop: NodeStop): Promise<boolean> {
     if (stop !== NODE_STOP.badPathLength && stop !== NODE_STOP.badDataLength) return false
-    const lastAcl = this.aclEntries.reduce((last, [ref]) => Math.max(last, Number(ref)), 0)
-    return isPlausibleNode(this.input, { maxLength: this.maxStringBytes, maxEpoch: MAX_EPOCH, lastAcl })
+    const highestAclRef = this.aclEntries.reduce((last, [ref]) => Math.max(last, Number(ref)), 0)
+    return isPlausibleNode(this.input, { maxLength: this.maxStringBytes, maxEpoch: MAX_EPOCH, lastAcl: highestAclRef })
   }
 
+  /** Consumes the end marker and returns null, or returns the problem at which the kernel has stopped. */
   private async endOfNodes(stop: NodeStop): Promise<ReadProblem | null> {
     const { input } = this
     switch (stop) {

@@ -33,10 +33,10 @@ const BARE_CLOSE_SESSION: CloseSessionTxn = { kind: 'closeSession', paths: null,
  * Decodes the payload in [from, to) of `input`. Byte fields are views into `input`. Throws FormatError if the body does
  * not match its type.
  */
-export function decodeTxn(input: Uint8Array, from = 0, to = input.length): Txn {
-  const reader = juteReader(input, from, to)
+export function decodeTxn(bytes: Uint8Array, from = 0, to = bytes.length): Txn {
+  const reader = juteReader(bytes, from, to)
   const header = readTxnHeader(reader)
-  const body = topLevelBody(header.type, input, reader, to)
+  const body = readTopLevelBody(header.type, bytes, reader, to)
   const digest = reader.remaining < DIGEST_BYTES ? null : { version: reader.int(), value: reader.long() }
   return { header, body, digest, trailing: reader.bytes(reader.remaining) }
 }
@@ -49,53 +49,54 @@ export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
   return decodeTxn(bytes, payloadAt, payloadAt + payloadBytes)
 }
 
-export function readTxnHeader(input: JuteReader): TxnHeader {
-  return { session: input.long(), cxid: input.int(), zxid: input.long(), timeMs: input.long(), type: input.int() }
+export function readTxnHeader(reader: JuteReader): TxnHeader {
+  return { session: reader.long(), cxid: reader.int(), zxid: reader.long(), timeMs: reader.long(), type: reader.int() }
 }
 
-function readBody(type: number, input: JuteReader): TxnBody {
+function readBody(type: number, reader: JuteReader): TxnBody {
   switch (type) {
     case OP.create:
     case OP.create2:
     case OP.createContainer:
     case OP.createTTL:
-      return readCreate(type, input)
+      return readCreate(type, reader)
     case OP.delete:
     case OP.deleteContainer:
-      return { kind: 'delete', path: input.buffer() }
+      return { kind: 'delete', path: reader.buffer() }
     case OP.setData:
     case OP.reconfig:
-      return { kind: 'setData', path: input.buffer(), data: input.buffer(), version: input.int() }
+      return { kind: 'setData', path: reader.buffer(), data: reader.buffer(), version: reader.int() }
     case OP.setACL:
-      return { kind: 'setACL', path: input.buffer(), acl: readAcls(input), version: input.int() }
+      return { kind: 'setACL', path: reader.buffer(), acl: readAcls(reader), version: reader.int() }
     case OP.check:
-      return { kind: 'check', path: input.buffer(), version: input.int() }
+      return { kind: 'check', path: reader.buffer(), version: reader.int() }
     case OP.multi:
-      return readMulti(input)
+      return readMulti(reader)
     case OP.createSession:
-      return { kind: 'createSession', timeoutMs: input.int() }
+      return { kind: 'createSession', timeoutMs: reader.int() }
     case OP.error:
-      return { kind: 'error', code: input.int() }
+      return { kind: 'error', code: reader.int() }
     default:
-      return { kind: 'unknown', bytes: input.bytes(input.remaining) }
+      return { kind: 'unknown', bytes: reader.bytes(reader.remaining) }
   }
 }
 
-function readCreate(type: number, input: JuteReader): TxnBody {
-  const path = input.buffer()
-  const data = input.buffer()
-  const acl = readAcls(input)
-  if (type === OP.createContainer) return { kind: 'createContainer', path, data, acl, parentCversion: input.int() }
+function readCreate(type: number, reader: JuteReader): TxnBody {
+  const path = reader.buffer()
+  const data = reader.buffer()
+  const acl = readAcls(reader)
+  if (type === OP.createContainer) return { kind: 'createContainer', path, data, acl, parentCversion: reader.int() }
   if (type === OP.createTTL) {
-    return { kind: 'createTTL', path, data, acl, parentCversion: input.int(), ttlMs: input.long() }
+    return { kind: 'createTTL', path, data, acl, parentCversion: reader.int(), ttlMs: reader.long() }
   }
-  const ephemeral = input.boolean()
-  const parentCversion = type === OP.create && input.remaining < INT_BYTES ? null : input.int()
+  const ephemeral = reader.boolean()
+  // A create in the format of 3.3 (CreateTxnV0) ends before this field.
+  const parentCversion = type === OP.create && reader.remaining < INT_BYTES ? null : reader.int()
   return { kind: 'create', path, data, acl, ephemeral, parentCversion }
 }
 
-function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: number): TxnBody {
-  if (type === OP.closeSession) return readCloseSession(input, reader, to)
+function readTopLevelBody(type: number, bytes: Uint8Array, reader: JuteReader, to: number): TxnBody {
+  if (type === OP.closeSession) return readCloseSession(bytes, reader, to)
   // A check is valid only inside a multi. The server rejects it as a top-level record.
   if (type === OP.check) return { kind: 'unknown', bytes: reader.bytes(reader.remaining) }
   return readBody(type, reader)
@@ -106,13 +107,14 @@ function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: n
  * rest of the payload is empty, a digest alone (12 bytes that start with version 2; two paths cannot fit in 12 bytes),
  * or a list followed by an optional digest.
  */
-function readCloseSession(input: Uint8Array, reader: JuteReader, to: number): CloseSessionTxn {
-  if (reader.remaining === 0 || isBareDigest(input, reader.at, to)) return BARE_CLOSE_SESSION
+function readCloseSession(bytes: Uint8Array, reader: JuteReader, to: number): CloseSessionTxn {
+  if (reader.remaining === 0 || isBareDigest(bytes, reader.at, to)) return BARE_CLOSE_SESSION
   // The list has a reader of its own, so that the payload's reader advances only if the list is complete.
-  const listReader = juteReader(input, reader.at, to)
+  const listReader = juteReader(bytes, reader.at, to)
   try {
     const count = listReader.count()
     const paths = count === null ? null : Array.from({ length: count }, () => listReader.buffer())
+    // Advance the payload's reader past the list.
     reader.bytes(listReader.at - reader.at)
     return { kind: 'closeSession', paths, hasBody: true }
   } catch (error) {
@@ -122,26 +124,27 @@ function readCloseSession(input: Uint8Array, reader: JuteReader, to: number): Cl
   }
 }
 
-function isBareDigest(input: Uint8Array, from: number, to: number): boolean {
-  return to - from === DIGEST_BYTES && juteReader(input, from, to).int() === DIGEST_VERSION
+function isBareDigest(bytes: Uint8Array, from: number, to: number): boolean {
+  return to - from === DIGEST_BYTES && juteReader(bytes, from, to).int() === DIGEST_VERSION
 }
 
 /**
  * In a failed multi, the failing operation has type -1 and its error code, and later ones have type -1 and code -2. A
  * member with a slower disk may store type -1 with the original body, which exceeds 4 bytes, for all operations.
  */
-function readMulti(input: JuteReader): MultiTxn {
-  const count = input.count()
+function readMulti(reader: JuteReader): MultiTxn {
+  const count = reader.count()
   if (count === null) return { kind: 'multi', ops: null }
   const ops = Array.from({ length: count }, () => {
-    const type = input.int()
-    const data = input.buffer()
-    return { type, data, body: subBody(type, data) }
+    const type = reader.int()
+    const data = reader.buffer()
+    return { type, data, body: decodeOperationBody(type, data) }
   })
   return { kind: 'multi', ops }
 }
 
-function subBody(type: number, data: Uint8Array | null): TxnBody {
+/** Decodes one operation of a multi. A body that cannot be decoded is kept as `unknown`. */
+function decodeOperationBody(type: number, data: Uint8Array | null): TxnBody {
   const bytes = data ?? new Uint8Array()
   const undecodedBody = { kind: 'unknown', bytes } as const
   // A failed operation with its original body cannot be decoded, and multis cannot be nested.

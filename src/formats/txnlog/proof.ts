@@ -19,7 +19,7 @@ export interface Proof {
 /** The maximum read-ahead in bytes when searching for the true length. */
 const READ_AHEAD = 32 << 20
 /** The maximum number of candidate ends per record. This bounds the time spent on a heavily damaged log. */
-const MAX_ENDS = 64
+const MAX_CANDIDATE_ENDS = 64
 const END_MARK_BYTES = 1
 
 /**
@@ -27,8 +27,8 @@ const END_MARK_BYTES = 1
  * `readMore` reads further input.
  *
  * Data with two faults is probably not a record, and a checksum mismatch verifies nothing. A corrected length is
- * accepted only where a record can end (`trueLength`). The checksum matches a wrong position once in 2^32, and for a
- * short payload with the same byte sum once in 2^16, so the body and zxid must also be valid.
+ * accepted only where a record can end (`findTrueLength`). The checksum matches a wrong position once in 2^32, and for
+ * a short payload with the same byte sum once in 2^16, so the body and zxid must also be valid.
  */
 export async function verifyRecord(
   window: Window,
@@ -41,6 +41,7 @@ export async function verifyRecord(
       if (!(await readMore())) return
     }
   }
+
   await ensureBuffered(RECORD_HEAD_BYTES + TXN_HEADER_BYTES)
   if (window.fill - window.head < RECORD_HEAD_BYTES + TXN_HEADER_BYTES) return undefined
   const view = new DataView(window.kernel.bytes().buffer)
@@ -51,15 +52,18 @@ export async function verifyRecord(
   // A stored checksum of 0 is treated as padding.
   if (storedChecksum === 0 || zxid <= previousZxid) return undefined
 
+  // If the payload is valid at its declared length, the fault is in the end marker or the upper checksum half.
   if (declaredLength >= TXN_HEADER_BYTES && declaredLength <= limit) {
     await ensureBuffered(RECORD_HEAD_BYTES + declaredLength + END_MARK_BYTES)
     if (isValidPayload(window, declaredLength, storedChecksum, limit)) {
-      const wrong = singleFault(window, declaredLength, hasNonzeroUpperHalf)
-      return wrong === undefined ? undefined : { length: declaredLength, wrong, zxid }
+      const fault = singleFault(window, declaredLength, hasNonzeroUpperHalf)
+      return fault === undefined ? undefined : { length: declaredLength, wrong: fault, zxid }
     }
   }
+
+  // Otherwise the length must be wrong, and a nonzero upper half would be a second fault.
   if (hasNonzeroUpperHalf) return undefined
-  const length = await trueLength(window, limit, storedChecksum, readMore)
+  const length = await findTrueLength(window, limit, storedChecksum, readMore)
   if (length === undefined || !isValidPayload(window, length, storedChecksum, limit)) return undefined
   return { length, wrong: 'length', zxid }
 }
@@ -94,7 +98,7 @@ function isValidPayload(
  * Finds the length at which the stored checksum matches and a record can end: at an end marker followed by a plausible
  * record head, only zeros, or the end of the input. The checksum is extended from one candidate to the next.
  */
-async function trueLength(
+async function findTrueLength(
   window: Window,
   limit: number,
   storedChecksum: number,
@@ -103,11 +107,12 @@ async function trueLength(
   const { kernel } = window
   const maxLength = Math.min(limit, READ_AHEAD)
   const lastSearchStart = maxLength + END_MARK_BYTES
+  // An Adler-32 starts at 1.
   let checksum = 1
   let checksummedBytes = 0
 
   /** Whether an end marker follows a payload of this length, and the checksum matches. Lengths must ascend. */
-  const matchesAtLength = (length: number): boolean => {
+  const extendChecksumAndMatch = (length: number): boolean => {
     const payloadAt = window.head + RECORD_HEAD_BYTES
     if (length < TXN_HEADER_BYTES || length > maxLength || kernel.bytes()[payloadAt + length] !== END_MARK) return false
     checksum = kernel.adler32(payloadAt + checksummedBytes, length - checksummedBytes, checksum)
@@ -122,12 +127,12 @@ async function trueLength(
     const endOfNonZero = kernel.endOfNonZero(payloadAt, end)
     const isAtEnd = end - endOfNonZero >= RECORD_HEAD_BYTES || (window.ended && end === window.fill)
     const length = endOfNonZero - END_MARK_BYTES - payloadAt
-    return isAtEnd && matchesAtLength(length) ? length : undefined
+    return isAtEnd && extendChecksumAndMatch(length) ? length : undefined
   }
 
   // The search for the next record's head counts from the payload, because reading moves the window.
   let searchStart = TXN_HEADER_BYTES + END_MARK_BYTES
-  for (let tries = 0; tries < MAX_ENDS && searchStart <= lastSearchStart; ) {
+  for (let tries = 0; tries < MAX_CANDIDATE_ENDS && searchStart <= lastSearchStart; ) {
     const payloadAt = window.head + RECORD_HEAD_BYTES
     const nextRecordAt = kernel.search(payloadAt + searchStart, window.fill, limit)
     if (nextRecordAt + RECORD_HEAD_BYTES > window.fill) {
@@ -138,9 +143,10 @@ async function trueLength(
       return lengthAsLastRecord()
     }
     const length = nextRecordAt - payloadAt - END_MARK_BYTES
-    if (matchesAtLength(length)) return length
+    if (extendChecksumAndMatch(length)) return length
     searchStart = nextRecordAt - payloadAt + 1
     tries++
   }
+  // The loop has either passed the longest possible payload, or given up after too many candidates.
   return searchStart > lastSearchStart ? lengthAsLastRecord() : undefined
 }

@@ -61,11 +61,12 @@ type EmbeddedRecordTest = (offset: number, timeMs: bigint) => boolean
 export async function examineRest(window: Window, { limit, after: lastReadableZxid }: RestOptions): Promise<Rest> {
   const start = window.base + window.head
   await window.ensure(FIELD.body)
-  const head = headAt(window)
-  const rejectedByOlderReleases = head !== null && hasOldBadLength(window, head.length, limit)
-  const isEmbedded = embeddedRecordTest(window, limit, lastReadableZxid)
+  const head = readRecordHead(window)
+  const rejectedByOlderReleases = head !== null && exceedsOlderLimit(window, head.length, limit)
+  const isEmbedded = createEmbeddedRecordTest(window, limit, lastReadableZxid)
   const length = head?.length ?? 0
 
+  // Reading discards earlier bytes, so all further reads go through the observer, which examines them first.
   const observer = new RestObserver(window, length, limit)
   const readMore = () => observer.readMore()
   const proof = (await verifyRecord(window, limit, lastReadableZxid, readMore)) ?? null
@@ -110,7 +111,7 @@ async function countRecords(
   return validRecords
 }
 
-function headAt({ kernel, head, fill }: Window): Rest['head'] {
+function readRecordHead({ kernel, head, fill }: Window): Rest['head'] {
   if (fill - head < RECORD_HEAD_BYTES) return null
   const view = new DataView(kernel.bytes().buffer)
   const type = fill - head < FIELD.body ? null : view.getInt32(head + FIELD.type)
@@ -121,7 +122,7 @@ function headAt({ kernel, head, fill }: Window): Rest['head'] {
  * A znode's value can itself be a transaction log. Returns a test for records embedded in the unreadable record at the
  * head: they are inside it and older. A real record that is hidden by a wrong length was written later.
  */
-function embeddedRecordTest(
+function createEmbeddedRecordTest(
   { kernel, base, head, fill }: Window,
   limit: number,
   lastReadableZxid: bigint,
@@ -131,15 +132,17 @@ function embeddedRecordTest(
   const length = view.getInt32(head + FIELD.length)
   const zxid = view.getBigInt64(head + FIELD.zxid)
   const startsEpoch = zxid > lastReadableZxid && counterOf(zxid) === 1n
-  const isNext = lastReadableZxid < 0n || zxid === lastReadableZxid + 1n || startsEpoch
-  if (!isNext || length > limit) return () => false
+  const hasExpectedZxid = lastReadableZxid < 0n || zxid === lastReadableZxid + 1n || startsEpoch
+  // Without the expected zxid and a valid length, the head is not trusted, and no record counts as embedded.
+  if (!hasExpectedZxid || length > limit) return () => false
   const start = base + head
   const recordTimeMs = view.getBigInt64(head + FIELD.timeMs)
   return (offset, timeMs) =>
     offset >= start + FIELD.body && offset < start + RECORD_HEAD_BYTES + length && timeMs < recordTimeMs
 }
 
-function hasOldBadLength({ kernel, head, fill }: Window, length: number, limit: number): boolean {
+/** Whether a length inside the record's body is too large for releases before 3.5.7. False if it is not buffered. */
+function exceedsOlderLimit({ kernel, head, fill }: Window, length: number, limit: number): boolean {
   if (length < 0 || head + RECORD_HEAD_BYTES + length > fill) return false
   const view = new DataView(kernel.bytes().buffer)
   // The limit is twice jute.maxbuffer; see `payloadLimit`.

@@ -37,7 +37,7 @@ export interface RecordBatch {
   readonly lines: LineWriter | undefined
 }
 
-/** Why a server rejects a complete record. */
+/** Why a server rejects a complete record. A field is true if that part of the record is wrong. */
 export interface Flaw {
   readonly checksum: boolean
   readonly endMark: boolean
@@ -113,15 +113,16 @@ export async function* scanLog(
   read: ReadBytes,
   options: ScanOptions,
 ): AsyncGenerator<RecordBatch, LogEnd> {
-  const { from, limit } = options
-  const window = new Window(kernel, read, options.chunkBytes ?? CHUNK_BYTES, { offset: from?.offset })
-  const header = from?.header ?? (await nextHeader(window))
+  const { from: resumePosition, limit } = options
+  const window = new Window(kernel, read, options.chunkBytes ?? CHUNK_BYTES, { offset: resumePosition?.offset })
+  const header = resumePosition?.header ?? (await nextHeader(window))
   if (header === undefined) return { kind: 'no-header', bytes: window.base + window.fill }
   if (header.magic !== LOG_MAGIC) {
     const rest = await examineRest(window, { limit, after: NO_ZXID })
     return { kind: 'bad-magic', bytes: window.base + window.fill, magic: header.magic, rest }
   }
-  if (from === undefined) window.head += LOG_HEADER_BYTES
+  // A resumed scan starts after the header, so only a new one has to skip it.
+  if (resumePosition === undefined) window.head += LOG_HEADER_BYTES
 
   const { stop, lastZxid } = yield* scanRecords(window, header, options)
   const offset = window.base + window.head
@@ -135,6 +136,7 @@ export interface RecordsEnd {
   readonly lastZxid: bigint
 }
 
+/** Yields the records that a server accepts, and between them each rejected record that the options let pass. */
 async function* scanRecords(
   window: Window,
   header: LogHeader,
@@ -143,8 +145,9 @@ async function* scanRecords(
   let lastZxid = options.from?.lastZxid ?? NO_ZXID
   for (;;) {
     const end = yield* acceptedRecords(window, header, options, lastZxid)
-    const batch = toleratedRecord(window, header, end.stop, options)
+    const batch = frameToleratedRecord(window, header, end.stop, options)
     if (batch === undefined) return end
+    // A record with a bad end marker is the last to be yielded, and the window's head stays before it.
     if (batch.flaw?.endMark) {
       yield batch
       return end
@@ -185,13 +188,13 @@ export async function* acceptedRecords(
 }
 
 /** Returns the rejected record at the window's head as a batch, if the options let it pass. */
-function toleratedRecord(
+function frameToleratedRecord(
   window: Window,
   header: LogHeader,
   stop: StopKind,
   options: ScanOptions,
 ): RecordBatch | undefined {
-  const flaw = options.passFlawed ? flawOf(window, stop, options.limit) : undefined
+  const flaw = options.passFlawed ? detectFlaw(window, stop, options.limit) : undefined
   const passesAsUnknown = stop === STOP.unknownType && options.passUnknown
   const passesAsCloseSession = stop === STOP.badInnerLength && options.passCloseSession && isCloseSession(window)
   if (flaw === undefined && !passesAsUnknown && !passesAsCloseSession) return undefined
@@ -213,8 +216,8 @@ export async function nextHeader(window: Window): Promise<LogHeader | undefined>
   return readLogHeader(window.kernel.bytes().subarray(window.head))
 }
 
-/** Returns undefined if the record cannot be decoded. */
-function flawOf(window: Window, stop: StopKind, limit: number): Flaw | undefined {
+/** Describes the wrong checksum or end marker of the record at the window's head. Undefined if it cannot be decoded. */
+function detectFlaw(window: Window, stop: StopKind, limit: number): Flaw | undefined {
   const { kernel, head, fill } = window
   const view = viewOf(kernel)
   if (fill - head < RECORD_HEAD_BYTES) return undefined
@@ -224,6 +227,7 @@ function flawOf(window: Window, stop: StopKind, limit: number): Flaw | undefined
   if (stop !== STOP.badChecksum && stop !== STOP.badEndMark && stop !== STOP.needMore) return undefined
   if (bodyStop(view, head + RECORD_HEAD_BYTES, length, limit) !== undefined) return undefined
   const hasWrongChecksum = view.getBigUint64(head) !== BigInt(kernel.adler32(head + RECORD_HEAD_BYTES, length, 1))
+  // The kernel checks the end marker first, so a stop at the checksum means that the marker is correct.
   return { checksum: hasWrongChecksum, endMark: stop !== STOP.badChecksum }
 }
 

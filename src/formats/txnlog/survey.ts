@@ -73,23 +73,27 @@ export async function* surveyLog(
     const recordsEnd: RecordsEnd = yield* intactRecords(window, batchHeader, limit, lastZxid)
     lastZxid = recordsEnd.lastZxid
 
+    // A record that is valid apart from its size is reported as one damaged range.
     if (recordsEnd.stop === STOP.badLength && (await isRecord(window, 0, MAX_OVERSIZED))) {
       const payloadBytes = new DataView(kernel.bytes().buffer).getUint32(window.head + FIELD.length)
       const recordEnd = window.head + payloadBytes + RECORD_OVERHEAD
-      yield { ...damage(window, window.head, recordEnd), oversized: payloadBytes }
+      yield { ...describeDamage(window, window.head, recordEnd), oversized: payloadBytes }
       window.head = recordEnd
       continue
     }
+
     const repairedRecord = await repairFraming(window, batchHeader, limit, lastZxid)
     if (repairedRecord !== undefined) {
       lastZxid = zxidAt(repairedRecord, 0)
       yield repairedRecord
       continue
     }
+
     const from = window.base + window.head
     const { hasNextRecord, endOfNonZero } = await skipDamage(window, limit)
     const to = window.base + window.head
     if (!hasNextRecord) {
+      // Zeros at the end of the file are padding, so only the bytes before them are damage.
       if (endOfNonZero > from) yield { kind: 'damage', offset: from, end: endOfNonZero, zero: false }
       return { header, bytes: to, paddingBytes: to - endOfNonZero }
     }
@@ -100,14 +104,14 @@ export async function* surveyLog(
 /** Consumes the header. A missing or invalid one is yielded as damage, and the result is null. */
 async function* surveyHeader(window: Window, limit: number): AsyncGenerator<Damage, LogHeader | null> {
   const storedHeader = await nextHeader(window)
-  const earlyRecordOffset = await earlyRecord(window, limit)
+  const earlyRecordOffset = await findEarlyRecord(window, limit)
   if (earlyRecordOffset === undefined && storedHeader?.magic === LOG_MAGIC) {
     window.head += LOG_HEADER_BYTES
     return storedHeader
   }
   // A damaged header usually still occupies its 16 bytes.
   const bytes = earlyRecordOffset ?? Math.min(LOG_HEADER_BYTES, window.fill - window.head)
-  if (bytes > 0) yield damage(window, window.head, window.head + bytes)
+  if (bytes > 0) yield describeDamage(window, window.head, window.head + bytes)
   window.head += bytes
   return null
 }
@@ -127,7 +131,7 @@ async function* intactRecords(
 }
 
 /** Finds a first record that starts before offset 16, because header bytes are missing. */
-async function earlyRecord(window: Window, limit: number): Promise<number | undefined> {
+async function findEarlyRecord(window: Window, limit: number): Promise<number | undefined> {
   if (await isRecord(window, LOG_HEADER_BYTES, limit)) return undefined
   for (let ahead = 0; ahead < LOG_HEADER_BYTES; ahead++) if (await isRecord(window, ahead, limit)) return ahead
   return undefined
@@ -147,7 +151,8 @@ async function isRecord(window: Window, ahead: number, limit: number): Promise<b
   return kernel.frame(window.head + ahead, window.fill, limit, 1) === 1
 }
 
-function damage(window: Window, from: number, to: number): Damage {
+/** `from` and `to` are positions in the window. The result has file offsets. */
+function describeDamage(window: Window, from: number, to: number): Damage {
   const zero = window.kernel.endOfNonZero(from, to) === from
   return { kind: 'damage', offset: window.base + from, end: window.base + to, zero }
 }
@@ -161,20 +166,20 @@ interface SkippedBytes {
 /** Advances to the next valid record, or to the end of the input. */
 async function skipDamage(window: Window, limit: number): Promise<SkippedBytes> {
   let observedOffset = window.base + window.head
-  let end = observedOffset
+  let lastNonZeroEnd = observedOffset
   /** Must run before each read, which discards the skipped bytes. */
-  const observe = (): void => {
+  const trackNonZeroBytes = (): void => {
     const { kernel, base, head } = window
     const endOfNonZero = base + kernel.endOfNonZero(observedOffset - base, head)
-    if (endOfNonZero > observedOffset) end = endOfNonZero
+    if (endOfNonZero > observedOffset) lastNonZeroEnd = endOfNonZero
     observedOffset = base + head
   }
   const recordCount = await findRecords(window, limit, () => {
-    observe()
+    trackNonZeroBytes()
     return window.more()
   })
-  observe()
-  return { hasNextRecord: recordCount > 0, endOfNonZero: end }
+  trackNonZeroBytes()
+  return { hasNextRecord: recordCount > 0, endOfNonZero: lastNonZeroEnd }
 }
 
 /** Repairs the framing of the record at the window's head. Returns undefined if its payload is not verified. */
@@ -186,16 +191,17 @@ async function repairFraming(
 ): Promise<RepairedRecord | undefined> {
   const proof = await verifyRecord(window, limit, previousZxid)
   if (proof === undefined) return undefined
-  const { length, wrong } = proof
+  const { length, wrong: fault } = proof
   // If the next record starts where the end marker belongs, the marker is missing rather than wrong.
-  const isMarkMissing = wrong === 'end-mark' && (await isRecord(window, RECORD_HEAD_BYTES + length, limit))
+  const isMarkMissing = fault === 'end-mark' && (await isRecord(window, RECORD_HEAD_BYTES + length, limit))
   const framingBytes = isMarkMissing ? RECORD_HEAD_BYTES : RECORD_OVERHEAD
 
   const { kernel, head, fill } = window
-  const newHead = new Uint8Array(RECORD_HEAD_BYTES)
-  const view = new DataView(newHead.buffer)
+  const repairedHead = new Uint8Array(RECORD_HEAD_BYTES)
+  const view = new DataView(repairedHead.buffer)
   view.setUint32(FIELD.adler, new DataView(kernel.bytes().buffer).getUint32(head + FIELD.adler))
   view.setUint32(FIELD.length, length)
+  // The kernel has not framed this record, so its position and length are entered as the table's only row.
   kernel.table().set([head, length])
   // The end marker may be cut off by the end of the file.
   const storedBytes = Math.min(framingBytes + length, fill - head)
@@ -205,8 +211,8 @@ async function repairFraming(
     kind: 'mended',
     offset: window.base + head,
     storedBytes,
-    head: newHead,
+    head: repairedHead,
     payloadBytes: length,
-    wrong,
+    wrong: fault,
   }
 }

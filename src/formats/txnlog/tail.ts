@@ -21,6 +21,7 @@ export function tailOf(end: LogEnd): Tail {
   if (end.kind === 'no-header') return end.bytes === 0 ? 'torn' : 'damaged'
   if (end.kind === 'bad-magic') return 'damaged'
   const { rest, stop, offset } = end
+  // Valid records after the stop, or a complete payload with a wrong length field, rule out a torn write.
   if (rest.hidden !== null || rest.stale !== null || rest.proof?.wrong === 'length') return 'damaged'
   if (stop === STOP.needMore && rest.bytes === 0) return 'end-of-file'
 
@@ -35,9 +36,10 @@ function isInterruptedWrite(stop: StopKind, rest: Rest, writtenBytes: number): b
     case STOP.needMore:
       return true
     case STOP.zeroLength:
-      // A lone checksum is an interrupted write. Anything after the zero length is junk.
+      // FIELD.length is the offset of the length field, so only the checksum before it may have been written.
       return writtenBytes <= FIELD.length
     case STOP.badEndMark:
+      // The write has stopped inside the record if the end marker and everything after it are still zero.
       return rest.endMark === 0 && writtenBytes <= RECORD_HEAD_BYTES + (rest.head?.length ?? 0)
     default:
       return false

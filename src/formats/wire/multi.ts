@@ -55,7 +55,7 @@ export interface Failure {
 /** The type in the header that follows the last operation. */
 const END = -1
 const ANY_VERSION = -1
-/** The error field of a header that reports nothing. The codes of failed reads are lower. */
+/** The error field of a header that reports nothing. Real error codes are below -1. */
 const UNSET_ERROR = -1
 const NO_WATCH = false
 
@@ -64,7 +64,7 @@ export function multi(ops: readonly MultiOp[]): Request<(MultiResult | Failure)[
     for (const op of ops) writeOperation(output, op)
     writeHeader(output, END)
   }
-  return request(REQUEST.multi, write, (input) => readResults(input, ops, readWriteResult))
+  return request(REQUEST.multi, write, (input) => readResults(input, ops, parseMultiResult))
 }
 
 export function multiRead(ops: readonly ReadOp[]): Request<(ReadValue | Failure)[]> {
@@ -76,7 +76,7 @@ export function multiRead(ops: readonly ReadOp[]): Request<(ReadValue | Failure)
     }
     writeHeader(output, END)
   }
-  return request(REQUEST.multiRead, write, (input) => readResults(input, ops, readReadResult))
+  return request(REQUEST.multiRead, write, (input) => readResults(input, ops, parseMultiReadResult))
 }
 
 function writeOperation(output: JuteWriter, op: MultiOp): void {
@@ -103,7 +103,7 @@ function writeHeader(output: JuteWriter, type: number): void {
 function readResults<T extends { readonly type: string }>(
   input: JuteReader,
   ops: readonly { readonly type: string }[],
-  read: (input: JuteReader, type: number) => T | undefined,
+  parseResult: (input: JuteReader, type: number) => T | undefined,
 ): (T | Failure)[] {
   const results: (T | Failure)[] = []
   for (;;) {
@@ -116,12 +116,14 @@ function readResults<T extends { readonly type: string }>(
       throw new FormatError('value', `expected ${ops.length} results of a multi`, at)
     }
     if (done) return results
+
     const isKeeperFailure = error < UNSET_ERROR
     if (type === REQUEST.error || isKeeperFailure) {
+      // ZooKeeper sends the error code as the body, whereas Keeper has it only in the header.
       results.push({ type: 'failure', error: type === REQUEST.error ? input.int() : error })
       continue
     }
-    const result = read(input, type)
+    const result = parseResult(input, type)
     if (result === undefined || result.type !== ops[results.length]!.type) {
       throw new FormatError('value', `unexpected result of type ${type} in a multi`, at)
     }
@@ -129,17 +131,18 @@ function readResults<T extends { readonly type: string }>(
   }
 }
 
-function readWriteResult(input: JuteReader, type: number): MultiResult | undefined {
+function parseMultiResult(input: JuteReader, type: number): MultiResult | undefined {
   if (type === REQUEST.delete) return { type: 'delete' }
   if (type === REQUEST.check) return { type: 'check' }
   if (type === REQUEST.setData) return { type: 'setData', stat: readStat(input) }
   if (type !== REQUEST.create && type !== REQUEST.create2) return undefined
   const path = readText(input)
+  // The stat is not needed, but must be consumed to reach the next result.
   if (type === REQUEST.create2) readStat(input)
   return { type: 'create', path }
 }
 
-function readReadResult(input: JuteReader, type: number): ReadValue | undefined {
+function parseMultiReadResult(input: JuteReader, type: number): ReadValue | undefined {
   if (type === REQUEST.getData) return { type: 'getData', data: readData(input), stat: readStat(input) }
   return type === REQUEST.getChildren ? { type: 'getChildren', names: readNames(input) } : undefined
 }

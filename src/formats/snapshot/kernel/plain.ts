@@ -1,4 +1,4 @@
-/* The JavaScript equivalent of assembly/, for runtimes without WebAssembly SIMD and as the reference in tests. */
+/* The snapshot kernel in JavaScript. It is used where WebAssembly SIMD is missing, and as a test reference. */
 import { adler32 } from '../../checksum/adler32.ts'
 import { crc32 } from '../../checksum/crc32.ts'
 import { INT_BYTES, NULL_LENGTH } from '../../jute/sizes.ts'
@@ -31,6 +31,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
   let maxZxid: bigint | null = null
   let maxTimeMs: bigint | null = null
   let digest = 0n
+  /** The digest that results if non-ASCII characters in paths are replaced; see `asciiPath`. */
   let asciiDigest = 0n
 
   const addToDigest = (path: Uint8Array, data: Uint8Array, aclAt: number): void => {
@@ -56,24 +57,26 @@ export function plainSnapshotKernel(): SnapshotKernel {
     const aclAt = dataAt + INT_BYTES + dataLength
 
     const isSystem = pathLength >= SYSTEM_PREFIX.length && SYSTEM_PREFIX.every((byte, i) => bytes[pathAt + i] === byte)
+    // This kernel does not track which ACL references it has seen, so it flags every znode as a possible first use.
     let flags = NODE_FLAG.firstUse | parentFlag(memory, pathAt, pathLength, previousNodeAt)
     if (isSystem) flags |= NODE_FLAG.system
     if (view.getBigInt64(aclAt + STAT.ephemeralOwner) !== 0n) flags |= NODE_FLAG.owned
     if (pathLength > options.limit || dataLength > options.limit) flags |= NODE_FLAG.overLimit
 
-    if (!isConfig(bytes, pathAt, dataAt)) updateMaxima(aclAt)
+    // Each server rewrites /zookeeper/config at startup with the current time, so it is left out of the maxima.
+    if (!isConfigPath(bytes, pathAt, dataAt)) updateMaxima(aclAt)
     if (options.digest && !isSystem) {
       addToDigest(bytes.subarray(pathAt, dataAt), bytes.subarray(dataAt + INT_BYTES, aclAt), aclAt)
     }
 
     const [hash1, hash2, depth] = pathHash(bytes, pathAt, dataAt)
-    const word = row * ROW_WORDS
-    table[word + ROW.at] = at
-    table[word + ROW.dataAt] = dataAt
-    table[word + ROW.aclAt] = aclAt
-    table[word + ROW.flags] = (depth << DEPTH_SHIFT) | flags
-    table[word + ROW.hash] = hash1
-    table[word + ROW.hash + 1] = hash2
+    const rowStart = row * ROW_WORDS
+    table[rowStart + ROW.at] = at
+    table[rowStart + ROW.dataAt] = dataAt
+    table[rowStart + ROW.aclAt] = aclAt
+    table[rowStart + ROW.flags] = (depth << DEPTH_SHIFT) | flags
+    table[rowStart + ROW.hash] = hash1
+    table[rowStart + ROW.hash + 1] = hash2
     return aclAt + AFTER_DATA_BYTES
   }
 
@@ -92,9 +95,9 @@ export function plainSnapshotKernel(): SnapshotKernel {
       let rows = 0
       stopKind = NODE_STOP.tableFull
       while (rows < ROWS) {
-        const kind = stopOf(memory, at, to, options.maxLength)
-        if (kind !== undefined) {
-          stopKind = kind
+        const stopReason = findStopReason(memory, at, to, options.maxLength)
+        if (stopReason !== undefined) {
+          stopKind = stopReason
           break
         }
         const end = addNode(rows, at, previousNodeAt, options)
@@ -116,8 +119,8 @@ export function plainSnapshotKernel(): SnapshotKernel {
   }
 }
 
-/** Returns undefined if a complete znode starts at `at`. */
-function stopOf({ bytes, view }: PlainMemory, at: number, to: number, maxLength: number): NodeStop | undefined {
+/** Why framing must stop at `at`, or undefined if a complete znode starts there. */
+function findStopReason({ bytes, view }: PlainMemory, at: number, to: number, maxLength: number): NodeStop | undefined {
   if (to - at < INT_BYTES) return NODE_STOP.needMore
   const pathLength = view.getUint32(at)
   if (pathLength === NULL_LENGTH) return NODE_STOP.nullPath
@@ -125,6 +128,7 @@ function stopOf({ bytes, view }: PlainMemory, at: number, to: number, maxLength:
 
   const dataAt = at + INT_BYTES + pathLength
   if (dataAt > to) return NODE_STOP.needMore
+  // The path "/" marks the end of the znodes. The root itself has an empty path.
   if (pathLength === 1 && bytes[at + INT_BYTES] === SLASH) return NODE_STOP.end
 
   if (to - dataAt < INT_BYTES) return NODE_STOP.needMore
@@ -154,6 +158,7 @@ function isPreviousOrAncestor(
   length: number,
   previousNodeAt: number,
 ): boolean {
+  // Position 0 means that there is no previous znode.
   if (previousNodeAt === 0) return false
   const previousLength = view.getUint32(previousNodeAt)
   const previousPathAt = previousNodeAt + INT_BYTES
@@ -171,8 +176,8 @@ function asciiPath(path: Uint8Array): Uint8Array {
 
 const CONFIG_PATH = Buffer.from('/zookeeper/config')
 
-/** Each server rewrites /zookeeper/config at startup, with the current time. */
-function isConfig(bytes: Uint8Array, from: number, to: number): boolean {
+/** Whether the path in [from, to) is /zookeeper/config. */
+function isConfigPath(bytes: Uint8Array, from: number, to: number): boolean {
   return to - from === CONFIG_PATH.length && CONFIG_PATH.equals(bytes.subarray(from, to))
 }
 
