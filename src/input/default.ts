@@ -23,7 +23,10 @@ export type DefaultInput = Selector & { readonly member?: number; readonly confi
  */
 type Need = 'files' | 'member'
 
-/** Undefined if the flags or the environment name something else, which never falls back on this host. */
+/**
+ * The host address in --connect or ZKOPS_CONNECT, or else this host's. Undefined if an ensemble, an inventory or an
+ * ordinary connect string is named instead, or if ZKOPS_NO_LOCAL disables the default.
+ */
 export function addressOf({ connect, ensemble, inventory }: Selector): string | undefined {
   const { ZKOPS_ENSEMBLE, ZKOPS_CONNECT, ZKOPS_NO_LOCAL } = process.env
   const namesEnsemble = ensemble !== undefined || inventory !== undefined || Boolean(ZKOPS_ENSEMBLE)
@@ -34,36 +37,41 @@ export function addressOf({ connect, ensemble, inventory }: Selector): string | 
   return isHostAddress(address) ? address : undefined
 }
 
-/** Empty if there is no such server. Throws `usage`, `input.*` and `server.refused`. */
-async function defaultInput(selector: Selector, need: Need): Promise<DefaultInput> {
-  const text = addressOf(selector)
-  if (text === undefined) return {}
-  const address = parseHostAddress(text)
+/**
+ * Returns the flags that select the addressed server: `config` to read its files in place, or else `member`. Empty if
+ * there is no such server. Throws `usage`, `input.*` and `server.refused`.
+ */
+async function findDefaultInput(selector: Selector, need: Need): Promise<DefaultInput> {
+  const addressText = addressOf(selector)
+  if (addressText === undefined) return {}
+  const address = parseHostAddress(addressText)
   const isImplicit = selector.connect === undefined && !process.env.ZKOPS_CONNECT
   const { thisHost } = await import('../ensemble/discovery/discover.ts')
   const server = address.scheme === 'local' ? (await thisHost(selector, address)).server : undefined
   if (isImplicit && server === undefined) return {}
 
-  // Only a survey knows the working directory at which a relative path starts.
+  // Only a survey knows the working directory at which a relative path starts, so such a server is read as a member. An
+  // unset directory is replaced by "/", so that it passes the test.
   const hasAbsolutePaths = ['dataDir', 'dataLogDir'].every((key) =>
     isAbsolute(server?.settings?.settings.get(key)?.value || '/'),
   )
   const readsInPlace = need === 'files' && !selector.sudo && hasAbsolutePaths
+  // The explicit undefined clears --connect when the result is merged into the command's flags.
   if (readsInPlace && server?.settings) return { config: server.config, connect: undefined }
 
   const { ownMember } = await import('./member/own.ts')
-  return ownMember({ ...selector, connect: text }, isImplicit)
+  return ownMember({ ...selector, connect: addressText }, isImplicit)
 }
 
 /** The default input in the form that `openInput` takes. */
 export async function defaultFiles(
   selector: Selector,
 ): Promise<{ config: string | undefined; member: MemberSelection | undefined }> {
-  const { config, member, ...selected } = await defaultInput(selector, 'files')
+  const { config, member, ...selected } = await findDefaultInput(selector, 'files')
   return { config, member: member === undefined ? undefined : { ...selected, ids: [member] } }
 }
 
-/** Adds the flags of the default input, unless the command line names an input. Throws like `defaultInput`. */
+/** Adds the flags of the default input, unless the command line names an input. Throws like `findDefaultInput`. */
 export async function withDefaultInput<Flags extends InputFlags>(
   flags: Flags,
   paths: Paths,
@@ -71,5 +79,5 @@ export async function withDefaultInput<Flags extends InputFlags>(
 ): Promise<Flags> {
   const { member, config, 'log-dir': logDir, ensemble, inventory, connect, sudo } = flags
   if ([member, config, logDir, ...paths].some((value) => value !== undefined)) return flags
-  return { ...flags, ...(await defaultInput({ ensemble, inventory, connect, sudo }, need)) }
+  return { ...flags, ...(await findDefaultInput({ ensemble, inventory, connect, sudo }, need)) }
 }

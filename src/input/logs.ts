@@ -12,41 +12,46 @@ import { repositorySource } from './repository.ts'
 
 export async function logInput(request: LogOptions): Promise<LogInput> {
   const { logPaths: paths, config, logDir, window = {}, juteMaxbuffer, signal, progress } = request
-  const input = { juteMaxbuffer, signal, progress, findings: [] }
+  const commonFields = { juteMaxbuffer, signal, progress, findings: [] }
 
+  // A command that needs the state of the tree gets all of a member's logs, not only those in the selected range.
   const memberWindow = request.needsState ? {} : window
   const member = await openMember({ ...request, window: memberWindow }, paths, { mayEvict: true })
   if (member !== undefined) {
     const { logs, snapshots, findings } = member
-    const hasSnapshots = logs !== snapshots && (await listLogs(snapshots)).snapshots.length > 0
-    return withRecordLimit({ ...input, findings, logPaths: hasSnapshots ? [logs, snapshots] : [logs] }, [member.layout])
+    const hasSeparateSnapshots = logs !== snapshots && (await listLogs(snapshots)).snapshots.length > 0
+    return withRecordLimit({ ...commonFields, findings, logPaths: hasSeparateSnapshots ? [logs, snapshots] : [logs] }, [
+      member.layout,
+    ])
   }
 
   const source = repositorySource(paths, request)
   if (source !== undefined) {
     const { fetchLogs } = await import('../backup/source.ts')
     const { location, ...fetched } = await fetchLogs(source, window, request)
-    return { ...input, ...fetched, logPaths: [location] }
+    return { ...commonFields, ...fetched, logPaths: [location] }
   }
 
   if (paths.length === 0 && config === undefined) {
-    if (logDir !== undefined) return { ...input, logPaths: [logDir] }
+    if (logDir !== undefined) return { ...commonFields, logPaths: [logDir] }
     throw new ZkopsError('usage', 'no transaction logs specified', {
       missing: 'files',
       hint: 'Pass log files, a directory, - for standard input, or a zoo.cfg with --config.',
     })
   }
 
-  const servers = await serversOf(paths, config)
+  const servers = await listServers(paths, config)
   if (logDir !== undefined && servers.length > 1) {
     throw new ZkopsError('usage', '--log-dir can be used with only one data directory')
   }
   const { logPaths, layouts } = await distinctLogPaths(servers, logDir)
-  return withRecordLimit({ ...input, logPaths }, layouts)
+  return withRecordLimit({ ...commonFields, logPaths }, layouts)
 }
 
-/** `config` names one more server, unless the only path is a copy of its data directory. */
-async function serversOf(paths: readonly string[], config: string | undefined): Promise<readonly LayoutOptions[]> {
+/**
+ * Each path counts as one server. `config` names one more server, unless the only path is a copy of its data directory.
+ */
+async function listServers(paths: readonly string[], config: string | undefined): Promise<readonly LayoutOptions[]> {
   const servers: LayoutOptions[] = paths.map((directory) => ({ directory }))
   if (config === undefined) return servers
   if (paths.length === 1) {
@@ -56,7 +61,10 @@ async function serversOf(paths: readonly string[], config: string | undefined): 
   return [...servers, { config }]
 }
 
-/** The dataDir and dataLogDir of one server resolve to the same two directories, which must be read only once. */
+/**
+ * Collects the servers' log paths without repeating a directory. The dataDir and dataLogDir of one server resolve to
+ * the same two directories, which must be read only once.
+ */
 async function distinctLogPaths(
   servers: readonly LayoutOptions[],
   logDir: string | undefined,
@@ -65,7 +73,7 @@ async function distinctLogPaths(
   const logPaths: string[] = []
   const layouts: (Layout | undefined)[] = []
   for (const server of servers) {
-    const serverLogs = await logsOf({ ...server, logDir })
+    const serverLogs = await findLogPaths({ ...server, logDir })
     layouts.push(serverLogs.layout)
     for (const location of serverLogs.paths) {
       if (location !== '-' && (await isDirectory(location))) {
@@ -79,11 +87,12 @@ async function distinctLogPaths(
   return { logPaths, layouts }
 }
 
-/** The snapshots are included because they show which gaps are harmless. */
-async function logsOf(server: LayoutOptions): Promise<{ paths: readonly string[]; layout?: Layout }> {
+/** Finds the paths to read for one server. The snapshots are included because they show which gaps are harmless. */
+async function findLogPaths(server: LayoutOptions): Promise<{ paths: readonly string[]; layout?: Layout }> {
   const { directory: path, config, logDir } = server
   let explicitLogDir: string | undefined
   const isOnlyPath = path !== undefined && config === undefined && logDir === undefined
+  // A lone file, or a directory with both logs and snapshots, is read as it is, without resolving a layout.
   if (isOnlyPath && !isConfigName(path)) {
     if (await isFileOrStdin(path)) {
       rejectEmptyFile(path)

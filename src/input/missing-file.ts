@@ -11,7 +11,10 @@ type Kind = 'log' | 'snapshot'
 
 const DATA_FILE = /^(log|snapshot)\.([0-9a-f]{1,16})(?:\.gz|\.snappy)?$/
 
-/** The file at or before the wanted zxid, which for a log contains it, and the next one. */
+/**
+ * Returns the wanted name if it exists. Otherwise it returns up to two files of the same kind: the last one that is not
+ * after the wanted zxid, or else the oldest, and the one after it.
+ */
 export function nearestNames(wantedName: string, names: readonly string[]): readonly string[] {
   const zxidOf = (name: string): bigint => BigInt(`0x${DATA_FILE.exec(name)?.[2] ?? 0}`)
   if (names.includes(wantedName)) return [wantedName]
@@ -27,28 +30,31 @@ export function nearestNames(wantedName: string, names: readonly string[]): read
 export async function withNearestFiles(error: unknown, file: string): Promise<unknown> {
   const kind = /^(log|snapshot)\./.exec(basename(file))?.[1] as Kind | undefined
   if (!isCode(error, 'input.missing') || kind === undefined) return error
-  const hint = hasData(storeAt(dirname(file))) ? hintBeside(file, kind) : await hintOnThisHost(file, kind)
+  const hint = hasData(storeAt(dirname(file))) ? hintInDataDirectory(file, kind) : await hintOnThisHost(file, kind)
   return hint === undefined ? error : new ZkopsError(error.code, error.message, { file, hint })
 }
 
 const directoryOf = ({ logs, snapshots }: Layout, kind: Kind): string => (kind === 'log' ? logs : snapshots)
 
-const nearestIn = (directory: string, file: string): string =>
+/** Empty if the directory has no file of this kind. */
+const formatNearestPaths = (directory: string, file: string): string =>
   nearestNames(basename(file), namesIn(directory))
     .map((name) => quoted(join(directory, name)))
     .join(' or ')
 
-function hintBeside(file: string, kind: Kind): string | undefined {
+/** Suggests the nearest files in the same directory, or the server's other directory if this kind is kept there. */
+function hintInDataDirectory(file: string, kind: Kind): string | undefined {
   const directory = directoryOf(resolveLayout({ directory: dirname(file) }), kind)
   if (canonical(directory) === canonical(dirname(file))) {
-    const nearest = nearestIn(dirname(file), file)
+    const nearest = formatNearestPaths(dirname(file), file)
     return nearest === '' ? undefined : `Pass the nearest ${kind}, ${nearest}, or the directory.`
   }
   const expectedPath = join(directory, basename(file))
-  const key = kind === 'log' ? 'dataLogDir' : 'dataDir'
-  return `This server keeps its ${kind}s in its ${key}. Pass ${quoted(existsSync(expectedPath) ? expectedPath : directory)}.`
+  const settingName = kind === 'log' ? 'dataLogDir' : 'dataDir'
+  return `This server keeps its ${kind}s in its ${settingName}. Pass ${quoted(existsSync(expectedPath) ? expectedPath : directory)}.`
 }
 
+/** For a relative path outside a data directory, suggests the files of the server on this host, if there is one. */
 async function hintOnThisHost(file: string, kind: Kind): Promise<string | undefined> {
   if (isAbsolute(file) || process.env.ZKOPS_NO_LOCAL) return undefined
   const { peekAtThisHost } = await import('../ensemble/discovery/discover.ts')
@@ -59,5 +65,5 @@ async function hintOnThisHost(file: string, kind: Kind): Promise<string | undefi
   const layout = attemptUnless(ZkopsError, () => resolveLayout({ config }))
   if (!layout) return undefined
   const directory = directoryOf(layout, kind)
-  return `For the server of this host, pass no path, or ${nearestIn(directory, file) || quoted(directory)}.`
+  return `For the server of this host, pass no path, or ${formatNearestPaths(directory, file) || quoted(directory)}.`
 }

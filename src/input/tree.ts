@@ -9,12 +9,12 @@ import type { TreeOptions } from './open.ts'
 import { repositoryAt, repositorySource } from './repository.ts'
 
 export async function openTree(request: TreeOptions): Promise<DataInput> {
-  const input = await treeInput(await forEnsemble(request))
+  const input = await locateTree(await applyEnsembleSettings(request))
   return withRecordLimit(input, [input.layout])
 }
 
 /** Applies the chroot and the `backup` settings of the ensemble that the request selects, if any. */
-async function forEnsemble(request: TreeOptions): Promise<TreeOptions> {
+async function applyEnsembleSettings(request: TreeOptions): Promise<TreeOptions> {
   const { live, location, repository } = request
   if (live === undefined) return request
 
@@ -23,16 +23,24 @@ async function forEnsemble(request: TreeOptions): Promise<TreeOptions> {
   return withEnsemble(request, live, repo)
 }
 
-async function treeInput(request: TreeOptions): Promise<DataInput> {
+/** Tries the sources in order: a member, a backup repository, a single snapshot file, and a data directory. */
+async function locateTree(request: TreeOptions): Promise<DataInput> {
   const { location: path, config, at, chroot, juteMaxbuffer, signal, progress } = request
   const replayed = at !== undefined || request.logDir !== undefined
-  const input = { at, chroot, replayed, juteMaxbuffer, signal, progress }
+  const commonFields = { at, chroot, replayed, juteMaxbuffer, signal, progress }
 
   const member = await openMember(request, [path])
   if (member !== undefined) {
     const { directory: location, snapshots, logs, layout } = member
     const logDir = logs === snapshots ? undefined : layout.dataLogDir.value
-    return { ...input, kind: 'directory', location, logDir, layout, logs: await directoryIfHasLogs(logDir ?? location) }
+    return {
+      ...commonFields,
+      kind: 'directory',
+      location,
+      logDir,
+      layout,
+      logs: await directoryIfHasLogs(logDir ?? location),
+    }
   }
 
   const source = repositorySource(path === undefined ? [] : [path], request)
@@ -40,7 +48,7 @@ async function treeInput(request: TreeOptions): Promise<DataInput> {
     const { fetchTree } = await import('../backup/source.ts')
     const fetched = await fetchTree(source, { ...request, at }, request)
     const logs = await directoryIfHasLogs(fetched.location)
-    return { ...input, ...fetched, kind: 'repository', logs, at: undefined, replayed: true }
+    return { ...commonFields, ...fetched, kind: 'repository', logs, at: undefined, replayed: true }
   }
 
   if (path === undefined && config === undefined) {
@@ -50,12 +58,12 @@ async function treeInput(request: TreeOptions): Promise<DataInput> {
   }
   if (path !== undefined && !isConfigName(path) && (await isFileOrStdin(path))) {
     const logDir = await logDirOfSnapshot(request)
-    return { ...input, kind: 'file', location: path, logDir, logs: await logsToReplay(request, { logDir }) }
+    return { ...commonFields, kind: 'file', location: path, logDir, logs: await logsToReplay(request, { logDir }) }
   }
 
   const { treeDirectories } = await import('./directories.ts')
   const directories = treeDirectories({ ...request, directory: path })
-  return { ...input, ...directories, kind: 'directory', logs: await logsToReplay(request, directories) }
+  return { ...commonFields, ...directories, kind: 'directory', logs: await logsToReplay(request, directories) }
 }
 
 /** A single snapshot file has logs only if --log-dir or --config names them. */
@@ -66,7 +74,10 @@ async function logDirOfSnapshot(request: TreeOptions): Promise<string | undefine
   return request.logDir ?? configuredDirectories.logDir
 }
 
-/** An explicitly passed log directory must have logs. The snapshot directory or a configured one may have none. */
+/**
+ * Returns the directory whose logs are replayed, or an empty list. An explicit --log-dir is returned unchecked, so that
+ * reading fails if it has no logs, unless the request makes logs optional. Any other directory may have none.
+ */
 async function logsToReplay(
   request: TreeOptions,
   { logDir, location }: Partial<Pick<DataInput, 'logDir' | 'location'>>,
@@ -76,7 +87,10 @@ async function logsToReplay(
   return directoryIfHasLogs(logDir ?? location)
 }
 
-/** Errors other than a lack of logs are left to the reader, because some commands read only the snapshots. */
+/**
+ * Returns a list with the directory, or an empty one if it has no logs. Errors other than a lack of logs are left to
+ * the reader, because some commands read only the snapshots.
+ */
 async function directoryIfHasLogs(directory: string | undefined): Promise<readonly string[]> {
   if (directory === undefined) return []
   try {

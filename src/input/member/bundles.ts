@@ -29,13 +29,13 @@ export async function completeCopy({ layout, remote }: MemberLocation, signal: A
 
   for (const directory of files.manifests.keys()) mirror.addDirectory(directory)
   for (const [path, target] of files.links) addBrokenLink(mirror.pathOf(path), target)
-  for (const [directory, text] of files.manifests) {
-    // A damaged manifest is reported by its reader.
-    const manifest = await manifestForCopy(text, copy, remote).catch(() => text)
+  for (const [directory, manifestText] of files.manifests) {
+    // A manifest that cannot be translated is copied unchanged, so that the code that reads it reports the damage.
+    const manifest = await translateManifest(manifestText, copy, remote).catch(() => manifestText)
     mirror.addFile(join(directory, BUNDLE_FILE), Buffer.from(manifest))
   }
 
-  // The state of a bundle is in the checksums of its targets.
+  // The state of a bundle is derived from the checksums of its target files, so their content is fetched now.
   for (const bundle of await listBundles(layout.dataDir.value)) {
     if ((await findChangedSibling(bundle)) !== undefined) continue
     const targets = new Set(bundle.entries.map(({ target }) => target))
@@ -78,19 +78,27 @@ function matchesListing({ entries }: HostFiles, { listing }: RemoteCopy): boolea
   })
 }
 
-/** A link that leads to a file on this machine is left out. */
+/** Recreates a broken link in the copy. If its target happens to exist on this machine, the link is removed again. */
 function addBrokenLink(path: string, target: string): void {
   if (existsSync(path) || !existsSync(dirname(path))) return
   symlinkSync(target, path)
   if (existsSync(path)) rmSync(path)
 }
 
-/** The copy lacks hidden files and exact times, so the member's own listing decides whether a directory has changed. */
-async function manifestForCopy(text: string, { host, files }: MemberCopy, { mirror }: RemoteCopy): Promise<string> {
-  const manifest: Bundle = JSON.parse(text)
+/**
+ * Rewrites a member's manifest with the paths of the copy. The copy lacks hidden files and exact times, so the member's
+ * own listing decides whether a directory has changed.
+ */
+async function translateManifest(
+  manifestText: string,
+  { host, files }: MemberCopy,
+  { mirror }: RemoteCopy,
+): Promise<string> {
+  const manifest: Bundle = JSON.parse(manifestText)
   const onMember = mapPaths(manifest, (path) => resolveBundlePath(host.dataDir, path))
   const inCopy = mapPaths(onMember, (path) => mirror.pathOf(path))
   const targetsOf = ({ entries }: Bundle): ReadonlySet<string> => new Set(entries.map(({ target }) => target))
+
   const folders = inCopy.folders.map(async (directory, i) => {
     const changedFile = changedName(
       directory.others,
@@ -99,9 +107,12 @@ async function manifestForCopy(text: string, { host, files }: MemberCopy, { mirr
     const others = existsSync(directory.folder) ? await listOtherFiles(directory.folder, targetsOf(inCopy)) : []
     return {
       ...directory,
+      // Recording the copy's own files makes the directory look unchanged. An impossible entry carries a change over.
       others: changedFile === undefined ? others : [...others, { name: changedFile, ...IMPOSSIBLE_STATUS }],
     }
   })
+
+  // A bundle that belongs to the member's dataDir must belong to the copy's. Any other root is kept.
   const root = manifest.root === files.realDataDir ? realpathSync(mirror.pathOf(host.dataDir)) : manifest.root
   return JSON.stringify({ ...inCopy, root, folders: await Promise.all(folders) })
 }

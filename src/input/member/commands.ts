@@ -25,6 +25,7 @@ const REPLACED_FLAG = /^ --(ensemble|inventory|connect|sudo|check-files)\b/
 interface Argument {
   /** As printed, with its leading space. */
   readonly text: string
+  /** The flag whose value this is. Undefined for a positional argument or a switch. */
   readonly flag: string | undefined
   readonly value: string
 }
@@ -32,75 +33,87 @@ interface Argument {
 /** What a path in a member's copy means to a command. `other` cannot be expressed with --member. */
 type PathRole = 'input' | 'log-dir' | 'snapshot' | 'other'
 
-/** `target` is the flags that select the ensemble. A command for any other path of a member is left as it is. */
-export function withMemberCommands(text: string, members: readonly CopiedMember[], target: string): string {
-  return text.replace(COMMAND, (command, name: string, line: string) => {
-    return memberCommand(name, parseArguments(line), members, target) ?? command
+/**
+ * Rewrites each zkops command in `text` that reads a member's copy, so that it uses `ensembleFlags` and --member. A
+ * command with a path that --member cannot select is left as it is.
+ */
+export function withMemberCommands(text: string, members: readonly CopiedMember[], ensembleFlags: string): string {
+  return text.replace(COMMAND, (command, commandName: string, argumentText: string) => {
+    return rewriteCommand(commandName, parseArguments(argumentText), members, ensembleFlags) ?? command
   })
 }
 
 /** Undefined if the command reads no member's copy, or a path that --member cannot select. */
-function memberCommand(
-  name: string,
+function rewriteCommand(
+  commandName: string,
   args: readonly Argument[],
   members: readonly CopiedMember[],
-  target: string,
+  ensembleFlags: string,
 ): string | undefined {
   const ids = new Set<number>()
   for (const argument of args) {
-    const member = ownerOf(argument, members)
+    const member = findOwningMember(argument, members)
     if (member === undefined) continue
 
-    const role = roleOf(argument, member.layout, name)
+    const role = classifyPath(argument, member.layout, commandName)
     const isRepeated = argument.flag === undefined && ids.has(member.id)
-    // --member cannot select a single file.
-    if (role === 'snapshot') return `zkops data ls${target} --member ${member.id} --verify`
+    // --member cannot select a single snapshot, so the command that verifies all of the member's files is suggested.
+    if (role === 'snapshot') return `zkops data ls${ensembleFlags} --member ${member.id} --verify`
     if (role === 'other' || isRepeated) return undefined
     if (role === 'input') ids.add(member.id)
   }
   if (ids.size === 0) return undefined
 
   const flags = args
-    .filter((argument) => isFlag(argument) && ownerOf(argument, members) === undefined)
+    .filter((argument) => isFlag(argument) && findOwningMember(argument, members) === undefined)
     .map((argument) => argument.text)
     .filter((flag) => !REPLACED_FLAG.test(flag))
-  return `zkops ${name}${keptOperands(name, args, members)}${target} --member ${[...ids].join(',')}${flags.join('')}`
+  return `zkops ${commandName}${keptOperands(commandName, args, members)}${ensembleFlags} --member ${[...ids].join(',')}${flags.join('')}`
 }
 
-function parseArguments(line: string): readonly Argument[] {
-  return [...line.matchAll(ARGUMENT)].map(([text, flag, word]) => ({ text, flag, value: shellWords(word!).words[0]! }))
+function parseArguments(argumentText: string): readonly Argument[] {
+  return [...argumentText.matchAll(ARGUMENT)].map(([text, flag, word]) => ({
+    text,
+    flag,
+    value: shellWords(word!).words[0]!,
+  }))
 }
 
 const isFlag = ({ text }: Argument): boolean => text.startsWith(' -')
 
-function ownerOf({ value }: Argument, members: readonly CopiedMember[]): CopiedMember | undefined {
+function findOwningMember({ value }: Argument, members: readonly CopiedMember[]): CopiedMember | undefined {
   return members.find(({ layout }) => value.startsWith(`${layout.root}/`))
 }
 
-function roleOf({ flag, value: path }: Argument, layout: Layout, name: string): PathRole {
+function classifyPath({ flag, value: path }: Argument, layout: Layout, commandName: string): PathRole {
   if (flag === '--log-dir') return [layout.dataLogDir.value, layout.logs].includes(path) ? 'log-dir' : 'other'
-  if (name === 'snapshot verify' && path.startsWith(`${layout.snapshots}/`)) return 'snapshot'
+  if (commandName === 'snapshot verify' && path.startsWith(`${layout.snapshots}/`)) return 'snapshot'
   const selectsInput = flag === undefined || flag === '--config' || flag === '--from'
-  return selectsInput && inputsOf(layout, name).includes(path) ? 'input' : 'other'
+  return selectsInput && inputPathsOf(layout, commandName).includes(path) ? 'input' : 'other'
 }
 
 /** The positional arguments outside the copies. The id of an undo bundle becomes its path in the member's dataDir. */
-function keptOperands(name: string, args: readonly Argument[], members: readonly CopiedMember[]): string {
+function keptOperands(commandName: string, args: readonly Argument[], members: readonly CopiedMember[]): string {
   const seenIds = new Set<number>()
   let operands = ''
   for (const argument of args) {
-    const member = ownerOf(argument, members)
+    const member = findOwningMember(argument, members)
     if (member === undefined && !isFlag(argument)) operands += argument.text
     if (member === undefined || argument.flag === '--log-dir' || seenIds.has(member.id)) continue
 
     seenIds.add(member.id)
-    if (name === 'data undo' && operands !== '') {
+    // In `data undo`, the operand that precedes the member's directory is the id of the bundle.
+    if (commandName === 'data undo' && operands !== '') {
       operands = ` ${quoted(`${member.layout.dataDir.value}/zkops-undo/${operands.trim()}`)}`
     }
   }
   return operands
 }
 
-function inputsOf({ dataDir, dataLogDir, snapshots, logs, config }: Layout, name: string): readonly (string | null)[] {
-  return [dataDir.value, snapshots, config.value, ...(name.startsWith('log ') ? [dataLogDir.value, logs] : [])]
+/** The paths that select the member as a whole. Its log directories do so only for the log commands. */
+function inputPathsOf(
+  { dataDir, dataLogDir, snapshots, logs, config }: Layout,
+  commandName: string,
+): readonly (string | null)[] {
+  return [dataDir.value, snapshots, config.value, ...(commandName.startsWith('log ') ? [dataLogDir.value, logs] : [])]
 }

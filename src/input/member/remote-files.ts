@@ -37,7 +37,7 @@ export interface RemoteListing {
 }
 
 export const BLOCK_BYTES = 65_536
-const FIELDS_BYTES = 40
+const MARKER_FIELDS_BYTES = 40
 /** SIZE BLOCKS BLOCK_SIZE SECONDS DATE| PATH. Only the fraction of a second is taken from DATE. */
 const FILE_FACTS = /^(\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
 const LIST_TIMEOUT_MS = 300_000
@@ -56,7 +56,7 @@ export async function listFiles(
   paths: readonly string[],
   signal: AbortSignal,
 ): Promise<RemoteListing> {
-  const { sections } = await run(server, { args: ['list', ...paths], timeoutMs: LIST_TIMEOUT_MS, signal })
+  const { sections } = await runFilesScript(server, { args: ['list', ...paths], timeoutMs: LIST_TIMEOUT_MS, signal })
   const deniedPath = sections.find(({ kind }) => kind === 'denied')?.detail
   if (deniedPath !== undefined) throw unreadable(server, deniedPath, 'permission denied', ACCESS_HINT)
 
@@ -89,17 +89,17 @@ function parseFile(server: Executor, section: Section, nextSection: Section | un
 
 export interface FileRequest {
   readonly path: string
-  /** The local file to write. What it has before the first block is kept. */
+  /** The local file to write. Its content before the first transferred block is kept. */
   readonly copy: string
-  /** The transfer sets it to the end of what it has written. */
+  /** Set by `transfer` to the offset up to which the local file has been written. */
   arrivedBytes?: number
   /** Called when the file has arrived, or with false if it has been deleted. */
   readonly onEnd?: (exists: boolean) => void
 }
 
 /**
- * Copies files in one `exec`, each from a block on. A negative number counts from the last block with data. Throws like
- * `listFiles`, and the system error of a failed write.
+ * Copies files in one `exec`, each starting at block `fromBlock`. A negative `fromBlock` counts from the last block
+ * with data. Throws like `listFiles`, and the system error of a failed write.
  */
 export async function transfer(
   server: Executor,
@@ -108,38 +108,40 @@ export async function transfer(
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: Pick<Progress, 'update'> },
 ): Promise<void> {
   const boundary = randomBytes(16).toString('hex')
-  let index = 0
+  let fileIndex = 0
   let position = 0
   let descriptor: number | undefined
   const alteredOutputError = (): ZkopsError =>
-    unreadable(server, (files[index] ?? files[0]!).path, 'exec alters the output of a command')
-  const close = (): void => {
+    unreadable(server, (files[fileIndex] ?? files[0]!).path, 'exec alters the output of a command')
+  const closeCopy = (): void => {
     if (descriptor !== undefined) closeSync(descriptor)
     descriptor = undefined
   }
 
   const onData = (bytes: Buffer): void => {
-    // Before the first file, the loader of a long script may ask for another transport.
+    // Output outside a file is ignored. Before the first file, the loader of a long script may ask for another
+    // transport.
     if (descriptor === undefined) return
     let written = 0
     while (written < bytes.length) {
       written += writeSync(descriptor, bytes, written, bytes.length - written, position + written)
     }
     position += bytes.length
-    files[index]!.arrivedBytes = position
+    files[fileIndex]!.arrivedBytes = position
     progress.update(position)
   }
 
+  /** A marker with an outcome ends the current file, and one with an offset begins the next. */
   const onMarker = (fields: string): void => {
     const [, offset, outcome, size] = MARKER_FIELDS.exec(fields) ?? []
-    if (size === undefined || index === files.length) throw alteredOutputError()
-    close()
+    if (size === undefined || fileIndex === files.length) throw alteredOutputError()
+    closeCopy()
     if (outcome !== undefined) {
-      const file = files[index]!
-      index++
+      const file = files[fileIndex]!
+      fileIndex++
       file.onEnd?.(outcome === 'sent')
     } else {
-      descriptor = openSync(files[index]!.copy, constants.O_WRONLY | constants.O_CREAT)
+      descriptor = openSync(files[fileIndex]!.copy, constants.O_WRONLY | constants.O_CREAT)
       ftruncateSync(descriptor, Number(size))
       position = Number(offset)
     }
@@ -148,40 +150,44 @@ export async function transfer(
   const args = ['send', boundary, String(fromBlock), ...files.map(({ path }) => path)]
 
   const onOutput = markerSplitter(`\n${boundary}`, onData, onMarker)
-  const { stderr } = await run(server, { args, timeoutMs: TRANSFER_TIMEOUT_MS, signal, onOutput }).finally(close)
-  if (index === files.length) return
+  const { stderr } = await runFilesScript(server, { args, timeoutMs: TRANSFER_TIMEOUT_MS, signal, onOutput }).finally(
+    closeCopy,
+  )
+  if (fileIndex === files.length) return
+
+  // The output has ended before the last file. If stderr gives no cause, the markers were lost on the way.
   const cause = lastLines(stderr.replace(DD_STATISTICS, ''))
-  throw cause === '' ? alteredOutputError() : unreadable(server, files[index]!.path, cause)
+  throw cause === '' ? alteredOutputError() : unreadable(server, files[fileIndex]!.path, cause)
 }
 
-/** Returns a consumer for a stream whose pieces may end anywhere. */
+/** Returns a function that splits a stream into data and markers, even if a marker spans several pieces. */
 export function markerSplitter(
   boundary: string,
   onData: (bytes: Buffer) => void,
   onMarker: (fields: string) => void,
 ): (piece: Buffer) => void {
-  let rest: Buffer = Buffer.alloc(0)
+  let pending: Buffer = Buffer.alloc(0)
   return (piece) => {
-    rest = rest.length === 0 ? piece : Buffer.concat([rest, piece])
+    pending = pending.length === 0 ? piece : Buffer.concat([pending, piece])
     for (;;) {
-      const data = dataBefore(boundary, rest)
+      const data = dataBefore(boundary, pending)
       if (data.length > 0) onData(data)
-      rest = rest.subarray(data.length)
-      if (rest.length < boundary.length + FIELDS_BYTES) return
-      onMarker(rest.toString('latin1', boundary.length, boundary.length + FIELDS_BYTES))
-      rest = rest.subarray(boundary.length + FIELDS_BYTES)
+      pending = pending.subarray(data.length)
+      if (pending.length < boundary.length + MARKER_FIELDS_BYTES) return
+      onMarker(pending.toString('latin1', boundary.length, boundary.length + MARKER_FIELDS_BYTES))
+      pending = pending.subarray(boundary.length + MARKER_FIELDS_BYTES)
     }
   }
 }
 
 function dataBefore(boundary: string, bytes: Buffer): Buffer {
   const boundaryStart = bytes.indexOf(boundary)
-  // The last bytes may be the start of a boundary.
+  // Without a complete boundary, the last bytes may be the start of one, so they are held back.
   const dataEnd = boundaryStart === -1 ? bytes.indexOf(boundary[0]!, -boundary.length) : boundaryStart
   return dataEnd === -1 ? bytes : bytes.subarray(0, dataEnd)
 }
 
-async function run(server: Executor, options: ScriptOptions): Promise<ScriptResult> {
+async function runFilesScript(server: Executor, options: ScriptOptions): Promise<ScriptResult> {
   const result = await runScript(server, packagedScript('files'), options)
   if (result.failure !== undefined) throw asUnreachable(result.failure)
   if (!result.terminal) return result

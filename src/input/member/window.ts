@@ -11,13 +11,14 @@ export interface LogStart {
 }
 
 /**
- * A log ends before the next one starts. `logs` are in zxid order. At least one is selected, so that a range without
- * transactions gives an empty result. Both readings of an ambiguous zxid are covered.
+ * Selects from `logs`, which are in zxid order, and each of which ends before the next one starts. At least one is
+ * selected, so that a range without transactions gives an empty result.
  */
 export function logsInWindow<T extends LogStart>(logs: readonly T[], window: SelectionFlags): readonly T[] {
   const startTimes = logs.map(startTimeMs)
   const startZxid = firstLogZxid(logs, startTimes, window)
   const endZxid = firstZxidAfterUntil(logs, startTimes, window)
+  // A zxid of digits alone may be decimal or hexadecimal. The hexadecimal reading is larger, so it covers both.
   const toZxid = window['to-zxid']?.hexReading ?? window['to-zxid']?.value
 
   // Logs are selected by zxid, because a copy such as log.5.bak starts at the same zxid as its original.
@@ -32,7 +33,10 @@ export function logsInWindow<T extends LogStart>(logs: readonly T[], window: Sel
 /** The time of each log's first record, if it is known. Leaders' clocks differ, so the times need not ascend. */
 type StartTimes = readonly (number | undefined)[]
 
-/** The zxid of the log in which the range begins. */
+/**
+ * The zxid of the log in which the range begins. --since and --from-zxid each select the last log that starts before
+ * them, and the later of the two applies. Logs without a known start are passed over.
+ */
 function firstLogZxid(logs: readonly LogStart[], startTimes: StartTimes, window: SelectionFlags): bigint {
   const sinceMs = window.since?.timeMs ?? -Infinity
   let indexByTime = 0
@@ -63,6 +67,7 @@ function firstZxidAfterUntil(
 /** Undefined unless the log starts with the record that its name announces. */
 function startTimeMs({ zxid, head }: LogStart): number | undefined {
   const record = head.subarray(LOG_HEADER_BYTES)
-  const isNamed = record.length >= FIELD.type && record.readBigInt64BE(FIELD.zxid) === zxid
-  return isNamed ? Number(record.readBigInt64BE(FIELD.timeMs)) : undefined
+  // The type follows the zxid and the time, so both are present if the bytes reach its offset.
+  const matchesFileName = record.length >= FIELD.type && record.readBigInt64BE(FIELD.zxid) === zxid
+  return matchesFileName ? Number(record.readBigInt64BE(FIELD.timeMs)) : undefined
 }
