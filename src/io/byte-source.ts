@@ -1,3 +1,4 @@
+/* Opens files, pipes and standard input as sources of decompressed bytes. */
 import { fstatSync, readSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
@@ -43,6 +44,7 @@ export function resolveStdinPath(file: string): string {
  * `input.unreadable`.
  */
 export async function openSource(file: string, signal?: AbortSignal, keepCompressed = false): Promise<ByteSource> {
+  // Standard input has no handle, and is never closed here.
   let handle: FileHandle | undefined
   try {
     const path = resolveStdinPath(file)
@@ -56,7 +58,8 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     let isClosed = false
     // Until the first seek, null makes reads continue at the descriptor's own position.
     let position: number | null = null
-    // Gzip reads ahead even during close, when the descriptor may already belong to another file.
+    // Gzip reads ahead even during close, when the descriptor may already belong to another file. A read after the
+    // close therefore reports the end of the input.
     const readNow: ReadNow = (into) => {
       const count = isClosed ? 0 : readSync(fd, into, 0, into.length, position)
       if (position !== null) position += count
@@ -64,6 +67,7 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     }
     const readRaw = isSeekable ? fileReader(readNow, signal) : streamReader(handle, readNow, signal)
 
+    // Damaged gzip data is recovered by reading it a second time, which only a named regular file allows.
     const reopen = isSeekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
     const reader = await openDecompressed(file, readRaw, reopen, keepCompressed)
     const { compression } = reader
@@ -98,6 +102,7 @@ async function openDecompressed(
   reopen: Reopen | undefined,
   keepCompressed: boolean,
 ): Promise<{ readonly compression: Compression; readonly read: Read; end?(): Promise<unknown> }> {
+  // Snappy has the longer magic number, so these bytes are enough for gzip too.
   const buffer = new Uint8Array(SNAPPY_MAGIC.length)
   const firstBytes = buffer.subarray(0, await readFully(readRaw, buffer))
   const read = prependBytes(firstBytes, readRaw)

@@ -1,3 +1,4 @@
+/* Detects gzip and snappy input, and decompresses it as a stream. */
 import { hasGzipMagic } from '../formats/compression/gzip-header.ts'
 import { SNAPPY_MAGIC, snappyDecoder } from '../formats/compression/snappy.ts'
 import { FormatError, type FormatProblem } from '../formats/errors.ts'
@@ -17,7 +18,10 @@ export function compressionOf(firstBytes: Uint8Array): Compression {
 /** Reopens the compressed input at its start. */
 export type Reopen = () => Promise<{ readonly read: Read; close(): Promise<void> }>
 
-/** `reopen` is undefined for input that can be read only once. `end` stops reading at any position. */
+/**
+ * Returns a reader of the decompressed bytes, which reports damage as `input.compression`. `reopen` is undefined for
+ * input that can be read only once. `end` stops reading at any position.
+ */
 export function createDecompressor(
   file: string,
   compression: 'gzip' | 'snappy',
@@ -99,12 +103,13 @@ export async function* gunzipUntilError(
       continue
     }
     const { value: piece }: IteratorResult<Uint8Array, undefined> = await pieces.next()
+    // The first step is always a request for input, so this piece is the start of the file.
     if (isFirstStep && header !== undefined) piece?.set(header.subarray(0, piece.length))
     step = decompressor.next(piece ?? null)
   }
 }
 
-/** zlib limits its chunk size regardless of the compression ratio. */
+/** Yields chunks of at most CHUNK_BYTES, however high the compression ratio is. */
 async function* gunzipWithZlib(read: Read): AsyncGenerator<Uint8Array> {
   // Imported lazily, because plain logs do not need it.
   const { createGunzip } = await import('node:zlib')
@@ -117,30 +122,36 @@ async function* gunzipWithZlib(read: Read): AsyncGenerator<Uint8Array> {
 function snappyReader(read: Read): Read {
   const decoder = snappyDecoder()
   const release = createBufferReleaser()
-  const piece = new Uint8Array(CHUNK_BYTES)
-  let blocks: Iterator<Uint8Array> = decoder.push(piece.subarray(0, 0))
+  const inputBuffer = new Uint8Array(CHUNK_BYTES)
+  // Pushing no bytes gives an empty iterator to start with.
+  let blocks: Iterator<Uint8Array> = decoder.push(inputBuffer.subarray(0, 0))
   let block: Uint8Array = new Uint8Array()
   let blockOffset = 0
+  /** Once set, every later read throws this error. */
   let failure: unknown
-  const nextBlock = (): boolean => {
+
+  /** Returns false if the decoder needs more input for another block. */
+  const advanceToNextBlock = (): boolean => {
     release(block)
     const next = blocks.next()
     block = next.done ? new Uint8Array() : next.value
     blockOffset = 0
     return !next.done
   }
+
   /** Passes more input to the decoder. Returns false at the end. */
   const refill = async (): Promise<boolean> => {
-    const count = await read(piece)
+    const count = await read(inputBuffer)
     if (count === 0) decoder.end()
-    else blocks = decoder.push(piece.subarray(0, count))
+    else blocks = decoder.push(inputBuffer.subarray(0, count))
     return count > 0
   }
+
   /** Copies from the blocks that need no more input. An error is thrown now only if no data precedes it. */
   const copyBlocks = (into: Uint8Array): number => {
     let filled = 0
     try {
-      while (filled < into.length && (blockOffset < block.length || nextBlock())) {
+      while (filled < into.length && (blockOffset < block.length || advanceToNextBlock())) {
         const part = block.subarray(blockOffset, blockOffset + into.length - filled)
         into.set(part, filled)
         filled += part.length
