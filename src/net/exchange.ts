@@ -70,12 +70,14 @@ export async function exchange(
   return Buffer.concat(chunks)
 }
 
-/** Connects, passes the socket to `start`, and resolves when it closes. Has the limits and errors of `exchange`. */
+/**
+ * Connects, passes the socket to `onConnected`, and resolves when it closes. Has the limits and errors of `exchange`.
+ */
 export async function converse(
   endpoint: Endpoint,
   what: string,
   options: ExchangeOptions,
-  start: (socket: Duplex, transport: Transport) => void,
+  onConnected: (socket: Duplex, transport: Transport) => void,
   use: TransportUse = 'request',
 ): Promise<void> {
   const where = hostPort(endpoint)
@@ -91,22 +93,28 @@ export async function converse(
       socket.destroy()
       reject(error)
     }
-    const deadline = setTimeout(async () => {
-      const Timeout = transport.connecting ? ZkopsError : StalledError
-      const timeout = new Timeout('server.timeout', `${where} did not answer ${what} within ${options.timeoutMs} ms`)
-      if (transport.routeFault === undefined) return fail(timeout)
+
+    const timer = setTimeout(async () => {
+      const TimeoutError = transport.connecting ? ZkopsError : StalledError
+      const timeoutError = new TimeoutError(
+        'server.timeout',
+        `${where} did not answer ${what} within ${options.timeoutMs} ms`,
+      )
+      // Only a relayed transport has `routeFault`. On a direct connection, the timeout needs no further diagnosis.
+      if (transport.routeFault === undefined) return fail(timeoutError)
       if (transport.connecting) return fail(new RelayError(where, `no response within ${options.timeoutMs} ms`))
-      // Only after the close does a relay report whether the server or the route was silent.
+      // Only after the close does a relay report whether the server or the route was silent. `hasFailed` keeps the
+      // close handler from resolving the promise in the meantime.
       hasFailed = true
       socket.destroy()
-      reject((await transport.routeFault()) ?? timeout)
+      reject((await transport.routeFault()) ?? timeoutError)
     }, options.timeoutMs)
     const abort = () => fail(interrupted())
     onAbort(options.signal, abort)
 
     socket.on(endpoint.tls == null ? 'connect' : 'secureConnect', () => {
       if (transport.localPort !== undefined) options.onLocalPort?.(transport.localPort)
-      start(socket, transport)
+      onConnected(socket, transport)
     })
     socket.on('data', (chunk: Buffer) => {
       receivedBytes += chunk.length
@@ -119,7 +127,7 @@ export async function converse(
       if (failure !== undefined) fail(failure)
     })
     socket.on('close', () => {
-      clearTimeout(deadline)
+      clearTimeout(timer)
       options.signal?.removeEventListener('abort', abort)
       if (hasFailed) return
       if (transport.serverMs !== undefined) options.onServerTime?.(transport.serverMs)
@@ -132,15 +140,16 @@ export async function converse(
 function socketFailure(error: Error, endpoint: Endpoint, receivedBytes: number): ZkopsError | undefined {
   if (error instanceof RelayError) return error
   const code = systemErrorCode(error)
-  // A server may reset the connection if it closes right after its response, or if it has too many connections.
+  // A server may reset the connection if it closes right after its response, or if it has too many connections. A reset
+  // is therefore a failure only on a TLS connection that has delivered nothing.
   const isReset = code === 'ECONNRESET' || code === 'EPIPE'
   if (isReset && (receivedBytes > 0 || endpoint.tls == null)) return undefined
-  const kind = endpoint.tls != null && !SYSTEM_CODE.test(code ?? '') ? 'server.tls' : 'server.refused'
+  const kind = endpoint.tls != null && !NETWORK_ERROR_CODE.test(code ?? '') ? 'server.tls' : 'server.refused'
   return new ConnectError(kind, hostPort(endpoint), code ?? error.message, { cause: error })
 }
 
 /** Network errors. Any other error of a TLS socket concerns certificates or the handshake. */
-const SYSTEM_CODE = /^(ECONN(REFUSED|ABORTED)|EHOST\w+|ENET\w+|ETIMEDOUT|EAI_\w+|ENOTFOUND|EADDR\w+)$/
+const NETWORK_ERROR_CODE = /^(ECONN(REFUSED|ABORTED)|EHOST\w+|ENET\w+|ETIMEDOUT|EAI_\w+|ENOTFOUND|EADDR\w+)$/
 
 export interface OpenSocket {
   /** Carries the application's bytes, and reports the errors of the transport too. */
@@ -159,6 +168,7 @@ export async function openSocket(
     const transport = await openTransport(endpoint, use, options)
     return { socket: transport, transport }
   }
+
   const [{ connect }, { tlsOptions }] = await Promise.all([import('node:tls'), import('./tls-options.ts')])
   const host = unbracketed(endpoint.host)
   const settings = tlsOptions(host, endpoint.tls)
@@ -167,6 +177,8 @@ export async function openSocket(
     const socket = connect({ host, port: endpoint.port, lookup: lookupOnce, ...settings })
     return { socket, transport: socket }
   }
+
+  // Through a relay, TLS runs on top of the relayed stream, which must be closed with it.
   const transport = await route.connect(endpoint.port, 'stream', options.signal)
   try {
     const socket = connect({ socket: transport, host, ...settings })

@@ -66,26 +66,29 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
   const response = await httpGet(endpoint, `/commands/${command}`, headers, options)
   if (response === null) throw notAdminServerError(endpoint, 'the response is not HTTP', NotHttpError)
   const { status } = response
-  const clock = clockOf(response.date, sentAt, Date.now())
+  const clock = estimateClockOffset(response.date, sentAt, Date.now())
   const json = parseJson(response.body)?.value
   const body = isRecord(json) ? json : undefined
 
-  const { onChallenge } = options
-  // The port may be a guess, so the password is sent only to an AdminServer or a proxy that requests its scheme.
+  const { onChallenge: challengeCredentials } = options
+  // The port may be a guess, so not every 401 gets the password. Either the `command` field identifies an AdminServer,
+  // or the credentials use the Basic scheme, which is meant for a proxy.
   const isChallenged =
-    status === HTTP_STATUS.unauthorized && (typeof body?.command === 'string' || isBasic(onChallenge ?? options.auth))
-  if (isChallenged && onChallenge != null) {
-    return adminCommand(endpoint, command, { ...options, auth: onChallenge, onChallenge: null })
+    status === HTTP_STATUS.unauthorized &&
+    (typeof body?.command === 'string' || isBasic(challengeCredentials ?? options.auth))
+  if (isChallenged && challengeCredentials != null) {
+    return adminCommand(endpoint, command, { ...options, auth: challengeCredentials, onChallenge: null })
   }
+  // A proxy has rejected the credentials. A denial by the AdminServer itself is handled with its other responses.
   if (isChallenged && body?.command === undefined) throw notAllowed(endpoint, command, status, null)
-  return { ...commandResult(endpoint, command, status, body), clock }
+  return { ...interpretResponse(endpoint, command, status, body), clock }
 }
 
 export const isDenied = (status: number): boolean =>
   status === HTTP_STATUS.unauthorized || status === HTTP_STATUS.forbidden
 
 /** `body` is undefined unless the response is a JSON object. Throws as `adminCommand` does. */
-function commandResult(
+function interpretResponse(
   endpoint: Endpoint,
   command: string,
   status: number,
@@ -102,7 +105,10 @@ function commandResult(
 
 const isBasic = (auth: Credentials | null | undefined): boolean => auth?.scheme.toLowerCase() === 'basic'
 
-/** The server splits the header at spaces, so the credentials must not contain any. Throws `usage`. */
+/**
+ * Builds the Authorization header. The server splits the header at spaces, so the credentials must not contain any.
+ * Throws `usage`.
+ */
 export function authorization({ scheme, credentials }: Credentials): string {
   if (isBasic({ scheme, credentials })) return `Basic ${Buffer.from(credentials ?? '').toString('base64')}`
   const parts = credentials === null ? [scheme] : [scheme, credentials]
@@ -122,18 +128,20 @@ export function notAllowed(endpoint: Endpoint, command: string, status: number, 
   )
 }
 
-/** The Date header is set between request and response. */
-function clockOf(date: string | undefined, sentMs: number, answeredMs: number): ClockBounds | null {
+/**
+ * The server sets the Date header at some time between request and response, so the offset is known only as a range.
+ */
+function estimateClockOffset(date: string | undefined, sentMs: number, answeredMs: number): ClockBounds | null {
   const serverTimeMs = Date.parse(date ?? '')
   if (Number.isNaN(serverTimeMs)) return null
   return { lowMs: serverTimeMs - answeredMs, highMs: serverTimeMs + DATE_SLACK_MS - sentMs }
 }
 
-/** The port may use TLS. */
+/** The peer did not respond with HTTP. The port may use TLS, so this error causes a retry with HTTPS. */
 export class NotHttpError extends ZkopsError {}
 
-function notAdminServerError(endpoint: Endpoint, why: string, Failure = ZkopsError): ZkopsError {
-  return new Failure('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)
+function notAdminServerError(endpoint: Endpoint, why: string, ErrorClass = ZkopsError): ZkopsError {
+  return new ErrorClass('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)
 }
 
 interface HttpResponse {
@@ -193,12 +201,14 @@ export async function overHttpOrHttps<T>(
     if (!(error instanceof NotHttpError)) throw error
     return request(tls ?? {}).catch((httpsError) => {
       // If the port does not use TLS either, the first error describes it better.
-      throw isCode(httpsError, 'server.tls') && !usesTls(httpsError) ? error : httpsError
+      throw isCode(httpsError, 'server.tls') && !provesPeerUsesTls(httpsError) ? error : httpsError
     })
   }
 }
 
-const usesTls = ({ cause }: ZkopsError): boolean => /CERT|SIGNATURE|INVALID_CA|ALERT/.test(systemErrorCode(cause) ?? '')
+/** A certificate error or a TLS alert can only come from a peer that uses TLS. */
+const provesPeerUsesTls = ({ cause }: ZkopsError): boolean =>
+  /CERT|SIGNATURE|INVALID_CA|ALERT/.test(systemErrorCode(cause) ?? '')
 
 /** Runs one command. Credentials are sent only if the server asks for them. Throws as `adminCommand` does. */
 export function queryAdmin(
@@ -207,9 +217,9 @@ export function queryAdmin(
   options: Omit<AdminOptions, 'auth'> & AdminSettings,
 ): Promise<AdminReply> {
   const { timeoutMs, maxBytes, signal, routes, admin } = options
-  const limits = { maxBytes, signal, routes, onChallenge: admin?.auth }
+  const requestOptions = { maxBytes, signal, routes, onChallenge: admin?.auth }
   const deadline = performance.now() + timeoutMs
   return overHttpOrHttps(options, (tls) =>
-    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: remainingTimeoutMs({ deadline }) }),
+    adminCommand({ host, port, tls }, command, { ...requestOptions, timeoutMs: remainingTimeoutMs({ deadline }) }),
   )
 }

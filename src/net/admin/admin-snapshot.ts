@@ -47,22 +47,28 @@ const REFUSALS: Readonly<Record<number, readonly [why: string, hint: string]>> =
 export async function adminSnapshot(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<bigint> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await download(endpoint, write, options)
+      return await downloadOnce(endpoint, write, options)
     } catch (error) {
-      const isLast = attempt === MAX_ATTEMPTS || remainingTimeoutMs(options) < 2 * RETRY_DELAY_MS
-      if (!(error instanceof RateLimitError) || isLast) throw error
+      // A retry needs time for the delay and for the request after it.
+      const isLastAttempt = attempt === MAX_ATTEMPTS || remainingTimeoutMs(options) < 2 * RETRY_DELAY_MS
+      if (!(error instanceof RateLimitError) || isLastAttempt) throw error
       await clock.sleep(RETRY_DELAY_MS)
     }
   }
 }
 
-async function download(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<bigint> {
-  const { response, errorText } = await receive(endpoint, write, options)
+/** Makes one attempt, and turns every response other than a complete snapshot into an error. */
+async function downloadOnce(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<bigint> {
+  const { response, errorText } = await sendRequest(endpoint, write, options)
   const subject = `cannot take a snapshot on ${hostPort(endpoint)}`
   if (!response?.statusCode) {
-    throw new NotHttpError('server.answer', `${subject}: ${errorIn(errorText) ?? 'the response is not HTTP'}`, {
-      hint: ADDRESS_HINT,
-    })
+    throw new NotHttpError(
+      'server.answer',
+      `${subject}: ${extractErrorField(errorText) ?? 'the response is not HTTP'}`,
+      {
+        hint: ADDRESS_HINT,
+      },
+    )
   }
   if (isSnapshot(response)) {
     if (response.complete) return BigInt(zxidText(response))
@@ -71,16 +77,17 @@ async function download(endpoint: Endpoint, write: Write, options: AdminSnapshot
 
   const status = response.statusCode
   if (isDenied(status)) throw notAllowed(endpoint, 'snapshot', status, null)
-  const reported = errorIn(errorText) ?? `HTTP status ${status} without a snapshot`
-  const [why, hint] = REFUSALS[status] ?? [reported, ADDRESS_HINT]
-  const Failure = status === HTTP_STATUS.tooManyRequests ? RateLimitError : ZkopsError
-  throw new Failure('server.answer', `${subject}: ${why}`, { hint })
+  const reportedError = extractErrorField(errorText) ?? `HTTP status ${status} without a snapshot`
+  const [why, hint] = REFUSALS[status] ?? [reportedError, ADDRESS_HINT]
+  const ErrorClass = status === HTTP_STATUS.tooManyRequests ? RateLimitError : ZkopsError
+  throw new ErrorClass('server.answer', `${subject}: ${why}`, { hint })
 }
 
-const errorIn = (body: string): string | undefined => /"error"\s*:\s*"([^"]{1,200})"/.exec(body)?.[1]
+const extractErrorField = (body: string): string | undefined => /"error"\s*:\s*"([^"]{1,200})"/.exec(body)?.[1]
 
 const zxidText = ({ headers }: IncomingMessage): string => String(headers.last_zxid)
 
+/** An error can have status 200 too, so a snapshot is recognized by the zxid in its last_zxid header. */
 const isSnapshot = (response: IncomingMessage): boolean =>
   response.statusCode === HTTP_STATUS.ok && /^(0x[0-9a-f]{1,16}|\d{1,19})$/.test(zxidText(response))
 
@@ -92,33 +99,36 @@ interface Received {
 }
 
 /** Sends the request, and passes the body to `write` if it is a snapshot. */
-async function receive(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<Received> {
+async function sendRequest(endpoint: Endpoint, write: Write, options: AdminSnapshotOptions): Promise<Received> {
   const { get } = process.getBuiltinModule('node:http')
   const headers = { Host: hostPort(endpoint), ...(options.auth && { Authorization: authorization(options.auth) }) }
   const { signal, routes } = options
   const limits = { signal, routes, timeoutMs: remainingTimeoutMs(options), maxBytes: Number.POSITIVE_INFINITY }
   let response: IncomingMessage | undefined
-  let failure: unknown
+  let writeError: unknown
   let errorText = ''
-  let drained: Promise<unknown> | undefined
+  let responseClosed: Promise<unknown> | undefined
 
+  // The error events of the request and the response are ignored: `converse` reports socket errors, and the caller
+  // detects a missing or incomplete response.
   await converse(endpoint, SNAPSHOT_PATH, limits, (socket) => {
     get({ path: SNAPSHOT_PATH, headers, createConnection: () => socket }, (message) => {
       response = message.on('error', () => {})
-      drained = new Promise((resolve) => message.on('close', resolve))
+      responseClosed = new Promise((resolve) => message.on('close', resolve))
       message.on('data', (chunk: Buffer) => {
         try {
           if (isSnapshot(message)) return write(chunk)
           errorText += chunk.toString()
           if (errorText.length > MAX_ERROR_CHARS) socket.destroy()
         } catch (error) {
-          failure ??= error
+          writeError ??= error
           socket.destroy()
         }
       })
     }).on('error', () => {})
   })
-  await drained
-  if (failure !== undefined) throw failure
+  // The socket has closed, but the response may still have buffered data to deliver.
+  await responseClosed
+  if (writeError !== undefined) throw writeError
   return { response, errorText }
 }

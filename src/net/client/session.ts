@@ -13,6 +13,7 @@ import type { ClientName, Session, SessionOptions } from './types.ts'
 export { MultiError } from './errors.ts'
 export type * from './types.ts'
 
+/** Splits a connect string at its first slash, and drops a trailing slash from the chroot. */
 const ADDRESSES_AND_CHROOT = /^([^/]*)(.*?)\/?$/s
 
 /**
@@ -23,12 +24,15 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
   allowLookupTime(options.timeoutMs)
   const [, connect = '', chroot = ''] = ADDRESSES_AND_CHROOT.exec(options.connect)!
   const endpoints = parseEndpoints(connect)
+  // An endpoint has a route if it is reached through a relay, and null if it is reached directly.
   const routes = await Promise.all(endpoints.map((endpoint) => options.routes?.to(endpoint) ?? null))
   const isRelayed = routes.some((route) => route !== null)
-  const client = options.client ?? (await chooseClient({ ...options, isRelayed }, 'builtin'))
+  const clientName = options.client ?? (await chooseClient({ ...options, isRelayed }, 'builtin'))
+
+  // Without a direct endpoint, a relay must start first. If none does, the platform's state is added to the error.
   if (routes.every((route) => route !== null)) {
     const { signal } = options
-    await firstReady(routes, signal).catch(async (error) => {
+    await waitForFirstRelay(routes, signal).catch(async (error) => {
       if (!(error instanceof RelayError)) throw error
       throw error.explainedBy(await options.routes!.platformState(endpoints[0]!, { execError: error.why, signal }))
     })
@@ -36,7 +40,7 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
   options.signal?.throwIfAborted()
 
   let open = openBuiltin
-  if (client === 'native') {
+  if (clientName === 'native') {
     const { openNative } = await import('./native/session.ts')
     open = openNative
   }
@@ -54,10 +58,10 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
 }
 
 /** Waits for the first relay to be ready, so that its startup time does not count against the session's timeout. */
-async function firstReady(routes: readonly Route[], signal: AbortSignal | undefined): Promise<void> {
+async function waitForFirstRelay(routes: readonly Route[], signal: AbortSignal | undefined): Promise<void> {
   const controller = new AbortController()
-  const combined = signal === undefined ? controller.signal : AbortSignal.any([controller.signal, signal])
-  await Promise.any(routes.map((route) => route.ready(combined)))
+  const combinedSignal = signal === undefined ? controller.signal : AbortSignal.any([controller.signal, signal])
+  await Promise.any(routes.map((route) => route.ready(combinedSignal)))
     .catch((error: AggregateError) => Promise.reject(error.errors[0]))
     .finally(() => controller.abort())
 }
@@ -76,15 +80,21 @@ function missingNativeFeature({ tls, sasl, isRelayed }: ConnectionNeeds): string
  * not installed.
  */
 export async function chooseClient(needs: ConnectionNeeds, preferred: ClientName): Promise<ClientName> {
+  // `forced` is the value of ZKOPS_CLIENT. If it is undefined, the built-in client is the fallback.
   const { forced } = clientSettings()
   if ((forced ?? preferred) === 'builtin') return 'builtin'
-  const unsupported = missingNativeFeature(needs)
-  if (unsupported !== undefined) {
+  const unsupportedFeature = missingNativeFeature(needs)
+  if (unsupportedFeature !== undefined) {
     if (forced === undefined) return 'builtin'
-    throw new ZkopsError('usage', `cannot use ZKOPS_CLIENT=native: the native client does not support ${unsupported}`, {
-      hint: 'Unset ZKOPS_CLIENT to use the built-in client.',
-    })
+    throw new ZkopsError(
+      'usage',
+      `cannot use ZKOPS_CLIENT=native: the native client does not support ${unsupportedFeature}`,
+      {
+        hint: 'Unset ZKOPS_CLIENT to use the built-in client.',
+      },
+    )
   }
+
   try {
     await loadNativeClient()
     return 'native'

@@ -41,7 +41,7 @@ export interface ConnectionsReport extends Report {
   readonly connections: readonly Connection[]
 }
 
-/** A server can handle at most tens of thousands of connections. */
+/** Bounds the memory for an untrusted response. A server can handle at most tens of thousands of connections. */
 const MAX_CONNECTIONS = 200_000
 const MAX_ADDRESS_CHARS = 400
 
@@ -84,14 +84,15 @@ export function* parseText({ text, secure, localPort }: PortResponse): Generator
     const remote = parseSocketAddress(match[1])
     const fields = new Map(match[2]!.split(',').map((pair) => pair.split('=', 2) as [string, string | undefined]))
     const session = id64From(fields.get('sid'))
-    // The query's own connection is left out. Through a relay its port is unknown, but it has sent nothing yet.
-    const isOwn =
+    // The query's own connection is left out. Through a relay its port is unknown (`localPort` is null), so the first
+    // connection without a session to which the server has sent nothing is taken for it.
+    const isQueryConnection =
       localPort === null ? numberFrom(fields.get('sent')) === 0 && !hasSkippedOwn : remote.port === localPort
-    if (session === null && isOwn) {
+    if (session === null && isQueryConnection) {
       hasSkippedOwn = true
       continue
     }
-    yield connectionOf(remote, secure, session, (name) => fields.get(name))
+    yield buildConnection(remote, secure, session, (name) => fields.get(name))
   }
 }
 
@@ -110,20 +111,22 @@ function* parseList(list: unknown, { secure }: Pick<Connection, 'secure'>): Gene
       const remote = parseSocketAddress(entry.remote_socket_address)
       // The AdminServer reports the id 0 for a connection without a session.
       const session = id64From(entry.session_id) || null
-      yield connectionOf(remote, secure, session, (_consName, adminName) => entry[adminName])
+      yield buildConnection(remote, secure, session, (_consName, adminName) => entry[adminName])
     }
   }
 }
 
 /** `field` returns a value by its name in `cons` or in the AdminServer's response. */
-function connectionOf(
+function buildConnection(
   remote: Pick<Connection, 'address' | 'port'>,
   secure: boolean,
   session: bigint | null,
   field: (consName: string, adminName: string) => unknown,
 ): Connection {
+  // Without a session, the fields that describe one are treated as absent.
   const sessionField: typeof field = session === null ? () => undefined : field
   const lastOperation = sessionField('lop', 'last_operation')
+  // A missing time gives an invalid date, as one out of range does. Both become null below.
   const establishedAt = new Date(numberFrom(sessionField('est', 'established')) ?? Number.NaN)
   return {
     ...remote,
@@ -140,7 +143,10 @@ function connectionOf(
   }
 }
 
-/** `/10.0.0.7:53002`, `host/10.0.0.7:53002`, `/0:0:0:0:0:0:0:1:53002`, `/[0:0:0:0:0:0:0:1]:53002`. */
+/**
+ * Parses a Java socket address, and returns "?" for a missing one. Examples: `/10.0.0.7:53002`, `host/10.0.0.7:53002`,
+ * `/0:0:0:0:0:0:0:1:53002`, `/[0:0:0:0:0:0:0:1]:53002`.
+ */
 export function parseSocketAddress(value: unknown): Pick<Connection, 'address' | 'port'> {
   const text = typeof value === 'string' ? value.slice(value.lastIndexOf('/') + 1, MAX_ADDRESS_CHARS) : ''
   const match = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text)
@@ -161,6 +167,6 @@ export async function topClient(member: ObservedMember, options: QueryOptions): 
   if (member.answer === null) return null
   const { connections } = await readConnections(member, options)
   const byClient = groupBy(connections, ({ address, secure }) => `${address} ${secure}`)
-  const [top] = [...byClient.values()].sort((a, b) => b.length - a.length)
-  return top === undefined ? null : { address: top[0]!.address, connections: top.length }
+  const [largestGroup] = [...byClient.values()].sort((a, b) => b.length - a.length)
+  return largestGroup === undefined ? null : { address: largestGroup[0]!.address, connections: largestGroup.length }
 }

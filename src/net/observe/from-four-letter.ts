@@ -20,7 +20,7 @@ import {
 import { clientEndpoint, exchangeOptions, noClientPort, orUndefined, type SourceContext } from './source.ts'
 
 export async function fromFourLetter(context: SourceContext): Promise<MemberResponse> {
-  const started = performance.now()
+  const startedMs = performance.now()
   const endpoint = clientEndpoint(context)
   if (endpoint === null) throw noClientPort(context)
   const { host } = context.address
@@ -31,16 +31,19 @@ export async function fromFourLetter(context: SourceContext): Promise<MemberResp
   let srvr = await send('srvr')
   const [mntr = '', conf = ''] = await Promise.all([orUndefined(send('mntr')), orUndefined(send('conf'))])
   if (isKeeperReply(srvr) || isKeeperReply(mntr)) {
+    // Keeper sends an empty reply to a command that is not allowed. stat has the fields of srvr, so it is tried
+    // instead.
     const stat = srvr === '' ? await orUndefined(send('stat')) : undefined
-    const answer = parseKeeperResponses(stat || srvr, mntr, conf)
-    if (answer !== undefined) return { ...answer, answerMs: performance.now() - started }
+    const keeperAnswer = parseKeeperResponses(stat || srvr, mntr, conf)
+    if (keeperAnswer !== undefined) return { ...keeperAnswer, answerMs: performance.now() - startedMs }
   }
 
-  // A member closes all connections whenever it fails to join a leader.
+  // A member closes all connections whenever it fails to join a leader. If the later commands were answered, srvr may
+  // have been cut off that way, so it is sent again.
   if (srvr === '' && (mntr || conf)) srvr = (await orUndefined(send('srvr'))) ?? ''
   const answer = parseResponses(srvr, mntr, conf)
-  if (answer === undefined) throw noAnswer(hostPort({ host, port: endpoint.port }), srvr)
-  return { ...answer, answerMs: performance.now() - started }
+  if (answer === undefined) throw noAnswerError(hostPort({ host, port: endpoint.port }), srvr)
+  return { ...answer, answerMs: performance.now() - startedMs }
 }
 
 /** A command that has failed has an empty reply. Undefined if no reply shows the state of the server. */
@@ -58,6 +61,7 @@ function parseResponses(srvr: string, mntr: string, conf: string): Omit<MemberRe
     id: idFrom(settings.get('serverId')),
     version: versionFrom(fields?.get('Zookeeper version') ?? entries.get('version')),
     zxid: zxidFrom(fields?.get('Zxid')),
+    // peer_state has the form "following - broadcast".
     zabState: entries.get('peer_state')?.split(' - ')[1] ?? null,
     voting: null,
     metrics: mergeMetrics(srvrMetrics(fields ?? new Map()), metricsFrom(entries)),
@@ -71,8 +75,8 @@ function parseResponses(srvr: string, mntr: string, conf: string): Omit<MemberRe
 function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<MemberResponse, 'answerMs'> | undefined {
   const fields = srvrFields(srvr) ?? new Map<string, string>()
   const entries = mntrEntries(mntr)
-  const looking = isKeeperLooking(srvr || mntr)
-  const state = looking ? 'looking' : stateFrom(fields.get('Mode') ?? entries.get('server_state'))
+  const isLooking = isKeeperLooking(srvr || mntr)
+  const state = isLooking ? 'looking' : stateFrom(fields.get('Mode') ?? entries.get('server_state'))
   if (state === undefined) return undefined
 
   const missingData: MissingData[] = []
@@ -95,7 +99,7 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
   }
 }
 
-/** The connection count comes from srvr, minus the query's own connection. */
+/** Values of mntr override those of srvr, except for the connection count: srvr's is used, minus the query's own. */
 function mergeMetrics(srvr: Metrics, mntr: Metrics): Metrics {
   const metrics = new Map([...srvr, ...mntr])
   const connections = srvr.get('num_alive_connections')
@@ -109,7 +113,7 @@ export class EmptyReply extends ZkopsError {}
 const EMPTY_REPLY_MESSAGE =
   'closed the connection without a response: the port may require TLS, or this host has too many connections to it (maxClientCnxns)'
 
-function noAnswer(where: string, srvr: string): ZkopsError {
+function noAnswerError(where: string, srvr: string): ZkopsError {
   if (isNotAllowed(srvr, 'srvr')) {
     return new ZkopsError('server.not-allowed', `cannot query ${where}: srvr and mntr are not in the whitelist`, {
       hint: 'Add srvr, mntr and conf to 4lw.commands.whitelist',
@@ -120,6 +124,7 @@ function noAnswer(where: string, srvr: string): ZkopsError {
   return new ZkopsError('server.answer', `${where} sent an invalid response to srvr`, { hint })
 }
 
+/** These name the missing data in messages. `its` is the possessive that fits the sentence. */
 const ZXID_DATA = ownData((its) => `${its} zxid`)
 const ID_DATA = ownData((its) => `${its} id`)
 
@@ -130,8 +135,8 @@ const COMMAND_DATA: Readonly<Record<string, DataName>> = {
 }
 
 /** Reports a command that the whitelist blocks. Other failures are omitted, because no setting would fix them. */
-export function notAllowed(answer: string | undefined, command: string): readonly MissingData[] {
-  if (answer === undefined || !isNotAllowed(answer, command)) return []
+export function notAllowed(reply: string | undefined, command: string): readonly MissingData[] {
+  if (reply === undefined || !isNotAllowed(reply, command)) return []
   const why = `${command} is not in the whitelist`
   return [{ ...COMMAND_DATA[command]!, why, setting: `4lw.commands.whitelist=srvr,mntr,conf` }]
 }

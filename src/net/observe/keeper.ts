@@ -22,6 +22,7 @@ const NOT_SERVING = 'This instance is not currently serving requests'
 export const isKeeperReply = (reply: string): boolean =>
   reply.startsWith(`${KEEPER} version: `) || reply.startsWith(NOT_SERVING) || /^zk_version\tv\d+\.\d+/.test(reply)
 
+/** Whether Keeper reports that it is not serving, which corresponds to ZooKeeper's state `looking`. */
 export const isKeeperLooking = (reply: string): boolean => reply.startsWith(NOT_SERVING)
 
 export const isKeeper = ({ answer }: Pick<ObservedMember, 'answer'>): boolean => answer?.product === KEEPER
@@ -34,18 +35,22 @@ export function keeperZxid(text: string | undefined): bigint | null {
   return /^(0x[0-9a-f]{1,16}|\d{1,19})$/i.test(text ?? '') ? BigInt(text!) : null
 }
 
-/** Keeper has one port for its peers. The election port of the result is a placeholder. */
+/**
+ * Parses /keeper/config by converting its lines to ZooKeeper's syntax. Keeper has one port for its peers. The election
+ * port of the result is a placeholder.
+ */
 export function keeperMembership(text: string): Membership | null {
   const lines = text.split('\n').flatMap((line) => {
-    const [, server, port, role] = /^(server\.\d+=[^;]+):(\d+)(?:;(\w+))?/.exec(line.trim()) ?? []
-    const type = role === 'learner' ? 'observer' : 'participant'
+    const [, keyAndHost, port, keeperRole] = /^(server\.\d+=[^;]+):(\d+)(?:;(\w+))?/.exec(line.trim()) ?? []
+    const zookeeperRole = keeperRole === 'learner' ? 'observer' : 'participant'
     // The placeholder must differ from the quorum port.
     const electionPort = port === '1' ? 2 : 1
-    return server === undefined ? [] : `${server}:${port}:${electionPort}:${type}`
+    return keyAndHost === undefined ? [] : `${keyAndHost}:${port}:${electionPort}:${zookeeperRole}`
   })
   return membershipOf(lines, 'config-znode')
 }
 
+/** Describes data that is missing because Keeper did not answer `commands`, and the setting that allows them. */
 export function notInAllowList(data: DataName, commands: string): MissingData {
   const setting = 'keeper_server.four_letter_word_allow_list'
   const remedy = `Add srvr, mntr and conf to ${setting} (four_letter_word_white_list in old releases).`
@@ -57,8 +62,8 @@ export function refuseKeeper(members: readonly ObservedMember[]): void {
   const keeper = members.find(isKeeper)
   if (keeper === undefined) return
   const { version } = keeper.answer!
-  const server = version == null ? KEEPER : `${KEEPER} ${version}`
-  const message = `this command supports only Apache ZooKeeper, and ${addressKey(keeper.address)} is ${server}`
+  const productName = version == null ? KEEPER : `${KEEPER} ${version}`
+  const message = `this command supports only Apache ZooKeeper, and ${addressKey(keeper.address)} is ${productName}`
   throw new ZkopsError('refused.keeper', message, {
     hint: 'No changes were made. Use clickhouse-keeper-client, or see "zkops help live" for the commands that apply.',
   })

@@ -56,16 +56,17 @@ export class Connection {
   readonly address: Address
   /** The server's address as the user specified it. */
   readonly where: string
-  /** Why the connection has ended. */
+  /** Why the connection has ended. Undefined while it is open. */
   error: ZkopsError | undefined
   /** Receives replies once the handshake and login are complete. */
   listener: ConnectionListener | undefined
   onEvent: OnEvent | undefined
+  /** When data was last received, as a `performance.now()` timestamp. */
   heardAt = performance.now()
   sentAt = performance.now()
   /** The time of the first send since data was last received. */
   waitingSince: number | undefined
-  /** Closes a relayed connection, as `Transport.routeFault` does. */
+  /** Closes a relayed connection and returns the failure of its route. Null if there is none, or without a relay. */
   readonly fault: ConnectionFault
   readonly #socket: Duplex
   readonly #splitter = new FrameSplitter(HANDSHAKE_LIMIT)
@@ -73,13 +74,14 @@ export class Connection {
   #hasHandshakeReply = false
   #pendingReply: { resolve(frame: Buffer): void; reject(error: ZkopsError): void } | undefined
 
-  constructor({ socket, transport }: OpenSocket, address: Address, secure: boolean, replyLimit: number) {
+  constructor({ socket, transport }: OpenSocket, address: Address, usesTls: boolean, replyLimit: number) {
     this.address = address
     this.where = hostPort({ host: address.name, port: address.port })
     this.#socket = socket
     this.fault = async () => transport.routeFault?.() ?? null
     if (transport instanceof Socket) transport.setNoDelay(true)
     this.#replyLimit = replyLimit
+
     let isConnected = false
     transport.once('connect', () => {
       isConnected = true
@@ -93,8 +95,9 @@ export class Connection {
         this.end(isConnected ? this.lost(error.message) : error)
       } else if (!isConnected) {
         this.end(new ConnectError('server.refused', this.where, code ?? error.message, { cause: error }))
-      } else if (secure && !this.#hasHandshakeReply) {
-        // With TLS 1.3 a server rejects our certificate only after our side of the handshake.
+      } else if (usesTls && !this.#hasHandshakeReply) {
+        // With TLS 1.3 a server rejects the client certificate only after the client's side of the handshake, so every
+        // error before the first ZooKeeper reply counts as a TLS failure.
         this.end(tlsError(this.where, error))
       } else {
         this.end(this.lost(code ?? error.message))
@@ -123,12 +126,14 @@ export class Connection {
     })
   }
 
+  /** Creates the error for a lost connection, without closing anything. */
   lost(why: string): ZkopsError {
     return new ZkopsError('server.connection-loss', `the connection to ${this.where} was lost: ${why}`, {
       hint: 'Check the network and the server with "zkops ensemble status", and retry.',
     })
   }
 
+  /** Creates the error for a reply that is too large or malformed. */
   invalid(error: FormatError): ZkopsError {
     if (this.#hasHandshakeReply && error instanceof FrameTooLarge) {
       const limit = exactSizeText(this.#replyLimit)
@@ -168,12 +173,15 @@ export class Connection {
     }
   }
 
+  /** Passes a watch notification to `onEvent`, and any other frame to the pending `roundTrip` or else the listener. */
   #dispatch(frame: Buffer): void {
     if (this.#hasHandshakeReply && frame.length >= REPLY_HEADER_BYTES && frame.readInt32BE(0) === XID.notification) {
       const event = readEvent(juteReader(frame, REPLY_HEADER_BYTES))
       if (event !== null) this.onEvent?.(event)
       return
     }
+
+    // The first frame is the handshake reply, after which the full size limit applies.
     this.#hasHandshakeReply = true
     this.#splitter.limit = this.#replyLimit
     const pendingReply = this.#pendingReply
@@ -184,17 +192,17 @@ export class Connection {
 }
 
 function tlsError(where: string, error: Error): ZkopsError {
-  const failed = (why: string, hint: string): ZkopsError =>
+  const createError = (why: string, hint: string): ZkopsError =>
     new ZkopsError('server.tls', `TLS with ${where} failed: ${why}`, { cause: error, hint })
   if (/protocol version|unsupported protocol/.test(error.message)) {
-    return failed(
+    return createError(
       'the client and server have no TLS version in common',
       'Check zookeeper.ssl.protocol and zookeeper.ssl.enabledProtocols in --client-config against those of the server.',
     )
   }
-  const aborted = ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '')
-  const why = aborted ? 'the server aborted the handshake' : ((error as { reason?: string }).reason ?? error.message)
-  return failed(
+  const wasAborted = ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '')
+  const why = wasAborted ? 'the server aborted the handshake' : ((error as { reason?: string }).reason ?? error.message)
+  return createError(
     why,
     "Check that this is the secure client port, that --tls-ca or the trust store contains the server's CA certificate, that the certificate matches this name (--tls-servername), and whether a client certificate is required (--tls-cert and --tls-key, or a key store in --client-config).",
   )

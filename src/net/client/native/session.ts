@@ -21,7 +21,10 @@ import { companionOf } from './companion.ts'
 import { loadNativeClient, type NativeClient } from './load.ts'
 import { operationsOf, type Run } from './operations.ts'
 
-/** The addon closes a session with a state of its own. That of an expired session equals the server's error code. */
+/**
+ * After a failed login, the addon closes the session with a state that differs from the server's error code, so the
+ * state is translated. For an expired session the two numbers are equal.
+ */
 const AUTH_FAILED_STATE = -113
 const AUTH_FAILED_ERROR = -115
 
@@ -41,45 +44,47 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
     response_counter_limit: 2 ** 31 - 1,
     // debug_level stays unset, because any level makes the addon print to stdout.
   })
-  const lost = waitForSessionLoss(client, options)
-  const { run, end } = runner(client, lost, options)
+
+  const sessionLoss = waitForSessionLoss(client, options)
+  const { run, end: removeAbortListener } = createRunner(client, sessionLoss, options)
   const companion = companionOf(options, () => run('sync', '/', (native) => native.sync('/')))
   const close = async (): Promise<void> => {
-    end()
+    removeAbortListener()
     await companion.close()
     // Inside an addon callback, close() is deferred, so a process that exits there would leave its session open.
     await turn()
     client.close()
   }
+
   const controller = new AbortController()
   try {
-    const failure = Promise.race([lost, detectRefusal(addresses, options, controller.signal)])
+    const failure = Promise.race([sessionLoss, detectRefusal(addresses, options, controller.signal)])
     await waitUntilConnected(client, failure, options, controller.signal).finally(() => controller.abort())
     if (options.auth != null) await authenticate(run, options.auth)
-    reportConnection(client, options)
-    return { session: operationsOf({ client, run, lost, companion }), close }
+    reportConnectionChanges(client, options)
+    return { session: operationsOf({ client, run, lost: sessionLoss, companion }), close }
   } catch (error) {
     await close()
     throw error
   }
 }
 
-function reportConnection(client: NativeClient, { connect, onConnection }: SessionOptions): void {
-  let connected = true
+function reportConnectionChanges(client: NativeClient, { connect, onConnection }: SessionOptions): void {
+  let isConnected = true
   client.on('connecting', () => {
-    if (connected) onConnection?.({ type: 'lost', message: `the connection to ${connect} was lost` })
-    connected = false
+    if (isConnected) onConnection?.({ type: 'lost', message: `the connection to ${connect} was lost` })
+    isConnected = false
   })
   client.on('connect', () => {
-    if (!connected) onConnection?.({ type: 'restored', server: connect, readOnly: false, announced: true })
-    connected = true
+    if (!isConnected) onConnection?.({ type: 'restored', server: connect, readOnly: false, announced: true })
+    isConnected = true
   })
 }
 
 /** A server logs a warning for each connection that sends nothing, so ports are probed only after this delay. */
 const PROBE_AFTER_MS = 250
 
-/** Resolves if no address accepts connections, in which case the addon would retry indefinitely. */
+/** Resolves with an error if no address accepts connections, or TLS is required. The addon would retry indefinitely. */
 async function detectRefusal(
   addresses: readonly HostPort[],
   { connect, timeoutMs }: SessionOptions,
@@ -101,6 +106,7 @@ async function detectRefusal(
 function waitForSessionLoss(client: NativeClient, { connect }: SessionOptions): Promise<ZkopsError> {
   return new Promise((resolve) => {
     client.on('close', (_client, code) => {
+      // Code 0 is an ordinary close by the caller.
       if (code === 0) return
       const isAuthFailure = code === AUTH_FAILED_STATE
       const errorCode = errorCodeOf(isAuthFailure ? AUTH_FAILED_ERROR : Number(code))
@@ -110,51 +116,54 @@ function waitForSessionLoss(client: NativeClient, { connect }: SessionOptions): 
   })
 }
 
+/** Starts connecting, and throws if `failure` or the timeout comes first. `attemptEnded` cancels the timer. */
 async function waitUntilConnected(
   client: NativeClient,
   failure: Promise<ZkopsError>,
   options: SessionOptions,
-  done: AbortSignal,
+  attemptEnded: AbortSignal,
 ): Promise<void> {
-  const { connect, timeoutMs, signal = done } = options
+  const { connect, timeoutMs, signal = attemptEnded } = options
   const connected = new Promise<void>((resolve) => client.on('connect', () => resolve()))
   client.init({})
   if (client.state === 0) throw new ZkopsError('server.unresolvable', `cannot connect to ${connect}`)
-  const timeout = sleep(timeoutMs, undefined, { signal: AbortSignal.any([done, signal]) })
+  const timeout = sleep(timeoutMs, undefined, { signal: AbortSignal.any([attemptEnded, signal]) })
   const error = await Promise.race([connected, failure, timeout.then(() => noSession(options))])
   if (error !== undefined) throw error
 }
 
-/** Tracks concurrent operations, so that a lost session or an abort rejects all that are pending. */
-function runner(client: NativeClient, lost: Promise<ZkopsError>, options: SessionOptions) {
+/** Creates `run`, which gives each operation a deadline. A lost session or an abort rejects all pending operations. */
+function createRunner(client: NativeClient, sessionLoss: Promise<ZkopsError>, options: SessionOptions) {
   const { timeoutMs, signal } = options
   const pendingOperations = new Set<(error: unknown) => void>()
-  let ended: { readonly error: unknown } | undefined
-  const endAll = (error: unknown) => {
-    ended ??= { error }
-    for (const stop of pendingOperations) stop(error)
+  /** Set once the session is unusable. Later operations are rejected with its error. */
+  let termination: { readonly error: unknown } | undefined
+  const rejectAll = (error: unknown) => {
+    termination ??= { error }
+    for (const rejectOperation of pendingOperations) rejectOperation(error)
   }
-  const abort = () => endAll(signal!.reason)
-  lost.then(endAll)
+  const abort = () => rejectAll(signal!.reason)
+  sessionLoss.then(rejectAll)
   onAbort(signal, abort)
+
   const run: Run = (what, path, operation) =>
     new Promise((resolve, reject) => {
-      if (ended !== undefined) return reject(ended.error)
-      const timer = setTimeout(() => stop(noAnswer(what, path, options)), timeoutMs)
+      if (termination !== undefined) return reject(termination.error)
+      const timer = setTimeout(() => rejectOperation(noAnswer(what, path, options)), timeoutMs)
       const settle = <T>(finish: (outcome: T) => void, outcome: T): void => {
         clearTimeout(timer)
-        pendingOperations.delete(stop)
+        pendingOperations.delete(rejectOperation)
         finish(outcome)
       }
-      const stop = (error: unknown): void => settle(reject, error)
-      pendingOperations.add(stop)
+      const rejectOperation = (error: unknown): void => settle(reject, error)
+      pendingOperations.add(rejectOperation)
       operation(client).then(
         (value) => settle(resolve, value),
         (thrown) => {
           const error = thrown instanceof ZkopsError ? thrown : serverError(thrown, what, path)
           // The server closes the session after this error, so later operations would report only a lost connection.
-          if (error.code === 'server.session-closed-require-sasl') endAll(error)
-          stop(error)
+          if (error.code === 'server.session-closed-require-sasl') rejectAll(error)
+          rejectOperation(error)
         },
       )
     })

@@ -19,7 +19,7 @@ import { loginFailed, saslDisabled } from './errors.ts'
 import { GssError, type GssReply, type GssRequest, gssProcess } from './gss-process.ts'
 import { isUnknownService, kerberosError } from './kerberos-errors.ts'
 
-const NAME = 'GSSAPI'
+const MECHANISM_NAME = 'GSSAPI'
 
 export interface KerberosLogin extends Omit<SaslSettings, 'section'> {
   readonly principal: string | null
@@ -32,13 +32,13 @@ type Gss = (request: GssRequest) => Promise<GssReply>
 
 /** `timeoutMs` limits each request to the KDC. */
 export function gssapi(login: KerberosLogin, timeoutMs: number): SaslMechanism {
-  const gss = gssProcess({ environment: environmentOf(login), overrides: overridesOf(login), timeoutMs })
+  const gss = gssProcess({ environment: kerberosEnvironment(login), overrides: krb5ConfigOverrides(login), timeoutMs })
   let previousLogin: Promise<unknown> = Promise.resolve()
   return {
-    name: NAME,
+    name: MECHANISM_NAME,
     async start(host, address) {
       const begin = (): Promise<GssReply> =>
-        firstToken(gss, login, serviceHosts(login, unbracketed(host), address, timeoutMs))
+        requestFirstToken(gss, login, serviceHosts(login, unbracketed(host), address, timeoutMs))
       // Logins run in sequence, because one would reinitialize the ticket cache while others read it. Those that are
       // waiting share a failure, and later ones start afresh.
       const firstReply = previousLogin.then(begin)
@@ -51,7 +51,7 @@ export function gssapi(login: KerberosLogin, timeoutMs: number): SaslMechanism {
   }
 }
 
-function environmentOf({ keytab, ticketCache, krb5Config }: KerberosLogin): Record<string, string> {
+function kerberosEnvironment({ keytab, ticketCache, krb5Config }: KerberosLogin): Record<string, string> {
   const environment: Record<string, string> = { LC_ALL: 'C' }
   if (krb5Config !== null) environment.KRB5_CONFIG = krb5Config
   if (ticketCache !== null) environment.KRB5CCNAME = ticketCache
@@ -62,18 +62,24 @@ function environmentOf({ keytab, ticketCache, krb5Config }: KerberosLogin): Reco
   return environment
 }
 
-/** The package accepts only host-based service names, which the library would otherwise rewrite with DNS. */
-function overridesOf({ serviceHost, serviceRealm, canonicalize }: KerberosLogin): string {
+/**
+ * Builds additional krb5.conf text. The Kerberos package accepts only host-based service names, which the library
+ * rewrites with DNS. That is switched off for a literal host, and an explicit realm is mapped to its host.
+ */
+function krb5ConfigOverrides({ serviceHost, serviceRealm, canonicalize }: KerberosLogin): string {
   const isLiteralHost = serviceHost !== null || !canonicalize
-  const names = isLiteralHost ? '[libdefaults]\ndns_canonicalize_hostname = false\nqualify_shortname = ""\n' : ''
+  const dnsSettings = isLiteralHost ? '[libdefaults]\ndns_canonicalize_hostname = false\nqualify_shortname = ""\n' : ''
   const hasRealmMapping = serviceHost !== null && serviceRealm !== null
-  return hasRealmMapping ? `${names}[domain_realm]\n${serviceHost.toLowerCase()} = ${serviceRealm}\n` : names
+  return hasRealmMapping
+    ? `${dnsSettings}[domain_realm]\n${serviceHost.toLowerCase()} = ${serviceRealm}\n`
+    : dnsSettings
 }
 
-async function firstToken(gss: Gss, login: KerberosLogin, names: AsyncIterable<string>): Promise<GssReply> {
+/** Tries each host name until the KDC knows the service principal. Any other failure ends the search. */
+async function requestFirstToken(gss: Gss, login: KerberosLogin, hostNames: AsyncIterable<string>): Promise<GssReply> {
   const triedPrincipals: string[] = []
   let failure: GssError | undefined
-  for await (const name of names) {
+  for await (const name of hostNames) {
     if (triedPrincipals.includes(`${login.service}/${name}`)) continue
     triedPrincipals.push(`${login.service}/${name}`)
     try {
@@ -87,7 +93,10 @@ async function firstToken(gss: Gss, login: KerberosLogin, names: AsyncIterable<s
   throw kerberosError(failure!.message, login, triedPrincipals)
 }
 
-/** Like the Java client (SaslServerPrincipal), this resolves the address of the connection to its canonical host name. */
+/**
+ * Yields the host names to try in the service principal. Like the Java client (SaslServerPrincipal), this resolves the
+ * address of the connection to its canonical host name.
+ */
 async function* serviceHosts(
   login: KerberosLogin,
   host: string,
@@ -95,13 +104,14 @@ async function* serviceHosts(
   timeoutMs: number,
 ): AsyncGenerator<string> {
   if (login.serviceHost !== null) return yield login.serviceHost
-  const canonical = (): Promise<string> =>
+  const resolveCanonicalOrHost = (): Promise<string> =>
     Promise.race([canonicalName(address?.host ?? host).catch(() => host), sleep(timeoutMs / 3, host, { ref: false })])
-  // The library would resolve a shared name to its first address, which may belong to another server.
+  // The canonical name comes first for an IP address, and for a name that several servers share. The library would
+  // resolve a shared name to its first address, which may belong to another server.
   const canonicalFirst = isIP(host) !== 0 || (login.canonicalize && address?.shared === true)
-  if (canonicalFirst) yield await canonical()
+  if (canonicalFirst) yield await resolveCanonicalOrHost()
   yield host
-  if (!canonicalFirst && login.canonicalize) yield await canonical()
+  if (!canonicalFirst && login.canonicalize) yield await resolveCanonicalOrHost()
 }
 
 async function canonicalName(host: string): Promise<string> {
@@ -109,6 +119,10 @@ async function canonicalName(host: string): Promise<string> {
   return hostname
 }
 
+/**
+ * Runs the exchange in the file header. The state is `requested` after the AP-REQ, `established` after the AP-REP, and
+ * `finished` once the security layer is chosen. `step` returns null when nothing is left to send.
+ */
 function gssExchange(gss: Gss, firstReply: GssReply, host: string): SaslExchange {
   const { context } = firstReply
   let state: 'new' | 'requested' | 'established' | 'finished' = 'new'
@@ -133,7 +147,8 @@ function gssExchange(gss: Gss, firstReply: GssReply, host: string): SaslExchange
         exchange.complete = true
         return null
       }
-      if (state === 'requested' && !challenge?.length) throw saslDisabled(NAME, host)
+      // An empty reply to the AP-REQ means that the server has no SASL configuration.
+      if (state === 'requested' && !challenge?.length) throw saslDisabled(MECHANISM_NAME, host)
       const reply = await advance(challenge?.toString('base64') ?? '')
       return Buffer.from(reply.token ?? '', 'base64')
     },
@@ -144,5 +159,5 @@ function gssExchange(gss: Gss, firstReply: GssReply, host: string): SaslExchange
 function throwUnverified(error: unknown, host: string): never {
   if (!(error instanceof GssError)) throw error
   const hint = 'Check that the server uses Krb5LoginModule in the Server section of its JAAS file.'
-  throw loginFailed(NAME, host, `the server did not prove its identity (${error.message})`, hint)
+  throw loginFailed(MECHANISM_NAME, host, `the server did not prove its identity (${error.message})`, hint)
 }

@@ -12,6 +12,7 @@ export const isUnknownService = (message: string): boolean =>
 
 /** `services` are the service principals that were requested. */
 export function kerberosError(message: string, attempt: Attempt, services: readonly string[]): ZkopsError {
+  // The library puts a generic GSSAPI sentence before the actual cause.
   const detail = message.replace(/^.*Minor code may provide more information: /, '').trim()
   const [why, hint] = explain(detail, attempt, services)
   const subject = attempt.principal === null ? '' : ` as ${attempt.principal}`
@@ -19,14 +20,16 @@ export function kerberosError(message: string, attempt: Attempt, services: reado
 }
 
 function explain(detail: string, attempt: Attempt, services: readonly string[]): Explanation {
-  const config = attempt.krb5Config ?? process.env.KRB5_CONFIG ?? '/etc/krb5.conf'
-  const checkKdc = `Check that the KDC is running and that ${config} lists it. KRB5_CONFIG selects another file.`
-  if (detail === GSS_TIMEOUT) return ['the KDC did not respond in time', `${checkKdc} For a slow KDC, raise --timeout.`]
+  const configPath = attempt.krb5Config ?? process.env.KRB5_CONFIG ?? '/etc/krb5.conf'
+  const checkKdcHint = `Check that the KDC is running and that ${configPath} lists it. KRB5_CONFIG selects another file.`
+  if (detail === GSS_TIMEOUT) {
+    return ['the KDC did not respond in time', `${checkKdcHint} For a slow KDC, raise --timeout.`]
+  }
   if (/Cannot contact any KDC|Cannot resolve network address/.test(detail)) {
-    return [`the KDC is unreachable (${detail})`, checkKdc]
+    return [`the KDC is unreachable (${detail})`, checkKdcHint]
   }
   if (/Cannot find KDC|default realm|configuration file/i.test(detail)) {
-    return [detail, `Define the realm and its KDC in ${config}, or set KRB5_CONFIG to the site's krb5.conf.`]
+    return [detail, `Define the realm and its KDC in ${configPath}, or set KRB5_CONFIG to the site's krb5.conf.`]
   }
   if (isUnknownService(detail)) {
     return [
@@ -42,20 +45,29 @@ function explain(detail: string, attempt: Attempt, services: readonly string[]):
 }
 
 function explainKeytab(detail: string, keytab: string): Explanation {
-  const list = `List its keys with: klist -k ${quoted(keytab)}`
+  const listKeysHint = `List its keys with: klist -k ${quoted(keytab)}`
   if (/Preauthentication failed|Password incorrect|integrity check failed/i.test(detail)) {
-    return [`the KDC rejected the key in ${keytab}`, `Export a current keytab. ${list}`]
+    return [`the KDC rejected the key in ${keytab}`, `Export a current keytab. ${listKeysHint}`]
   }
-  const absent = /No Kerberos credentials|no suitable keys|Can't find client principal|Key table entry/i.test(detail)
-  return [absent ? `the keytab ${keytab} has no key for this principal` : detail, `Check the keytab. ${list}`]
+  const isKeyMissing = /No Kerberos credentials|no suitable keys|Can't find client principal|Key table entry/i.test(
+    detail,
+  )
+  return [
+    isKeyMissing ? `the keytab ${keytab} has no key for this principal` : detail,
+    `Check the keytab. ${listKeysHint}`,
+  ]
 }
 
 function explainTicket(detail: string, { principal, ticketCache }: Attempt): Explanation {
-  let kinit = 'kinit'
-  if (ticketCache !== null) kinit += ` -c ${quoted(ticketCache)}`
-  if (principal !== null) kinit += ` ${quoted(principal)}`
+  let kinitCommand = 'kinit'
+  if (ticketCache !== null) kinitCommand += ` -c ${quoted(ticketCache)}`
+  if (principal !== null) kinitCommand += ` ${quoted(principal)}`
 
-  if (/expired/i.test(detail)) return ['the ticket has expired', `Get a new ticket with: ${kinit}`]
-  const absent = /No Kerberos credentials|No credentials cache|Can't find client principal|does not match/i.test(detail)
-  return [absent ? `there is no ticket in the ticket cache (${detail})` : detail, `Get a ticket with: ${kinit}`]
+  if (/expired/i.test(detail)) return ['the ticket has expired', `Get a new ticket with: ${kinitCommand}`]
+  const isTicketMissing =
+    /No Kerberos credentials|No credentials cache|Can't find client principal|does not match/i.test(detail)
+  return [
+    isTicketMissing ? `there is no ticket in the ticket cache (${detail})` : detail,
+    `Get a ticket with: ${kinitCommand}`,
+  ]
 }
