@@ -17,6 +17,7 @@ import { currentStateOf } from './planner-input.ts'
 import type { Acceptable } from './refusals.ts'
 
 interface GateContext {
+  /** The ensemble as it was observed for the plan. */
   readonly seen: EnsembleObservation
   readonly requests: readonly ReconfigStep[]
   readonly accept: readonly Acceptable[]
@@ -25,26 +26,27 @@ interface GateContext {
 
 const RETRY_MS = 200
 /** A member that was just removed has to find the leader again, and waits up to a minute between attempts. */
-const JOIN_MS = 90_000
+const JOIN_TIMEOUT_MS = 90_000
 
 /** Waits until this step's joiners are synced followers or observers that have the latest write. */
 export async function joinersReady(
-  work: GateContext,
+  context: GateContext,
   step: ReconfigStep,
   committed: CommittedConfig,
   lock: Session | null,
 ): Promise<readonly JoinerObservation[]> {
-  const { seen, signal } = work
-  const lines = new Map([...step.to.lines].filter(([id]) => !committed.membership.servers.has(id)))
-  if (lines.size === 0) return []
-  const until = clock.now() + JOIN_MS
+  const { seen, signal } = context
+  const joinerLines = new Map([...step.to.lines].filter(([id]) => !committed.membership.servers.has(id)))
+  if (joinerLines.size === 0) return []
+  const deadline = clock.now() + JOIN_TIMEOUT_MS
   for (;;) {
-    const joiners = await observeJoiners(lines, seen, signal)
+    const joiners = await observeJoiners(joinerLines, seen, signal)
     const currentState = await currentStateOf(seen, committed, joiners)
-    const behind = joiners.filter(({ id }) => currentState.seen.get(id)?.synced !== true)
-    const [laggingJoiner] = behind.length > 0 ? behind : await joinersWithoutLock(joiners, seen, lock)
+    const unsyncedJoiners = joiners.filter(({ id }) => currentState.seen.get(id)?.synced !== true)
+    // Once all joiners report that they are synced, the lock znode serves as a recent write that each must have.
+    const [laggingJoiner] = unsyncedJoiners.length > 0 ? unsyncedJoiners : await joinersWithoutLock(joiners, seen, lock)
     if (laggingJoiner === undefined) return joiners
-    if (clock.now() > until) {
+    if (clock.now() > deadline) {
       if (isCutOff(await observeAgain(seen, signal))) throw cutOffError()
       throw new ZkopsError('refused.joiner-behind', `server ${laggingJoiner.id} is not in sync with the leader`, {
         hint: `Check the log of server ${laggingJoiner.id}, and retry when srvr reports it as a follower or observer.`,
@@ -54,8 +56,8 @@ export async function joinersReady(
   }
 }
 
-/** After a step, the members reconnect and reopen their election ports. */
-const REOPEN_MS = 10_000
+/** How long failed checks are retried after a step, while the members reconnect and reopen their election ports. */
+const REOPEN_TIMEOUT_MS = 10_000
 
 /** Repeats the preflight and path probes for one step. `joined` lists earlier steps' joiners. Throws `refused.*`. */
 export async function requirePreflight(
@@ -65,8 +67,9 @@ export async function requirePreflight(
 ): Promise<void> {
   const memberAddresses = addressesAfter(step.committed, seen, joined)
   const isFirstRequest = step.path[0] === requests[0]!.to
-  const until = clock.now() + (isFirstRequest ? 0 : REOPEN_MS)
-  // A member removed by an earlier step may not listen until it is added again. Its paths were probed for the plan.
+  const deadline = clock.now() + (isFirstRequest ? 0 : REOPEN_TIMEOUT_MS)
+  // A member that an earlier step removed may not listen until it is added again, so the path checks are skipped for
+  // that step. They have already run for the plan.
   const isRejoining = step.joiners.some(({ id }) => seen.access.committed!.membership.servers.has(id))
   for (;;) {
     const overview = overviewOf(
@@ -77,14 +80,17 @@ export async function requirePreflight(
       isRejoining ? [] : pathChecks(observation, step, accept, signal),
       preflightChecks(observation, step, requests.at(-1)!.to, accept, signal),
     ])
-    const fault = checks.flat().find(({ result }) => result === 'refused')
-    if (fault === undefined) return
-    if (clock.now() >= until) throw new ZkopsError(fault.code as ErrorCode, fault.detail)
+    const failedCheck = checks.flat().find(({ result }) => result === 'refused')
+    if (failedCheck === undefined) return
+    if (clock.now() >= deadline) throw new ZkopsError(failedCheck.code as ErrorCode, failedCheck.detail)
     await clock.sleep(RETRY_MS, signal)
   }
 }
 
-/** Returns the joiners that do not have the lock znode yet. A joiner that accepts no session counts as having it. */
+/**
+ * Returns the joiners that do not have the lock znode yet. A joiner that has no client port or rejects the login cannot
+ * be checked, and counts as having the lock. After any other server error, it counts as lacking the lock.
+ */
 async function joinersWithoutLock(
   joiners: readonly JoinerObservation[],
   { sessions }: EnsembleObservation,

@@ -22,10 +22,12 @@ export async function currentStateOf(
   const leaderZxid = overview.leader?.answer?.zxid ?? null
   const members = overview.members.map((member) => [idOf(member)!, toMemberObservation(member)] as const)
   const joining = joiners.map(({ id, member, isPending }): [number, MemberObservation] => {
+    // The plan itself starts a pending joiner and waits for it, so the planner treats it as a synced follower.
     if (isPending) return [id, { runs: true, synced: true, connectedAs: 'follower' }]
     const observation = toMemberObservation(member)
     const zxid = member.answer?.zxid ?? null
     const isBehind = leaderZxid !== null && zxid !== null && leaderZxid - zxid > MAX_JOINER_LAG_TXNS
+    // A joiner that reports no membership is assumed to have the committed one.
     const hasSameConfig = member.answer?.membership?.text === text || member.answer?.membership == null
     return [id, { ...observation, synced: observation.synced && hasSameConfig && !isBehind }]
   })
@@ -34,7 +36,7 @@ export async function currentStateOf(
     version,
     membership,
     seen: new Map([...members, ...joining]),
-    ...(await historyOf(ensembleName(target, sessions.addresses), joiners)),
+    ...(await findFormerMembers(ensembleName(target, sessions.addresses), joiners)),
     tlsOnly:
       sessions.access.tls !== null &&
       [...membership.lines.values()].every((line) => !line.client && !line.secureClient),
@@ -59,8 +61,11 @@ function toMemberObservation(member: ObservedMember): MemberObservation {
   }
 }
 
-/** Finds the joiners that are former members, according to the journals on this machine. */
-async function historyOf(
+/**
+ * Finds the joiners whose ids were in use before, according to the journals on this machine. An id is `retired` if it
+ * once had other peer addresses, and `returning` if its address has not changed since it was last a member.
+ */
+async function findFormerMembers(
   ensemble: EnsembleName,
   joiners: readonly JoinerObservation[],
 ): Promise<Pick<CurrentState, 'retired' | 'returning'>> {
@@ -68,6 +73,7 @@ async function historyOf(
   const journals = filterByKind<ReconfigJournal>('reconfig', await journalsOf(ensemble))
   const pastEntries = journals.flatMap((journal) => {
     const { done } = progressOf(journal)
+    // A plan lists the initial membership, and then one per request. Only those of completed requests took effect.
     const [initial = [], ...later] = journal.plan.base.memberships
     const requests = requestNumbers(journal)
     return [...initial, ...later.filter((_, i) => done.has(requests[i]!)).flat()]
@@ -77,10 +83,11 @@ async function historyOf(
   for (const { id, line } of joiners) {
     const ownEntries = pastEntries.filter((entry) => entry.startsWith(`server.${id}=`))
     const formerLines = ownEntries.flatMap((entry) => [...linesOf([entry]).values()])
-    if (formerLines.some((old) => peersOf(old) !== peersOf(line))) retired.add(id)
+    if (formerLines.some((old) => peerAddressKey(old) !== peerAddressKey(line))) retired.add(id)
     if (formerLines.length > 0 && !isMoved(formerLines.at(-1), line)) returning.add(id)
   }
   return { retired, returning }
 }
 
-const peersOf = (line: ServerLine): string => canonicalServer({ ...line, role: 'participant', client: null })
+/** The entry without its role and client address, so that two entries can be compared by their peer addresses. */
+const peerAddressKey = (line: ServerLine): string => canonicalServer({ ...line, role: 'participant', client: null })

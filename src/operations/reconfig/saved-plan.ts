@@ -55,39 +55,42 @@ export async function prepareSaved(
   if (committed === null) return noDynamicConfigRefusal(reviewedPlan.kind, seen)
   const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
   const { plan } = planned.plan
-  const differences = changesIn(reviewedPlan.base, plan.base)
+  const differences = describeDifferences(reviewedPlan.base, plan.base)
   const why = `the ensemble has changed since the plan was saved: ${differences.join('; ')}. Plan again`
   const refused =
     differences.length > 0
       ? refusal('base-changed', why)
-      : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
+      : (withSavedPlanHint(planned.refused) ?? (await refuseIfUnfinished(seen)))
   const work = await workOf(seen, committed, planned, { accept, stop }, context.signal)
   return unsavableReconfig(changeOf(work, refused, planned.findings), planned.prechecks)
 }
 
-/** --accept cannot be used with a saved plan, because the accepted risks are part of what was reviewed. */
-function savedRefusal(refused: Refusal | null): Refusal | null {
+/** Adds to a refusal that --accept cannot be passed now, because the accepted risks are part of the reviewed plan. */
+function withSavedPlanHint(refused: Refusal | null): Refusal | null {
   if (refused === null) return null
-  const context = 'the saved plan fails a check (any --accept belongs on the command that saves it)'
-  return { ...refused, why: `${context}: ${refused.why}` }
+  const prefix = 'the saved plan fails a check (any --accept belongs on the command that saves it)'
+  return { ...refused, why: `${prefix}: ${refused.why}` }
 }
 
 /** Describes the differences. `memberships` is the path from the current membership to the target. */
-function changesIn(before: ReconfigBase, after: ReconfigBase): readonly string[] {
+function describeDifferences(before: ReconfigBase, after: ReconfigBase): readonly string[] {
   const text = (base: ReconfigBase, key: string) => plainText(base[key])
-  const differ = (key: string) => text(before, key) !== text(after, key)
-  const ids = (base: ReconfigBase, key: 'down' | 'behind') => base[key].join(', ') || 'none'
+  const differs = (key: string) => text(before, key) !== text(after, key)
+  const idList = (base: ReconfigBase, key: 'down' | 'behind') => base[key].join(', ') || 'none'
   const changes: string[] = []
-  if (differ('version')) {
+  if (differs('version')) {
     changes.push(`the version was ${versionText(before.version)} and is now ${versionText(after.version)}`)
   }
-  if (differ('memberships')) changes.push(membershipDiffText(before.memberships[0]!, after.memberships[0]!))
+  if (differs('memberships')) changes.push(membershipDiffText(before.memberships[0]!, after.memberships[0]!))
   for (const key of ['down', 'behind'] as const) {
-    if (differ(key)) changes.push(`${key}: was ${ids(before, key)}, now ${ids(after, key)}`)
+    if (differs(key)) changes.push(`${key}: was ${idList(before, key)}, now ${idList(after, key)}`)
   }
   return changes
 }
 
+/**
+ * A version is a hex string in a saved plan and a bigint in a new one. A JSON round trip gives the hex string of both.
+ */
 const versionText = (version: unknown): string => JSON.parse(plainText(version))
 
 function membershipDiffText(before: readonly string[], after: readonly string[]): string {

@@ -31,7 +31,10 @@ export function membershipChangeRefusal(drafts: readonly MemberDraft[]): Refusal
 
 const WILDCARD = /=(0\.0\.0\.0|\[[0:]+\]):/
 
-/** With reconfig enabled, all members adopt the leader's entries, including the wildcard that it uses for itself. */
+/**
+ * Refuses to enable reconfig while a server.N entry has a wildcard address. All members would adopt the leader's
+ * entries, including the wildcard that the leader uses for itself.
+ */
 function wildcardRefusal(drafts: readonly MemberDraft[]): Refusal | null {
   const draft = drafts.find(
     ({ before, after }) =>
@@ -42,7 +45,10 @@ function wildcardRefusal(drafts: readonly MemberDraft[]): Refusal | null {
   return refusal('wildcard-host', why, draft)
 }
 
-/** A TLS-only member and a plaintext-only member cannot connect to each other. */
+/**
+ * Refuses to change sslQuorum unless portUnification is enabled both before and after, because a TLS-only member and a
+ * plaintext-only member cannot connect to each other.
+ */
 function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusal | null {
   const draft = drafts.find(
     (candidate) =>
@@ -50,36 +56,36 @@ function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): R
       ![candidate.before, candidate.after].every((file) => enables(file, 'portUnification')),
   )
   if (draft === undefined) return null
-  const off = !enables(draft.after, 'sslQuorum')
-  const advice = off
+  const disablesTls = !enables(draft.after, 'sslQuorum')
+  const advice = disablesTls
     ? `Disable it in three phases: zkops roll tls --off${flags}`
     : 'To enable it in three phases with portUnification, see: zkops roll tls --help'
   const why = `sslQuorum would change in one step, so restarted members could not connect to the others. ${advice}`
   return refusal('tls', why, draft)
 }
 
-/** The drafts show a moved port even if the hosts cannot be surveyed. */
+/** Pairs each member's old and new settings. They come from the drafts, so no survey of the hosts is needed. */
 function portChanges(drafts: readonly MemberDraft[], env: RollEnv): readonly PortChange[] {
   return drafts.map((draft) => {
-    const files = (bytes: Uint8Array) => ({ config: loadMember(draft.file, bytes).member, list: undefined })
-    return { ...memberOf(draft, env), current: files(draft.before), next: files(draft.after) }
+    const loadFiles = (bytes: Uint8Array) => ({ config: loadMember(draft.file, bytes).member, list: undefined })
+    return { ...memberOf(draft, env), current: loadFiles(draft.before), next: loadFiles(draft.after) }
   })
 }
 
 /** Refuses to change a voter's data directories: the new ones would lack transactions that it has acknowledged. */
 function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
-  const directories = (bytes: Uint8Array) => {
+  const directoriesText = (bytes: Uint8Array) => {
     const keys = keysOf(bytes)
-    const data = keys.get('dataDir') ?? ''
-    return [data, keys.get('dataLogDir') ?? data].map((path) => resolve(path)).join(' and ')
+    const dataDir = keys.get('dataDir') ?? ''
+    return [dataDir, keys.get('dataLogDir') ?? dataDir].map((path) => resolve(path)).join(' and ')
   }
   const voters = new Set(members.flatMap(({ id, role }) => (role === 'participant' ? [id] : [])))
   const draft = drafts.find(
-    (candidate) => voters.has(candidate.id) && directories(candidate.before) !== directories(candidate.after),
+    (candidate) => voters.has(candidate.id) && directoriesText(candidate.before) !== directoriesText(candidate.after),
   )
   if (draft === undefined) return null
-  // A refusal has no final period.
+  // The advice ends with a period, which is cut off because a refusal has none.
   const advice = whileStopped('move its directories (only log.* for a new dataLogDir), edit its zoo.cfg').slice(0, -1)
-  const why = `server ${draft.id} would switch from ${directories(draft.before)} to ${directories(draft.after)}, and lose the transactions it acknowledged. Change one member at a time. ${advice}`
+  const why = `server ${draft.id} would switch from ${directoriesText(draft.before)} to ${directoriesText(draft.after)}, and lose the transactions it acknowledged. Change one member at a time. ${advice}`
   return refusal('forgetful', why, draft)
 }

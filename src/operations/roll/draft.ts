@@ -1,4 +1,7 @@
-/* Installs the members' new files, and compares each with the settings that the member reports after its restart. */
+/*
+ * The drafts of a roll, which are the old and the new zoo.cfg of each member: installs them, and compares each with the
+ * settings that the member reports after its restart.
+ */
 
 import { join } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
@@ -27,38 +30,42 @@ export interface MemberDraft {
 export const memberOf = ({ id }: MemberDraft, { members }: RollEnv): RollMember =>
   members.find((member) => member.id === id)!
 
-/** Skips members without a draft. `savedDirectory` is the directory of saved files, and `detailPrefix` prefixes the plan's detail. */
+/**
+ * Builds the phase that installs each member's draft before its restart, and skips members without a draft.
+ * `savedDirectory` holds the backups of the old files, and `detailPrefix` precedes each step's detail in the plan.
+ */
 export function draftPhase(
   drafts: readonly MemberDraft[],
   savedDirectory: string,
   env: RollEnv,
   detailPrefix = '',
 ): RollPhase {
-  const draft = (member: RollMember) => drafts.find(({ id }) => id === member.id)
+  const findDraft = (member: RollMember) => drafts.find(({ id }) => id === member.id)
   const installedIds = new Set<number>()
   return {
     verb: 'configure',
-    detail: (member) => `${detailPrefix}new ${draft(member)?.file}`,
-    isDone: (member) => draft(member) === undefined,
-    newConfig: (member) => draft(member)?.after,
+    detail: (member) => `${detailPrefix}new ${findDraft(member)?.file}`,
+    isDone: (member) => findDraft(member) === undefined,
+    newConfig: (member) => findDraft(member)?.after,
     async before(member) {
-      await install(member, draft(member)!.after, env)
+      await installConfig(member, findDraft(member)!.after, env)
       installedIds.add(member.id)
     },
     replaced(member) {
       if (!installedIds.has(member.id)) return undefined
-      const { id, file, before } = draft(member)!
+      const { id, file, before } = findDraft(member)!
       return {
         path: file,
         backup: join(savedDirectory, 'old', String(id), 'zoo.cfg'),
-        restore: () => install(member, before, env),
+        restore: () => installConfig(member, before, env),
       }
     },
-    after: (member) => ineffectiveChange(member, draft(member)!, env),
+    after: (member) => whyNotInEffect(member, findDraft(member)!, env),
   }
 }
 
-async function install(member: RollMember, bytes: Uint8Array, env: RollEnv): Promise<void> {
+/** If the file on disk refers to a dynamic file, that reference takes the place of the membership in `bytes`. */
+async function installConfig(member: RollMember, bytes: Uint8Array, env: RollEnv): Promise<void> {
   await writeConfig(member, withCurrentMembership(bytes, await readConfig(member, env)), env)
 }
 
@@ -70,11 +77,15 @@ export function changedKeys({ before, after }: MemberDraft): readonly string[] {
   )
 }
 
-/** Checks that the roll's changes are in effect. Servers rename the dynamic file themselves, so that is ignored. */
-async function ineffectiveChange(member: RollMember, draft: MemberDraft, env: RollEnv): Promise<string | undefined> {
+/**
+ * Returns why the draft is not in effect on a restarted member, or undefined if it is. The file on disk is checked
+ * first, and then the values that the member reports.
+ */
+async function whyNotInEffect(member: RollMember, draft: MemberDraft, env: RollEnv): Promise<string | undefined> {
   const onDisk = keysOf(await readConfig(member, env))
   const plannedSettings = keysOf(draft.after)
   const changed = changedKeys(draft)
+  // A server renames its dynamic file and moves keys into it by itself, so those differences are ignored.
   const isServerManaged = (key: string): boolean => {
     if (!onDisk.has(DYNAMIC_FILE)) return false
     return key === DYNAMIC_FILE || (isMovedByServer(key) && !onDisk.has(key))
@@ -101,6 +112,7 @@ export function settingMismatches({ id, name, answer, version }: RollMember, fil
     .map(({ key, a, b }) => ({ key, file: a.value, running: b.value }))
 }
 
+/** Reports the running values of each changed key. A key that no member reports is marked as not checked. */
 export function checksOf(members: readonly RollMember[], drafts: readonly MemberDraft[]): readonly Check[] {
   const keys = new Set(drafts.flatMap(changedKeys))
   return [...keys].map((key): Check => {

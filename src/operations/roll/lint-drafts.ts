@@ -22,6 +22,10 @@ interface LintedDrafts extends Judgement {
 
 const REJECTED = 'config.rejected'
 
+/**
+ * Lints the old and the new files, grouped by release. The roll is refused if a server would reject its new file, or if
+ * the change adds a lint error that the user has not accepted.
+ */
 export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): Promise<LintedDrafts> {
   const files = await Promise.all(
     drafts.map(async (draft) => {
@@ -46,12 +50,12 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
     oldFindings.push(...before.findings)
     newFindings.push(...after.findings)
     for (const [i, { draft, member }] of group.entries()) {
-      firstRejection ??= rejection(draft, member, before.verdicts[i]!, after.verdicts[i]!, env)
+      firstRejection ??= rejectedFileRefusal(draft, member, before.verdicts[i]!, after.verdicts[i]!, env)
     }
   }
 
   const editedKeys = new Set(drafts.flatMap(changedKeys))
-  const addedFindings = difference(newFindings, oldFindings, editedKeys)
+  const addedFindings = findingsNotIn(newFindings, oldFindings, editedKeys)
   const releaseWarnings = files
     .filter(({ member }) => releaseOf(member.version ?? '') === undefined)
     .map(({ member: { id, name, version }, release }) => {
@@ -61,11 +65,11 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
   return {
     refused: firstRejection ?? lintRefusal(addedFindings, env),
     findings: [...releaseWarnings, ...addedFindings],
-    fixed: errorCodes(difference(oldFindings, newFindings, editedKeys)),
+    fixed: errorCodes(findingsNotIn(oldFindings, newFindings, editedKeys)),
   }
 }
 
-function rejection(
+function rejectedFileRefusal(
   draft: MemberDraft,
   member: RollMember,
   before: Verdict,
@@ -75,28 +79,30 @@ function rejection(
   if (after.accepted) return null
   const error = after.serverError ?? ''
   const keys = keysOf(draft.after)
-  const namesAddress = ['clientPortAddress', 'secureClientPortAddress'].some(
+  const isAboutClientAddress = ['clientPortAddress', 'secureClientPortAddress'].some(
     (key) => error.split(':')[0] === keys.get(key),
   )
   const servesDespiteError = member.ready && error === before.serverError
-  // These verdicts depend on the member's resolver, class path or JVM flags, which zkops may not see.
-  const uncertain = namesAddress || error.includes('class was not found') || servesDespiteError
-  if (uncertain && accept.includes(REJECTED)) return null
-  const override = uncertain ? `. If the file is valid on that host, pass --accept ${REJECTED}` : ''
+  // These rejections depend on the member's resolver, class path or JVM flags, which zkops may not see. The user may
+  // therefore override them with --accept.
+  const isUncertain = isAboutClientAddress || error.includes('class was not found') || servesDespiteError
+  if (isUncertain && accept.includes(REJECTED)) return null
+  const override = isUncertain ? `. If the file is valid on that host, pass --accept ${REJECTED}` : ''
   return refusal('config', `${member.name} would reject the new ${draft.file}: ${error}${override}`, draft)
 }
 
 /** Returns the findings that are not in `others`. A finding that several members share is listed once. */
-function difference(
+function findingsNotIn(
   findings: readonly Finding[],
   others: readonly Finding[],
   editedKeys: ReadonlySet<string>,
 ): readonly Finding[] {
+  // The message is compared only for an edited key, so that a finding about its new value counts as a new one.
   const identity = ({ code, severity, member, key = '', message }: Finding) =>
     JSON.stringify([code, severity, member, key, editedKeys.has(key) ? message : ''])
   const otherIdentities = new Set(others.map(identity))
-  const addedFindings = findings.filter((finding) => !otherIdentities.has(identity(finding)))
-  return [...groupBy(addedFindings, ({ code, message }) => `${code} ${message}`).values()].map((group) => {
+  const remainingFindings = findings.filter((finding) => !otherIdentities.has(identity(finding)))
+  return [...groupBy(remainingFindings, ({ code, message }) => `${code} ${message}`).values()].map((group) => {
     const first = group[0]!
     const members = group.map(({ member }) => member).join(', ')
     return group.length === 1 ? first : { ...first, message: `${first.message} (servers ${members})` }

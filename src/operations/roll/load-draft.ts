@@ -26,13 +26,15 @@ export async function loadDraft(
   const { file, id } = draft
   const host = hostOf(member, env)
   const { isLocal } = await configOf(member, env)
-  const launcherEnv = isLocal ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
+  const launcherEnv = isLocal ? readLauncherEnv(dirname(file)) : await readRemoteLauncherEnv(host, dirname(file))
   const dynamicFile = keysOf(draft.after).get(DYNAMIC_FILE)
-  const dynamic = await readDynamicFile(dynamicFile, host, env)
-  const entries = dynamicFile === undefined || dynamic === 'missing' ? [] : settingsOf(dynamicFile, dynamic)
-  // Names that a remote member already uses need not resolve on this machine.
-  const values = [...keysOf(draft.before).values(), ...entries.map(({ value }) => value)]
-  const usedNames = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
+  const dynamicProperties = await readDynamicFile(dynamicFile, host, env)
+  const dynamicSettings =
+    dynamicFile === undefined || dynamicProperties === 'missing' ? [] : settingsOf(dynamicFile, dynamicProperties)
+  // Host names that a remote member already uses need not resolve on this machine, so `lookup` below gives them a
+  // placeholder address.
+  const values = [...keysOf(draft.before).values(), ...dynamicSettings.map(({ value }) => value)]
+  const namesAssumedToResolve = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
 
   const load = (side: 'before' | 'after'): LoadedMember => {
     const bytes = draft[side]
@@ -43,15 +45,23 @@ export async function loadDraft(
     const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
     return {
       ...loaded,
-      member: buildMember(file, properties, jvm, usesDynamic ? { file: dynamicFile, settings: entries } : null, id),
+      member: buildMember(
+        file,
+        properties,
+        jvm,
+        usesDynamic ? { file: dynamicFile, settings: dynamicSettings } : null,
+        id,
+      ),
+      // The linter accesses the host through this view, which answers for the member instead of this machine.
       view: {
         ...loaded.view,
         properties(path) {
           if (path === file) return properties
-          return path === dynamicFile ? dynamic : 'missing'
+          return path === dynamicFile ? dynamicProperties : 'missing'
         },
         myid: () => ({ line: String(id) }),
-        lookup: (name) => (usedNames.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name)),
+        lookup: (name) =>
+          namesAssumedToResolve.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name),
         writable: () => true,
       },
     }
@@ -59,7 +69,10 @@ export async function loadDraft(
   return { before: load('before'), after: load('after') }
 }
 
-/** The live membership stands in for a dynamic file that only the server can locate or read. */
+/**
+ * Reads the dynamic file from the member's host. If there is no absolute path, or access is denied, the live membership
+ * stands in for the file.
+ */
 async function readDynamicFile(
   path: string | undefined,
   host: MemberHost,
@@ -73,7 +86,10 @@ async function readDynamicFile(
   return parseProperties(Buffer.from(env.observer.first.membership?.text ?? ''))
 }
 
-/** A third-party metrics provider that the member already uses is on its class path, so lint gets the default one. */
+/**
+ * A third-party metrics provider that the member already uses is known to be on its class path. It is replaced with the
+ * default provider, so that the linter does not report a missing class.
+ */
 function withDefaultMetricsProvider(bytes: Uint8Array, before: Uint8Array): Uint8Array {
   const name = keysOf(bytes).get(METRICS_CLASS)
   if (name === undefined || name.startsWith('org.apache.zookeeper.') || name !== keysOf(before).get(METRICS_CLASS)) {
@@ -83,7 +99,7 @@ function withDefaultMetricsProvider(bytes: Uint8Array, before: Uint8Array): Uint
   return rewriteProperties(parseProperties(bytes), new Map([[METRICS_CLASS, builtIn]]))
 }
 
-async function remoteEnv(host: MemberHost, confDir: string): Promise<JvmEnv | null> {
+async function readRemoteLauncherEnv(host: MemberHost, confDir: string): Promise<JvmEnv | null> {
   const read = async (name: string) => {
     const file = join(confDir, name)
     const bytes = await host.read(file)

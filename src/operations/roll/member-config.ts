@@ -25,23 +25,30 @@ export interface MemberConfig {
   readonly isLocal: boolean
 }
 
-/** The paths found during a roll. A member is identified best while it runs, and may be down when its file is restored. */
-const foundFiles = new WeakMap<RollEnv['actions'], Map<number, string>>()
+/**
+ * The paths of zoo.cfg by server id, for each roll. They are cached because a path is best discovered while the member
+ * runs, and the member may be down when its file has to be restored.
+ */
+const configPathsByRoll = new WeakMap<RollEnv['actions'], Map<number, string>>()
 
-/** Throws `usage` if the path of the file is unknown, and the failure of `exec`. */
+/**
+ * Locates a member's zoo.cfg: in the inventory, the sandbox, the cache, or else by inspecting its host. Throws `usage`
+ * if the path is unknown, and the failure of `exec`.
+ */
 export async function configOf(member: RollMember, env: RollEnv): Promise<MemberConfig> {
   const { found, actions } = env
   const server = found.target.servers.find(({ id }) => id === member.id)
-  const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const filesById = getOrInsert(foundFiles, actions, () => new Map<number, string>())
-  const sandboxFile = spec === undefined ? undefined : serverFiles(actions.sandbox!, spec).config
+  const sandboxServer = actions.sandbox?.servers.find(({ id }) => id === member.id)
+  const pathsById = getOrInsert(configPathsByRoll, actions, () => new Map<number, string>())
+  const sandboxFile = sandboxServer === undefined ? undefined : serverFiles(actions.sandbox!, sandboxServer).config
   const configuredFile = server?.config ?? sandboxFile
-  const file = configuredFile ?? filesById.get(member.id) ?? (await findConfig(member, env))
-  filesById.set(member.id, file)
+  const file = configuredFile ?? pathsById.get(member.id) ?? (await discoverConfigPath(member, env))
+  pathsById.set(member.id, file)
+  // The file counts as local if the inventory does not list the server, or gives it no `exec`.
   return { file, isLocal: server?.exec == null }
 }
 
-async function findConfig(member: RollMember, { actions, signal }: RollEnv): Promise<string> {
+async function discoverConfigPath(member: RollMember, { actions, signal }: RollEnv): Promise<string> {
   const { host, clientPort: client, securePort: secure } = member.address
   const { exec, values } = actions.executor(actionMember(member), 'restart')
   const message = `the path of the zoo.cfg of server ${member.id} is unknown`
@@ -58,7 +65,7 @@ async function findConfig(member: RollMember, { actions, signal }: RollEnv): Pro
   })
 }
 
-/** How `exec` gets access to a file. */
+/** Advises the user how to give `exec` access to a file. */
 export function accessAdvice(exec: string | null): string {
   if (!entersContainer(exec)) return `Run exec as the owner of the file or as root, for example "${SUDO_EXEC}"`
   return "Give the container's user access to it, or run exec as its owner, as with docker exec --user"
@@ -97,16 +104,16 @@ export async function runOnMember(member: RollMember, command: string, env: Roll
 
 /**
  * The script that replaces the file. It keeps the old file unless the new content is received in full. For a file that
- * does not exist, `prepare` sets the owner and mode of "$new".
+ * does not exist yet, pass `permissionsScript`, which sets the owner and mode of the temporary file "$new".
  */
-export const replaceScript = (file: string, { length }: Uint8Array, prepare?: string): string =>
+export const replaceScript = (file: string, { length }: Uint8Array, permissionsScript?: string): string =>
   [
     'set -e',
-    ...(prepare === undefined ? [] : [`(umask 022; mkdir -p -- ${quoted(posix.dirname(file))})`]),
+    ...(permissionsScript === undefined ? [] : [`(umask 022; mkdir -p -- ${quoted(posix.dirname(file))})`]),
     `file=$(readlink -f -- ${quoted(file)})`,
     'new=$(mktemp "$file.XXXXXX")',
     `trap 'rm -f -- "$new"' EXIT`,
-    prepare ?? 'cp -p -- "$file" "$new"',
+    permissionsScript ?? 'cp -p -- "$file" "$new"',
     'cat > "$new"',
     `if [ "$(wc -c < "$new")" -ne ${length} ]; then echo "the new file arrived incomplete" >&2; exit 1; fi`,
     'sync "$new" 2>/dev/null || sync',

@@ -18,14 +18,14 @@ const POLL_MS = 500
 
 type NextRestart = Pick<Attempt, 'member' | 'view'>
 
-/** A probe takes time, so the gates are checked again if it was slow. Throws `refused.*`. */
+/** Chooses the next member, runs its preflight and path probes, and takes its baseline. Throws `refused.*`. */
 export async function waitUntilReachable(
   work: RollWork,
   dueSteps: readonly RollStep[],
 ): Promise<NextRestart & Pick<Attempt, 'pid' | 'baseline'>> {
   let candidate = await waitForGates(work, dueSteps)
   for (;;) {
-    const started = clock.now()
+    const probeStartMs = clock.now()
     const { view, member } = candidate
     const step = dueSteps.find(({ id }) => id === member.id)!
     const surveys = await surveyMembers(view, [member.id], work)
@@ -36,8 +36,10 @@ export async function waitUntilReachable(
     const phase = work.kind.phases[step.phase]!
     const fullBaseline = await takeBaseline(member, view, { survey, newConfig: phase.newConfig?.(member) }, work)
     const baseline = withoutFlags(fullBaseline, phase.changedFlags?.(member) ?? [])
-    if (clock.now() - started < POLL_MS) return { ...candidate, pid, baseline }
+    if (clock.now() - probeStartMs < POLL_MS) return { ...candidate, pid, baseline }
 
+    // The probes were slow, so the gates are checked again. If the member or the leader has changed in the meantime,
+    // the probes are repeated too.
     const probedCandidate = candidate
     candidate = await waitForGates(work, dueSteps)
     const isSameMember = candidate.member.id === probedCandidate.member.id
@@ -46,11 +48,11 @@ export async function waitUntilReachable(
   }
 }
 
-/** The flags that a step changes are verified against the request, not against the earlier process. */
+/** Removes the flags that a step changes from the baseline, because they are verified against the request instead. */
 function withoutFlags(baseline: Baseline, names: readonly string[]): Baseline {
   const { launch } = baseline
   if (launch === undefined || names.length === 0) return baseline
-  // Without flags of its own, a member would be compared with peers that have not been changed yet.
+  // `flags` is set even if it is empty. Otherwise, the member would be compared with peers that are not changed yet.
   const keptFlags = Object.entries(launch.flags ?? {}).filter(([property]) => !names.includes(`-D${property}`))
   return { ...baseline, launch: { ...launch, flags: Object.fromEntries(keptFlags) } }
 }
@@ -64,14 +66,15 @@ async function waitForGates(work: RollWork, dueSteps: readonly RollStep[]): Prom
     work.outage
       ? blockedInOutage(view, id)
       : blockedBy(view, id, plan.base.configuration, work.accept.includes(DOWNTIME))
-  const started = clock.now()
+  const waitStartMs = clock.now()
   for (;;) {
+    // The argument makes the poll read the members' static server lists too.
     const view = await observer.poll(true)
     const member = nextToRestart(view, ids)
     const why =
       member === undefined ? 'no remaining member was found' : (whyBlocked(view, member.id) ?? (await gate?.(view)))
     if (member !== undefined && why === undefined) return { member, view }
-    if (clock.now() - started > GATE_WAIT_MS) {
+    if (clock.now() - waitStartMs > GATE_WAIT_MS) {
       throw new ZkopsError('refused.blocked', `cannot restart ${member?.name ?? 'the next member'}: ${why}`, {
         hint: `Check the ensemble (zkops ensemble status${work.found.target.flags}).`,
       })

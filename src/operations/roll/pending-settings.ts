@@ -45,27 +45,29 @@ interface AffectedMember {
   readonly settings: readonly PendingSetting[]
 }
 
+/** Returns undefined if nothing is pending, if the member is not serving, or if its next start is unknown. */
 async function pendingOnMember(
   member: RollMember,
   surveys: Surveys,
   env: RollEnv,
 ): Promise<AffectedMember | undefined> {
   const survey = surveys.get(member.id)
-  const next = nextStartFor({ id: member.id, survey })
-  if (isUnknownStart(next) || !member.ready) return undefined
+  const nextStart = nextStartFor({ id: member.id, survey })
+  if (isUnknownStart(nextStart) || !member.ready) return undefined
 
   const release = releaseFor(member, env)
   const runningList = member.answer!.membership
-  const hasStaticList = next.config.dynamic === null
+  const hasStaticList = nextStart.config.dynamic === null
   // A server with a dynamic file rewrites zoo.cfg itself, so a newer file is no sign of an edit.
   const wasEdited = hasStaticList && predatesConfig(survey)
 
   const settings: PendingSetting[] = []
-  if (hasStaticList && next.list && runningList) {
-    settings.push(...addressChanges(next.list, runningList, wasEdited ? 'all' : 'certain'))
+  if (hasStaticList && nextStart.list && runningList) {
+    // A server may report an IP address by name, so a name is compared with an IP address only after an edit.
+    settings.push(...addressChanges(nextStart.list, runningList, wasEdited ? 'all' : 'certain'))
   }
-  settings.push(...reportedSettings(member, next.config, release))
-  settings.push(...(await systemSettings(member, next.config, release, env)))
+  settings.push(...pendingReportedSettings(member, nextStart.config, release))
+  settings.push(...(await pendingSystemProperties(member, nextStart.config, release, env)))
   return settings.length > 0 || wasEdited ? { id: member.id, settings } : undefined
 }
 
@@ -81,14 +83,17 @@ function pendingFinding(group: readonly AffectedMember[]): Finding {
   return rollFinding('roll.pending-settings', 'info', message, { evidence: { members: ids, settings } })
 }
 
-function reportedSettings({ id, name, answer }: RollMember, config: Member, release: Release): PendingSetting[] {
+function pendingReportedSettings({ id, name, answer }: RollMember, config: Member, release: Release): PendingSetting[] {
   return compareRunning(config, { name, id, settings: answer!.settings, membership: null }, release).map(
     ({ key, a, b }) => ({ key, running: b.value, deployed: a.value }),
   )
 }
 
-/** A server turns each key that its parser does not consume into a system property, which the AdminServer reports. */
-async function systemSettings(
+/**
+ * Compares the keys that the server's parser does not consume. The server turns them into system properties, so their
+ * running values come from the AdminServer. Values that it masks with asterisks are skipped.
+ */
+async function pendingSystemProperties(
   member: RollMember,
   config: Member,
   release: Release,

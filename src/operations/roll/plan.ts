@@ -25,8 +25,8 @@ export function rollPlan(
 ): RollWork['plan'] {
   const { found, kind, settleMs, observer } = roll
   const view = observer.first
-  const hasChanges = settingFindings.length > 0 || view.rollout !== undefined
-  const restartUndo = hasChanges
+  const appliesDeployedFiles = settingFindings.length > 0 || view.rollout !== undefined
+  const restartUndo = appliesDeployedFiles
     ? 'deploy the previous zoo.cfg files, and roll again'
     : `${NOTHING_TO_UNDO}: a restart changes no settings`
   return makePlan({
@@ -48,24 +48,27 @@ export function rollPlan(
 }
 
 export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly Omit<PlanStep, 'n'>[] {
-  return [...steps.map((step) => planStep(step, roll)), ...(roll.kind.closing ?? []).map(planStepOf)]
+  return [...steps.map((step) => describeStep(step, roll)), ...(roll.kind.closing ?? []).map(planStepOf)]
 }
 
 /** The plan step quotes its commands verbatim. */
-function planStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
+function describeStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
   const { verb, detail, actions: phaseActions } = kind.phases[phase]!
   const member = members.find((candidate) => candidate.id === id)!
-  const commands = (phaseActions?.(member) ?? shownRestart(member, actions)).map(({ text }) => text)
+  const commands = (phaseActions?.(member) ?? restartCommandsToShow(member, actions)).map(({ text }) => text)
   const parts: string[] = []
-  // The leader in a later phase is not known yet.
+  // The role explains the restart order. It is shown only in the first phase, because later leaders are not known yet.
   if (phase === 0) parts.push(member.ready ? roleText(member, observer.first) : `${member.state}, so first`)
   if (detail !== undefined) parts.push(detail(member))
   parts.push(`runs: ${commands.join(' ; ')}`)
   return { action: verb, target: `${member.name} (${member.address.host})`, detail: parts.join('; '), reversible: true }
 }
 
-/** A host may show no supervisor because of a fault that has its own refusal, which then comes first. */
-function shownRestart(member: RollMember, actions: MemberActions): readonly Pick<MemberAction, 'text'>[] {
+/**
+ * `doubt` is the reason why a host supplies no commands. The fault behind it may have a refusal of its own, which
+ * should be reported first, so the commands are shown as "unknown" here instead of throwing.
+ */
+function restartCommandsToShow(member: RollMember, actions: MemberActions): readonly Pick<MemberAction, 'text'>[] {
   const supervisor = actions.supervisor(actionMember(member))
   if (supervisor.doubt === undefined) return actions.restart(actionMember(member))
   return restartActions(supervisor) ?? [{ text: 'unknown' }]

@@ -32,12 +32,12 @@ export async function checkReplaceable(
   }
   if (refused !== null) return { refused, findings: [] }
 
-  return { refused: null, findings: warningsOf(inspections) }
+  return { refused: null, findings: collectWarnings(inspections) }
 }
 
 interface FileInspection {
   readonly id: string
-  /** Where the file comes from, if it survives a restart but not a new container. */
+  /** Why a new container would lose the edit, and where else to make it. Set only if a restart does not lose it too. */
   readonly containerSource: string | undefined
   /** The keys of the new secrets, if the file is world-readable. */
   readonly exposedKeys: readonly string[]
@@ -47,20 +47,20 @@ interface FileInspection {
 async function inspectFile(draft: MemberDraft, rollEnv: RollEnv): Promise<FileInspection> {
   const member = memberOf(draft, rollEnv)
   const host = hostOf(member, rollEnv)
-  const [{ stdout }, fault] = await Promise.all([host.run(factsScript(draft.file)), host.probeInput()])
+  const [{ stdout }, stdinFault] = await Promise.all([host.run(factsScript(draft.file)), host.probeInput()])
   const facts = stdout.toString()
   const { exec } = rollEnv.actions.executor(actionMember(member), 'restart')
-  const sourceAfter = (event: 'restart' | 'recreate') => regeneratedFrom(facts, event === 'recreate')
-  const onRecreate = entersContainer(exec) ? sourceAfter('recreate') : undefined
+  const whyLostAfter = (event: 'restart' | 'recreate') => regeneratedFrom(facts, event === 'recreate')
+  const whyLostOnRecreate = entersContainer(exec) ? whyLostAfter('recreate') : undefined
   return {
     id: String(draft.id),
-    containerSource: onRecreate === sourceAfter('restart') ? undefined : onRecreate,
-    exposedKeys: factOf(facts, 'public') === undefined ? [] : newSecrets(draft),
-    refused: await replaceRefusal(draft, facts, fault, rollEnv),
+    containerSource: whyLostOnRecreate === whyLostAfter('restart') ? undefined : whyLostOnRecreate,
+    exposedKeys: factOf(facts, 'public') === undefined ? [] : newSecretKeys(draft),
+    refused: await replaceRefusal(draft, facts, stdinFault, rollEnv),
   }
 }
 
-function warningsOf(inspections: readonly FileInspection[]): Finding[] {
+function collectWarnings(inspections: readonly FileInspection[]): Finding[] {
   const findings: Finding[] = []
   const transientFiles = inspections.filter(({ containerSource }) => containerSource !== undefined)
   if (transientFiles.length > 0) {
@@ -76,32 +76,37 @@ function warningsOf(inspections: readonly FileInspection[]): Finding[] {
   return findings
 }
 
-const newSecrets = (draft: MemberDraft): readonly string[] =>
+/** The secret keys that the draft sets to a new, non-empty value. */
+const newSecretKeys = (draft: MemberDraft): readonly string[] =>
   changedKeys(draft).filter((key) => isSecretName(key) && keysOf(draft.after).get(key))
 
+/**
+ * Refuses a file that the platform regenerates, that cannot be transferred or written, or that belongs to another
+ * server. `facts` is the output of `factsScript` on the member's host.
+ */
 async function replaceRefusal(
   draft: MemberDraft,
   facts: string,
-  fault: InputFault | undefined,
+  stdinFault: InputFault | undefined,
   rollEnv: RollEnv,
 ): Promise<Refusal | null> {
   const member = memberOf(draft, rollEnv)
   const subject = `${draft.file} of ${member.name}`
   const { exec, commands } = rollEnv.actions.executor(actionMember(member), 'restart')
-  const recreated = [exec ?? '', ...commands.map(({ command }) => command)].some((text) =>
+  const restartRecreatesContainer = [exec ?? '', ...commands.map(({ command }) => command)].some((text) =>
     RECREATES_CONTAINER.test(text),
   )
-  const source = regeneratedFrom(facts, recreated)
-  if (source !== undefined && !rollEnv.accept.includes('regenerated')) {
-    const why = `${subject} ${source}, then restart the members: zkops roll restart${rollEnv.flags}`
+  const whyRegenerated = regeneratedFrom(facts, restartRecreatesContainer)
+  if (whyRegenerated !== undefined && !rollEnv.accept.includes('regenerated')) {
+    const why = `${subject} ${whyRegenerated}, then restart the members: zkops roll restart${rollEnv.flags}`
     return refusal('regenerated', why, draft)
   }
-  if (fault !== undefined) return refusal('executor', `cannot replace ${subject}: ${fault.why}`, draft)
+  if (stdinFault !== undefined) return refusal('executor', `cannot replace ${subject}: ${stdinFault.why}`, draft)
   if (factOf(facts, 'writable') === undefined) {
     const fix = exec === null ? 'Run zkops as its owner' : accessAdvice(exec)
     return refusal('not-writable', `cannot replace ${subject}: its directory is not writable. ${fix}`, draft)
   }
-  // With an exec, the executor check has already compared myid.
+  // A local file must belong to this member, so its myid is read. With an exec, the executor check has done that.
   const dataDir = exec === null ? keysOf(draft.before).get('dataDir') : undefined
   const id = dataDir === undefined ? undefined : await readMyId(hostOf(member, rollEnv), dataDir)
   if (id === undefined || id === member.id) return null

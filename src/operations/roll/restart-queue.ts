@@ -63,6 +63,7 @@ export class RestartQueue {
     const plannedStep = dueSteps.find(({ id }) => id === member.id)!
     const phase = work.kind.phases[plannedStep.phase]!
     const trace = await traceOf(member)
+    // A resumed step keeps the baseline of its earlier attempt, which may already have changed the member.
     const baseline = work.baselines?.get(plannedStep.n) ?? freshBaseline
     const attempt = { n: plannedStep.n, member, view, pid, baseline, last: this.remainingSteps.length === 1 }
     this.lastAttempt = attempt
@@ -91,6 +92,9 @@ export class RestartQueue {
     if (problem !== undefined) throw new ZkopsError('stopped.not-as-planned', `${member.name} is up, but ${problem}`)
   }
 
+  /**
+   * Records the finished step, checks for an unexpected election, and lets the ensemble settle before the next step.
+   */
   async #complete(step: NumberedStep, { member, view }: Attempt, outcome: Step): Promise<void> {
     const { outage, progress, settleMs, signal } = this.#work
     const rolledMember = { ...outcome.rolled }
@@ -98,8 +102,9 @@ export class RestartQueue {
     this.rolledMembers.push(rolledMember)
     progress.step(`${member.name} is back after ${secondsText(rolledMember.commandsMs + rolledMember.readyMs)}`)
 
-    const keepsLeader = !outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id))
-    if (keepsLeader) refuseNewLeader(member, view, outcome.view)
+    // An election is expected in an accepted outage, and if the restart itself takes away the quorum.
+    const expectsSameLeader = !outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id))
+    if (expectsSameLeader) throwIfLeaderChanged(member, view, outcome.view)
 
     if (this.remainingSteps.length === 0) return
     await clock.sleep(settleMs, signal)
@@ -108,9 +113,9 @@ export class RestartQueue {
 }
 
 /** Throws `stopped.leader-changed` after an election that the step did not cause. */
-function refuseNewLeader(member: RollMember, before: RollView, after: RollView): void {
+function throwIfLeaderChanged(member: RollMember, before: RollView, after: RollView): void {
   const [leader] = before.leaders
   if (leader === member.id || after.leaders[0] === leader) return
-  const what = `the leader changed from server ${leader} to server ${after.leaders[0]} while ${member.name} was being restarted`
-  throw new ZkopsError('stopped.leader-changed', what, { hint: 'Find the cause of the unexpected election.' })
+  const message = `the leader changed from server ${leader} to server ${after.leaders[0]} while ${member.name} was being restarted`
+  throw new ZkopsError('stopped.leader-changed', message, { hint: 'Find the cause of the unexpected election.' })
 }

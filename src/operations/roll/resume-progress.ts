@@ -14,17 +14,20 @@ export async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<
   const done = new Set(progressOf(journal).done)
   for (const [i, entry] of journal.entries.entries()) {
     if (entry.event !== 'begin' || done.has(entry.step)) continue
+
+    // This step was begun but not finished. It counts as done if its member has restarted and works as planned.
     const member = roll.members.find(({ id }) => id === steps[entry.step - 1]?.id)
-    const oldTrace = entry.evidence?.trace as Trace | undefined
-    if (member === undefined || !member.ready || oldTrace === undefined) continue
+    const traceBeforeRestart = entry.evidence?.trace as Trace | undefined
+    if (member === undefined || !member.ready || traceBeforeRestart === undefined) continue
     const laterEntries = journal.entries
       .slice(i + 1)
       .flatMap((next) => ('step' in next && next.step === entry.step ? [next] : []))
     // Only the last attempt counts: the process may have changed because an earlier one was rolled back.
     if (laterEntries.some(({ event }) => event === 'begin')) continue
 
-    const wasNoted = laterEntries.some(({ evidence }) => evidence?.restarted === true)
-    if (hasRestarted(oldTrace, await traceOf(member), member, wasNoted) !== true) continue
+    const isRestartInJournal = laterEntries.some(({ evidence }) => evidence?.restarted === true)
+    // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
+    if (hasRestarted(traceBeforeRestart, await traceOf(member), member, isRestartInJournal) !== true) continue
     const phase = roll.kind.phases[steps[entry.step - 1]!.phase]!
     if (await worksAsPlanned(member, phase, baselinesOf(journal).get(entry.step), roll)) done.add(entry.step)
   }
@@ -44,7 +47,10 @@ async function worksAsPlanned(
   return regressionOf(member, comparisons, roll.accept) === undefined
 }
 
-/** The baselines by step number, against which a repeated step is compared. Earlier releases recorded only the login. */
+/**
+ * The baselines by step number, with which a repeated step is compared. Partial baselines are accepted, because earlier
+ * zkops releases recorded only the login.
+ */
 export function baselinesOf({ entries }: Journal): ReadonlyMap<number, Baseline> {
   const baselines = new Map<number, Baseline>()
   for (const entry of entries) {

@@ -39,31 +39,38 @@ export function executorOf(member: RollMember, { actions }: Pick<RollEnv, 'actio
 
 export async function runtimesOf(members: readonly RollMember[], env: RollEnv): Promise<readonly MemberRuntime[]> {
   const access = { ...(await accessOf(env.found.target)), signal: env.signal }
-  return Promise.all(members.map((member) => runtimeOf(member, access, env)))
+  return Promise.all(members.map((member) => inspectRuntime(member, access, env)))
 }
 
 type AdminAccess = Parameters<typeof queryAdmin>[2]
 type QueryAccess = Parameters<typeof environmentValue>[2]
 
-async function runtimeOf(member: RollMember, access: AdminAccess & QueryAccess, env: RollEnv): Promise<MemberRuntime> {
-  const [survey, adminProperties, javaVersion] = await Promise.all([
+async function inspectRuntime(
+  member: RollMember,
+  access: AdminAccess & QueryAccess,
+  env: RollEnv,
+): Promise<MemberRuntime> {
+  const [survey, adminProperties, reportedJavaVersion] = await Promise.all([
     surveyOf(member, env).catch(nullOnFailure),
     reportedProperties(member, access).catch(nullOnFailure),
     environmentValue('java.version', member, access),
   ])
-  const file = survey?.files.config?.status === 'read' ? Buffer.from(survey.files.config.content, 'latin1') : null
-  const version = javaVersion ?? survey?.process?.javaVersion
+  const configBytes =
+    survey?.files.config?.status === 'read' ? Buffer.from(survey.files.config.content, 'latin1') : null
+  const version = reportedJavaVersion ?? survey?.process?.javaVersion
   const java = env.actions.sandbox === null ? javaMajor(String(version)) : await installedJavaMajor()
 
   // Each source overrides those before it.
   const jvmFlags = survey?.process === undefined ? [] : survey.flags
   const properties = new Map<string, string>(systemProperties(jvmFlags))
   for (const [key, value] of Object.entries(adminProperties ?? {})) properties.set(key, String(value))
-  if (file !== null) {
-    for (const [key, value] of keysOf(file)) properties.set(`zookeeper.${key}`, value)
+  if (configBytes !== null) {
+    for (const [key, value] of keysOf(configBytes)) properties.set(`zookeeper.${key}`, value)
   }
 
-  const propertiesSeen = adminProperties !== null || (file !== null && survey!.flagsComplete)
+  // All properties are known if the AdminServer has listed them, or if both zoo.cfg and all JVM flags were read.
+  // `configBytes` comes from the survey, so the survey exists whenever they do.
+  const propertiesSeen = adminProperties !== null || (configBytes !== null && survey!.flagsComplete)
   const compresses = compressesSnapshots(survey?.dataDir, properties, propertiesSeen)
   return { member, java: java ?? null, properties, propertiesSeen, compresses }
 }
@@ -75,13 +82,16 @@ function compressesSnapshots(
   propertiesSeen: boolean,
 ): boolean | undefined {
   const snapshots = dataDir?.dataFiles?.filter(({ name }) => name.startsWith('snapshot.'))
-  const newest = snapshots?.toSorted((a, b) => a.modifiedMs - b.modifiedMs).at(-1)?.name ?? ''
+  const newestName = snapshots?.toSorted((a, b) => a.modifiedMs - b.modifiedMs).at(-1)?.name ?? ''
   const method = properties.get('zookeeper.snapshot.compression.method') ?? ''
-  if (/\.(gz|snappy)$/.test(newest) || /^(gz|snappy)$/.test(method)) return true
+  if (/\.(gz|snappy)$/.test(newestName) || /^(gz|snappy)$/.test(method)) return true
   return propertiesSeen && snapshots !== undefined ? false : undefined
 }
 
-/** An AdminServer is queried only if it has already answered as this member. Throws `server.*`. */
+/**
+ * Returns the system properties that the member's AdminServer reports, or null if they are unavailable. An AdminServer
+ * is queried only if it has already answered as this member. Throws `server.*`.
+ */
 export async function reportedProperties(
   { address, answer }: RollMember,
   access: AdminAccess,

@@ -28,7 +28,10 @@ const PASSWORD_FLAGS =
   '--store-password-file sets the password of both stores, and --trust-store-password-file only that of the trust store'
 const EXPIRY_WARNING_MS = 30 * DAY_MS
 
-/** `drafts` contains each member's configuration as it will be after the last phase. */
+/**
+ * Refuses the roll if a store is missing, unreadable or faulty, and warns about certificates that expire soon. `drafts`
+ * contains each member's configuration as it will be after the last phase.
+ */
 export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv): Promise<Judgement> {
   const refuse = (why: string, server: number): Judgement => ({
     refused: refusal('stores', why, drafts.find(({ id }) => id === server) ?? drafts[0]!),
@@ -36,7 +39,7 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
   })
   const members: TlsMember[] = []
   for (const draft of drafts) {
-    const outcome = await tlsMemberOf(draft, env)
+    const outcome = await inspectMember(draft, env)
     if ('problem' in outcome) return refuse(outcome.problem, draft.id)
     members.push(outcome.member)
   }
@@ -65,7 +68,7 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
 /** The member as it will start, or the reason why it could not open its stores. */
 type MemberOutcome = { readonly member: TlsMember } | { readonly problem: string }
 
-async function tlsMemberOf(draft: MemberDraft, env: RollEnv): Promise<MemberOutcome> {
+async function inspectMember(draft: MemberDraft, env: RollEnv): Promise<MemberOutcome> {
   const { id, file, after } = draft
   const member = memberOf(draft, env)
   const { isLocal } = await configOf(member, env)
@@ -76,20 +79,23 @@ async function tlsMemberOf(draft: MemberDraft, env: RollEnv): Promise<MemberOutc
     return { problem: `${file} of ${member.name} lacks ${missingKey}: pass --key-store and --trust-store` }
   }
 
-  const paths = STORES.map((key) => settingOf(config, key)!.value)
+  const storeLocations = STORES.map((key) => settingOf(config, key)!.value)
   const stores = configuredStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.')
   const storeFiles = stores.flatMap((store) => filesOfStore(config, store))
   const survey = await surveyOf(member, env, { paths: storeFiles })
-  // An incomplete survey has no paths at all.
-  const missingPath = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
+  // An incomplete survey lists no paths at all, so a store counts as missing only if the survey lists some path.
+  const missingPath = storeLocations.find(
+    (path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path),
+  )
   if (missingPath !== undefined) return { problem: `cannot find ${missingPath} on ${member.name}` }
   const problem = survey === undefined ? undefined : unreadable(id, survey, storeFiles)
   if (problem !== undefined) return { problem: `${problem}. ${MAKE_READABLE}` }
 
-  // A password may be a JVM flag, which only the survey shows.
-  const next = nextStartFor({ id, survey, newConfig: after })
+  // A store's password may be a JVM flag, which only the survey shows, so the surveyed configuration is preferred.
+  // Without it, the configuration of a remote member is unknown (null).
+  const nextStart = nextStartFor({ id, survey, newConfig: after })
   const localConfig = isLocal ? config : null
-  const nextConfig = isUnknownStart(next) ? localConfig : next.config
+  const nextConfig = isUnknownStart(nextStart) ? localConfig : nextStart.config
   const executor = executorOf(member, env)
   const release = releaseFor(member, env)
   const votes = member.role === 'participant'

@@ -67,7 +67,10 @@ interface Phase {
   readonly drafts: readonly MemberDraft[]
 }
 
-/** `onDiffs` receives the diffs for display. */
+/**
+ * Plans the roll: finds each member's current stage, drafts one phase for each remaining stage, and checks the files
+ * and the stores. `onDiffs` receives the diffs for display.
+ */
 export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff[]) => void): RollKindOf {
   return async (env) => {
     const { members, observer } = env
@@ -76,26 +79,27 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
       return { kind: 'roll tls', phases: [], refused: refusal('standalone', why) }
     }
 
-    const files = new Map(
+    const configsById = new Map(
       await Promise.all(members.map(async (member) => [member.id, await readConfig(member, env)] as const)),
     )
-    const ports = await probePorts(observer.first, env, SILENCE_MS, (id) => acceptsTls(files.get(id)!))
+    const ports = await probePorts(observer.first, env, SILENCE_MS, (id) => acceptsTls(configsById.get(id)!))
     const startStages = new Map(
-      ports.map((port) => [port.member.id, currentStage(port, files.get(port.member.id)!, options.off)]),
+      ports.map((port) => [port.member.id, currentStage(port, configsById.get(port.member.id)!, options.off)]),
     )
     const stages = stagesFrom([...startStages.values()], options.off)
-    const phases = await phasesOf(stages, startStages, files, options, env)
+    const phases = await draftPhases(stages, startStages, configsById, options, env)
     const diff = (draft: MemberDraft): ConfigDiff => diffOf(draft, releaseFor(memberOf(draft, env), env))
     onDiffs(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
 
-    const replaceable = await checkReplaceable(
-      lastDrafts(phases).map((draft) => ({ ...draft, before: files.get(draft.id)! })),
+    // This check covers the whole change, from each member's current file to its last draft.
+    const fileJudgement = await checkReplaceable(
+      lastDrafts(phases).map((draft) => ({ ...draft, before: configsById.get(draft.id)! })),
       env,
     )
-    const stores = options.off || phases.length === 0 ? null : await judgeStores(lastDrafts(phases), env)
-    const lint = await lintPhases(phases, env)
+    const storeJudgement = options.off || phases.length === 0 ? null : await judgeStores(lastDrafts(phases), env)
+    const lintJudgement = await lintPhases(phases, env)
     return {
-      ...kindOf(phases, options.off, env),
+      ...buildRollKind(phases, options.off, env),
       base: {
         from: Object.fromEntries([...startStages].map(([id, stage]) => [id, STAGE_NAMES[stage]])),
         to: STAGE_NAMES[targetStage(options)],
@@ -103,10 +107,10 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
       refused:
         notReadyRefusal(members, env) ??
         releaseTooOldRefusal(members) ??
-        replaceable.refused ??
-        stores?.refused ??
-        lint.refused,
-      findings: [...replaceable.findings, ...(stores?.findings ?? []), ...lint.findings],
+        fileJudgement.refused ??
+        storeJudgement?.refused ??
+        lintJudgement.refused,
+      findings: [...fileJudgement.findings, ...(storeJudgement?.findings ?? []), ...lintJudgement.findings],
       begin: async () => {
         for (const { directory, drafts } of phases) await saveFiles(directory, drafts)
       },
@@ -134,23 +138,24 @@ export function resumedTls({ off, phases }: KindData['roll tls']): RollKindOf {
       directory,
       drafts: await readSavedDrafts(directory, env),
     }))
-    return kindOf(await Promise.all(savedPhases), off, env)
+    return buildRollKind(await Promise.all(savedPhases), off, env)
   }
 }
 
-const PHASE_TEXT = ['plaintext only', 'send plaintext, accept both', 'send TLS, accept both', 'TLS only'] as const
+const TEXT_BY_STAGE = ['plaintext only', 'send plaintext, accept both', 'send TLS, accept both', 'TLS only'] as const
 
-function kindOf(phases: readonly Phase[], off: boolean, env: RollEnv): RollKind<'roll tls'> {
+function buildRollKind(phases: readonly Phase[], off: boolean, env: RollEnv): RollKind<'roll tls'> {
   return {
     kind: 'roll tls',
     phases: phases.map(({ to, directory, drafts }, i): RollPhase => {
-      const detailPrefix = `phase ${i + 1} of ${phases.length}: ${PHASE_TEXT[to]}; `
+      const detailPrefix = `phase ${i + 1} of ${phases.length}: ${TEXT_BY_STAGE[to]}; `
       return { ...draftPhase(drafts, directory, env, detailPrefix), gate: (view) => stageBlocker(view, to, off, env) }
     }),
     data: { off, phases: phases.map(({ to, directory }) => ({ to, folder: directory })) },
     undo: `zkops roll tls${off ? '' : ' --off'}${env.flags}`,
     checks: async () => {
-      // A port rejects plaintext immediately, unless the member is busy.
+      // A port that stays silent counts as accepting plaintext. A TLS-only port rejects plaintext at once unless the
+      // member is busy, so the probe waits for the full timeout when TLS is expected.
       const silenceMs = off ? SILENCE_MS : env.found.target.timeoutMs
       return protocolChecks(await probePorts(await env.observer.poll(), env, silenceMs, () => !off), off)
     },
@@ -158,21 +163,21 @@ function kindOf(phases: readonly Phase[], off: boolean, env: RollEnv): RollKind<
 }
 
 /** Drafts the files of each stage. A member's draft starts from the result of its previous one. */
-async function phasesOf(
+async function draftPhases(
   stages: readonly Stage[],
   startStages: ReadonlyMap<number, Stage>,
-  files: ReadonlyMap<number, Uint8Array>,
+  configsById: ReadonlyMap<number, Uint8Array>,
   options: TlsOptions,
   env: RollEnv,
 ): Promise<readonly Phase[]> {
-  const latestContents = new Map(files)
+  const latestContents = new Map(configsById)
   const paths = new Map<RollMember, string>()
   for (const member of env.members) paths.set(member, (await configOf(member, env)).file)
   return stages.map((to) => {
     const dueMembers = env.members.filter(({ id }) => isBefore(startStages.get(id)!, to, options.off))
     const drafts = dueMembers.map((member): MemberDraft => {
       const before = latestContents.get(member.id)!
-      const changes = new Map([...storeKeys(member, options), ...Object.entries(SETTINGS[to])])
+      const changes = new Map([...storeSettings(member, options), ...Object.entries(SETTINGS[to])])
       const after = rewriteProperties(parseProperties(before), changes)
       latestContents.set(member.id, after)
       return { id: member.id, file: paths.get(member)!, before, after }
@@ -181,7 +186,7 @@ async function phasesOf(
   })
 }
 
-function storeKeys({ id, address }: RollMember, options: TlsOptions) {
+function storeSettings({ id, address }: RollMember, options: TlsOptions) {
   const { keyStore, trustStore, storePasswordFile, trustStorePasswordFile = storePasswordFile } = options
   const expandPath = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
   const stores = [

@@ -11,12 +11,13 @@ import { quoted } from '../../support/shell-words.ts'
 import { rollFinding } from './findings.ts'
 import type { MemberRuntime } from './runtime.ts'
 
+/** A member's runtime, with the release that it is upgraded from. */
 type Runtime = MemberRuntime & { readonly from: Release }
 
 const namesOf = (runtimes: readonly Runtime[]): string => runtimes.map(({ member }) => member.name).join(', ')
 
 /** A member whose JVM was not inspected may have a JAAS file, so that setting gets a placeholder value. */
-function lookUp({ properties, propertiesSeen }: Runtime, key: string): string | undefined {
+function settingValue({ properties, propertiesSeen }: Runtime, key: string): string | undefined {
   if (key === JAAS_FILE && !propertiesSeen) return 'unknown'
   return properties.get(keySpec(key)?.place === 'flag' ? key : `zookeeper.${key}`)
 }
@@ -30,7 +31,7 @@ function softenIfAssumed(finding: Finding, { properties }: Runtime): Finding {
 /** Reports each change once. If a member reports no release, `from` is assumed, and only its settings are compared. */
 export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags: string): readonly Finding[] {
   const changes = runtimes.flatMap((runtime) =>
-    changesBetween(runtime.from, to, (key) => lookUp(runtime, key))
+    changesBetween(runtime.from, to, (key) => settingValue(runtime, key))
       .filter(({ key }) => key !== undefined || releaseOf(runtime.member.version ?? '') !== undefined)
       .map((finding) => ({ ...runtime, finding: softenIfAssumed(finding, runtime) })),
   )
@@ -39,7 +40,10 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags:
   return [...findings, ...uncheckedCompressionFindings(runtimes, to)]
 }
 
-/** Extends a finding about a setting with the members that it affects, and the command that sets it. */
+/**
+ * Extends a finding about a setting with the affected members. If `evidence.set` proposes a value, the remedy also gets
+ * the command that sets it.
+ */
 function findingForMembers(finding: Finding, runtimes: readonly Runtime[], flags: string): Finding {
   const { key, message, evidence, ...otherFields } = finding
   if (key === undefined) return finding
@@ -55,11 +59,11 @@ function findingForMembers(finding: Finding, runtimes: readonly Runtime[], flags
 }
 
 function settingState(key: string, runtimes: readonly Runtime[]): string {
-  if (lookUp(runtimes[0]!, key) !== undefined) return 'is set'
+  if (settingValue(runtimes[0]!, key) !== undefined) return 'is set'
   return runtimes.every(({ propertiesSeen }) => propertiesSeen) ? 'is not set' : 'could not be confirmed'
 }
 
-/** Snapshot compression was added in 3.6. */
+/** Warns about a downgrade to 3.5, which cannot read compressed snapshots, if a member's compression is unknown. */
 function uncheckedCompressionFindings(runtimes: readonly Runtime[], to: Release): readonly Finding[] {
   const unchecked = runtimes.filter(
     ({ from, compresses }) => to.minor === 5 && from.minor > 5 && compresses === undefined,
@@ -73,28 +77,29 @@ function uncheckedCompressionFindings(runtimes: readonly Runtime[], to: Release)
 
 type Runtimes = readonly MemberRuntime[]
 
+/** Refuses the upgrade if it raises the minimum Java version, and a member's Java is too old or unknown. */
 export function checkJava(allRuntimes: Runtimes, to: Release, accept: readonly string[]): Judgement {
-  const required = minimumJava(to.name)
-  // A member that reports no release may still run an old one.
+  const requiredJava = minimumJava(to.name)
+  // Only members whose minimum Java version rises are checked. An unknown release may be old, so it counts as 3.4.
   const runtimes = allRuntimes.filter(
-    ({ member }) => minimumJava(releaseOf(member.version ?? '')?.name ?? '3.4') < required,
+    ({ member }) => minimumJava(releaseOf(member.version ?? '')?.name ?? '3.4') < requiredJava,
   )
-  const needs = `ZooKeeper ${to.name} requires Java ${required} or later`
-  const evidence = { required, members: runtimes.map(({ member, java }) => ({ id: member.id, java })) }
-  const unconfirmed = runtimes.filter(({ java }) => java === null || java < required)
-  const versions = (subset: Runtimes): string =>
+  const requirement = `ZooKeeper ${to.name} requires Java ${requiredJava} or later`
+  const evidence = { required: requiredJava, members: runtimes.map(({ member, java }) => ({ id: member.id, java })) }
+  const unconfirmed = runtimes.filter(({ java }) => java === null || java < requiredJava)
+  const versionsText = (subset: Runtimes): string =>
     subset
       .map(({ member, java }) => `${member.name} runs ${java === null ? 'an unknown Java version' : `Java ${java}`}`)
       .join(', ')
   if (unconfirmed.length === 0) {
-    const message = `${needs}: ${versions(runtimes)}`
+    const message = `${requirement}: ${versionsText(runtimes)}`
     const finding = rollFinding('roll.upgrade-java', 'info', message, { evidence })
     return { refused: null, findings: runtimes.length === 0 ? [] : [{ ...finding, remedy: 'None.' }] }
   }
-  const message = `${needs}, but ${versions(unconfirmed)}`
+  const message = `${requirement}, but ${versionsText(unconfirmed)}`
   const findings = [rollFinding('roll.upgrade-java', 'warning', message, { evidence })]
   if (accept.includes('java-version')) return { refused: null, findings }
-  const why = `${message}. If the next start uses Java ${required} or later, pass --accept java-version`
+  const why = `${message}. If the next start uses Java ${requiredJava} or later, pass --accept java-version`
   const { member, java } = unconfirmed[0]!
   return { refused: { code: 'refused.java-version', why, counterexample: { server: member.id, java } }, findings }
 }

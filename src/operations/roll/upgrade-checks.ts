@@ -29,28 +29,37 @@ export async function judgeUpgrade(
   env: RollEnv,
   progress: Progress,
 ): Promise<Judgement> {
-  const releaseJudgement = unknownReleases(pendingMembers, version, env)
+  const releaseJudgement = judgeUnknownReleases(pendingMembers, version, env)
   const runtimes = await runtimesOf(pendingMembers, env)
-  const sources = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
-  // The --exec of an upgrade installs the release, so the remedies must not repeat it.
-  const traps = upgradeChanges(sources, release, env.found.target.flags)
-  const java = checkJava(runtimes, release, env.accept)
-  const running = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
-  const data = await checkDirectories(pendingMembers, release, env, progress)
+  const runtimesWithRelease = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
+  // The remedies get only the target's flags, because the --exec of an upgrade would install the release again.
+  const changeFindings = upgradeChanges(runtimesWithRelease, release, env.found.target.flags)
+  const javaJudgement = checkJava(runtimes, release, env.accept)
+  const runningMembers = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
+  const dataJudgement = await checkDirectories(pendingMembers, release, env, progress)
 
   return {
     refused:
-      downgradeRefusal(running, to, env.accept) ??
-      trapRefusal(traps) ??
+      downgradeRefusal(runningMembers, to, env.accept) ??
+      trapRefusal(changeFindings) ??
       releaseJudgement.refused ??
-      java.refused ??
-      data.refused,
-    findings: [...java.findings, ...traps, ...releaseJudgement.findings, ...data.findings, ...oldFiles(runtimes)],
+      javaJudgement.refused ??
+      dataJudgement.refused,
+    findings: [
+      ...javaJudgement.findings,
+      ...changeFindings,
+      ...releaseJudgement.findings,
+      ...dataJudgement.findings,
+      ...oldReleaseFileWarnings(runtimes),
+    ],
   }
 }
 
-/** A server records the real path of its dynamic file, so a switched link to the release does not change it. */
-function oldFiles(runtimes: readonly MemberRuntime[]): readonly Finding[] {
+/**
+ * Warns if a member's dynamic file is in the directory of its current release. The server records the file's real path,
+ * so it keeps using that directory after a symbolic link is switched to the new release.
+ */
+function oldReleaseFileWarnings(runtimes: readonly MemberRuntime[]): readonly Finding[] {
   return runtimes.flatMap(({ member: { name, version }, properties }) => {
     const file = properties.get('zookeeper.dynamicConfigFile')
     const release = releaseOf(version ?? '')
@@ -59,10 +68,17 @@ function oldFiles(runtimes: readonly MemberRuntime[]): readonly Finding[] {
   })
 }
 
-/** A member that is not serving reports no release, so the releases of its peers are used instead. */
-function unknownReleases(pendingMembers: readonly RollMember[], to: Version, { observer, accept }: RollEnv): Judgement {
+/**
+ * Refuses a member of an unknown release, because the change might be a downgrade. A member that is not serving reports
+ * no release, so it only causes a warning if the change is allowed for its serving peers.
+ */
+function judgeUnknownReleases(
+  pendingMembers: readonly RollMember[],
+  to: Version,
+  { observer, accept }: RollEnv,
+): Judgement {
   const peers = observer.first.members.filter(({ ready }) => ready)
-  const isAllowed = peers.length > 0 && downgradeRefusal(peers, to.name, accept) === null
+  const isSafeForPeers = peers.length > 0 && downgradeRefusal(peers, to.name, accept) === null
   const unknownMembers = pendingMembers.filter(({ version }) => nearestRelease(version ?? '') === undefined)
   const describe = ({ name, version }: RollMember) =>
     `${name} runs an unknown release (${version ?? 'not reported'}), so the upgrade path was not checked`
@@ -73,14 +89,15 @@ function unknownReleases(pendingMembers: readonly RollMember[], to: Version, { o
     )
   }
   const findings = messages.map((message) => rollFinding('roll.unknown-release', 'warning', message))
-  const riskyMember = unknownMembers.find(({ ready }) => ready || !isAllowed)
+  const riskyMember = unknownMembers.find(({ ready }) => ready || !isSafeForPeers)
   if (riskyMember === undefined || accept.includes('unknown-release')) return { refused: null, findings }
   const why = `${describe(riskyMember)}. If this is not a downgrade, pass --accept unknown-release`
   return { refused: { code: 'refused.unknown-release', why, counterexample: { server: riskyMember.id } }, findings: [] }
 }
 
-export function trapRefusal(traps: readonly Finding[]): Refusal | null {
-  const trap = traps.find(({ severity }) => severity === 'error')
-  if (trap === undefined) return null
-  return { code: trap.code.replace('roll.', 'refused.'), why: trap.message, counterexample: null }
+/** Turns the first error among the findings about a change of release into a refusal. */
+export function trapRefusal(changeFindings: readonly Finding[]): Refusal | null {
+  const firstError = changeFindings.find(({ severity }) => severity === 'error')
+  if (firstError === undefined) return null
+  return { code: firstError.code.replace('roll.', 'refused.'), why: firstError.message, counterexample: null }
 }

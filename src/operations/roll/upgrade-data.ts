@@ -21,8 +21,8 @@ export async function checkDirectories(
   env: RollEnv,
   progress: Progress,
 ): Promise<Judgement> {
-  const remote = members.filter((member) => localDataPaths(member, env) === undefined)
-  const findings = remote.length === 0 ? [] : [remoteDataFinding(remote, to, env)]
+  const remoteMembers = members.filter((member) => localDataPaths(member, env) === undefined)
+  const findings = remoteMembers.length === 0 ? [] : [remoteDataFinding(remoteMembers, to, env)]
   for (const member of members) {
     const dataPaths = localDataPaths(member, env)
     if (dataPaths === undefined) continue
@@ -30,7 +30,8 @@ export async function checkDirectories(
     const role = env.observer.first.overview.isEnsemble ? 'quorum' : 'standalone'
     const options = { ...dataPaths, server: to.name, role, jvmFlags: [], peers: [] } as const
     const { prediction, loss, alternatives, unknowns } = await diagnose({ ...options, signal: env.signal, progress })
-    // The first alternative is for the newest patch release, which is the most likely to be installed.
+    // The doctor lists alternatives if the outcome depends on the patch release. The first is for the newest patch,
+    // which is the most likely to be installed, so a warning is enough if that one serves.
     if (alternatives[0]?.outcome === 'serves') {
       const message = `the start of ${member.name} depends on the patch release: ${unknowns[0]!.why}`
       findings.push(rollFinding('roll.upgrade-patch', 'warning', message, { member: String(member.id) }))
@@ -46,14 +47,14 @@ export async function checkDirectories(
   return { refused: null, findings }
 }
 
-/** For remote members, the preflight checks only the directory listings, not the file contents. */
+/** Reports that the content of remote members' data files was not checked, with the commands that check it. */
 function remoteDataFinding(
   members: readonly RollMember[],
   to: Release,
   { actions, found: { target } }: RollEnv,
 ): Finding {
   const namesOf = (subset: readonly RollMember[]): string => nameList(subset.map(({ id }) => String(id)))
-  const commands = groupBy(members, (member) => {
+  const membersByCommand = groupBy(members, (member) => {
     const { dataDir, dataLogDir, config } = actions.executor(actionMember(member), 'restart').values
     return doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to)
   })
@@ -61,31 +62,32 @@ function remoteDataFinding(
   const soleMemberId = members.length > 1 ? undefined : String(members[0]!.id)
   const finding = (remedy?: string): Finding =>
     rollFinding('roll.data-not-seen', 'info', message, { member: soleMemberId, remedy })
-  // A container has no zkops, and the doctor can read the files through exec.
+  // If every server has an exec, the doctor can run from this machine. That is preferred: a container has no zkops.
   if (hasInventory(target) && target.servers.every(({ exec }) => exec !== null)) {
     const inventory = target.source.kind === 'inventory' ? target.source.file : undefined
     const flags = `--zookeeper ${to.name}${targetFlags({ ...target.selector, inventory })}`
     return finding(`Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`)
   }
-  const runs = [...commands].map(([command, same]) => `on ${namesOf(same)}: ${command}`)
-  return finding(runs.length === 0 ? undefined : `Run ${runs.join(' ; ')}`)
+  const instructions = [...membersByCommand].map(([command, group]) => `on ${namesOf(group)}: ${command}`)
+  return finding(instructions.length === 0 ? undefined : `Run ${instructions.join(' ; ')}`)
 }
 
+/** A path that is null or undefined is unknown. Returns undefined if both `config` and `dir` are unknown. */
 function doctorCommand(
   { dir, logDir, config }: Readonly<Record<'dir' | 'logDir' | 'config', string | null | undefined>>,
   to: Release,
 ): string | undefined {
   if (config != null) return `zkops data doctor --config ${quoted(config)} --zookeeper ${to.name}`
-  const logs = logDir == null || logDir === dir ? '' : ` --log-dir ${quoted(logDir)}`
-  return dir == null ? undefined : `zkops data doctor ${quoted(dir)}${logs} --zookeeper ${to.name}`
+  const logDirFlag = logDir == null || logDir === dir ? '' : ` --log-dir ${quoted(logDir)}`
+  return dir == null ? undefined : `zkops data doctor ${quoted(dir)}${logDirFlag} --zookeeper ${to.name}`
 }
 
 /** The paths for the doctor, or undefined if they are not on this machine. */
 function localDataPaths(member: RollMember, { found, actions }: RollEnv) {
   const { sandbox } = actions
-  const spec = sandbox?.servers.find(({ id }) => id === member.id)
-  if (spec !== undefined) {
-    const { dataDir, logDir, config } = serverFiles(sandbox!, spec)
+  const sandboxServer = sandbox?.servers.find(({ id }) => id === member.id)
+  if (sandboxServer !== undefined) {
+    const { dataDir, logDir, config } = serverFiles(sandbox!, sandboxServer)
     return { dir: dataDir, logDir, config }
   }
   const server = found.target.servers.find(({ id }) => id === member.id)

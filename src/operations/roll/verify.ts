@@ -14,23 +14,24 @@ import type { RolledMember, RollWork } from './work.ts'
 
 const EVERY_MEMBER_SERVES = 'every member serves'
 
+/** In the returned checks, `ok: null` means that the condition could not be checked. */
 export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]): Promise<readonly Check[]> {
   const { observer, steps, kind } = work
   const view = await observer.poll(true)
-  const ids = [...new Set(steps.map(({ id }) => id))].filter((id) => !isLeaving(view, id))
+  const restartedIds = [...new Set(steps.map(({ id }) => id))].filter((id) => !isLeaving(view, id))
   if (isCutOff(view.overview)) return [{ check: EVERY_MEMBER_SERVES, ok: null, detail: CUT_OFF }]
 
   const checks = [servingCheck(view)]
   const isStandalone = view.members.every(({ state }) => state === 'standalone')
   if (!isStandalone) {
     checks.push(leaderCheck(view))
-    checks.push(view.rollout ? rolloutCheck(view, view.rollout, ids) : membershipCheck(view, work))
+    checks.push(view.rollout ? rolloutCheck(view, view.rollout, restartedIds) : membershipCheck(view, work))
   }
 
-  const restartedMembers = view.members.filter(({ id }) => ids.includes(id))
+  const restartedMembers = view.members.filter(({ id }) => restartedIds.includes(id))
   checks.push({
     check: 'each has a new process',
-    ok: restartedMembers.length === ids.length,
+    ok: restartedMembers.length === restartedIds.length,
     detail: restartOrderText(rolled, steps.length),
   })
   const kindChecks = (await kind.checks?.(restartedMembers)) ?? []
@@ -51,8 +52,8 @@ function leaderCheck(view: RollView): Check {
 
   const leader = view.members.find(({ state }) => state === 'leading')
   const isCounted = votersIn(view).length === 1 || leader?.answer?.metrics.has('synced_followers') === true
-  const uncounted = isCounted ? '' : `; its count was ${LIMITS.notChecked}: ${SETUP_GAPS.unreported}`
-  const detail = `server ${view.leaders.join(' and ') || '?'} is the leader${uncounted}`
+  const uncheckedCountNote = isCounted ? '' : `; its count was ${LIMITS.notChecked}: ${SETUP_GAPS.unreported}`
+  const detail = `server ${view.leaders.join(' and ') || '?'} is the leader${uncheckedCountNote}`
   return { check, ok: view.leaders.length === 1, detail }
 }
 
@@ -72,7 +73,8 @@ function isMembershipUnchanged(view: RollView, { plan, observer }: RollWork): bo
   const configs = [...new Set(view.members.flatMap(({ config }) => config ?? []))]
   if (configs.length > 0) return sameConfig(plan.base.configuration, ...configs)
 
-  // With the default whitelist, members report only the AdminServer's voting view.
+  // No member has reported its configuration, as with the default four-letter command whitelist. The voting views of
+  // the AdminServers are compared instead.
   const initialList = observer.first.membership
   const reportedLists = view.members.flatMap(({ answer }) => answer?.membership ?? [])
   if (!initialList || reportedLists.length === 0) return null

@@ -35,8 +35,10 @@ export async function installVersions(versions: readonly string[], context: Task
 
 /** Lists the available releases and their locations. */
 export async function listVersions(): Promise<VersionsResult> {
-  const found = await listInstallations()
-  return { versions: found.map(({ version, source, location }) => ({ version, source, location, installed: true })) }
+  const installations = await listInstallations()
+  return {
+    versions: installations.map(({ version, source, location }) => ({ version, source, location, installed: true })),
+  }
 }
 
 export interface SandboxUpOptions extends TaskContext, Omit<UpOptions, 'installation' | keyof TaskContext> {
@@ -45,8 +47,10 @@ export interface SandboxUpOptions extends TaskContext, Omit<UpOptions, 'installa
 }
 
 export async function sandboxUp(options: SandboxUpOptions): Promise<SandboxStatus> {
-  const invalid = options.properties.find((property) => !/^[^=\s]+=/.test(property))
-  if (invalid !== undefined) throw new ZkopsError('usage', `invalid property "${invalid}": expected key=value`)
+  const invalidProperty = options.properties.find((property) => !/^[^=\s]+=/.test(property))
+  if (invalidProperty !== undefined) {
+    throw new ZkopsError('usage', `invalid property "${invalidProperty}": expected key=value`)
+  }
   const { zookeeper: version, zookeeperHome: home, progress, signal } = options
   const installation = await locate({ version, home, progress, signal })
   return up({ ...options, installation })
@@ -62,8 +66,8 @@ export interface SandboxList {
 }
 
 export async function sandboxLs({ signal }: TaskContext): Promise<SandboxList> {
-  const specs = await listSandboxes()
-  return { sandboxes: await Promise.all(specs.map((spec) => observe(spec, signal))) }
+  const sandboxSpecs = await listSandboxes()
+  return { sandboxes: await Promise.all(sandboxSpecs.map((sandbox) => observe(sandbox, signal))) }
 }
 
 export async function sandboxStatus(name: string | undefined, { signal }: TaskContext): Promise<SandboxStatus> {
@@ -82,23 +86,25 @@ export interface SandboxActOptions extends TaskContext {
 
 /** Applies the action to the given servers, or to all if none is given, and returns the resulting status. */
 export async function sandboxAct(action: ServerAction, options: SandboxActOptions): Promise<SandboxStatus> {
-  const { spec, ids } = await resolveServers(options.words)
-  if (action === 'start') return start(await withRelease(spec, ids, options), ids, options)
-  if (action === 'stop') await stop(spec, ids)
-  else if (action === 'kill') await kill(spec, ids)
-  else await pause(spec, ids, action === 'pause')
-  return observe(spec, options.signal)
+  const { spec: sandbox, ids } = await resolveServers(options.words)
+  if (action === 'start') return start(await switchRelease(sandbox, ids, options), ids, options)
+  if (action === 'stop') await stop(sandbox, ids)
+  else if (action === 'kill') await kill(sandbox, ids)
+  // The remaining actions are `pause` and `resume`, and the last argument selects between them.
+  else await pause(sandbox, ids, action === 'pause')
+  return observe(sandbox, options.signal)
 }
 
-async function withRelease(
-  spec: SandboxSpec,
+/** Records the requested release for these servers, if there is one, and returns the updated sandbox. */
+async function switchRelease(
+  sandbox: SandboxSpec,
   ids: readonly number[],
   { zookeeper, progress, signal }: SandboxActOptions,
 ): Promise<SandboxSpec> {
-  if (zookeeper === undefined) return spec
+  if (zookeeper === undefined) return sandbox
   const { version, location, classPath } = await locate({ version: zookeeper, progress, signal })
-  let upgraded = spec
-  for (const id of ids) upgraded = await upgradeServer(spec.name, id, { zookeeper: version, location, classPath })
+  let upgraded = sandbox
+  for (const id of ids) upgraded = await upgradeServer(sandbox.name, id, { zookeeper: version, location, classPath })
   return upgraded
 }
 
@@ -110,48 +116,52 @@ export interface SandboxDownResult {
 }
 
 export async function sandboxDown(name: string | undefined, keepData: boolean): Promise<SandboxDownResult> {
-  const spec = await findSandbox(name)
-  await down(spec, { keepData })
-  const members = spec.servers.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
-  await forgetEnsemble({ ensemble: spec.name, members, inventory: stateFile(spec.name) })
-  return { name: spec.name, dir: spec.dir, kept: keepData }
+  const sandbox = await findSandbox(name)
+  await down(sandbox, { keepData })
+  const members = sandbox.servers.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
+  await forgetEnsemble({ ensemble: sandbox.name, members, inventory: stateFile(sandbox.name) })
+  return { name: sandbox.name, dir: sandbox.dir, kept: keepData }
 }
 
 const CHUNK_BYTES = 1 << 16
-const FOLLOW_MS = 200
+const FOLLOW_POLL_MS = 200
 
 /** Streams a server's log from the start. With `follow`, also streams appended data until the signal fires. */
 export async function* sandboxLogs(
   words: readonly string[],
   { follow, signal }: { readonly follow: boolean; readonly signal: AbortSignal },
 ): AsyncGenerator<Uint8Array> {
-  const { spec, ids } = await resolveServers(words)
-  if (ids.length !== 1) throw new ZkopsError('usage', `specify one server of ${spec.name}: ${ids.join(', ')}`)
-  const logFile = (await observe(spec, signal)).servers.find(({ id }) => id === ids[0])!.logFile
+  const { spec: sandbox, ids } = await resolveServers(words)
+  if (ids.length !== 1) throw new ZkopsError('usage', `specify one server of ${sandbox.name}: ${ids.join(', ')}`)
+  const logFile = (await observe(sandbox, signal)).servers.find(({ id }) => id === ids[0])!.logFile
   const handle = await open(logFile, 'r')
   try {
     for (;;) {
       const chunk = new Uint8Array(CHUNK_BYTES)
       const { bytesRead } = await handle.read(chunk, 0, CHUNK_BYTES, null)
+      // An abort only cuts the sleep short. The loop then reads what is left, and returns.
       if (bytesRead > 0) yield chunk.subarray(0, bytesRead)
       else if (!follow || signal.aborted) return
-      else await sleep(FOLLOW_MS, undefined, { signal }).catch(() => {})
+      else await sleep(FOLLOW_POLL_MS, undefined, { signal }).catch(() => {})
     }
   } finally {
     await handle.close()
   }
 }
 
+/** Parses `[NAME] [ID...]`. Without ids, all servers of the sandbox are selected. Throws `usage` for an unknown id. */
 async function resolveServers(words: readonly string[]): Promise<{ spec: SandboxSpec; ids: readonly number[] }> {
   const serverPattern = /^(?:server\.)?(\d+)$/
   const names = (await listSandboxes()).map(({ name }) => name)
   const hasName = words[0] !== undefined && (names.includes(words[0]) || !serverPattern.test(words[0]))
-  const spec = await findSandbox(hasName ? words[0] : undefined)
+  const sandbox = await findSandbox(hasName ? words[0] : undefined)
   const ids = words.slice(hasName ? 1 : 0).map((word) => {
     const id = Number(serverPattern.exec(word)?.[1] ?? Number.NaN)
-    if (spec.servers.some((server) => server.id === id)) return id
-    const known = spec.servers.map((server) => server.id).join(', ')
-    throw new ZkopsError('usage', `${spec.name} has no server ${word}`, { hint: `Use one of these ids: ${known}.` })
+    if (sandbox.servers.some((server) => server.id === id)) return id
+    const knownIds = sandbox.servers.map((server) => server.id).join(', ')
+    throw new ZkopsError('usage', `${sandbox.name} has no server ${word}`, {
+      hint: `Use one of these ids: ${knownIds}.`,
+    })
   })
-  return { spec, ids: ids.length > 0 ? ids : spec.servers.map(({ id }) => id) }
+  return { spec: sandbox, ids: ids.length > 0 ? ids : sandbox.servers.map(({ id }) => id) }
 }

@@ -1,3 +1,5 @@
+/* Plans "znode create". */
+
 import { aclSummary, isStoredAs, OPEN, PERM, subjectOrderNotes } from '../../change/znodes/acl.ts'
 import { CREATED, NO_PARENT } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
@@ -24,8 +26,9 @@ export interface CreateOptions extends ChangeOptions {
 export async function planCreate(connection: Connection, options: CreateOptions): Promise<PreparedZnodes> {
   const { path, data, acl = OPEN, ttlMs } = options
   if (ttlMs !== undefined) checkTtl(ttlMs)
-  const type = typeOf(options)
+  const type = requestedType(options)
   const content: Content = { data, acl, type, ttlMs }
+  // The key identifies this request, so that an interrupted run of the same command can be resumed.
   const key = { ...content, data: dataHash(data) }
   const parents = options.parents ? emptyParent : undefined
   const planning = await openPlanContext(connection, { kind: 'znode create', path, key, parents }, options)
@@ -37,6 +40,7 @@ export async function planCreate(connection: Connection, options: CreateOptions)
   if (live.state === 'missing') {
     await planner.create(path, content)
   } else if (isFound(live) && earlier.isProvisional(live)) {
+    // An interrupted run has created the znode, but has not given it its final value or ACL.
     await planner.update(live, content)
   } else if (!isFromEarlierRun(planning, live, content)) {
     record(planner.observed.conflicts, { path, reason: 'already exists' })
@@ -44,14 +48,16 @@ export async function planCreate(connection: Connection, options: CreateOptions)
     return prepare(planning, { refused: refusal('conflict', why) })
   }
 
-  const isOrdinary = type === 'persistent' && options.acl === undefined
-  const noParent = `the parent of ${path} does not exist. Pass --parents to create it`
-  const orphan = planner.observed.conflicts.first[0]?.reason === NO_PARENT
+  const hasDefaultTypeAndAcl = type === 'persistent' && options.acl === undefined
+  const noParentMessage = `the parent of ${path} does not exist. Pass --parents to create it`
+  const lacksParent = planner.observed.conflicts.first[0]?.reason === NO_PARENT
   return prepare(planning, {
-    refused: orphan ? refusal('conflict', noParent) : undefined,
+    refused: lacksParent ? refusal('conflict', noParentMessage) : undefined,
+    // Another client may create a missing ancestor in the meantime, which does not affect the result.
     isHarmless: (conflict) => conflict.path !== path && conflict.reason === CREATED,
+    // Notes whose condition is false are left out of the plan.
     notes: [
-      !isOrdinary && contentNote(path, { ...content, acl: access.expand(acl) }),
+      !hasDefaultTypeAndAcl && contentNote(path, { ...content, acl: access.expand(acl) }),
       ...subjectOrderNotes(acl),
       !access.grants(acl, PERM.read) &&
         'That ACL is not known to grant the caller READ permission, which an undo needs.',
@@ -64,12 +70,15 @@ function checkTtl(ttlMs: number): void {
   throw new ZkopsError('usage', `invalid --ttl: expected whole milliseconds from 1 to ${MAX_TTL_MS}`)
 }
 
-function typeOf({ container, ttlMs }: CreateOptions): Content['type'] {
+function requestedType({ container, ttlMs }: CreateOptions): Content['type'] {
   if (container) return 'container'
   return ttlMs === undefined ? 'persistent' : 'ttl'
 }
 
-/** An interrupted run may have created the znode, possibly with an ACL that now hides its content. */
+/**
+ * Whether the interrupted run that is being resumed created this znode: it has the requested content, or that run gave
+ * it an ACL which now hides the content.
+ */
 function isFromEarlierRun({ resumed, earlier }: PlanContext, live: LiveZnode, { data, acl }: Content): boolean {
   if (resumed === undefined) return false
   const isSame = isFound(live) && sameData(live.data, data) && isStoredAs(acl, live.acl)

@@ -1,3 +1,5 @@
+/* Plans "znode set". */
+
 import type { Connection } from '../../change/znodes/connection.ts'
 import { type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { readZnode } from '../../change/znodes/read.ts'
@@ -15,9 +17,11 @@ import { planCreate } from './create.ts'
 
 export interface SetOptions extends ChangeOptions {
   readonly path: string
-  /** Undefined opens the editor. */
+  /** The new value. Null writes null data, and undefined opens the editor. */
   readonly data: Uint8Array | null | undefined
-  /** The value comes from a file or standard input, which a failed command leaves empty. */
+  /**
+   * The value comes from a file or standard input. A failed command can leave those empty, so erasing gives a warning.
+   */
   readonly isFromFile: boolean
   readonly ifVersion: number | undefined
   readonly showSecrets: boolean
@@ -35,14 +39,17 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
   const versionRefusal = otherVersionRefusal(live, ifVersion)
   const pathRefusal = systemRefusal(connection, path)
   const isRefused = pathRefusal !== undefined || versionRefusal !== undefined
-  const data = isRefused ? options.data : await newValue(live, realPath, options)
+  // The editor is not opened for a change that is going to be refused.
+  const data = isRefused ? options.data : await obtainNewValue(live, realPath, options)
 
   const planning = await openPlanContext(connection, { kind: 'znode set', path, key: dataHash(data ?? null) }, options)
   if (pathRefusal !== undefined) return prepare(planning, { refused: pathRefusal })
+  // `live.data` is undefined if the value is unreadable, whereas null is a readable value.
   if (!isFound(live) || live.data === undefined) {
     record(planning.planner.observed.unreadable, path)
     return prepare(planning)
   }
+  // An interrupted run that wrote the value has raised the version itself, so the version check does not apply then.
   const isAlreadyWritten = planning.resumed !== undefined && dataHash(live.data) === dataHash(data ?? null)
   if (versionRefusal && !isAlreadyWritten) {
     return prepare(planning, { refused: versionRefusal })
@@ -53,18 +60,19 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
   if (options.isFromFile) warnIfErased(live, data)
   return prepare(planning, {
     detail: `, replacing version ${live.stat.version}`,
+    // A write is planned, so `data` is defined.
     diff: valueDiff(realPath, live.data, data!, showSecrets),
   })
 }
 
 function planMissing(connection: Connection, options: SetOptions): Promise<PreparedZnodes> {
   if (!options.create) throw noZnode(options.path)
-  const persistent = { acl: undefined, container: false, ttlMs: undefined }
-  return planCreate(connection, { ...options, ...persistent, data: options.data ?? null, parents: true })
+  const createDefaults = { acl: undefined, container: false, ttlMs: undefined }
+  return planCreate(connection, { ...options, ...createDefaults, data: options.data ?? null, parents: true })
 }
 
 /** Opens the editor if no value was passed. Undefined if the value to edit is unreadable. */
-async function newValue(
+async function obtainNewValue(
   live: LiveZnode,
   realPath: string,
   { path, data, showSecrets }: SetOptions,

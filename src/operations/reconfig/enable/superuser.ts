@@ -23,26 +23,29 @@ export interface NewSuperuser {
 const USER = 'super'
 const PASSWORD_BYTES = 24
 const PRIVATE_MODE = 0o600
-const RIGHTS_OF_OTHERS = 0o077
+const GROUP_AND_OTHER_BITS = 0o077
 
-/** Beside the inventory, or else in the working directory. */
-function passwordFileOf(target: Target): string {
+/** The password file is placed beside the inventory, or in the working directory if there is no inventory. */
+function passwordFilePath(target: Target): string {
   return resolve(dirname(inventoryFile(target) ?? '.'), `${target.ensemble}-${USER}.password`)
 }
 
 /** The flags with which later commands log in, if no inventory records the login. */
 export const loginFlags = (target: Target): string =>
-  ` --auth-user ${USER} --password-file ${quoted(passwordFileOf(target))}`
+  ` --auth-user ${USER} --password-file ${quoted(passwordFilePath(target))}`
 
-/** Undefined if the target has a login, or no name. Throws `input.*` and `refused.target-exists`. */
+/**
+ * Generates a password, or reads the one that an earlier run has stored. Nothing is written yet. Returns undefined if
+ * the target already has a login, or has no ensemble name. Throws `input.*` and `refused.target-exists`.
+ */
 export function newSuperuser(target: Target): NewSuperuser | undefined {
   if (target.auth !== null || target.ensemble === null) return undefined
-  const file = passwordFileOf(target)
+  const file = passwordFilePath(target)
   const stats = lstatSync(file, { throwIfNoEntry: false })
   if (stats === undefined) {
     return { user: USER, password: randomBytes(PASSWORD_BYTES).toString('base64url'), file, exists: false }
   }
-  const isPrivate = stats.isFile() && stats.uid === process.getuid?.() && (stats.mode & RIGHTS_OF_OTHERS) === 0
+  const isPrivate = stats.isFile() && stats.uid === process.getuid?.() && (stats.mode & GROUP_AND_OTHER_BITS) === 0
   if (isPrivate) return { user: USER, password: passwordIn(file), file, exists: true }
   throw new ZkopsError('refused.target-exists', `${file} already exists, and is not a private file of this user`, {
     file,
@@ -55,15 +58,16 @@ function inventoryDrafts(target: Target, user: string, file: string): readonly D
   const inventory = inventoryFile(target)
   if (inventory === undefined || readInventory(inventory).ensemble(target.ensemble).auth !== null) return []
   const relativePath = relative(dirname(inventory), file)
+  // The path is stored as an absolute one if it would leave the inventory's directory or begin with a tilde.
   const passwordFile = /^(\.\.|~)/.test(relativePath) ? resolve(file) : relativePath
   return updatedInventory(target, { fields: { auth: { user, passwordFile } } }).drafts
 }
 
-const writeOf = (drafts: readonly Draft[]): Change => createWriteChange('reconfig enable', drafts, {}, '.', [])
+const planFileWrites = (drafts: readonly Draft[]): Change => createWriteChange('reconfig enable', drafts, {}, '.', [])
 
 /** The files are written before the first restart, so that no server ever has a superuser whose password is lost. */
 function withFiles(roll: Change, drafts: readonly Draft[], notes: readonly string[]): Change {
-  const write = writeOf(drafts)
+  const write = planFileWrites(drafts)
   const plan = withNotes(roll.plan, notes)
   if (write.refused !== null) return refusedPreview(plan, write.refused, roll.findings)
   async function apply(): ReturnType<Change['apply']> {
@@ -73,7 +77,7 @@ function withFiles(roll: Change, drafts: readonly Draft[], notes: readonly strin
   return { ...roll, plan, apply }
 }
 
-const recordNote = ({ file, keep }: Draft): string =>
+const inventoryNote = ({ file, keep }: Draft): string =>
   `records the login as auth in ${file}; the old file is kept as ${keep}`
 
 /** Adds the password file and the inventory's `auth` to the roll that sets up the superuser. */
@@ -85,24 +89,28 @@ export function withRecordedLogin(roll: Change, target: Target, superuser: NewSu
   const source = exists ? `the password in ${file}` : `a new password in the private file ${file}`
   const notes = [
     `sets up the superuser "${user}" with ${source}; keep it out of version control`,
-    ...inventoryEdits.map(recordNote),
+    ...inventoryEdits.map(inventoryNote),
   ]
   if (inventoryEdits.length === 0) {
     notes.push(`no zkops.yaml records the login, so later changes need${loginFlags(target)}`)
   }
+  // `draftOf` returns undefined only for a file that already has the content, and this file is new.
   const passwordDrafts = exists ? [] : [draftOf(file, `${password}\n`, PRIVATE_MODE)!]
   return withFiles(roll, [...passwordDrafts, ...inventoryEdits], notes)
 }
 
-/** A login without a password file is not recorded, because every later command would ask for the password. */
+/**
+ * Records the login that the user has passed, if the inventory can be updated. A login without a permanent password
+ * file is not recorded, because every later command would ask for the password.
+ */
 function withGivenLogin(roll: Change, target: Target): Change {
   const { auth } = target
   if (auth?.scheme !== 'digest' || auth.password.kind !== 'file') return roll
   const { file } = auth.password
-  const isLasting = statOf(file)?.isFile() === true && !/^\/(dev|proc)\//.test(file)
-  if (!isLasting) return roll
+  const isPermanentFile = statOf(file)?.isFile() === true && !/^\/(dev|proc)\//.test(file)
+  if (!isPermanentFile) return roll
 
   const drafts = attemptUnless(ZkopsError, () => inventoryDrafts(target, auth.user, file)) ?? []
-  if (drafts.length === 0 || writeOf(drafts).refused !== null) return roll
-  return withFiles(roll, drafts, drafts.map(recordNote))
+  if (drafts.length === 0 || planFileWrites(drafts).refused !== null) return roll
+  return withFiles(roll, drafts, drafts.map(inventoryNote))
 }

@@ -45,13 +45,17 @@ export async function surveyMembers(
   return { members: surveys, enabled: await leaderAccepts(members, sessions) }
 }
 
+/**
+ * Reads the member's zoo.cfg and system properties, and then probes it through a session. `inconclusive` turns a failed
+ * query into null, so the affected facts are reported as unknown.
+ */
 async function surveyMember(member: RollMember, sessions: Sessions, env: RollEnv | null): Promise<MemberSurvey> {
   const file = env === null ? null : keysOf(await readConfig(member, env))
-  const host = env === null ? undefined : await surveyOf(member, env)
-  const processFlags = host?.process === undefined ? undefined : host.flags
+  const hostSurvey = env === null ? undefined : await surveyOf(member, env)
+  const processFlags = hostSurvey?.process === undefined ? undefined : hostSurvey.flags
   const adminProperties = await reportedProperties(member, sessions.access).catch(inconclusive)
   const adminFlags = Object.entries(adminProperties ?? {}).map(([key, value]) => `-D${key}=${value}`)
-  const properties = superuserProperties([...adminFlags, ...(host?.launcherFlags ?? []), ...(processFlags ?? [])])
+  const properties = superuserProperties([...adminFlags, ...(hostSurvey?.launcherFlags ?? []), ...(processFlags ?? [])])
   // An @argfile can contain flags that the command line does not show.
   const seesAllFlags = processFlags?.every((flag) => !flag.startsWith('@')) ?? false
 
@@ -82,6 +86,7 @@ function superuserProperties(flags: readonly string[]): ReadonlyMap<string, stri
 /** Returns whether the leader accepts reconfig requests, or null if unknown. */
 export async function leaderAccepts(members: readonly RollMember[], sessions: Sessions): Promise<boolean | null> {
   const leader = members.find(({ state }) => state === 'leading')
+  // A standalone server cannot be reconfigured. An ensemble without a leader cannot be probed.
   if (leader === undefined) return members.some(({ state }) => state === 'standalone') ? false : null
   return sessions
     .at(toObservedMember(leader), async (session) =>

@@ -16,18 +16,22 @@ import type { FlagDraft } from './saved.ts'
 
 export const isUnitFile = (path: string): boolean => path.startsWith('/etc/systemd/')
 
-/** Can be repeated. Throws `stopped.*` and `refused.executor`. */
+/**
+ * Writes the files of one side of the draft, and reloads the systemd unit if there is one. Files that are already as
+ * planned are skipped, so the call can be repeated. Throws `stopped.*` and `refused.executor`.
+ */
 export async function installFlags(
   member: RollMember,
   draft: FlagDraft,
   side: 'before' | 'after',
   env: RollEnv,
 ): Promise<void> {
-  const run = async (what: string, script: string, input?: Uint8Array): Promise<void> => {
+  const run = async (action: string, script: string, input?: Uint8Array): Promise<void> => {
     const { exitCode, problem } = await hostOf(member, env).run(script, input)
-    if (exitCode !== 0) throw new ZkopsError('stopped.command', `cannot ${what} of ${member.name}: ${problem}`)
+    if (exitCode !== 0) throw new ZkopsError('stopped.command', `cannot ${action} of ${member.name}: ${problem}`)
   }
   const { files } = draft[side]
+  // A text of null stands for a file that does not exist, both in the draft and on the member.
   for (const [path, text] of Object.entries(files)) {
     const currentText = await readText(routeOf(member, env), path, env.signal)
     if (currentText === text) continue
@@ -42,20 +46,27 @@ export async function installFlags(
       continue
     }
     const bytes = Buffer.from(text, 'latin1')
-    const prepare = currentText === null ? createScript(path, (await configOf(member, env)).file) : undefined
-    await run(`replace ${path}`, replaceScript(path, bytes, prepare), bytes)
+    const permissionsSetup =
+      currentText === null ? permissionsScript(path, (await configOf(member, env)).file) : undefined
+    await run(`replace ${path}`, replaceScript(path, bytes, permissionsSetup), bytes)
   }
+
   if (draft.unit === undefined) return
-  // The launcher was asked with the files on disk, so an earlier edit of the unit has to be loaded too.
+  // The plan is based on the unit's files on disk. Even if none of them was written here, systemd has to load any
+  // earlier edit that is still pending.
   const reloadIfEdited = `[ "$(systemctl show -p NeedDaemonReload ${quoted(draft.unit)})" != NeedDaemonReload=yes ] || systemctl daemon-reload || :`
   await run(`load ${draft.unit}`, Object.keys(files).some(isUnitFile) ? 'systemctl daemon-reload' : reloadIfEdited)
 }
 
+/** Removes the file, and also the directory of a systemd drop-in if that is then empty. */
 const removeScript = (path: string): string =>
   `file=${quoted(path)}; rm -f -- "$file" && case $file in /etc/systemd/*.d/*) rmdir -- "\${file%/*}" 2>/dev/null || : ;; esac`
 
-/** A new shell file has the owner and the readers of zoo.cfg. Only its owner may write it, because the launcher runs it. */
-function createScript(path: string, config: string): string {
+/**
+ * Sets the permissions of "$new", the temporary file of `replaceScript`. A unit file is world-readable. Any other file
+ * gets the owner and the readers of zoo.cfg, and only its owner may write it, because the launcher runs it.
+ */
+function permissionsScript(path: string, config: string): string {
   if (isUnitFile(path)) return 'chmod 644 "$new"'
   return `cp -p -- ${quoted(config)} "$new"; chmod go-w "$new"`
 }
@@ -92,6 +103,7 @@ export async function flagProblem(member: RollMember, { after }: FlagDraft, env:
   return (await compareProcess(member, after.flags, env))?.problem
 }
 
+/** Compares each drafted member's process with its new flags. Members with the same result share one check. */
 export async function flagChecks(
   members: readonly RollMember[],
   drafts: readonly FlagDraft[],

@@ -1,6 +1,9 @@
 /* Parses the assignments and the command in systemd's units and environment files. Pure. */
 
-/** `start` and `end` enclose the text that a longer value replaces. */
+/**
+ * A variable and its unquoted value. `start` and `end` are offsets in the file, and include any quotes: they enclose
+ * the value in an environment file, and the whole `NAME=value` word in a unit.
+ */
 export interface Assignment {
   readonly name: string
   readonly value: string
@@ -18,13 +21,14 @@ const FILE_ASSIGNMENT = new RegExp(String.raw`^[ \t]*(\w+)[ \t]*=[ \t]*(${QUOTED
 export function fileAssignments(text: string): readonly Assignment[] {
   return [...text.matchAll(FILE_ASSIGNMENT)].map((match) => {
     const [start, end] = match.indices![2]!
-    return { name: match[1]!, value: unquotedValue(match[2]!), start, end }
+    return { name: match[1]!, value: unquoteFileValue(match[2]!), start, end }
   })
 }
 
-function unquotedValue(written: string): string {
-  if (written.startsWith("'")) return written.slice(1, -1)
-  const joined = written.replaceAll('\\\n', '')
+/** Single quotes keep their content as it is. Otherwise, continuation lines are joined and escapes are removed. */
+function unquoteFileValue(rawValue: string): string {
+  if (rawValue.startsWith("'")) return rawValue.slice(1, -1)
+  const joined = rawValue.replaceAll('\\\n', '')
   return joined.startsWith('"') ? joined.slice(1, -1).replace(/\\(["\\$`])/g, '$1') : joined.replace(/\\(.)/g, '$1')
 }
 
@@ -38,7 +42,7 @@ function unitSettings(text: string, key: string): readonly { readonly value: str
 }
 
 /** Joins continuation lines, removes quotes and escapes, and expands the specifiers %%, %i and %I. */
-function unquotedWord(word: string, instance: string): string {
+function unquoteUnitWord(word: string, instance: string): string {
   return word
     .replaceAll('\\\n', ' ')
     .replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, '$1$2')
@@ -51,7 +55,7 @@ export function unitAssignments(text: string, instance: string): readonly (Assig
   return unitSettings(text, 'Environment').flatMap((setting) => {
     if (setting.value.trim() === '') return [null]
     return [...setting.value.matchAll(UNIT_WORD)].flatMap((match): (Assignment | null)[] => {
-      const [, name, value = ''] = /^(\w+)=(.*)/s.exec(unquotedWord(match[0], instance)) ?? []
+      const [, name, value = ''] = /^(\w+)=(.*)/s.exec(unquoteUnitWord(match[0], instance)) ?? []
       const start = setting.start + match.index
       return name === undefined ? [] : [{ name, value, start, end: start + match[0].length }]
     })
@@ -61,5 +65,5 @@ export function unitAssignments(text: string, instance: string): readonly (Assig
 /** The last ExecStart, before its variables are expanded. */
 export function unitCommand(texts: readonly string[], instance: string): string {
   const line = texts.flatMap((text) => unitSettings(text, 'ExecStart')).at(-1)?.value ?? ''
-  return (line.match(UNIT_WORD) ?? []).map((word) => unquotedWord(word, instance)).join(' ')
+  return (line.match(UNIT_WORD) ?? []).map((word) => unquoteUnitWord(word, instance)).join(' ')
 }

@@ -20,11 +20,12 @@ const FOREIGN_LINE = /^\s*(?:[#;]|Exec(?!Start=)|(?:export +)?\w*CLIENT\w*=)/
 /** `NAME="$NAME"`, which remains when the last flag of a line is removed. */
 const SELF_ASSIGNMENT = /^(?:export +)?(\w+)="\$\1 *"$/
 /** These characters need no quotes or escapes in any of the files. */
-const PLAIN = /^[\w.,:=/@+*-]+$/
+const NEEDS_NO_ESCAPES = /^[\w.,:=/@+*-]+$/
 
 /**
- * Replaces or removes the flags that the text already has. One that needs escapes is removed, to be appended again.
- * `isChosen` is called with the number of each occurrence.
+ * Replaces or removes the flags that the text already has. If a new flag needs escapes, the old one is only removed,
+ * and the caller appends the new one.
+ * Occurrences are numbered from 0, and only those for which `isChosen` returns true are edited.
  */
 export function replaceFlags(
   text: string,
@@ -34,9 +35,10 @@ export function replaceFlags(
   let occurrence = 0
   const heapBytes = heapBytesOf(wanted[MAX_HEAP])
   const replaceFlag = (match: string, space: string, flag: string): string => {
+    // The replacement is undefined for a flag that stays as it is, and null for one that must be removed.
     const replacement = wanted[flagName(flag)]
     if (replacement === undefined || !isChosen(occurrence++)) return match
-    return replacement !== null && PLAIN.test(replacement) ? space + replacement : ''
+    return replacement !== null && NEEDS_NO_ESCAPES.test(replacement) ? space + replacement : ''
   }
   const replaceSize = (size: string): string =>
     heapBytes !== null && isChosen(occurrence++) ? String(Math.round(heapBytes / MIB)) : size
@@ -61,24 +63,24 @@ export function occurrencesIn(text: string, wanted: WantedFlags): readonly numbe
 /** Whether the text sets a flag of this name. */
 export const mentions = (text: string, name: string): boolean => replaceFlags(text, { [name]: null }) !== text
 
-/** For the inside of double quotes. */
+/** Escapes text for use between double quotes in a file of this syntax. */
 function escaped(text: string, syntax: Syntax): string {
   return syntax === 'unit' ? text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%') : escapeInQuotes(text)
 }
 
-function withLine(text: string, line: string): string {
+function appendLine(text: string, line: string): string {
   const separator = text === '' || text.endsWith('\n') ? '' : '\n'
   return `${text}${separator}${line}\n`
 }
 
 export function appendToShell(text: string, variable: string, flags: readonly string[]): string {
-  return withLine(text, `${variable}="$${variable} ${escaped(flags.join(' '), 'shell')}"`)
+  return appendLine(text, `${variable}="$${variable} ${escaped(flags.join(' '), 'shell')}"`)
 }
 
 /** Adds an assignment to an environment file or a drop-in. systemd expands no variables, so `value` must be complete. */
 export function assignInUnit(text: string, syntax: Syntax, variable: string, value: string): string {
-  if (syntax !== 'unit') return withLine(text, `${variable}="${escaped(value, syntax)}"`)
-  return withLine(text || '[Service]', `Environment="${variable}=${escaped(value, syntax)}"`)
+  if (syntax !== 'unit') return appendLine(text, `${variable}="${escaped(value, syntax)}"`)
+  return appendLine(text || '[Service]', `Environment="${variable}=${escaped(value, syntax)}"`)
 }
 
 /** Adds flags to the end of an assignment's value. */
@@ -91,6 +93,8 @@ export function extendAssignment(
   const oldText = text.slice(assignment.start, assignment.end)
   const suffix = ` ${flags.join(' ')}`
   const replace = (newText: string): string => text.slice(0, assignment.start) + newText + text.slice(assignment.end)
+
+  // The flags go inside the closing quote where possible. Otherwise, the extended text is put in double quotes.
   if (oldText.endsWith('"')) return replace(`${oldText.slice(0, -1)}${escaped(suffix, syntax)}"`)
   if (syntax !== 'unit') return replace(`"${escaped(assignment.value + suffix, syntax)}"`)
   if (oldText.endsWith("'")) return replace(`${oldText.slice(0, -1)}${escaped(suffix, syntax)}'`)
@@ -99,7 +103,7 @@ export function extendAssignment(
 
 /** Adds flags to a unit that calls Java itself. */
 export function extendCommand(text: string, flags: readonly string[]): string {
-  // systemd needs each dollar sign doubled, and so does the replacement pattern.
+  // systemd needs each dollar sign doubled. In a replacement pattern, `$$$$` stands for two dollar signs.
   const suffix = escaped(flags.join(' '), 'unit').replaceAll('$', '$$$$')
   return text.replace(/^\s*ExecStart\s*=\S*java(?=\s)/gm, (start) => `${start} ${suffix}`)
 }

@@ -21,7 +21,7 @@ export interface NcduOptions {
   readonly version: string
 }
 
-const START = '[1,'
+const EXPORT_PREFIX = '[1,'
 
 /**
  * Writes an export. `fill` writes the top-level item, or returns false to cancel. An existing file is replaced only if
@@ -34,13 +34,13 @@ export async function ncduFile(
   const temporaryFile = join(dirname(file), `.${basename(file)}.zkops-new`)
   let isFilled = false
   try {
-    await refuseForeignOverwrite(file, START, 'valid ncdu export')
+    await refuseForeignOverwrite(file, EXPORT_PREFIX, 'valid ncdu export')
     await rm(temporaryFile, { force: true })
     const handle = await open(temporaryFile, 'wx')
     const write = (bytes: Uint8Array): void => writeFully(handle.fd, bytes)
     try {
       const metadata = JSON.stringify({ progname: 'zkops', progver: version, timestamp: Math.floor(Date.now() / 1000) })
-      write(Buffer.from(`${START}1,${metadata},\n`))
+      write(Buffer.from(`${EXPORT_PREFIX}1,${metadata},\n`))
       isFilled = await fill(write)
       write(Buffer.from(']\n'))
     } finally {
@@ -57,24 +57,25 @@ export async function ncduFile(
 const ROOT = Buffer.from('/')
 const OUTSIDE_TARGET = -1
 
-/** Throws the errors of `requireFound` and `ncduFile`. */
+/** Exports the subtree at `path` in depth-first order. Throws the errors of `requireFound` and `ncduFile`. */
 export async function writeNcdu(source: TreeSource, path: string, options: NcduOptions): Promise<void> {
   const sizes = requireFound(source, path, await source.sizes(path))
+  // The znodes are numbered. The children of znode i have the numbers [firsts[i], firsts[i + 1]).
   const { root: top, firsts } = sizes
   await ncduFile(options, async (write) => {
     const items = ncduItems(write)
-    const put = (level: number, number: number, name: Uint8Array): void =>
-      items.item(level, name, 0, name.length, sizes.dataBytes(number))
-    put(0, top, Buffer.from(path))
+    const writeZnode = (level: number, znode: number, name: Uint8Array): void =>
+      items.item(level, name, 0, name.length, sizes.dataBytes(znode))
+    writeZnode(0, top, Buffer.from(path))
     // For each open znode: its next child and the end of its children.
     const ancestors = [{ next: firsts[top]!, end: firsts[top + 1]! }]
-    for (let level = ancestors.at(-1); level !== undefined; level = ancestors.at(-1)) {
-      if (level.next === level.end) {
+    for (let parent = ancestors.at(-1); parent !== undefined; parent = ancestors.at(-1)) {
+      if (parent.next === parent.end) {
         ancestors.pop()
         continue
       }
-      const child = level.next++
-      put(ancestors.length, child, sizes.name(child))
+      const child = parent.next++
+      writeZnode(ancestors.length, child, sizes.name(child))
       ancestors.push({ next: firsts[child]!, end: firsts[child + 1]! })
     }
     items.end()
@@ -92,16 +93,19 @@ export interface NcduStream {
 export function ncduStream(path: string, write: WriteItem): NcduStream {
   const target = Buffer.from(path === '/' ? '' : path)
   const items = ncduItems(write)
-  /** The depth of the target while it is open. */
+  /** The depth of the target while the stream is inside its subtree, and otherwise OUTSIDE_TARGET. */
   let targetDepth = OUTSIDE_TARGET
   let hasSeenTarget = false
   /** The path length at each level. */
-  const pathBytes: number[] = []
+  const pathLengths: number[] = []
 
-  /** The path of the znode is at [start, dataAt). */
+  /**
+   * The path of the znode is at [start, dataAt). The top item is named by its full path, which is stored empty for the
+   * root. All others are named by what follows their parent's path.
+   */
   const addItem = (level: number, bytes: Uint8Array, start: number, dataAt: number, size: number): void => {
-    pathBytes[level] = dataAt - start
-    if (level > 0) items.item(level, bytes, start + pathBytes[level - 1]! + 1, dataAt, size)
+    pathLengths[level] = dataAt - start
+    if (level > 0) items.item(level, bytes, start + pathLengths[level - 1]! + 1, dataAt, size)
     else if (dataAt === start) items.item(0, ROOT, 0, 1, size)
     else items.item(0, bytes, start, dataAt, size)
   }
@@ -122,6 +126,7 @@ export function ncduStream(path: string, write: WriteItem): NcduStream {
           targetDepth = OUTSIDE_TARGET
           continue
         }
+        // Null data has the length -1, and is exported with the size 0.
         addItem(depth - targetDepth, bytes, start, dataAt, Math.max(0, view.getInt32(dataAt)))
       }
     },

@@ -28,36 +28,42 @@ export async function afterPoint(
   zxid: bigint,
   options: ReadOptions & { readonly location: string },
 ): Promise<AfterPoint> {
-  const endedEarly = restored.stopped || hasError(restored.findings)
+  const mayOmitRecords = restored.stopped || hasError(restored.findings)
+  // A replay that reached the end of the logs omits no records, so no log is read again.
   const { runs, znodes, bytes } = await omittedRecords(
-    endedEarly ? logsFrom(restored.logs, zxid + 1n) : [],
+    mayOmitRecords ? logsFrom(restored.logs, zxid + 1n) : [],
     zxid,
     options,
   )
   const snapshots = await snapshotZxids(options.location)
   const knownLoss = lossAfter(zxid, [...runs.map(({ lastZxid }) => lastZxid), ...snapshots])
-  // Damage at the end of the logs hides an unknown number of records.
+  // Damage at the end of the logs hides an unknown number of records, so the loss then has a first zxid but no count.
   const isOpenEnded =
     knownLoss.txns === 0 &&
     restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
   return {
     loses: { ...knownLoss, ...(isOpenEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
     risks: beforeFirstTxnRisks(restored, zxid),
-    findings: maybeUncommitted(zxid, runs, snapshots),
+    findings: uncommittedWarnings(zxid, runs, snapshots),
   }
 }
 
+/** Reports a restore point that precedes all transactions: a later one exists, but the tree contains none. */
 function beforeFirstTxnRisks({ nextZxid, snapshot }: Restored, zxid: bigint): readonly RestoreRisk[] {
   if (nextZxid === null || counterOf(zxid) > 0n || (snapshot?.highestZxid ?? 0n) > 0n) return []
   const why = `the restore point is before the first transaction (${hex64(nextZxid)}), so the tree would be empty: check --at`
   return [{ code: 'refused.before-first', why, counterexample: { firstZxid: nextZxid }, missing: null }]
 }
 
-/** Warns if the point is among the last records of an epoch that this member left through a snapshot sync. */
-function maybeUncommitted(zxid: bigint, runs: readonly Run[], snapshots: readonly bigint[]): readonly Finding[] {
+/**
+ * Warns if the point is among the last records of an epoch that this member left through a snapshot sync. Those records
+ * may be proposals that were logged but never committed.
+ */
+function uncommittedWarnings(zxid: bigint, runs: readonly Run[], snapshots: readonly bigint[]): readonly Finding[] {
   const epoch = epochOf(zxid)
   const epochEndZxid = runs.findLast(({ lastZxid }) => epochOf(lastZxid) === epoch)?.lastZxid ?? zxid
   const nextEpochZxid = runs.find(({ firstZxid }) => epochOf(firstZxid) > epoch)?.firstZxid
+  // A snapshot of a later epoch that precedes the first logged record of any later epoch indicates a snapshot sync.
   const wasSynced = snapshots.some(
     (snapshot) => epochOf(snapshot) > epoch && (nextEpochZxid === undefined || snapshot < nextEpochZxid),
   )

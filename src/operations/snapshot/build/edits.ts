@@ -25,7 +25,7 @@ export interface EditedTree {
   readonly notes: readonly string[]
 }
 
-const CONFIG = '/zookeeper/config'
+const CONFIG_PATH = '/zookeeper/config'
 const REQUIRED_PARENTS = ['/', '/zookeeper']
 
 export function hasEdits({ empty = [], resetAcl = [] }: TreeEdits): boolean {
@@ -58,12 +58,12 @@ export function editTree(tree: Tree, zxid: bigint, edits: TreeEdits): EditedTree
   }
 
   const { removed, notes: emptyNotes } = emptyParents(tree, zxid, empty)
-  const { openedRows, notes: aclNotes } = planAclResets(tree, resetAcl)
+  const { openedRows: openAclRows, notes: aclNotes } = planAclResets(tree, resetAcl)
   const notes = [...emptyNotes, ...aclNotes]
   notes.push(
     "the edits are not transactions, so other members cannot receive them: stop all servers, and replace each member's version-2 in dataDir and dataLogDir",
   )
-  return { aclOf: (row) => (openedRows.has(row) ? OPEN_ACL_REF : kernel.aclId(row)), removed, notes }
+  return { aclOf: (row) => (openAclRows.has(row) ? OPEN_ACL_REF : kernel.aclId(row)), removed, notes }
 }
 
 function emptyParents(tree: Tree, zxid: bigint, paths: readonly string[]): Pick<EditedTree, 'removed' | 'notes'> {
@@ -74,7 +74,7 @@ function emptyParents(tree: Tree, zxid: bigint, paths: readonly string[]): Pick<
   for (const path of [...new Set(paths)].sort()) {
     const [parent, ...descendants] = subtreeRows(tree, path)
     if (parent === undefined) continue
-    countRemoved(tree, descendants, removed)
+    addToRemoved(tree, descendants, removed)
     for (const row of descendants.toReversed()) kernel.deleteRow(row, zxid)
     notes.push(...emptiedNotes(tree, path, descendants.length))
   }
@@ -87,20 +87,20 @@ function emptyParents(tree: Tree, zxid: bigint, paths: readonly string[]): Pick<
 function planAclResets(tree: Tree, paths: readonly string[]): { openedRows: ReadonlySet<number>; notes: string[] } {
   const { kernel } = tree
   const notes: string[] = []
-  const openedRows = new Set<number>()
+  const openAclRows = new Set<number>()
   // Write access to /zookeeper/config allows reconfiguration, so its ACL is reset only if it is specified explicitly.
-  const protectedRow = paths.includes(CONFIG) ? NO_ROW : rowOf(tree.kernel, CONFIG)
+  const protectedRow = paths.includes(CONFIG_PATH) ? NO_ROW : rowOf(tree.kernel, CONFIG_PATH)
   for (const path of new Set(paths)) {
     const subtree = subtreeRows(tree, path)
     const changedRows = subtree.filter((row) => row !== protectedRow && kernel.aclId(row) !== OPEN_ACL_REF)
-    for (const row of changedRows) openedRows.add(row)
-    const configNote = subtree.includes(protectedRow) ? `; ${CONFIG} keeps its ACL` : ''
+    for (const row of changedRows) openAclRows.add(row)
+    const configNote = subtree.includes(protectedRow) ? `; ${CONFIG_PATH} keeps its ACL` : ''
     notes.push(
       `${path}: the ACL of ${changedRows.length} of ${plural(subtree.length, 'znode')} becomes world:anyone:cdrwa${configNote}`,
     )
   }
-  if (openedRows.size > 0) notes.push('any client can read and change these znodes until you run zkops znode setacl')
-  return { openedRows, notes }
+  if (openAclRows.size > 0) notes.push('any client can read and change these znodes until you run zkops znode setacl')
+  return { openedRows: openAclRows, notes }
 }
 
 function emptiedNotes(tree: Tree, path: string, count: number): readonly string[] {
@@ -117,6 +117,7 @@ function subtreeRows(tree: Tree, path: string): readonly number[] {
   if (top === NO_ROW) return []
   const children = childIndex(tree.kernel)
   const rows = [top]
+  // Each row's children are appended to `rows`, and the loop goes on to visit them too.
   for (const row of rows) children.push(row, rows)
   return rows
 }
@@ -132,16 +133,17 @@ export interface Dropped extends Pick<Loss, 'znodes' | 'bytes'> {
 export function dropSessions(tree: Tree, zxid: bigint): Dropped {
   const { kernel } = tree
   const sessions = kernel.sessions()
-  // A session id of server 255 can look like a TTL.
+  // A session id of server 255 can look like a TTL marker, so any owner in the session table counts as a session.
   const isEphemeral = (owner: bigint): boolean => nodeKind(owner) === 'ephemeral' || sessions.has(owner)
   const rows = [...kernel.rows()].filter((row) => isEphemeral(kernel.ownerOf(row)))
   const removed = { znodes: [] as string[], bytes: 0 }
-  countRemoved(tree, rows, removed)
+  addToRemoved(tree, rows, removed)
   for (const row of rows) kernel.deleteRow(row, zxid)
   return { sessions: sessions.size, count: rows.length, znodes: removed.znodes.sort(), bytes: removed.bytes }
 }
 
-function countRemoved({ kernel }: Tree, rows: readonly number[], removed: { znodes: string[]; bytes: number }): void {
+/** Adds the rows' paths, up to the limit, and the sizes of their values to `removed`. */
+function addToRemoved({ kernel }: Tree, rows: readonly number[], removed: { znodes: string[]; bytes: number }): void {
   for (const row of rows) {
     if (removed.znodes.length < MAX_LOSS_ZNODES) removed.znodes.push(textOf(kernel.pathOf(row)))
     removed.bytes += Math.max(0, kernel.value(row).length)

@@ -19,6 +19,7 @@ export interface BuildProof extends Pick<ReplayProof, 'fromZxid' | 'toZxid' | 't
 
 export function proofOf({ tree, snapshot, proof, olderReplay, sources }: VerifiedRestore, zxid: bigint): BuildProof {
   const { fromZxid, txns, checked, explained } = olderReplay ?? proof
+  // `checked` counts the compared digests, and `undigested` the changes that follow the last digest.
   const { undigested } = tree.kernel.state()
   const mismatch = proof.firstMismatch
   const matchesSnapshotDigest = snapshot?.digest?.zxid === zxid && snapshot.digest.value === tree.digest()
@@ -29,7 +30,7 @@ export function proofOf({ tree, snapshot, proof, olderReplay, sources }: Verifie
 
   const parts = { verdict, fromZxid, toZxid: zxid, txns, checked, explained } as const
   const firstMismatch = mismatch === null ? null : locatedMismatch(mismatch, sources)
-  return { ...parts, firstMismatch, text: textOf({ ...parts, firstMismatch }, undigested) }
+  return { ...parts, firstMismatch, text: describeProof({ ...parts, firstMismatch }, undigested) }
 }
 
 function locatedMismatch(mismatch: Mismatch, sources: readonly string[]): BuildProof['firstMismatch'] {
@@ -44,9 +45,10 @@ function locatedMismatch(mismatch: Mismatch, sources: readonly string[]): BuildP
   }
 }
 
-function textOf(proof: Omit<BuildProof, 'text'>, undigested: number): string {
+function describeProof(proof: Omit<BuildProof, 'text'>, undigested: number): string {
   const { verdict, fromZxid, toZxid, txns, checked, firstMismatch } = proof
   const wrongDigestText = "the snapshot's digest does not match its tree"
+  // `fromZxid` is null if no transaction was replayed. Only the snapshot's own digest can verify the tree then.
   if (fromZxid === null && verdict === 'differs') return `nothing was replayed; ${wrongDigestText}`
   if (fromZxid === null || (verdict === 'proved' && checked === 0)) {
     return verdict === 'proved'
@@ -68,12 +70,17 @@ export function mismatchText({ zxid, path }: Pick<Mismatch, 'zxid' | 'path'>): s
   return `the first digest mismatch is at ${hex64(zxid)}${where}`
 }
 
-/** Digests cannot be compared while a fuzzy snapshot is ahead. The first match after that verifies all earlier changes. */
+/**
+ * Accounts for the transactions whose digests were not compared, as while a fuzzy snapshot is ahead of the replay. They
+ * do not weaken the verdict, because the next match verifies all earlier changes.
+ */
 function uncomparedText({ txns, checked }: Pick<BuildProof, 'txns' | 'checked'>): string {
-  const others = txns - checked
-  if (others === 0) return ''
+  const uncomparedCount = txns - checked
+  if (uncomparedCount === 0) return ''
   const subject =
-    others === 1 ? 'one overlaps the snapshot or has' : `${formatCount(others)} overlap the snapshot or have`
+    uncomparedCount === 1
+      ? 'one overlaps the snapshot or has'
+      : `${formatCount(uncomparedCount)} overlap the snapshot or have`
   return ` (${formatCount(checked)} compared; the other ${subject} no digest)`
 }
 

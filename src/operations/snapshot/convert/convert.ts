@@ -62,8 +62,8 @@ export interface ConvertOptions extends ReadSnapshotOptions, TreeLocation {
 export async function planConvert(options: ConvertOptions): Promise<Change> {
   const { output, zookeeper, sessions } = options
   const selection: Selection = { ...options, dropSessions: sessions === 'drop' }
-  const minor = zookeeper === undefined ? undefined : minorOf(zookeeper)
-  // This rejects invalid paths before any input is read.
+  const targetMinor = zookeeper === undefined ? undefined : minorOf(zookeeper)
+  // The selector is built here only because it throws for invalid paths, before any input is read.
   selector(selection)
 
   await spoolStdin([options.location ?? ''], options.signal)
@@ -73,21 +73,23 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const { result: original, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
   // A digest mismatch also counts as damage, although servers load such a snapshot.
   if (!isIntact || original.verdict === 'damaged') throw damageError(original.file, original.findings)
-  const compression = outputCompression(snapshot, original, minor, options)
+  const compression = outputCompression(snapshot, original, targetMinor, options)
 
   const zxid = snapshotZxid(original)
   const counts = await countSelection(snapshot, selection, options)
-  const blocks = blockPlan({ original, block: counts.block, minor, omitsZnodes: counts.removed > 0 })
+  const blocks = blockPlan({ original, block: counts.block, minor: targetMinor, omitsZnodes: counts.removed > 0 })
   const name = makeSnapshotName(zxid, SUFFIX[compression])
   const keptSessions = sessions === 'drop' ? 0 : original.sessions
   const plan = makePlan({
     kind: 'snapshot convert',
     base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
-    steps: [reversibleStep('write', join(output, name), detailOf(counts, blocks, original, keptSessions, minor))],
+    steps: [
+      reversibleStep('write', join(output, name), describeOutput(counts, blocks, original, keptSessions, targetMinor)),
+    ],
     loses: { ...LOSES_NOTHING, ...reach.loses, znodes: counts.removedZnodes, bytes: counts.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })
-  const refused = (await refusalOf(options, counts, findings)) ?? reach.refusal ?? null
+  const refused = (await findRefusal(options, counts, findings)) ?? reach.refusal ?? null
   if (refused !== null) return refusedChange(plan, refused, findings)
 
   const plannedOutput = {
@@ -102,6 +104,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
       await directory.write(name, async (write) => {
         for await (const piece of compressPieces(pieces, compression)) await write(piece)
       })
+      // Only a digest that is known to differ fails the check, because the output may have none.
       const isAsPlanned = ({ nodes, sessions: writtenSessions, nameZxid, digest }: VerifySnapshotResult) =>
         nodes === counts.nodes && writtenSessions === keptSessions && nameZxid === zxid && digest?.match !== false
       return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
@@ -116,14 +119,14 @@ const COMPRESSION_SINCE = 6
 function outputCompression(
   snapshot: ReadableSnapshot,
   original: VerifySnapshotResult,
-  minor: number | undefined,
+  targetMinor: number | undefined,
   options: ConvertOptions,
 ): Compression {
-  // A replayed tree inherits the compression of its base snapshot.
+  // Only a replayed tree has `open`. It inherits the compression that the name of its base snapshot shows.
   const isReplayed = snapshot.open !== undefined
   const inputCompression = isReplayed ? (snapshotFile(snapshot.file).namedForm ?? 'none') : original.compression
   const compression = options.compression ?? inputCompression
-  if (compression !== 'none' && minor !== undefined && minor < COMPRESSION_SINCE) {
+  if (compression !== 'none' && targetMinor !== undefined && targetMinor < COMPRESSION_SINCE) {
     throw new ZkopsError('usage', `ZooKeeper ${options.zookeeper} cannot read compressed snapshots (added in 3.6)`, {
       hint: 'Add --compression none.',
     })
@@ -131,7 +134,7 @@ function outputCompression(
   return compression
 }
 
-async function refusalOf(
+async function findRefusal(
   { output, zookeeper }: ConvertOptions,
   { unmatchedPath, keptByKind }: SelectionCounts,
   findings: readonly Finding[],
@@ -139,6 +142,7 @@ async function refusalOf(
   const outputRefusal = await targetRefusal(output)
   if (outputRefusal !== undefined) return outputRefusal
   if (unmatchedPath !== undefined) {
+    // A snapshot stores the root as an empty path.
     const path = unmatchedPath || '/'
     return refusal('no-such-znode', `the snapshot has no znode ${path}`, { path })
   }
@@ -150,20 +154,20 @@ async function refusalOf(
   return releaseRefusal(zookeeper, { containers: keptByKind.container, ttls: keptByKind.ttl })
 }
 
-const DIGESTS = {
+const DIGEST_TEXTS = {
   computed: 'with a recomputed digest',
   given: 'with its digest',
   none: 'without a digest',
 } as const
 
-function detailOf(
+function describeOutput(
   { nodes, removed, keptByKind }: SelectionCounts,
   blocks: BlockPlan,
   original: VerifySnapshotResult,
   keptSessions: number,
-  minor: number | undefined,
+  targetMinor: number | undefined,
 ): string {
-  const parts = [`${nodes} znodes, ${plural(keptSessions, 'session')}, ${DIGESTS[blocks.digest]}`]
+  const parts = [`${nodes} znodes, ${plural(keptSessions, 'session')}, ${DIGEST_TEXTS[blocks.digest]}`]
   if (original.fuzzy !== null) {
     parts.push(`fuzzy up to ${hex64(original.fuzzy.toZxid)}, like the input: it needs the logs that follow it`)
   }
@@ -171,7 +175,7 @@ function detailOf(
   if (original.sessions > keptSessions) {
     parts.push(`${original.sessions} sessions and their ephemeral znodes are omitted`)
   }
-  if (keptByKind.ttl > 0 && minor !== undefined) {
+  if (keptByKind.ttl > 0 && targetMinor !== undefined) {
     parts.push(`${keptByKind.ttl} TTL znodes need zookeeper.extendedTypesEnabled=true on the servers`)
   }
   return parts.join('; ')

@@ -22,26 +22,29 @@ export interface Selection {
 export interface Selector {
   /** False if every znode is kept. */
   readonly selects: boolean
+  /** Whether the znode is kept. Also records which specified paths exist, for `unmatchedPath`. */
   keeps(batch: NodeBatch, row: number): boolean
   /** Returns a specified path that no znode has matched so far. */
   unmatchedPath(): string | undefined
 }
 
 interface SelectedPath {
+  /** As a snapshot stores it: the root is the empty string. */
   readonly path: string
   readonly bytes: Buffer
+  /** Set once a znode with exactly this path has been seen. */
   matched: boolean
   /** Matches only the znode itself, without its descendants. */
   readonly exact: boolean
 }
 
 const BUILT_IN = ['/zookeeper', '/zookeeper/quota', '/zookeeper/config'] as const
-const QUOTA = '/zookeeper/quota'
+const QUOTA_ROOT = '/zookeeper/quota'
 
 /** Throws `usage` for an invalid path, or for pruning a required znode. */
 export function selector({ keep, prune, dropSessions }: Selection): Selector {
-  const keptPaths = keep.map(selectedPath)
-  const prunedPaths = prune.map(selectedPath)
+  const keptPaths = keep.map(parseSelectedPath)
+  const prunedPaths = prune.map(parseSelectedPath)
   const specifiedPaths = [...keptPaths, ...prunedPaths]
   for (const { path } of prunedPaths) {
     if (path === '' || (BUILT_IN as readonly string[]).includes(path)) {
@@ -50,12 +53,13 @@ export function selector({ keep, prune, dropSessions }: Selection): Selector {
   }
   const withQuota = (paths: readonly SelectedPath[]) => [
     ...paths,
-    ...paths.filter(({ path }) => !path.startsWith(QUOTA)).map(quotaOf),
+    ...paths.filter(({ path }) => !path.startsWith(QUOTA_ROOT)).map(quotaSubtree),
   ]
+  // Without paths to keep, there are no keep rules, and everything that is not pruned is kept.
   const keepRules =
     keptPaths.length === 0
       ? undefined
-      : [...withQuota(keptPaths), ...BUILT_IN.map((path) => ({ ...selectedPath(path), exact: true }))]
+      : [...withQuota(keptPaths), ...BUILT_IN.map((path) => ({ ...parseSelectedPath(path), exact: true }))]
   const pruneRules = withQuota(prunedPaths)
   return {
     selects: dropSessions || keepRules !== undefined || pruneRules.length > 0,
@@ -63,7 +67,7 @@ export function selector({ keep, prune, dropSessions }: Selection): Selector {
       const { bytes, table } = batch
       const from = table[row * ROW_WORDS + ROW.at]! + INT_BYTES
       const to = table[row * ROW_WORDS + ROW.dataAt]!
-      for (const path of specifiedPaths) path.matched ||= isEqual(path.bytes, bytes, from, to)
+      for (const path of specifiedPaths) path.matched ||= isSamePath(path.bytes, bytes, from, to)
       if (dropSessions && kindAt(batch, row) === 'ephemeral') return false
       for (const path of pruneRules) if (isWithin(bytes, from, to, path.bytes)) return false
       return keepRules === undefined || isKept(bytes, from, to, keepRules)
@@ -86,37 +90,37 @@ export function kindAt({ table, view }: NodeBatch, row: number): NodeKind {
   return nodeKind(view.getBigInt64(table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner))
 }
 
-function selectedPath(path: string): SelectedPath {
+function parseSelectedPath(path: string): SelectedPath {
   checkStoredPath(path)
   const storedPath = path === '/' ? '' : path
   return { path: storedPath, bytes: Buffer.from(storedPath), matched: false, exact: false }
 }
 
 /** The subtree that stores the quotas of a path and its descendants. */
-function quotaOf({ path }: SelectedPath): SelectedPath {
-  return { path, bytes: Buffer.from(`${QUOTA}${path}`), matched: true, exact: false }
+function quotaSubtree({ path }: SelectedPath): SelectedPath {
+  return { path, bytes: Buffer.from(`${QUOTA_ROOT}${path}`), matched: true, exact: false }
 }
 
 /** Whether the path at [from, to) is `top` or a descendant. Offsets avoid allocating a view per znode. */
 function isWithin(bytes: Uint8Array, from: number, to: number, top: Buffer): boolean {
   const end = from + top.length
   if (to < end || (to > end && bytes[end] !== SLASH)) return false
-  return isEqual(top, bytes, from, end)
+  return isSamePath(top, bytes, from, end)
 }
 
-/** Whether the path at [from, to) is `below` or an ancestor of it. */
-function isAncestorOrSelf(bytes: Uint8Array, from: number, to: number, below: Buffer): boolean {
+/** Whether the path at [from, to) is `descendant` or an ancestor of it. */
+function isAncestorOrSelf(bytes: Uint8Array, from: number, to: number, descendant: Buffer): boolean {
   const length = to - from
-  if (below.length < length || (below.length > length && below[length] !== SLASH)) return false
-  return equalsAt(below, bytes, from, length)
+  if (descendant.length < length || (descendant.length > length && descendant[length] !== SLASH)) return false
+  return hasSamePrefix(descendant, bytes, from, length)
 }
 
-function isEqual(path: Buffer, bytes: Uint8Array, from: number, to: number): boolean {
-  return path.length === to - from && equalsAt(path, bytes, from, path.length)
+function isSamePath(path: Buffer, bytes: Uint8Array, from: number, to: number): boolean {
+  return path.length === to - from && hasSamePrefix(path, bytes, from, path.length)
 }
 
-/** Compares backwards, because the last bytes differ most often. */
-function equalsAt(path: Buffer, bytes: Uint8Array, from: number, length: number): boolean {
+/** Compares the first `length` bytes of both paths. It runs backwards, because the last bytes differ most often. */
+function hasSamePrefix(path: Buffer, bytes: Uint8Array, from: number, length: number): boolean {
   for (let i = length - 1; i >= 0; i--) if (bytes[from + i] !== path[i]) return false
   return true
 }

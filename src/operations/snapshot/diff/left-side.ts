@@ -26,24 +26,27 @@ export interface LeftSide {
   bytes(offset: number, length: number): Buffer
   /** Reads the node at `offset`. Its fields are views that are valid until the next call. */
   node(offset: number): SnapshotNode
-  /** Undefined without WebAssembly. */
+  /**
+   * The WebAssembly kernel that compares two nodes. Undefined without WebAssembly, and `select` must not be called
+   * then.
+   */
   readonly pair: NodePair | undefined
   /** Loads the node at `offset` as the left side of `pair`, until the next read. Returns false if it is too large. */
   select(offset: number): boolean
   close(): Promise<void>
 }
 
-/** Larger than the record of an ordinary node. */
-const NODE_BYTES = 1 << 10
-const LARGE_NODE_BYTES = 4 * NODE_BYTES
-/** Exceeds any znode that was read. Lengths are checked again because the file may have changed. */
-const MAX_BYTES = 256 << 20
+/** The size of the first attempt to read a node, which is enough for an ordinary record. */
+const FIRST_READ_BYTES = 1 << 10
+const LARGE_NODE_BYTES = 4 * FIRST_READ_BYTES
+/** No indexed znode is this large, so a greater length means that the file has changed since it was indexed. */
+const MAX_READ_BYTES = 256 << 20
 
 /** Reads the entire snapshot. Throws `input.damaged-snapshot` if it is damaged, and `input.*` for file errors. */
 export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnapshotOptions): Promise<LeftSide> {
   const { file } = snapshot
   const isPlain = snapshot.open === undefined && (await isPlainFile(file, options.signal))
-  const copy = isPlain ? undefined : await temporaryCopy()
+  const copy = isPlain ? undefined : await createTemporaryCopy()
   let cachedFile: CachedFile | undefined
   const close = async () => {
     await cachedFile?.close()
@@ -74,6 +77,7 @@ export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnap
   }
 }
 
+/** Callers pass offsets in the snapshot. `fileStart` is the snapshot offset at which `cachedFile` begins. */
 function nodeReader(
   cachedFile: CachedFile,
   fileStart: number,
@@ -87,13 +91,16 @@ function nodeReader(
     select: (offset) => tryLoad(offset, 1) || tryLoad(offset, LARGE_NODE_BYTES) || tryLoad(offset, MAX_RECORD_BYTES),
     bytes: (offset, length) => cachedFile.bytes(offset - fileStart, length),
     node(offset) {
-      let length = NODE_BYTES
+      let length = FIRST_READ_BYTES
       for (;;) {
         const bytes = cachedFile.bytes(offset - fileStart, length)
         const node = nodeIn(bytes)
         if (node !== undefined) return node
-        const neededBytes = bytes.length < INT_BYTES ? 0 : lengthOf(bytes)
-        if (neededBytes <= bytes.length || bytes.length < length || neededBytes > MAX_BYTES) {
+
+        // The record did not fit, so it is read again with the length that it declares. The file must have changed if
+        // that length was already read, extends past the end of the file, or is implausibly large.
+        const neededBytes = bytes.length < INT_BYTES ? 0 : minRecordLength(bytes)
+        if (neededBytes <= bytes.length || bytes.length < length || neededBytes > MAX_READ_BYTES) {
           throw fileChangedError(file, offset)
         }
         length = neededBytes
@@ -103,7 +110,7 @@ function nodeReader(
 }
 
 /** The size of the first znode in `bytes`, or a lower bound if its data length is not included. */
-function lengthOf(bytes: Buffer): number {
+function minRecordLength(bytes: Buffer): number {
   const dataAt = INT_BYTES + bytes.readUInt32BE(0)
   if (bytes.length < dataAt + INT_BYTES) return dataAt + INT_BYTES
   return dataAt + INT_BYTES + Math.max(0, bytes.readInt32BE(dataAt)) + AFTER_DATA_BYTES
@@ -133,7 +140,7 @@ interface Copy {
   remove(): Promise<void>
 }
 
-async function temporaryCopy(): Promise<Copy> {
+async function createTemporaryCopy(): Promise<Copy> {
   const temporary = await temporaryDirectory('zkops-diff-')
   const file = join(temporary.directory, 'nodes')
   const handle = await open(file, 'wx', 0o600)

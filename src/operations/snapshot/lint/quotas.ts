@@ -13,7 +13,7 @@ import { textOf } from '../../../formats/txnlog/filter.ts'
 import type { FindingCollector } from './collector.ts'
 
 const LETTER_Z = 0x7a
-const PREFIX = '/zookeeper/quota'
+const QUOTA_ROOT = '/zookeeper/quota'
 const LIMITS_SUFFIX = '/zookeeper_limits'
 /** Further quotas are ignored. */
 const MAX_QUOTAS = 1 << 16
@@ -37,6 +37,7 @@ export class Quotas {
   readonly byPath = new Map<string, Quota>()
   /** Only a path with one of these lengths can have a quota, so no other is decoded. */
   private readonly pathLengths = new Set<number>()
+  /** The quotas whose subtrees contain the current znode, outermost first. */
   private enclosingQuotas: { readonly depth: number; readonly quota: Quota }[] = []
 
   /** First pass: finds the quotas. */
@@ -45,29 +46,34 @@ export class Quotas {
     for (let row = 0; row < batch.count; row++) {
       const at = table[row * ROW_WORDS + ROW.at]!
       // Only a path that is long enough and starts with "/z" is decoded.
-      if (view.getInt32(at) <= PREFIX.length + LIMITS_SUFFIX.length || bytes[at + INT_BYTES + 1] !== LETTER_Z) continue
+      if (view.getInt32(at) <= QUOTA_ROOT.length + LIMITS_SUFFIX.length || bytes[at + INT_BYTES + 1] !== LETTER_Z) {
+        continue
+      }
       const path = textOf(pathAt(batch, row))
-      if (!path.startsWith(`${PREFIX}/`) || !path.endsWith(LIMITS_SUFFIX) || this.byPath.size === MAX_QUOTAS) continue
+      if (!path.startsWith(`${QUOTA_ROOT}/`) || !path.endsWith(LIMITS_SUFFIX) || this.byPath.size === MAX_QUOTAS) {
+        continue
+      }
       const quota = readQuota(path, nodeAt(batch, row).data ?? new Uint8Array())
-      const quotaPath = path.slice(PREFIX.length, -LIMITS_SUFFIX.length)
+      const quotaPath = path.slice(QUOTA_ROOT.length, -LIMITS_SUFFIX.length)
       if (quota === null || !('limits' in quota)) continue
       this.byPath.set(quotaPath, { path: quotaPath, limits: quota.limits, count: 0, bytes: 0 })
       this.pathLengths.add(Buffer.byteLength(quotaPath))
     }
   }
 
-  /** Second pass: counts their usage. */
+  /** Second pass: adds each znode to the usage of the quotas that enclose it. */
   use(batch: NodeBatch): void {
     const { table, view } = batch
     for (let row = 0; row < batch.count; row++) {
-      const word = row * ROW_WORDS
-      const depth = table[word + ROW.flags]! >>> DEPTH_SHIFT
+      const rowStart = row * ROW_WORDS
+      const depth = table[rowStart + ROW.flags]! >>> DEPTH_SHIFT
+      // Znodes are in depth-first order, so a quota's subtree ends at the next znode that is not deeper than its root.
       while (this.enclosingQuotas.length > 0 && this.enclosingQuotas.at(-1)!.depth >= depth) this.enclosingQuotas.pop()
-      if (this.pathLengths.has(view.getInt32(table[word + ROW.at]!))) {
+      if (this.pathLengths.has(view.getInt32(table[rowStart + ROW.at]!))) {
         const quota = this.byPath.get(textOf(pathAt(batch, row)))
         if (quota !== undefined) this.enclosingQuotas.push({ depth, quota })
       }
-      const dataBytes = table[word + ROW.aclAt]! - table[word + ROW.dataAt]! - INT_BYTES
+      const dataBytes = table[rowStart + ROW.aclAt]! - table[rowStart + ROW.dataAt]! - INT_BYTES
       for (const { quota } of this.enclosingQuotas) {
         quota.count++
         quota.bytes += dataBytes
@@ -87,6 +93,7 @@ export class Quotas {
         }))
       }
       for (const [name, unit, severity] of LIMITS) {
+        // A negative limit means that the limit is not set.
         const limit = Number(limits[name] ?? -1)
         const used = unit === 'count' ? count : bytes
         if (limit < 0 || used <= limit) continue

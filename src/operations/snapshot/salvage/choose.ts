@@ -73,19 +73,23 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
     blocks: NO_BLOCKS,
   }
   const preview = await previewOf(intactOnly, options)
+  // If the snapshot checksum already verifies the tree, the logs need not be searched for a digest.
   const loggedDigest = checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
   const proof = proofOf(intact, preview, zxid, loggedDigest)
   const intactChoice = { content: intactOnly, preview, proof, filled: null, notFilled: null }
-  if (proof.verdict === 'complete' || options.from.length === 0) return withBlocks(intactChoice, intact, zxid)
+  if (proof.verdict === 'complete' || options.from.length === 0) return withTrailerBlocks(intactChoice, intact, zxid)
+
   const older = await olderTree(zxid, options)
   if (isRejection(older)) return { ...intactChoice, notFilled: older }
 
   const comparison = await compareWith(older, intact, zxid, options.signal)
   const sources = { intactOnly, intact, older, comparison, zxid, loggedDigest }
-  const filledChoice = older.risk === null ? await replayedTree(sources, options) : await mergedTree(sources, options)
+  // `risk` is null if the replay is known to give the tree at this zxid (case 2). Otherwise, case 3 applies.
+  const filledChoice =
+    older.risk === null ? await chooseReplayedTree(sources, options) : await chooseMergedTree(sources, options)
   return isRejection(filledChoice)
     ? { ...intactChoice, notFilled: filledChoice }
-    : withBlocks(filledChoice, intact, zxid)
+    : withTrailerBlocks(filledChoice, intact, zxid)
 }
 
 /** What is known about a damaged snapshot and the older tree that may complete it. */
@@ -97,10 +101,11 @@ interface FillSources extends Pick<Filled, 'older' | 'comparison'> {
 }
 
 /** Takes the entire tree from the replay (case 2). Returns the reason if the intact znodes contradict it. */
-async function replayedTree(sources: FillSources, options: OlderOptions): Promise<Choice | Rejection> {
+async function chooseReplayedTree(sources: FillSources, options: OlderOptions): Promise<Choice | Rejection> {
   const { intactOnly, intact, older, comparison, zxid, loggedDigest } = sources
   const { restored } = older
   const isProved = older.proof.verdict === 'proved'
+  // `other` counts the intact znodes that the replayed tree lacks, or has with a different stat.
   if (comparison.other > 0 && !isProved) {
     return `${comparison.other} intact znodes differ from the replayed tree, starting with ${comparison.firstOther}`
   }
@@ -114,43 +119,49 @@ async function replayedTree(sources: FillSources, options: OlderOptions): Promis
   const digestMatch = digestProof(intact, preview, zxid, loggedDigest)
   const proof = digestMatch?.verdict === 'complete' ? digestMatch : replayProof(older)
   const replaced = comparison.changed.size + comparison.other
+  // `seen` has a 1 for each replayed znode that is also among the intact ones. All others were added.
   const added = preview.nodes - comparison.seen.reduce((sum, flag) => sum + flag, 0)
   const filled = { older, comparison, replayed: true, added, replaced }
   return { content, preview, proof, filled, notFilled: null }
 }
 
 /** Completes the intact znodes from the older tree (case 3). Returns the reason if no digest verifies the result. */
-async function mergedTree(sources: FillSources, options: OlderOptions): Promise<Choice | Rejection> {
+async function chooseMergedTree(sources: FillSources, options: OlderOptions): Promise<Choice | Rejection> {
   const { intactOnly, intact, older, comparison, zxid, loggedDigest } = sources
   const { restored, risk } = older
   const rows = missingRows(older, intact, comparison.seen)
-  const root = intact.survey.hasRoot ? null : restored.tree.kernel.find(new Uint8Array())
+  const olderRootRow = intact.survey.hasRoot ? null : restored.tree.kernel.find(new Uint8Array())
   const aclsByRef = new Map([...comparison.lists, ...intactOnly.lists])
   const content: SalvagedContent = {
     ...intactOnly,
     ...olderContent(older, [...aclsByRef]),
-    parts: filledParts(intact.survey.runs, intact.survey.lost, { rows, replaced: comparison.changed, root }),
+    parts: filledParts(intact.survey.runs, intact.survey.lost, {
+      rows,
+      replaced: comparison.changed,
+      root: olderRootRow,
+    }),
   }
   const preview = await previewOf(content, options)
   const proof = digestProof(intact, preview, zxid, loggedDigest)
   if (proof === null) return `${risk}, and no stored digest matches after copying the missing znodes`
-  const added = [...rows.values()].reduce((sum, rangeRows) => sum + rangeRows.length, root === null ? 0 : 1)
+  const added = [...rows.values()].reduce((sum, rangeRows) => sum + rangeRows.length, olderRootRow === null ? 0 : 1)
   const filled = { older, comparison, replayed: false, added, replaced: comparison.changed.size }
   return { content, preview, proof, filled, notFilled: null }
 }
 
 /** Adds the trailer blocks that are known to be correct. Unverified content gets no digest. */
-function withBlocks(choice: Choice, { checksums }: Intact, zxid: bigint): Choice {
+function withTrailerBlocks(choice: Choice, { checksums }: Intact, zxid: bigint): Choice {
   const { content, preview, proof } = choice
   if (proof.verdict !== 'complete') return choice
   const matchedDigest = proof.by === 'digest' ? checksums.storedDigest : null
   const originalDigest = checksums.digest ?? matchedDigest
-  // A replay yields the tree at exactly that zxid.
+  // A replayed tree, or one that matches a logged digest, is the tree at exactly `zxid`, so it gets a new digest for
+  // that zxid. Any other tree keeps the digest of the damaged snapshot.
   const isRebuilt =
     proof.by === 'log-digest' || proof.by === 'replay' || content.parts.some((part) => part.kind === 'rows')
-  const value = preview.digests[0]!
-  const digest = isRebuilt ? { zxid, version: DIGEST_VERSION, value } : originalDigest
-  // With default settings, a server cannot read a last zxid without a digest.
+  const computedDigest = preview.digests[0]!
+  const digest = isRebuilt ? { zxid, version: DIGEST_VERSION, value: computedDigest } : originalDigest
+  // With default settings, a server cannot read a last zxid without a digest, so both blocks are left out.
   if (digest === null) return { ...choice, content: { ...content, blocks: NO_BLOCKS } }
 
   const digestZxid = digest.zxid > 0n ? digest.zxid : zxid

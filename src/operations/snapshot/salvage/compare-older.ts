@@ -20,7 +20,7 @@ export interface Comparison {
   readonly same: number
   /** Znodes changed by transactions after the zxid. */
   readonly newer: number
-  /** Znodes that differ from the older tree, and the path of the first. */
+  /** Znodes that the older tree lacks or has with a different stat, and the path of the first. */
   readonly other: number
   readonly firstOther: string | null
   /** Znodes with the same stat but a different value, by offset. */
@@ -47,7 +47,7 @@ export async function compareWith(
   const seenRows = new Uint8Array(kernel.rows().reduce((last, row) => Math.max(last, row), 0) + 1)
   let sameCount = 0
   let newerCount = 0
-  let otherCount = 0
+  let differingCount = 0
   let firstOther: string | null = null
   const lastZxid = BigInt.asIntN(64, zxid)
 
@@ -58,11 +58,14 @@ export async function compareWith(
     if (list !== undefined) recoveredAcls.set(ref, decodeAcls(list))
   }
 
-  const countOther = (path: Uint8Array): void => {
-    otherCount++
+  const recordDiffering = (path: Uint8Array): void => {
+    differingCount++
     firstOther ??= pathText(path)
   }
 
+  /**
+   * Classifies the record at [at, end) of `bytes` as newer, same, changed or other. `offset` is its snapshot offset.
+   */
   const compareNode = (bytes: Uint8Array, view: DataView, at: number, end: number, offset: number): void => {
     const dataAt = at + INT_BYTES + view.getUint32(at)
     const aclAt = end - AFTER_DATA_BYTES
@@ -76,15 +79,16 @@ export async function compareWith(
       return
     }
 
-    const isExcluded = isOutsideDigest(path)
-    const sameStat = isSameStat(stat, olderStat)
-    if (sameStat && (isExcluded || nodeCrc(path, bytes, dataAt, aclAt) === kernel.digestOf(row) >>> 0)) {
+    const isSystemZnode = isOutsideDigest(path)
+    const hasSameStat = isSameStat(stat, olderStat)
+    // Values are compared by their CRCs. `>>> 0` makes the kernel's CRC unsigned.
+    if (hasSameStat && (isSystemZnode || nodeCrc(path, bytes, dataAt, aclAt) === kernel.digestOf(row) >>> 0)) {
       sameCount++
       recoverAcl(view.getBigInt64(aclAt), row)
-    } else if (sameStat) {
+    } else if (hasSameStat) {
       changedValues.set(offset, { to: offset + end - at, row, path: pathText(path) })
-    } else if (!isExcluded) {
-      countOther(path)
+    } else if (!isSystemZnode) {
+      recordDiffering(path)
     }
   }
 
@@ -106,7 +110,7 @@ export async function compareWith(
   return {
     same: sameCount,
     newer: newerCount,
-    other: otherCount,
+    other: differingCount,
     firstOther,
     changed: changedValues,
     seen: seenRows,

@@ -19,6 +19,7 @@ export interface Proof {
   readonly text: string
 }
 
+/** Judges the intact znodes alone: by the snapshot checksum, then by a digest, and else by what is known to be lost. */
 export function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDigest: LogDigest | null): Proof {
   const { survey, checksums } = intact
   const { lost, lostParents } = survey
@@ -46,7 +47,10 @@ export function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDi
   }
 }
 
-/** Returns null unless a stored digest matches these znodes. Data outside the digest remains unverified. */
+/**
+ * Returns null unless the snapshot's digest or the logged one matches these znodes. `digests` has the computed digest
+ * and its variant for a non-UTF-8 locale. Data outside the digest remains unverified.
+ */
 export function digestProof(
   { checksums, survey }: Intact,
   { digests, nodes }: Preview,
@@ -73,7 +77,10 @@ export function digestProof(
   }
 }
 
-/** Whether the range may contain descendants of /zookeeper, which servers write directly after it. */
+/**
+ * Whether the range may contain descendants of /zookeeper, which servers write directly after /zookeeper itself. The
+ * range comes after the znode `after`, and before the znode `before`.
+ */
 function mayContainSystemZnodes({ after, before }: LostRange): boolean {
   return `${after}/`.startsWith('/zookeeper/') || before?.startsWith('/zookeeper/') === true
 }

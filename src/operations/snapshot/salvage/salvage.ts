@@ -64,21 +64,21 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
     return idleChange(emptyPlan('snapshot salvage', { snapshot: file }, 'Nothing was changed.'), result.findings)
   }
 
-  const intact = await findIntactParts(snapshot, options)
-  const zxid = snapshotZxid({ ...snapshot, ...intact.checksums })
-  const choice = await choose(intact, zxid, options)
-  const undefinedAcls = lostAcls(intact, choice, zxid)
+  const intactParts = await findIntactParts(snapshot, options)
+  const zxid = snapshotZxid({ ...snapshot, ...intactParts.checksums })
+  const choice = await choose(intactParts, zxid, options)
+  const lostAcls = findLostAcls(intactParts, choice, zxid)
   const draft: SalvageDraft = {
-    content: restrictLostAcls(choice.content, undefinedAcls.keys()),
+    content: restrictLostAcls(choice.content, lostAcls.keys()),
     name: makeSnapshotName(zxid),
     nodes: choice.preview.nodes,
     zxid,
     texts: await memberTextFiles(file === '-' ? '-' : dirname(file), options.myid, zxid),
-    quarantined: quarantineOf(intact),
-    orphans: orphansOf(intact, choice),
+    quarantined: quarantineOf(intactParts),
+    orphans: draftOrphanSnapshot(intactParts, choice),
   }
 
-  const findings = salvageFindings(intact, choice, undefinedAcls)
+  const findings = salvageFindings(intactParts, choice, lostAcls)
   const plan = makePlan({
     kind: 'snapshot salvage',
     base: {
@@ -86,17 +86,17 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
       zxid,
       from: options.from,
       logs: options.logs,
-      intact: intact.survey.runs.reduce((sum, { nodes }) => sum + nodes, 0),
+      intact: intactParts.survey.runs.reduce((sum, { nodes }) => sum + nodes, 0),
       nodes: draft.nodes,
       proof: choice.proof,
     },
-    steps: stepsOf(draft, choice, output),
-    loses: lossOf(intact, choice),
+    steps: planSteps(draft, choice, output),
+    loses: describeLoss(intactParts, choice),
     undo: `The input files are not changed; ${removalOf(output)}.`,
   })
-  const refused = await refusalOf(intact, choice, undefinedAcls, options)
+  const refused = await findRefusal(intactParts, choice, lostAcls, options)
   if (refused !== null) return refusedChange(plan, refused, findings)
-  const sizes = estimatedSizes(intact, draft)
+  const sizes = estimatedSizes(intactParts, draft)
   return directoryChange(plan, findings, { output, sizes }, async () => {
     const writeChecks = await writeSalvaged(draft, options)
     const ok = VERIFIED_BY_VERDICT[choice.proof.verdict]
@@ -118,26 +118,33 @@ function estimatedSizes({ survey }: Intact, { content, texts, quarantined }: Sal
   ]
 }
 
+/** The `ok` of the completeness check for each verdict. Null is shown as "not checked". */
 const VERIFIED_BY_VERDICT = { complete: true, replayed: null, unproved: null, incomplete: false } as const
 
-/** Returns the undefined ACLs. In a fuzzy snapshot with an intact table, they were created later and are not lost. */
-function lostAcls({ survey }: Intact, { preview }: Choice, zxid: bigint): ReadonlyMap<bigint, number> {
+/**
+ * Returns the ACL references that znodes use but the table lacks. In a fuzzy snapshot with an intact or repaired table,
+ * such ACLs were created after the table was written, so none counts as lost.
+ */
+function findLostAcls({ survey }: Intact, { preview }: Choice, zxid: bigint): ReadonlyMap<bigint, number> {
   const { acls } = survey.front
   const isFuzzy = preview.maxZxid > zxid
   return isFuzzy && (acls === 'whole' || acls === 'mended') ? new Map() : preview.undefinedLists
 }
 
-function orphansOf({ snapshot, survey }: Intact, { content, filled }: Choice): SalvageDraft['orphans'] {
+/**
+ * Drafts a snapshot of the znodes whose parents are lost. Null if there are none, or the older tree filled the gaps.
+ */
+function draftOrphanSnapshot({ snapshot, survey }: Intact, { content, filled }: Choice): SalvageDraft['orphans'] {
   const parts = runParts(survey.runs, 'orphans')
   if (filled !== null || parts.length === 0) return null
   const name = join('quarantine', `orphans.${snapshot.file === '-' ? 'stdin' : basename(snapshot.file)}`)
   return { name, content: { ...content, parts, sessions: [], blocks: { digest: null, lastZxid: null } } }
 }
 
-async function refusalOf(
+async function findRefusal(
   { survey }: Intact,
   { filled }: Choice,
-  undefinedAcls: ReadonlyMap<bigint, number>,
+  lostAcls: ReadonlyMap<bigint, number>,
   { output, acceptLoss }: SalvageSnapshotOptions,
 ): Promise<Refusal | null> {
   const outputRefusal = await targetRefusal(output)
@@ -151,31 +158,31 @@ async function refusalOf(
       'the root znode is lost, and a server cannot start without it: pass --accept-loss to create a default root'
     return refusal('root-lost', why, { path: '/' })
   }
-  if (undefinedAcls.size > 0) {
-    const [ref] = undefinedAcls.keys()
-    const why = `${undefinedAcls.size} ACLs are lost, and a server fails on znodes that use them: pass --accept-loss to replace them with an ACL that admits only the superuser`
+  if (lostAcls.size > 0) {
+    const [ref] = lostAcls.keys()
+    const why = `${lostAcls.size} ACLs are lost, and a server fails on znodes that use them: pass --accept-loss to replace them with an ACL that admits only the superuser`
     return refusal('acls-lost', why, { acl: ref })
   }
   return null
 }
 
-function stepsOf(
+function planSteps(
   { name, nodes, content, texts, quarantined, orphans, zxid }: SalvageDraft,
   { proof }: Choice,
   output: string,
 ) {
-  const write = (target: string, detail: string, action = 'write') =>
+  const fileStep = (target: string, detail: string, action = 'write') =>
     reversibleStep(action, join(output, target), detail)
   const summary = `${nodes} znodes, ${plural(content.sessions.length, 'session')}, as of ${hex64(zxid)}; ${proof.text}`
   return [
-    write(join('version-2', name), summary),
-    ...texts.map((text) => write(text.name, text.text.trim())),
-    ...(orphans === null ? [] : [write(orphans.name, 'intact znodes whose parents are lost', 'quarantine')]),
-    ...quarantined.map((range) => write(range.name, `${range.to - range.from} B`, 'quarantine')),
+    fileStep(join('version-2', name), summary),
+    ...texts.map((text) => fileStep(text.name, text.text.trim())),
+    ...(orphans === null ? [] : [fileStep(orphans.name, 'intact znodes whose parents are lost', 'quarantine')]),
+    ...quarantined.map((range) => fileStep(range.name, `${range.to - range.from} B`, 'quarantine')),
   ]
 }
 
-function lossOf({ survey }: Intact, { filled, proof }: Choice) {
+function describeLoss({ survey }: Intact, { filled, proof }: Choice) {
   if (filled !== null || proof.verdict === 'complete') return LOSES_NOTHING
   const { lost, lostParents, hasRoot } = survey
   const damagedPaths = lost.flatMap(({ claimedPath }) => claimedPath ?? [])

@@ -67,6 +67,7 @@ export interface PreparedZnodes {
   details(): ZnodeChangeDetails
 }
 
+/** What an individual command adds to the plan that all znode changes share. */
 export interface Extras extends Pick<ZnodeWork, 'begin' | 'isHarmless' | 'secondPass'> {
   readonly refused?: Refusal | undefined
   readonly base?: PlanBase
@@ -77,7 +78,7 @@ export interface Extras extends Pick<ZnodeWork, 'begin' | 'isHarmless' | 'second
   readonly diff?: ValueDiff | undefined
 }
 
-const OPERATIONS: Readonly<Record<Phase, Operation>> = {
+const OPERATION_BY_PHASE: Readonly<Record<Phase, Operation>> = {
   grant: 'setacl',
   create: 'create',
   set: 'set',
@@ -90,15 +91,16 @@ function planSteps(planning: PlanContext, detailSuffix = ''): Omit<PlanStep, 'n'
   const steps = stepsOf(edits).map((phase) => {
     if (phase === 'advance') return advanceStep(planning)
     const { count, bytes, first } = edits.phases[phase]
-    const action = OPERATIONS[phase]
+    const action = OPERATION_BY_PHASE[phase]
     const detail = `${plural(count, 'znode')}${action === 'setacl' ? '' : `, ${bytes} B of data`}${detailSuffix}`
     return { action, target: count === 1 ? first[0]!.path : data.path, detail, reversible: true }
   })
   if (steps.length > 0 || resumed === undefined) return steps
+  // An interrupted run has made all the writes, but its journal is still open.
   return [{ action: 'finish', target: data.path, detail: 'no writes remain: close the journal', reversible: true }]
 }
 
-function planOf(planning: PlanContext, steps: Omit<PlanStep, 'n'>[], extras: Extras): Change['plan'] {
+function buildPlan(planning: PlanContext, steps: Omit<PlanStep, 'n'>[], extras: Extras): Change['plan'] {
   const { edits, data, kind } = planning
   const { target } = planning.connection
   const base = { ensemble: targetName(target), path: data.path, chroot: data.chroot, versions: edits.fingerprint() }
@@ -114,10 +116,14 @@ function planOf(planning: PlanContext, steps: Omit<PlanStep, 'n'>[], extras: Ext
   ]
   return withNotes(
     makePlan({ kind, base: { ...base, ...extras.base }, steps, loses: observedLoss(planning), undo }),
+    // A note that does not apply is false or undefined.
     notes.filter((note) => typeof note === 'string'),
   )
 }
 
+/**
+ * Finishes the planning, and collects the steps, findings and first refusal. No znode is written until `apply` runs.
+ */
 export async function prepare(planning: PlanContext, extras: Extras = {}): Promise<PreparedZnodes> {
   const { connection, edits, planner, progress } = planning
   await planner.finish()
@@ -125,7 +131,7 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
 
   const { conflicts } = planner.observed
   const steps = planSteps(planning, extras.detail)
-  const plan = planOf(planning, steps, extras)
+  const plan = buildPlan(planning, steps, extras)
   const findings = [
     ...connection.findings,
     ...(extras.findings ?? []),
@@ -135,9 +141,11 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     ...(await quotaFindings(planning)),
   ]
 
-  const plannedConflicts = conflicts.count
+  // `conflicts` can grow while the plan is applied, so its present count is saved. Conflicts refuse the change only if
+  // they leave nothing to write.
+  const plannedConflictCount = conflicts.count
   const conflictRefusal =
-    steps.length === 0 && plannedConflicts > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
+    steps.length === 0 && plannedConflictCount > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
   const refused =
     extras.refused ??
     observedRefusal(planning) ??
@@ -152,11 +160,12 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
     const applied = await applyEdits(work).finally(edits.close)
     id = changeId(applied.journal!)
     const verified = [...applied.verified, ...uncheckedCounters(planning), ...uncheckedVersions(planning)]
-    const detail = `${plural(plannedConflicts, 'znode')} left unchanged because of conflicts`
-    if (plannedConflicts > 0) verified.push({ check: 'complete', ok: false, detail })
+    const detail = `${plural(plannedConflictCount, 'znode')} left unchanged because of conflicts`
+    if (plannedConflictCount > 0) verified.push({ check: 'complete', ok: false, detail })
     return { ...applied, verified }
   }
 
+  // A refused change reports no planned writes.
   const { counts, changes } = plannedWrites(planning, refused === undefined ? PHASES : [])
   return {
     change: refused === undefined ? { plan, refused: null, findings, apply } : refusedChange(plan, refused, findings),
@@ -177,9 +186,9 @@ function plannedWrites(
   phases: readonly Phase[],
 ): Pick<ZnodeChangeDetails, 'counts' | 'changes'> {
   const counts = { create: 0, set: 0, setacl: 0, delete: 0 }
-  for (const phase of phases) counts[OPERATIONS[phase]] += edits.phases[phase].count
+  for (const phase of phases) counts[OPERATION_BY_PHASE[phase]] += edits.phases[phase].count
   const changes = phases.flatMap((phase) =>
-    edits.phases[phase].first.map((edit) => ({ op: OPERATIONS[phase], ...edit })),
+    edits.phases[phase].first.map((edit) => ({ op: OPERATION_BY_PHASE[phase], ...edit })),
   )
   return { counts, changes }
 }

@@ -33,8 +33,8 @@ export async function quotaFindings({ connection, data, edits }: PlanContext): P
   if (edits.phases.create.count + edits.phases.set.count + edits.counters.pairs === 0) return []
   const quotas = await connection.read((session) => overlappingQuotas(session, connection.real(data.path), ''))
   if (quotas.length === 0) return []
-  const growth = growthOf(connection, edits, quotas)
-  return quotas.flatMap((quota) => exceededFindings(quota, growth.get(quota.path)!))
+  const growthByQuota = sumGrowthByQuota(connection, edits, quotas)
+  return quotas.flatMap((quota) => exceededFindings(quota, growthByQuota.get(quota.path)!))
 }
 
 /** Reports one exceeded limit, and prefers a hard one. */
@@ -42,7 +42,8 @@ function exceededFindings({ path, limits, usage }: Quota, growth: Growth): Findi
   const usageAfter = (unit: keyof Usage): number => Number(usage[unit] ?? 0) + growth[unit]
   const exceededLimit = LIMITS.find(({ key, unit }) => {
     const limit = Number(limits[key] ?? NO_LIMIT)
-    // Advancing a sequence counter needs space for one temporary child.
+    // Advancing a sequence counter creates one temporary child, so reaching the hard count limit is already too much.
+    // Any other limit is reported only if the change increases the usage.
     const needsChild = key === 'countHardLimit' && growth.advances
     const isExceeded = needsChild ? usageAfter(unit) >= limit : growth[unit] > 0 && usageAfter(unit) > limit
     return limit >= 0 && isExceeded
@@ -58,19 +59,23 @@ function exceededFindings({ path, limits, usage }: Quota, growth: Growth): Findi
   return [znodeFinding('znode.quota', 'warning', message, { path, evidence })]
 }
 
-/** The quotas at or below `path` that overlap `changedPath`. Quotas cannot be nested. */
+/**
+ * Finds the quotas at or below `path` that overlap `changedPath`. The empty path is the root. Quotas cannot be nested,
+ * so the search ends at the first one on each branch.
+ */
 async function overlappingQuotas(session: Session, changedPath: string, path: string): Promise<Quota[]> {
   const directory = `${QUOTA_ROOT}${path}`
   const listing = await session.children(directory).catch(ignoreCodes('server.no-node', 'server.no-auth'))
   const names = listing?.names ?? []
   if (path !== '' && names.includes('zookeeper_limits')) {
-    const read = async (name: string): Promise<Values> => {
+    const readValues = async (name: string): Promise<Values> => {
       const bytes = await session.get(`${directory}/${name}`).catch(ignoreCodes('server.no-node', 'server.no-auth'))
+      // The bytes are undefined if the znode is missing or unreadable, and null if it has no data.
       const decoded = bytes == null ? null : readQuota(`${directory}/${name}`, bytes)
       if (decoded?.kind !== 'quota') return {}
       return 'limits' in decoded ? decoded.limits : decoded.usage
     }
-    return [{ path, limits: await read('zookeeper_limits'), usage: await read('zookeeper_stats') }]
+    return [{ path, limits: await readValues('zookeeper_limits'), usage: await readValues('zookeeper_stats') }]
   }
   const overlapping = names
     .map((name) => `${path}/${name}`)
@@ -78,32 +83,36 @@ async function overlappingQuotas(session: Session, changedPath: string, path: st
   return (await Promise.all(overlapping.map((child) => overlappingQuotas(session, changedPath, child)))).flat()
 }
 
+/** The net change of a quota's usage. `advances` is set if a sequence counter in its subtree is advanced. */
 type Growth = Usage & { advances: boolean }
 
 const ADDED_ZNODES = { create: 1, set: 0, delete: -1 } as const
 
-function growthOf({ real }: Connection, edits: EditList, quotas: readonly Quota[]): Map<string, Growth> {
-  const growth = new Map(quotas.map(({ path }): [string, Growth] => [path, { count: 0, bytes: 0, advances: false }]))
+function sumGrowthByQuota({ real }: Connection, edits: EditList, quotas: readonly Quota[]): Map<string, Growth> {
+  const growthByQuota = new Map(
+    quotas.map(({ path }): [string, Growth] => [path, { count: 0, bytes: 0, advances: false }]),
+  )
   const enclosingGrowth = (path: string): Growth | undefined => {
     for (let ancestor = real(path); ancestor !== ''; ancestor = ancestor.slice(0, ancestor.lastIndexOf('/'))) {
-      if (growth.has(ancestor)) return growth.get(ancestor)
+      if (growthByQuota.has(ancestor)) return growthByQuota.get(ancestor)
     }
     return undefined
   }
   const addPhase = (phase: keyof typeof ADDED_ZNODES): void => {
     for (const edit of edits.read(phase)) {
-      const sum = enclosingGrowth(edit.path)
-      if (sum === undefined) continue
-      sum.count += ADDED_ZNODES[phase]
-      if (phase !== 'delete') sum.bytes += dataBytes(edit)
-      if ('seen' in edit) sum.bytes -= edit.seen.bytes
+      const quotaGrowth = enclosingGrowth(edit.path)
+      if (quotaGrowth === undefined) continue
+      quotaGrowth.count += ADDED_ZNODES[phase]
+      if (phase !== 'delete') quotaGrowth.bytes += dataBytes(edit)
+      // `seen` describes the existing value, which the edit replaces or deletes.
+      if ('seen' in edit) quotaGrowth.bytes -= edit.seen.bytes
     }
   }
 
   for (const phase of ['create', 'set', 'delete'] as const) addPhase(phase)
   for (const { path } of edits.counters.read()) {
-    const sum = enclosingGrowth(path)
-    if (sum !== undefined) sum.advances = true
+    const quotaGrowth = enclosingGrowth(path)
+    if (quotaGrowth !== undefined) quotaGrowth.advances = true
   }
-  return growth
+  return growthByQuota
 }

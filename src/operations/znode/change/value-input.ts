@@ -23,7 +23,7 @@ export interface ValueSource {
   readonly edit?: boolean
 }
 
-/** Undefined if no value is given, or if it is to be edited. Throws `usage` and `input.*`. */
+/** Returns null for --null, and undefined if no value is given or it is to be edited. Throws `usage` and `input.*`. */
 export async function readValue(source: ValueSource, signal: AbortSignal): Promise<Uint8Array | null | undefined> {
   const { argument, file } = source
   const text = argument ?? source.data
@@ -34,14 +34,14 @@ export async function readValue(source: ValueSource, signal: AbortSignal): Promi
     '--null': source.null,
     '--edit': source.edit,
   }
-  const names = Object.entries(specified).flatMap(([name, isGiven]) => (isGiven ? name : []))
-  if (names.length > 1) {
-    throw new ZkopsError('usage', `${names.join(' and ')} cannot be combined: pass one source of data`)
+  const givenSources = Object.entries(specified).flatMap(([name, isGiven]) => (isGiven ? name : []))
+  if (givenSources.length > 1) {
+    throw new ZkopsError('usage', `${givenSources.join(' and ')} cannot be combined: pass one source of data`)
   }
 
   if (source.null) return null
   if (file !== undefined || argument === '-') return readBoundedInput(file ?? '-', LIMITS.znodeValue, signal)
-  // Node replaces the bytes of an argument that are not UTF-8.
+  // Node replaces the bytes of an argument that are not UTF-8 with U+FFFD, so such a value is already corrupt.
   if (text?.includes('\ufffd')) {
     throw new ZkopsError('usage', 'invalid DATA: expected UTF-8 text', { hint: 'Pass binary data with --file.' })
   }
@@ -64,7 +64,7 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
     const file = join(directory, name.slice(0, MAX_FILE_NAME_LENGTH) || 'root')
     await writeFile(file, before, { mode: 0o600 })
 
-    // The variable may hold arguments. The editor draws on stderr, because stdout carries the result.
+    // EDITOR may contain arguments, so a shell runs it. The editor draws on stderr, because stdout carries the result.
     const child = spawn('/bin/sh', ['-c', `${editor} "$1"`, 'sh', file], { stdio: [0, 2, 2] })
     const [code, signal] = await once(child, 'exit')
     if (code !== 0) {
@@ -74,8 +74,10 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
     }
 
     const saved = readBounded(file, LIMITS.znodeValue)
-    // Most editors append a final newline, which would break values such as numbers and addresses.
+    // Most editors append a final newline, which would break values such as numbers and addresses. It is removed unless
+    // the old value had one.
     const after = saved.at(-1) === NEWLINE && before.at(-1) !== NEWLINE ? saved.subarray(0, -1) : saved
+    // An unchanged value is returned as it was, so that null data stays null.
     return after.equals(before) ? value : after
   } finally {
     await remove()

@@ -6,16 +6,16 @@ import { baseName, checkPath, childPath, parseZnodePath } from '../../../support
 import { fileNameOf, znodeNameOf } from './layout.ts'
 
 export interface Location {
-  /** As a side of "znode diff": `live` for the selected ensemble, or another one's name or address. Null for a local path. */
+  /** `live` for the selected ensemble, the name or address of another ensemble, or null for a local path. */
   readonly ensemble: string | null
   readonly path: string
 }
 
-/** The prefixes of Solr's "zk cp". With the first, the other side is local unless it has a prefix too. */
+/** The prefixes of Solr's "zk cp". If one side begins with `zk:`, a plain absolute path on the other side is local. */
 const ZNODE_PREFIX = /^zk:(?!\/\/)/
 const FILE_PREFIX = /^file:(\/\/(?=\/))?/
 /** Each form captures an ensemble and a path. The first one that matches applies. */
-const OTHER_ENSEMBLE = [
+const OTHER_ENSEMBLE_FORMS = [
   // ssh://host:/path
   /^(\w+:\/\/.+?):(\/.*)$/s,
   // zk://host:2181/path
@@ -38,10 +38,11 @@ export function parseLocations(sourceText: string, targetText: string): Record<'
       hint: 'A znode path starts with "/", HOST:PORT/ or ENSEMBLE:/.',
     })
   }
-  const isParent = ENDS_WITH_SLASH_OR_DOTS.test(targetText)
-  return { source, target: isParent ? inside(target, source) : target }
+  const targetIsParent = ENDS_WITH_SLASH_OR_DOTS.test(targetText)
+  return { source, target: targetIsParent ? inside(target, source) : target }
 }
 
+/** Returns the child of `parent` that is named after `source`, or `parent` itself if the source is a root. */
 export function inside(parent: Location, source: Location): Location {
   const name = source.ensemble === null ? znodeNameOf(basename(resolve(source.path))) : baseName(source.path)
   if (name === '') return parent
@@ -58,7 +59,7 @@ function parseLocation(text: string, isLocalByDefault: boolean): Location {
   if (FILE_PREFIX.test(text)) return { ensemble: null, path: text.replace(FILE_PREFIX, '') }
   if (ZNODE_PREFIX.test(text)) return znodeLocation('live', text.replace(ZNODE_PREFIX, ''))
   if (text.startsWith('/') && !isLocalByDefault) return znodeLocation('live', text)
-  const [, ensemble, path] = OTHER_ENSEMBLE.map((form) => form.exec(text)).find((match) => match !== null) ?? []
+  const [, ensemble, path] = OTHER_ENSEMBLE_FORMS.map((form) => form.exec(text)).find((match) => match !== null) ?? []
   if (ensemble !== undefined) {
     const lacksPort = text.startsWith('zk://') && !/:\d+$/.test(ensemble)
     return znodeLocation(lacksPort ? `${ensemble}:2181` : ensemble, path!)

@@ -69,6 +69,7 @@ export async function diffZnodes(options: DiffOptions): Promise<ZnodeDiffResult>
   checkDirectoryOptions(options, kinds)
 
   const { juteMaxbuffer, progress, signal } = options
+  // Unless an ensemble is selected explicitly, a side of the form `live:NAME` selects it for opening a directory too.
   const ensembleLocation = [a, b].find(({ location }) => /^live:[^:]+$/.test(location))?.location ?? 'live'
   const live = options.live.ensemble === undefined ? liveOptionsFor(ensembleLocation, options.live) : options.live
   const treeOptions = ({ location, at = defaults.at, logDir = defaults.logDir }: SideRequest, other?: Side) => ({
@@ -81,37 +82,39 @@ export async function diffZnodes(options: DiffOptions): Promise<ZnodeDiffResult>
     signal,
   })
 
-  // The path of a deletion is relative to the chroot of the other side, so that side is opened first.
+  // A point in time before a deletion names a path, which is relative to the chroot of the other side. If side A has
+  // such a point, side B is therefore opened first.
   if (kinds[0] === 'directory' && (a.at ?? defaults.at)?.beforeDelete !== undefined) {
     return withSide(kinds[1], treeOptions(b), options, (right) =>
-      withSide(kinds[0], treeOptions(a, right), options, (left) => compare(left, right, options)),
+      withSide(kinds[0], treeOptions(a, right), options, (left) => compareSides(left, right, options)),
     )
   }
   return withSide(kinds[0], treeOptions(a), options, (left) =>
-    withSide(kinds[1], treeOptions(b, left), options, (right) => compare(left, right, options)),
+    withSide(kinds[1], treeOptions(b, left), options, (right) => compareSides(left, right, options)),
   )
 }
 
 /** Throws `usage` if a point in time or a log directory applies to no data directory. */
 function checkDirectoryOptions({ a, b, shared: defaults }: DiffOptions, kinds: readonly SideKind[]): void {
   const needsDirectory = ({ at, logDir }: DiffOptions['shared']): boolean => at !== undefined || logDir !== undefined
-  const wrongSide = [a, b].find((side, index) => kinds[index] !== 'directory' && needsDirectory(side))
+  const nonDirectorySide = [a, b].find((side, index) => kinds[index] !== 'directory' && needsDirectory(side))
   const areDefaultsUnused = !kinds.includes('directory') && needsDirectory(defaults)
-  if (wrongSide === undefined && !areDefaultsUnused) return
-  const { location } = wrongSide ?? a
+  if (nonDirectorySide === undefined && !areDefaultsUnused) return
+  const { location } = nonDirectorySide ?? a
   throw new ZkopsError('usage', `cannot select a point in time or logs: ${location} is not a data directory`)
 }
 
-function compare(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDiffResult> {
+function compareSides(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDiffResult> {
+  // Only an export has a `root`, which is the subtree that it holds. That subtree is the default path.
   const path = options.path ?? a.root ?? b.root ?? '/'
-  const isUnrelated = options.path === undefined && b.root !== undefined && !isWithin(path, b.root)
-  const pathB = options.pathB ?? (isUnrelated ? b.root! : path)
-  const left = { side: a, path, chroot: chrootOf(a, b) }
-  const right = { side: b, path: pathB, chroot: chrootOf(b, a) }
+  const isOutsideExportB = options.path === undefined && b.root !== undefined && !isWithin(path, b.root)
+  const pathB = options.pathB ?? (isOutsideExportB ? b.root! : path)
+  const left = { side: a, path, chroot: effectiveChroot(a, b) }
+  const right = { side: b, path: pathB, chroot: effectiveChroot(b, a) }
   return new Comparison(left, right, options).run()
 }
 
-/** A directory has no chroot of its own, and is read with that of the other side. */
-function chrootOf(side: Side, other: Side): string | null {
+/** A directory's chroot is undefined, so it takes the chroot of the other side. Null means that there is no chroot. */
+function effectiveChroot(side: Side, other: Side): string | null {
   return side.chroot === undefined ? (other.chroot ?? null) : side.chroot
 }

@@ -25,7 +25,7 @@ export interface Side {
   readonly kind: SideKind
   readonly name: string
   readonly zxid: bigint | null
-  /** Undefined for a directory, whose paths include any chroot. */
+  /** Null if the side has no chroot. Undefined for a directory, whose paths include any chroot. */
   readonly chroot: string | null | undefined
   /** The subtree that an export holds. */
   readonly root?: string
@@ -44,6 +44,7 @@ export interface SideOptions extends LiveContext, Pick<TreeOptions, 'repository'
 
 const ADDRESS = /^[\w.[\]:-]+:\d+([,/]|$)/
 
+/** Detects the kind of a side from its syntax, or else from the file. Throws `input.*` if the file is missing. */
 export async function kindOf(location: string): Promise<SideKind> {
   if (location === 'live' || isHostAddress(location) || location.startsWith('live:')) return 'live'
   if (ADDRESS.test(location) && !existsSync(location)) return 'live'
@@ -68,6 +69,7 @@ async function* rebaseRecords(
   }
 }
 
+/** Replaces the selected ensemble with the name or address in `location`. A plain `live` keeps the selection. */
 export function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
   if (location === 'live') return live
   const name = location.replace(/^live:/, '')
@@ -82,14 +84,15 @@ export function liveOptionsFor(location: string, live: LiveOptions): LiveOptions
   }
 }
 
+/** Opens a side and runs `work` on it. The connection to an ensemble lasts only until `work` has finished. */
 export async function withSide<T>(
   kind: SideKind,
-  tree: TreeOptions & { readonly location: string },
+  treeOptions: TreeOptions & { readonly location: string },
   options: SideOptions,
   work: (side: Side) => Promise<T>,
 ): Promise<T> {
-  const { location: name } = tree
-  if (kind === 'directory') return work(await openDirectorySide(tree, options))
+  const { location: name } = treeOptions
+  if (kind === 'directory') return work(await openDirectorySide(treeOptions, options))
   if (kind === 'export') return work(await openExportSide(name, options))
   return withConnection(liveOptionsFor(name, options.live), { ...options, readOnly: true }, (connection) =>
     work(liveSide(connection, options)),
@@ -113,11 +116,11 @@ function liveSide(connection: Connection, options: SideOptions): Side {
 }
 
 async function openDirectorySide(
-  tree: TreeOptions & { readonly location: string },
+  treeOptions: TreeOptions & { readonly location: string },
   { repository }: SideOptions,
 ): Promise<Side> {
-  const { location: name } = tree
-  const input = await openInput(isRepositoryPath(name) ? { ...tree, repository } : tree, 'tree')
+  const { location: name } = treeOptions
+  const input = await openInput(isRepositoryPath(name) ? { ...treeOptions, repository } : treeOptions, 'tree')
   const { openOfflineTree } = await import('../../../znodes/offline.ts')
   const offlineTree = await openOfflineTree(input)
   return {
@@ -141,5 +144,6 @@ async function openExportSide(name: string, options: SideOptions): Promise<Side>
     })
   }
   const parsedZxid = zxid !== null && /^0x[\da-f]{1,16}$/.test(zxid) ? BigInt(zxid) : null
+  // Only an export of an offline tree has a zxid, and only an offline tree shows the types of its znodes.
   return { kind: 'export', name, zxid: parsedZxid, chroot, root, hasTypes: zxid !== null, findings: [], records }
 }
