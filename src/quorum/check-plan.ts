@@ -4,6 +4,8 @@
  *
  * The worst outcome of a step is reported: two leaders (two disjoint quorums), lost writes (a quorum in which no member
  * has what another quorum acknowledged), a change that is never committed, or an outage (no quorum).
+ *
+ * `Members` is a bit set over `universe`, the ids of all members in the plan, so `a & ~b` means "a without b".
  */
 
 import { getOrInsert } from '../support/group.ts'
@@ -48,11 +50,11 @@ export interface QuorumPlan {
   readonly emptyReturns: boolean
 }
 
-/** Worst first. */
-const KINDS = ['two-leaders', 'lost-writes', 'undecided', 'stopped'] as const
+/** A state is reported by the first of these kinds that applies. */
+const KINDS_WORST_FIRST = ['two-leaders', 'lost-writes', 'undecided', 'stopped'] as const
 
 export interface Counterexample {
-  readonly kind: (typeof KINDS)[number]
+  readonly kind: (typeof KINDS_WORST_FIRST)[number]
   /** 0 is the initial state. */
   readonly step: number
   readonly phase: Phase
@@ -101,8 +103,8 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const systems = new Map<Membership, QuorumSystem>()
   const systemOf = (membership: Membership): QuorumSystem =>
     getOrInsert(systems, membership, () => quorumSystem(membership, universe))
-  const initialState = initialStateOf(plan, universe)
-  const defaultFailures = (): number => (toleranceOf(initialState, systemOf) > 0 ? 1 : 0)
+  const initialState = buildInitialState(plan, universe)
+  const defaultFailures = (): number => (countToleratedFailures(initialState, systemOf) > 0 ? 1 : 0)
   const failures = plan.failures ?? defaultFailures()
   const context: PlanContext = { universe, failures, systemOf, emptyReturns: plan.emptyReturns }
 
@@ -123,29 +125,29 @@ interface PlanContext extends Context, Pick<QuorumPlan, 'emptyReturns'> {}
 
 const allMembers = (universe: readonly number[]): Members => membersOf(universe, universe)
 
-function initialStateOf({ from, down, empty, behind }: QuorumPlan, universe: readonly number[]): State {
+function buildInitialState({ from, down, empty, behind }: QuorumPlan, universe: readonly number[]): State {
   const running = allMembers(universe) & ~membersOf(universe, down)
   const wipedMembers = running & membersOf(universe, empty)
   const current = running & ~wipedMembers & ~membersOf(universe, behind)
   return { membership: from, running, current, wipedMembers }
 }
 
-function toleranceOf({ membership, current }: State, systemOf: SystemOf): number {
+function countToleratedFailures({ membership, current }: State, systemOf: SystemOf): number {
   return toleratedFailures([systemOf(membership)], current)
 }
 
 function outcomeAfter(step: number, state: State, { universe, systemOf }: Context): StepOutcome {
   const down = idsOf(universe, allMembers(universe) & ~state.running)
-  return { step, membership: state.membership, down, survives: toleranceOf(state, systemOf) }
+  return { step, membership: state.membership, down, survives: countToleratedFailures(state, systemOf) }
 }
 
 function worstCounterexample(step: number, states: readonly StepState[], context: PlanContext): Counterexample | null {
   const counterexamples: Counterexample[] = []
   for (const stepState of states) {
-    const violation = violationIn(stepState, context)
-    if (violation !== undefined) counterexamples.push(counterexampleOf(violation, step, stepState, context))
+    const violation = findViolation(stepState, context)
+    if (violation !== undefined) counterexamples.push(toCounterexample(violation, step, stepState, context))
   }
-  counterexamples.sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind))
+  counterexamples.sort((a, b) => KINDS_WORST_FIRST.indexOf(a.kind) - KINDS_WORST_FIRST.indexOf(b.kind))
   return counterexamples[0] ?? null
 }
 
@@ -156,7 +158,7 @@ interface Violation {
   readonly quorums: readonly Members[]
 }
 
-function counterexampleOf(
+function toCounterexample(
   { kind, lost, membership, quorums }: Violation,
   step: number,
   stepState: StepState,
@@ -182,7 +184,8 @@ function counterexampleOf(
 
 type SystemOf = Context['systemOf']
 
-function violationIn(stepState: StepState, { systemOf, emptyReturns }: PlanContext): Violation | undefined {
+/** Returns the worst violation of a state. Its `budget` is the number of further failures that it must survive. */
+function findViolation(stepState: StepState, { systemOf, emptyReturns }: PlanContext): Violation | undefined {
   const maxWiped = emptyReturns ? stepState.budget : 0
   return (
     findTwoLeaders(stepState, systemOf) ??
@@ -191,6 +194,7 @@ function violationIn(stepState: StepState, { systemOf, emptyReturns }: PlanConte
   )
 }
 
+/** `electing` lists the memberships that can each elect a leader, so two leaders require two entries. */
 function findTwoLeaders({ electing }: StepState, systemOf: SystemOf): Violation | undefined {
   const [oldMembership, newMembership] = electing
   if (newMembership === undefined) return undefined
@@ -210,19 +214,24 @@ function findLostWrites(stepState: StepState, systemOf: SystemOf, maxWiped: numb
   return undefined
 }
 
+/** Looks for a quorum that can elect a leader without the writes of another quorum, once `lost` are wiped too. */
 function lostWritesAfterWipe(lost: Members, stepState: StepState, systemOf: SystemOf): Violation | undefined {
   const { electing, acting } = stepState
   const wipedMembers = stepState.wipedMembers | lost
   if (wipedMembers === NO_MEMBERS) return undefined
   for (const membership of electing) {
-    for (const before of electing) {
-      const quorums = disjointQuorums(systemOf(before), systemOf(membership), { certain: acting, wipedMembers })
+    for (const acknowledgingMembership of electing) {
+      const quorums = disjointQuorums(systemOf(acknowledgingMembership), systemOf(membership), {
+        certain: acting,
+        wipedMembers,
+      })
       if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
     }
   }
   return undefined
 }
 
+/** Looks for up to `budget` failures among the `acting` members that leave a `needed` membership without a quorum. */
 function findOutage({ needed, acting, budget, phase }: StepState, systemOf: SystemOf): Violation | undefined {
   const lost = fatalLoss(needed.map(systemOf), acting, budget)
   if (lost === undefined) return undefined

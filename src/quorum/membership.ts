@@ -28,14 +28,14 @@ export function parseMembership(entries: readonly string[]): ParsedMembership {
   const groups = new Map<number, readonly number[]>()
   const weights = new Map<number, number>()
   for (const entry of entries) {
-    const grouping = GROUP_OR_WEIGHT.exec(entry)
-    if (grouping !== null) {
-      const [, kind, id = '', value = ''] = grouping
-      if (kind === 'group') groups.set(idOf(id), value.split(':').map(idOf))
-      else weights.set(idOf(id), Number(value))
+    const groupOrWeight = GROUP_OR_WEIGHT.exec(entry)
+    if (groupOrWeight !== null) {
+      const [, kind, id = '', value = ''] = groupOrWeight
+      if (kind === 'group') groups.set(parseId(id), value.split(':').map(parseId))
+      else weights.set(parseId(id), Number(value))
       continue
     }
-    const { id, role, line } = serverEntry(entry)
+    const { id, role, line } = parseServerEntry(entry)
     if (servers.has(id)) throw new ZkopsError('usage', `server ${id} is listed twice in ${entries.join(',')}`)
     servers.set(id, role)
     if (line !== undefined) lines.set(id, line)
@@ -45,16 +45,17 @@ export function parseMembership(entries: readonly string[]): ParsedMembership {
   return membership
 }
 
-function serverEntry(entry: string): { id: number; role: Role; line?: ServerLine } {
+function parseServerEntry(entry: string): { id: number; role: Role; line?: ServerLine } {
   const [, bareId, roleText] = ID_WITH_ROLE.exec(entry) ?? []
   if (bareId !== undefined) {
-    return { id: idOf(bareId), role: roleText?.toLowerCase() === 'observer' ? 'observer' : 'participant' }
+    return { id: parseId(bareId), role: roleText?.toLowerCase() === 'observer' ? 'observer' : 'participant' }
   }
 
   const [, idText, address = ''] = ID_WITH_ADDRESS.exec(entry) ?? []
   if (idText !== undefined) {
-    const id = idOf(idText)
+    const id = parseId(idText)
     const value = BARE_HOST.test(address) ? `${address}:${DEFAULT_PORTS.quorum}:${DEFAULT_PORTS.election}` : address
+    // The entry is wrapped as a setting, so that the parser of zoo.cfg can read it.
     const setting = { key: `server.${id}`, value, file: entry, line: 0 }
     const line = readEnsemble([setting]).servers.get(BigInt(id))
     if (line !== undefined) return { id, role: line.role, line }
@@ -64,7 +65,7 @@ function serverEntry(entry: string): { id: number; role: Role; line?: ServerLine
   })
 }
 
-function idOf(text: string): number {
+function parseId(text: string): number {
   const id = Number(text)
   if (Number.isSafeInteger(id)) return id
   throw new ZkopsError('usage', `invalid server id "${text}"`)
@@ -81,8 +82,8 @@ function checkMembership({ servers, groups, weights }: Membership, entries: read
   if (weights.size > 0 && groups.size === 0) throw usageError('there are weights, but no groups')
   const ungroupedId = groups.size === 0 ? undefined : voters.find((id) => !groupedIds.includes(id))
   if (ungroupedId !== undefined) throw usageError(`server ${ungroupedId} is not in any group`)
-  // Only voters get a default weight (QuorumHierarchical.parse). The leader reports the resulting NullPointerException
-  // as a marshalling error.
+  // Only voters get a default weight (QuorumHierarchical.parse), so any other server in a group needs an explicit one.
+  // Without it, the leader hits a NullPointerException, which it reports as a marshalling error.
   const unweightedId = groupedIds.find((id) => !voters.includes(id) && !weights.has(id))
   if (unweightedId === undefined) return
   const hint = `ZooKeeper rejects this. Remove the server from the group, or add weight.${unweightedId}=0.`

@@ -48,29 +48,38 @@ export function judgeRollingChange(change: RollingChange): RollingVerdict {
     return { safe: false, counterexample, lists: suggestedLists(change) }
   }
   const order = rolloutOrder(change)
+  // A leader that leaves the ensemble is stopped before any restart, so the outage check begins with that stop.
   const initialStops: Step[] = order[0]?.action === 'stop' ? [{ kind: 'stop', ids: [order[0].id] }] : []
-  return { safe: true, order, outage: firstFault(from, [...initialStops, { kind: 'files', to }], down) }
+  return { safe: true, order, outage: findCounterexample(from, [...initialStops, { kind: 'files', to }], down) }
 }
 
-/** If a list from an unfinished rollout conflicts with the first new one, all members return to `from` first. */
+/**
+ * Suggests lists that lead safely to `to`, or returns null if none were found. If a list from an unfinished rollout
+ * conflicts with the first suggested one, all members return to `from` first.
+ */
 function suggestedLists({ from, to, alsoRunning = [] }: RollingChange): readonly Membership[] | null {
-  const lists = safeLists(from, to)
+  const lists = oneVoterAtATime(from, to)
   const firstList = lists?.[0] ?? to
   const hasConflict = alsoRunning.some((list) => findSplitBrain(list, firstList) !== null)
   return lists !== null && hasConflict ? [from, ...lists] : lists
 }
 
-function firstFault(from: Membership, steps: readonly Step[], down: readonly number[] = []): Counterexample | null {
+function findCounterexample(
+  from: Membership,
+  steps: readonly Step[],
+  down: readonly number[] = [],
+): Counterexample | null {
   return checkPlan({ from, steps, down, behind: [], empty: [], failures: 0, emptyReturns: false }).counterexample
 }
 
 /** Finds two disjoint quorums while both lists are in use, or returns null. Throws `usage` for too many voters. */
 export function findSplitBrain(from: Membership, to: Membership): Counterexample | null {
-  const fault = firstFault(from, [{ kind: 'files', to }])
+  const fault = findCounterexample(from, [{ kind: 'files', to }])
   return fault?.kind === 'two-leaders' ? fault : null
 }
 
-const RANK = { outgoingLeader: 0, newVoter: 1, voter: 2, observer: 3, leader: 4, leaving: 5 }
+/** Members with a lower rank go first. */
+const ROLLOUT_RANK = { outgoingLeader: 0, newVoter: 1, voter: 2, observer: 3, leader: 4, leaving: 5 }
 
 /**
  * A member follows only a leader that is a voter in its own list. The leader therefore restarts last, once all others
@@ -84,16 +93,19 @@ function rolloutOrder({ from, to, leader }: RollingChange): RolloutStep[] {
   })
   const rank = ({ action, id }: RolloutStep): number => {
     const willVote = to.servers.get(id) === 'participant'
-    if (id === leader) return willVote ? RANK.leader : RANK.outgoingLeader
-    if (action === 'stop') return RANK.leaving
-    if (willVote && from.servers.get(id) !== 'participant') return RANK.newVoter
-    return willVote ? RANK.voter : RANK.observer
+    if (id === leader) return willVote ? ROLLOUT_RANK.leader : ROLLOUT_RANK.outgoingLeader
+    if (action === 'stop') return ROLLOUT_RANK.leaving
+    if (willVote && from.servers.get(id) !== 'participant') return ROLLOUT_RANK.newVoter
+    return willVote ? ROLLOUT_RANK.voter : ROLLOUT_RANK.observer
   }
   return steps.sort((a, b) => rank(a) - rank(b))
 }
 
-/** Changes one voter at a time, in StatefulSet order. Observer-only changes are merged into the next list. */
-function safeLists(from: Membership, to: Membership): Membership[] | null {
+/**
+ * Returns lists that change one voter at a time, in StatefulSet order, or null if even those can split the ensemble.
+ * Observer-only changes are merged into the next list.
+ */
+function oneVoterAtATime(from: Membership, to: Membership): Membership[] | null {
   const lists: Membership[] = []
   const voterKey = (list: Membership): string => [...votersOf(list)].sort((a, b) => a - b).join()
   for (const servers of oneByOne(from, to, { highestLeavesFirst: true })) {
@@ -108,7 +120,10 @@ function safeLists(from: Membership, to: Membership): Membership[] | null {
   return isSafe ? lists : null
 }
 
-/** Each voter keeps its old group and weight, and a new voter takes its new ones. */
+/**
+ * Each voter keeps its old group and weight, and a new voter takes those of `to`. If any voter has no group, the whole
+ * list has no groups.
+ */
 function withGroups(servers: ReadonlyMap<number, Role>, from: Membership, to: Membership): Membership {
   const groups = new Map<number, number[]>()
   const weights = new Map<number, number>()
