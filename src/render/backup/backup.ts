@@ -1,3 +1,5 @@
+/* The text output of the backup commands. */
+
 import type { Repository } from '../../backup/repository.ts'
 import type { ArchiveEvent } from '../../operations/backup/archiver.ts'
 import type { CreateResult } from '../../operations/backup/create.ts'
@@ -26,7 +28,9 @@ function rangesText(timelines: readonly TimelineRanges[], style: Style): string 
   return `${headedColumns(head, rows, style).join('\n')}\n`
 }
 
-/** A range is continued if another timeline branches off at or after its end. */
+/**
+ * Labels a range that is no longer live: "continued" if a timeline branches off at or after its end, else "abandoned".
+ */
 function inactiveLabel(timeline: number, { toZxid }: RestorableRange, timelines: readonly TimelineRanges[]): string {
   const isContinued = timelines.some(
     ({ parent, forkZxid }) => parent === timeline && forkZxid != null && forkZxid >= toZxid,
@@ -46,18 +50,21 @@ function rangeRow(label: string, { fromZxid, toZxid, fromTime, toTime, confirmed
   ]
 }
 
+/** `confirmedZxid` is the last zxid that is known to be committed, or 0 if there is none yet. */
 function confirmedText(confirmedZxid: bigint, toZxid: bigint): string {
   if (confirmedZxid === toZxid) return 'all'
   if (confirmedZxid === 0n) return 'not yet; all is logged'
   return `up to ${hex64(confirmedZxid)}; the rest is logged`
 }
 
+/** Announces that a new repository was initialized. */
 export function createdText({ store, recipients }: Repository): string {
   return printable(
     `Created a new, ${recipients.length === 0 ? 'unencrypted' : 'encrypted'} repository in ${store.location}.`,
   )
 }
 
+/** The result of `backup create`. */
 export function createText(result: CreateResult, style: Style): string {
   const { snapshots, txns, bytes } = result.added
   const source = printable(result.source)
@@ -105,8 +112,8 @@ export function verifyText(
   const verdictLabel = verdict === 'valid' ? style.color.green(verdict) : style.color.red(verdict)
   // The drill was requested explicitly, so its result is shown even if it passed.
   const drills = verified.filter(({ check }) => check === 'drill')
-  const others = verified.filter((check) => !drills.includes(check))
-  const checks = checksText(others, style) + checksText(drills, { ...style, verbose: true })
+  const otherChecks = verified.filter((check) => !drills.includes(check))
+  const checks = checksText(otherChecks, style) + checksText(drills, { ...style, verbose: true })
   const head = `${printable(repository)}: ${verdictLabel} (${sizeText(bytes)})\n${checks}`
   return `${head}\n${rangesText(timelines, style)}${findingsText(findings, style)}`
 }

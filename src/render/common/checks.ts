@@ -37,6 +37,7 @@ export function checksText(verified: readonly Check[], style: Style): string {
   return briefChecksText(checks, style) + reminders.map(reminderText).join('')
 }
 
+/** Lists every check. `ok` is false for a failed check, null for one that was not run, and true for a passed one. */
 function checkListText(checks: readonly Check[], style: Style): string {
   const failedChecks = checks.filter(({ ok }) => ok === false)
   const skippedChecks = checks.filter(({ ok }) => ok === null)
@@ -44,14 +45,15 @@ function checkListText(checks: readonly Check[], style: Style): string {
   return [...failedChecks, ...skippedChecks, ...passedChecks].map((check) => checkLine(check, style)).join('')
 }
 
-/** Counts the plain passes and the checks that this setup never runs, and lists all others. */
+/** Counts the unremarkable passes and the checks that this setup never runs, and lists all others. */
 function briefChecksText(checks: readonly Check[], style: Style): string {
   const setupGaps = checks.filter(({ ok, detail }) => ok !== false && isSetupGap(detail))
   const otherChecks = checks.filter((check) => !setupGaps.includes(check))
-  const listedChecks = otherChecks.filter((check) => !isPlainPass(check))
+  const listedChecks = otherChecks.filter((check) => !isOnlyCounted(check))
   const list = checkListText(listedChecks, style)
   if (listedChecks.length === checks.length) return list
 
+  // A warning is stored as a passed check with the name `warning`, but is not shown as a pass.
   const isAnyPassListed = listedChecks.some(({ ok, check }) => ok && check !== 'warning')
   const passCount = plural(otherChecks.length - listedChecks.length, isAnyPassListed ? 'more check' : 'check')
   const gapReasons = setupGaps.map(({ detail }) => detail)
@@ -72,8 +74,11 @@ export function verifiedText(
   return checksText(verified, style) + findingsText(findings, style)
 }
 
-/** Warnings, the instruction to stop a removed server (POST7) and the state of a stopped roll are always printed. */
-const isPlainPass = ({ check, ok, detail }: Check): boolean =>
+/**
+ * Whether a check has passed and has nothing more to say. A pass is still printed if it states a limit, tells the user
+ * to stop a removed server, gives the quorum after a stopped roll, or is a warning.
+ */
+const isOnlyCounted = ({ check, ok, detail }: Check): boolean =>
   ok === true &&
   !statesLimit(detail) &&
   !detail.includes(STOP_REMOVED_LABEL) &&
@@ -92,7 +97,10 @@ function outcomeLabel(ok: Check['ok'], { color }: Style): string {
   return ok ? color.green('verified') : color.red('FAILED')
 }
 
-/** The step that closes a gap. A gap that is not listed has none. */
+/**
+ * A setup gap is missing access or configuration that prevents a check. Each entry has an instruction and the gaps that
+ * it closes. Only the first entry that applies is shown.
+ */
 const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
   ['set exec in zkops.yaml', 'noHost', 'noExec', 'noFiles'],
   ['set config in zkops.yaml', 'noConfig'],
@@ -103,7 +111,7 @@ const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap
   ['install bash or nc on the members', 'noProbe'],
 ]
 
-/** PRE8 and POST8 test nothing. They only remind the user of something. */
+/** The checks of a reconfig are numbered. PRE8 and POST8 test nothing, and only carry a reminder for the user. */
 export const isReminder = (check: string): boolean => /^(PRE|POST)8\b/.test(check)
 
 /** Whether a text names a gap of the setup, and gives no other reason. */
@@ -115,7 +123,9 @@ export function isSetupGap(text: string): boolean {
   return withoutGaps !== text && !hasReason(withoutGaps)
 }
 
-/** `gaps` has the reason of each check that the setup never runs. */
+/**
+ * Formats the line of counts, with advice on how to check more. `gaps` has the reason of each check that never runs.
+ */
 export function countsText(counts: readonly string[], gaps: readonly string[], style: Style): string {
   const isPresent = (gap: SetupGap): boolean => gaps.some((text) => text.includes(SETUP_GAPS[gap]))
   const step = STEPS_THAT_CLOSE_GAPS.find(([, ...closedGaps]) => closedGaps.some(isPresent))?.[0]

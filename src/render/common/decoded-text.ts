@@ -1,3 +1,5 @@
+/* The text of decoded znode values, for dumps and diffs. */
+
 import type { ProgramDecoded } from '../../datadir/read/decoder-program.ts'
 import type { ConfigMember, Decoded, MessageFields } from '../../formats/payload/types.ts'
 import { isRecord } from '../../support/is-record.ts'
@@ -22,6 +24,7 @@ export function decodedText(decoded: Decoded | ProgramDecoded, width: number): s
     case 'message':
       return messageText(decoded, width)
     case 'curator-queue': {
+      // No more items than characters can be shown, so the rest are not formatted.
       const items = decoded.items.slice(0, width + 1).map((item) => decodedText(item, width) ?? item.kind)
       if (decoded.items.length === 1) return `Curator queue item ${items[0]}`
       return `${plural(decoded.items.length, 'Curator queue item')} ${bounded(items.join(', '))}`.trimEnd()
@@ -45,7 +48,10 @@ export function decodedText(decoded: Decoded | ProgramDecoded, width: number): s
   }
 }
 
-/** Escapes only what can be shown, and one more character so that `shortened` adds its ellipsis. */
+/**
+ * Escapes the text and cuts it to `width`. Only the visible part is escaped, plus one character so that `shortened`
+ * still adds its ellipsis.
+ */
 function boundedText(text: string, width: number): string {
   return shortened(printable(text.slice(0, width + 1)), width)
 }
@@ -58,7 +64,7 @@ function compressedText(decoded: Extract<Decoded, { kind: 'gzip' | 'zlib' | 'sna
 }
 
 function messageText(decoded: Extract<Decoded, { kind: 'protobuf' | 'message' }>, width: number): string {
-  const fields = decoded.value === undefined ? '' : ` ${boundedText(fieldTexts(decoded.value).join(', '), width)}`
+  const fields = decoded.value === undefined ? '' : ` ${boundedText(namedFieldTexts(decoded.value).join(', '), width)}`
   const writer = typeof decoded.writer === 'string' ? ` by ${boundedText(decoded.writer, width)}` : ''
   return `${decoded.message ?? 'protobuf'}${fields}${writer}`
 }
@@ -70,19 +76,19 @@ const COMPARED_WIDTH = 1 << 18
 export function decodedLines(decoded: Decoded | ProgramDecoded): readonly string[] | null {
   if (decoded.kind === 'protobuf' || decoded.kind === 'message') {
     const writer = typeof decoded.writer === 'string' ? [`by ${decoded.writer}`] : []
-    return [decoded.message ?? 'protobuf', ...fieldTexts(decoded.value ?? {}), ...writer]
+    return [decoded.message ?? 'protobuf', ...namedFieldTexts(decoded.value ?? {}), ...writer]
   }
   const text = decodedText(decoded, COMPARED_WIDTH)
   // The text of a compressed value ends with a comma, for the size that follows it in a dump.
   return text === null ? null : [text.replace(/,$/, '')]
 }
 
-function fieldTexts(fields: MessageFields): readonly string[] {
-  return Object.entries(fields).flatMap(([name, value]) => (value === null ? [] : `${name} ${fieldText(value)}`))
+function namedFieldTexts(fields: MessageFields): readonly string[] {
+  return Object.entries(fields).flatMap(([name, value]) => (value === null ? [] : `${name} ${fieldValueText(value)}`))
 }
 
-/** Formats a server name as HBase does in znode names and logs. */
-function fieldText(value: unknown): string {
+/** Formats a field's value. An object with a `startCode` is an HBase server name, and is written as HBase writes it. */
+function fieldValueText(value: unknown): string {
   if (isRecord(value) && 'startCode' in value) return `${value.host},${value.port},${value.startCode}`
   return typeof value === 'string' ? value : JSON.stringify(value)
 }

@@ -8,7 +8,7 @@ import { plural } from '../../support/plural.ts'
 import { printable, SEVERITY_COLORS, type Style } from './style.ts'
 
 /** Matches the codes of findings about something that could not be examined. */
-const UNKNOWN_CODE = /[.-](not-(checked|compared|seen|asked|told|listed)|unknown|unreadable|unverified)\b/
+const NOT_EXAMINED_CODE = /[.-](not-(checked|compared|seen|asked|told|listed)|unknown|unreadable|unverified)\b/
 
 /** The codes of `info` findings that are shown even without --verbose. */
 export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
@@ -65,16 +65,19 @@ export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
   'story.nothing',
 ])
 
-/** An `info` finding with one of these codes is either a limit of the check or a silenced fault. */
+/**
+ * An `info` finding with one of these codes is shown if it reports a limit of the check, and only counted if it is a
+ * silenced fault.
+ */
 const LIMIT_UNLESS_SILENCED: ReadonlySet<string> = new Set(['health.next-start', 'health.restart-pending'])
 
 /** Whether a finding is only counted without --verbose. */
 export function isNote({ severity, code, message, evidence }: Finding): boolean {
   if (severity !== 'info') return false
   if (LIMIT_UNLESS_SILENCED.has(code)) return evidence?.silenced !== undefined
-  // Only some findings of this code report a skipped collection, and no field tells them apart.
+  // A finding of this code is shown if it reports a skipped collection. No field says so, so the message is tested.
   if (code === 'solr.in-progress') return !statesLimit(message)
-  return !ESSENTIAL_CODES.has(code) && !UNKNOWN_CODE.test(code)
+  return !ESSENTIAL_CODES.has(code) && !NOT_EXAMINED_CODE.test(code)
 }
 
 /** The summary line for output that only --verbose prints. `count` is a phrase such as `3 notes`. */
@@ -118,9 +121,9 @@ function groupText(group: readonly Finding[], style: Style): string {
   const { remedy } = group[0]!
   const byMessage = [...groupBy(group, ({ message }) => message).values()]
   const headlines = byMessage.map((repeats) => `${headline(repeats[0]!, locationsText(repeats), style)}\n`)
-  const detail = (label: string, text: string | undefined): string =>
+  const detailLine = (label: string, text: string | undefined): string =>
     text === undefined ? '' : `  ${style.color.bold(label)} ${printable(text)}\n`
-  return headlines.join('') + detail('servers:', serversOf(group[0]!)) + detail('remedy:', remedy)
+  return headlines.join('') + detailLine('servers:', serversOf(group[0]!)) + detailLine('remedy:', remedy)
 }
 
 /** The first line of a finding. `locations` may be empty. */
@@ -129,6 +132,7 @@ export function headline({ severity, code, message }: Finding, locations: string
   return `${color[SEVERITY_COLORS[severity]](severity)} ${code}: ${printable(message)}${locationText}`
 }
 
+/** Joins the distinct locations. If all of them are servers, they are shortened to a form such as `servers 1, 2`. */
 function locationsText(findings: readonly Finding[]): string {
   const locations = [...new Set(findings.map((finding) => findingLocations(finding).join(', ')))].filter(Boolean)
   const areServers = locations.length > 1 && locations.every((location) => /^server [^,]+$/.test(location))

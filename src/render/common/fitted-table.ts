@@ -8,8 +8,9 @@ const MIN_REST_WIDTH = 10
 
 export interface Column<T> {
   readonly head: string
-  /** Columns with the highest value are dropped first. A column with 0 is never dropped. */
+  /** The rank of importance. A column with 0 is never dropped, and those with the highest value are dropped first. */
   readonly keep: number
+  /** Aligns the column to the right. */
   readonly right?: boolean
   /** The minimum width, which keeps the layout stable when the values change. */
   readonly minWidth?: number
@@ -39,6 +40,7 @@ interface MeasuredColumn<T> extends Column<T> {
 
 interface Layout<T> {
   readonly shownColumns: readonly MeasuredColumn<T>[]
+  /** The width of the `Rest` column, or 0 if it is not shown. */
   readonly restWidth: number
 }
 
@@ -90,7 +92,7 @@ function measureColumns<T>(rows: readonly T[], columns: readonly Column<T>[]): r
   })
 }
 
-/** `rest` gets space only if that displaces nothing but less important columns. */
+/** Chooses the columns and their widths. `rest` is shown only if every column that it displaces is less important. */
 function chooseLayout<T>(columns: readonly MeasuredColumn<T>[], width: number, rest: Rest<T> | undefined): Layout<T> {
   const columnsBesideRest = dropToFit(columns, width - MIN_REST_WIDTH - GAP)
   const displacedColumns = columns.filter((column) => !columnsBesideRest.includes(column))
@@ -109,22 +111,22 @@ function tableWidth(columns: readonly { readonly width: number }[]): number {
 function dropToFit<T>(columns: readonly MeasuredColumn<T>[], width: number): readonly MeasuredColumn<T>[] {
   let keptColumns = columns
   while (tableWidth(keptColumns) > width) {
-    const maxKeep = Math.max(...keptColumns.map(({ keep }) => keep))
-    if (maxKeep === 0) break
-    keptColumns = keptColumns.filter(({ keep }) => keep !== maxKeep)
+    const rankToDrop = Math.max(...keptColumns.map(({ keep }) => keep))
+    if (rankToDrop === 0) break
+    keptColumns = keptColumns.filter(({ keep }) => keep !== rankToDrop)
   }
   return keptColumns
 }
 
 /** Narrows the widest column until the table fits. */
 function shrinkToFit<T>(columns: readonly MeasuredColumn<T>[], width: number): readonly MeasuredColumn<T>[] {
-  const copies = columns.map((column) => ({ ...column }))
-  while (tableWidth(copies) > width) {
-    const widestColumn = copies.reduce((a, b) => (b.width > a.width ? b : a))
+  const narrowedColumns = columns.map((column) => ({ ...column }))
+  while (tableWidth(narrowedColumns) > width) {
+    const widestColumn = narrowedColumns.reduce((a, b) => (b.width > a.width ? b : a))
     if (widestColumn.width <= 1) break
     widestColumn.width--
   }
-  return copies
+  return narrowedColumns
 }
 
 /** Truncates to `width` characters and marks the truncation. */

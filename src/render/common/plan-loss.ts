@@ -9,23 +9,24 @@ const SHOWN_ZNODES = 20
 /** Starts a further line, aligned with the text after the label "loses:". */
 const CONTINUATION = '\n         '
 
+/** Describes the known loss, followed by `loses.uncounted`, which names what may be lost but cannot be counted. */
 export function planLossText({ kind, loses }: Plan): string {
   const changesZnodes = kind.startsWith('znode ')
-  const isCounted = changesZnodes ? loses.znodes.length > 0 : hasCountedLoss(loses)
-  const countedLoss = changesZnodes ? lostZnodesText(loses) : lossText(loses)
+  const hasKnownLoss = changesZnodes ? loses.znodes.length > 0 : hasCountedLoss(loses)
+  const countedLoss = changesZnodes ? lostEphemeralsText(loses) : countedLossText(loses)
   if (kind === 'data purge' && loses.txns > 0) return `no current data, only the history of ${countedLoss}`
   if (loses.uncounted === undefined) return countedLoss
   const possibleLoss = `possibly ${printable(loses.uncounted)}`
-  return isCounted ? `${countedLoss}${CONTINUATION}and ${possibleLoss}` : possibleLoss
+  return hasKnownLoss ? `${countedLoss}${CONTINUATION}and ${possibleLoss}` : possibleLoss
 }
 
 export const hasCountedLoss = ({ txns, firstZxid, znodes, bytes }: Loss): boolean =>
   txns > 0 || bytes > 0 || znodes.length > 0 || firstZxid !== null
 
-function lossText(loss: Loss): string {
+function countedLossText(loss: Loss): string {
   if (!hasCountedLoss(loss)) return 'nothing'
   const { txns, firstZxid, lastZxid, znodes, bytes } = loss
-  // The number of transactions is unknown if the range spans epochs.
+  // A range that spans epochs cannot be counted. `txns` is 0 then, so the number is left out.
   const txnsText = txns === 0 && firstZxid !== null ? 'transactions' : plural(txns, 'transaction')
   const range = lostRangeText(firstZxid, lastZxid)
   const firstPaths = znodes.slice(0, SHOWN_ZNODES).map(printable).join(' ')
@@ -43,7 +44,7 @@ function lostRangeText(firstZxid: bigint | null, lastZxid: bigint | null): strin
 }
 
 /** A change to znodes drops no transactions. It loses the znodes that its undo cannot recreate. */
-function lostZnodesText({ znodes }: Loss): string {
+function lostEphemeralsText({ znodes }: Loss): string {
   if (znodes.length === 0) return 'nothing'
   const more = znodes.length > SHOWN_ZNODES ? ' and more' : ''
   return `the ephemeral znodes ${znodes.slice(0, SHOWN_ZNODES).map(printable).join(' ')}${more}`

@@ -11,19 +11,20 @@ import { hasCountedLoss, planLossText } from './plan-loss.ts'
 import { stepLines } from './plan-steps.ts'
 import { printable, type Style } from './style.ts'
 
-/** These changes never discard transactions. */
+/** These changes never discard transactions, so their plans omit "loses: nothing" without --verbose. */
 const LOSSLESS_KIND = /^(roll|reconfig|config|znode) /
 
 /** Formats a plan's steps, data loss and undo command, or the reason for its refusal. */
 export function planText({ plan, refused, findings }: PlanResult, style: Style, target?: string): string {
-  const reword = (text: string): string => (plan.kind.startsWith('reconfig ') ? withoutLabels(text, style) : text)
+  const hideCheckLabels = (text: string): string =>
+    plan.kind.startsWith('reconfig ') ? withoutLabels(text, style) : text
   const countedFindings = style.verbose ? [] : findings.filter(isSetupFinding)
   const listedFindings = findings
     .filter((finding) => style.verbose || needsOwnLine(finding))
-    .map((finding) => ({ ...finding, message: reword(finding.message) }))
-  const body = findingsText(listedFindings, style) + stepsText(plan, countedFindings, style, target)
+    .map((finding) => ({ ...finding, message: hideCheckLabels(finding.message) }))
+  const body = findingsText(listedFindings, style) + planBodyText(plan, countedFindings, style, target)
 
-  if (refused !== null) return body + refusalText({ ...refused, why: reword(refused.why) }, style)
+  if (refused !== null) return body + refusalText({ ...refused, why: hideCheckLabels(refused.why) }, style)
   return plan.steps.length === 0 ? `${body}Nothing to do.\n` : body
 }
 
@@ -33,13 +34,13 @@ function needsOwnLine(finding: Finding): boolean {
 }
 
 function refusalText({ code, why, counterexample }: Refusal, { color }: Style): string {
-  const example = counterexample === null ? '' : `  ${exampleText(counterexample)}\n`
+  const example = counterexample === null ? '' : `  ${counterexampleText(counterexample)}\n`
   // The reason may end with a command, which must end its line so that it can be copied.
   return `${color.red('refused')}: ${printable(why)}\n  (${code})\n${example}Nothing was changed.\n`
 }
 
-/** Returns an empty string if the plan has no steps. */
-function stepsText(plan: Plan, setupFindings: readonly Finding[], style: Style, target?: string): string {
+/** Formats the title, steps, notes, loss and undo command. Returns an empty string if the plan has no steps. */
+function planBodyText(plan: Plan, setupFindings: readonly Finding[], style: Style, target?: string): string {
   if (plan.steps.length === 0) return ''
   const loss = planLossText(plan)
   const mayLose = hasCountedLoss(plan.loses) || plan.loses.uncounted !== undefined
@@ -72,6 +73,7 @@ function noteLines(notes: readonly string[], setupFindings: readonly Finding[], 
   return [...lines, `  note:  ${countsText([`${plural(passedCount, 'pre-check')} passed`], gaps, style)}`]
 }
 
+/** Formats the result of an applied plan: whether it finished or stopped, its checks, and the undo command. */
 export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult, style: Style): string {
   const checks = checksText(verified, style)
   const undoText = undo === null ? '' : `undo with: ${printable(undo)}\n`
@@ -84,12 +86,15 @@ export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult,
   return `${reason}${style.color.dim('→')} ${hint}\n${checks}${undoText}`
 }
 
-function exampleText(example: Readonly<Record<string, unknown>>): string {
+function counterexampleText(example: Readonly<Record<string, unknown>>): string {
   return Object.entries(example)
     .map(([key, value]) => `${key} ${printable(typeof value === 'bigint' ? hex64(value) : String(value))}`)
     .join(', ')
 }
 
-/** As notes, these findings are the same in every plan of a setup. As warnings, they report a present risk. */
+/**
+ * Whether a finding only reports what this setup never checks. It would be the same in every plan, so it is counted
+ * instead of listed. A warning with the same code reports a present risk, and is listed.
+ */
 const isSetupFinding = ({ code, severity }: Finding): boolean =>
   severity === 'info' && ['roll.unverified-executor', 'roll.data-not-seen'].includes(code)

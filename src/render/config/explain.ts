@@ -1,3 +1,5 @@
+/* The text output of `config explain`. */
+
 import type { EffectiveValue, ExplainedKey, ExplainResult } from '../../operations/config/explain.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
@@ -12,21 +14,22 @@ const SCOPE_TEXTS: Readonly<Record<ExplainedKey['place'], string>> = {
   member: 'in the configuration file or, since 3.5, in the dynamic file',
 }
 
+/** Shows the effective values of a file, the details of a single key, or one line for each of several keys. */
 export function explainText(result: ExplainResult, style: Style): string {
-  if (!('keys' in result)) return valuesText(result.values, result.file, result.zookeeper, style)
-  if (result.keys.length === 1) return keyText(result.keys[0]!, style)
+  if (!('keys' in result)) return effectiveValuesText(result.values, result.file, result.zookeeper, style)
+  if (result.keys.length === 1) return keyDetailsText(result.keys[0]!, style)
   const width = Math.max(...result.keys.map(({ key }) => key.length))
   return result.keys.map(({ key, what }) => `${key.padEnd(width)}  ${what}\n`).join('')
 }
 
-function keyText(
+function keyDetailsText(
   { key, what, type, unit, min, max, since, until, place, property, aliases, source, defaults }: ExplainedKey,
   style: Style,
 ): string {
   const range = recommendedText(min, max)
   const rows: [name: string, text: string][] = [
     ['type', `${type}${unit === null ? '' : ` (${unit})`}${range}`],
-    ['default', defaultText(defaults)],
+    ['default', defaultsByReleaseText(defaults)],
     ['since', `${since.join(', ')}${until === null ? '' : `, until ${until}`}`],
     ['set', SCOPE_TEXTS[place]],
   ]
@@ -46,7 +49,7 @@ function recommendedText(min: ExplainedKey['min'], max: ExplainedKey['max']): st
 }
 
 /** Shows one default, or the default of each release line if they differ. */
-function defaultText(defaults: ExplainedKey['defaults']): string {
+function defaultsByReleaseText(defaults: ExplainedKey['defaults']): string {
   const releasesByValue = groupBy(Object.keys(defaults), (release) => defaults[release])
   const parts = [...releasesByValue].map(([value, releases]) => {
     const text = defaultValueText(value)
@@ -60,8 +63,13 @@ function defaultValueText(value: string | null): string {
   return value ?? 'none'
 }
 
-/** Explicit settings precede defaults, which are only counted without --verbose. */
-function valuesText(allValues: readonly EffectiveValue[], file: string, zookeeper: string, style: Style): string {
+/** Lists each value with its origin, and highlights unused ones. Defaults are only counted without --verbose. */
+function effectiveValuesText(
+  allValues: readonly EffectiveValue[],
+  file: string,
+  zookeeper: string,
+  style: Style,
+): string {
   const values = style.verbose ? allValues : allValues.filter(({ origin }) => origin !== 'default')
   const hiddenCount = allValues.length - values.length
   const width = widest(values.map(({ key }) => printable(key)))

@@ -1,3 +1,5 @@
+/* The text output of `config generate`: the reasons for values, the diffs, the plan and the next steps. */
+
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { FileDiff } from '../../change/files/write.ts'
 import type { ExplainedMember } from '../../operations/config/generate/generate.ts'
@@ -10,7 +12,7 @@ import { stepsText } from './steps.ts'
 
 type Plan = PlanResult['plan']
 
-const UNDO_WIDTH = 100
+const MAX_SHOWN_UNDO_LENGTH = 100
 const COMMENT_OR_BLANK = /^\s*(#|$)/
 
 /** Lists each value with its reason. For later members, only values that were not already shown are listed. */
@@ -22,6 +24,7 @@ export function explainedText(members: readonly ExplainedMember[], evidence: str
     if (newValues.length === 0) continue
     for (const value of newValues) shownValues.add(JSON.stringify(value))
 
+    // Any shown value beyond this member's own comes from an earlier member.
     const isLaterMember = shownValues.size > newValues.length
     text += `Member ${id}${isLaterMember ? ' (differences only)' : ''}\n`
     text += newValues.map((value) => explainedValueText(value, style)).join('')
@@ -30,11 +33,12 @@ export function explainedText(members: readonly ExplainedMember[], evidence: str
 }
 
 function explainedValueText({ key, value, place, why }: ExplainedMember['values'][number], { color }: Style): string {
+  // A JVM flag such as -Xmx is followed directly by its value.
   const setting = place === 'java.env' ? `${key}${value}` : `${key}=${value}`
   return `  ${color.bold(printable(setting))}\n      ${printable(why)} ${color.dim(`(${place})`)}\n`
 }
 
-/** Prints each change once, even if several members share it. Comments, which give the reasons, need --verbose. */
+/** Prints each change once, even if several members share it. Changed comment lines are shown only with --verbose. */
 export function groupedDiffsText(diffs: readonly FileDiff[], style: Style): string {
   const changes = diffs
     .map((diff) => ({ file: diff.file, text: diffText(diff, style) }))
@@ -64,7 +68,7 @@ export function groupedPlan(plan: Plan, output: string, style: Style): Plan {
   const steps = [...groupBy(plan.steps, ({ action }) => action).values()].map((group, i) => {
     const step = { ...group[0]!, n: i + 1 }
     if (group.length === 1) return step
-    const directories = group.map(({ target }) => topDirectory(target, output))
+    const directories = group.map(({ target }) => topLevelEntry(target, output))
     const backupNote = step.action === 'replace' ? 'the old files are kept; ' : ''
     return {
       ...step,
@@ -72,7 +76,8 @@ export function groupedPlan(plan: Plan, output: string, style: Style): Plan {
       detail: `(${backupNote}--verbose lists them)`,
     }
   })
-  const undo = plan.undo.length > UNDO_WIDTH ? 'with one command, which is printed after the change' : plan.undo
+  const undo =
+    plan.undo.length > MAX_SHOWN_UNDO_LENGTH ? 'with one command, which is printed after the change' : plan.undo
   return { ...plan, steps, undo }
 }
 
@@ -82,12 +87,13 @@ export function nextStepsText(next: readonly string[], isUpdate: boolean): strin
 }
 
 /** The entry of the output directory that is or contains the file. */
-function topDirectory(file: string, output: string): string {
+function topLevelEntry(file: string, output: string): string {
   return join(output, relative(output, file).split(sep)[0]!)
 }
 
 /** Joins paths, and shortens the directories of three or more members with consecutive ids to a range. */
 function pathsText(paths: readonly string[]): string {
+  // A member's directory is named after its id. Any other name gives NaN, and so never joins a range.
   const memberIdOf = (directory: string): number => Number(basename(directory))
   const runs: string[][] = []
   for (const path of new Set(paths)) {

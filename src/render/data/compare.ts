@@ -1,3 +1,5 @@
+/* The text output of `data compare`. */
+
 import type { CompareDataResult } from '../../operations/data/compare.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { hexOrDash, orDash } from '../common/amounts.ts'
@@ -9,6 +11,7 @@ const HEAD = ['', 'directory', 'id', 'epoch', 'last zxid', 'records', 'agrees to
 
 /** Prints one row per directory, the differences, and then the verdict. */
 export function dataCompareText(result: CompareDataResult, style: Style): string {
+  // `truth` is the directory to continue with, which the table marks with an asterisk. `why` explains that choice.
   const { directories, data, common, firstDifference, trees, wouldWin, truth, why, findings } = result
   const rows = directories.map((row) => [
     row.directory === truth ? '*' : ' ',
@@ -25,12 +28,12 @@ export function dataCompareText(result: CompareDataResult, style: Style): string
     common === null
       ? 'no zxid is common to all logs'
       : `all logs contain ${hex64(common.fromZxid)} to ${hex64(common.toZxid)}`
-  const at = firstDifference?.path == null ? '' : ` ${printable(firstDifference.path)}`
+  const differingPath = firstDifference?.path == null ? '' : ` ${printable(firstDifference.path)}`
 
   return [
     tableText(HEAD, rows, style),
     `${commonRange}\n`,
-    firstDifference === null ? '' : `first difference: ${hex64(firstDifference.zxid)}${at}\n`,
+    firstDifference === null ? '' : `first difference: ${hex64(firstDifference.zxid)}${differingPath}\n`,
     treesText(trees),
     `data: ${dataText(data)}\n`,
     findingsText(findings, style),
@@ -53,13 +56,16 @@ function verdictText({ verdict, data, directories }: CompareDataResult, { color 
     return `${color.red('the trees differ')}, although the logs do not conflict`
   }
   const label = color[COMPARISON_COLORS[verdict]](verdict)
-  return verdict === 'prefix' ? `${label}: ${prefixText(directories)}` : label
+  return verdict === 'prefix' ? `${label}: ${prefixVerdictText(directories)}` : label
 }
 
-/** Members purge their logs independently, so logs that end together are a prefix too if they begin apart. */
-function prefixText(directories: CompareDataResult['directories']): string {
-  const ends = new Set(directories.map(({ lastZxid }) => lastZxid))
-  const ending = ends.size === 1 ? 'all directories end at the same zxid' : 'some directories end earlier'
+/**
+ * Explains the verdict `prefix`. Members purge their logs independently, so that verdict also covers logs that begin at
+ * different zxids but end at the same one. The text says which case applies.
+ */
+function prefixVerdictText(directories: CompareDataResult['directories']): string {
+  const lastZxids = new Set(directories.map(({ lastZxid }) => lastZxid))
+  const ending = lastZxids.size === 1 ? 'all directories end at the same zxid' : 'some directories end earlier'
   return `the logs do not conflict, and ${ending}`
 }
 

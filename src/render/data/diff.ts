@@ -9,9 +9,9 @@ import { type DiffLine, lineDiff } from '../../support/line-diff.ts'
 import { printable, shortened } from '../common/style.ts'
 
 const MAX_LINES = 20
-/** Larger text is not split into lines. */
-const MAX_BYTES = 256 << 10
-const MAX_INDENTED = 1 << 22
+/** A larger value is shown as binary data, even if it is text. */
+const MAX_TEXT_BYTES = 256 << 10
+const MAX_INDENTED_JSON_LENGTH = 1 << 22
 const OBJECT_OR_ARRAY_START = /^\s*[{[]/
 const DIGITS_PER_BYTE = 2
 /** The width of `0x` and of the size that surround a hex excerpt. */
@@ -20,7 +20,7 @@ const MIN_HEX_WIDTH = 3
 /** The share of an excerpt that precedes the first difference. */
 const CONTEXT_SHARE = 1 / 4
 
-/** Both values must be known. Null means null data. */
+/** Compares two known values. Null is a znode's null data, which differs from an empty value. */
 export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, width: number): DiffLine[] {
   if (before !== null && after !== null && [before, after].every(isBinary)) {
     return truncateLines(binaryDiff(before, after, width), width)
@@ -29,7 +29,9 @@ export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, wi
   const jsonAfter = indentedJsonLines(after)
   // If two JSON values differ only in whitespace, compare their original text.
   const isJsonChange = jsonBefore !== null && jsonAfter !== null && jsonBefore.join('\n') !== jsonAfter.join('\n')
-  const lines = isJsonChange ? lineDiff(jsonBefore, jsonAfter) : lineDiff(linesOf(before, width), linesOf(after, width))
+  const lines = isJsonChange
+    ? lineDiff(jsonBefore, jsonAfter)
+    : lineDiff(displayLines(before, width), displayLines(after, width))
   return truncateLines(trimCommonPrefix(lines, width), width)
 }
 
@@ -38,7 +40,10 @@ export function decodedDiff(before: readonly string[], after: readonly string[],
   return truncateLines(trimCommonPrefix(lineDiff(before, after), width), width)
 }
 
-/** Formats one side of a diff, using the decoded lines in `decoded` if any. Empty if `data` is absent or unknown. */
+/**
+ * Formats one side of a diff, from `decoded` if there is one. `data` is undefined if the value is absent or unknown,
+ * which gives no lines, and null for null data.
+ */
 export function dataSide(
   sign: DiffLine['sign'],
   data: Uint8Array | null | undefined,
@@ -46,14 +51,14 @@ export function dataSide(
   width: number,
 ): DiffLine[] {
   if (data === undefined) return []
-  const lines = decoded ?? linesOf(data, width)
+  const lines = decoded ?? displayLines(data, width)
   return truncateLines(
     lines.map((text) => ({ sign, text })),
     width,
   )
 }
 
-function linesOf(data: Uint8Array | null, width: number): string[] {
+function displayLines(data: Uint8Array | null, width: number): string[] {
   if (data === null) return ['null']
   if (data.length === 0) return ['""']
   const text = textOrNull(data)
@@ -61,7 +66,9 @@ function linesOf(data: Uint8Array | null, width: number): string[] {
   return [hexLine(data, 0, width)]
 }
 
-/** Starts shortly before the first difference if that would otherwise be cut off. */
+/**
+ * Shows a hex excerpt of each value. If the first difference would be cut off, the excerpts start shortly before it.
+ */
 function binaryDiff(before: Uint8Array, after: Uint8Array, width: number): DiffLine[] {
   const commonBytes = commonPrefixLength(before, after)
   if (commonBytes === before.length && commonBytes === after.length) return []
@@ -88,13 +95,14 @@ function hexWidth(width: number): number {
 const isBinary = (data: Uint8Array): boolean => textOrNull(data) === null
 
 function textOrNull(data: Uint8Array): string | null {
-  return data.length <= MAX_BYTES && isUtf8(data) ? textOf(data) : null
+  return data.length <= MAX_TEXT_BYTES && isUtf8(data) ? textOf(data) : null
 }
 
+/** Returns null unless the data is a JSON object or array within the size limits. */
 function indentedJsonLines(data: Uint8Array | null): string[] | null {
   const text = data === null ? null : textOrNull(data)
   if (text === null || !OBJECT_OR_ARRAY_START.test(text)) return null
-  const json = parseJson(text, MAX_INDENTED)
+  const json = parseJson(text, MAX_INDENTED_JSON_LENGTH)
   return json === null ? null : JSON.stringify(json.value, null, 2).split('\n')
 }
 

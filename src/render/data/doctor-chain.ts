@@ -9,9 +9,10 @@ import { countText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
 
-const LISTED_LOGS = 3
+const MAX_UNMERGED_LOGS = 3
 const LISTED_GAPS = 3
 
+/** `used` marks the loaded snapshot, `passed` a skipped one, `log` a replayed log, and `ends-early` a damaged log. */
 const MARKS = {
   unicode: { used: '●', passed: '○', log: '│', 'ends-early': '╳', gap: '┆', end: '▶' },
   ascii: { used: '*', passed: 'o', log: '|', 'ends-early': 'X', gap: ':', end: '>' },
@@ -20,15 +21,16 @@ const MARKS = {
 export function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: Style): string {
   const marks = style.unicode ? MARKS.unicode : MARKS.ascii
   const isIntactLog = (link: ChainLink): boolean =>
-    link.kind === 'log' && link.state === 'used' && link.firstZxid !== null && gapsBefore(link, loss).length === 0
+    link.kind === 'log' && link.state === 'used' && link.firstZxid !== null && gapTextsBefore(link, loss).length === 0
   const gapRows = (link: ChainLink): string[][] => {
     if (link.kind !== 'log') return []
-    return gapsBefore(link, loss).map((text) => [`  ${marks.gap}`, '', text])
+    return gapTextsBefore(link, loss).map((text) => [`  ${marks.gap}`, '', text])
   }
 
+  // Consecutive intact logs form one run. A long run is shown as a single row unless --verbose is given.
   const rows = runsOf(chain, isIntactLog).flatMap((run) => {
-    if (!style.verbose && run.length > LISTED_LOGS) return [rowOf(mergeLogs(run), marks)]
-    return run.flatMap((link) => [...gapRows(link), rowOf(link, marks)])
+    if (!style.verbose && run.length > MAX_UNMERGED_LOGS) return [linkRow(mergeLogs(run), marks)]
+    return run.flatMap((link) => [...gapRows(link), linkRow(link, marks)])
   })
   if (prediction.lastZxid !== null && evidence.dataDir.status !== 'unknown') {
     rows.push([`  ${marks.end}`, hex64(prediction.lastZxid), 'reached'])
@@ -42,7 +44,7 @@ function mergeLogs(logs: readonly ChainLink[]): ChainLink {
   return { ...logs[0]!, file: `${logs.length} logs`, lastZxid: logs.at(-1)!.lastZxid, records }
 }
 
-function rowOf(
+function linkRow(
   { file, kind, state, firstZxid, lastZxid, records }: ChainLink,
   marks: Record<string, string>,
 ): string[] {
@@ -56,7 +58,8 @@ function rowOf(
   return [`  ${marks[state]}`, name, `${range}, then damage`]
 }
 
-function gapsBefore({ file }: ChainLink, loss: DoctorResult['loss']): readonly string[] {
+function gapTextsBefore({ file }: ChainLink, loss: DoctorResult['loss']): readonly string[] {
+  // A loss with a zxid range but no bytes is a gap: its transactions are missing from the logs rather than discarded.
   const gaps = loss.filter((lost) => lost.file === file && lost.bytes === 0 && lost.firstZxid !== null)
   return gaps
     .slice(0, LISTED_GAPS)

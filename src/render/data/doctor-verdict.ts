@@ -5,7 +5,7 @@ import { PORT_IN_USE } from '../../operations/data/doctor/ports.ts'
 import { countText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 
-const FAILS_LATER = 'the server loads its data, but fails when it writes'
+const FAILS_ON_WRITE = 'the server loads its data, but fails when it writes'
 const OTHER_CAUSES = 'for other causes of a failed start, run: zkops diagnose LOG'
 
 const WRITE_FAULTS: ReadonlySet<string> = new Set(['data.not-writable', 'data.disk-full'])
@@ -14,18 +14,19 @@ export function verdictText(result: DoctorResult, { color }: Style): string {
   const { prediction, loss, unknowns, findings } = result
   const [firstUnknown] = unknowns
   if (firstUnknown?.fact === 'dataDir') return `${color.yellow('no verdict')}: the dataDir is unknown\n`
+
   const caveat = firstUnknown === undefined ? '' : color.yellow(uncertaintyText(firstUnknown))
   const { outcome, message, nodes } = prediction
   const logMessageLine = message === '' ? '' : `  expected log message: ${printable(message)}\n`
   if (outcome === 'refuses') return `${caveat}${color.red(refusalText(result))}\n${logMessageLine}`
 
-  const failsLater = findings.some(({ code, severity }) => severity === 'error' && WRITE_FAULTS.has(code))
+  const failsOnWrite = findings.some(({ code, severity }) => severity === 'error' && WRITE_FAULTS.has(code))
   const paint = loss.length + unknowns.length > 0 ? color.yellow : color.green
-  const drops = loss.length > 0 ? ', but the server silently drops transactions' : ''
-  const tree = nodes === null ? '' : `, ${countText(nodes)} znodes (as counted by srvr)`
-  const digest = digestText(result)
-  const verdict = failsLater ? color.red(FAILS_LATER) : paint('the files load')
-  return `${caveat}${verdict}${drops}${tree}${digest}\n${logMessageLine}  ${printable(portsText(result))}; ${OTHER_CAUSES}\n`
+  const lossClause = loss.length > 0 ? ', but the server silently drops transactions' : ''
+  const znodeClause = nodes === null ? '' : `, ${countText(nodes)} znodes (as counted by srvr)`
+  const digestClause = digestText(result)
+  const verdict = failsOnWrite ? color.red(FAILS_ON_WRITE) : paint('the files load')
+  return `${caveat}${verdict}${lossClause}${znodeClause}${digestClause}\n${logMessageLine}  ${printable(portsText(result))}; ${OTHER_CAUSES}\n`
 }
 
 function uncertaintyText({ fact, flag }: DoctorResult['unknowns'][number]): string {
@@ -33,6 +34,7 @@ function uncertaintyText({ fact, flag }: DoctorResult['unknowns'][number]): stri
   return `uncertain (${fact} unknown, pass ${flagToPass}): `
 }
 
+/** `digestMatches` is null if no digest was compared. A harmful mismatch has the finding `data.digest-mismatch`. */
 function digestText({ prediction: { digestMatches }, findings }: DoctorResult): string {
   if (digestMatches === null) return ''
   if (digestMatches) return ', all digests match'
@@ -45,6 +47,7 @@ function refusalText({ prediction }: DoctorResult): string {
   return `the server refuses to start${cause}`
 }
 
+/** `checked` lists the tested ports. `unchecked` is the reason why ports were not tested, or null. */
 function portsText({ ports: { checked, unchecked } }: DoctorResult): string {
   const busyPorts = checked.filter(({ inUse }) => inUse)
   if (busyPorts.length > 0) return `ports in use: ${busyPorts.map(({ port }) => port).join(', ')}`

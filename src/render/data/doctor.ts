@@ -1,3 +1,5 @@
+/* The text output of `data doctor`. */
+
 import type { Fact } from '../../datadir/resolve/fact.ts'
 import type { DoctorFacts, DoctorResult } from '../../operations/data/doctor/doctor.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -15,8 +17,8 @@ export function doctorText(result: DoctorResult, style: Style): string {
   const { color } = style
   // If no error explains a refusal, the notes are shown: the cause may be an empty log that only some releases refuse.
   const verbose = style.verbose || (prediction.outcome === 'refuses' && !hasError(findings))
-  const steps = remedies.filter(({ prerequisite }) => prerequisite)
-  const choices = remedies.filter(({ prerequisite }) => !prerequisite)
+  const prerequisites = remedies.filter(({ prerequisite }) => prerequisite)
+  const alternatives = remedies.filter(({ prerequisite }) => !prerequisite)
   const findingsOutput = findingsText(findings.map(withoutReferral), { ...style, verbose })
 
   const parts = [
@@ -25,9 +27,14 @@ export function doctorText(result: DoctorResult, style: Style): string {
     `\n${color.bold('Based on')}\n${evidenceText(result.evidence, style)}`,
     loss.length === 0 ? '' : `\n${color.bold('Lost at the next start')}\n${lossText(result)}`,
     findings.length === 0 ? '' : `\n${color.bold('Findings')}\n${findingsOutput}`,
-    remedyText('Run first, in this order', steps, style),
-    remedyText(`${steps.length === 0 ? 'Remedies' : 'Then one of these'}, least data loss first`, choices, style),
-    remedyText(`After remedy ${choices[0]?.rank ?? steps.length}, in this order`, followUps, style),
+    remedySection('Run first, in this order', prerequisites, style),
+    remedySection(
+      `${prerequisites.length === 0 ? 'Remedies' : 'Then one of these'}, least data loss first`,
+      alternatives,
+      style,
+    ),
+    // The follow-ups come after the first alternative, or after the last prerequisite if there is no alternative.
+    remedySection(`After remedy ${alternatives[0]?.rank ?? prerequisites.length}, in this order`, followUps, style),
   ]
   const title = `ZooKeeper ${prediction.server}, ${prediction.role}`
   const warning = findings.some(forbidsStop) ? `${color.red(DO_NOT_STOP)}\n\n` : ''
@@ -39,7 +46,10 @@ const DO_NOT_STOP = 'Do not stop the server: it has more data in memory than in 
 const SENTENCE_BREAK = /(?<=\.) /
 const DOCTOR_WITHOUT_FLAGS = /zkops data doctor(?! -)/
 
-/** Drops the advice to run the doctor, which a remedy has because other commands report the same finding. */
+/**
+ * Other commands report the same findings, so some remedies advise running the doctor. That sentence is dropped here,
+ * unless it suggests further flags.
+ */
 function withoutReferral({ remedy = '', ...finding }: Finding): Finding {
   const sentences = remedy.split(SENTENCE_BREAK).filter((sentence) => !DOCTOR_WITHOUT_FLAGS.test(sentence))
   return sentences.join('') === '' ? finding : { ...finding, remedy: sentences.join(' ') }
@@ -50,19 +60,20 @@ function lossText({ loss }: DoctorResult): string {
     .map(({ file, offset, records, firstZxid, lastZxid, why, peer }) => {
       const range = firstZxid === null ? 'unknown transactions' : `${hex64(firstZxid)} to ${hex64(lastZxid!)}`
       const count = records === null ? '' : ` (${countText(records)})`
-      const at = offset === null ? '' : `, offset ${offset}`
-      return `  ${range}${count}: ${why} (${printable(file)}${at})${peerNote(peer)}\n`
+      const offsetText = offset === null ? '' : `, offset ${offset}`
+      return `  ${range}${count}: ${why} (${printable(file)}${offsetText})${peerNote(peer)}\n`
     })
     .join('')
 }
 
+/** `peer` is the directory that has the lost records: null if no peer has them all, and undefined without --peer. */
 function peerNote(peer: string | null | undefined): string {
   if (peer === undefined) return ''
   if (peer === null) return '; no peer has all of them'
   return `; ${printable(peer)} has records with these zxids`
 }
 
-function remedyText(heading: string, remedies: DoctorResult['remedies'], { color }: Style): string {
+function remedySection(heading: string, remedies: DoctorResult['remedies'], { color }: Style): string {
   const entries = remedies.map(({ rank, command, loses, why }) => {
     return `  ${rank}. ${color.bold(printable(command))}\n     loses: ${loses}\n     ${printable(why)}\n`
   })

@@ -1,3 +1,5 @@
+/* The text output of `data ls`. */
+
 import { basename } from 'node:path'
 import type { FreeSpace } from '../../operations/data/free-space.ts'
 import type { DataLsResult, ListedFile } from '../../operations/data/ls.ts'
@@ -9,7 +11,7 @@ import { columns } from '../common/table.ts'
 import { diagramLines } from './ls-diagram.ts'
 
 /** Prints the files, a diagram of their zxid ranges, the files that a server would load, and the findings. */
-export function dataLsText(result: DataLsResult, style: Style, free: FreeSpace = {}): string {
+export function dataLsText(result: DataLsResult, style: Style, freeSpace: FreeSpace = {}): string {
   const { snapshotDirectory, logDirectory, files, loads, findings } = result
   const locations =
     snapshotDirectory === logDirectory
@@ -18,28 +20,28 @@ export function dataLsText(result: DataLsResult, style: Style, free: FreeSpace =
   return [
     style.color.bold(locations),
     ...tableLines(files).map((line) => `${line}\n`),
-    totalLine(result, free),
+    totalLine(result, freeSpace),
     ...diagramLines(result, style),
     `a server loads: ${loadsText(loads)}\n`,
     findingsText(findings, style),
   ].join('')
 }
 
-function totalLine({ files, snapshotDirectory, logDirectory }: DataLsResult, free: FreeSpace): string {
+function totalLine({ files, snapshotDirectory, logDirectory }: DataLsResult, freeSpace: FreeSpace): string {
   const bytes = files.reduce((sum, { allocatedBytes }) => sum + (allocatedBytes ?? 0), 0)
   const freeText = (freeBytes: number | undefined, purpose = ''): string =>
     freeBytes === undefined ? '' : `, ${sizeText(freeBytes)} free${purpose}`
   const space =
     snapshotDirectory === logDirectory
-      ? freeText(free.snapshots)
-      : freeText(free.snapshots, ' for snapshots') + freeText(free.logs, ' for logs')
+      ? freeText(freeSpace.snapshots)
+      : freeText(freeSpace.snapshots, ' for snapshots') + freeText(freeSpace.logs, ' for logs')
   return `total: ${sizeText(bytes)} on disk${space}\n`
 }
 
 const HEAD = ['', 'file', 'kind', 'first zxid', 'last zxid', 'records', 'used', 'on disk', 'end', 'usable']
-const RIGHT = ['records', 'used', 'on disk']
+const RIGHT_ALIGNED = ['records', 'used', 'on disk']
 
-/** Omits the columns that are empty for every file. */
+/** Lists the files, and marks those that a server loads with ">". A column that has "-" for every file is omitted. */
 function tableLines(files: readonly ListedFile[]): string[] {
   const rows = files.map((file) => [
     file.loaded ? '>' : ' ',
@@ -53,10 +55,10 @@ function tableLines(files: readonly ListedFile[]): string[] {
     file.end ?? '-',
     usableText(file),
   ])
-  const shownColumns = HEAD.filter((_, i) => rows.length === 0 || rows.some((row) => row[i] !== '-'))
+  const shownHeads = HEAD.filter((_, i) => rows.length === 0 || rows.some((row) => row[i] !== '-'))
   return columns(
-    [HEAD, ...rows].map((row) => row.filter((_, i) => shownColumns.includes(HEAD[i]!))),
-    RIGHT.map((head) => shownColumns.indexOf(head)),
+    [HEAD, ...rows].map((row) => row.filter((_, i) => shownHeads.includes(HEAD[i]!))),
+    RIGHT_ALIGNED.map((head) => shownHeads.indexOf(head)),
   )
 }
 

@@ -6,6 +6,7 @@ import { clockText, countText } from '../common/amounts.ts'
 import { findingLocations, headline } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 
+/** Formats a finding as one line. A finding from a log has no location, but shows its time if the incident is over. */
 export function briefLine(finding: DiagnosisFinding, style: Style): string {
   const { source, consequenceOf, past } = finding
   const locations = source === 'log' ? [] : [...findingLocations(finding)]
@@ -15,6 +16,10 @@ export function briefLine(finding: DiagnosisFinding, style: Style): string {
   return headline(finding, locations.join(', '), style)
 }
 
+/**
+ * Formats a finding with its details. Advice is shown only for the diagnosed cause, for a fault that does not follow
+ * from another one, and for a problem with the input.
+ */
 export function findingLines(
   finding: DiagnosisFinding,
   style: Style,
@@ -44,23 +49,28 @@ export function findingLines(
   return lines
 }
 
+/** The command to run next, with a shell comment if it has to run on a particular host. */
 export function nextText({ next, nextHost }: DiagnosisFinding): string | undefined {
   if (nextHost === undefined) return next
-  return `${next}  # on the host of ${hostOwner(nextHost)}`
+  return `${next}  # on the host of ${hostOwnerText(nextHost)}`
 }
 
-function hostOwner(name: string): string {
+function hostOwnerText(name: string): string {
   if (isNumberedName(name)) return name
   return isClientName(name) ? 'that client' : 'that server'
 }
 
+/**
+ * Formats the period and the number of occurrences, without repeating the date within one day. Returns undefined for a
+ * single occurrence at an unknown time.
+ */
 export function whenText({ time, until, count = 1 }: DiagnosisFinding): string | undefined {
-  const times = count > 1 ? `${countText(count)} times` : undefined
-  if (time === undefined || until === undefined) return times
+  const repetitions = count > 1 ? `${countText(count)} times` : undefined
+  if (time === undefined || until === undefined) return repetitions
   const from = clockText(time)
   const to = clockText(until)
-  const date = from.slice(0, 'YYYY-MM-DD '.length)
-  const end = to.startsWith(date) ? to.slice(date.length) : to
+  const datePrefix = from.slice(0, 'YYYY-MM-DD '.length)
+  const end = to.startsWith(datePrefix) ? to.slice(datePrefix.length) : to
   const range = from === to ? from : `${from} to ${end}`
-  return `${range} UTC${times === undefined ? '' : `, ${times}`}`
+  return `${range} UTC${repetitions === undefined ? '' : `, ${repetitions}`}`
 }
