@@ -40,7 +40,7 @@ const POST_HANDSHAKE_MS = 150
 export interface ChainOptions extends ExchangeOptions {
   /** Closes the connection once the chain has arrived, so that the server logs a disconnect rather than a rejection. */
   readonly closeAfterChain?: boolean
-  /** Does the same only if the server asks for a client certificate. */
+  /** Like `closeAfterChain`, but only if the server asks for a client certificate. */
   readonly closeIfAsked?: boolean
   /** A four-letter command to send after the handshake, so that a client port does not count a dropped connection. */
   readonly command?: string
@@ -64,7 +64,7 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
 function handshakeOptions(endpoint: Endpoint, options: ChainOptions): ConnectionOptions {
   const host = unbracketed(endpoint.host)
   const { cert, key, servername } = endpoint.tls ?? {}
-  const name = servername ?? (isIP(host) === 0 ? host : undefined)
+  const sniName = servername ?? (isIP(host) === 0 ? host : undefined)
   return {
     cert,
     key,
@@ -74,7 +74,7 @@ function handshakeOptions(endpoint: Endpoint, options: ChainOptions): Connection
     minVersion: 'TLSv1',
     ciphers: 'DEFAULT@SECLEVEL=0',
     ...(options.wire === undefined ? {} : { ecdhCurve: CURVES }),
-    ...(name === undefined ? {} : { servername: name }),
+    ...(sniName === undefined ? {} : { servername: sniName }),
   }
 }
 
@@ -97,17 +97,18 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
   const captureChain = () => {
     if (certificates.length > 0) return
     try {
-      certificates = chainOf(socket)
+      certificates = readPeerChain(socket)
     } catch (error) {
       onError(error as Error)
     }
     protocol = socket.getProtocol()
-    // A client learns the server's signature algorithms only from a CertificateRequest.
-    const closes = options.closeAfterChain || (options.closeIfAsked && socket.getSharedSigalgs()?.length > 0)
-    if (closes && certificates.length > 0) abort()
+    // A client learns the server's signature algorithms only from a CertificateRequest, so having any shows that the
+    // server asked for a client certificate.
+    const shouldCloseEarly = options.closeAfterChain || (options.closeIfAsked && socket.getSharedSigalgs()?.length > 0)
+    if (shouldCloseEarly && certificates.length > 0) abort()
   }
 
-  const deadline = setTimeout(() => {
+  const timer = setTimeout(() => {
     timedOut = true
     abort()
   }, options.timeoutMs)
@@ -127,7 +128,7 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
 
   return new Promise((resolve, reject) => {
     socket.on('close', async () => {
-      clearTimeout(deadline)
+      clearTimeout(timer)
       options.signal?.removeEventListener('abort', abort)
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
@@ -150,14 +151,15 @@ function failedHandshake(problem: Error | null, timedOut: boolean, timeoutMs: nu
   return { state: 'plain', why: code ?? problem?.message.split('\n')[0] ?? 'the connection was closed' }
 }
 
-function chainOf(socket: TLSSocket): readonly X509Certificate[] {
+function readPeerChain(socket: TLSSocket): readonly X509Certificate[] {
   const chain: X509Certificate[] = []
-  let next = socket.getPeerCertificate(true)
-  while (next?.raw !== undefined) {
-    const { raw } = next
+  let peerCertificate = socket.getPeerCertificate(true)
+  while (peerCertificate?.raw !== undefined) {
+    const { raw } = peerCertificate
+    // A self-signed certificate is its own issuer, so a repetition ends the chain.
     if (chain.some((certificate) => certificate.raw.equals(raw))) break
     chain.push(readCertificate(raw))
-    next = next.issuerCertificate
+    peerCertificate = peerCertificate.issuerCertificate
   }
   return chain
 }

@@ -29,29 +29,36 @@ export async function diagnoseTls(endpoint: Endpoint, options: ExchangeOptions):
     message: `${hostPort(endpoint)} is up but ${text}`,
     hint,
   })
-  const plain = fourLetterCommand(host, port, 'srvr', { ...options, tls: null }).catch(() => '')
-  if (tls === null && isZooKeeper(await plain)) return null
+  const plaintextReply = fourLetterCommand(host, port, 'srvr', { ...options, tls: null }).catch(() => '')
+  if (tls === null && isZooKeeper(await plaintextReply)) return null
 
-  const served = await servedChain(endpoint, options)
-  if (served.state !== 'tls') return isZooKeeper(await plain) ? problem('does not use TLS', HINTS.disable) : null
+  const handshake = await servedChain(endpoint, options)
+  if (handshake.state !== 'tls') {
+    return isZooKeeper(await plaintextReply) ? problem('does not use TLS', HINTS.disable) : null
+  }
   if (tls === null) return problem('requires TLS', HINTS.enable)
-  // An expired server certificate locks out every client, so it is an outage.
-  if (Date.parse(served.chain[0]!.validTo) < Date.now()) return null
+  // An expired server certificate locks out every client, so it counts as an outage and not as a settings problem.
+  if (Date.parse(handshake.chain[0]!.validTo) < Date.now()) return null
 
   // Unlike the first handshake, this one verifies the server.
-  const error: unknown = await fourLetterCommand(host, port, 'srvr', { ...options, tls }).catch((thrown) => thrown)
-  const code = isCode(error, 'server.tls') ? ((error.cause as NodeJS.ErrnoException).code ?? '') : ''
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+  const replyOrError: unknown = await fourLetterCommand(host, port, 'srvr', { ...options, tls }).catch(
+    (thrown) => thrown,
+  )
+  const tlsErrorCode = isCode(replyOrError, 'server.tls')
+    ? ((replyOrError.cause as NodeJS.ErrnoException).code ?? '')
+    : ''
+  if (tlsErrorCode === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return problem(`its TLS certificate is not valid for ${tls.servername ?? host}`, HINTS.name)
   }
-  if (/^(?!ERR_SSL).*(CERT|SIGNATURE|INVALID_CA)/.test(code)) {
-    return problem(`its TLS certificate is not trusted (${code})`, HINTS.trust)
+  // These codes mean that the server's certificate failed verification. ERR_SSL codes are protocol errors and alerts.
+  if (/^(?!ERR_SSL).*(CERT|SIGNATURE|INVALID_CA)/.test(tlsErrorCode)) {
+    return problem(`its TLS certificate is not trusted (${tlsErrorCode})`, HINTS.trust)
   }
-  if (!served.refusedUs && !code.includes('ALERT')) return null
+  if (!handshake.refusedUs && !tlsErrorCode.includes('ALERT')) return null
   return problem(`${tls.cert === undefined ? 'requires a' : 'rejects the'} TLS client certificate`, HINTS.client)
 }
 
-/** Whether a server sent this reply to srvr. */
+/** Whether a reply to srvr comes from ZooKeeper or ClickHouse Keeper. */
 export const isZooKeeper = (reply: string): boolean =>
   /^Zookeeper version: /m.test(reply) ||
   reply.startsWith(NOT_SERVING) ||

@@ -31,32 +31,34 @@ export function versionFrom(text: string | undefined): string | null {
   return /^\s*(\d+\.\d+\.\d+(?:-(?:alpha|beta|rc\d*|SNAPSHOT))?)/.exec(text ?? '')?.[1] ?? null
 }
 
-/** Takes the entries of mntr or of the AdminServer's monitor, without the `zk_` prefix. */
+/** Keeps the numeric entries of mntr or of the AdminServer's monitor. The names must have no `zk_` prefix. */
 export function metricsFrom(entries: Iterable<readonly [name: string, value: unknown]>): Metrics {
   const metrics = new Map<string, number>()
   for (const [name, value] of entries) {
     const number = typeof value === 'string' && /^-?\d+(\.\d+)?([eE][+-]?\d+)?$/.test(value) ? Number(value) : value
-    if (typeof number === 'number' && Number.isFinite(number)) metrics.set(plainName(name), number)
+    if (typeof number === 'number' && Number.isFinite(number)) metrics.set(canonicalName(name), number)
   }
   return metrics
 }
 
-function plainName(name: string): string {
-  const label = /^(\w+)\{(.*)\}$/.exec(name)
+/** Maps a name as the header describes. The JVM's heap gauges become `heap_used` and `heap_max`. */
+function canonicalName(name: string): string {
+  const labelled = /^(\w+)\{(.*)\}$/.exec(name)
   const heap = /^jvm_memory_(?:bytes_(used|max)|(used|max)_bytes)\{area="heap"/.exec(name)
   if (heap !== null) return `heap_${heap[1] ?? heap[2]}`
-  if (label === null) return RENAMED[name] ?? name.replace(/^(\w+)_(count|sum)$/, summaryName)
-  const quantile = /quantile="0?\.(\d+)"/.exec(label[2]!)?.[1]
-  return quantile === undefined ? name : `p${quantile.padEnd(2, '0')}_${label[1]}`
+  if (labelled === null) return RENAMED[name] ?? name.replace(/^(\w+)_(count|sum)$/, summaryName)
+  // The decimals of a quantile are its percentile: 0.5 becomes p50, and 0.999 becomes p999.
+  const quantile = /quantile="0?\.(\d+)"/.exec(labelled[2]!)?.[1]
+  return quantile === undefined ? name : `p${quantile.padEnd(2, '0')}_${labelled[1]}`
 }
 
 /** Renames only the summaries of the Prometheus provider. Gauges and counters that end in _count keep their names. */
 function summaryName(name: string, base: string, kind: string): string {
   if (kind === 'sum') return `sum_${base}`
-  return SUMMARIES.test(base) ? `cnt_${base}` : name
+  return SUMMARY_SUFFIX.test(base) ? `cnt_${base}` : name
 }
 
-const SUMMARIES = /(time|latency|_time_ms|_size)$/
+const SUMMARY_SUFFIX = /(time|latency|_time_ms|_size)$/
 
 /** Parses lines of the form `zk_name<tab>value`. */
 export function mntrEntries(text: string): ReadonlyMap<string, string> {
@@ -88,7 +90,7 @@ export function srvrMetrics(fields: ReadonlyMap<string, string>): Metrics {
 }
 
 /** Fields of the AdminServer's server_stats. */
-export function serverStatsMetrics(stats: Readonly<Record<string, unknown>>, nodes: unknown): Metrics {
+export function serverStatsMetrics(stats: Readonly<Record<string, unknown>>, znodeCount: unknown): Metrics {
   return metricsFrom([
     ['min_latency', stats.min_latency],
     ['avg_latency', stats.avg_latency],
@@ -99,10 +101,11 @@ export function serverStatsMetrics(stats: Readonly<Record<string, unknown>>, nod
     ['outstanding_requests', stats.outstanding_requests],
     ['fsync_threshold_exceed_count', stats.fsync_threshold_exceed_count],
     ['uptime', stats.uptime],
-    ['znode_count', nodes],
+    ['znode_count', znodeCount],
   ])
 }
 
+/** Parses a zxid such as `0x100000002`. Null for any other value. */
 export function zxidFrom(text: unknown): bigint | null {
   return typeof text === 'string' && /^0x[0-9a-f]{1,16}$/i.test(text) ? BigInt(text) : null
 }

@@ -6,9 +6,10 @@ import { resolveName } from '../reach.ts'
 import { type ClientAddress, entryClientAddress, type Membership } from './membership.ts'
 import { idOf, type MemberAddress, type ObservedMember } from './model.ts'
 
-type Line = ClientAddress & { readonly id: number }
+/** The id and the client address of a `server.N` entry. */
+type Entry = ClientAddress & { readonly id: number }
 
-const linesOf = ({ servers }: Membership): readonly Line[] =>
+const clientEntries = ({ servers }: Membership): readonly Entry[] =>
   [...servers.values()].map((server) => ({ id: Number(server.id), ...entryClientAddress(server) }))
 
 /** Each member's id, as reported or as derived from its address. Null if the address has no unique match. */
@@ -17,20 +18,24 @@ export async function matchIds(
   members: readonly ObservedMember[],
   timeoutMs: number,
 ): Promise<readonly (number | null)[]> {
-  const takenIds = new Set(members.flatMap((member) => idOf(member) ?? []))
-  const lines = linesOf(membership).filter(({ id }) => !takenIds.has(id))
+  const knownIds = new Set(members.flatMap((member) => idOf(member) ?? []))
+  const entries = clientEntries(membership).filter(({ id }) => !knownIds.has(id))
   const ids = await Promise.all(
-    members.map(async (member) => idOf(member) ?? (await idByAddress(member.address, lines, timeoutMs))),
+    members.map(async (member) => idOf(member) ?? (await idByAddress(member.address, entries, timeoutMs))),
   )
-  // An address does not distinguish two members that share it.
+  // If the addresses of several members match the same entry, only the first member gets its id.
   return ids.map((id, i) => {
-    const isReportedId = id !== null && takenIds.has(id)
+    const isKnownId = id !== null && knownIds.has(id)
     const isFirstMatch = ids.indexOf(id) === i
-    return isReportedId || isFirstMatch ? id : null
+    return isKnownId || isFirstMatch ? id : null
   })
 }
 
-/** The ids of a host's entries without client ports, if that host has at least as many unidentified members. */
+/**
+ * Returns the ids that belong to the unidentified members as a group. An entry without a client port can be matched
+ * only by host, so its id counts if the host has at least as many unidentified members as such entries. `ids` are those
+ * that are already assigned.
+ */
 export async function idsOfUnresponsive(
   membership: Membership,
   ids: readonly (number | null)[],
@@ -38,12 +43,14 @@ export async function idsOfUnresponsive(
   timeoutMs: number,
 ): Promise<ReadonlySet<number>> {
   if (unidentifiedMembers.length === 0) return new Set()
-  const unassignedLines = linesOf(membership).filter(({ id, port }) => port === null && !ids.includes(id))
-  const onSameHost = await filterAsync(unassignedLines, async ({ host }) => {
-    const onHost = await filterAsync(unidentifiedMembers, ({ address }) => sameHost(host, address.host, timeoutMs))
-    return onHost.length >= unassignedLines.filter((line) => line.host === host).length
+  const unassignedEntries = clientEntries(membership).filter(({ id, port }) => port === null && !ids.includes(id))
+  const accountedFor = await filterAsync(unassignedEntries, async ({ host }) => {
+    const membersOnHost = await filterAsync(unidentifiedMembers, ({ address }) =>
+      sameHost(host, address.host, timeoutMs),
+    )
+    return membersOnHost.length >= unassignedEntries.filter((entry) => entry.host === host).length
   })
-  return new Set(onSameHost.map(({ id }) => id))
+  return new Set(accountedFor.map(({ id }) => id))
 }
 
 /**
@@ -52,17 +59,17 @@ export async function idsOfUnresponsive(
  */
 async function idByAddress(
   { host, clientPort, securePort }: MemberAddress,
-  lines: readonly Line[],
+  entries: readonly Entry[],
   timeoutMs: number,
 ): Promise<number | null> {
-  const byPort = lines.filter(({ port }) => port === (clientPort ?? securePort))
-  const byHost = lines.filter(({ port }) => port === null || clientPort === null)
+  const byPort = entries.filter(({ port }) => port === (clientPort ?? securePort))
+  const byHost = entries.filter(({ port }) => port === null || clientPort === null)
   for (const candidates of [byPort, byHost]) {
-    const literalMatches = candidates.filter((line) => line.host === host)
+    const literalMatches = candidates.filter((entry) => entry.host === host)
     const matches =
       literalMatches.length > 0
         ? literalMatches
-        : await filterAsync(candidates, (line) => sameHost(line.host, host, timeoutMs))
+        : await filterAsync(candidates, (entry) => sameHost(entry.host, host, timeoutMs))
     if (matches.length > 0) return matches.length === 1 ? matches[0]!.id : null
   }
   return null

@@ -63,6 +63,7 @@ async function querySources(
     address,
     deadline,
     signal,
+    /** A query through a relay has been answered, so the deadline and the fallback timer start again. */
     onServerTime(ms: number): void {
       context.deadline = performance.now() + options.timeoutMs
       fallbackTimer?.refresh()
@@ -71,18 +72,18 @@ async function querySources(
   }
 
   const failureBySource: Partial<Record<Source, SourceFailure>> = {}
-  const query = (source: Source, ask: SourceQuery): Promise<MemberResponse> =>
-    ask(context).catch((error) => {
+  const queryRecordingFailure = (source: Source, querySource: SourceQuery): Promise<MemberResponse> =>
+    querySource(context).catch((error) => {
       failureBySource[source] = failureOf(source, error)
       throw error
     })
   // Without an AdminServer, the first source counts as failed, so that the fallback starts at once.
-  const admin = address.admin === null ? Promise.reject() : query('admin', fromAdmin)
-  const fallback = new Promise((start) => {
+  const adminResponse = address.admin === null ? Promise.reject() : queryRecordingFailure('admin', fromAdmin)
+  const fallbackResponse = new Promise((start) => {
     fallbackTimer = setTimeout(start, options.timeoutMs / 3)
-    admin.catch(start)
-  }).then(() => query('4lw', fromFourLetterOrSession))
-  const answer = await Promise.any([admin, fallback]).catch(() => null)
+    adminResponse.catch(start)
+  }).then(() => queryRecordingFailure('4lw', fromFourLetterOrSession))
+  const answer = await Promise.any([adminResponse, fallbackResponse]).catch(() => null)
   clearTimeout(fallbackTimer)
   controller.abort()
 
@@ -120,6 +121,7 @@ function withAdminProblem(answer: MemberResponse, failure: SourceFailure | undef
   return { ...answer, missingData: [...answer.missingData, missingData] }
 }
 
+/** Keyed by the error code of the AdminServer's failure. */
 const ADMIN_REMEDIES: Readonly<Record<string, string>> = {
   'server.tls':
     'For an AdminServer with HTTPS, pass its CA certificate with --admin-tls-ca, or set admin.tls in zkops.yaml. For one with HTTP, remove those settings.',
@@ -131,6 +133,7 @@ async function fromFourLetterOrSession(context: SourceContext): Promise<MemberRe
   try {
     return await fromFourLetter(context)
   } catch (error) {
+    // An empty reply may come from ClickHouse Keeper, which a session can identify.
     if (error instanceof EmptyReply) {
       const { detectKeeperBySession } = await import('./from-client.ts')
       const keeperResponse = await detectKeeperBySession(context).catch(() => undefined)

@@ -19,11 +19,12 @@ export interface Membership extends Ensemble {
   readonly text: string
 }
 
+/** Parses `key=value` lines. Null if they list no server. */
 export function membershipOf(lines: readonly string[], from: Membership['from']): Membership | null {
   const settings = lines.flatMap((line, i): Setting[] => {
-    const equals = line.indexOf('=')
-    if (equals < 0) return []
-    return [{ key: line.slice(0, equals).trim(), value: line.slice(equals + 1).trim(), file: from, line: i + 1 }]
+    const equalsAt = line.indexOf('=')
+    if (equalsAt < 0) return []
+    return [{ key: line.slice(0, equalsAt).trim(), value: line.slice(equalsAt + 1).trim(), file: from, line: i + 1 }]
   })
   const ensemble = readEnsemble(settings)
   if (ensemble.servers.size === 0) return null
@@ -57,10 +58,12 @@ export function settingsOfConf(text: string): ReadonlyMap<string, string> {
 export function membershipOfVotingView(view: unknown): Membership | null {
   if (typeof view !== 'object' || view === null) return null
   const lines = Object.entries(view as Record<string, Record<string, unknown>>).flatMap(([id, server]) => {
-    const quorum = stringsOf(server.server_addresses)
-    const election = stringsOf(server.election_addresses)
-    if (quorum.length === 0) return []
-    const addresses = quorum.map((address, i) => `${address}:${election[i]?.split(':').at(-1) ?? ''}`).join('|')
+    const quorumAddresses = stringsOf(server.server_addresses)
+    const electionAddresses = stringsOf(server.election_addresses)
+    if (quorumAddresses.length === 0) return []
+    const addresses = quorumAddresses
+      .map((address, i) => `${address}:${electionAddresses[i]?.split(':').at(-1) ?? ''}`)
+      .join('|')
     const role = String(server.learner_type ?? 'participant').toLowerCase()
     const client = typeof server.client_address === 'string' ? server.client_address : ''
     const clientSuffix = client === '' ? '' : `;${client}`
@@ -82,7 +85,10 @@ function membershipText({ servers, groups, weights }: Ensemble): string {
   ].join('\n')
 }
 
-/** Omits client addresses, because a member knows only its own unless the entries include them. */
+/**
+ * The `server.N` entries in a form for comparing members. Client addresses are omitted, because a member knows only its
+ * own unless the entries include them.
+ */
 export function peersText({ servers }: Membership): string {
   return [...servers.values()].map(peerEntry).sort().join('\n')
 }
@@ -100,9 +106,12 @@ export function entryClientAddress(server: ServerLine): ClientAddress {
   const host = server.addresses[0]?.host ?? ''
   const clientHost = server.client?.host ?? ''
   const isWildcard = clientHost === '' || clientHost === '0.0.0.0' || /^\[?(::|0:0:0:0:0:0:0:0)\]?$/.test(clientHost)
-  return { host: shortLiteral(isWildcard ? host : clientHost), port: server.client?.port ?? null }
+  return { host: compressIPv6(isWildcard ? host : clientHost), port: server.client?.port ?? null }
 }
 
-/** Servers print IPv6 addresses in full, whereas local addresses are in the compressed form. */
-const shortLiteral = (host: string): string =>
+/**
+ * Servers print IPv6 addresses in full, so they are compressed to match local addresses. The URL parser does that, but
+ * rejects an address with a zone (`%eth0`).
+ */
+const compressIPv6 = (host: string): string =>
   host.includes(':') && isIPv6(host) && !host.includes('%') ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host

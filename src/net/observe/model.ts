@@ -200,6 +200,7 @@ export function tlsFailureOf({ answer, failures }: Pick<ObservedMember, 'answer'
   return answer === null ? failures.find(({ code }) => code === 'server.tls')?.message : undefined
 }
 
+/** The state that the member reports. Without a response it is `down`, or `unknown` if that is inconclusive. */
 export function stateOf(member: ObservedMember): MemberState {
   const state = member.answer?.state
   if (state !== undefined) return state
@@ -208,8 +209,8 @@ export function stateOf(member: ObservedMember): MemberState {
 
 /** The error of the member's `exec`, if that is why there is no response. */
 export function routeFailureOf({ answer, failures }: ObservedMember): string | undefined {
-  const last = failures.at(-1)
-  return answer === null && last?.relayFailed ? last.message : undefined
+  const lastFailure = failures.at(-1)
+  return answer === null && lastFailure?.relayFailed ? lastFailure.message : undefined
 }
 
 /** What Kubernetes or the container engine reports about a member that does not respond. */
@@ -241,6 +242,7 @@ export const acceptsWrites = (state: string): boolean => state === 'standalone' 
 function hasKnownAddress({ address, failures }: ObservedMember): boolean {
   const { clientPort, securePort, guessed = false, unroutable = false } = address
   if (unroutable || (clientPort === null && securePort === null)) return false
+  // If another server responded on a guessed port, the guess was wrong.
   return !(guessed && hasWrongServerFailure(failures))
 }
 
@@ -266,12 +268,13 @@ export function idOf({ address, answer }: ObservedMember): number | null {
 
 /** True in the broadcast phase. If the release does not report the phase, true while the member is serving. */
 export function isSynced({ answer }: ObservedMember): boolean {
+  // `== null` covers both a member without a response and a response without a phase.
   return answer?.zabState == null ? isInQuorum({ answer }) : answer.zabState.toLowerCase() === 'broadcast'
 }
 
 /** The growth of a counter between two samples. Null if either sample lacks it, or if it was reset. */
 export function counterIncrease(before: Metrics, after: Metrics, name: string): number | null {
   const previous = before.get(name)
-  const now = after.get(name)
-  return previous === undefined || now === undefined || now < previous ? null : now - previous
+  const current = after.get(name)
+  return previous === undefined || current === undefined || current < previous ? null : current - previous
 }

@@ -18,6 +18,7 @@ import { type ObservedMember, type ObserveOptions, routeFailureOf } from './mode
 import type { ClientEndpoint } from './source.ts'
 
 export interface MemberQuery {
+  /** The name of the AdminServer command. */
   readonly command: string
   readonly fourLetterWord: string
   /** Each client port has its own response. */
@@ -63,11 +64,11 @@ export interface Report extends Pick<QueryResult, 'unreported'> {
   readonly via: 'admin' | '4lw' | null
 }
 
-const relayGap = (why: string): Unreported => ({ why, setting: null, relayFailed: true })
+const relayFailure = (why: string): Unreported => ({ why, setting: null, relayFailed: true })
 
 const unanswered = (why: string): QueryResult => ({ answer: null, unreported: [{ why, setting: null }] })
 
-/** A longer response is requested with the four-letter command, whose output is parsed line by line. */
+/** If the AdminServer's response exceeds this, the query falls back to the four-letter command. */
 const MAX_JSON_BYTES = 8 << 20
 const MAX_TEXT_BYTES = 32 << 20
 
@@ -84,7 +85,7 @@ export async function queryMember(
   { timeoutMs, tls, admin, routes, signal }: QueryOptions,
 ): Promise<QueryResult> {
   const routeFailure = routeFailureOf(member)
-  if (routeFailure !== undefined) return { answer: null, unreported: [relayGap(routeFailure)] }
+  if (routeFailure !== undefined) return { answer: null, unreported: [relayFailure(routeFailure)] }
   if (member.answer === null) return unanswered('the server does not respond')
   if (isKeeper(member)) return unanswered(`this is not supported for ${KEEPER}`)
 
@@ -103,9 +104,12 @@ export async function queryMember(
   return { ...portsResult, unreported: portsResult.unreported.map(withLateAdmin) }
 }
 
-/** Only a gap in the whitelist has a setting. Its reason ends with "the AdminServer does not answer COMMAND". */
-const withLateAdmin = (gap: Unreported): Unreported =>
-  gap.setting === null ? gap : { ...gap, why: `${gap.why} in time`, isAdminLate: true }
+/**
+ * Marks data that the whitelist blocks as also missing because the AdminServer was late. Only such entries have a
+ * `setting`. `queryPort` ends their reason with "the AdminServer does not answer COMMAND", so "in time" is appended.
+ */
+const withLateAdmin = (unreported: Unreported): Unreported =>
+  unreported.setting === null ? unreported : { ...unreported, why: `${unreported.why} in time`, isAdminLate: true }
 
 /** Reads one value of `envi`, such as `java.version`. A server also answers while it does not serve. */
 export async function environmentValue(
@@ -120,7 +124,10 @@ export async function environmentValue(
   return line?.slice(name.length + 1)
 }
 
-/** Tries HTTP and then HTTPS. Returns the reason if the AdminServer does not run the command. */
+/**
+ * Runs the command if the member's earlier response came from its AdminServer. Returns `late` if the AdminServer was
+ * too slow, then or now, and `unavailable` in every other case without a result.
+ */
 async function queryAdminServer(
   { command }: MemberQuery,
   { address: { admin }, answer }: ObservedMember,
@@ -140,7 +147,7 @@ async function queryAdminServer(
 const isPortResponse = (reply: PortResponse | Unreported): reply is PortResponse => 'text' in reply
 
 async function queryPorts(query: MemberQuery, member: ObservedMember, context: QueryContext): Promise<QueryResult> {
-  const clientPorts = portsOf(member, context.tls)
+  const clientPorts = clientEndpoints(member, context.tls)
   const queriedPorts = query.everyPort ? clientPorts : clientPorts.slice(0, 1)
   if (queriedPorts.length === 0) return unanswered('the client port is unknown')
   const replies = await Promise.all(queriedPorts.map((port) => queryPort(query, member.address.host, port, context)))
@@ -150,16 +157,16 @@ async function queryPorts(query: MemberQuery, member: ObservedMember, context: Q
 }
 
 /** The plaintext port comes first. Ports that were not specified are taken from the member's reported settings. */
-function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly ClientEndpoint[] {
+function clientEndpoints({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly ClientEndpoint[] {
   const plaintextPort = address.clientPort ?? portFrom(answer?.settings.get('clientPort'))
-  const secure = address.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
+  const securePort = address.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
   const ports: ClientEndpoint[] = []
   if (plaintextPort !== null) ports.push({ port: plaintextPort, tls: null })
-  if (secure !== null) ports.push({ port: secure, tls: tls ?? {} })
+  if (securePort !== null) ports.push({ port: securePort, tls: tls ?? {} })
   return ports
 }
 
-/** Servers report -1 for a port that is not configured. */
+/** Parses a reported port. Servers report -1 for a port that is not configured, which becomes null. */
 export function portFrom(text: string | undefined): number | null {
   return /^[1-9]\d{0,4}$/.test(text ?? '') ? Number(text) : null
 }
@@ -188,6 +195,6 @@ async function queryPort(
     return { text, secure: tls !== null, localPort }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return error instanceof RelayError ? relayGap(error.message) : { why: error.message, setting: null }
+    return error instanceof RelayError ? relayFailure(error.message) : { why: error.message, setting: null }
   }
 }

@@ -26,18 +26,19 @@ export async function readWatchSummary(member: ObservedMember, options: QueryOpt
   const query = { command: 'watch_summary', fourLetterWord: 'wchs' }
   const { answer, unreported } = await queryMember(query, member, options)
   if (answer === null) return { via: null, summary: null, unreported }
-  const summary = answer.via === 'admin' ? summaryOfBody(answer.body) : summaryOfText(answer.ports[0]!.text)
+  const summary = answer.via === 'admin' ? parseAdminSummary(answer.body) : summaryOfText(answer.ports[0]!.text)
   if (summary !== null) return { via: answer.via, summary, unreported }
   return { via: null, summary: null, unreported: [{ why: 'cannot parse the response to wchs', setting: null }] }
 }
 
+/** Parses the response to `wchs`. Null if it has another form. */
 export function summaryOfText(text: string): WatchSummary | null {
   const match = /^(\d{1,10}) connections watching (\d{1,10}) paths\s+Total watches:\s*(\d{1,12})/.exec(text)
   if (match === null) return null
   return { connections: Number(match[1]), paths: Number(match[2]), watches: Number(match[3]) }
 }
 
-function summaryOfBody(body: Readonly<Record<string, unknown>>): WatchSummary | null {
+function parseAdminSummary(body: Readonly<Record<string, unknown>>): WatchSummary | null {
   const connections = numberFrom(body.num_connections)
   const paths = numberFrom(body.num_paths)
   const watches = numberFrom(body.num_total_watches)
@@ -53,10 +54,11 @@ export async function readWatches(member: ObservedMember, options: QueryOptions,
   const { answer, unreported } = await queryMember(query, member, options)
   if (answer === null) return { via: null, unreported }
   if (answer.via === '4lw') watchesOfText(answer.ports[0]!.text, onWatch)
-  else watchesOfBody(answer.body, onWatch)
+  else visitAdminWatches(answer.body, onWatch)
   return { via: answer.via, unreported }
 }
 
+/** Parses the response to `wchp`, in which each path is followed by one indented line per watching session. */
 export function watchesOfText(text: string, onWatch: OnWatch): void {
   let path: string | undefined
   for (const line of linesOf(text)) {
@@ -66,7 +68,7 @@ export function watchesOfText(text: string, onWatch: OnWatch): void {
   }
 }
 
-function watchesOfBody({ path_to_session_ids: byPath }: Readonly<Record<string, unknown>>, onWatch: OnWatch): void {
+function visitAdminWatches({ path_to_session_ids: byPath }: Readonly<Record<string, unknown>>, onWatch: OnWatch): void {
   if (typeof byPath !== 'object' || byPath === null) return
   for (const [path, ids] of Object.entries(byPath)) {
     if (!Array.isArray(ids)) continue

@@ -5,15 +5,19 @@ import type { Container } from './container.ts'
 /** Stands for the shell command while `exec` is parsed. */
 export const SLOT = '\0'
 
-const KUBECTL_EXEC_OPTIONS = ['container', 'pod-running-timeout', 'shell', 'timeout']
-const KUBECTL_EXEC_SWITCH = /^(?:-[itqT]+|--(?:stdin|tty|no-tty|quiet)(?:=\w+)?)$/
+const EXEC_ONLY_OPTIONS = ['container', 'pod-running-timeout', 'shell', 'timeout']
+const EXEC_ONLY_SWITCH = /^(?:-[itqT]+|--(?:stdin|tty|no-tty|quiet)(?:=\w+)?)$/
 /** The options without a value. The empty alternative matches a bare `--`. */
-const KUBECTL_SWITCH = /^--(?:insecure-skip-tls-verify|match-server-version|disable-compression|warnings-as-errors|)$/
+const GLOBAL_SWITCH = /^--(?:insecure-skip-tls-verify|match-server-version|disable-compression|warnings-as-errors|)$/
 const LONG_NAMES: Readonly<Record<string, string>> = { '-c': '--container', '-n': '--namespace' }
 
 type KubectlArguments = Pick<Container, 'options'> & { readonly kept: string[]; readonly operand: string | undefined }
 
-/** Keeps the options that every verb accepts. After the verb, they end where the container's command begins. */
+/**
+ * Parses the words before or after the verb. `kept` has the options that every verb accepts, `options` the container,
+ * namespace and context, and `operand` the word that is not an option. After the verb, the operand is the pod, and
+ * parsing stops where the container's command begins.
+ */
 export function kubectlArguments(
   words: readonly string[],
   { isAfterVerb }: { readonly isAfterVerb: boolean },
@@ -22,10 +26,10 @@ export function kubectlArguments(
   const options: KubectlOption[] = []
   let operand: string | undefined
   while (remaining.length > 0) {
-    const next = remaining.shift()!
-    if (KUBECTL_EXEC_SWITCH.test(next)) continue
-    // Switches can be bundled with an option, as in `-itc NAME`.
-    const word = next.replace(/^-[itq]+(?=[a-z])/, '-')
+    const rawWord = remaining.shift()!
+    if (EXEC_ONLY_SWITCH.test(rawWord)) continue
+    // Switches can be bundled with an option, so `-itc` is reduced to `-c`.
+    const word = rawWord.replace(/^-[itq]+(?=[a-z])/, '-')
     const startsCommand = word === '--' || (operand !== undefined && !word.startsWith('-'))
     if (isAfterVerb && startsCommand) break
 
@@ -36,7 +40,7 @@ export function kubectlArguments(
 
   const selectors = options.filter(({ name }) => ['container', 'namespace', 'context'].includes(name))
   return {
-    kept: options.filter(({ name }) => !KUBECTL_EXEC_OPTIONS.includes(name)).flatMap((option) => option.words),
+    kept: options.filter(({ name }) => !EXEC_ONLY_OPTIONS.includes(name)).flatMap((option) => option.words),
     options: Object.fromEntries(selectors.map(({ name, value }) => [name, value])),
     operand,
   }
@@ -51,10 +55,11 @@ interface KubectlOption {
 
 /** Undefined if `word` is not an option. A value in a separate word is removed from `remaining`. */
 function takeOption(word: string, remaining: string[]): KubectlOption | undefined {
-  const [, flag, attached] = /^(--[^=]*|-.)=?(.+)?/.exec(word) ?? []
+  // Matches `--name`, `--name=value`, `-n`, `-nvalue` and `-n=value`.
+  const [, flag, attachedValue] = /^(--[^=]*|-.)=?(.+)?/.exec(word) ?? []
   if (flag === undefined) return undefined
   const name = (LONG_NAMES[flag] ?? flag).slice(2)
-  if (attached !== undefined || KUBECTL_SWITCH.test(flag)) return { name, value: attached, words: [word] }
+  if (attachedValue !== undefined || GLOBAL_SWITCH.test(flag)) return { name, value: attachedValue, words: [word] }
   const value = remaining.shift() ?? ''
   return { name, value, words: [word, value] }
 }

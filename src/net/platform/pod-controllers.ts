@@ -22,17 +22,17 @@ export interface Controller {
   readonly query: readonly string[]
   /** The command that pauses it. */
   readonly pause: string
-  /** Undefined if the resource does not show that. */
+  /** Whether the controller would revert a change. Undefined if its resource does not show whether it is paused. */
   reverts(resource: Resource): boolean | undefined
 }
 
-/** By the API group of the owner. */
+/** The annotation that pauses an operator, by the API group of the StatefulSet's owner. */
 const PAUSE_ANNOTATIONS: ReadonlyMap<string, string> = new Map([
   ['kafka.strimzi.io', 'strimzi.io/pause-reconciliation'],
   ['platform.confluent.io', 'platform.confluent.io/block-reconcile'],
 ])
 
-function operators({ object, kubectl }: PodSet): readonly Controller[] {
+function findOperators({ object, kubectl }: PodSet): readonly Controller[] {
   return (object.metadata?.ownerReferences ?? []).map((owner): Controller => {
     const group = /^(.*)\//.exec(owner.apiVersion ?? '')?.[1] ?? ''
     const resource = `${owner.kind.toLowerCase()}.${group}/${owner.name}`
@@ -43,24 +43,25 @@ function operators({ object, kubectl }: PodSet): readonly Controller[] {
       return { ...operator, pause, reverts: ({ metadata }) => metadata?.annotations?.[annotation] !== 'true' }
     }
     if (group === 'zookeeper.stackable.tech') {
-      const paused = JSON.stringify({ spec: { clusterOperation: { reconciliationPaused: true } } })
-      const pause = kubectl('patch', resource, '--type=merge', '-p', paused).text
+      const pausePatch = JSON.stringify({ spec: { clusterOperation: { reconciliationPaused: true } } })
+      const pause = kubectl('patch', resource, '--type=merge', '-p', pausePatch).text
       return { ...operator, pause, reverts: ({ spec }) => !spec?.clusterOperation?.reconciliationPaused }
     }
     return { ...operator, pause: 'kubectl scale deployment OPERATOR --replicas=0', reverts: () => undefined }
   })
 }
 
-/** The namespace in `exec` would override another one, but not --all-namespaces. */
-function anywhere(resource: string, name: string, namespace: string | undefined): readonly string[] {
+/** A namespace in the member's `exec` would override `--namespace`, so this searches all namespaces with a selector. */
+function queryAcrossNamespaces(resource: string, name: string, namespace: string | undefined): readonly string[] {
   const selector = `metadata.name=${name}${namespace === undefined ? '' : `,metadata.namespace=${namespace}`}`
   return [resource, '--all-namespaces', `--field-selector=${selector}`]
 }
 
-function argo({ annotations = {}, labels = {}, managedFields = [] }: Metadata): readonly Controller[] {
-  // Before version 3, Argo CD tracks objects by a label that most charts also set.
-  const hasApplied = managedFields.some(({ manager }) => manager?.startsWith('argocd'))
-  const legacyLabel = hasApplied ? labels['app.kubernetes.io/instance'] : undefined
+function findArgoApplications({ annotations = {}, labels = {}, managedFields = [] }: Metadata): readonly Controller[] {
+  // Before version 3, Argo CD tracks objects by a label that most charts also set. That label therefore counts only if
+  // Argo CD manages a field of the object.
+  const isAppliedByArgo = managedFields.some(({ manager }) => manager?.startsWith('argocd'))
+  const legacyLabel = isAppliedByArgo ? labels['app.kubernetes.io/instance'] : undefined
   const instanceLabel = labels['argocd.argoproj.io/instance'] ?? legacyLabel
   const application = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ?? instanceLabel
   if (application === undefined) return []
@@ -69,7 +70,7 @@ function argo({ annotations = {}, labels = {}, managedFields = [] }: Metadata): 
   const parts = application.split('_')
   const controller: Controller = {
     name: `the Argo CD application ${parts.join('/')}`,
-    query: anywhere('applications.argoproj.io', parts.at(-1)!, parts.at(-2)),
+    query: queryAcrossNamespaces('applications.argoproj.io', parts.at(-1)!, parts.at(-2)),
     pause: call('argocd', 'app', 'set', parts.join('/'), '--sync-policy', 'none'),
     reverts: ({ spec }) =>
       spec?.syncPolicy?.automated?.selfHeal === true && spec.syncPolicy.automated.enabled !== false,
@@ -77,41 +78,56 @@ function argo({ annotations = {}, labels = {}, managedFields = [] }: Metadata): 
   return [controller]
 }
 
-function flux({ labels = {} }: Metadata): readonly Controller[] {
-  const find = (kind: string, group: string, reverts: Controller['reverts']): readonly Controller[] => {
+function findFluxControllers({ labels = {} }: Metadata): readonly Controller[] {
+  const findByLabels = (kind: string, group: string, reverts: Controller['reverts']): readonly Controller[] => {
     const name = labels[`${group}/name`]
     const namespace = labels[`${group}/namespace`]
     if (name === undefined || namespace === undefined) return []
     const pause = call('flux', 'suspend', kind, name, '-n', namespace)
-    return [{ name: `the Flux ${kind} ${name}`, query: anywhere(`${kind}s.${group}`, name, namespace), pause, reverts }]
+    return [
+      {
+        name: `the Flux ${kind} ${name}`,
+        query: queryAcrossNamespaces(`${kind}s.${group}`, name, namespace),
+        pause,
+        reverts,
+      },
+    ]
   }
   const correctsDrift = ({ spec }: Resource): boolean => !spec?.suspend && spec?.driftDetection?.mode === 'enabled'
   return [
-    ...find('kustomization', 'kustomize.toolkit.fluxcd.io', ({ spec }) => !spec?.suspend),
-    ...find('helmrelease', 'helm.toolkit.fluxcd.io', correctsDrift),
+    ...findByLabels('kustomization', 'kustomize.toolkit.fluxcd.io', ({ spec }) => !spec?.suspend),
+    ...findByLabels('helmrelease', 'helm.toolkit.fluxcd.io', correctsDrift),
   ]
 }
 
+/** The controllers that manage the StatefulSet. Empty if the user has confirmed by annotation that they are paused. */
 export function controllersOf(set: PodSet): readonly Controller[] {
   const { metadata = {} } = set.object
-  return metadata.annotations?.[PAUSED] === 'true' ? [] : [...operators(set), ...argo(metadata), ...flux(metadata)]
+  return metadata.annotations?.[PAUSED] === 'true'
+    ? []
+    : [...findOperators(set), ...findArgoApplications(metadata), ...findFluxControllers(metadata)]
 }
 
-/** `resources` are those that the controller's query has found. Pure. */
+/**
+ * Refuses unless the controller is known not to revert changes. `resources` are the results of its query. Without
+ * exactly one result, its behaviour is unknown.
+ */
 export function revertRefusal(set: PodSet, controller: Controller, resources: readonly Resource[]): Refusal | null {
   const { name, pause } = controller
   const reverts = resources.length === 1 ? controller.reverts(resources[0]!) : undefined
   if (reverts === false) return null
   const risk = `revert the hold of StatefulSet ${set.name}`
   if (reverts) return refusal('hold', `${name} would ${risk}. To pause it, run: ${pause}`)
-  const confirm = set.kubectl('annotate', `sts/${set.name}`, '--overwrite', `${PAUSED}=true`).text
+  const confirmCommand = set.kubectl('annotate', `sts/${set.name}`, '--overwrite', `${PAUSED}=true`).text
   const why = `${name} may ${risk}, and zkops cannot see whether it is paused`
-  return refusal('hold', `${why}. Pause it with "${pause}". To confirm that, run: ${confirm}`)
+  return refusal('hold', `${why}. Pause it with "${pause}". To confirm that, run: ${confirmCommand}`)
 }
 
+/** The refusal for the first controller that may revert a change, or null if there is none. */
 export async function controllerRefusal(set: PodSet, signal: AbortSignal): Promise<Refusal | null> {
   const get = async <T extends object>(...args: readonly string[]): Promise<readonly T[]> =>
     (await objectsFrom<T>(set.kubectl('get', ...args, '-o', 'json'), signal).catch(nullOnFailure)) ?? []
+  // kubectl omits `managedFields` by default, so the StatefulSet is read again with them.
   const [object = set.object] = await get<PodSet['object']>(`sts/${set.name}`, '--show-managed-fields')
   for (const controller of controllersOf({ ...set, object })) {
     const refused = revertRefusal(set, controller, await get<Resource>(...controller.query))

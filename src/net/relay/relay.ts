@@ -35,6 +35,7 @@ const LINGER_MS = 250
 /** A process's output can arrive after its exit event. */
 const DRAIN_MS = 100
 const MAX_BUFFERED_CHARS = 4096
+/** The script reports every failed connection as `refused`. These errors show a cause other than a closed port. */
 const NOT_A_REFUSAL = /no route|unreachable|timed out|no such file|denied|not permitted/i
 const EVENT = /^ (ready|open once|open|refused|cut|closed (?=\d)|end) ?(\d*)$/
 
@@ -47,11 +48,12 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   readonly #host: string
   readonly #mark = `zkops${randomBytes(8).toString('hex')}`
   readonly #login = new AbortController()
-  /** These are set after the login. */
+  /** The session, the child, its supervision and its pipes are set after the login. */
   #session: Session | undefined
   #child: ChildProcess | undefined
   #supervision: Supervision | undefined
   #pipes: readonly Socket[] = []
+  /** Whether the script's greeting, which is the mark, has arrived on standard output. */
   #isGreeted = false
   /** The output before the script's greeting, which may explain a failed start. */
   #banner = ''
@@ -103,6 +105,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.#errors = ''
     this.#keepProcessAlive(true)
     socket.once('close', () => {
+      // A finished connection has already been released. Any other has been abandoned, and gets a short time to end.
       if (this.#socket !== socket) return
       stdout.resume()
       this.#keepProcessAlive(false)
@@ -171,6 +174,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     }
   }
 
+  /** Handles one report from standard error (see the header). `size` has a meaning only for `closed`. */
   #onEvent(event: string, size: number): void {
     const socket = this.#socket
     if (event === 'end') {
@@ -189,12 +193,14 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
       socket.refused(NOT_A_REFUSAL.test(this.#errors) ? lastLines(this.#errors) : null)
     } else {
       this.#errors = ''
+      // The remaining events are `open` and `open once`. After the latter, the relay cannot be reused.
       this.#isLastConnection = event === 'open once'
       this.delayMs = Math.min(this.delayMs, socket.opened())
     }
     this.#settle()
   }
 
+  /** Releases a finished connection, and emits `idle` if the script is ready for the next one. */
   #settle(): void {
     if (this.#socket?.isFinished) {
       this.#socket = undefined

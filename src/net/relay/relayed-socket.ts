@@ -3,7 +3,7 @@ import { Duplex, type Readable, type Writable } from 'node:stream'
 import { printfFormat } from '../../support/shell-words.ts'
 import { RelayError, type Transport, type TransportUse } from '../transport.ts'
 
-const LATE = 'the response was delayed beyond the timeout'
+const LATE_RESPONSE = 'the response was delayed beyond the timeout'
 
 export class RelayedSocket extends Duplex implements Transport {
   connecting = true
@@ -24,7 +24,7 @@ export class RelayedSocket extends Duplex implements Transport {
   #receivedBytes = 0
   /** The bytes that arrived before zkops abandoned the connection. */
   #deliveredBytes = 0
-  /** The number of bytes that the server sent. */
+  /** The number of bytes that the server sent. Infinite until the relay reports that the connection has closed. */
   #size = Number.POSITIVE_INFINITY
 
   /** Takes the standard input and output of the relay, and the server's address for messages. */
@@ -39,13 +39,15 @@ export class RelayedSocket extends Duplex implements Transport {
     })
   }
 
+  /** The time from the first write to the last received byte, less the relay's round trip. 0 if nothing was sent. */
   get serverMs(): number {
     return Math.max(0, this.#receivedAt - (this.#sentAt ?? this.#receivedAt) - this.#delayMs)
   }
 
+  /** Abandons the connection and waits for the relay's report. Null if the relay was not at fault. */
   async routeFault(): Promise<RelayError | null> {
     this.destroy()
-    // The relay of an abandoned connection does not keep the process alive.
+    // The relay of an abandoned connection does not keep the process alive, so an idle timer does that while waiting.
     const keepAlive = setInterval(() => {}, 1000)
     return this.#fault.finally(() => clearInterval(keepAlive))
   }
@@ -78,7 +80,7 @@ export class RelayedSocket extends Duplex implements Transport {
   /** The relay has closed its connection, on which the server has sent `size` bytes. */
   closedAfter(size: number): void {
     this.#size = size
-    if (this.destroyed && this.#deliveredBytes < size) this.failed(LATE)
+    if (this.destroyed && this.#deliveredBytes < size) this.failed(LATE_RESPONSE)
     this.#finishIfComplete()
   }
 
@@ -93,10 +95,10 @@ export class RelayedSocket extends Duplex implements Transport {
     if (this.#receivedBytes < this.#size) return
     this.isFinished = true
     this.#output.resume()
-    // The end of the connection is a part of the response to a request.
+    // A response ends when the server closes the connection. If zkops had given up by then, the response was late.
     const hasMissedEnd = this.#isRequest && this.destroyed && !this.wasCut
     const isLate = this.#deliveredBytes < this.#size || hasMissedEnd
-    this.#setFault(isLate ? new RelayError(this.#where, LATE) : null)
+    this.#setFault(isLate ? new RelayError(this.#where, LATE_RESPONSE) : null)
     if (!this.destroyed) this.push(null)
   }
 

@@ -53,24 +53,25 @@ export function memberCommand(
 }
 
 /** Passes a finished shell command to `exec`, or to the local shell if that is null. */
-export function throughExec(shell: string, exec: string | null, values: CommandValues): MemberCommand {
-  if (exec === null) return { program: 'sh', args: ['-c', shell], text: shell }
+export function throughExec(shellCommand: string, exec: string | null, values: CommandValues): MemberCommand {
+  if (exec === null) return { program: 'sh', args: ['-c', shellCommand], text: shellCommand }
   if (values.execProblem !== undefined) {
-    // The message is one encoded word, so that nothing in it is taken for a part of the command.
-    const escapes = [...Buffer.from(values.execProblem)].map((byte) => `\\${byte.toString(8)}`).join('')
-    return { program: 'sh', args: ['-c', `printf '${escapes}' >&2; exit 1`], text: exec }
+    // The `exec` is unusable, so the command only prints the problem and fails. The message is encoded as octal
+    // escapes, so that the shell interprets nothing in it.
+    const octalEscapes = [...Buffer.from(values.execProblem)].map((byte) => `\\${byte.toString(8)}`).join('')
+    return { program: 'sh', args: ['-c', `printf '${octalEscapes}' >&2; exit 1`], text: exec }
   }
 
   const template = withShell(splitWords(exec))
   const isPassedUnchanged = DIRECT_EXEC.test(template.join(' ')) && template.at(-1) === '{command}'
-  const argument = isPassedUnchanged ? shell : quoted(shell)
+  const argument = isPassedUnchanged ? shellCommand : quoted(shellCommand)
   const words = template.map((word) =>
     word
-      .split(COMMAND)
-      .map((part) => part.replace(PLACEHOLDER, (_, name: keyof CommandValues) => textOf(name, values)))
+      .split(COMMAND_PLACEHOLDER)
+      .map((part) => part.replace(PLACEHOLDER, (_, name: keyof CommandValues) => placeholderValue(name, values)))
       .join(argument),
   )
-  if (!COMMAND.test(exec)) words.push(shell)
+  if (!COMMAND_PLACEHOLDER.test(exec)) words.push(shellCommand)
   return { program: words[0]!, args: words.slice(1), text: words.map(quoted).join(' ') }
 }
 
@@ -85,16 +86,20 @@ function withShell(words: readonly string[]): readonly string[] {
 /** `TOOL … exec [OPTIONS] NAME [-n NAMESPACE] [--]` without ssh. Captures the tool and the final dashes. */
 const WITHOUT_PROGRAM =
   /^(?!.*\bssh ).*?\b(kubectl|oc|docker|podman|nerdctl)\b.* exec(?: -[itT]+| -[ncu] \S+| --\S+=\S+)* [^\s-]\S*(?: -n \S+)?( --)?$/
-const COMMAND = /(?<!\$)\{command\}/
-/** These programs pass their arguments to `sh -c` unchanged, unless they run ssh or are another shell's script. */
+/** Matches `{command}`, except after a dollar sign, where it is a shell variable. */
+const COMMAND_PLACEHOLDER = /(?<!\$)\{command\}/
+/**
+ * Matches an `exec` that passes its last word to `sh -c` unchanged, so that the command must not be quoted. An `exec`
+ * that runs ssh, or has `sh -c` inside another shell's script, does not match.
+ */
 const DIRECT_EXEC =
   /^(?!.*\bssh )(\S*\/)?((sudo|doas|env|docker|podman|nerdctl|kubectl|oc|nsenter|lxc|incus) .*)?\b(ba|da)?sh -c \S+$/
-/** After a dollar sign, `pod` and `ordinal` are shell variables. */
+/** Matches a placeholder such as `{host}`. After a dollar sign, `{pod}` and `{ordinal}` are left as shell variables. */
 const PLACEHOLDER = /\{(id|host|zone|dataDir|dataLogDir|config|to|(?<!\$\{)(?:pod|ordinal))\}/g
 
 function expandCommand(command: string, values: CommandValues): string {
   return command.replace(PLACEHOLDER, (match, name: keyof CommandValues, at: number) => {
-    const value = textOf(name, values)
+    const value = placeholderValue(name, values)
     if (PLAIN_WORD.test(value)) return value
     if (!hasOpenQuote(command.slice(0, at))) return quoted(value)
     throw new ZkopsError('usage', `cannot substitute ${value} for ${match} inside quotes in ${command}`, {
@@ -103,7 +108,7 @@ function expandCommand(command: string, values: CommandValues): string {
   })
 }
 
-function textOf(name: keyof CommandValues, values: CommandValues): string {
+function placeholderValue(name: keyof CommandValues, values: CommandValues): string {
   const value = values[name]
   if (value === null || value === undefined) {
     throw new ZkopsError('usage', `a command uses {${name}}, which is not set for server ${values.id}`, {
@@ -129,6 +134,9 @@ export function splitWords(text: string): readonly string[] {
   const words = text.match(new RegExp(`(?:${QUOTED.source}|\\S)+`, 'gs'))
   if (words === null) throw new ZkopsError('usage', 'exec does not specify a program')
   return words.map((word) =>
-    word.replace(QUOTED, (_, escaped, single, double) => escaped ?? single ?? double.replace(/\\(.)/gs, '$1')),
+    word.replace(
+      QUOTED,
+      (_, escaped, singleQuoted, doubleQuoted) => escaped ?? singleQuoted ?? doubleQuoted.replace(/\\(.)/gs, '$1'),
+    ),
   )
 }

@@ -34,24 +34,28 @@ export interface Frame {
   readonly terminal: boolean
 }
 
-/** Any additional shell evaluation changes this text. */
+/** An additional shell evaluation changes this text, so the frame opens only if the script arrived unaltered. */
 const CANARY = `'a  b' "$0" \\c`
 /** These variables change the output of standard tools, or make a nested shell read the user's profile. */
-const UNSET =
+const UNSET_VARIABLES =
   'ENV BASH_ENV SSH_CLIENT SSH2_CLIENT CDPATH GREP_OPTIONS BLOCK_SIZE LS_BLOCK_SIZE QUOTING_STYLE TIME_STYLE IFS'
-const FUNCTIONS = String.raw`section() { _h=$mark; for _w do _h="$_h $_w"; done; printf "\n%s\n" "$_h"; }
+const SHELL_FUNCTIONS = String.raw`section() { _h=$mark; for _w do _h="$_h $_w"; done; printf "\n%s\n" "$_h"; }
 try() { _e=$("$@" 2>&1 >&3); _s=$?; [ "$_s$_e" = 0 ] || { section error $_s; printf %.1000s "$_e"; }; return $_s; }`
 /** The end of the frame and a logout banner are within this distance of the end of the output. */
 const TAIL_BYTES = 64 << 10
 
-/** Returns a shell program that runs `script` in a frame. */
+/**
+ * Returns a shell program that runs `script` in a frame. Standard output passes through descriptor 3, while standard
+ * error is collected in `_e` and printed after the exit status.
+ */
 export function wrapInFrame(script: string, mark: string): string {
-  return String.raw`mark=${mark}; LC_ALL=C; export LC_ALL; unset ${UNSET}
-${FUNCTIONS}
+  return String.raw`mark=${mark}; LC_ALL=C; export LC_ALL; unset ${UNSET_VARIABLES}
+${SHELL_FUNCTIONS}
 [ ! -t 1 ] || printf $mark-tty; printf "%s %s\n" $mark ${quoted(CANARY)}; exec 3>&1
 _e=$(exec 2>&1 >&3; (${'\n'}${script}${'\n'})); section exit $?; printf "%.4000s\n%s end\n" "$_e" $mark`
 }
 
+/** Decodes a string with one character per byte, such as the body of a section, as UTF-8. */
 export function utf8(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString()
 }
@@ -66,8 +70,9 @@ export class FrameReader {
   /** The latest bytes, with which the end of the frame may have begun. */
   #recentBytes: Buffer = Buffer.alloc(0)
   #isComplete = false
+  /** `closed` until the opening line arrives. That line ends with LF on a `pipe`, and with CRLF on a `terminal`. */
   #state: 'closed' | 'pipe' | 'terminal' = 'closed'
-  /** A terminal on a shared ssh connection leaves the line endings as they are. */
+  /** The script reported a terminal. On a shared ssh connection the line endings stay LF, so `#state` misses that. */
   #hasRawTerminal = false
 
   constructor(mark: string, onOutput?: (bytes: Buffer) => void) {
@@ -100,7 +105,7 @@ export class FrameReader {
     else this.#streamAllButTail(this.#onOutput)
   }
 
-  /** The end marker may be split between pieces. */
+  /** The end marker may be split between pieces, so the seam with the previous bytes is searched too. */
   #detectEnd(piece: Buffer): void {
     const marker = `\n${this.#mark} end`
     const seam = Buffer.concat([this.#recentBytes, piece.subarray(0, marker.length)])
@@ -126,18 +131,20 @@ export class FrameReader {
   finish(): Frame {
     const raw = this.isOpen ? this.text() : ''
     const newline = this.#lineEnding
-    const end = new RegExp(`${newline}${this.#mark} exit (\\d+)${newline}([^]*)${newline}${this.#mark} end`).exec(raw)
-    const output = raw.slice(0, end?.index)
+    const trailer = new RegExp(`${newline}${this.#mark} exit (\\d+)${newline}([^]*)${newline}${this.#mark} end`).exec(
+      raw,
+    )
+    const output = raw.slice(0, trailer?.index)
     const stdout = Buffer.from(this.#normalizeNewlines(output), 'latin1')
     this.#onOutput?.(stdout)
 
     const sections = this.#sectionsOf(output)
     // Without the end of the frame, the last section may be cut off.
-    if (end === null) sections.pop()
+    if (trailer === null) sections.pop()
     return {
-      exitCode: end === null ? null : Number(end[1]),
+      exitCode: trailer === null ? null : Number(trailer[1]),
       stdout,
-      stderr: utf8(this.#normalizeNewlines(end?.[2] ?? '')),
+      stderr: utf8(this.#normalizeNewlines(trailer?.[2] ?? '')),
       sections,
       terminal: this.#state === 'terminal' || this.#hasRawTerminal,
     }
@@ -153,7 +160,8 @@ export class FrameReader {
 
   #sectionsOf(output: string): Section[] {
     const newline = this.#lineEnding
-    // Bash writes line by line, so the headers of concurrent jobs can share one line ending.
+    // Bash writes line by line, so the headers of concurrent jobs can share one line ending. The lookahead leaves that
+    // line ending for the next match.
     const headers = [
       ...output.matchAll(new RegExp(`${newline}${this.#mark} ([\\w.-]+) ?([^\\n]{0,8192}?)(?=${newline})`, 'g')),
     ]
@@ -163,6 +171,7 @@ export class FrameReader {
       const start = match.index + header.length + newline.length
       const body = this.#normalizeNewlines(output.slice(start, headers[i + 1]?.index))
       const arrivedMs = this.#arrivals.find((arrival) => arrival.end >= start)?.timeMs ?? Date.now()
+      // An `error` section is merged into the preceding section, in which the command failed.
       const failedSection = kind === 'error' ? sections.pop() : undefined
       if (failedSection === undefined) sections.push({ kind: kind!, detail: utf8(detail!), body, arrivedMs })
       else sections.push({ ...failedSection, error: utf8(body).trim() || `exit code ${detail}` })
@@ -170,6 +179,7 @@ export class FrameReader {
     return sections
   }
 
+  /** Searches for the opening line, and discards the output up to its end. */
   #detectStart(): void {
     const bytes = Buffer.concat(this.#pieces)
     for (const state of ['pipe', 'terminal'] as const) {

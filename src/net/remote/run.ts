@@ -52,25 +52,26 @@ const MAX_SUMMARY_CHARS = 300
 /** Throws `environment.command` if the command cannot be started, `server.timeout` and `interrupted`. */
 export async function runCommand(command: MemberCommand, options: RunOptions): Promise<CommandResult> {
   const { timeoutMs, signal } = options
-  const spawn = options.isComplete === undefined ? await commandStarter() : startScript
+  // Only zkops's own scripts have `isComplete`.
+  const spawn = options.isComplete === undefined ? await commandStarter() : spawnScript
   signal.throwIfAborted()
-  const limit = new AbortController()
+  const cancellation = new AbortController()
   const timeoutError = new ZkopsError('server.timeout', `${command.text} did not finish within ${timeoutMs / 1000} s`)
-  const timer = setTimeout(() => limit.abort(timeoutError), timeoutMs)
-  const abort = () => limit.abort(signal.reason)
+  const timer = setTimeout(() => cancellation.abort(timeoutError), timeoutMs)
+  const abort = () => cancellation.abort(signal.reason)
   onAbort(signal, abort)
 
   try {
-    const session = await openSession(command, limit.signal)
+    const session = await openSession(command, cancellation.signal)
     let child: ChildProcess | undefined
     try {
-      child = start(command, session.invocation, options, spawn)
-      const result = await awaitCommand(child, command.text, { ...options, signal: limit.signal }, timer)
+      child = spawnCommand(command, session.invocation, options, spawn)
+      const result = await awaitCommand(child, command.text, { ...options, signal: cancellation.signal }, timer)
       const connectionErrors = await session.connectionErrors(result.exitCode)
       return { ...result, stderr: result.stderr + connectionErrors, output: result.output + connectionErrors }
     } finally {
       const hasPrintedNothing = (child?.stdout as Socket | undefined)?.bytesRead === 0
-      session.end(limit.signal.aborted && hasPrintedNothing)
+      session.end(cancellation.signal.aborted && hasPrintedNothing)
     }
   } finally {
     clearTimeout(timer)
@@ -78,16 +79,16 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
   }
 }
 
-function startScript(invocation: Invocation, stdin: 'ignore' | 'pipe'): ChildProcess {
+function spawnScript(invocation: Invocation, stdin: 'ignore' | 'pipe'): ChildProcess {
   ensureWatchdog()
   return spawnGroup(invocation, stdin, true)
 }
 
-function start(
+function spawnCommand(
   { text, mergesOutput }: MemberCommand,
   invocation: Invocation,
   { input }: RunOptions,
-  spawn: typeof startScript,
+  spawn: typeof spawnScript,
 ): ChildProcess {
   const withMergedOutput = {
     program: 'sh',
@@ -96,7 +97,7 @@ function start(
   try {
     return spawn(mergesOutput ? withMergedOutput : invocation, input === undefined ? 'ignore' : 'pipe')
   } catch (error) {
-    throw notStarted(text, error)
+    throw cannotStartError(text, error)
   }
 }
 
@@ -109,7 +110,7 @@ async function awaitCommand(
 ): Promise<CommandResult> {
   const { signal, input } = options
   const { pid } = child
-  if (pid === undefined) throw notStarted(text, await startError(child))
+  if (pid === undefined) throw cannotStartError(text, await awaitSpawnError(child))
   const supervision = options.isComplete === undefined ? undefined : supervise(child)
   const recordedOutput = recordOutput(child)
   const outputClosed = new Promise((resolve) => child.stdout!.once('close', resolve))
@@ -132,6 +133,7 @@ async function awaitCommand(
     }
     pauseForBacklog(child, options)
     if (exit.isLingering || !options.isComplete?.()) return
+    // The script's output is complete, so the timeout no longer applies.
     supervision?.spare()
     clearTimeout(timer)
     exit.linger()
@@ -139,15 +141,15 @@ async function awaitCommand(
 
   const abort = () => terminate(signal.reason)
   onAbort(signal, abort)
-  let source: Readable | undefined
+  let inputStream: Readable | undefined
   const drain = new AbortController()
   try {
     if (signal.aborted) abort()
     // A command may exit without reading all of its input.
     child.stdin?.on('error', () => {})
-    if (typeof input === 'function') source = input().on('error', terminate)
+    if (typeof input === 'function') inputStream = input().on('error', terminate)
     else child.stdin?.end(input)
-    source?.pipe(child.stdin!)
+    inputStream?.pipe(child.stdin!)
 
     const exitCode = await exit.wait()
     await Promise.race([allClosed, sleep(DRAIN_MS, undefined, { signal: drain.signal }).catch(() => {})])
@@ -156,11 +158,12 @@ async function awaitCommand(
     await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
     // On a busy machine the timers can fire before the event loop has read the pipes.
     await setImmediate()
+    // A failure after the exit matters only if `onOutput` may have missed or rejected some output.
     if (failure !== undefined && options.onOutput !== undefined) throw failure
     return { exitCode, ...recordedOutput() }
   } finally {
     drain.abort()
-    source?.destroy()
+    inputStream?.destroy()
     exit.releaseTimers()
     supervision?.stop()
     signal.removeEventListener('abort', abort)
@@ -170,7 +173,7 @@ async function awaitCommand(
 }
 
 function pauseForBacklog(child: ChildProcess, options: RunOptions): void {
-  // After the exit, the rest is read at once, because the wait for it is limited.
+  // The wait for output after the exit is limited, so a pause at that point could lose output.
   if (child.exitCode !== null) return
   const backlog = options.backlog?.()
   if (backlog === undefined) return
@@ -198,12 +201,12 @@ export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-SUMMARY_LINES).join('; ').slice(-MAX_SUMMARY_CHARS)
 }
 
-/** execa reports the error as the result of its process. */
-function startError(child: ChildProcess): Promise<unknown> {
+/** Returns why a process did not start. An execa process resolves to the error, and a plain one emits it. */
+function awaitSpawnError(child: ChildProcess): Promise<unknown> {
   return new Promise((resolve) => ('then' in child ? resolve(child) : child.once('error', resolve)))
 }
 
-function notStarted(text: string, cause: unknown): ZkopsError {
+function cannotStartError(text: string, cause: unknown): ZkopsError {
   const why = systemErrorCode(cause) ?? 'unknown'
   return new ZkopsError('environment.command', `cannot start ${text} (${why})`, {
     cause,

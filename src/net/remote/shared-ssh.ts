@@ -15,18 +15,20 @@ import { SshConnection } from './ssh-connection.ts'
 /** The way in which one command runs. */
 export interface Session {
   readonly invocation: Invocation
-  /** What ssh has printed about the connection, if its end has caused this exit code of the command. */
+  /** The error output of the shared connection, if the command exited because the connection ended. Otherwise empty. */
   connectionErrors(exitCode: number | null): Promise<string>
-  /** Must be called once zkops is done with the command. `isSilent` says that it has neither printed anything nor exited. */
+  /**
+   * Must be called once zkops is done with the command. `isSilent` means that the command neither printed nor exited.
+   */
   end(isSilent: boolean): void
 }
 
 const POLL_MS = 4
-/** A command that is given up after it was silent for this long casts doubt on its connection. */
+/** If a command is aborted after being silent for this long, later commands get a new connection. */
 const SILENT_MS = 2000
 /** The time after which a connection that could not be shared is tried again. */
 const RETRY_MS = 60_000
-/** A master ends its sessions before it says why. */
+/** An ssh master ends its sessions before it prints the reason, so zkops waits this long for that message. */
 const REPORT_MS = 500
 const SHEBANG = '#!'
 const SSH_FAILED = 255
@@ -43,57 +45,60 @@ const unsharedSession = (invocation: Invocation): Session => ({
   end() {},
 })
 
-/** Waits for the login, if the command is one of ssh. Throws the reason of `signal`. */
+/**
+ * Decides how a command runs. An ssh command waits for the shared login. If that fails, the session runs a stand-in
+ * process that fails in the same way. Throws the reason of `signal`.
+ */
 export async function openSession(invocation: Invocation, signal: AbortSignal): Promise<Session> {
   const command = parseSsh(invocation)
   if (command === undefined || !isBinary(command.ssh)) return unsharedSession(invocation)
-  const key = JSON.stringify({ ...command, remote: [] })
-  const connection = connectionFor(key, command)
-  const leave = (isSuspect: boolean): void => {
-    if (isSuspect && connectionByLogin.get(key) === connection) connectionByLogin.delete(key)
-    addUsers(connection, -1)
-    if (connectionByLogin.get(key) !== connection) closeIfUnused(connection)
+  const loginKey = JSON.stringify({ ...command, remote: [] })
+  const connection = reuseOrOpenConnection(loginKey, command)
+  const releaseConnection = (isSuspect: boolean): void => {
+    if (isSuspect && connectionByLogin.get(loginKey) === connection) connectionByLogin.delete(loginKey)
+    adjustUserCount(connection, -1)
+    if (connectionByLogin.get(loginKey) !== connection) closeIfUnused(connection)
   }
-  addUsers(connection, 1)
+  adjustUserCount(connection, 1)
 
   const deadline = performance.now() + timeLimitMs(command)
   while (connection.state === 'opening' && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
   const { state } = connection
-  const startedAt = performance.now()
+  const waitEndedAt = performance.now()
   if (state === 'open' && !signal.aborted) {
     return {
       invocation: connection.client(command),
-      connectionErrors: async (exitCode) => (exitCode === SSH_FAILED ? lastErrors(connection) : ''),
-      end: (isSilent) => leave(isSilent && performance.now() - startedAt > SILENT_MS),
+      connectionErrors: async (exitCode) => (exitCode === SSH_FAILED ? awaitDisconnectErrors(connection) : ''),
+      end: (isSilent) => releaseConnection(isSilent && performance.now() - waitEndedAt > SILENT_MS),
     }
   }
 
   // A login that is interrupted soon after its start is not suspect.
-  const isLoginStuck = state === 'opening' && (!signal.aborted || startedAt - connection.startedAt > SILENT_MS)
-  leave(isLoginStuck)
+  const isLoginStuck = state === 'opening' && (!signal.aborted || waitEndedAt - connection.startedAt > SILENT_MS)
+  releaseConnection(isLoginStuck)
   signal.throwIfAborted()
   if (state === 'opening') return unsharedSession(failingProcess('', TIMED_OUT))
   if (state === 'closed') return unsharedSession(failingProcess('', SSH_FAILED))
-  // A second attempt would double the wait, and count towards the lockout of the account.
+  // The failure is reproduced without a second login, which would double the wait and count towards an account lockout.
   if (state === 'failed') return unsharedSession(failingProcess(connection.errors, connection.exitCode ?? SSH_FAILED))
   return unsharedSession(state === 'foreign' ? invocation : connection.client(command))
 }
 
-async function lastErrors(connection: SshConnection): Promise<string> {
+async function awaitDisconnectErrors(connection: SshConnection): Promise<string> {
   const deadline = performance.now() + REPORT_MS
   while (connection.state === 'open' && performance.now() < deadline) await sleep(POLL_MS)
   await sleep(POLL_MS)
   return connection.state === 'open' ? '' : connection.errors
 }
 
-function connectionFor(key: string, command: SshCommand): SshConnection {
-  const existing = connectionByLogin.get(key)
+function reuseOrOpenConnection(loginKey: string, command: SshCommand): SshConnection {
+  const existing = connectionByLogin.get(loginKey)
   if (existing !== undefined && isUsable(existing)) return existing
   if (existing !== undefined) closeIfUnused(existing)
   ensureWatchdog()
   onShutdown(closeAll)
   const connection = new SshConnection(command)
-  connectionByLogin.set(key, connection)
+  connectionByLogin.set(loginKey, connection)
   return connection
 }
 
@@ -102,7 +107,7 @@ function isUsable({ state, startedAt }: SshConnection): boolean {
   return state === 'opening' || state === 'open'
 }
 
-function addUsers(connection: SshConnection, change: number): void {
+function adjustUserCount(connection: SshConnection, change: number): void {
   userCounts.set(connection, (userCounts.get(connection) ?? 0) + change)
 }
 
@@ -121,10 +126,10 @@ function failingProcess(errors: string, exitCode: number): Invocation {
   return { program: '/bin/sh', args: ['-c', `printf %s "$1" >&2; exit ${exitCode}`, 'ssh', errors] }
 }
 
-/** A wrapper script with the name of ssh may not accept options. */
+/** Whether the program exists and is not a script. A wrapper script named ssh may not accept the sharing options. */
 function isBinary(program: string): boolean {
   const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
   const fileStarts = directories.map((directory) => attempt(() => readStart(join(directory, program), SHEBANG.length)))
-  const start = fileStarts.find(Boolean)
-  return start !== undefined && start.toString('latin1') !== SHEBANG
+  const firstBytes = fileStarts.find(Boolean)
+  return firstBytes !== undefined && firstBytes.toString('latin1') !== SHEBANG
 }

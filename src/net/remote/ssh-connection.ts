@@ -27,9 +27,12 @@ import { fastCiphers, loginOf, type SshCommand, settingOf, unsharedProxy, withSe
  */
 export type ConnectionState = 'opening' | 'open' | 'failed' | 'unshared' | 'foreign' | 'lost' | 'closed'
 
-/** ssh expands some characters in a ControlPath. macOS allows 103 bytes, of which zkops needs 25 and ssh 17. */
+/**
+ * A directory that can contain the socket's directory. Its path has no character that ssh expands in a ControlPath, and
+ * is short: macOS allows 103 bytes for a socket, of which zkops needs 25 and ssh 17.
+ */
 const USABLE_PARENT = /^[\w./+-]{1,60}$/
-const SOCKET = 's'
+const SOCKET_NAME = 's'
 const LOGIN_FAILURE =
   /connect to host|could not resolve|permission denied|host key verification|authentication failures|timed out|connection (closed|reset)/i
 /** A dead link is noticed after a minute, and a firewall does not forget an idle connection. */
@@ -56,7 +59,10 @@ export class SshConnection {
       .finally(() => this.#directory?.remove().catch(() => {}))
   }
 
-  /** ssh creates the socket after the login. A cleaner of temporary files may remove it. */
+  /**
+   * ssh creates the socket after the login, so reading the state advances it to `open` once the socket exists. If the
+   * socket disappears, for example through a cleaner of temporary files, the connection is `lost`.
+   */
   get state(): ConnectionState {
     const hasSocket = this.#directory !== undefined && existsSync(this.#socket)
     if (this.#state === 'opening' && hasSocket) {
@@ -66,7 +72,9 @@ export class SshConnection {
     return this.#state === 'open' && !hasSocket ? 'lost' : this.#state
   }
 
-  /** Runs the command on this connection if it is open, and never on one of the user's. */
+  /**
+   * The invocation that uses this connection if it is open, and otherwise logs in. It never uses the user's own master.
+   */
   client(command: SshCommand): Invocation {
     const path = this.state === 'open' ? this.#socket : 'none'
     return withSettings(command, ['ControlMaster=no', `ControlPath=${path}`, ...this.#proxy])
@@ -85,27 +93,30 @@ export class SshConnection {
   }
 
   get #socket(): string {
-    return join(this.#directory!.directory, SOCKET)
+    return join(this.#directory!.directory, SOCKET_NAME)
   }
 
   get #isClosed(): boolean {
     return this.#state === 'closed'
   }
 
+  /** Records the end of the master. `outcome` applies only if the connection never opened. */
   #settle(outcome: ConnectionState): void {
     if (!this.#isClosed) this.#state = this.#state === 'opening' ? outcome : 'lost'
   }
 
+  /** Reads the effective configuration with `ssh -G`, and then runs the master with `ssh -N` until it exits. */
   async #run(command: SshCommand): Promise<void> {
     const config = await this.#execute(withSettings(loginOf(command, '-G'), []), { isShortLived: true })
     if (settingOf(config, 'controlmaster') === undefined) return this.#settle('foreign')
     const proxy = unsharedProxy(command, config)
     if (proxy !== undefined) this.#proxy = [`ProxyCommand=${proxy}`]
-    this.#directory = await socketDirectory()
+    this.#directory = await createSocketDirectory()
     if (this.#directory === undefined || this.#isClosed) return this.#settle('unshared')
     const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no', 'LogLevel=INFO']
-    const settings = [...sharing, ...keepAlive(config), ...fastCiphers(config), ...this.#proxy]
+    const settings = [...sharing, ...keepAliveSettings(config), ...fastCiphers(config), ...this.#proxy]
     await this.#execute(withSettings(loginOf(command, '-N'), settings), { isShortLived: false })
+    // An error that names the socket, such as "permission denied", concerns the sharing and not the login.
     const isLoginFailure = LOGIN_FAILURE.test(this.errors) && !this.errors.includes(this.#socket)
     this.#settle(isLoginFailure ? 'failed' : 'unshared')
   }
@@ -113,7 +124,7 @@ export class SshConnection {
   /** Returns the standard output. The process does not keep zkops alive: the commands that wait for it do that. */
   #execute(invocation: Invocation, { isShortLived }: { readonly isShortLived: boolean }): Promise<string> {
     const child = spawnGroup(invocation, 'ignore', isShortLived)
-    const release = child.pid === undefined ? undefined : cleanUpAfterExit({ pid: child.pid, needsSignal: true })
+    const cancelCleanup = child.pid === undefined ? undefined : cleanUpAfterExit({ pid: child.pid, needsSignal: true })
     const stdout = child.stdout as Socket
     const stderr = child.stderr as Socket
     let output = ''
@@ -135,7 +146,7 @@ export class SshConnection {
         this.#process = undefined
         // A ProxyCommand may outlive ssh, and keep its pipes open.
         killGroup(child.pid, 'SIGTERM')
-        release?.()
+        cancelCleanup?.()
         const drain = setTimeout(() => setImmediate(() => done(output)), DRAIN_MS)
         child.once('close', () => clearTimeout(drain))
       })
@@ -144,13 +155,13 @@ export class SshConnection {
 }
 
 /** The user's own interval is kept if it is shorter. */
-function keepAlive(config: string): readonly string[] {
+function keepAliveSettings(config: string): readonly string[] {
   const seconds = Number(settingOf(config, 'serveraliveinterval'))
   if (seconds > 0 && seconds <= ALIVE_SECONDS) return []
   return [`ServerAliveInterval=${ALIVE_SECONDS}`, `ServerAliveCountMax=${ALIVE_COUNT}`]
 }
 
-async function socketDirectory(): Promise<TemporaryDirectory | undefined> {
+async function createSocketDirectory(): Promise<TemporaryDirectory | undefined> {
   for (const parent of [resolve(tmpdir()), '/tmp', '/dev/shm'].filter((path) => USABLE_PARENT.test(path))) {
     const directory = await temporaryDirectory('zkops-ssh-', parent).catch(nullOnFailure)
     if (directory !== null) return directory
