@@ -31,12 +31,12 @@ export interface ArchiveOptions extends LayoutOptions, ArchiverOptions {
 export async function archive(options: ArchiveOptions): Promise<boolean> {
   const settings = await backupSettings(options.repository)
   // After the stop signal, the last pass has LAST_PASS_MS to finish before its work is aborted too.
-  const work = new AbortController()
+  const workController = new AbortController()
   options.signal.addEventListener('abort', () =>
-    setTimeout(() => work.abort(options.signal.reason), LAST_PASS_MS).unref(),
+    setTimeout(() => workController.abort(options.signal.reason), LAST_PASS_MS).unref(),
   )
   const openSource = async (): Promise<Source> => {
-    const candidate = await localSource(options, work.signal)
+    const candidate = await localSource(options, workController.signal)
     await candidate.list()
     return candidate
   }
@@ -45,24 +45,25 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
   const source = await (options.noCreate ? retryUntilAvailable(openSource, options) : openSource())
   let archiver: Archiver | undefined
   let isComplete = false
-  let failure = 'the logs could not be read completely'
-  const run = async (repository: Repository): Promise<void> => {
+  let failureReason = 'the logs could not be read completely'
+  const runArchiver = async (repository: Repository): Promise<void> => {
     if (repository.isNew) options.onCreated(repository)
     options.onStart(source.label, repository.store.location)
-    archiver = new Archiver(new Catalog(repository, true), source, options, work.signal)
+    archiver = new Archiver(new Catalog(repository, true), source, options, workController.signal)
     isComplete = await runPasses(archiver, options)
   }
 
   const runInRepository = (): Promise<void> =>
-    withRepository(settings, { signal: work.signal, write: true, create: !options.noCreate }, run)
+    withRepository(settings, { signal: workController.signal, write: true, create: !options.noCreate }, runArchiver)
   try {
     await retryUntilAvailable(runInRepository, options).catch((error) => {
+      // An expected error after the stop signal is not thrown, but reported below as unsaved transactions.
       if (!options.signal.aborted || !(error instanceof ZkopsError)) throw error
       // A member without transactions leaves nothing unsaved.
       isComplete = error instanceof EmptySourceError
-      failure = work.signal.aborted ? `it took more than ${LAST_PASS_MS / 1000} s` : error.message
+      failureReason = workController.signal.aborted ? `it took more than ${LAST_PASS_MS / 1000} s` : error.message
     })
-    if (!isComplete) options.onFinding(await unsavedFinding(source, archiver?.storedZxid, failure))
+    if (!isComplete) options.onFinding(await unsavedFinding(source, archiver?.storedZxid, failureReason))
     return isComplete
   } finally {
     await archiver?.close()
@@ -96,6 +97,7 @@ async function unsavedFinding(source: Source, storedZxid: bigint | undefined, wh
   })
 }
 
+/** Describes what the backup lacks. Either zxid is undefined if it is unknown. */
 function unsavedText(storedZxid: bigint | undefined, lastZxid: bigint | undefined): string {
   const after = storedZxid === undefined ? '' : ` after ${hex64(storedZxid)}`
   if (lastZxid === undefined) return `any transactions${after} are not backed up`
@@ -109,16 +111,17 @@ async function retryUntilAvailable<T>(
   attempt: () => Promise<T>,
   { signal, intervalMs, onFinding }: ArchiveOptions,
 ): Promise<T> {
-  let reportedMs = 0
+  let lastReportedMs = 0
   while (true) {
     try {
       return await attempt()
     } catch (error) {
       if (signal.aborted || !isTransient(error)) throw error
-      if (Date.now() - reportedMs >= REPEAT_FINDING_MS) {
-        reportedMs = Date.now()
+      if (Date.now() - lastReportedMs >= REPEAT_FINDING_MS) {
+        lastReportedMs = Date.now()
         onFinding(backupFinding('backup.retrying', 'error', `${error.message}; retrying`))
       }
+      // If the stop signal ends the wait, the last attempt's error is thrown instead of the abort.
       await sleep(intervalMs, undefined, { signal }).catch(() => Promise.reject(error))
     }
   }

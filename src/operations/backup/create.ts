@@ -83,10 +83,13 @@ export async function createBackup(options: CreateOptions): Promise<CreateResult
     return await withRepository(settings, access, async (repository) => {
       if (repository.isNew) options.onCreated?.(repository)
       const catalog = new Catalog(repository)
-      for (let files = listing; ; files = await source.list()) {
+      // If the source changes during an attempt, the next attempt starts from a new listing.
+      for (let currentListing = listing; ; currentListing = await source.list()) {
         const replay = new SourceReplay(source, options)
         const attempt = { ...options, startedMs, replay }
-        const result = await backUp(await catalog.refresh(), source, files, attempt).finally(() => replay.close())
+        const result = await attemptBackup(await catalog.refresh(), source, currentListing, attempt).finally(() =>
+          replay.close(),
+        )
         if (result !== undefined) return result
       }
     })
@@ -100,8 +103,11 @@ interface Attempt extends CreateOptions {
   readonly replay: SourceReplay
 }
 
-/** Returns undefined if the source has to be identified again. */
-async function backUp(
+/**
+ * Stores the new files, retires lost objects, verifies the result and records the status. Returns undefined if the
+ * source has changed and has to be identified again.
+ */
+async function attemptBackup(
   catalog: Catalog,
   source: Source,
   firstListing: Listing,
@@ -134,13 +140,14 @@ async function backUp(
     })
   }
 
-  const replay = await verifyStored(catalog, { timeline, history, listing, newObjects }, options)
-  // A failed replay has already reported the digest mismatch.
-  const isFailed = replay?.mark?.failed === true
+  const verification = await verifyStored(catalog, { timeline, history, listing, newObjects }, options)
+  // A failed replay has already reported the digest mismatch, so the duplicate finding is dropped.
+  const hasReplayFailed = verification?.mark?.failed === true
   const historyFindings = sourceFindings(catalog, timeline, source.label, listing, oldGaps).filter(
-    ({ code }) => code !== 'backup.digest' || !isFailed,
+    ({ code }) => code !== 'backup.digest' || !hasReplayFailed,
   )
-  findings.push(...(replay?.findings ?? []), ...historyFindings, ...multipleTimelineFindings(catalog))
+  findings.push(...(verification?.findings ?? []), ...historyFindings, ...multipleTimelineFindings(catalog))
+  // The backup is recorded as current unless there is an error other than a digest mismatch.
   if (!hasError(findings.filter(({ code }) => code !== 'backup.digest'))) {
     const status = { confirmedMs: options.startedMs, source: source.label, serverSeen: await source.isRunning() }
     const servedMs = source.isServing ? options.startedMs : undefined
@@ -154,7 +161,7 @@ async function backUp(
     ok: true,
     detail: `${plural(newObjects.length, 'new object')} read back with the same SHA-256`,
   }
-  const verified = replay === undefined ? [] : [readBack, replay.check]
+  const verified = verification === undefined ? [] : [readBack, verification.check]
   return {
     repository: repository.store.location,
     created: repository.isNew,
@@ -183,12 +190,12 @@ async function verifyStored(
 ): Promise<VerificationResult | undefined> {
   const isReplayed =
     newObjects.length === 0 && replayState(history, replaysOf(catalog, timeline)).replayedZxid === history.headZxid
-  const [, replay] = await Promise.all([
+  const [, verification] = await Promise.all([
     mapConcurrent(newObjects, PARALLEL_CHECKS, (object) => checkObject(catalog.repository, object, options.signal)),
     isReplayed ? undefined : options.replay.verify(listing, history),
   ])
-  if (replay?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...replay.mark })
-  return replay
+  if (verification?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...verification.mark })
+  return verification
 }
 
 /** Stores and publishes the new files. Returns undefined if the source has to be identified again. */
@@ -224,6 +231,7 @@ async function shipFiles(
 }
 
 function summarizeAdded(objects: readonly (LogEntry | SnapshotEntry)[]): Added {
+  // Only log entries have a `last` record.
   const logs = objects.filter((object) => 'last' in object)
   return {
     snapshots: objects.length - logs.length,

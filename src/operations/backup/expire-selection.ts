@@ -17,9 +17,11 @@ type Entry = LogEntry | SnapshotEntry
 
 export interface Policy {
   readonly nowMs: number
+  /** The start of the retention window. */
   readonly cutoffMs: number
   /** The state of each timeline after the expiry. */
   readonly states: readonly TimelineState[]
+  /** Newest first. */
   readonly statuses: readonly (BackupStatus & { readonly key: string })[]
   readonly retiring: readonly Succession[]
 }
@@ -44,30 +46,32 @@ export function selectDeletions(catalog: Catalog, storedObjects: readonly Object
     const { closed, floorZxid } = stateOf(states, entry.timeline)
     return closed || lastZxidOf(entry) < floorZxid
   }
-  const objects = catalog.objects()
-  const expired = objects.filter(isExpired)
-  const keptKeys = new Set(objects.filter((entry) => !isExpired(entry)).map(({ key }) => key))
+  const catalogEntries = catalog.objects()
+  const expired = catalogEntries.filter(isExpired)
+  const keptKeys = new Set(catalogEntries.filter((entry) => !isExpired(entry)).map(({ key }) => key))
 
-  const entriesOf = (key: string): Entry[] => [
+  const manifestEntries = (key: string): Entry[] => [
     ...catalog.manifests.get(key)!.snapshots,
     ...catalog.manifests.get(key)!.logs,
   ]
-  const referencedKeys = new Set([...catalog.manifests.keys()].flatMap(entriesOf).map(({ key }) => key))
-  const data = storedObjects.filter(({ key, modifiedMs }) => {
+  const referencedKeys = new Set([...catalog.manifests.keys()].flatMap(manifestEntries).map(({ key }) => key))
+  const deletedObjects = storedObjects.filter(({ key, modifiedMs }) => {
     if (!DATA_KEY.test(key) || keptKeys.has(key)) return false
+    // An object that no manifest lists may belong to a running backup, so it is deleted only after a grace period.
     return referencedKeys.has(key) || modifiedMs < nowMs - ORPHAN_GRACE_MS
   })
 
-  const isObsolete = (key: string): boolean =>
-    catalog.manifests.has(key) && entriesOf(key).every((entry) => !keptKeys.has(entry.key))
+  const isObsoleteManifest = (key: string): boolean =>
+    catalog.manifests.has(key) && manifestEntries(key).every((entry) => !keptKeys.has(entry.key))
   const isNewestOfTimeline = (status: BackupStatus): boolean =>
     status === statuses.find(({ timeline }) => timeline === status.timeline)
   const oldStatuses = statuses.filter((status) => status.confirmedMs < cutoffMs && !isNewestOfTimeline(status))
   const storedKeys = storedObjects.map(({ key }) => key)
   const metadata = [
     ...storedKeys.filter((key) => catalog.isReplaced(key)),
-    ...(data.length + expired.length === 0 ? [] : storedKeys.filter(isObsolete)),
+    // Manifests without a kept entry are deleted only if this expiry also removes backup data.
+    ...(deletedObjects.length + expired.length === 0 ? [] : storedKeys.filter(isObsoleteManifest)),
     ...oldStatuses.map(({ key }) => key),
   ]
-  return { expired, data, metadata }
+  return { expired, data: deletedObjects, metadata }
 }

@@ -77,11 +77,12 @@ async function planExpiry(
   const { states, findings } = await newStates(catalog, { statuses, cutoffMs, retiring }, options.signal)
   const policy = { nowMs, cutoffMs, states, statuses, retiring }
   const expiry = { ...policy, ...selectDeletions(catalog, storedObjects, policy) }
-  const steps = stepsOf(catalog, expiry)
+  const steps = planSteps(catalog, expiry)
   const plan = makePlan({
     kind: KIND,
     base: {
       ...base,
+      // Timeline 0 only records the epochs that restores have used, so the plan omits it.
       timelines: states
         .filter(({ timeline }) => timeline > 0)
         .map(({ timeline, floorZxid, closed }) => ({ timeline, floorZxid, closed })),
@@ -91,24 +92,25 @@ async function planExpiry(
     undo: undoText(steps, retiring),
   })
 
-  const note =
+  const retentionNote =
     options.keepForMs === undefined
       ? 'every point stays restorable'
       : `every restorable point from ${isoTime(Math.max(0, cutoffMs))} on stays restorable, and so does the latest backup`
-  // An expiry is the remedy for a full repository, so only the permission is checked.
-  const isLocal = steps.length > 0 && !isS3Url(store.location)
-  const files = isLocal ? [{ path: join(store.location, 'expiry'), bytes: 0 }] : []
-  const refused = outputRefusal(files, Number.POSITIVE_INFINITY, true)
+  // An expiry is the remedy for a full repository, so an empty file is assumed to check only the write permission.
+  const changesLocalRepository = steps.length > 0 && !isS3Url(store.location)
+  const probeFiles = changesLocalRepository ? [{ path: join(store.location, 'expiry'), bytes: 0 }] : []
+  const refused = outputRefusal(probeFiles, Number.POSITIVE_INFINITY, true)
   if (refused !== null) return refusedPreview(plan, refused, findings)
 
-  const notes = isS3Url(store.location) && expiry.data.length > 0 ? [note, VERSIONS_NOTE] : [note]
+  const notes = isS3Url(store.location) && expiry.data.length > 0 ? [retentionNote, VERSIONS_NOTE] : [retentionNote]
   return outputChange(withNotes(plan, notes), findings, () => applyExpiry(catalog, expiry, options))
 }
 
-function stepsOf(catalog: Catalog, { states, retiring, expired, data, metadata }: Expiry): Step[] {
+function planSteps(catalog: Catalog, { states, retiring, expired, data, metadata }: Expiry): Step[] {
   const step = (action: string, target: string, detail: string) => ({ action, target, detail, reversible: false })
   const steps = states.flatMap(({ timeline, closed, floorZxid }) => {
     const entries = expired.filter((entry) => entry.timeline === timeline)
+    // Only log entries have a `last` record.
     const logCount = entries.filter((entry) => 'last' in entry).length
     const counts = `${plural(entries.length - logCount, 'snapshot')} and ${plural(logCount, 'log')}`
     const scope = closed
@@ -148,7 +150,7 @@ function lossOf({ states, expired, data }: Expiry): Loss {
 }
 
 function undoText(steps: readonly Step[], retiring: readonly Succession[]): string {
-  const deletes = steps.some(({ action }) => action === 'delete')
-  const text = deletes ? 'Deleted objects cannot be recovered.' : 'No backup is deleted.'
+  const hasDeletions = steps.some(({ action }) => action === 'delete')
+  const text = hasDeletions ? 'Deleted objects cannot be recovered.' : 'No backup is deleted.'
   return retiring.length > 0 ? `A retired timeline is live again once a backup extends it. ${text}` : text
 }

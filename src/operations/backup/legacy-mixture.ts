@@ -15,7 +15,7 @@ import type { TaskContext } from '../../support/progress.ts'
 import type { BuildProof } from '../snapshot/build/proof.ts'
 import { StrictReplay } from './strict-replay.ts'
 
-/** A rollback includes a restart, which takes longer than this. */
+/** A rollback includes a restart, so transactions that are closer in time than this are on the same branch. */
 const RESTART_MS = 100
 
 /** Returns the time of the first appended transaction up to `toZxid`, or undefined. `proof` comes from the replay. */
@@ -38,7 +38,8 @@ export async function findMixture(
   )
   if (boundaries.length === 0) return undefined
 
-  // If the digests match up to a boundary between logs and not after it, the snapshot is not the cause.
+  // If the digests match up to a boundary and differ from there on, the snapshot is not the cause, so the other branch
+  // begins at that boundary.
   const mismatchBoundary = boundaries.find(({ fromZxid }) => fromZxid === proof.firstMismatch?.zxid)
   if (
     mismatchBoundary !== undefined &&
@@ -47,7 +48,8 @@ export async function findMixture(
     return mismatchBoundary.log.first.timeMs
   }
 
-  // The first inconsistent transaction may come after the restore point.
+  // Otherwise the logs are replayed strictly. The first inconsistent transaction may come after the restore point, so
+  // the last log is read to its end.
   const pieces = history.between(base.afterZxid, replayedPieces.at(-1)!.log.last.zxid)
   const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
   const { directory, juteMaxbuffer, remove } = await materialize(repository, { snapshots, pieces }, context)
@@ -68,7 +70,10 @@ export async function findMixture(
   }
 }
 
-/** Applies the records after `afterZxid` up to the first inconsistent one, and returns the last boundary before it. */
+/**
+ * Applies the records after `afterZxid` up to the first inconsistent one. Undefined if all are consistent. Otherwise
+ * `boundary` is the last one at or before that record, and is undefined if the record precedes all boundaries.
+ */
 function findConflict(
   replay: StrictReplay,
   batch: RecordBatch,
@@ -82,7 +87,8 @@ function findConflict(
     const conflict = replay.apply(txn)
     if (conflict === undefined) continue
     const boundary = boundaries.findLast(({ fromZxid }) => fromZxid <= zxid)
-    // In an ensemble, a local session can write without a createSession record in the logs.
+    // In an ensemble, a local session can write without a createSession record. An unknown session therefore counts
+    // only in the log of a standalone server, which `committed` marks.
     if (conflict === 'tree' || boundary?.log.committed) return { boundary }
   }
   return undefined

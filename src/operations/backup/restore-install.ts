@@ -34,25 +34,27 @@ export async function withInstalledRestore<T>(
   }
 
   const runningRelease = sites.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? [])[0]
-  const zookeeper = options.zookeeper ?? runningRelease ?? target.zookeeper ?? undefined
+  const release = options.zookeeper ?? runningRelease ?? target.zookeeper ?? undefined
   const scratch = await temporaryDirectory('zkops-restore-')
   const request = {
     ...options,
-    zookeeper,
+    zookeeper: release,
     output: join(scratch.directory, 'tree'),
     repository: { ...options.repository, ensemble: target.selector.ensemble },
   }
   return withRestoredTree(request, use, async (catalog, restoredTree) => {
     const { fetched, draft } = restoredTree
-    const isQuorum = sites.length > 1 || !runsStandalone(sites[0]!)
-    const { base, loses, files, notes, epoch, write } = restoreParts(
-      catalog,
-      restoredTree,
-      isQuorum ? highestEpoch(sites) : null,
-      request,
-    )
-    const bytes = serializedSize(draft.content.tree)
-    const work = serverWork(target, install, bytes)
+    const isEnsemble = sites.length > 1 || !runsStandalone(sites[0]!)
+    const {
+      base,
+      loses,
+      files,
+      notes,
+      epoch,
+      write: writeTree,
+    } = restoreParts(catalog, restoredTree, isEnsemble ? highestEpoch(sites) : null, request)
+    const treeBytes = serializedSize(draft.content.tree)
+    const work = serverWork(target, install, treeBytes)
     const storedMembership = await membershipIn(draft.content, work.signal)
     const originWarnings = originFindings(storedMembership, membership)
     const answers = sites.flatMap(({ answer }) => answer ?? [])
@@ -73,29 +75,31 @@ export async function withInstalledRestore<T>(
       refused:
         draft.refused ??
         epoch?.refused ??
-        sites.map((site) => restoreRefusal(site, bytes, draft.required)).find(Boolean) ??
+        sites.map((site) => restoreRefusal(site, treeBytes, draft.required)).find(Boolean) ??
         null,
-      stagedBytes: bytes,
+      stagedBytes: treeBytes,
       async stage(leasedSites) {
-        const serverEntries = isQuorum && membership !== null ? membership.text.split('\n') : []
-        await write(serverEntries, [{ subdirectory: '', files: [] }])
-        const snapshot = join(request.output, 'version-2', draft.name)
+        const serverEntries = isEnsemble && membership !== null ? membership.text.split('\n') : []
+        await writeTree(serverEntries, [{ subdirectory: '', files: [] }])
+        const snapshotPath = join(request.output, 'version-2', draft.name)
         await onEach(leasedSites, (site) => {
-          const siteFiles = isQuorum ? [...files, ...missingMyid(site)] : files
-          return stageFiles(site, siteFiles, snapshot, work.signal)
+          const siteFiles = isEnsemble ? [...files, ...myidFileIfMissing(site)] : files
+          return stageFiles(site, siteFiles, snapshotPath, work.signal)
         })
       },
+      // These shell steps run on each member: they set its old data aside, and install the staged tree.
       put: () => [ENTER_STAGE, 'set_aside', 'put_tree link_or_copy'],
     }
     return replaceData(members, replacement, work)
   }).finally(scratch.remove)
 }
 
-function missingMyid({ survey, executor }: MemberSite) {
+function myidFileIfMissing({ survey, executor }: MemberSite) {
   if (survey.dataDir?.myid !== undefined) return []
   return [{ name: 'myid', bytes: Buffer.from(`${executor.id}\n`) }]
 }
 
+/** Decides by the configuration or, if that is unknown, by `acceptedEpoch`, which only ensemble members write. */
 function runsStandalone({ executor, survey }: MemberSite): boolean {
   const nextStart = nextStartOf(executor.id, survey)
   const isConfigUnknown = typeof nextStart === 'string'

@@ -19,6 +19,7 @@ interface Versions {
 /** Tracks znode existence, znode versions and sessions, starting from a tree. */
 export class StrictReplay {
   readonly #tree: Tree
+  /** The znodes that the replay has changed, which override the tree. A value of undefined marks a deleted znode. */
   readonly #changed = new Map<string, Versions | undefined>()
   readonly #sessions: Set<bigint>
 
@@ -31,12 +32,15 @@ export class StrictReplay {
   apply({ header: { session }, body }: Txn): 'tree' | 'sessions' | undefined {
     if (body.kind === 'createSession') this.#sessions.add(session)
     const bodies = body.kind === 'multi' ? (body.ops ?? []).map((op) => op.body) : [body]
+    // A failed multi changes nothing.
     if (body.kind === 'multi' && body.ops?.some(({ type }) => type === OP.error)) return undefined
     if (!bodies.every((operation) => this.#fits(operation))) return 'tree'
+    // Only operations on a znode are checked, and only if they have a session and some sessions are known.
     const isUnknownSession = 'path' in body && session !== 0n && this.#sessions.size > 0 && !this.#sessions.has(session)
     return isUnknownSession ? 'sessions' : undefined
   }
 
+  /** Records the effect of one operation, and returns whether it is consistent with the state before it. */
   #fits(body: TxnBody): boolean {
     if (!('path' in body) || body.path === null) return true
     const path = Buffer.from(body.path).toString()
@@ -52,9 +56,13 @@ export class StrictReplay {
       this.#changed.set(path, znode === undefined ? undefined : { ...znode, version: body.version })
       return znode !== undefined && body.version === nextVersion(znode.version)
     }
+    // Only creations have a `parentCversion`. Any other operation only needs its znode to exist.
     return 'parentCversion' in body ? this.#fitsCreate(path, znode, body) : znode !== undefined
   }
 
+  /**
+   * Records a creation. It is consistent if no persistent znode has the path and the parent's cversion grows by one.
+   */
   #fitsCreate(path: string, znode: Versions | undefined, body: Extract<TxnBody, { parentCversion: unknown }>): boolean {
     const parentPath = path.slice(0, path.lastIndexOf('/')) || '/'
     const parent = this.#get(parentPath)

@@ -22,6 +22,7 @@ function pathFindings(setting: Setting): readonly Finding[] {
   return stat.isDirectory() ? [] : [directoryFinding(setting, 'ERROR', `${key} ${value} is not a directory`)]
 }
 
+/** Checks that the directories exist and, if the server's user is known, that this user can start a server on them. */
 export async function checkDirectories(
   member: Member,
   release: Release,
@@ -31,6 +32,7 @@ export async function checkDirectories(
   if (access === undefined) return []
   // dataLogDir comes first, so that it is named for a path that is in both directories.
   const settings = ['dataLogDir', 'dataDir'].flatMap((key) => member.settings.get(key) ?? [])
+  // The reversal reports dataDir first.
   const pathProblems = settings.toReversed().flatMap(pathFindings)
   const { user } = access
   if (user === undefined || pathProblems.some(({ severity }) => severity === 'error')) return pathProblems

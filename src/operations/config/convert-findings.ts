@@ -26,17 +26,21 @@ interface ReleaseOptions {
   readonly layout: Layout
 }
 
-/** Without `from`, only the settings are compared, with each release that the files may be written for. */
+/**
+ * Reports what changes between the source release and `to`. Without `from`, the settings are compared with each release
+ * that the files may be written for.
+ */
 export function releaseFindings(
   { member, result }: Converted,
   { from, zookeeper, layout }: ReleaseOptions,
   to: Release,
 ): Finding[] {
+  // A conversion that names no release and only changes the layout has no release changes to report.
   if (from === undefined && zookeeper === undefined && layout !== 'as-is') return []
   const convertedSettings = keysOf(result.zooCfg)
   const lookUp = (key: string): string | undefined => convertedSettings.get(key) ?? settingOf(member, key)?.value
-  const sources = from === undefined ? possibleSources(member, to) : [releaseFor(from)]
-  const changes = sources.flatMap((source) => changesBetween(source, releasesIn(to).at(-1)!, lookUp))
+  const sourceReleases = from === undefined ? possibleSourceReleases(member, to) : [releaseFor(from)]
+  const changes = sourceReleases.flatMap((source) => changesBetween(source, releasesIn(to).at(-1)!, lookUp))
   const bySetting = ({ code, key }: Finding): string | undefined => (key ? `${code} ${key}` : key)
   const byMessage = ({ message }: Finding): string => message
   // Several source releases may report the same change. Only its most severe finding is kept.
@@ -48,16 +52,18 @@ export function releaseFindings(
 }
 
 /** The earlier release lines that support all of a member's settings, or else the nearest later one. */
-function possibleSources(member: Member, to: Release): readonly Release[] {
-  const specs = configuredKeys(member).flatMap((key) => keySpec(key) ?? [])
+function possibleSourceReleases(member: Member, to: Release): readonly Release[] {
+  const keySpecs = configuredKeys(member).flatMap((key) => keySpec(key) ?? [])
   const hasClientAddress = [...member.ensemble.servers.values()].some(({ client }) => client !== null)
-  const lines = RELEASE_LINES.map(releaseFor).filter(
-    (line) => specs.every(({ since }) => isSince(line, since)) && (line.minor > 4 || !hasClientAddress),
+  // ZooKeeper 3.4 does not accept a client address in a `server.N` entry.
+  const supportingLines = RELEASE_LINES.map(releaseFor).filter(
+    (line) => keySpecs.every(({ since }) => isSince(line, since)) && (line.minor > 4 || !hasClientAddress),
   )
-  const oldestLine = lines[0]!
-  return oldestLine.minor > to.minor ? [oldestLine] : lines.filter(({ minor }) => minor < to.minor)
+  const oldestLine = supportingLines[0]!
+  return oldestLine.minor > to.minor ? [oldestLine] : supportingLines.filter(({ minor }) => minor < to.minor)
 }
 
+/** Reports the settings that now take effect, the assumed ports, and what the conversion has left to the user. */
 export function* findingsOf({ member, result }: Converted): Generator<Finding> {
   const { file, dynamic, ensemble } = member
   for (const { key, before } of result.changes.filter(({ takesEffect }) => takesEffect)) {
@@ -67,10 +73,10 @@ export function* findingsOf({ member, result }: Converted): Generator<Finding> {
   for (const key of result.manualKeys) {
     yield convertFinding('convert.by-hand', 'warning', `${key} belongs in java.env`, { file, key })
   }
-  const ids = result.assumed.map(String)
-  if (ids.length > 0) {
-    const message = `the client port of ${ids.join(', ')} is assumed from this file`
-    yield convertFinding('convert.assumed-port', 'info', message, { file, evidence: { ids } })
+  const assumedPortIds = result.assumed.map(String)
+  if (assumedPortIds.length > 0) {
+    const message = `the client port of ${assumedPortIds.join(', ')} is assumed from this file`
+    yield convertFinding('convert.assumed-port', 'info', message, { file, evidence: { ids: assumedPortIds } })
   }
   const withoutClient = [...ensemble.servers.values()].filter(({ client }) => client === null)
   if (dynamic !== null && withoutClient.length > 0 && !result.changes.some(({ key }) => key === 'dynamicConfigFile')) {

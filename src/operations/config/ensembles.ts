@@ -6,11 +6,11 @@ import type { Finding } from '../../support/finding.ts'
 
 /** Files whose server lists share a host belong together. The groups keep the order of their first files. */
 export function ensemblesOf(members: readonly Member[]): readonly (readonly Member[])[] {
-  const ensembles = groupBySharedHost(members.filter((member) => hostsOf(member).length > 0))
+  const ensembles = groupBySharedHost(members.filter((member) => listedHosts(member).length > 0))
 
   // A file without a server list completes an ensemble, joins the others whose list is unknown, or stands alone.
   const groupsWithoutList: Member[][] = []
-  for (const member of members.filter((config) => hostsOf(config).length === 0)) {
+  for (const member of members.filter((config) => listedHosts(config).length === 0)) {
     let group = ensembles.find((ensemble) => isMissingFrom(ensemble, member))
     if (group === undefined && isMembershipUnknown(member)) {
       group = groupsWithoutList.find(([first]) => isMembershipUnknown(first!))
@@ -29,15 +29,18 @@ export function ensemblesOf(members: readonly Member[]): readonly (readonly Memb
 function groupBySharedHost(members: readonly Member[]): Member[][] {
   let groups: Member[][] = []
   for (const member of members) {
-    const hosts = hostsOf(member)
-    const relatedGroups = groups.filter((group) => group.flatMap(hostsOf).some((host) => hosts.includes(host)))
+    const hosts = listedHosts(member)
+    const relatedGroups = groups.filter((group) => group.flatMap(listedHosts).some((host) => hosts.includes(host)))
     const otherGroups = groups.filter((group) => !relatedGroups.includes(group))
     groups = [...otherGroups, [...relatedGroups.flat(), member]]
   }
   return groups
 }
 
-/** A member that has lost its server list would run standalone, which must still be reported. */
+/**
+ * Whether a file without a server list may belong to a group that has fewer files than servers. A member that has lost
+ * its list would run standalone, so its file is kept with the group for lint to report that.
+ */
 function isMissingFrom(group: readonly Member[], member: Member): boolean {
   const isIncomplete = group.length < group[0]!.ensemble.servers.size
   const mayBeMember = group.length > 1 || isMembershipUnknown(member) || member.myid.state === 'id'
@@ -52,7 +55,7 @@ export function separationFindings(ensembles: readonly (readonly Member[])[]): r
   return ensembles.flat().map(({ file }) => ({ code, severity: 'info', level: 'INFO', message, file, evidence }))
 }
 
-function hostsOf({ ensemble }: Member): readonly string[] {
+function listedHosts({ ensemble }: Member): readonly string[] {
   const hosts = [...ensemble.servers.values()].flatMap(({ addresses }) =>
     addresses.map(({ host }) => host.toLowerCase()),
   )

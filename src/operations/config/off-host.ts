@@ -15,22 +15,27 @@ const PLACEHOLDER_MEMBERSHIP = parseProperties(Buffer.from('server.1=127.0.0.1:2
 /** Whether the user of zkops lacks the permission to read a file. */
 export const isDenied = (state: unknown): boolean => state === 'hidden' || state === 'denied'
 
+/** Applies `offHost` to each configuration whose dataDir is absent, unreadable, or evidently on another machine. */
 export function withUnknownFiles(configs: readonly LoadedMember[]): readonly LoadedMember[] {
   const byDataDir = groupBy(configs, ({ member }) => member.settings.get('dataDir')?.value)
   return configs.map((config) => {
     const dataDir = config.member.settings.get('dataDir')?.value
     if (dataDir === undefined) return config
     if (!existsSync(dataDir) || isDenied(config.view.myid(dataDir))) return offHost(config, dataDir)
-    // Members with the same dataDir and their own myid files run on different machines.
-    const myid = join(dirname(config.member.file), 'myid')
+    // Members with the same dataDir and a myid beside each zoo.cfg run on different machines, so that myid is used.
+    const adjacentMyidFile = join(dirname(config.member.file), 'myid')
     const sharesDataDir = byDataDir.get(dataDir)!.length > 1
     const isStdin = config.member.file === '-'
-    if (!sharesDataDir || isStdin || !existsSync(myid)) return config
-    const pathOverrides = new Map([[`${dataDir}/myid`, myid]])
+    if (!sharesDataDir || isStdin || !existsSync(adjacentMyidFile)) return config
+    const pathOverrides = new Map([[`${dataDir}/myid`, adjacentMyidFile]])
     return offHost(loadMember(config.member.file, undefined, pathOverrides), dataDir)
   })
 }
 
+/**
+ * Substitutes placeholders for an unavailable myid or dynamic file, and reports each as not checked. All paths are
+ * assumed to be writable.
+ */
 export function offHost(config: LoadedMember, dataDir: string): LoadedMember {
   const { member, view } = config
   const dynamicFile = member.settings.get('dynamicConfigFile')?.value ?? ''
@@ -40,9 +45,9 @@ export function offHost(config: LoadedMember, dataDir: string): LoadedMember {
 
   const findings = [...config.findings]
   if (lacksMyid && (lacksDynamicFile || isEnsembleMember(member))) {
-    findings.push(notChecked(member, 'myid', dataDir, view.myid(dataDir)))
+    findings.push(notCheckedFinding(member, 'myid', dataDir, view.myid(dataDir)))
   }
-  if (lacksDynamicFile) findings.push(notChecked(member, 'dynamicConfigFile', dynamicFile, dynamicState))
+  if (lacksDynamicFile) findings.push(notCheckedFinding(member, 'dynamicConfigFile', dynamicFile, dynamicState))
 
   return {
     ...config,
@@ -57,7 +62,7 @@ export function offHost(config: LoadedMember, dataDir: string): LoadedMember {
   }
 }
 
-function notChecked({ file }: Member, key: string, path: string, state: unknown): Finding {
+function notCheckedFinding({ file }: Member, key: string, path: string, state: unknown): Finding {
   const cause = isDenied(state) ? 'cannot be opened: permission denied' : 'is not available on this machine'
   return lintFinding('config.not-checked', 'INFO', `${key} not checked: ${path} ${cause}`, {
     file,
@@ -66,11 +71,14 @@ function notChecked({ file }: Member, key: string, path: string, state: unknown)
   })
 }
 
-/** Returns an id outside the membership, unless clientPort contradicts every entry and so fails for any id. */
+/**
+ * The id that stands in for an unknown myid. It is normally outside the membership, so that no entry is compared with
+ * clientPort. If clientPort contradicts every entry, the server fails with any of their ids, so the first is used.
+ */
 function assumedId({ ensemble, settings }: Member): bigint {
   const servers = [...ensemble.servers.values()]
-  const port = Number(settings.get('clientPort')?.value)
-  if (servers.every(({ client }) => client !== null && client.port !== port)) return servers[0]?.id ?? 1n
+  const clientPort = Number(settings.get('clientPort')?.value)
+  if (servers.every(({ client }) => client !== null && client.port !== clientPort)) return servers[0]?.id ?? 1n
   let id = 1n
   while (ensemble.servers.has(id)) id++
   return id

@@ -11,15 +11,16 @@ import type { CompareDataResult, ComparedMember, ComparedPair, MemberPair } from
 import type { MemberEpochs } from './epoch/inspect.ts'
 import { withoutDeadBranches } from './snapshot-sync.ts'
 
-/** One member's transaction conflicts with each of the others, but is reported once. */
-const CONFLICTS: ReadonlySet<string> = new Set(['diff.different-txn', 'diff.digest-differs'])
+/** One member's transaction can conflict with every other member, so these findings are reported once per zxid. */
+const CONFLICT_CODES: ReadonlySet<string> = new Set(['diff.different-txn', 'diff.digest-differs'])
 
 const CONFLICT_REMEDY =
   'Do not wipe any member unless this result names a directory to continue with. First save the znodes that compare.exclusive lists.'
 
+/** Compares every pair of members that have logs, and appends the differences to `findings`. */
 export async function comparePairs(
   members: readonly ComparedMember[],
-  trees: DataVerdict,
+  treeVerdict: DataVerdict,
   options: ReadOptions,
   findings: Finding[],
 ): Promise<MemberPair[]> {
@@ -27,14 +28,14 @@ export async function comparePairs(
   const membersWithLogs: ComparedMember[] = []
   for (const member of members) {
     if (await holdsLogs(member)) membersWithLogs.push(member)
-    else if (members.length > 1) findings.push(noLogsFinding(member, members, trees))
+    else if (members.length > 1) findings.push(noLogsFinding(member, members, treeVerdict))
   }
   for (const [i, a] of membersWithLogs.entries()) {
     for (const b of membersWithLogs.slice(i + 1)) {
       // The data verdict names each member by its index.
       const names = [a, b].map((member) => `${members.indexOf(member)}`)
-      const pair = trees.pairs.find((candidate) => names.includes(candidate.a) && names.includes(candidate.b))
-      const sameAt = pair?.verdict === 'same' ? pair.zxid : undefined
+      const treePair = treeVerdict.pairs.find((candidate) => names.includes(candidate.a) && names.includes(candidate.b))
+      const sameAt = treePair?.verdict === 'same' ? treePair.zxid : undefined
       const sideOf = ({ location }: ComparedMember) => ({ where: location.logs, data: location.snapshots, sameAt })
       const logs = await compareLogs([sideOf(a), sideOf(b)], { ...options, progress: noProgress })
       pairs.push({ a, b, logs: withoutDeadBranches(logs) })
@@ -48,7 +49,7 @@ export async function comparePairs(
 function addDiffFindings(findings: Finding[], logs: CompareLogsResult): void {
   const differences = logs.findings.filter(({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-'))
   for (const finding of differences) {
-    if (!CONFLICTS.has(finding.code)) {
+    if (!CONFLICT_CODES.has(finding.code)) {
       findings.push(finding)
     } else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid)) {
       findings.push({ ...finding, remedy: CONFLICT_REMEDY })
@@ -61,13 +62,13 @@ export async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
   return logs.length + logNamedDirectories.length > 0
 }
 
-/** A member that was just synced by a snapshot has no log, and lacks nothing. */
+/** A member that was just synced by a snapshot has no log. If it is as current as the others, this is only a note. */
 function noLogsFinding(
   { directory, reach }: ComparedMember,
   members: readonly ComparedMember[],
-  trees: DataVerdict,
+  treeVerdict: DataVerdict,
 ): Finding {
-  const isCurrent = trees.verdict === 'same' && members.every((other) => other.reach.lastZxid === reach.lastZxid)
+  const isCurrent = treeVerdict.verdict === 'same' && members.every((other) => other.reach.lastZxid === reach.lastZxid)
   const message =
     'the directory contains no transaction logs (log.<zxid>), so its history cannot be compared with the others'
   return { code: 'compare.no-logs', severity: isCurrent ? 'info' : 'warning', message, file: directory }
@@ -75,7 +76,10 @@ function noLogsFinding(
 
 const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as const
 
-/** Returns the worst verdict, no better than `bestVerdict`: a directory without logs is a prefix of any other. */
+/**
+ * Returns the worst verdict of the pairs, but none better than `bestVerdict`. A directory without logs is in no pair,
+ * so the caller accounts for it by passing `prefix`.
+ */
 export function worstVerdict(
   pairs: readonly MemberPair[],
   bestVerdict: CompareLogsResult['verdict'],
@@ -85,6 +89,7 @@ export function worstVerdict(
   )!
 }
 
+/** The zxid range that all pairs share. Null if any pair shares none, or if the ranges do not overlap. */
 export function commonRange(pairs: readonly MemberPair[]): CompareLogsResult['common'] {
   const ranges = pairs.flatMap(({ logs }) => logs.common ?? [])
   if (ranges.length === 0 || ranges.length < pairs.length) return null
@@ -99,6 +104,7 @@ export function earliestDifference(pairs: readonly MemberPair[]): CompareDataRes
   return earliest === undefined ? null : { zxid: earliest.zxid, path: earliest.path }
 }
 
+/** The runs of transactions that only one member of the pair has, with the directory of each member. */
 export function oneSidedRuns({ a, b, logs }: MemberPair): CompareDataResult['only'] {
   return logs.only.map((run) => {
     const holder = run.where === a.location.logs ? a : b

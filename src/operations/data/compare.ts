@@ -130,28 +130,28 @@ export interface MemberPair {
 
 /** Throws `input.*` when a directory or a log cannot be opened, `usage` for fewer than two directories. */
 export async function compareData(options: CompareDataOptions): Promise<CompareDataResult> {
-  const memberStates = await readMembers(options, 'whole')
-  if (memberStates.length < 2) {
+  const memberEpochs = await readMembers(options, 'whole')
+  if (memberEpochs.length < 2) {
     throw new ZkopsError('usage', 'expected at least two directories to compare', { missing: 'files' })
   }
-  const logPresence = await Promise.all(memberStates.map(holdsLogs))
+  const logPresence = await Promise.all(memberEpochs.map(holdsLogs))
   if (!logPresence.includes(true)) {
     throw new ZkopsError('input.no-logs', 'none of the directories contains transaction logs (log.<zxid>) to compare', {
-      file: memberStates[0]!.location.directory,
+      file: memberEpochs[0]!.location.directory,
       hint: "If the logs are in separate directories, pass them with --log-dir, or pass each member's zoo.cfg instead of its directory.",
     })
   }
-  return compareMembers(memberStates, withServerLimit(options, ...memberStates.map(({ location }) => location)))
+  return compareMembers(memberEpochs, withServerLimit(options, ...memberEpochs.map(({ location }) => location)))
 }
 
-/** A single member is chosen without a comparison. Throws `input.*`. */
+/** Runs the steps in the header. A single member is chosen without a comparison. Throws `input.*`. */
 export async function compareMembers(
-  memberStates: readonly MemberEpochs[],
+  memberEpochs: readonly MemberEpochs[],
   options: Omit<CompareDataOptions, 'directories'>,
 ): Promise<CompareDataResult> {
   const findings: Finding[] = []
   const survivors = options.survivors === true
-  const members = await describeMembers(memberStates, options, findings)
+  const members = await describeMembers(memberEpochs, options, findings)
   const treeComparison = await compareTrees(members, options)
   const pairs = await comparePairs(members, treeComparison.verdict, options, findings)
   const assessment = judgeMembers(members, pairs)
@@ -167,6 +167,7 @@ export async function compareMembers(
 
   const result: CompareDataResult = {
     verdict: worstVerdict(pairs, hasMemberWithoutLogs ? 'prefix' : 'identical'),
+    // The data verdict names each member by its index.
     data: { verdict, zxid, odd: divergent.map((name) => members[Number(name)]!.directory) },
     common: commonRange(pairs),
     firstDifference: earliestDifference(pairs),
@@ -184,14 +185,14 @@ export async function compareMembers(
 
 /** Adds the id, the role and the predicted start of each member, and appends its faults to `findings`. */
 async function describeMembers(
-  memberStates: readonly MemberEpochs[],
+  memberEpochs: readonly MemberEpochs[],
   options: Omit<CompareDataOptions, 'directories'>,
   findings: Finding[],
 ): Promise<readonly ComparedMember[]> {
   const members: ComparedMember[] = []
-  const ensemble = await ensembleOf(memberStates, options)
-  for (const member of memberStates) {
-    const epochReport = rowOf(member, othersThan(member, memberStates))
+  const ensemble = await readMembership(memberEpochs, options)
+  for (const member of memberEpochs) {
+    const epochReport = rowOf(member, othersThan(member, memberEpochs))
     findings.push(...epochReport.findings)
     const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
     const serverLine = myid === null ? undefined : ensemble?.servers.get(BigInt(myid))
@@ -205,11 +206,12 @@ async function describeMembers(
 }
 
 /** Reads the membership from the most advanced member's snapshot (3.5 and later), or else from a given zoo.cfg. */
-async function ensembleOf(memberStates: readonly MemberEpochs[], options: ReadOptions): Promise<Ensemble | null> {
-  const newestFirst = memberStates.toSorted((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))
+async function readMembership(memberEpochs: readonly MemberEpochs[], options: ReadOptions): Promise<Ensemble | null> {
+  const newestFirst = memberEpochs.toSorted((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))
   for (const { location, reach } of newestFirst) {
     const membership = reach.snapshot === null ? null : await configIn(reach.snapshot, options)
     if (membership !== null) return membership
+    // `location.directory` is the path that the user passed. If it is not a directory, it is a zoo.cfg.
     if (await isDirectory(location.directory)) continue
     const { ensemble } = loadMember(location.directory).member
     if (ensemble.servers.size > 0) return ensemble

@@ -25,22 +25,25 @@ export interface Deletions {
   readonly possible: readonly MissingWrite[]
 }
 
-/** `absentZnodes` are those of another member that this member lacks. Throws `input.*`. */
+/** Finds which of `absentZnodes`, which only another member has, this member may have deleted. Throws `input.*`. */
 export async function deletionsOf(
   member: MemberTree,
   absentZnodes: ReadonlyMap<string, ZnodeState>,
   options: ReadOptions,
 ): Promise<Deletions> {
   if (absentZnodes.size === 0) return { logged: new Map(), possible: [] }
-  const { logged, unloggedTo } = await readDeletions(member, absentZnodes, options)
+  const { logged, unloggedTo: unloggedToZxid } = await readDeletions(member, absentZnodes, options)
   const possible = [...absentZnodes].flatMap(([path, { created, mzxid, ephemeral }]): MissingWrite[] => {
-    const deletedAt = maxOf(logged.get(path) ?? 0n, minOf(unloggedTo, ancestorPzxid(member.znodes, path)))
-    return mayHaveDeleted({ czxid: created?.zxid ?? mzxid, ephemeral }, deletedAt) ? [{ path, zxid: deletedAt }] : []
+    // A deletion is either logged, or happened before the logs begin and no later than the ancestor's pzxid.
+    const latestDeletionZxid = maxOf(logged.get(path) ?? 0n, minOf(unloggedToZxid, ancestorPzxid(member.znodes, path)))
+    return mayHaveDeleted({ czxid: created?.zxid ?? mzxid, ephemeral }, latestDeletionZxid)
+      ? [{ path, zxid: latestDeletionZxid }]
+      : []
   })
   return { logged, possible }
 }
 
-/** No deletion is newer than the pzxid of the nearest ancestor that remains. */
+/** The pzxid of the nearest remaining ancestor, or 0 if none is known. The deletion of `path` cannot be newer. */
 function ancestorPzxid(znodes: Znodes, path: string): bigint {
   const parent = parentPath(path)
   const pzxid = znodes.get(parent)?.pzxid
@@ -48,7 +51,10 @@ function ancestorPzxid(znodes: Znodes, path: string): bigint {
   return parent === '/' ? 0n : ancestorPzxid(znodes, parent)
 }
 
-/** Up to `unloggedTo`, the member may have applied transactions that were purged or came in a snapshot. */
+/**
+ * Reads the deletions of `paths` from the member's logs. Up to `unloggedTo`, the logs may be incomplete, because
+ * transactions were purged or came in a snapshot.
+ */
 async function readDeletions(
   { location, restored, znodes }: MemberTree,
   paths: ReadonlyMap<string, unknown>,

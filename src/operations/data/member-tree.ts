@@ -68,14 +68,14 @@ const SYSTEM_PATHS: ReadonlySet<string> = new Set(['/', '/zookeeper', '/zkops'])
 export const applicationPaths = ({ znodes }: MemberTree): readonly string[] =>
   [...znodes.paths()].filter((path) => !SYSTEM_PATHS.has(path) && znodes.get(path)?.ephemeral === false)
 
-const storedAcl = (bytes: Uint8Array): readonly Acl[] => readList(juteReader(Buffer.from(bytes)), readAcl)
+const parseAcl = (bytes: Uint8Array): readonly Acl[] => readList(juteReader(Buffer.from(bytes)), readAcl)
 
 /** Throws `input.*` if a log cannot be opened. */
 export async function readMemberTree(location: MemberDirectories, options: ReadOptions): Promise<MemberTree> {
   const restored = await restoreTree(location, options)
   if (restored?.isIntact) return { location, restored, znodes: restored }
   const replayedZnodes = restored ?? { zxid: 0n, completeZxid: 0n, paths: () => [], get: () => null }
-  return { location, restored, znodes: await withLaterWrites(replayedZnodes, await logsOf(location), options) }
+  return { location, restored, znodes: await withLaterWrites(replayedZnodes, await listMemberLogs(location), options) }
 }
 
 /** The tree at `zxid` or before it (default: the last one); null if no snapshot is usable. Throws `input.*`. */
@@ -85,33 +85,36 @@ export async function restoreTree(
   zxid?: bigint,
 ): Promise<RestoredTree | null> {
   const { juteMaxbuffer, signal, progress } = options
-  const logs = (await logsOf(location)).length === 0 ? [] : [location.logs]
+  const logs = (await listMemberLogs(location)).length === 0 ? [] : [location.logs]
   const until = zxid === undefined ? {} : { zxid }
   const request = { snapshots: [location.snapshots], logs, until, juteMaxbuffer, signal, progress }
-  return (await restoreVerified(request).then(treeOf, ignoreCodes('input.no-snapshots'))) ?? null
+  return (await restoreVerified(request).then(toRestoredTree, ignoreCodes('input.no-snapshots'))) ?? null
 }
 
-/** A new log disk has no version-2 until a server starts on it. */
-async function logsOf({ logs }: MemberDirectories): Promise<readonly LogFile[]> {
+/** A new log disk has no version-2 until a server starts on it, so a missing directory counts as empty. */
+async function listMemberLogs({ logs }: MemberDirectories): Promise<readonly LogFile[]> {
   return (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs ?? []
 }
 
-/** A mismatch does not count if a later digest matches again. */
+/** The zxid at which the tree stopped matching the stored digests. Null if it never did, or matches again later. */
 function mismatchZxidOf(proof: Restored['proof'], snapshotZxid: bigint): bigint | null {
   const { firstMismatch, snapshotDigest } = proof
+  // `matchesAgainAt` is null if no later digest matches.
   if (firstMismatch?.matchesAgainAt === null) return firstMismatch.zxid
+  // A wrong snapshot digest counts only if no logged digest has matched since.
   const isSnapshotWrong = snapshotDigest === 'wrong' && proof.checked === proof.mismatches
   return isSnapshotWrong ? snapshotZxid : null
 }
 
-function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): RestoredTree {
+function toRestoredTree({ tree: { kernel }, snapshot, proof, findings }: Restored): RestoredTree {
   const { fromZxid, toZxid } = proof
   const digest = kernel.digest()
-  // The reported digest is read first, because the fingerprints need UTF-8 paths regardless of the JVM's charset.
+  // The fingerprints need UTF-8 paths regardless of the JVM's charset. Switching changes the kernel's digests, so the
+  // reported digest was read before.
   kernel.digestIn('utf8', true)
   const aclLists = [...kernel.acls(), [OPEN_ACL_REF, OPEN_ACL_BYTES] as const]
   const aclChecksums = new Map(aclLists.map(([id, bytes]) => [id, crc32(bytes)]))
-  const aclFingerprints = new Map(aclLists.map(([id, bytes]) => [id, aclFingerprint(storedAcl(bytes))]))
+  const aclFingerprints = new Map(aclLists.map(([id, bytes]) => [id, aclFingerprint(parseAcl(bytes))]))
   const aclChecksumOf = (row: number): number => aclChecksums.get(kernel.aclId(row)) ?? 0
   // A 32-bit sum that ties each ACL to its znode, and does not depend on the order of the rows.
   const aclSum = kernel.rows().reduce((sum, row) => (sum + Math.imul(kernel.digestOf(row), aclChecksumOf(row))) | 0, 0)
@@ -145,10 +148,10 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
       const { czxid, ctime, mzxid, mtime, pzxid, version, aversion, ephemeralOwner } = stat
       const ephemeral = nodeKind(ephemeralOwner) === 'ephemeral'
       const checksum = `${kernel.digestWithPzxid(row, 0n)} ${aclChecksumOf(row)}`
-      const value = withoutStat(kernel.digestOf(row), statBytesOf(stat, DIGEST_STAT))
+      const dataChecksum = withoutStat(kernel.digestOf(row), statBytesOf(stat, DIGEST_STAT))
       const acl = aclFingerprints.get(kernel.aclId(row))
       const created = { zxid: czxid, timeMs: ctime }
-      return { created, mzxid, mtime, pzxid, version, aversion, ephemeral, checksum, value, acl }
+      return { created, mzxid, mtime, pzxid, version, aversion, ephemeral, checksum, value: dataChecksum, acl }
     },
   }
 }

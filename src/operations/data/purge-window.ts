@@ -16,7 +16,11 @@ interface AnchorOptions extends PurgeOptions {
   readonly since: bigint | null | undefined
 }
 
-/** Reads the snapshots in full, newest first, until enough are valid. */
+/**
+ * Finds the anchor, which is the oldest snapshot that the purge keeps: the valid snapshot number `keep`, or the newest
+ * one with nothing after `since`. The result has no anchor if none qualifies. Snapshots are read in full, newest first,
+ * and invalid ones are appended to `findings`.
+ */
 export async function anchorOf(
   snapshots: readonly SnapshotFile[],
   { keep, since, ...options }: AnchorOptions,

@@ -27,29 +27,30 @@ export function positionOf(source: Source, listing: Listing, chain: Chain, timel
 export function firstUnstored(content: TimelineContent, { logs, snapshots }: Listing): bigint {
   const firstLoggedZxid = maxOf(logs[0]?.zxid ?? 0n, content.floorZxid)
   const storedSnapshotZxids = new Set(content.snapshots.map(({ zxid }) => zxid))
-  // The last stored snapshot may have been rewritten since.
+  // The server may have rewritten the last stored snapshot, so that one counts as not stored.
   const lastStoredZxid = snapshots.findLast(({ zxid }) => storedSnapshotZxids.has(zxid))?.zxid
   const storedToZxid = historyOf(content, { undecided: true }).reachFrom(firstLoggedZxid - 1n)
-  const firstLogToRead = minOf(storedToZxid, logs.at(-1)?.zxid ?? 0n)
+  const readLogsFromZxid = minOf(storedToZxid, logs.at(-1)?.zxid ?? 0n)
   return snapshots
     .map(({ zxid }) => zxid)
     .filter((zxid) => zxid >= content.floorZxid && (zxid === lastStoredZxid || !storedSnapshotZxids.has(zxid)))
-    .reduce(minOf, firstLogToRead)
+    .reduce(minOf, readLogsFromZxid)
 }
 
 /** Reads the logs starting at `fromZxid`. If that is omitted, reads all logs and snapshots. */
 export async function readOutline(
   source: Source,
   listing: Listing,
-  contents: readonly TimelineContent[],
+  timelines: readonly TimelineContent[],
   context: ReadContext,
   fromZxid?: bigint,
 ): Promise<Outline> {
-  const storedMarks = contents.map((content) => new StoredMarks(content))
-  const snapshotEnds = contents.flatMap(({ snapshots }) => snapshots.map(({ endZxid }) => endZxid))
+  const storedMarks = timelines.map((content) => new StoredMarks(content))
+  const snapshotEnds = timelines.flatMap(({ snapshots }) => snapshots.map(({ endZxid }) => endZxid))
   const chains: Chain[] = []
   const reader = new LogShipper(source, context, {
     fromZxid: fromZxid ?? 0n,
+    // The comparison needs the source's records at the zxids where a timeline has a mark or the end of a snapshot.
     wanted: (from, to) => [
       ...storedMarks.flatMap((marks) => marks.between(from, to).map(({ zxid }) => zxid)),
       ...snapshotEnds.filter((zxid) => from <= zxid && zxid <= to),
@@ -58,11 +59,12 @@ export async function readOutline(
   })
   await reader.ship(listing).finally(() => reader.close())
 
-  const facts: SnapshotFacts[] = []
+  // Snapshots are examined only for a full outline. Those that are purged or damaged are left out.
+  const snapshotFacts: SnapshotFacts[] = []
   const unusableZxids = new Set<bigint>()
   for (const file of fromZxid === undefined ? listing.snapshots : []) {
     const examination = await examine(source, file, context)
-    if (examination !== 'purged' && 'facts' in examination) facts.push(examination.facts)
+    if (examination !== 'purged' && 'facts' in examination) snapshotFacts.push(examination.facts)
     else unusableZxids.add(file.zxid)
   }
 
@@ -74,7 +76,7 @@ export async function readOutline(
     return {
       chain,
       names: intactListing.snapshots.filter(belongsToChain).map(({ zxid }) => zxid),
-      snapshots: facts.filter(belongsToChain),
+      snapshots: snapshotFacts.filter(belongsToChain),
       isStandalone: isStandalone(listing, chain.toZxid),
       position: chain === allChains.at(-1) ? positionOf(source, listing, chain) : undefined,
     }

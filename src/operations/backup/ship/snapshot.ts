@@ -17,6 +17,7 @@ import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
 import { StatSummary } from './stat-summary.ts'
 
+/** The number of epochs for which a manifest records the last zxid that the snapshot contains. */
 const LATEST_EPOCHS = 8
 /** The last bytes of a snapshot, compressed with gzip or not, contain checksums of its whole content. */
 const TRAILER_BYTES = 128
@@ -42,7 +43,10 @@ async function trailerHash(file: string): Promise<string> {
   }
 }
 
-/** Passes the uncompressed bytes to `copy`. They are valid only if the result has `facts`. */
+/**
+ * Reads a snapshot, and returns its facts, its damage, or `purged` if the file is gone. `copy` receives the
+ * uncompressed bytes, which are valid only if the result has `facts`.
+ */
 export async function examine(
   source: Source,
   snapshot: SourceFile,
@@ -59,7 +63,7 @@ export async function examine(
 
   const input = await openSource(file, context.signal).catch(ignoreCodes('input.missing'))
   if (input === undefined) return 'purged'
-  const read = async (into: Uint8Array): Promise<number> => {
+  const readAndCopy = async (into: Uint8Array): Promise<number> => {
     const count = await input.read(into)
     await copy?.(into.subarray(0, count))
     return count
@@ -69,7 +73,7 @@ export async function examine(
   let lastPart: SnapshotDone | undefined
   const options = { ...context, juteMaxbuffer: ANY_JUTE_MAXBUFFER, digest: true }
   for await (const part of readSnapshot(
-    { ...namedFile, file: snapshot.name, open: () => ({ ...input, read }) },
+    { ...namedFile, file: snapshot.name, open: () => ({ ...input, read: readAndCopy }) },
     options,
   )) {
     if (part.kind === 'nodes') stats.add(part, part.count)
@@ -88,7 +92,7 @@ export async function examine(
   }
   const { zxid } = snapshot
   const lastZxid = end.trailer!.digest?.zxid ?? (await stats.acls.lastChange(source, zxid, context.signal))
-  return { facts: factsOf({ file, zxid, lastZxid }, end, stats) }
+  return { facts: describeSnapshot({ file, zxid, lastZxid }, end, stats) }
 }
 
 interface IntactSnapshot {
@@ -98,7 +102,7 @@ interface IntactSnapshot {
   readonly lastZxid: bigint
 }
 
-function factsOf(
+function describeSnapshot(
   { file, zxid, lastZxid }: IntactSnapshot,
   end: SnapshotDone['end'],
   stats: StatSummary,
@@ -112,6 +116,7 @@ function factsOf(
   return {
     zxid,
     endZxid,
+    // A snapshot is not fuzzy if nothing changed while it was written, or if its tree matches the digest at `endZxid`.
     exact: endZxid === zxid || (storedDigest?.zxid === endZxid && matchingDigest !== undefined),
     timeMs: stats.timeMs,
     writtenMs: Math.max(stats.timeMs, Math.ceil(statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? Date.now())),

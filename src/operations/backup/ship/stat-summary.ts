@@ -5,21 +5,26 @@ import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kern
 import { type NodeRows, pathAt, STAT } from '../../../formats/snapshot/node.ts'
 import { AclVersions } from './acl-versions.ts'
 
-const OLDEST_ZNODES = 16
+const MAX_OLDEST_MARKS = 16
 
-/** A server sets the stat of this znode without a transaction. */
-const CONFIG = Buffer.from('/zookeeper/config')
+/** A server sets the stat of this znode without a transaction, so that stat is ignored. */
+const CONFIG_PATH = Buffer.from('/zookeeper/config')
 
 /** Zxids are handled as pairs of 32-bit numbers here, because a BigInt per stat would dominate the run time. */
 export class StatSummary {
   /** The highest counter in each epoch. */
   readonly counters = new Map<number, number>()
   readonly acls = new AclVersions()
+  /** The latest ctime or mtime. */
   timeMs = 0
+  /** The most bytes that the path and data of one znode occupy. */
   largest = 0
+  /** The creations with the lowest zxids, in ascending order. */
   readonly #oldest: Mark[] = []
+  /** A czxid must be below this to enter `#oldest`. */
   #oldestLimit = Number.POSITIVE_INFINITY
   #latest: Mark | undefined
+  /** The zxid of `#latest`, the newest modification, as a number for fast comparison. */
   #latestOrder = 0
 
   add(rows: NodeRows, count: number): void {
@@ -29,14 +34,14 @@ export class StatSummary {
       const rowStart = row * ROW_WORDS
       const statAt = table[rowStart + ROW.aclAt]!
       this.largest = Math.max(this.largest, statAt - table[rowStart + ROW.at]!)
-      if (table[rowStart + ROW.flags]! & NODE_FLAG.system && CONFIG.equals(pathAt(rows, row))) continue
+      if (table[rowStart + ROW.flags]! & NODE_FLAG.system && CONFIG_PATH.equals(pathAt(rows, row))) continue
       this.#noteZxid(view, statAt + STAT.czxid)
       this.#noteZxid(view, statAt + STAT.mzxid)
       this.#noteZxid(view, statAt + STAT.pzxid)
       const aversion = view.getInt32(statAt + STAT.aversion)
       if (aversion > 0) this.acls.add(pathAt(rows, row), aversion)
       this.timeMs = Math.max(this.timeMs, longAt(statAt + STAT.ctime), longAt(statAt + STAT.mtime))
-      // Servers update quota statistics without a transaction.
+      // Servers update quota statistics without a transaction, so system znodes supply no marks.
       if (table[rowStart + ROW.flags]! & NODE_FLAG.system) continue
       const czxid = longAt(statAt + STAT.czxid)
       const mzxid = longAt(statAt + STAT.mzxid)
@@ -64,6 +69,6 @@ export class StatSummary {
     const oldest = this.#oldest
     if (oldest.some(({ zxid }) => zxid === mark.zxid)) return
     oldest.splice(oldest.findLastIndex(({ zxid }) => zxid < mark.zxid) + 1, 0, mark)
-    if (oldest.length > OLDEST_ZNODES) this.#oldestLimit = Number(oldest.pop()!.zxid)
+    if (oldest.length > MAX_OLDEST_MARKS) this.#oldestLimit = Number(oldest.pop()!.zxid)
   }
 }

@@ -21,12 +21,17 @@ export interface Candidates {
 
 const NO_DATA: Vote = { currentEpoch: null, lastZxid: -1n }
 
-async function voteOf(source: Source, { logs, snapshots, currentEpoch }: Listing, signal: AbortSignal): Promise<Vote> {
-  const log = logs.at(-1)
-  const path = log === undefined ? undefined : await source.open(log)
+/** Reads the epoch and the last zxid with which the member would enter an election. */
+async function readVote(
+  source: Source,
+  { logs, snapshots, currentEpoch }: Listing,
+  signal: AbortSignal,
+): Promise<Vote> {
+  const lastLog = logs.at(-1)
+  const path = lastLog === undefined ? undefined : await source.open(lastLog)
   const options = { juteMaxbuffer: ANY_JUTE_MAXBUFFER, signal, progress: noProgress }
   const verification = path === undefined ? undefined : await verifyLogs({ ...options, logPaths: [path] })
-  const zxidBeforeLog = log === undefined ? NO_DATA.lastZxid : log.zxid - 1n
+  const zxidBeforeLog = lastLog === undefined ? NO_DATA.lastZxid : lastLog.zxid - 1n
   const loggedZxid = verification?.files[0]?.lastZxid ?? zxidBeforeLog
   const lastZxid = maxOf(loggedZxid, snapshots.at(-1)?.zxid ?? NO_DATA.lastZxid)
   return lastZxid < 0n ? NO_DATA : { currentEpoch, lastZxid }
@@ -45,22 +50,27 @@ export async function chooseSource({ servers, states, open }: Candidates, signal
   let chosenSource: Source | undefined
   try {
     for (const [i, server] of servers.toSorted(bestFirst).entries()) {
-      const hasChoice = votes.length > 0 || i < servers.length - 1
+      const hasAlternative = votes.length > 0 || i < servers.length - 1
       try {
         const source = await open(server)
         openSources.push(source)
         const listing = await source.list()
-        const vote = hasChoice && !serves(server.id) ? await voteOf(source, listing, signal) : NO_DATA
+        // A serving member, or the only one left, is chosen without a comparison, so its last log is not read.
+        const vote = hasAlternative && !serves(server.id) ? await readVote(source, listing, signal) : NO_DATA
         votes.push({ ...vote, id: server.id, source })
         if (serves(server.id)) break
       } catch (error) {
-        if (!hasChoice || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs')) {
+        if (
+          !hasAlternative ||
+          !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs')
+        ) {
           throw error
         }
         warn(`${error.message}. Server ${server.id} is passed over.`)
       }
     }
     const { id, source } = votes.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
+    // A member that was not compared may have newer writes than the chosen one.
     if (votes.length < states.size) warnUnlessServing(id, states.get(id))
     chosenSource = source
     return source

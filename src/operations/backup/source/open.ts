@@ -26,9 +26,9 @@ export interface SourceOptions extends LayoutOptions {
 
 /** Throws `usage`, or the error from a failed attempt to reach the member. */
 export async function openSource(options: SourceOptions, context: LiveContext): Promise<Source> {
-  const { directory, config, logDir, server, admin, live } = options
+  const { directory, config, logDir, server: serverId, admin, live } = options
   const isLocal = [directory, config, logDir].some((path) => path !== undefined)
-  if ([isLocal, server !== undefined, admin !== undefined].filter(Boolean).length > 1) {
+  if ([isLocal, serverId !== undefined, admin !== undefined].filter(Boolean).length > 1) {
     throw new ZkopsError('usage', 'pass only one source: a data directory, --member or --admin')
   }
   requireLocalPaths(live, [directory, config, logDir, admin])
@@ -39,32 +39,33 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
 
 /** Prefers the files of a member to the snapshot of an AdminServer. */
 async function fromEnsemble(options: SourceOptions, context: LiveContext): Promise<Source> {
-  const { server, live } = options
+  const { server: serverId, live } = options
   const target = await findServers(live).catch((error) => {
-    throw isNoTarget(error) ? noSource('no member to back up was specified', 'argument') : error
+    throw isNoTarget(error) ? noSourceError('no member to back up was specified', 'argument') : error
   })
-  const namedHost = target.source.kind === 'host' && server === undefined ? target.source : undefined
+  const namedHost = target.source.kind === 'host' && serverId === undefined ? target.source : undefined
   if (namedHost?.address.scheme === 'local') {
     const { config: localConfig } = await defaultFiles(selectorOf(live))
     if (localConfig !== undefined) return localSource({ config: localConfig }, context.signal)
   }
 
-  // A named server that is down has old data, so the best member is chosen in its place.
+  // The server on the host named by --connect is used only if it is running. A stopped one may have old data, so all
+  // members are candidates in that case.
   const runningId = namedHost?.isRunning ? namedHost.ownId : undefined
-  const id = server ?? runningId
+  const id = serverId ?? runningId
   const candidates = id === undefined ? target.servers : [selectedServer(target, id)]
   const readableServers = candidates.filter(hasReadableFiles)
   if (readableServers.length > 0) {
-    const states = target.servers.length < 2 ? new Map() : await statesOf(live, context.signal)
+    const states = target.servers.length < 2 ? new Map() : await observeStates(live, context.signal)
     return chooseSource(
-      { servers: readableServers, states, open: (member) => sourceOf(member, context.signal) },
+      { servers: readableServers, states, open: (member) => openServerFiles(member, context.signal) },
       context.signal,
     )
   }
 
   const adminServer = candidates.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined) {
-    throw noSource(
+    throw noSourceError(
       `cannot reach the data of ${target.ensemble ?? 'the ensemble'}: its servers have no exec and no ports.admin`,
     )
   }
@@ -80,22 +81,22 @@ function hasReadableFiles({ exec, host, dataDir, config }: InventoryServer): boo
   return exec !== null || (isLocalHost(host) && (dataDir !== null || config !== null))
 }
 
-function noSource(message: string, missing?: 'argument'): ZkopsError {
+function noSourceError(message: string, missing?: 'argument'): ZkopsError {
   return new ZkopsError('usage', message, {
     missing,
     hint: 'Pass a data directory, --connect ssh://HOST or --admin host:port, or set exec for the ensemble in zkops.yaml.',
   })
 }
 
-async function statesOf(live: LiveOptions, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
+async function observeStates(live: LiveOptions, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
   const { observeTarget } = await import('../../../ensemble/observe-target.ts')
-  // A backup needs no client port, so it goes ahead without this evidence.
+  // A backup needs no client port, so a failed query only leaves the states empty. An interruption is rethrown.
   const observation = await observeTarget(live, signal).catch(() => signal.throwIfAborted())
   const members = observation?.overview.members ?? []
   return new Map(members.map((member) => [idOf(member), stateOf(member)]))
 }
 
-function sourceOf(server: InventoryServer, signal: AbortSignal): Promise<Source> {
+function openServerFiles(server: InventoryServer, signal: AbortSignal): Promise<Source> {
   const { exec, dataDir, dataLogDir, config } = server
   const paths = {
     directory: dataDir ?? undefined,

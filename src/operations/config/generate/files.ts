@@ -47,22 +47,24 @@ export interface FileInputs extends Omit<ConfInputs, 'label'>, HostSoftware {
 /** Returns the names of the files that `confFiles` creates. */
 export function confFileNames(release: Release, zookeeperHome?: string): readonly string[] {
   // Debian's package has no Logback.
-  const logging = release.minor >= 8 && zookeeperHome !== DEBIAN_HOME ? 'logback.xml' : 'log4j.properties'
-  return ['zoo.cfg', ...(release.minor > 4 ? ['zoo.cfg.dynamic'] : []), 'java.env', logging]
+  const loggingFile = release.minor >= 8 && zookeeperHome !== DEBIAN_HOME ? 'logback.xml' : 'log4j.properties'
+  return ['zoo.cfg', ...(release.minor > 4 ? ['zoo.cfg.dynamic'] : []), 'java.env', loggingFile]
 }
 
 /** Renders the files that a server reads at startup. */
 export function confFiles({ release, profile, label, values, zookeeperHome }: ConfInputs): readonly NewFile[] {
   const valuesIn = (destination: GeneratedValue['place']) => values.filter((value) => value.place === destination)
   // ZooKeeper 3.4 has no dynamic file, so its groups and weights belong in zoo.cfg.
-  const lines = formatWithComments(
+  const zooCfgText = formatWithComments(
     [...valuesIn('zoo.cfg'), ...(release.minor > 4 ? [] : valuesIn('dynamic'))],
     ({ key, value }) => formatEntry(key, value),
   )
   const needsSuperuser =
     values.some(({ key }) => key === SUPER_DIGEST_KEY) &&
     values.some(({ key, value }) => key === 'reconfigEnabled' && value === 'true')
-  const settings = needsSuperuser ? `${lines}\n\n# zkops-ignore: config.super-digest -- Reconfig requires it.` : lines
+  const settings = needsSuperuser
+    ? `${zooCfgText}\n\n# zkops-ignore: config.super-digest -- Reconfig requires it.`
+    : zooCfgText
   const templateValues: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'zoo.cfg': { id: label, profile, zookeeper: release.line, settings },
     'zoo.cfg.dynamic': {
@@ -78,31 +80,36 @@ export function confFiles({ release, profile, label, values, zookeeperHome }: Co
   }))
 }
 
+/** The unit's name contains the id only if several members share the host, in which case `onHost` is not null. */
 export function unitName({ id, onHost }: Pick<NewMember, 'id' | 'onHost'>): string {
   return onHost === null ? 'zookeeper.service' : `zookeeper-${id}.service`
 }
 
+/** Renders all files that install one member on a host, with their destinations and the programs that they require. */
 export function memberInstaller(inputs: FileInputs): Installer {
   const { release, member, paths, openFiles, zookeeperHome, javaHome, unit = unitName(member) } = inputs
   const id = String(member.id)
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir
   const values = { id, confDir, dataDir, logDir }
-  const names = confFileNames(release, zookeeperHome)
+  const confNames = confFileNames(release, zookeeperHome)
   const files = [
     ...confFiles({ ...inputs, label: id }),
     { name: 'myid', text: rendered('config/myid', { id }) },
     // Releases that support db.autocreate need this file for the first start.
     ...(release.minor >= 6 ? [{ name: 'initialize', text: rendered('config/initialize', {}) }] : []),
     { name: unit, text: serviceUnit({ ...values, openFiles, zookeeperHome }, inputs) },
-    { name: 'install.sh', text: installScript('config/install.sh', { ...values, confFiles: names.join(' '), unit }) },
+    {
+      name: 'install.sh',
+      text: installScript('config/install.sh', { ...values, confFiles: confNames.join(' '), unit }),
+    },
   ].map(({ name, text }) => ({ name, bytes: Buffer.from(text) }))
   const requires = plainRequirements(
     inputs.kafkaLauncher ?? zookeeperHome + APACHE_LAUNCHER,
     javaHome === undefined ? 'java' : `${javaHome}/bin/java`,
   )
   const destinations = new Map([
-    ...names.map((name) => [`${confDir}/${name}`, name] as const),
+    ...confNames.map((name) => [`${confDir}/${name}`, name] as const),
     [`${UNIT_DIRECTORY}/${unit}`, unit],
   ])
   return { ...values, id: Number(id), line: member.line, unit, user: DEFAULT_USER, files, requires, destinations }
@@ -110,13 +117,15 @@ export function memberInstaller(inputs: FileInputs): Installer {
 
 function formatWithComments(
   values: readonly GeneratedValue[],
-  line: (value: GeneratedValue, i: number) => string,
+  formatLine: (value: GeneratedValue, i: number) => string,
 ): string {
-  return values.map((value, i) => `# ${value.why}\n${line(value, i)}`).join('\n\n')
+  return values.map((value, i) => `# ${value.why}\n${formatLine(value, i)}`).join('\n\n')
 }
 
+/** One line of java.env. The first line sets SERVER_JVMFLAGS, and the others append to it. */
 function flagLine({ key, value }: GeneratedValue, i: number): string {
-  // Java does not start without the GC log's directory, and zkEnv.sh sets its default only after reading java.env.
+  // Java does not start without the GC log's directory, and zkEnv.sh sets the default of ZOO_LOG_DIR only after reading
+  // java.env. A flag that uses the variable is therefore added only if the variable is set.
   const flag = value.startsWith('$ZOO_LOG_DIR/') ? `\${ZOO_LOG_DIR:+${key}${value}}` : key + value
   return `SERVER_JVMFLAGS="${i === 0 ? '' : '$SERVER_JVMFLAGS '}${flag}"`
 }

@@ -31,18 +31,20 @@ export async function discoverInventory(live: LiveOptions, name: string): Promis
     (member): InventoryServer => ({ ...member.entry, clientHost: clientHostOf(member, discovery) }),
   )
   const serverFields = new Map(
-    members.map((member, i) => [member.entry.id, fieldsOf(member, servers[i]!, servers, discovery)]),
+    members.map((member, i) => [member.entry.id, serverOverrides(member, servers[i]!, servers, discovery)]),
   )
   const fields = { exec: sharedExec, via: isRelayed ? 'exec' : undefined }
   return { ensemble: { name, zookeeper: null, connect: null, servers, fields, serverFields }, findings: [] }
 }
 
-function fieldsOf(
+/** The fields of one server that differ from the ensemble's defaults, or that cannot be derived later. */
+function serverOverrides(
   { reach }: FoundMember,
   server: InventoryServer,
   allServers: readonly InventoryServer[],
   discovery: Discovery,
 ): Readonly<Record<string, string | undefined>> {
+  // Without a way to run commands on the member, only a direct connection can reach it.
   if (!('way' in reach)) return discovery.via === 'exec' ? { via: 'direct' } : {}
   const { pod } = reach.way
   return {
@@ -53,22 +55,28 @@ function fieldsOf(
   }
 }
 
+/** Whether a service definition or a usual location leads to the zoo.cfg, so that no running process is needed. */
 function isFoundWhenStopped({ server, report }: Confirmed): boolean {
   return report.servers.some(
     ({ origin, realConfig }) => ['service', 'usual'].includes(origin) && realConfig === server.realConfig,
   )
 }
 
-/** A direct connection is faster, and shows what clients see. It must lead to the host that ssh has reached. */
+/**
+ * Whether queries must go through `exec`. A direct connection is faster and shows what clients see, so it is preferred
+ * if every confirmed member's client address leads to the host that ssh has reached.
+ */
 async function needsRelay({ members, via }: Discovery, { scheme }: HostAddress, timeoutMs: number): Promise<boolean> {
   if (scheme !== 'ssh') return via === 'exec'
+  // Each check resolves to false if it rules out a direct connection.
   const directChecks = members.map(async ({ entry: { clientHost, ports }, reach }) => {
     if (reach.kind !== 'confirmed') return true
     const addresses = await addressesOf(unbracketed(clientHost)).catch(() => [])
-    const isThatHost = addresses.some(({ address }) => reach.report.addresses.includes(address))
+    const resolvesToSshHost = addresses.some(({ address }) => reach.report.addresses.includes(address))
     const port = ports.client ?? ports.secure
-    if (!isThatHost || port === null || hostKind(clientHost) !== 'other') return false
+    if (!resolvesToSshHost || port === null || hostKind(clientHost) !== 'other') return false
     const listens = await isListening(clientHost, port, timeoutMs, null)
+    // The port must be open if the server is running, and closed if it is not.
     return listens === (reach.server.process !== undefined)
   })
   return (await Promise.all(directChecks)).includes(false)

@@ -21,13 +21,14 @@ type ListedJoiner = Pick<GeneratedJoiner, 'own' | 'files' | 'paths'>
 export interface Listing {
   /** Returns the inventory's settings for a server, including the defaults of the ensemble. */
   serverAt(id: number, host: string): InventoryServer
+  /** The inventory entries that describe the joiners. */
   entries(joiners: readonly ListedJoiner[]): readonly InventoryServer[]
   /** The entries of the joiners that the inventory lacks, or lists with other addresses. */
   missing(joiners: readonly ListedJoiner[]): readonly InventoryServer[]
   /** Returns the updated inventory, and the ids of the joiners whose server entries it reproduces exactly. */
   update(
     joiners: readonly GeneratedJoiner[],
-    write: boolean,
+    shouldWrite: boolean,
   ): { readonly drafts: readonly Draft[]; readonly ids: readonly bigint[] }
 }
 
@@ -51,21 +52,22 @@ export function listingOf(target: Target): Listing | undefined {
       inventoryEnsemble(name, { ...rawEnsemble, servers: [{ id, host }] }).servers[0]!,
     entries,
     missing,
-    update(joiners, write) {
-      const canUpdate = write && file !== undefined && isWritable(file)
+    update(joiners, shouldWrite) {
+      const canUpdate = shouldWrite && file !== undefined && isWritable(file)
       const updated = updatedInventory(target, { servers: canUpdate ? missing(joiners) : [] })
       return { drafts: updated.drafts, ids: matchingIds(updated.target.servers, joiners) }
     },
   }
 }
 
+/** Derives a joiner's inventory entry from its `server.N` entry and its zoo.cfg. */
 export function entryOf(
   { own: { id, line }, files, paths }: ListedJoiner,
   listedServers: readonly InventoryServer[],
 ): InventoryServer {
   const { member } = loadMember('zoo.cfg', files.find(({ name }) => name === 'zoo.cfg')!.bytes)
   const derivedEntry = serversOf(readEnsemble([line.setting]), { ...memberDefaults(member), ownId: id })[0]!
-  // Another host's loopback address is not reachable from this machine.
+  // Another host's loopback address is not reachable from this machine, so the quorum host is used instead.
   const isRemoteLoopback =
     hostKind(derivedEntry.clientHost) === 'loopback' && hostKind(derivedEntry.host) !== 'loopback'
   const reachableHost = isRemoteLoopback ? derivedEntry.host : derivedEntry.clientHost
@@ -79,16 +81,18 @@ export function entryOf(
     ports: { ...derivedEntry.ports, client: (forwardedEntry ?? derivedEntry).ports.client },
     config: listedServers.some(({ config }) => config !== null) ? configPathOf(paths) : null,
   }
+  // `clientAddress` is set only if the other fields do not reproduce the `server.N` entry, or if the old entry had it.
   if (line.client === null) return server
   if (matchesServerLine(server, line) && oldEntry?.clientAddress === undefined) return server
   return { ...server, clientAddress: hostPort(line.client) }
 }
 
+/** Whether the `server.N` entry that the inventory yields for `server` equals `line`. */
 function matchesServerLine(server: InventoryServer, line: ServerLine): boolean {
-  const derivedLine = readEnsemble([{ ...line.setting, value: serverLineOf(server, [line]) }]).servers.get(
+  const lineFromInventory = readEnsemble([{ ...line.setting, value: serverLineOf(server, [line]) }]).servers.get(
     BigInt(server.id),
   )
-  return derivedLine !== undefined && canonicalServer(derivedLine) === canonicalServer(line)
+  return lineFromInventory !== undefined && canonicalServer(lineFromInventory) === canonicalServer(line)
 }
 
 function isWritable(file: string): boolean {

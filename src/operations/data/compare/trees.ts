@@ -43,7 +43,7 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
       histories[behind]![ahead] = pair.forward
       histories[ahead]![behind] = pair.reverse
       if (pair.verdict !== 'unknown') {
-        evidence.push(evidenceOf(pair, [`${behind}`, `${ahead}`], sides[behind]!.znodes.zxid))
+        evidence.push(pairEvidence(pair, [`${behind}`, `${ahead}`], sides[behind]!.znodes.zxid))
       }
     }
   }
@@ -64,25 +64,30 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
   }
 }
 
-function evidenceOf(
+/**
+ * Converts the comparison of two members to the form that `judgeData` takes. `members` names the member that is behind
+ * first. Entry [a][b] of each matrix describes member a relative to member b.
+ */
+function pairEvidence(
   { forward, reverse, verdict }: ComparedPair,
   members: readonly string[],
   zxid: bigint,
 ): TreeEvidence {
-  const matrix = (ab: number, ba: number): number[][] => [
+  const pairMatrix = (ab: number, ba: number): number[][] => [
     [0, ab],
     [ba, 0],
   ]
   const differing = Number(verdict === 'different')
   // Without the reverse comparison, the member that is ahead may have any number of exclusive writes.
-  const exclusive = matrix(forward.lacking.length, reverse?.lacking.length ?? Number.POSITIVE_INFINITY)
-  return { members, zxid, complete: true, differing: matrix(differing, differing), exclusive }
+  const exclusive = pairMatrix(forward.lacking.length, reverse?.lacking.length ?? Number.POSITIVE_INFINITY)
+  return { members, zxid, complete: true, differing: pairMatrix(differing, differing), exclusive }
 }
 
 /** Members with equal trees share one copy of the znodes, so that the other copy can be freed. */
 function withSharedZnodes(tree: MemberTree, earlierTrees: readonly MemberTree[]): MemberTree {
   const { restored } = tree
   const equalTree = earlierTrees.find((other) => other.restored?.fingerprint === restored?.fingerprint)?.restored
+  // `equalTree` is undefined without a match, and null if neither member has a restored tree.
   if (equalTree == null || !restored?.isIntact) return tree
   const sharedTree = { ...restored, paths: equalTree.paths, get: equalTree.get }
   return { ...tree, restored: sharedTree, znodes: sharedTree }
@@ -98,9 +103,10 @@ export async function commonDigests(
   const digests: ComparedTree[] = []
   for (const { location, restored } of trees) {
     const { directory } = location
-    const isFinal = restored === null || restored.zxid <= zxid
-    const tree = isFinal ? restored : await restoreTree(location, options, zxid)
-    if (tree === null && !isFinal) {
+    // Only a tree that is past `zxid` has to be restored again. A member without any tree has no digest.
+    const isAlreadyRestored = restored === null || restored.zxid <= zxid
+    const tree = isAlreadyRestored ? restored : await restoreTree(location, options, zxid)
+    if (tree === null && !isAlreadyRestored) {
       const message = `cannot restore the tree at ${hex64(zxid)}: no usable snapshot is that old`
       findings.push(
         compareFinding('compare.no-tree', 'warning', message, {

@@ -8,10 +8,14 @@ import { isReadOnly } from '../../../io/mounts.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { AccessJudgement } from './access.ts'
 
-/** States the assumed user if files belong to another, or if their group or an ACL decides. */
+/**
+ * Reports which user the server is assumed to run as, if that may be wrong: the user is root only by assumption, a
+ * blocked path has another owner, or groups or an ACL decide the access. `copyRoot` is the directory that contains a
+ * copy of a member's files, and is empty for local files.
+ */
 export function mismatchFindings(
   { user, obstacles, unknowns }: AccessJudgement,
-  commands: readonly string[],
+  fixCommands: readonly string[],
   copyRoot: string,
 ): readonly Finding[] {
   if (user === undefined || user.doubt !== undefined) return []
@@ -48,7 +52,7 @@ export function mismatchFindings(
   if (foreignPaths.length > 0) {
     return warning(
       `${assumption}, but this path has another owner`,
-      `If that is wrong, pass --user. Otherwise run: ${commands.join(' && ')}`,
+      `If that is wrong, pass --user. Otherwise run: ${fixCommands.join(' && ')}`,
     )
   }
   return warning(`${assumption}; its access to this path depends on groups or an ACL`, `Run the doctor as uid ${uid}.`)
@@ -60,14 +64,15 @@ export function mountFindings(
   serverPaths: ServerPaths,
   assumeWritable: boolean,
 ): readonly Finding[] {
-  const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
-  const file = readOnlyDirectory(serverPaths) ?? view?.store.path
+  const readOnlyView = directories.find(({ isReadOnlyView }) => isReadOnlyView)
+  const file = readOnlyDirectory(serverPaths) ?? readOnlyView?.store.path
   if (file === undefined) return []
   const isServerMountReadOnly = directories.some(
     ({ store, isReadOnlyView }) => !isReadOnlyView && isReadOnly(store.path),
   )
+  // Data that was moved, or is seen through a read-only bind mount, is not on the mount that the server uses.
   const isForInspection =
-    serverPaths.layout.relocatedFrom !== undefined || (view !== undefined && !isServerMountReadOnly)
+    serverPaths.layout.relocatedFrom !== undefined || (readOnlyView !== undefined && !isServerMountReadOnly)
   if (assumeWritable) return [readOnlyFinding(file, 'info')]
   return [readOnlyFinding(file, isForInspection ? 'warning' : 'error')]
 }

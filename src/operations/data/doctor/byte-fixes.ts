@@ -25,20 +25,26 @@ export async function verifiedFixes(
   let simulation = start
   for (let fixCount = 0; simulation.refusal?.code === 'log.checksum'; fixCount++) {
     const { file, offset } = simulation.refusal
-    const fix = fixCount === MAX_FIXES ? undefined : await fixAt(file!, offset!, options)
+    const fix = fixCount === MAX_FIXES ? undefined : await findFixInRecord(file!, offset!, options)
     if (fix === undefined) return null
     fixes.set(file!, [...(fixes.get(file!) ?? []), fix])
     const digestsComparedBefore = simulation.replayed!.digests.compared
     simulation = await predictStart(serverPaths, { ...options, fixes })
     const { digests, snapshotDigest } = simulation.replayed!
+    // A correction is verified only if the replay now compares further digests, and all digests match.
     if (digests.compared === digestsComparedBefore || digests.mismatches > 0 || snapshotDigest === 'wrong') return null
   }
+  // A server checks the epoch files after it has loaded the data, so such a refusal does not concern the corrections.
   const loadsData = simulation.refusal === null || simulation.refusal.code.startsWith('data.epoch-')
   return loadsData && (await lossesOf(simulation, options)).length === 0 ? fixes : null
 }
 
-/** `offset` is the start of the record. */
-async function fixAt(file: string, offset: number, { signal, settings }: JudgeOptions): Promise<ByteFix | undefined> {
+/** Finds the wrong byte of the record that starts at `offset`. The offset in the result is relative to the file. */
+async function findFixInRecord(
+  file: string,
+  offset: number,
+  { signal, settings }: JudgeOptions,
+): Promise<ByteFix | undefined> {
   const source = await openSource(file, signal)
   try {
     const head = await source.readAt!(offset, RECORD_HEAD_BYTES)

@@ -1,3 +1,5 @@
+/* Predicts whether a server rejects its zoo.cfg or myid at startup. */
+
 import { diskView } from '../../../config/files/server-view.ts'
 import { JavaError } from '../../../config/java/values.ts'
 import { isSince, type Release } from '../../../config/release.ts'
@@ -19,8 +21,9 @@ export async function configRefusal(
   { signal, user }: { readonly signal: AbortSignal; readonly user?: string | undefined },
 ): Promise<Refusal | null> {
   const { config, role, layout } = serverPaths
-  const invalidId = layout.config.status === 'given' ? null : myidRefusal(serverPaths, release)
-  if (invalidId !== null) return invalidId
+  // A configuration that the user passed (`given`) gets the full check below, which includes myid.
+  const myidProblem = layout.config.status === 'given' ? null : myidRefusal(serverPaths, release)
+  if (myidProblem !== null) return myidProblem
   if (config === null) return null
 
   const { member } = config
@@ -38,20 +41,24 @@ export async function configRefusal(
   return { ...fault, message: `java.lang.RuntimeException: My id ${myid} not in the peer list` }
 }
 
-/** The parser reads myid in the same way on every host. A standalone server reads it too, except in 3.4. */
+/**
+ * Returns why the server rejects its myid file, which does not depend on the host. A standalone server reads the file
+ * too, except in 3.4.
+ */
 function myidRefusal(serverPaths: ServerPaths, release: Release): Refusal | null {
   const { dataDir, role, config } = serverPaths
   if (role !== 'quorum' && !isSince(release, '3.5.0')) return null
   const fault = { code: 'data.config', file: myidFile(dataDir) }
-  const state = diskView({ flags: new Map() }).myid(dataDir)
-  const hasNoContents = typeof state === 'string'
+  const myidState = diskView({ flags: new Map() }).myid(dataDir)
+  const hasNoContents = typeof myidState === 'string'
   if (hasNoContents) {
-    // A copy of the data may lack the file, and another user may be able to read it.
+    // A copy of the data may lack the file, and the server's user may be able to read one that zkops cannot. Only a
+    // file that is missing where the member is configured to run is therefore a refusal.
     const isRequired = role === 'quorum' && isConfiguredHere(serverPaths) && config!.member.ensemble.servers.size > 1
-    return state === 'missing' && isRequired ? { ...fault, message: 'myid file is missing' } : null
+    return myidState === 'missing' && isRequired ? { ...fault, message: 'myid file is missing' } : null
   }
   try {
-    readMyId(state, dataDir)
+    readMyId(myidState, dataDir)
     return null
   } catch (error) {
     if (!(error instanceof JavaError)) throw error

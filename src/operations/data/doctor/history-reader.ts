@@ -18,6 +18,7 @@ import type { Finding } from '../../../support/finding.ts'
 import { createTree, type Tree } from '../../../tree/tree.ts'
 import { readOptions } from './repairable.ts'
 
+/** Whether no transaction is missing between `position` and `zxid`. A position of 0 is the start of the history. */
 export function continues(position: bigint, zxid: bigint): boolean {
   return follows(position === 0n ? null : position, zxid)
 }
@@ -29,8 +30,10 @@ export class HistoryReader {
   transactions = 0
   private readonly snapshots: readonly NamedSnapshot[]
   private readonly options: JudgeOptions
+  /** The tree into which each snapshot is loaded for its check. */
   private readonly scratch: Tree
   private nextSnapshot = 0
+  /** The last zxid that has been read, or 0 before the first. */
   private position = 0n
   /** The digest that the log records for `position`. */
   private digest: bigint | undefined
@@ -46,6 +49,7 @@ export class HistoryReader {
     this.scratch = createTree(options.settings)
   }
 
+  /** Audits the new records of `log`, and the snapshots that precede them. `logs` are all logs of the directory. */
   async readLog(log: NamedLog, logs: readonly NamedLog[]): Promise<void> {
     const batches = batchesOf(log, this.options)
     let next = await batches.next()
@@ -81,6 +85,7 @@ export class HistoryReader {
     return snapshot !== undefined && snapshot.nameZxid < zxid
   }
 
+  /** Moves to the next transaction. Records a gap before it, and reports hidden records whose zxids it uses again. */
   private advance(zxid: bigint): void {
     if (!continues(this.position, zxid)) {
       this.openGap = this.recordGap(zxid - 1n)
@@ -99,14 +104,17 @@ export class HistoryReader {
   }
 
   /** Records a gap from the current position to `last`, and returns its range as text. */
-  private recordGap(last: bigint): string {
-    const range = `${hex64(this.position + 1n)} to ${hex64(last)}`
+  private recordGap(lastMissingZxid: bigint): string {
+    const range = `${hex64(this.position + 1n)} to ${hex64(lastMissingZxid)}`
     this.gaps.push(range)
     this.audit.gap()
     return range
   }
 
-  /** Only the first snapshot after a gap contains data that is not in the logs. */
+  /**
+   * Checks the digest of the first usable snapshot after a gap, and audits its znodes. Other snapshots are skipped,
+   * because they contain nothing that the logs lack.
+   */
   private async readSnapshot(candidate: NamedSnapshot): Promise<void> {
     const { file, nameZxid } = candidate
     if (nameZxid > this.position) {

@@ -29,14 +29,14 @@ export async function historyFindings(
   const snapshots = snapshotFilesIn(start.listings.snapshots)
     .filter(({ nameZxid }) => nameZxid >= 0n && nameZxid <= loadedSnapshot.nameZxid)
     .reverse()
-  if (!requested && !isSuspicious(snapshots, start.logs)) return []
+  if (!requested && !suggestsEmptyStart(snapshots, start.logs)) return []
 
-  const history = new HistoryReader(start, snapshots, options)
-  for (const log of start.logs) await history.readLog(log, start.logs)
-  await history.readSnapshotsBefore(loadedSnapshot.nameZxid + 1n)
-  const lostWrites = history.audit.lost().filter(({ zxid }) => zxid <= loadedSnapshot.nameZxid)
-  const findings = [...(lostWrites.length === 0 ? [] : [lostWritesFinding(lostWrites)]), ...history.findings]
-  return requested ? [...findings, coverageSummary(history)] : findings
+  const reader = new HistoryReader(start, snapshots, options)
+  for (const log of start.logs) await reader.readLog(log, start.logs)
+  await reader.readSnapshotsBefore(loadedSnapshot.nameZxid + 1n)
+  const lostWrites = reader.audit.lost().filter(({ zxid }) => zxid <= loadedSnapshot.nameZxid)
+  const findings = [...(lostWrites.length === 0 ? [] : [lostWritesFinding(lostWrites)]), ...reader.findings]
+  return requested ? [...findings, coverageSummary(reader)] : findings
 }
 
 function coverageSummary({ transactions, gaps }: HistoryReader): Finding {
@@ -46,10 +46,14 @@ function coverageSummary({ transactions, gaps }: HistoryReader): Finding {
   return { ...summaryFinding(message), evidence: { transactions, gaps: gaps.length } }
 }
 
-/** A purge deletes snapshot.0 together with the first log, and a resync leaves a snapshot that the logs continue. */
-function isSuspicious(snapshots: readonly NamedSnapshot[], [first]: readonly NamedLog[]): boolean {
-  if (first === undefined || snapshots.length < 2 || snapshots[0]!.nameZxid !== 0n) return false
-  return !snapshots.some(({ nameZxid }) => nameZxid < first.nameZxid && continues(nameZxid, first.nameZxid))
+/**
+ * Whether snapshot.0 and a later snapshot exist, but the first log continues none of them. Normal operation does not
+ * cause that: a purge deletes snapshot.0 together with the first log, and a resync leaves a snapshot that the logs
+ * continue. `snapshots` are in ascending order.
+ */
+function suggestsEmptyStart(snapshots: readonly NamedSnapshot[], [firstLog]: readonly NamedLog[]): boolean {
+  if (firstLog === undefined || snapshots.length < 2 || snapshots[0]!.nameZxid !== 0n) return false
+  return !snapshots.some(({ nameZxid }) => nameZxid < firstLog.nameZxid && continues(nameZxid, firstLog.nameZxid))
 }
 
 function lostWritesFinding(writes: readonly LostWrite[]): Finding {

@@ -28,26 +28,27 @@ interface IgnoredDirectory extends DirectoryListing {
 
 /** Lists the ignored directories with data newer than the last zxid reached at startup, newest first. */
 function findIgnoredDirectories(
-  { empty, lastZxid, refusal }: Start,
+  { empty: startsEmpty, lastZxid, refusal }: Start,
   { dataDir, snapshots, logs, layout }: ServerPaths,
 ): readonly IgnoredDirectory[] {
   if (refusal !== null || layout.dataDir.status === 'unknown') return []
   const serverDirectories = new Set([snapshots, logs].map((path) => resolve(path)))
   const adjacentDirectories = [dataDir, join(snapshots, 'version-2'), rootOf(logs), join(logs, 'version-2')]
-  const nestedDirectories = empty ? storesBelow(dataDir).stores.map(({ path }) => path) : []
+  const nestedDirectories = startsEmpty ? storesBelow(dataDir).stores.map(({ path }) => path) : []
   const unusedLogDirectories = layout.unusedLogs === undefined ? [] : [layout.unusedLogs]
   return [...new Set([...adjacentDirectories, ...nestedDirectories, ...unusedLogDirectories])]
     .filter((path) => !serverDirectories.has(resolve(path)))
-    .map((path) => withZxid(listDirectory(path)))
-    .filter(({ zxid }) => zxid > (empty ? NO_DATA : lastZxid!))
+    .map((path) => withHighestZxid(listDirectory(path)))
+    .filter(({ zxid }) => zxid > (startsEmpty ? NO_DATA : lastZxid!))
     .sort((a, b) => (a.zxid > b.zxid ? -1 : 1))
 }
 
-function withZxid(directory: DirectoryListing): IgnoredDirectory {
+function withHighestZxid(directory: DirectoryListing): IgnoredDirectory {
   const zxids = [...logsIn(directory, true), ...snapshotFilesIn(directory)].map(({ nameZxid }) => nameZxid)
   return { ...directory, zxid: zxids.reduce(maxOf, NO_DATA) }
 }
 
+/** Reports each ignored directory with newer data, and warns if the examined directory is not named version-2. */
 export function elsewhereFindings(start: Start, serverPaths: ServerPaths): readonly Finding[] {
   const { snapshots } = serverPaths
   const findings = findIgnoredDirectories(start, serverPaths).map(({ path: file, zxid }): Finding => {
@@ -59,7 +60,7 @@ export function elsewhereFindings(start: Start, serverPaths: ServerPaths): reado
   return [...findings, dataFinding('data.elsewhere', 'warning', message, { file: snapshots })]
 }
 
-/** Proposes moving the files into place if nothing conflicts. Otherwise the two histories must be compared first. */
+/** Proposes a remedy for the newest ignored directory: another dataDir or dataLogDir, or else moving its files. */
 export function relocationProposals(context: RemedyContext): readonly Proposal[] {
   const { start, serverPaths } = context
   const [newestDirectory] = findIgnoredDirectories(start, serverPaths)
@@ -69,6 +70,7 @@ export function relocationProposals(context: RemedyContext): readonly Proposal[]
     const command = doctorCommand({ ...context.given, logDir: rootOf(path) })
     return [commandProposal('doctor', command, NOTHING, 'the logs are in that directory, so dataLogDir must name it')]
   }
+  // A version-2 that is not nested in another one belongs to a data directory of its own.
   if (basename(path) === 'version-2' && basename(dirname(path)) !== 'version-2') {
     const command = `zkops data doctor ${quoted(dirname(path))}`
     return [commandProposal('doctor', command, NOTHING, 'the data is in that directory, so dataDir must point to it')]
@@ -78,6 +80,7 @@ export function relocationProposals(context: RemedyContext): readonly Proposal[]
 
 const DATA_FILE_NAME = /^(log|snapshot)\.|^(current|accepted)Epoch$/
 
+/** Proposes moving the files into place if nothing conflicts. Otherwise the two histories must be compared first. */
 function moveProposals(context: RemedyContext, { path, names }: IgnoredDirectory): readonly Proposal[] {
   const { start, serverPaths } = context
   const { snapshots, logs } = serverPaths

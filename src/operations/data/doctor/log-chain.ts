@@ -24,7 +24,7 @@ export function lastVerifiedZxid({ picked, replayed }: Start): bigint {
   for (const { log, lastZxid, tail } of replayed?.logs ?? []) {
     if (lastZxid !== null && lastZxid > verifiedZxid) verifiedZxid = lastZxid
     if (tail !== 'damaged') continue
-    // A copy that was read earlier may have higher zxids, but they are not verified.
+    // An overlapping log that was read earlier may have higher zxids, so the result is capped at this log's damage.
     verifiedZxid = minOf(verifiedZxid, maxOf(snapshotZxid, lastZxid ?? log.nameZxid - 1n))
     break
   }
@@ -40,7 +40,7 @@ export function isCovered(file: string, { logs, picked, replayed }: Start): bool
   const nextLog = logs[index + 1]
   if (nextLog !== undefined) return nextLog.nameZxid <= snapshotZxid + 1n
   const end = replayed?.logs.find(({ log }) => log.file === file)?.end
-  // The damage is covered too if the snapshot has the intact records after it.
+  // The last log has no successor to bound it. It is covered if the snapshot has the intact records after its damage.
   const recordsAfterDamage = end === undefined ? null : intactRecordsAfter(end)
   return recordsAfterDamage !== null && recordsAfterDamage.last <= snapshotZxid
 }

@@ -21,16 +21,17 @@ interface PeerLogDirectories {
   readonly findings: readonly Finding[]
 }
 
-/** Each peer is a directory or a zoo.cfg. Throws `input.*` if one is missing or unreadable. */
+/** Resolves each peer, a directory or a zoo.cfg, to its logs. Throws `input.*` if one is missing or unreadable. */
 export async function peerLogDirectories(peerPaths: readonly string[]): Promise<PeerLogDirectories> {
   const peers: string[] = []
   const findings: Finding[] = []
   for (const peer of peerPaths) {
+    // A single log file needs no resolving, and `findLogs` reports a path that does not exist.
     const isTakenAsIs = !existsSync(peer) || zxidFromName(basename(peer), 'log') !== undefined
-    const file = isTakenAsIs ? peer : rootOf((await openInput({ directory: peer }, 'server')).logs)
-    const message = `${file} contains no transaction logs: this peer cannot supply the missing transactions`
-    if (await findLogs([file]).catch(ignoreCodes('input.no-logs'))) peers.push(file)
-    else findings.push(dataFinding('data.peer-without-logs', 'warning', message, { file }))
+    const logPath = isTakenAsIs ? peer : rootOf((await openInput({ directory: peer }, 'server')).logs)
+    const message = `${logPath} contains no transaction logs: this peer cannot supply the missing transactions`
+    if (await findLogs([logPath]).catch(ignoreCodes('input.no-logs'))) peers.push(logPath)
+    else findings.push(dataFinding('data.peer-without-logs', 'warning', message, { file: logPath }))
   }
   return { peers, findings }
 }
@@ -56,11 +57,11 @@ export async function withPeers(
   if (peers.length === 0) return { loss: losses, findings: [] }
   const coverages: Coverage[] = []
   for (const peer of peers) {
-    const spansByLoss = await spansIn(peer, losses, options)
+    const spansByLoss = await readLostSpans(peer, losses, options)
     for (const [i, loss] of losses.entries()) coverages.push({ loss, peer, ranges: spansByLoss[i]! })
   }
 
-  const completeCoverages = coverages.filter(isComplete)
+  const completeCoverages = coverages.filter(coversWholeLoss)
   const supplierOf = (loss: Loss): string | null =>
     completeCoverages.find((coverage) => coverage.loss === loss)?.peer ?? null
   const partialCoverages = coverages.filter(({ loss, ranges }) => ranges.length > 0 && supplierOf(loss) === null)
@@ -77,7 +78,8 @@ interface Coverage {
   readonly ranges: readonly Span[]
 }
 
-function isComplete({ loss: { records }, ranges }: Coverage): boolean {
+/** False if the number of lost records is unknown. */
+function coversWholeLoss({ loss: { records }, ranges }: Coverage): boolean {
   const zxidCount = ranges.reduce((sum, { firstZxid, lastZxid }) => sum + lastZxid - firstZxid + 1n, 0n)
   return records !== null && zxidCount >= BigInt(records)
 }
@@ -86,14 +88,16 @@ const MAX_RANGES = 20
 
 function partialCoverageFinding({ file, firstZxid }: Loss, peer: string, ranges: readonly Span[]): Finding {
   const shownRanges = ranges.slice(0, MAX_RANGES)
-  const text = shownRanges.map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`).join(', ')
-  const message = `${peer} has records with some of the lost zxids: ${text}${ranges.length > shownRanges.length ? ', …' : ''}`
+  const rangesText = shownRanges
+    .map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`)
+    .join(', ')
+  const message = `${peer} has records with some of the lost zxids: ${rangesText}${ranges.length > shownRanges.length ? ', …' : ''}`
   const evidence = { peer, ranges: shownRanges, omitted: ranges.length - shownRanges.length }
   return dataFinding('data.peer-part', 'info', message, { file, zxid: firstZxid!, evidence })
 }
 
 /** Returns, for each loss, the zxid ranges that the peer's logs contain. */
-async function spansIn(
+async function readLostSpans(
   peer: string,
   losses: readonly Loss[],
   options: JudgeOptions,
@@ -109,7 +113,7 @@ async function spansIn(
   return spans.map(mergeSpans)
 }
 
-/** `spans` has one list for each loss. */
+/** Adds each zxid of the batch that belongs to `losses[i]` to `spans[i]`. */
 function addLostZxids(spans: readonly Span[][], losses: readonly Loss[], batch: RecordBatch): void {
   for (let row = 0; row < batch.count; row++) {
     const zxid = zxidAt(batch, row)
@@ -119,12 +123,14 @@ function addLostZxids(spans: readonly Span[][], losses: readonly Loss[], batch: 
   }
 }
 
-/** Records arrive in zxid order, except where two logs overlap. */
+/**
+ * Extends the last span or starts a new one. Overlapping logs can yield overlapping spans, which `mergeSpans` joins.
+ */
 function addZxid(spans: Span[], zxid: bigint): void {
-  const last = spans.at(-1)
-  if (last !== undefined && last.lastZxid + 1n === zxid) {
-    last.lastZxid = zxid
-  } else if (last === undefined || zxid < last.firstZxid || zxid > last.lastZxid) {
+  const lastSpan = spans.at(-1)
+  if (lastSpan !== undefined && lastSpan.lastZxid + 1n === zxid) {
+    lastSpan.lastZxid = zxid
+  } else if (lastSpan === undefined || zxid < lastSpan.firstZxid || zxid > lastSpan.lastZxid) {
     spans.push({ firstZxid: zxid, lastZxid: zxid })
   }
 }
@@ -133,9 +139,9 @@ function mergeSpans(spans: readonly Span[]): readonly Span[] {
   const sorted = [...spans].sort((a, b) => (a.firstZxid < b.firstZxid ? -1 : 1))
   const merged: Span[] = []
   for (const span of sorted) {
-    const last = merged.at(-1)
-    if (last === undefined || span.firstZxid > last.lastZxid + 1n) merged.push({ ...span })
-    else if (span.lastZxid > last.lastZxid) last.lastZxid = span.lastZxid
+    const lastSpan = merged.at(-1)
+    if (lastSpan === undefined || span.firstZxid > lastSpan.lastZxid + 1n) merged.push({ ...span })
+    else if (span.lastZxid > lastSpan.lastZxid) lastSpan.lastZxid = span.lastZxid
   }
   return merged
 }

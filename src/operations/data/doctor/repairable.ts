@@ -22,13 +22,14 @@ export async function isRepairable(files: readonly string[], options: ReadOption
 }
 
 async function isFullyRecoverable(
-  { survey, chain, rejected }: SalvagedLog,
+  { survey, chain, rejected: rejectedRanges }: SalvagedLog,
   { juteMaxbuffer, signal }: ReadOptions,
 ): Promise<boolean> {
   const recordsEnd = chain.at(-1)?.to
   if (recordsEnd === undefined) return false
-  for (const range of rejected) {
-    // Zeros between consecutive records lose no data, and every server writes the same header.
+  for (const range of rejectedRanges) {
+    // Rejected bytes before the last record are harmless only if they are zeros, or are in the header, which is the
+    // same in every log. Those after the last record must be an incomplete record.
     if (range.from < recordsEnd && !range.zero && range.to > LOG_HEADER_BYTES) return false
     if (
       range.from >= recordsEnd &&
@@ -61,11 +62,14 @@ export async function trimProposals(context: RemedyContext): Promise<readonly Pr
   if (zxidBeforeDamage >= snapshotZxid) return []
 
   const [salvagedLog] = await salvageAll([logFile(file)], readOptions(options))
-  // Servers cannot read a compressed log, and its record offsets are not file offsets.
+  // A different size means that the log is compressed. Servers cannot read it, and its offsets are not file offsets.
   if (salvagedLog!.survey.bytes !== statSync(file).size) return []
-  const run = salvagedLog!.chain.findLast(({ firstZxid }) => firstZxid <= snapshotZxid + 1n)
-  if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < snapshotZxid) return []
+  // The trimmed log starts with the run of intact records that continues the snapshot, if damage precedes that run.
+  const firstKeptRun = salvagedLog!.chain.findLast(({ firstZxid }) => firstZxid <= snapshotZxid + 1n)
+  if (firstKeptRun === undefined || firstKeptRun.from <= LOG_HEADER_BYTES || firstKeptRun.lastZxid < snapshotZxid) {
+    return []
+  }
   const why = 'removes the damaged start of the log: the loaded snapshot contains all of those transactions'
-  const operation = { kind: 'trim', file, offset: run.from, firstZxid: run.firstZxid } as const
+  const operation = { kind: 'trim', file, offset: firstKeptRun.from, firstZxid: firstKeptRun.firstZxid } as const
   return [repairProposal(context, 'log.covered', operation, NOTHING, why)]
 }

@@ -17,7 +17,7 @@ export interface RunningServer {
   readonly flags: string
 }
 
-/** Undefined if the simulated start does not show what the files contain. */
+/** What a restart would load from the files. Undefined if the simulated start does not show that. */
 export function loadedBy({ context: { start, losses }, serverPaths }: Examination): Loaded | undefined {
   const { refusal, lastZxid } = start
   if (serverPaths.layout.unknowns.length > 0) return undefined
@@ -38,6 +38,10 @@ function simulatesRunningServer(
   return !isOtherRelease && !hasOtherLimit && isSamePath(serverLogDir, layout.dataLogDir.value)
 }
 
+/**
+ * Adjusts the result for a running server. The remedies are dropped if the server uses another directory. If stopping
+ * the server is unsafe, they are replaced by saving its tree.
+ */
 export function withRunningServer(
   result: DoctorResult,
   examination: Examination,
@@ -52,12 +56,15 @@ export function withRunningServer(
     ({ question }) => question === 'data-directory',
   )
   const isDirectoryChanged = directoryCheck?.answer === 'no' && directoryCheck.fault === 'moved-data'
+  // `evidence.answer` is the server's response. A check with `stop` means that stopping is unsafe, which is handled
+  // below.
   if (evidence.answer !== null && isDirectoryChanged && !directoryCheck.stop) {
     const findings = [saveFinding('data.directory-changed', 'error', directoryCheck.problem), ...result.findings]
     // The remedies would repair a directory that the server does not use.
     return { ...result, findings, remedies: [], followUps: [] }
   }
 
+  // The verdict answers whether the server can be stopped safely.
   if (stopVerdict.answer === 'yes') return result
   if (stopVerdict.answer === 'unknown') {
     if (evidence.survey?.process === undefined) return result
@@ -70,15 +77,18 @@ export function withRunningServer(
   const why = 'makes the running server write a snapshot, and verifies it'
   return {
     ...result,
-    findings: [finding, ...result.findings.map((other) => (other.remedy ? { ...other, remedy: SAVE_FIRST } : other))],
+    findings: [
+      finding,
+      ...result.findings.map((other) => (other.remedy ? { ...other, remedy: SAVE_FIRST_REMEDY } : other)),
+    ],
     remedies: [{ rank: 1, code: SAVE_TREE, command, loses: NOTHING, why, prerequisite: false }],
     followUps: [],
   }
 }
 
-const SAVE_FIRST = 'Save the tree first, and then run the doctor again.'
+const SAVE_FIRST_REMEDY = 'Save the tree first, and then run the doctor again.'
 
-/** Puts the warning before an error about a directory that was deleted under the server. */
+/** Adds the warning not to stop the server to an input error, such as that for a directory deleted while in use. */
 export function withStopWarning(error: unknown, { evidence, flags }: RunningServer): unknown {
   const stopVerdict = judgeStop(evidence)
   if (stopVerdict.answer !== 'no' || !isKind(error, 'input')) return error

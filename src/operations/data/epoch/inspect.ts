@@ -56,8 +56,8 @@ export interface MemberEpochs {
 export async function showEpochs(options: EpochOptions): Promise<EpochResult> {
   const members = await readMembers(options, 'quick')
   if (members.every(({ location }) => isBlank(location.layout))) throw blankError(members[0]!.location.directory)
-  const rows = members.map((member) => rowOf(member, othersThan(member, members)))
-  return { directories: rows.map(({ row }) => row), findings: rows.flatMap(({ findings }) => findings) }
+  const reports = members.map((member) => rowOf(member, othersThan(member, members)))
+  return { directories: reports.map(({ row }) => row), findings: reports.flatMap(({ findings }) => findings) }
 }
 
 export async function readMembers(
@@ -78,11 +78,13 @@ export async function readEpochs(location: DataLocation, options: ReachOptions):
 
 export const othersThan = <T>(member: T, members: readonly T[]): T[] => members.filter((other) => other !== member)
 
+/** Judges one member's epoch files against its data and the other members, and returns its row and findings. */
 export function rowOf(
   member: MemberEpochs,
   others: readonly MemberEpochs[],
 ): { row: EpochRow; findings: readonly Finding[] } {
   const { location, files, reach } = member
+  // The `tmp` rules are those of the newest releases, which fall back to currentEpoch.tmp.
   const start = simulateEpochCheck(files, reach.lastZxid, 'tmp', location.snapshots)
   const accessFindings = files.leftovers.length === 0 ? [] : epochAccessFindings(location, reach.lastZxid)
   const findings = [
@@ -108,7 +110,7 @@ export function rowOf(
   return { row, findings }
 }
 
-const SUMMARIES = {
+const REFUSAL_SUMMARIES = {
   unreadable: 'an epoch file does not contain a valid number',
   hidden: 'currentEpoch.tmp exists but cannot be opened',
   'current-behind': 'currentEpoch is lower than the epoch of the last zxid',
@@ -118,7 +120,7 @@ const SUMMARIES = {
 function refusalFindings(
   member: MemberEpochs,
   others: readonly MemberEpochs[],
-  { why, message }: { readonly why: keyof typeof SUMMARIES; readonly message: string },
+  { why, message }: { readonly why: keyof typeof REFUSAL_SUMMARIES; readonly message: string },
 ): Finding[] {
   const { location, reach } = member
   const foreignFindings = foreignDataFindings(member, others)
@@ -127,15 +129,22 @@ function refusalFindings(
   const details = {
     file: location.directory,
     zxid: reach.lastZxid,
+    // A repair would let data from another ensemble win an election, so none is suggested for such data.
     remedy: hasError(foreignFindings) ? undefined : remedy,
   }
-  const refusal = makeFinding(code, 'error', `${SUMMARIES[why]}: the member refuses to start ("${message}")`, details)
+  const refusal = makeFinding(
+    code,
+    'error',
+    `${REFUSAL_SUMMARIES[why]}: the member refuses to start ("${message}")`,
+    details,
+  )
   return [refusal, ...foreignFindings]
 }
 
+/** Notes temporary epoch files as harmless, unless currentEpoch is too low: a server then reads currentEpoch.tmp. */
 function leftoverFindings({ location, files, reach }: MemberEpochs): Finding[] {
-  const current = numberIn(files.current)
-  if (files.leftovers.length === 0 || (current !== null && current < signedEpochOf(reach.lastZxid))) return []
+  const currentEpoch = numberIn(files.current)
+  if (files.leftovers.length === 0 || (currentEpoch !== null && currentEpoch < signedEpochOf(reach.lastZxid))) return []
   const names = files.leftovers.join(', ')
   const message = `an interrupted write left ${names}, which servers ignore`
   return [{ code: 'epoch.leftover', severity: 'info', message, file: location.directory }]

@@ -27,30 +27,31 @@ export function suspiciousEpochs(member: JudgedEpochs, others: readonly MemberEp
   ]
 }
 
-/** A member that starts despite a low currentEpoch uses currentEpoch.tmp. */
+/** Reports a member whose currentEpoch is too low, and which starts only because it falls back to currentEpoch.tmp. */
 function temporaryEpochFindings({ location, files, reach }: JudgedEpochs): Finding[] {
-  const file = location.directory
+  const directory = location.directory
   const dataEpoch = signedEpochOf(reach.lastZxid)
   const currentEpoch = numberIn(files.current)
   const tmpEpoch = numberIn(files.currentTmp)
   if (currentEpoch === null || currentEpoch >= dataEpoch || tmpEpoch === null) return []
 
-  const servers = {
+  const behaviourByRelease = {
     '3.4-3.5.9': 'refuses (The current epoch, … is older than the last zxid)',
     '3.5.10+': 'uses currentEpoch.tmp',
   }
-  const details = { file, zxid: reach.lastZxid, evidence: { servers } }
+  const details = { file: directory, zxid: reach.lastZxid, evidence: { servers: behaviourByRelease } }
   if (tmpEpoch < dataEpoch) {
     const message = `a server uses epoch ${tmpEpoch} from currentEpoch.tmp although the data is from epoch ${dataEpoch}: the next start succeeds, but the one after it fails`
-    const remedy = `Write epoch ${dataEpoch}: zkops epoch repair ${quoted(file)}`
+    const remedy = `Write epoch ${dataEpoch}: zkops epoch repair ${quoted(directory)}`
     return [makeFinding('epoch.tmp-too-low', 'warning', message, { ...details, remedy })]
   }
   const message = `currentEpoch ${currentEpoch} is lower than epoch ${dataEpoch} of the data, so a server uses epoch ${tmpEpoch} from currentEpoch.tmp instead`
   return [makeFinding('epoch.tmp-taken', 'info', message, details)]
 }
 
+/** Reports a currentEpoch that is more than one above the data's epoch, and that no other member has reached. */
 function currentAheadFindings({ location, files, reach }: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
-  const file = location.directory
+  const directory = location.directory
   const dataEpoch = signedEpochOf(reach.lastZxid)
   const currentEpoch = numberIn(files.current)
   if (currentEpoch === null || currentEpoch <= dataEpoch + 1n) return []
@@ -62,7 +63,7 @@ function currentAheadFindings({ location, files, reach }: JudgedEpochs, others: 
     const message = `currentEpoch ${currentEpoch} outranks ${newerMember.location.directory}, which has newer data, up to ${hex64(newerMember.reach.lastZxid)}: this member would win an election, and the others would discard what it lacks`
     const remedy =
       'Do not start this member with its current data. Run zkops data compare on all directories to see whether it has writes that the others lack.'
-    return [makeFinding('epoch.current-ahead', 'error', message, { file, zxid: reach.lastZxid, remedy })]
+    return [makeFinding('epoch.current-ahead', 'error', message, { file: directory, zxid: reach.lastZxid, remedy })]
   }
 
   const message = reach.empty
@@ -71,9 +72,10 @@ function currentAheadFindings({ location, files, reach }: JudgedEpochs, others: 
   const remedy =
     'Before starting this member, compare it with the others: run zkops epoch show with all data directories.'
   const code = reach.empty ? 'epoch.without-data' : 'epoch.current-ahead'
-  return [makeFinding(code, 'warning', message, { file, zxid: reach.lastZxid, remedy })]
+  return [makeFinding(code, 'warning', message, { file: directory, zxid: reach.lastZxid, remedy })]
 }
 
+/** Reports an acceptedEpoch that is more than one above the acceptedEpoch of every other member. */
 function acceptedAheadFindings(member: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
   const acceptedEpoch = numberIn(member.files.accepted)
   const highestPeerEpoch = others.reduce(
@@ -91,8 +93,8 @@ function acceptedAheadFindings(member: JudgedEpochs, others: readonly MemberEpoc
 
 /** An election compares currentEpoch, and then the last zxid. */
 function outranks(member: JudgedEpochs, other: JudgedEpochs): boolean {
-  const lead = highestKnownEpoch(member) - highestKnownEpoch(other)
-  return lead === 0n ? member.reach.lastZxid > other.reach.lastZxid : lead > 0n
+  const epochLead = highestKnownEpoch(member) - highestKnownEpoch(other)
+  return epochLead === 0n ? member.reach.lastZxid > other.reach.lastZxid : epochLead > 0n
 }
 
 /** The highest epoch that a member is known to have been in. */
@@ -100,10 +102,10 @@ export function highestKnownEpoch({ files, reach }: JudgedEpochs): bigint {
   return maxOf(numberIn(files.current) ?? 0n, signedEpochOf(reach.lastZxid))
 }
 
-/** What is at risk when a member starts with such data. */
+/** What is at risk when a member starts with data from another ensemble. */
 export const ENSEMBLE_DATA = "the ensemble's data, which this member replaces if it wins an election"
 
-/** The highest epoch that each member knows. An emptied member is no witness. */
+/** The highest epoch that each peer knows. An emptied peer has epoch 0, which shows nothing, so it is left out. */
 export function peerEpochs(peers: readonly JudgedEpochs[]): readonly bigint[] {
   return peers
     .map(({ files, reach }) =>
@@ -112,6 +114,7 @@ export function peerEpochs(peers: readonly JudgedEpochs[]): readonly bigint[] {
     .filter((epoch) => epoch > 0n)
 }
 
+/** Reports data from an epoch that the member's own epoch files, or its peers, have never accepted. */
 export function foreignDataFindings(
   { location: { directory }, files, reach }: JudgedEpochs,
   peers: readonly JudgedEpochs[],
@@ -123,7 +126,7 @@ export function foreignDataFindings(
     acceptance.source === 'files'
       ? 'Do not raise the epoch files. Run zkops data doctor for the repairs.'
       : 'Run zkops data compare on the directories of all members before you start this member or restart another.'
-  // A single peer may just have been down during the last election.
+  // A single peer may just have been down during the last election, so its evidence alone gives only a note.
   const severity = acceptance.source === 'peers' && epochs.length === 1 ? 'info' : 'error'
   const message = `${acceptance.why}: the data may be from another ensemble, and would replace that of the other members in an election`
   return [makeFinding('epoch.foreign-data', severity, message, { file: directory, zxid: reach.lastZxid, remedy })]

@@ -27,8 +27,8 @@ export function epochWrites({ files, reach }: MemberEpochs, others: readonly Mem
   const dataEpoch = signedEpochOf(reach.lastZxid)
   const currentWrite = currentEpochWrite(files, dataEpoch, others)
   // The server creates a missing currentEpoch from the data.
-  const current = currentWrite?.value ?? numberIn(files.current) ?? dataEpoch
-  const acceptedWrite = acceptedEpochWrite(files, dataEpoch, current, others)
+  const currentEpoch = currentWrite?.value ?? numberIn(files.current) ?? dataEpoch
+  const acceptedWrite = acceptedEpochWrite(files, dataEpoch, currentEpoch, others)
   return [currentWrite, acceptedWrite].filter((write) => write !== undefined)
 }
 
@@ -37,41 +37,46 @@ function currentEpochWrite(
   dataEpoch: bigint,
   others: readonly MemberEpochs[],
 ): EpochWrite | undefined {
-  const write = (value: bigint, why: string): EpochWrite => ({ name: 'currentEpoch', value, why })
+  const planWrite = (value: bigint, why: string): EpochWrite => ({ name: 'currentEpoch', value, why })
   if (files.current.state === 'bad') {
-    return write(dataEpoch, 'the file contains no valid number; using the epoch of the last zxid')
+    return planWrite(dataEpoch, 'the file contains no valid number; using the epoch of the last zxid')
   }
-  const current = numberIn(files.current)
-  const accepted = numberIn(files.accepted)
-  if (current === null) return undefined
+  const currentEpoch = numberIn(files.current)
+  const acceptedEpoch = numberIn(files.accepted)
+  // The file is missing, and the server creates it from the data.
+  if (currentEpoch === null) return undefined
 
-  if (current < dataEpoch) {
-    // Newer servers use currentEpoch.tmp without a repair.
-    const tmp = numberIn(files.currentTmp)
-    const usesTmp = tmp !== null && tmp >= dataEpoch && tmp <= (accepted ?? dataEpoch)
-    const why = `the current value ${current} is lower than the epoch of the last zxid`
-    return usesTmp ? write(tmp, `${why}; using the value from currentEpoch.tmp`) : write(dataEpoch, why)
+  if (currentEpoch < dataEpoch) {
+    // Newer servers would use currentEpoch.tmp, so the repair writes that value if it is in the valid range.
+    const tmpEpoch = numberIn(files.currentTmp)
+    const usesTmp = tmpEpoch !== null && tmpEpoch >= dataEpoch && tmpEpoch <= (acceptedEpoch ?? dataEpoch)
+    const why = `the current value ${currentEpoch} is lower than the epoch of the last zxid`
+    return usesTmp ? planWrite(tmpEpoch, `${why}; using the value from currentEpoch.tmp`) : planWrite(dataEpoch, why)
   }
 
-  const isTooHigh = accepted !== null && current > accepted && current > dataEpoch
-  if (!isTooHigh || others.some((other) => highestKnownEpoch(other) >= current)) return undefined
-  return write(dataEpoch, `the current value ${current} exceeds acceptedEpoch and is not a known epoch`)
+  const isTooHigh = acceptedEpoch !== null && currentEpoch > acceptedEpoch && currentEpoch > dataEpoch
+  if (!isTooHigh || others.some((other) => highestKnownEpoch(other) >= currentEpoch)) return undefined
+  return planWrite(dataEpoch, `the current value ${currentEpoch} exceeds acceptedEpoch and is not a known epoch`)
 }
 
-/** `current` is currentEpoch after the repair. */
+/** `currentEpoch` is the value after the repair. */
 function acceptedEpochWrite(
   files: EpochFiles,
   dataEpoch: bigint,
-  current: bigint,
+  currentEpoch: bigint,
   others: readonly MemberEpochs[],
 ): EpochWrite | undefined {
-  const write = (value: bigint, why: string): EpochWrite => ({ name: 'acceptedEpoch', value, why })
+  const planWrite = (value: bigint, why: string): EpochWrite => ({ name: 'acceptedEpoch', value, why })
   if (files.accepted.state === 'bad') {
-    const highest = others.map((other) => numberIn(other.files.accepted) ?? 0n).reduce(maxOf, maxOf(dataEpoch, current))
-    return write(highest, 'the file contains no valid number; using the highest known epoch, which is safe')
+    const highestEpoch = others
+      .map((other) => numberIn(other.files.accepted) ?? 0n)
+      .reduce(maxOf, maxOf(dataEpoch, currentEpoch))
+    return planWrite(highestEpoch, 'the file contains no valid number; using the highest known epoch, which is safe')
   }
-  const accepted = numberIn(files.accepted)
-  if ((accepted ?? dataEpoch) >= current) return undefined
-  const acceptedText = accepted === null ? `the file is missing, and the server's default ${dataEpoch}` : `${accepted}`
-  return write(current, `${acceptedText} is lower than currentEpoch ${current}`)
+  const acceptedEpoch = numberIn(files.accepted)
+  // A server replaces a missing acceptedEpoch with the epoch of the data.
+  if ((acceptedEpoch ?? dataEpoch) >= currentEpoch) return undefined
+  const acceptedText =
+    acceptedEpoch === null ? `the file is missing, and the server's default ${dataEpoch}` : `${acceptedEpoch}`
+  return planWrite(currentEpoch, `${acceptedText} is lower than currentEpoch ${currentEpoch}`)
 }

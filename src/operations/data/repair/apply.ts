@@ -46,7 +46,10 @@ export async function withStaging<T>(root: string, work: (directory: string) => 
   })
 }
 
-/** Throws `stopped.*` or `refused.*`. Either nothing has changed, or the error explains how to resume or undo. */
+/**
+ * Stages the new files, simulates a start on them, and swaps them in. Throws `stopped.*` or `refused.*`; either nothing
+ * has changed then, or the error explains how to resume or undo.
+ */
 export async function applyPlan(
   repairPlan: RepairPlan,
   examination: Examination,
@@ -55,7 +58,8 @@ export async function applyPlan(
 ): Promise<Applied> {
   const { serverPaths } = examination
   throwIfRefused(await runningRefusalAt(locationOf(serverPaths)))
-  // A member's copy is changed directly after its plan, with no confirmation in between.
+  // The other members may have changed while the user confirmed a local repair, so they are checked again. The copy of
+  // a remote member's files is changed directly after planning, and needs no second check.
   const objection = options.remote === undefined ? await repairPlan.stillSafe?.() : undefined
   if (objection !== undefined) {
     const hint = 'No changes were made. Retry when a quorum of the other members is in sync.'
@@ -96,7 +100,7 @@ function whyRepairFails(
   examination: Examination,
   simulation: SimulationResult,
 ): string | undefined {
-  // Epoch files and short logs are repaired last, once the data is intact.
+  // Epoch files and short logs are repaired last, so a start that fails on them does not count against this repair.
   const needsLaterRepair = simulation.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(simulation.reason ?? '')
   if (!repairPlan.mustStartCleanly || needsLaterRepair) return undefined
   if (!simulation.serves) {
@@ -115,7 +119,7 @@ function whyRepairFails(
 /** Applies the remaining steps of a bundle and verifies the result. */
 export async function finishBundle(bundle: Bundle, reaches: bigint | null, options: ApplyOptions): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
-  // The peers of a member's copy may be temporary copies too, which no printed command could name.
+  // The peers of a remote member may be temporary copies, which no printed command could name, so they are omitted.
   const examination = await examine(options.remote === undefined ? options : { ...options, peers: [] })
   options.onExamined?.(examination, reaches)
   return {

@@ -18,9 +18,13 @@ import { namedZxids } from './named-zxids.ts'
 import { lossOf, quarantineStep, type RepairPlan, refusedPlan, replacementChanges, writingPlan } from './plan.ts'
 
 /** Refuses new logs that would overwrite a log which they do not replace. */
-export function nameConflict(names: readonly string[], logs: readonly string[], into: string): RepairPlan | undefined {
+export function nameConflict(
+  names: readonly string[],
+  logs: readonly string[],
+  logDirectory: string,
+): RepairPlan | undefined {
   const replacedNames = new Set(logs.map((file) => basename(file)))
-  const name = names.find((newName) => !replacedNames.has(newName) && existsSync(join(into, newName)))
+  const name = names.find((newName) => !replacedNames.has(newName) && existsSync(join(logDirectory, newName)))
   if (name === undefined) return undefined
   const why = `${name} already exists: two logs begin with the same zxid`
   return refusedPlan(refusal('same-name', why, { name }), LOSES_NOTHING)
@@ -55,10 +59,13 @@ export function planByteFixes(
   { serverPaths }: Examination,
   { signal }: ReadOptions,
 ): RepairPlan {
-  const drafts = [...fixes].map(([file, bytes]) => ({ name: basename(file), pieces: piecesWith(file, bytes) }))
+  const drafts = [...fixes].map(([file, fileFixes]) => ({
+    name: basename(file),
+    pieces: piecesWithFixes(file, fileFixes),
+  }))
   return writingPlan({
-    steps: [...fixes].flatMap(([target, bytes]) =>
-      bytes.map(({ offset, value }) => {
+    steps: [...fixes].flatMap(([target, fileFixes]) =>
+      fileFixes.map(({ offset, value }) => {
         const detail = `byte ${offset} becomes 0x${value.toString(16).padStart(2, '0')}`
         return reversibleStep('write', target, detail)
       }),
@@ -89,26 +96,27 @@ export function planTrim(
   })
 }
 
-/** Returns a step that writes the replacements for `logs` in the directory `into`. */
+/** Returns a function that writes the drafts to a staging directory, as replacements for `logs` in `logDirectory`. */
 function stageCopies(
   drafts: readonly FileDraft[],
   logs: readonly string[],
-  into: string,
+  logDirectory: string,
   signal: AbortSignal,
 ): RepairPlan['stageChanges'] {
   return async (stagingDir) => {
     const output = join(stagingDir, 'logs')
     await fillDirectory({ output, signal }, undefined, (directory) => writePieces(drafts, directory, signal))
     const names = drafts.map(({ name }) => name)
-    return replacementChanges(logs, names, output, into)
+    return replacementChanges(logs, names, output, logDirectory)
   }
 }
 
-function piecesWith(file: string, fixes: readonly ByteFix[]): readonly Piece[] {
-  const sorted = [...fixes].sort((a, b) => a.offset - b.offset)
-  const chunkStarts = [0, ...sorted.map(({ offset }) => offset + 1)]
+/** Describes a copy of the file as its unchanged ranges, with one corrected byte between each two. */
+function piecesWithFixes(file: string, fixes: readonly ByteFix[]): readonly Piece[] {
+  const sortedFixes = [...fixes].sort((a, b) => a.offset - b.offset)
+  const chunkStarts = [0, ...sortedFixes.map(({ offset }) => offset + 1)]
   return chunkStarts.flatMap((from, i): readonly Piece[] => {
-    const fix = sorted[i]
+    const fix = sortedFixes[i]
     if (fix === undefined) return [{ kind: 'range', file, from, to: statSync(file).size }]
     return [
       { kind: 'range', file, from, to: fix.offset },
@@ -135,9 +143,11 @@ export async function planLogPatch(
   if (conflict !== undefined) return conflict
   const isLossless = !change.findings.some(({ code }) => code === 'log.lost')
   const { loses } = change.plan
+  // If the patch cannot tell where the loss ends, the highest zxid that is known to have existed bounds it.
   const isOpenEnded = loses.firstZxid !== null && loses.lastZxid === null
   const boundedLoss = isOpenEnded ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
   return writingPlan({
+    // The steps lose their numbers in the patch's plan, and name the final files instead of the staged ones.
     steps: writeSteps.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
     // Dropping bytes that are not records loses nothing.
     loses: isLossless ? LOSES_NOTHING : boundedLoss,
@@ -155,8 +165,8 @@ export async function planLogPatch(
 /** The loss of every transaction that is known to have existed after the truncation point. */
 export function cutLoss(cutZxid: bigint, countedLoss: Loss, knownZxids: readonly bigint[]): Loss {
   const zxids = [countedLoss.lastZxid ?? 0n, ...knownZxids, cutZxid + 1n]
-  const last = zxids.reduce(maxOf)
+  const lastLostZxid = zxids.reduce(maxOf)
   const { txns, znodes, bytes } = countedLoss
-  const rangeLoss = lossOf(cutZxid + 1n, last, { znodes, bytes })
+  const rangeLoss = lossOf(cutZxid + 1n, lastLostZxid, { znodes, bytes })
   return { ...rangeLoss, txns: Math.max(rangeLoss.txns, txns) }
 }

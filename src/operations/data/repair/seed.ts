@@ -62,19 +62,25 @@ export interface SeedOptions extends ReadOptions {
 export async function planSeed(options: SeedOptions): Promise<OfflineChange> {
   const serverRefusal = await runningRefusalAt(options.location)
   if (serverRefusal === undefined) return planOnStopped(options, stagingDirectory(rootOf(options.location.snapshots)))
-  // A user must learn that the seed is impossible before stopping the server for it.
+  // A running server always causes a refusal. The seed is still planned, so that the user does not stop the server for
+  // a seed that is impossible.
   const scratch = await temporaryDirectory('zkops-seed-')
   const { plan, refused } = await planOnStopped(options, scratch.directory).finally(() => scratch.remove())
-  if (refused === null || !LACKS_TRANSACTIONS.has(refused.code)) return refusedChange(plan, serverRefusal)
+  if (refused === null || !MISSING_TRANSACTION_CODES.has(refused.code)) return refusedChange(plan, serverRefusal)
   return refusedChange(plan, {
     ...refused,
     why: `do not stop the server for a seed: ${refused.why}; ${serverRefusal.why}`,
   })
 }
 
-const LACKS_TRANSACTIONS: ReadonlySet<string> = new Set(['refused.hole', 'refused.incomplete', 'refused.no-logs'])
+const MISSING_TRANSACTION_CODES: ReadonlySet<string> = new Set([
+  'refused.hole',
+  'refused.incomplete',
+  'refused.no-logs',
+])
 
-async function planOnStopped(options: SeedOptions, staging: string): Promise<OfflineChange> {
+/** Plans the seed on the assumption that the server is stopped. */
+async function planOnStopped(options: SeedOptions, stagingDir: string): Promise<OfflineChange> {
   const { location } = options
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
@@ -83,40 +89,41 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
     throw new ZkopsError('input.unreadable', `cannot list ${location.snapshots}`, { file: location.snapshots })
   }
   const snapshots = snapshotFilesIn(listing)
-  const noSeed = emptyPlan('data seed', {
+  const basePlan = emptyPlan('data seed', {
     directory: location.directory,
     snapshots: location.snapshots,
     logs: location.logs,
   })
-  const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(noSeed, refused, findings)
+  const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(basePlan, refused, findings)
   const obstacle =
     (await unfinishedRefusal(root)) ??
     (await intactSnapshotRefusal(snapshots, options)) ??
     unknownRefusal(location.layout?.unknowns)
   if (obstacle !== undefined) return refuse(obstacle)
 
-  const snapshotBuild = await planBuildFromLogs(options, join(staging, 'built'))
+  const snapshotBuild = await planBuildFromLogs(options, join(stagingDir, 'built'))
   if (snapshotBuild.refused !== null) return refuse(snapshotBuild.refused, snapshotBuild.findings)
   const { fromZxid, toZxid } = snapshotBuild.plan.base.proof as BuildProof
   const logsRefusal = incompleteLogsRefusal(location, fromZxid)
   if (logsRefusal !== undefined) return refuse(logsRefusal)
 
-  const [step] = snapshotBuild.plan.steps
-  const snapshotName = basename(step!.target)
+  const [writeStep] = snapshotBuild.plan.steps
+  const snapshotName = basename(writeStep!.target)
   const toQuarantine = snapshots.filter(({ file }) => basename(file) !== snapshotName).map(({ file }) => file)
   // A damaged snapshot may be the only trace of transactions after the end of the logs.
   const loses = lossAfter(
     toZxid,
     snapshots.map(({ nameZxid }) => nameZxid),
   )
+  // The text that the user must type to accept the loss, or null if nothing is lost.
   const confirmation = isLoss(loses) ? rangeOf(loses, location.directory) : null
   const refused =
-    confirmation === null || options.acceptLoss ? null : needsConsent(loses, confirmation, commandOf(options))
+    confirmation === null || options.acceptLoss ? null : needsConsent(loses, confirmation, seedCommand(options))
   const plan = makePlan({
     kind: 'data seed',
-    base: { ...noSeed.base, proof: snapshotBuild.plan.base.proof },
+    base: { ...basePlan.base, proof: snapshotBuild.plan.base.proof },
     steps: [
-      reversibleStep('write', join(location.snapshots, snapshotName), step!.detail),
+      reversibleStep('write', join(location.snapshots, snapshotName), writeStep!.detail),
       ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
     ],
     loses,
@@ -131,7 +138,7 @@ async function planOnStopped(options: SeedOptions, staging: string): Promise<Off
     apply: async () => {
       throwIfRefused(refused)
       return runLocked((assertUnchanged) =>
-        apply(plan, snapshotName, toQuarantine, root, { ...options, unchanged: assertUnchanged }),
+        applySeed(plan, snapshotName, toQuarantine, root, { ...options, unchanged: assertUnchanged }),
       )
     },
   }
@@ -149,7 +156,7 @@ async function intactSnapshotRefusal(
   return undefined
 }
 
-function commandOf({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: SeedOptions): string {
+function seedCommand({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: SeedOptions): string {
   let command = `zkops data seed ${quoted(rootOf(snapshots))} --log-dir ${quoted(logs)}`
   if (zookeeper !== undefined) command += ` --zookeeper ${quoted(zookeeper)}`
   if (juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) command += ` --jute-maxbuffer ${juteMaxbuffer}`
@@ -185,7 +192,7 @@ function incompleteLogsRefusal({ logs }: DataLocation, fromZxid: bigint | null):
   return refusal('incomplete', why, { firstZxid: fromZxid })
 }
 
-async function apply(
+async function applySeed(
   plan: Plan,
   snapshotName: string,
   toQuarantine: readonly string[],
@@ -206,8 +213,12 @@ async function apply(
     const bundle = await prepareSwap(root, 'data seed', changes, signal)
     await applySwap(bundle)
     const reach = await reachOf(location, { ...options, depth: 'whole' })
-    const ok = reach.snapshot !== null && basename(reach.snapshot.file) === snapshotName
-    const check = { check: 'the next start', ok, detail: `loads ${snapshotName} and reaches ${hex64(reach.lastZxid)}` }
+    const loadsNewSnapshot = reach.snapshot !== null && basename(reach.snapshot.file) === snapshotName
+    const check = {
+      check: 'the next start',
+      ok: loadsNewSnapshot,
+      detail: `loads ${snapshotName} and reaches ${hex64(reach.lastZxid)}`,
+    }
     return {
       stepsDone: plan.steps.length,
       verified: [...verified, check, ...accessChecks(location, reach.lastZxid)],

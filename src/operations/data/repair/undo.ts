@@ -72,6 +72,10 @@ export async function listUndo(undoTarget: UndoTarget): Promise<UndoListing> {
   return { directory, bundles, unreadable: await unreadableBundles(directory) }
 }
 
+/**
+ * Maps the state of the files to that of the change. They are all `new` after a complete change, and `other` if a file
+ * matches neither version. A change to a whole ensemble is always listed as done.
+ */
 async function listedState(bundle: Bundle): Promise<UndoListing['bundles'][number]['state']> {
   const { state } = await bundleState(bundle)
   const isChanged =
@@ -89,13 +93,16 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
   const runLocked = await changeLockFor(directory, [], { undoing: true })
   const bundles = await listBundles(directory)
   const bundle = id === undefined ? bundles.at(-1) : bundles.find((candidate) => candidate.id === id)
-  // Changes are undone newest first, so a newer bundle must not be skipped. Ids sort by time.
+  // Changes are undone newest first, so an unreadable bundle blocks the undo unless it is older. Ids sort by time.
   const selectedId = id ?? bundle?.id
-  const blocker = (await unreadableBundles(directory)).findLast(
+  const unreadableBundle = (await unreadableBundles(directory)).findLast(
     (other) => selectedId === undefined || other.id >= selectedId,
   )
-  if (blocker !== undefined) {
-    throw new ZkopsError('input.undo-bundle', blocker.why, { file: blocker.directory, hint: blocker.hint })
+  if (unreadableBundle !== undefined) {
+    throw new ZkopsError('input.undo-bundle', unreadableBundle.why, {
+      file: unreadableBundle.directory,
+      hint: unreadableBundle.hint,
+    })
   }
   if (bundle === undefined) {
     if (id === undefined) return idleChange(emptyPlan('data undo', { directory }))
@@ -116,18 +123,18 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
     loses: LOSES_NOTHING,
     undo: `Run the same ${bundle.kind} again.`,
   })
-  const refused = await refusalOf(bundle)
+  const refused = await findUndoRefusal(bundle)
   if (refused !== undefined) {
     const newestBundle = bundles.at(-1)!
-    const isOlder = refused.code === 'refused.changed' && newestBundle !== bundle
+    const isBlockedByNewerChange = refused.code === 'refused.changed' && newestBundle !== bundle
     const why = `${refused.why}; undo the newest change first: ${undoCommand(newestBundle)}`
-    return refusedChange(plan, isOlder ? { ...refused, why } : refused)
+    return refusedChange(plan, isBlockedByNewerChange ? { ...refused, why } : refused)
   }
   const directories = bundle.folders.map(({ folder }) => folder)
-  return { plan, refused: null, findings: [], directories, apply: () => runLocked(() => apply(bundle)) }
+  return { plan, refused: null, findings: [], directories, apply: () => runLocked(() => applyUndo(bundle)) }
 }
 
-async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
+async function findUndoRefusal(bundle: Bundle): Promise<Refusal | undefined> {
   if (isEnsembleBundle(bundle.id)) {
     return refusal('other-command', `${bundle.kind} has changed all members. To undo it, run: ${undoCommand(bundle)}`)
   }
@@ -140,15 +147,15 @@ async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
   return { code: 'refused.changed', why, counterexample: { file: obstacle.file } }
 }
 
-async function apply(bundle: Bundle) {
-  throwIfRefused(await refusalOf(bundle))
+async function applyUndo(bundle: Bundle) {
+  throwIfRefused(await findUndoRefusal(bundle))
   const stepsDone = await undoSwap(bundle)
   const { state } = await bundleState(bundle)
-  const ok = state === 'old'
-  // The bundle may have the only copy of an original that is not in place.
-  if (ok) await removeBundle(bundle)
-  const detail = ok
+  const isRestored = state === 'old'
+  // After a failed undo, the bundle may have the only copy of an original, so it is removed only on success.
+  if (isRestored) await removeBundle(bundle)
+  const detail = isRestored
     ? `the SHA-256 checksums match the originals (${plural(bundle.entries.length, 'file')})`
     : `a file differs from its original, which remains in ${bundle.directory}`
-  return { stepsDone, verified: [{ check: 'contents', ok, detail }], journal: null, undo: null }
+  return { stepsDone, verified: [{ check: 'contents', ok: isRestored, detail }], journal: null, undo: null }
 }

@@ -22,7 +22,7 @@ import {
   volumeSteps,
 } from './deployment.ts'
 
-/** A plain "up" recreates all changed services at once, so each later step names one service. */
+/** A plain "up" recreates all changed services at once, so each step for a running ensemble names one service. */
 export class ComposeDeployment implements Deployment {
   readonly from: ServerList | undefined
   readonly to: ServerList
@@ -41,8 +41,8 @@ export class ComposeDeployment implements Deployment {
 
     const lists = serverLists(output, generated)
     const [firstService] = this.#newServices.values()
-    const isDeployed = [...this.#oldServices.values()].some(({ project }) => project === firstService?.project)
-    this.from = isDeployed ? lists.from : undefined
+    const isSameProject = [...this.#oldServices.values()].some(({ project }) => project === firstService?.project)
+    this.from = isSameProject ? lists.from : undefined
     this.to = lists.to
     this.target = target
   }
@@ -76,10 +76,10 @@ export class ComposeDeployment implements Deployment {
     const changedIds = change.staying.filter((id) => this.#hasChanged(id, change))
     const rollArgs = isUpgrade(this.#inputs, change) ? ['upgrade', '--to', this.#inputs.release.name] : ['restart']
     const [firstService] = this.#newServices.values()
-    const exec = this.#recreateCommand(firstService?.namePattern ?? '', { wait: false })
+    const recreateTemplate = this.#recreateCommand(firstService?.namePattern ?? '', { wait: false })
     return stepIf(
       changedIds,
-      rollStep('Recreate the containers', this.to, [...rollArgs, ...this.target, '--exec', exec]),
+      rollStep('Recreate the containers', this.to, [...rollArgs, ...this.target, '--exec', recreateTemplate]),
     )
   }
 
@@ -105,6 +105,7 @@ export class ComposeDeployment implements Deployment {
       ...this.#removeSteps(change.leaving),
       ...this.#retireSteps(change),
     ]
+    // The reconfig commands need containers that already have reconfig enabled and the names in zkops.yaml.
     const canReconfigureFirst = change.from.reconfig && !this.#isRenamed(change)
     return canReconfigureFirst ? [...steps, ...this.update(change)] : [...this.#recreateSteps(change.staying), ...steps]
   }
@@ -112,7 +113,7 @@ export class ComposeDeployment implements Deployment {
   #hasChanged(id: number, { from }: ListChange): boolean {
     if (this.#oldServices.get(id)?.definition !== this.#newServices.get(id)?.definition) return true
     const { output, release } = this.#inputs
-    // With reconfig, the servers own the dynamic file.
+    // With reconfig, the servers maintain the dynamic file, so a change to the generated copy needs no restart.
     const confFiles = confFileNames(release).filter((name) => name !== 'zoo.cfg.dynamic' || !from.reconfig)
     const files = [...confFiles.map((name) => `${id}/${name}`), `compose/start-${id}.sh`, `compose/probe-${id}.sh`]
     return files.some((name) => isChanged(output, name))
@@ -169,9 +170,9 @@ export class ComposeDeployment implements Deployment {
   }
 
   /** The command "true" replaces the server, so start.sh only prepares the volumes. */
-  #prepareCommand(ids: readonly number[], variable: string): string {
+  #prepareCommand(ids: readonly number[], envAssignment: string): string {
     const services = shell(...this.#services(ids))
-    return `for s in ${services}; do ${this.#compose} run --rm --no-deps -e ${shell(variable)} "$s" true; done`
+    return `for s in ${services}; do ${this.#compose} run --rm --no-deps -e ${shell(envAssignment)} "$s" true; done`
   }
 
   #services(ids: readonly number[]): string[] {

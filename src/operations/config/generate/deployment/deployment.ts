@@ -1,4 +1,7 @@
-/* The interface through which hosts, Compose and Kubernetes supply the next steps of config generate. */
+/*
+ * The interface through which hosts, Compose and Kubernetes supply the next steps of config generate, and the steps
+ * and checks that they share.
+ */
 import type { Release } from '../../../../config/release.ts'
 import { MAX_MEMBERS, votersOf } from '../../../../quorum/quorum.ts'
 import { quoted } from '../../../../support/shell-words.ts'
@@ -44,6 +47,7 @@ export interface Deployment {
   reconfigure(change: ListChange, commands: readonly string[]): string[]
 }
 
+/** Quotes the words and joins them into a command line. */
 export function shell(...words: readonly (string | number)[]): string {
   return words.map((word) => quoted(String(word))).join(' ')
 }
@@ -66,22 +70,29 @@ const RELEASE_IN_HEADER = /^#.*\bZooKeeper (\d+\.\d+)/m
 
 /** Whether the header of a replaced zoo.cfg names another release line. */
 export function isUpgrade({ output, release }: DeploymentInputs, { staying }: ListChange): boolean {
-  const lines = staying.map((id) => RELEASE_IN_HEADER.exec(output.before(`${id}/zoo.cfg`) ?? '')?.[1])
-  return lines.some((line) => line !== undefined && line !== release.line)
+  const oldReleaseLines = staying.map((id) => RELEASE_IN_HEADER.exec(output.before(`${id}/zoo.cfg`) ?? '')?.[1])
+  return oldReleaseLines.some((line) => line !== undefined && line !== release.line)
 }
 
-/** Generating never removes a member from the inventory, because the steps need it until it has stopped. */
+/**
+ * Tells the user to delete the leaving members from the inventory. Generating keeps them there, because the earlier
+ * steps need them until they have stopped.
+ */
 export function retireStep({ leaving }: ListChange, inventory: string): string[] {
   return stepIf(leaving, `Delete ${serverNames(leaving)} from ${inventory}.`)
 }
 
+/** Why running containers cannot change to the new list. Undefined if they can, or if the deployment is new. */
 export function containerObstacle(from: ServerList | undefined, to: ServerList): string | undefined {
   if (from === undefined) return undefined
-  return logVolumeChange(from, to) ?? removalBeforeReconfig(from, to)
+  return logVolumeObstacle(from, to) ?? removalObstacle(from, to)
 }
 
-/** All members must restart with reconfig before a removal, but the new files omit the leaving member's container. */
-function removalBeforeReconfig(from: ServerList, to: ServerList): string | undefined {
+/**
+ * Rejects enabling reconfig and removing a member in one run. All members must restart with reconfig before the
+ * removal, but the new files omit the leaving member's container.
+ */
+function removalObstacle(from: ServerList, to: ServerList): string | undefined {
   const leaving = [...from.servers.keys()].filter((id) => !to.servers.has(id))
   if (from.reconfig || !to.reconfig || leaving.length === 0) return undefined
   return `cannot enable reconfig and remove ${serverNames(leaving)} in one run: all present members must restart with reconfig first. ${USE_RECONFIG}`
@@ -93,8 +104,10 @@ export function volumeSteps({ from, to, joining }: ListChange): string[] {
   if (from.hasLogDir !== to.hasLogDir) {
     steps.push(`Move the transaction logs of each member to its ${to.hasLogDir ? 'log' : 'data'} volume.`)
   }
-  const needsData = new Set([from, to].flatMap(votersOf)).size <= MAX_MEMBERS && !canJoin(from, to)
-  if (needsData && joining.length > 0) {
+  // If the old voters are not a quorum of the new list, the joiners have to vote. `canJoin` supports at most
+  // MAX_MEMBERS voters.
+  const joinersNeedData = new Set([from, to].flatMap(votersOf)).size <= MAX_MEMBERS && !canJoin(from, to)
+  if (joinersNeedData && joining.length > 0) {
     steps.push(
       `Copy the snapshots and transaction logs of the most recent member to ${serverNames(joining)}, which cannot vote without data.`,
     )
@@ -112,7 +125,7 @@ export function acceptVoters(list: ServerList): string {
 }
 
 /** Rejects adding or removing the log volume: a container would lose its logs, and StatefulSet claims are immutable. */
-function logVolumeChange(from: ServerList, to: ServerList): string | undefined {
+function logVolumeObstacle(from: ServerList, to: ServerList): string | undefined {
   if (from.hasLogDir === to.hasLogDir) return undefined
   return from.hasLogDir
     ? 'the members would lose the volume with their transaction logs. Pass --log-dir'

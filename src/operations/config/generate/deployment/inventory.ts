@@ -42,6 +42,7 @@ interface Entry {
 /** Recognizes the `exec` of an entry, even after the user has added flags or a wrapper. */
 const EXEC_PATTERNS = { compose: /docker|podman|nerdctl/, kubernetes: /kubectl|\{pod\}/ } as const
 
+/** Creates or updates zkops.yaml. If an existing file is invalid or cannot be merged, it is kept with a warning. */
 export function containerInventory(
   extras: readonly Extra[],
   name: string,
@@ -115,7 +116,7 @@ function ensemblesIn(text: string | undefined): Ensembles {
   return inventory.ensembles
 }
 
-/** Adds or updates at least one entry. Returns the new text, and the name under which each entry is stored. */
+/** Adds or updates `entries`, which must not be empty. Returns the new text, and the name of each entry in it. */
 function withEntries(
   oldText: string | undefined,
   entries: readonly Entry[],
@@ -141,7 +142,10 @@ function entryNameFor({ kind }: Entry, ensembleName: string, ensembles: Ensemble
   return isSameKind ? ensembleName : `${ensembleName}-${kind}`
 }
 
-/** A new entry gets the commands and one path of zoo.cfg. In an existing entry, only the servers are updated. */
+/**
+ * A new entry gets the commands, and the path of zoo.cfg once for the ensemble. In an existing entry only the servers
+ * are updated, so each server gets that path.
+ */
 function describeEntry(
   { kind, list, commands }: Entry,
   name: string,
@@ -149,9 +153,12 @@ function describeEntry(
   members: readonly GeneratedMember[],
 ): DiscoveredEnsemble {
   const isNew = !Object.hasOwn(ensembles, name)
-  const config = `${members[0]!.paths.confDir}/zoo.cfg`
-  const servers = serversIn(list, members, kind).map((server) => ({ ...server, config: isNew ? null : config }))
-  const fields = isNew ? { config, logs: 'container', via: 'exec', ...commands } : {}
+  const configPath = `${members[0]!.paths.confDir}/zoo.cfg`
+  const servers = inventoryServers(list, members, kind).map((server) => ({
+    ...server,
+    config: isNew ? null : configPath,
+  }))
+  const fields = isNew ? { config: configPath, logs: 'container', via: 'exec', ...commands } : {}
   return { name, zookeeper: null, connect: null, servers, fields }
 }
 
@@ -163,20 +170,24 @@ function withEnsemble(text: string | undefined, ensemble: DiscoveredEnsemble): s
   return isUnchanged ? text : mergedText
 }
 
-function serversIn(list: ServerList, members: readonly GeneratedMember[], kind: Entry['kind']): InventoryServer[] {
+function inventoryServers(
+  list: ServerList,
+  members: readonly GeneratedMember[],
+  kind: Entry['kind'],
+): InventoryServer[] {
   const ensemble = readEnsemble([...list.lines.values()].map(({ setting }) => setting))
   return members.map((server) => {
     // All pods have the settings of the first member.
-    const source = kind === 'kubernetes' ? members[0]! : server
-    const port = (key: string): number | null => Number(valueFor(source, key)) || null
+    const settingsSource = kind === 'kubernetes' ? members[0]! : server
+    const portOrNull = (key: string): number | null => Number(valueFor(settingsSource, key)) || null
     const defaults = {
-      clientPort: port('clientPort'),
-      secure: port('secureClientPort'),
+      clientPort: portOrNull('clientPort'),
+      secure: portOrNull('secureClientPort'),
       clientHost: null,
       ownId: server.member.id,
-      admin: valueFor(source, 'admin.enableServer') === 'false' ? null : port('admin.serverPort'),
-      dataDir: source.paths.dataDir,
-      dataLogDir: source.paths.logDir,
+      admin: valueFor(settingsSource, 'admin.enableServer') === 'false' ? null : portOrNull('admin.serverPort'),
+      dataDir: settingsSource.paths.dataDir,
+      dataLogDir: settingsSource.paths.logDir,
     }
     return serversOf(ensemble, defaults).find(({ id }) => BigInt(id) === server.member.id)!
   })

@@ -59,15 +59,18 @@ export class KubernetesDeployment implements Deployment {
   }
 
   install(): string[] {
-    const firstStart = this.#path(firstStartPath())
+    const firstStartManifest = this.#path(firstStartPath())
     return [
-      `Start a new ensemble: ${this.#kubectl} apply -f ${firstStart} -f ${this.#path('kubernetes')} && ${this.#awaitRollout}`,
-      `End the first-start permission: ${this.#kubectl} delete -f ${firstStart}`,
+      `Start a new ensemble: ${this.#kubectl} apply -f ${firstStartManifest} -f ${this.#path('kubernetes')} && ${this.#awaitRollout}`,
+      `End the first-start permission: ${this.#kubectl} delete -f ${firstStartManifest}`,
       this.#checkStep(),
     ]
   }
 
-  /** Deleting the StatefulSet also allows other claim templates. The last apply removes the variable again. */
+  /**
+   * The StatefulSet is deleted, which also allows its claim templates to change. The pods first start with
+   * ACCEPT_VOTERS set, and applying the plain manifests afterwards removes that variable.
+   */
   redeploy(change: ListChange): string[] {
     const renumberedPods = this.#renumberedPods(change)
     return [
@@ -93,6 +96,8 @@ export class KubernetesDeployment implements Deployment {
   }
 
   reconfigure(change: ListChange, commands: readonly string[]): string[] {
+    // The manifests come first if they create the joiners' pods or enable reconfig. Otherwise they come last, so that
+    // members leave before their pods stop.
     const canReconfigureFirst = change.joining.length === 0 && change.from.reconfig
     const steps = canReconfigureFirst ? [...commands, this.#applyStep()] : [this.#applyStep(), ...commands]
     return [...this.#upgradeSteps(change), ...steps, ...this.#retireSteps(change)]
@@ -104,23 +109,29 @@ export class KubernetesDeployment implements Deployment {
    */
   #restartSteps(change: ListChange): string[] {
     const { from, joining, staying, leaving } = change
-    // An ejected start.sh may be unable to start a pod whose id is not in the StatefulSet yet.
+    // A customized (ejected) start.sh may be unable to start a pod whose id is not in the StatefulSet yet. Only a
+    // script that knows ACCEPT_VOTERS is assumed to be able to.
     const podsReadList = this.#inputs.output.after(CONFIG_MAP)!.includes('ACCEPT_VOTERS')
-    // With fewer than three voters, a restarted pod cannot become ready while the old ensemble is complete.
+    // With fewer than three voters, a restarted pod cannot become ready while the old ensemble is complete. In both
+    // cases, the restarts are left to the rolling update.
     if (!podsReadList || !survivesRestart(from) || !survivesRestart(this.to)) {
       return [this.#applyStep(), 'If the rollout stalls at an unready pod, delete the lower pods one at a time.']
     }
 
     const oldIds = [...from.servers.keys()]
-    const pods = (ids: readonly number[]): string => ids.map((id) => `${this.#name}-${oldIds.indexOf(id)}`).join(', ')
-    const restart = `${this.#kubectl} delete pod POD && ${this.#awaitRollout}`
-    const scale = `${this.#kubectl} scale statefulset ${this.#name} --replicas=${this.to.servers.size} && ${this.#awaitRollout}`
+    const podNames = (ids: readonly number[]): string =>
+      ids.map((id) => `${this.#name}-${oldIds.indexOf(id)}`).join(', ')
+    const restartCommand = `${this.#kubectl} delete pod POD && ${this.#awaitRollout}`
+    const scaleCommand = `${this.#kubectl} scale statefulset ${this.#name} --replicas=${this.to.servers.size} && ${this.#awaitRollout}`
     return [
       `Apply only the ConfigMap: ${this.#kubectl} apply -f ${this.#path(CONFIG_MAP)}`,
-      ...stepIf(joining, `Start the new pods: ${scale}`),
-      ...stepIf(losingVote(change), `If the leader is among ${pods(losingVote(change))}, restart it: ${restart}`),
-      `Restart ${pods(staying)} one at a time, the leader last: ${restart}`,
-      ...stepIf(leaving, `Stop ${pods(leaving)}: ${scale}`),
+      ...stepIf(joining, `Start the new pods: ${scaleCommand}`),
+      ...stepIf(
+        losingVote(change),
+        `If the leader is among ${podNames(losingVote(change))}, restart it: ${restartCommand}`,
+      ),
+      `Restart ${podNames(staying)} one at a time, the leader last: ${restartCommand}`,
+      ...stepIf(leaving, `Stop ${podNames(leaving)}: ${scaleCommand}`),
       this.#applyStep(),
     ]
   }

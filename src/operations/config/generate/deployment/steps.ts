@@ -22,48 +22,54 @@ export function deploymentSteps(
   const change = listChange(from, to, rollout?.by === 'restarts' ? rollout.order : [])
   if (rollout?.by === 'reinstall') return deployment.redeploy(change)
   if (rollout?.by === 'restarts') return deployment.replaceList(change)
+  // If this run only enables reconfig and keeps the members, the restart alone deploys the list.
   const usesReconfig = to.reconfig && (from.reconfig || rollout !== undefined)
   const commands = usesReconfig ? reconfigSteps(change, deployment.target, superuser) : []
   return commands.length === 0 ? deployment.update(change) : deployment.reconfigure(change, commands)
 }
 
 function listChange(from: ServerList, to: ServerList, order: readonly RolloutStep[]): ListChange {
-  const position = (id: number): number => order.findIndex((step) => step.id === id)
+  const restartPosition = (id: number): number => order.findIndex((step) => step.id === id)
   const ids = [...to.servers.keys()]
   return {
     from,
     to,
     joining: ids.filter((id) => !from.servers.has(id)),
-    staying: ids.filter((id) => from.servers.has(id)).sort((a, b) => position(a) - position(b)),
+    staying: ids.filter((id) => from.servers.has(id)).sort((a, b) => restartPosition(a) - restartPosition(b)),
     leaving: [...from.servers.keys()].filter((id) => !to.servers.has(id)),
   }
 }
 
+/** The `zkops reconfig` steps, in order: additions, role changes, address changes, removals. */
 function reconfigSteps(
   { from, to, joining, staying, leaving }: ListChange,
   target: readonly string[],
   superuser: Superuser | undefined,
 ): string[] {
-  const presentId = staying[0] ?? leaving[0]!
-  const connect = connectFlags(from.lines.get(presentId)!)
-  const password = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
-  const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...password]
-  const reconfig = (...words: readonly (string | number)[]): string => shell('zkops', 'reconfig', ...words, ...flags)
+  const existingId = staying[0] ?? leaving[0]!
+  const connect = connectFlags(from.lines.get(existingId)!)
+  const passwordFlags = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
+  const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...passwordFlags]
+  const reconfigCommand = (...words: readonly (string | number)[]): string =>
+    shell('zkops', 'reconfig', ...words, ...flags)
 
-  const value = (id: number): string => to.lines.get(id)!.setting.value
+  const newServerLine = (id: number): string => to.lines.get(id)!.setting.value
   // With an inventory, the id is enough, because the inventory has the entries of the new members.
-  const entries = joining.map((id) => (target.length > 0 ? `server.${id}` : `server.${id}=${value(id)}`))
-  const address = (list: ServerList, id: number): string =>
+  const entries = joining.map((id) => (target.length > 0 ? `server.${id}` : `server.${id}=${newServerLine(id)}`))
+  // The role is fixed, so that two results differ only if the addresses do.
+  const addressesOf = (list: ServerList, id: number): string =>
     canonicalServer({ ...list.lines.get(id)!, role: 'participant' })
   return [
-    ...stepIf(joining, `Add the members: ${reconfig('add', ...entries)}`),
+    ...stepIf(joining, `Add the members: ${reconfigCommand('add', ...entries)}`),
     ...staying
       .filter((id) => from.servers.get(id) !== to.servers.get(id))
-      .map((id) => `Change the role of server.${id}: ${reconfig('role', id, to.servers.get(id)!)}`),
+      .map((id) => `Change the role of server.${id}: ${reconfigCommand('role', id, to.servers.get(id)!)}`),
     ...staying
-      .filter((id) => address(from, id) !== address(to, id))
-      .map((id) => `Change the address of server.${id}: ${reconfig('address', id, '--spec', value(id))}`),
-    ...stepIf(leaving, `Remove the members, unless you already have: ${reconfig('remove', ...leaving)}`),
+      .filter((id) => addressesOf(from, id) !== addressesOf(to, id))
+      .map(
+        (id) => `Change the address of server.${id}: ${reconfigCommand('address', id, '--spec', newServerLine(id))}`,
+      ),
+    ...stepIf(leaving, `Remove the members, unless you already have: ${reconfigCommand('remove', ...leaving)}`),
   ]
 }
 

@@ -38,7 +38,7 @@ export function valueFor({ values }: Pick<GeneratedMember, 'values'>, key: strin
   return values.find((setting) => setting.key === key)?.value
 }
 
-/** Members that share a host need jobs with different names. */
+/** Members that share a host need jobs with different names, so the id is appended. `onHost` is null for the others. */
 export function jobName(job: string, { member }: GeneratedMember): string {
   return member.onHost === null ? job : `${job}-${member.id}`
 }
@@ -47,6 +47,7 @@ export function metricsPort(generated: GeneratedMember): number {
   return Number(valueFor(generated, 'metricsProvider.httpPort'))
 }
 
+/** The TLS client address from the `server.N` entry, or else from zoo.cfg. Null if the member has no TLS port. */
 export function secureAddress(server: GeneratedMember): Address | null {
   const port = Number(valueFor(server, 'secureClientPort'))
   const host = valueFor(server, 'secureClientPortAddress') ?? '0.0.0.0'
@@ -54,7 +55,10 @@ export function secureAddress(server: GeneratedMember): Address | null {
   return server.member.line.secureClient ?? addressFromSettings
 }
 
-/** Lists the TLS ports if the inventory uses TLS or a member has no other. A wildcard stands for the quorum host. */
+/**
+ * The connect string of the ensemble. It has the TLS ports if the inventory uses TLS or a member has no plaintext port.
+ * A wildcard client address is replaced by the member's quorum host.
+ */
 export function connectString({ generated, inventory }: ExtraInputs): string {
   if (inventory !== undefined && connectsOverTls(inventory)) {
     return inventory.servers.map(({ clientHost: host, ports }) => hostPort({ host, port: ports.secure! })).join(',')
@@ -74,12 +78,14 @@ function connectsOverTls({ servers, tls, clientConfig }: TargetBase): boolean {
   return Boolean(clientConfig && readClientConfig(clientConfig).tls)
 }
 
-/** The template values that locate a member's configuration. That of an adopted member may have another name. */
+/**
+ * The template values that locate a member's configuration file. An adopted member's file need not be named zoo.cfg.
+ */
 export function configOf({ paths, confName = 'zoo.cfg' }: GeneratedMember): Record<'confDir' | 'confName', string> {
   return { confDir: paths.confDir, confName }
 }
 
-/** Throws `usage`. */
+/** Throws a `usage` error that explains why this value of --with cannot be generated. */
 export function rejectExtra(extra: Extra, reason: string, hint: string): never {
   throw new ZkopsError('usage', `--with ${extra}: ${reason}`, { hint })
 }

@@ -43,7 +43,7 @@ const POD_SETTINGS = {
   electionPortBindRetry: { value: '0', why: 'The server keeps trying to bind the election port instead of exiting.' },
 }
 /** The configuration is stored on the data volume, so that a membership change outlives the pod. */
-const CLAIM: Readonly<Record<string, string>> = { conf: 'data', data: 'data', log: 'log' }
+const CLAIM_BY_VOLUME: Readonly<Record<string, string>> = { conf: 'data', data: 'data', log: 'log' }
 
 /** The name of a pod in the headless service. */
 export function podHost(name: string, ordinal: number): string {
@@ -121,7 +121,7 @@ function manifestValues(inputs: ExtraInputs): Record<Manifest, Readonly<Record<s
     'network-policy': {
       name,
       ...peerPorts,
-      openPorts: block(publicPorts.map((number) => `        - port: ${number}`)),
+      openPorts: block(publicPorts.map((port) => `        - port: ${port}`)),
     },
     statefulset: {
       name,
@@ -136,10 +136,10 @@ function manifestValues(inputs: ExtraInputs): Record<Manifest, Readonly<Record<s
       startChecks: Math.ceil(startSeconds(pod) / PROBE_SECONDS),
       memoryMib: memoryMib(pod, inputs),
       ports: block(
-        namedPorts.map(([port, number]) => `            - name: ${port}\n              containerPort: ${number}`),
+        namedPorts.map(([portName, port]) => `            - name: ${portName}\n              containerPort: ${port}`),
       ),
-      mounts: mountsOf(inputs),
-      claims: claimsOf(inputs),
+      mounts: renderMounts(inputs),
+      claims: renderClaims(inputs),
     },
   }
 }
@@ -155,16 +155,16 @@ function configMapEntry({ name, text }: NewFile): string {
   return `  ${name}: |2\n${text.replace(/^(?=.)/gm, '    ')}`
 }
 
-function mountsOf({ paths }: ExtraInputs): string {
+function renderMounts({ paths }: ExtraInputs): string {
   return block(
     volumesIn(paths).map(
       ({ volume, path }) =>
-        `            - name: ${CLAIM[volume]}\n              mountPath: ${path}\n              subPath: ${volume}`,
+        `            - name: ${CLAIM_BY_VOLUME[volume]}\n              mountPath: ${path}\n              subPath: ${volume}`,
     ),
   )
 }
 
-function claimsOf(inputs: ExtraInputs): string {
+function renderClaims(inputs: ExtraInputs): string {
   const { dataBytes, logBytes } = volumesOf(inputs)
   const sizes = inputs.paths.logDir === null ? { data: dataBytes + logBytes } : { data: dataBytes, log: logBytes }
   return block(
@@ -174,27 +174,31 @@ function claimsOf(inputs: ExtraInputs): string {
   )
 }
 
-const LEGACY_PATH = 'kubernetes/first-start.yaml'
+const LEGACY_FIRST_START_PATH = 'kubernetes/first-start.yaml'
 
 /**
- * The manifest that lets empty members vote is kept out of the directory that `kubectl apply -f` reads.
- * An ejected StatefulSet template may give instructions that depend on the manifest being next to it.
+ * The path of the manifest that lets empty members vote. It is normally outside the directory that `kubectl apply -f`
+ * reads. If the instructions in a customized (ejected) StatefulSet template expect it in that directory, it stays
+ * there.
  */
 export function firstStartPath(): string {
   const template = readTextFile(templateFile('kubernetes/statefulset.yaml')!, LIMITS.template)
-  return template.includes('-f first-start.yaml') ? LEGACY_PATH : 'kubernetes/bootstrap/first-start.yaml'
+  return template.includes('-f first-start.yaml') ? LEGACY_FIRST_START_PATH : 'kubernetes/bootstrap/first-start.yaml'
 }
 
-/** The advice to apply the manifest is given only for a new ensemble. */
-export function firstStartFindings(output: string, isNew: boolean): Finding[] {
-  const manifest = join(output, firstStartPath())
-  const legacyManifest = join(output, LEGACY_PATH)
+/**
+ * Warns if the first-start manifest is in the directory that is applied routinely. Otherwise, for a new ensemble only,
+ * advises applying that manifest.
+ */
+export function firstStartFindings(outputDirectory: string, isNewEnsemble: boolean): Finding[] {
+  const manifest = join(outputDirectory, firstStartPath())
+  const legacyManifest = join(outputDirectory, LEGACY_FIRST_START_PATH)
   if (manifest === legacyManifest || existsSync(legacyManifest)) {
     const message = `every "kubectl apply" of the directory that contains ${legacyManifest} lets members without data vote`
     const remedy = `Once the ensemble serves, run: kubectl delete --ignore-not-found -f ${quoted(legacyManifest)} && rm ${quoted(legacyManifest)}`
     return [finding('generate.first-start', 'warning', message, { evidence: { manifest: legacyManifest }, remedy })]
   }
-  if (!isNew) return []
+  if (!isNewEnsemble) return []
   const message = `a new ensemble on Kubernetes needs ${manifest} for its first start`
   return [finding('generate.first-start', 'info', message, { evidence: { manifest } })]
 }

@@ -10,7 +10,7 @@ import type { ReadFile } from '../output.ts'
 const STATEFUL_SET = 'kubernetes/statefulset.yaml'
 const CLAIMS = 'volumeClaimTemplates'
 const IMMUTABLE_FIELDS = ['serviceName', 'podManagementPolicy', 'selector', CLAIMS]
-const UNITS = 'KMGTPE'
+const UNIT_PREFIXES = 'KMGTPE'
 
 export interface StatefulSet {
   readonly name: string
@@ -21,16 +21,18 @@ export interface StatefulSet {
   readonly memoryBytes: number
 }
 
-/** An ejected template may use resource names that differ from `ensemble`. */
+/**
+ * Reads the names from the manifest, because a customized template may not use `ensemble`, which is only the default.
+ */
 export function statefulSetIn(read: ReadFile, ensemble: string): StatefulSet {
   const manifest = parseDocument(read(STATEFUL_SET) ?? '')
-  const text = (...path: readonly (string | number)[]): string | undefined => manifest.getIn(path)?.toString()
+  const textAt = (...path: readonly (string | number)[]): string | undefined => manifest.getIn(path)?.toString()
   const containerPath = ['spec', 'template', 'spec', 'containers', 0]
   return {
-    name: text('metadata', 'name') ?? ensemble,
-    namespace: text('metadata', 'namespace'),
-    container: text(...containerPath, 'name') ?? 'zookeeper',
-    memoryBytes: bytesOf(text(...containerPath, 'resources', 'limits', 'memory') ?? ''),
+    name: textAt('metadata', 'name') ?? ensemble,
+    namespace: textAt('metadata', 'namespace'),
+    container: textAt(...containerPath, 'name') ?? 'zookeeper',
+    memoryBytes: parseQuantity(textAt(...containerPath, 'resources', 'limits', 'memory') ?? ''),
   }
 }
 
@@ -43,7 +45,10 @@ export interface PreservedFields {
   readonly findings: readonly Finding[]
 }
 
-/** Without this, `kubectl apply` would accept a ConfigMap with a larger heap and then reject the StatefulSet. */
+/**
+ * Copies the immutable fields of the old StatefulSet into the new one, and reports claims that the user should expand.
+ * Otherwise `kubectl apply` would accept a ConfigMap with a larger heap and then reject the StatefulSet.
+ */
 export function withImmutableFields(files: readonly NewFile[], before: ReadFile): PreservedFields {
   const file = files.find(({ name }) => name === STATEFUL_SET)
   const oldText = before(STATEFUL_SET)
@@ -52,31 +57,32 @@ export function withImmutableFields(files: readonly NewFile[], before: ReadFile)
   const newManifest = parseDocument(file.text)
   const oldSizes = claimSizes(oldManifest)
   // The new sizes must be read before the old claim templates replace them.
-  const sizes = claimSizes(newManifest)
+  const newSizes = claimSizes(newManifest)
   const fields = changedImmutableFields(oldManifest, newManifest)
   if (fields.length === 0) return { files, findings: [] }
 
   copySpecFields(fields, oldManifest, newManifest)
-  const grownClaims = [...sizes].filter(([claim, size]) => bytesOf(size) > bytesOf(oldSizes.get(claim)!))
+  const grownClaims = [...newSizes].filter(([claim, size]) => parseQuantity(size) > parseQuantity(oldSizes.get(claim)!))
   const wantedSizes = grownClaims.map(([claim, size]) => `${claim} ${size}`).join(', ')
   const comment = ` These templates are immutable. Expand the claims of each pod to: ${wantedSizes}.`
   const claims = specNode(newManifest, CLAIMS)
   if (isNode(claims)) claims.commentBefore = grownClaims.length > 0 ? comment : null
-  const text = newManifest.toString({ lineWidth: 0, flowCollectionPadding: false })
-  const keptFiles = files.map((other) => (other === file ? { ...file, text } : other))
+  const newText = newManifest.toString({ lineWidth: 0, flowCollectionPadding: false })
+  const keptFiles = files.map((other) => (other === file ? { ...file, text: newText } : other))
 
-  const evidence = { fields, claims: Object.fromEntries(oldSizes), wanted: Object.fromEntries(sizes) }
+  const evidence = { fields, claims: Object.fromEntries(oldSizes), wanted: Object.fromEntries(newSizes) }
   const keptMessage = `the StatefulSet keeps its ${fields.join(', ')}, which an update cannot change`
   if (grownClaims.length === 0) {
     return { files: keptFiles, findings: [finding('generate.immutable-fields', 'info', keptMessage, { evidence })] }
   }
 
-  // The comment records that the warning was given, because the files cannot show that the claims were expanded.
+  // The files cannot show whether the claims were expanded. If the old file already has the same YAML comment, the user
+  // has been warned before, so the finding is only a note.
   const severity = oldText.includes(comment) ? 'info' : 'warning'
   const message = `${keptMessage}, but the claims should grow to ${wantedSizes}`
-  const statefulSet = statefulSetIn(() => text, '')
+  const statefulSet = statefulSetIn(() => newText, '')
   const replicas = Number(newManifest.getIn(['spec', 'replicas']))
-  const remedy = `If the storage class allows volume expansion, run: ${expandCommand(statefulSet, replicas, grownClaims)}`
+  const remedy = `If the storage class allows volume expansion, run: ${expandClaimsCommand(statefulSet, replicas, grownClaims)}`
   return { files: keptFiles, findings: [finding('generate.immutable-fields', severity, message, { evidence, remedy })] }
 }
 
@@ -96,7 +102,7 @@ function specNode(manifest: Document, field: string): unknown {
 
 /** Empty unless both manifests are valid and describe the same StatefulSet. */
 function changedImmutableFields(oldManifest: Document, newManifest: Document): readonly string[] {
-  // The pods can mount only the claims of their template.
+  // The pods can mount only the claims of their template, so the old fields are kept only if the claim names match too.
   const identity = (manifest: Document): string =>
     [manifest.getIn(['metadata', 'name']), ...claimSizes(manifest).keys()].join()
   if (oldManifest.errors.length + newManifest.errors.length > 0 || identity(oldManifest) !== identity(newManifest)) {
@@ -107,7 +113,7 @@ function changedImmutableFields(oldManifest: Document, newManifest: Document): r
   )
 }
 
-function expandCommand(
+function expandClaimsCommand(
   statefulSet: StatefulSet,
   replicas: number,
   sizes: readonly (readonly [claim: string, storage: string])[],
@@ -123,16 +129,17 @@ function expandCommand(
 
 function claimSizes(manifest: Document): ReadonlyMap<string, string> {
   const claims = manifest.getIn(['spec', CLAIMS])
-  const text = (i: number, ...path: readonly string[]): string => String(manifest.getIn(['spec', CLAIMS, i, ...path]))
+  const claimText = (i: number, ...path: readonly string[]): string =>
+    String(manifest.getIn(['spec', CLAIMS, i, ...path]))
   const items = isSeq(claims) ? claims.items : []
   return new Map(
-    items.map((_, i) => [text(i, 'metadata', 'name'), text(i, 'spec', 'resources', 'requests', 'storage')]),
+    items.map((_, i) => [claimText(i, 'metadata', 'name'), claimText(i, 'spec', 'resources', 'requests', 'storage')]),
   )
 }
 
 /** Parses a Kubernetes quantity such as 20Gi or 1.5T. */
-function bytesOf(quantity: string): number {
+function parseQuantity(quantity: string): number {
   const [, unit = '', binary] = /([a-z]?)(i?)$/i.exec(quantity.replace(/^[\d.]+/, ''))!
-  const power = unit === '' ? 0 : UNITS.indexOf(unit.toUpperCase()) + 1
+  const power = unit === '' ? 0 : UNIT_PREFIXES.indexOf(unit.toUpperCase()) + 1
   return Number.parseFloat(quantity) * (binary ? 1024 : 1000) ** power
 }
