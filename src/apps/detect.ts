@@ -65,12 +65,14 @@ export async function findKind<K extends Kind>(
   const applications = await MODULES[kind].find(survey, report)
   if (!isRecipe(kind)) return filterToRoot(survey, applications)
 
+  // Some products use recipes internally, and YARN can use a Curator election. Only the paths of these owners are
+  // needed, so their findings go to a report that is discarded.
   const ownerKinds = KINDS.filter((other) => MODULES[other].ownsRecipes || (other === 'yarn' && kind === 'elections'))
   const owners = await Promise.all(ownerKinds.map(async (other) => MODULES[other].find(survey, new Report())))
-  const ownerOf = createOwnerLookup([...findProducts(survey), ...owners.flat()])
+  const findOwner = createOwnerLookup([...findProducts(survey), ...owners.flat()])
   const sequenceGroups = kind === 'elections' ? findGroups(survey).filter((group) => group.kind === 'sequence') : []
-  reportNotListed(report, kind, filterToRoot(survey, [...applications, ...sequenceGroups]), ownerOf)
-  return filterToRoot(survey, applications).filter(({ path }) => ownerOf(path) === undefined)
+  reportNotListed(report, kind, filterToRoot(survey, [...applications, ...sequenceGroups]), findOwner)
+  return filterToRoot(survey, applications).filter(({ path }) => findOwner(path) === undefined)
 }
 
 function isRecipe(kind: string): boolean {
@@ -92,36 +94,38 @@ export interface DetectedApplication {
 
 export interface Detected {
   readonly inspectable: readonly DetectedApplication[]
+  /** Products and groups that are recognized, but have no module. */
   readonly others: readonly Application[]
 }
 
+/** Finds every application. Recipes and groups that are part of another application are left out. */
 export async function findAll(survey: Survey, report: Report): Promise<Detected> {
-  const byKind = KINDS.map(async (command): Promise<readonly DetectedApplication[]> => {
+  const pendingByKind = KINDS.map(async (command): Promise<readonly DetectedApplication[]> => {
     const applications = filterToRoot<DetectedApplication['application']>(
       survey,
       await MODULES[command].find(survey, report),
     )
     return applications.map((application) => ({ command, application }))
   })
-  const detections = (await Promise.all(byKind)).flat()
-  const applicationsOf = (test: (command: Kind) => boolean): readonly Application[] =>
+  const detections = (await Promise.all(pendingByKind)).flat()
+  const applicationsWhere = (test: (command: Kind) => boolean): readonly Application[] =>
     detections.filter(({ command }) => test(command)).map(({ application }) => application)
   const products = findProducts(survey)
-  const productOf = createOwnerLookup([
+  const findOwningProduct = createOwnerLookup([
     ...products,
-    ...applicationsOf((command) => MODULES[command].ownsRecipes === true),
+    ...applicationsWhere((command) => MODULES[command].ownsRecipes === true),
   ])
-  const yarnOf = createOwnerLookup(applicationsOf((command) => command === 'yarn'))
+  const findOwningYarn = createOwnerLookup(applicationsWhere((command) => command === 'yarn'))
   const isInternalRecipe = ({ command, application: { path } }: DetectedApplication): boolean => {
     if (!isRecipe(command)) return false
-    if (productOf(path) !== undefined) return true
-    return command === 'elections' && yarnOf(path) !== undefined
+    if (findOwningProduct(path) !== undefined) return true
+    return command === 'elections' && findOwningYarn(path) !== undefined
   }
 
   const inspectable = detections.filter((detected) => !isInternalRecipe(detected))
   const groupOwners = inspectable.filter(({ command }) => command !== 'locks').map(({ application }) => application)
-  const ownerOf = createOwnerLookup([...products, ...groupOwners])
-  const groups = findGroups(survey).filter(({ path }) => ownerOf(path) === undefined)
+  const findOwner = createOwnerLookup([...products, ...groupOwners])
+  const groups = findGroups(survey).filter(({ path }) => findOwner(path) === undefined)
   return { inspectable, others: filterToRoot(survey, [...products, ...groups]) }
 }
 
@@ -168,13 +172,13 @@ function findGroups({ withSessions }: Survey): readonly Application[] {
 
 type OwnerLookup = (path: string) => Application | undefined
 
-/** Returns the innermost application that has the path in one of its subtrees. */
+/** Returns a function that finds the innermost application that has a given path in one of its subtrees. */
 export function createOwnerLookup(owners: readonly Application[]): OwnerLookup {
   let ownerByPath: ReadonlyMap<string, Application> | undefined
-  return (start) => {
+  return (startPath) => {
     ownerByPath ??= new Map(owners.flatMap((owner) => owner.subtrees.map(({ path }) => [path, owner] as const)))
     if (ownerByPath.size === 0) return undefined
-    for (let path = start; path !== '/'; path = parentPath(path)) {
+    for (let path = startPath; path !== '/'; path = parentPath(path)) {
       const owner = ownerByPath.get(path)
       if (owner !== undefined) return owner
     }
@@ -183,9 +187,9 @@ export function createOwnerLookup(owners: readonly Application[]): OwnerLookup {
 }
 
 /** Adds one note for each type of owner. `kind` is the plural, as in "queues". */
-function reportNotListed(report: Report, kind: string, recipes: readonly Application[], ownerOf: OwnerLookup): void {
+function reportNotListed(report: Report, kind: string, recipes: readonly Application[], findOwner: OwnerLookup): void {
   const hiddenRecipes = [...new Set(recipes.map(({ path }) => path))].flatMap((path) => {
-    const owner = ownerOf(path)
+    const owner = findOwner(path)
     return owner === undefined ? [] : [{ path, owner }]
   })
   for (const [type, group] of groupBy(hiddenRecipes, ({ owner }) => owner.type)) {

@@ -34,10 +34,10 @@ export interface Election {
 
 export const elections: Module<Election> = {
   find(survey) {
-    const queuedElections = survey.withSessions.map(recipeElection)
+    const queuedElections = survey.withSessions.map(detectRecipeElection)
     const masterElections = survey
       .parentsOf('workers')
-      .map((directory) => masterWorker(directory, { isExplicitPath: false }))
+      .map((directory) => detectMasterWorker(directory, { isExplicitPath: false }))
     return [...queuedElections, ...masterElections].filter((election) => election !== undefined)
   },
   summarize({ leader, candidates, workers }) {
@@ -46,12 +46,12 @@ export const elections: Module<Election> = {
   },
 }
 
-function recipeElection(directory: TreeNode): Inspectable<Election> | undefined {
+function detectRecipeElection(directory: TreeNode): Inspectable<Election> | undefined {
   const contenders = contendersIn(directory, 'election')
   if (contenders.length === 0) return undefined
   const { library } = contenders[0]!
   const type = library === 'curator' ? 'Curator LeaderLatch' : `${LIBRARY_NAMES[library]} election`
-  return electionAt(directory, contenders, type)
+  return createElection(directory, contenders, type)
 }
 
 /** LeaderSelector and kazoo's Election are stored as locks, so they are elections only if selected by path. */
@@ -60,13 +60,14 @@ export function electionAtRoot({ root }: Survey): Inspectable<Election> | undefi
   if (lock === undefined) {
     const waitQueue = unknownWaitQueue(root)
     return waitQueue.length > 0
-      ? electionAt(root, waitQueue, 'probable election')
-      : masterWorker(root, { isExplicitPath: true })
+      ? createElection(root, waitQueue, 'probable election')
+      : detectMasterWorker(root, { isExplicitPath: true })
   }
+  // A semaphore or a read-write lock can have several holders, so it cannot be an election.
   if (lock.leases !== undefined || lock.contenders.some(({ readWrite }) => readWrite)) return undefined
   const { library } = lock.contenders[0]!
   const type = library === 'curator' ? 'Curator LeaderSelector' : `${LIBRARY_NAMES[library]} election`
-  return electionAt(root, lock.contenders, type)
+  return createElection(root, lock.contenders, type)
 }
 
 /** Returns the children if all are ephemeral and sequential, but their names match no known recipe. */
@@ -76,7 +77,7 @@ export function unknownWaitQueue(directory: TreeNode): readonly Contender[] {
   return waitQueue.length === directory.childCount && waitQueue.every(isQueued) ? waitQueue : []
 }
 
-function electionAt(directory: TreeNode, contenders: readonly Contender[], type: string): Inspectable<Election> {
+function createElection(directory: TreeNode, contenders: readonly Contender[], type: string): Inspectable<Election> {
   const { path } = directory
   const subtrees = contenders.map(({ node }) => node)
   return {
@@ -86,10 +87,11 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
     running: contenders.some(({ session }) => session !== null),
     subtrees,
     async read(context) {
-      const data = await readData(subtrees, context)
-      const waitQueue = lockWaitQueue(contenders.filter(({ node }) => data.has(node)))
+      const dataByNode = await readData(subtrees, context)
+      // A contender that was deleted since the survey has no entry in the map, and is left out.
+      const waitQueue = lockWaitQueue(contenders.filter(({ node }) => dataByNode.has(node)))
       checkWaitQueue(path, waitQueue, context)
-      const participantOf = ({ node }: Contender): Participant => participant(node, data.get(node)!, context)
+      const participantOf = ({ node }: Contender): Participant => participant(node, dataByNode.get(node)!, context)
       return {
         path,
         recipe: type,
@@ -104,7 +106,7 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
 }
 
 /** `workers` is a common name, so without a master this requires a `tasks` or `assign` sibling, or an explicit path. */
-function masterWorker(
+function detectMasterWorker(
   directory: TreeNode,
   { isExplicitPath }: { isExplicitPath: boolean },
 ): Inspectable<Election> | undefined {
@@ -116,6 +118,7 @@ function masterWorker(
 
   const workers = workersNode.sortedChildren().filter(({ session, unreadable }) => session !== null || unreadable)
   const subtrees = directory.childrenNamed(['master', 'workers', 'tasks', 'assign'])
+  // A single subtree means that only `workers` exists.
   const isAmbiguous = subtrees.length === 1 && !isExplicitPath
   if (master === undefined && (workers.length === 0 || isAmbiguous)) return undefined
   return {
@@ -134,9 +137,9 @@ async function readMasterWorker(
   workers: readonly TreeNode[],
   context: Context,
 ): Promise<Election> {
-  const data = await readData(master === undefined ? workers : [master, ...workers], context)
-  const participantOf = (node: TreeNode): Participant => participant(node, data.get(node)!, context)
-  const hasMaster = master !== undefined && data.has(master)
+  const dataByNode = await readData(master === undefined ? workers : [master, ...workers], context)
+  const participantOf = (node: TreeNode): Participant => participant(node, dataByNode.get(node)!, context)
+  const hasMaster = master !== undefined && dataByNode.has(master)
   if (hasMaster) {
     checkConnected(path, master, context)
   } else {
@@ -149,7 +152,7 @@ async function readMasterWorker(
     confidence: 'strong',
     leader: hasMaster ? participantOf(master) : null,
     candidates: [],
-    workers: workers.filter((node) => data.has(node)).map(participantOf),
+    workers: workers.filter((node) => dataByNode.has(node)).map(participantOf),
     sequence: null,
   }
 }

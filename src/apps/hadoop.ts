@@ -87,6 +87,7 @@ async function readNameservice(directory: TreeNode, context: Context): Promise<N
     readParsed(context, directory.below(LOCK), NODE_INFO),
     readParsed(context, directory.below(BREADCRUMB), NODE_INFO),
   ])
+  // A value is undefined if its znode is missing. It is null if it cannot be read, which allows no conclusion.
   const isConfirmed = Boolean(lock) && isDeepStrictEqual(lock, breadcrumb)
   const lastActiveText = breadcrumb ? `${breadcrumb.namenodeId} on ${breadcrumb.hostname}` : undefined
   if (lock === undefined) {
@@ -127,24 +128,27 @@ export const yarn: Module<YarnCluster> = {
   async find(survey, report) {
     const directories = await findElectors(survey, 'yarn', report)
     return directories.map((directory) => {
-      const leader = directory.has(LOCK) ? undefined : inOrder(contendersIn(directory, 'election'))[0]?.node
+      // YARN can use a Curator LeaderLatch instead of Hadoop's elector. There is no lock znode then.
+      const latchLeader = directory.has(LOCK) ? undefined : inOrder(contendersIn(directory, 'election'))[0]?.node
       return {
         ...wholeSubtree('yarn', 'YARN cluster', directory),
-        running: directory.has(LOCK) || leader !== undefined,
-        uncovered: () => (leader ? [] : uncoveredInElector(directory)),
-        read: (context) => (leader ? readLatch(directory, leader, context) : readElector(directory, context)),
+        running: directory.has(LOCK) || latchLeader !== undefined,
+        uncovered: () => (latchLeader ? [] : uncoveredInElector(directory)),
+        read: (context) =>
+          latchLeader ? readYarnLatch(directory, latchLeader, context) : readYarnElector(directory, context),
       }
     })
   },
   summarize: ({ active }) => (active === null ? 'no confirmed active ResourceManager' : `active ${active.id}`),
 }
 
-async function readElector(directory: TreeNode, context: Context): Promise<YarnCluster> {
+async function readYarnElector(directory: TreeNode, context: Context): Promise<YarnCluster> {
   const { path, name } = directory
   const [lock, breadcrumb] = await Promise.all([
     readParsed(context, directory.below(LOCK), RM_INFO),
     readParsed(context, directory.below(BREADCRUMB), RM_INFO),
   ])
+  // As for HDFS, undefined means a missing znode, and null a value that cannot be read.
   const ids = { elected: lock?.rmId ?? null, lastActive: breadcrumb?.rmId ?? null }
   const active = lock && lock.rmId === breadcrumb?.rmId ? { id: lock.rmId } : null
   if (lock === undefined) {
@@ -159,13 +163,13 @@ async function readElector(directory: TreeNode, context: Context): Promise<YarnC
   return { path, clusterId: name, active, elector: 'hadoop', ...electorState(directory, ids, context) }
 }
 
-async function readLatch(directory: TreeNode, leader: TreeNode, context: Context): Promise<YarnCluster> {
-  const elected = (await readParsed(context, leader.path, RM_ID)) ?? null
+async function readYarnLatch(directory: TreeNode, latchLeader: TreeNode, context: Context): Promise<YarnCluster> {
+  const elected = (await readParsed(context, latchLeader.path, RM_ID)) ?? null
   return {
     path: directory.path,
     clusterId: directory.name,
     active: elected === null ? null : { id: elected },
     elector: 'curator',
-    ...electorState(directory, { elected, lastActive: null }, context, leader),
+    ...electorState(directory, { elected, lastActive: null }, context, latchLeader),
   }
 }

@@ -75,16 +75,19 @@ export const hbase: Module<HbaseCluster> = {
     `${master === null ? 'no master' : `master ${hostPort(master)}`}, ${plural(regionServers.length, 'region server')}`,
 }
 
-/** Detection needs only the directories that every HBase process creates, so it also works with damaged values. */
+/**
+ * Recognizes a cluster by the directories that every HBase process creates, which also works with damaged values.
+ * Without those directories, a valid cluster id or master is enough.
+ */
 async function isHbase(root: TreeNode, { values }: Survey): Promise<boolean> {
   if (root.has('backup-masters', 'draining', 'splitWAL')) return true
-  const parses = async (name: string, parse: (bytes: Uint8Array) => unknown): Promise<boolean> => {
+  const childParses = async (name: string, parse: (bytes: Uint8Array) => unknown): Promise<boolean> => {
     const bytes = root.has(name) ? bytesOf(await values.one(root.below(name))) : null
     return bytes !== null && parse(bytes) !== null
   }
   const [hasClusterId, hasMaster] = await Promise.all([
-    parses('hbaseid', decodeClusterId),
-    parses('master', decodeMaster),
+    childParses('hbaseid', decodeClusterId),
+    childParses('master', decodeMaster),
   ])
   return hasClusterId || hasMaster
 }
@@ -112,15 +115,16 @@ async function readCluster(root: TreeNode, context: Context): Promise<HbaseClust
     clusterId: id?.clusterId ?? null,
     master: master?.server ?? null,
     masterSince: ageOf(root.child('master'), context).since,
-    // A master leaves backup-masters only after it has become active.
-    backupMasters: serversIn(root.child('backup-masters'), context).filter(
+    // A master leaves backup-masters only after it has become active, so the active one may have to be filtered out.
+    backupMasters: parseServerNames(root.child('backup-masters'), context).filter(
       (server) => serverText(server) !== activeMaster,
     ),
-    regionServers: serversIn(root.child('rs'), context),
-    draining: serversIn(root.child('draining'), context),
+    regionServers: parseServerNames(root.child('rs'), context),
+    draining: parseServerNames(root.child('draining'), context),
     meta: meta ? { server: meta.server, state: meta.state } : null,
     replicationPeers,
   }
+  // Undefined means that the znode is missing. With null, a master exists but its value cannot be read.
   if (master === undefined) {
     const message = `the cluster has no active master and ${plural(cluster.backupMasters.length, 'backup master')}`
     context.report.add('hbase.no-master', 'warning', message, { path: root.path })
@@ -129,7 +133,7 @@ async function readCluster(root: TreeNode, context: Context): Promise<HbaseClust
   return cluster
 }
 
-function serversIn(directory: TreeNode | undefined, { report }: Context): readonly ServerName[] {
+function parseServerNames(directory: TreeNode | undefined, { report }: Context): readonly ServerName[] {
   return (directory?.sortedChildren() ?? []).flatMap(({ name, path }) => {
     const server = parseServerName(name)
     if (server === null) report.unparsable(path, 'a name of the form host,port,startcode', Buffer.byteLength(name))
@@ -142,35 +146,40 @@ function readPeers(replication: TreeNode | undefined, context: Context): Promise
   const queues = [...(replication?.child('rs')?.children() ?? [])].flatMap((server) => [...server.children()])
   const queuesByPeer = groupBy(queues, ({ name }) => name.split('-', 1)[0])
   const readPeer = async (peer: TreeNode): Promise<ReplicationPeer> => {
-    const record = await readParsed(context, peer.below('peer-state'), PEER_STATE)
+    const peerState = await readParsed(context, peer.below('peer-state'), PEER_STATE)
     const peerQueues = queuesByPeer.get(peer.name) ?? []
     const wals = peerQueues.reduce((sum, queue) => sum + queue.childCount, 0)
-    return { id: peer.name, state: record?.state ?? null, wals }
+    return { id: peer.name, state: peerState?.state ?? null, wals }
   }
   const peers = replication?.child('peers')?.sortedChildren() ?? []
   return Promise.all(peers.map(readPeer))
 }
 
+/**
+ * Reports an unavailable hbase:meta, addresses that are registered twice, and replication queues of stopped servers.
+ */
 function checkServers(root: TreeNode, { path, meta, master, regionServers }: HbaseCluster, { report }: Context): void {
   // HBase 1 can host hbase:meta on the master, so that counts as a server too.
   const runningServers = new Set(regionServers.map(serverText))
   if (master !== null) runningServers.add(serverText(master))
-  const isGone = (name: string): boolean => !root.child('rs')!.unreadable && !runningServers.has(name)
-  if (meta !== null && (meta.state !== 'open' || isGone(serverText(meta.server)))) {
+  const isUnregistered = (name: string): boolean => !root.child('rs')!.unreadable && !runningServers.has(name)
+  if (meta !== null && (meta.state !== 'open' || isUnregistered(serverText(meta.server)))) {
     const server = serverText(meta.server)
-    const message = `hbase:meta is ${meta.state} on ${server}${isGone(server) ? ', which is not registered' : ''}`
+    const message = `hbase:meta is ${meta.state} on ${server}${isUnregistered(server) ? ', which is not registered' : ''}`
     report.add('hbase.meta-unavailable', 'warning', message, { path })
   }
-  for (const [address, { length }] of groupBy(regionServers, hostPort)) {
-    if (length > 1) {
-      report.add('hbase.duplicate-server', 'warning', `${address} is registered ${length} times`, { path })
+  for (const [address, { length: registrationCount }] of groupBy(regionServers, hostPort)) {
+    if (registrationCount > 1) {
+      report.add('hbase.duplicate-server', 'warning', `${address} is registered ${registrationCount} times`, { path })
     }
   }
 
   const queueOwners = root.child('replication')?.child('rs')?.sortedChildren() ?? []
-  const servers = queueOwners.filter(({ name, childCount }) => childCount > 0 && isGone(name)).map(({ name }) => name)
-  if (servers.length > 0) {
-    const message = `the replication queues of ${plural(servers.length, 'stopped region server')} are not claimed`
-    report.add('hbase.unclaimed-queues', 'warning', message, { path, evidence: { servers } })
+  const stoppedOwners = queueOwners
+    .filter(({ name, childCount }) => childCount > 0 && isUnregistered(name))
+    .map(({ name }) => name)
+  if (stoppedOwners.length > 0) {
+    const message = `the replication queues of ${plural(stoppedOwners.length, 'stopped region server')} are not claimed`
+    report.add('hbase.unclaimed-queues', 'warning', message, { path, evidence: { servers: stoppedOwners } })
   }
 }

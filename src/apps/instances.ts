@@ -52,15 +52,16 @@ export const CURATOR_INSTANCE: Format<ParsedInstance> = {
     if (json === null || typeof json.name !== 'string' || typeof json.id !== 'string') return null
     if (!SERVICE_TYPES.includes(json.serviceType) || !('registrationTimeUTC' in json)) return null
     const payloadClass = isRecord(json.payload) ? stringOrNull(json.payload['@class']) : null
-    const status = statusOf(json.payload)
+    const status = parseSpringStatus(json.payload)
     return {
       service: json.name,
-      recipe: recipeOf(payloadClass ?? ''),
+      recipe: recipeForPayloadClass(payloadClass ?? ''),
       registration: {
         id: json.id,
         address: stringOrNull(json.address),
         port: integerOrNull(json.port),
         sslPort: integerOrNull(json.sslPort),
+        // Like Spring's load balancer, this ignores the case of the status, and treats a missing one as UP.
         enabled: json.enabled !== false && (status ?? 'UP').toUpperCase() === 'UP',
         status,
         type: json.serviceType as string,
@@ -70,13 +71,13 @@ export const CURATOR_INSTANCE: Format<ParsedInstance> = {
   },
 }
 
-/** Spring's load balancer ignores the case of a status, and treats a blank one as UP. */
-function statusOf(payload: unknown): string | null {
+/** Returns null for a missing or blank status. */
+function parseSpringStatus(payload: unknown): string | null {
   const status = isRecord(payload) && isRecord(payload.metadata) ? stringOrNull(payload.metadata.instance_status) : null
   return status?.trim() ? status : null
 }
 
-function recipeOf(payloadClass: string): string {
+function recipeForPayloadClass(payloadClass: string): string {
   if (payloadClass.startsWith('org.springframework.cloud.')) return 'Spring Cloud'
   return payloadClass.includes('.dubbo.') ? 'Dubbo application' : 'Curator discovery'
 }
@@ -90,9 +91,9 @@ const PROVIDER_URL = /^([a-z][\w+.-]*):\/\/(?:[^?]*@)?([^/?]*?)(?::(\d{1,5}))?(\
 
 /** Null if the name is not an encoded URL. */
 export function parseProvider(name: string): Registration | null {
-  const url = PROVIDER_URL.exec(decodeName(name))
-  if (url === null) return null
-  const [, protocol = '', host = '', port, path = '', query] = url
+  const urlMatch = PROVIDER_URL.exec(decodeName(name))
+  if (urlMatch === null) return null
+  const [, protocol = '', host = '', port, path = '', query] = urlMatch
   const parameters = new URLSearchParams(query)
   const keptParameters = ['group', 'version']
     .filter((key) => parameters.has(key))

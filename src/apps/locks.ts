@@ -51,9 +51,9 @@ export const locks: Module<Lock> = {
   find(survey) {
     // A kazoo semaphore that has only waiters has no ephemeral child itself, so the root is always tried.
     const layouts = [survey.root, ...survey.withSessions].map(lockLayout).filter((layout) => layout !== undefined)
-    // Both directories of a semaphore lead to the same lock.
+    // Both directories of a semaphore yield the same layout, so duplicates are removed by path.
     const layoutByPath = new Map(layouts.map((layout) => [layout.path, layout]))
-    return [...layoutByPath.values()].map(lockAt)
+    return [...layoutByPath.values()].map(createInspectableLock)
   },
   summarize({ holders, waiters }) {
     const holdersText =
@@ -64,39 +64,42 @@ export const locks: Module<Lock> = {
 
 /** The lock that the children of this directory belong to. */
 export function lockLayout(directory: TreeNode): LockLayout | undefined {
-  const semaphore = curatorSemaphore(directory) ?? kazooSemaphore(directory)
+  const semaphore = detectCuratorSemaphore(directory) ?? detectKazooSemaphore(directory)
   if (semaphore !== undefined) return semaphore
   const contenders = contendersIn(directory, 'lock')
   return contenders.length === 0 ? undefined : { path: directory.path, directory, contenders }
 }
 
-function curatorSemaphore(directory: TreeNode): LockLayout | undefined {
+/** Curator keeps a semaphore's waiters in PATH/locks and its holders in PATH/leases. `directory` can be either. */
+function detectCuratorSemaphore(directory: TreeNode): LockLayout | undefined {
   if (directory.name !== 'locks' && directory.name !== 'leases') return undefined
-  const waitQueue = directory.name === 'locks' ? directory : directory.sibling('locks')
-  const pool = directory.name === 'leases' ? directory : directory.sibling('leases')
-  if (pool === undefined) return undefined
+  const waitDirectory = directory.name === 'locks' ? directory : directory.sibling('locks')
+  const leaseDirectory = directory.name === 'leases' ? directory : directory.sibling('leases')
+  if (leaseDirectory === undefined) return undefined
   const isCurator = ({ library }: Contender): boolean => library === 'curator'
-  const leases = contendersIn(pool, 'lease').filter(isCurator)
-  const contenders = contendersIn(waitQueue, 'lock')
-  const isStarting = pool.childCount === 0 && contenders.some(isCurator)
+  const leases = contendersIn(leaseDirectory, 'lease').filter(isCurator)
+  const contenders = contendersIn(waitDirectory, 'lock')
+  // A client takes the internal lock before it creates its lease, so a semaphore in use can have no lease yet.
+  const isStarting = leaseDirectory.childCount === 0 && contenders.some(isCurator)
   if (leases.length === 0 && !isStarting) return undefined
-  return { path: parentPath(directory.path), directory: pool, contenders, leases }
+  return { path: parentPath(directory.path), directory: leaseDirectory, contenders, leases }
 }
 
-function kazooSemaphore(node: TreeNode): LockLayout | undefined {
+/** kazoo keeps a semaphore's holders in PATH and its waiters in a sibling with a suffix. `node` can be either. */
+function detectKazooSemaphore(node: TreeNode): LockLayout | undefined {
   const isWaitQueue = node.name.endsWith(KAZOO_LOCK_SUFFIX)
   const isRoot = node.parent === undefined
   if (!isWaitQueue && !isRoot && contendersIn(node, 'lease').length === 0) return undefined
-  const pool = isWaitQueue ? node.sibling(node.name.slice(0, -KAZOO_LOCK_SUFFIX.length)) : node
-  const waitQueue = isWaitQueue ? node : node.sibling(node.name + KAZOO_LOCK_SUFFIX)
-  if (pool === undefined || waitQueue === undefined) return undefined
-  const leases = contendersIn(pool, 'lease')
-  const contenders = contendersIn(waitQueue, 'lock')
+  const leaseDirectory = isWaitQueue ? node.sibling(node.name.slice(0, -KAZOO_LOCK_SUFFIX.length)) : node
+  const waitDirectory = isWaitQueue ? node : node.sibling(node.name + KAZOO_LOCK_SUFFIX)
+  if (leaseDirectory === undefined || waitDirectory === undefined) return undefined
+  const leases = contendersIn(leaseDirectory, 'lease')
+  const contenders = contendersIn(waitDirectory, 'lock')
   if (leases.length + contenders.length === 0) return undefined
-  return { path: pool.path, directory: waitQueue, contenders, leases }
+  return { path: leaseDirectory.path, directory: waitDirectory, contenders, leases }
 }
 
-function lockAt(layout: LockLayout): Inspectable<Lock> {
+function createInspectableLock(layout: LockLayout): Inspectable<Lock> {
   const participants = [...(layout.leases ?? []), ...layout.contenders]
   const lockForm = participants.some(({ readWrite }) => readWrite) ? 'read-write lock' : 'lock'
   const form = layout.leases ? 'semaphore' : lockForm
@@ -119,27 +122,30 @@ async function readLock(
 ): Promise<Lock> {
   const { path, directory, contenders, leases } = layout
   const nodes = participants.map(({ node }) => node)
-  const hasSize = leases !== undefined && participants[0]!.library === 'kazoo'
-  const [data, sizeValue] = await Promise.all([readData(nodes, context), hasSize ? context.values.one(path) : null])
-  const exists = ({ node }: Contender): boolean => data.has(node)
-  const remainingContenders = contenders.filter(exists)
+  const storesMaxLeases = leases !== undefined && participants[0]!.library === 'kazoo'
+  const [dataByNode, maxLeasesValue] = await Promise.all([
+    readData(nodes, context),
+    storesMaxLeases ? context.values.one(path) : null,
+  ])
+  const stillExists = ({ node }: Contender): boolean => dataByNode.has(node)
+  const remainingContenders = contenders.filter(stillExists)
   const waitQueue =
     leases === undefined
       ? lockWaitQueue(remainingContenders)
-      : semaphoreWaitQueue(leases.filter(exists), remainingContenders)
+      : semaphoreWaitQueue(leases.filter(stillExists), remainingContenders)
   checkWaitQueue(path, waitQueue, context)
   const describeContender = ({ node, mode }: Contender): LockContender => ({
     mode: leases === undefined ? mode : 'lease',
-    ...participant(node, data.get(node)!, context),
+    ...participant(node, dataByNode.get(node)!, context),
   })
-  const sizeText = textOf(bytesOf(sizeValue) ?? new Uint8Array())
+  const maxLeasesText = textOf(bytesOf(maxLeasesValue) ?? new Uint8Array())
   return {
     path,
     recipe,
     confidence: confidenceOf(participants[0]!),
     holders: waitQueue.holders.map(describeContender),
     waiters: waitQueue.waiters.map(describeContender),
-    maxLeases: /^\d{1,9}$/.test(sizeText) ? Number(sizeText) : null,
+    maxLeases: /^\d{1,9}$/.test(maxLeasesText) ? Number(maxLeasesText) : null,
     sequence: sequenceOf(path, directory, participants, context),
   }
 }

@@ -1,3 +1,5 @@
+/* Navigation in a loaded subtree of znodes, and helpers for matching and sorting their names. */
+
 import { nodeKind } from '../formats/snapshot/node.ts'
 import { distinctBy, getOrInsert } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
@@ -19,6 +21,10 @@ export interface Subtree {
 
 /** A znode of a loaded subtree. Everything except its value is available synchronously. */
 export class TreeNode {
+  /**
+   * The index of the znode in the shape. Znodes are numbered level by level, so the children of znode N are those from
+   * `firsts[N]` up to, but excluding, `firsts[N + 1]`.
+   */
   readonly number: number
   private readonly subtree: Subtree
   private cachedPath: string | undefined
@@ -50,6 +56,7 @@ export class TreeNode {
     return this.subtree.shape.creates(this.number)
   }
 
+  /** The shape marks an unreadable znode with a null owner. */
   get unreadable(): boolean {
     return this.subtree.shape.owner(this.number) === null
   }
@@ -74,8 +81,7 @@ export class TreeNode {
   get parent(): TreeNode | undefined {
     const { root, firsts } = this.subtree.shape
     if (this.number === root) return undefined
-    // Znodes are numbered level by level, and `firsts` has the number of each one's first child. A binary search
-    // finds the parent as the last znode whose children start at or before this one.
+    // A binary search finds the parent: the last znode whose children start at or before this one.
     let low = root
     let high = this.number - 1
     while (low < high) {
@@ -92,14 +98,14 @@ export class TreeNode {
     for (let i = firsts[this.number]!; i < firsts[this.number + 1]!; i++) yield new TreeNode(this.subtree, i)
   }
 
-  /** Does not allocate an object per child. `name` is valid only during the call; `at` can be passed to `childAt`. */
-  eachChildName(visit: (name: Uint8Array, at: number) => void): void {
+  /** Allocates no object per child. `name` is valid only during the call; `childNumber` is for `childAt`. */
+  eachChildName(visit: (name: Uint8Array, childNumber: number) => void): void {
     const { shape } = this.subtree
     for (let i = shape.firsts[this.number]!; i < shape.firsts[this.number + 1]!; i++) visit(shape.name(i), i)
   }
 
-  childAt(at: number): TreeNode {
-    return new TreeNode(this.subtree, at)
+  childAt(childNumber: number): TreeNode {
+    return new TreeNode(this.subtree, childNumber)
   }
 
   sortedChildren(): TreeNode[] {
@@ -122,8 +128,9 @@ export class TreeNode {
 
   child(name: string): TreeNode | undefined {
     const { indexes } = this.subtree
-    const byName = (): Map<string, number> => new Map([...this.children()].map((child) => [child.name, child.number]))
-    const index = getOrInsert(indexes, this.number, byName)
+    const buildIndex = (): Map<string, number> =>
+      new Map([...this.children()].map((child) => [child.name, child.number]))
+    const index = getOrInsert(indexes, this.number, buildIndex)
     const number = index.get(name)
     return number === undefined ? undefined : new TreeNode(this.subtree, number)
   }
@@ -133,6 +140,7 @@ export class TreeNode {
     return names.flatMap((name) => this.child(name) ?? [])
   }
 
+  /** Whether all of these children exist. */
   has(...names: readonly string[]): boolean {
     return names.every((name) => this.child(name) !== undefined)
   }
@@ -164,17 +172,17 @@ export type Picked<Name extends string> = Readonly<Partial<Record<Name, TreeNode
 
 /** Finds children with ASCII names in one pass. Unlike `child`, it keeps no index, which suits thousands of small directories. */
 export function childPicker<const Name extends string>(names: readonly Name[]): (directory: TreeNode) => Picked<Name> {
-  const byLength: Name[][] = []
+  const namesByLength: Name[][] = []
   for (const name of names) {
-    byLength[name.length] ??= []
-    byLength[name.length]!.push(name)
+    namesByLength[name.length] ??= []
+    namesByLength[name.length]!.push(name)
   }
   return (directory) => {
     const children: Partial<Record<Name, TreeNode>> = {}
-    directory.eachChildName((bytes, at) => {
-      const candidates = byLength[bytes.length]
+    directory.eachChildName((bytes, childNumber) => {
+      const candidates = namesByLength[bytes.length]
       if (candidates === undefined) return
-      for (const name of candidates) if (hasPrefix(bytes, name)) children[name] = directory.childAt(at)
+      for (const name of candidates) if (hasPrefix(bytes, name)) children[name] = directory.childAt(childNumber)
     })
     return children
   }

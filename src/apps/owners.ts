@@ -36,13 +36,13 @@ const SAMPLED_CHILDREN = 20
 
 /** The applications at or below the path, and those that contain it. Sorted by path. */
 export function applicationsOwning(source: TreeSource, path: string): Promise<readonly Owner[]> {
-  return ownersOf(source, path, createSkipFilter(path))
+  return surveyForOwners(source, path, createSkipFilter(path))
 }
 
 /** Only the applications that contain the path. Nothing below the path is read. */
 export async function applicationsAbove(source: TreeSource, path: string): Promise<readonly Owner[]> {
   const skip = createSkipFilter(path)
-  const owners = await ownersOf(
+  const owners = await surveyForOwners(
     source,
     path,
     (otherPath) => (otherPath !== path && isWithin(otherPath, path)) || skip(otherPath),
@@ -50,9 +50,13 @@ export async function applicationsAbove(source: TreeSource, path: string): Promi
   return owners.filter((owner) => !isWithin(owner.path, path) && isWithin(path, owner.path))
 }
 
-async function ownersOf(source: TreeSource, path: string, skip: (path: string) => boolean): Promise<readonly Owner[]> {
+async function surveyForOwners(
+  source: TreeSource,
+  path: string,
+  skip: (path: string) => boolean,
+): Promise<readonly Owner[]> {
   let survey = await surveyTree(source, '/', skip)
-  // An unreadable ancestor hides the path from a walk that starts at the root.
+  // An unreadable ancestor hides the path from a walk that starts at the root, so the walk restarts at the path.
   if (survey === 'missing' || survey.unreadable.some((otherPath) => otherPath !== path && isWithin(path, otherPath))) {
     survey = await surveyTree(source, path, skip)
   }
@@ -72,30 +76,33 @@ async function ownersOf(source: TreeSource, path: string, skip: (path: string) =
 function createSkipFilter(target: string): (path: string) => boolean {
   const childCounts = new Map<string, number>()
   /** Counts one more child of `parent`, and returns whether it is still within the sample. */
-  const takeSample = (parent: string): boolean => {
+  const admitToSample = (parent: string): boolean => {
     const count = (childCounts.get(parent) ?? 0) + 1
     childCounts.set(parent, count)
     return count <= SAMPLED_CHILDREN
   }
 
   return (path) => {
+    // The target and its ancestors are always read. So are its descendants, except for Kafka's topics.
     if (isWithin(target, path)) return false
     if (isWithin(path, target)) return KAFKA_TOPIC.test(path)
     const parent = parentPath(path)
+    // The wait queue of a kazoo semaphore is next to the semaphore, so it is read if the semaphore contains the target.
     if (path.endsWith(KAZOO_LOCK_SUFFIX) && isWithin(target, path.slice(0, -KAZOO_LOCK_SUFFIX.length))) return false
 
-    const signature = signaturePath(path, target)
+    // Of the rest, only signature znodes and the target's siblings are read. Long lists of children are sampled.
+    const signature = findSignaturePath(path, target)
     if (signature === undefined) {
       const isSibling = parent === parentPath(target)
-      return !isSibling || !takeSample(parent)
+      return !isSibling || !admitToSample(parent)
     }
     const isAlwaysRead = !signature.includes('/') || signature.startsWith('brokers/')
-    return !isAlwaysRead && !takeSample(parent)
+    return !isAlwaysRead && !admitToSample(parent)
   }
 }
 
-/** The path relative to the nearest ancestor of `target` that it could identify as an application. */
-function signaturePath(path: string, target: string): string | undefined {
+/** Returns `path` relative to an ancestor that it shares with `target`, if that relative path matches `SIGNATURE`. */
+function findSignaturePath(path: string, target: string): string | undefined {
   for (let ancestor = parentPath(path); ; ancestor = parentPath(ancestor)) {
     const relative = path.slice(ancestor === '/' ? 1 : ancestor.length + 1)
     if (isWithin(target, ancestor) && SIGNATURE.test(relative)) return relative

@@ -13,6 +13,7 @@ export interface QueueLayout {
   readonly directory: TreeNode
   /** One of the items. The others are parsed only when the queue is read. */
   readonly sample: Item
+  /** The directory in which consumers lock items. For a Curator queue, `assignLocks` sets it later. */
   locks: TreeNode | undefined
 }
 
@@ -26,35 +27,39 @@ export function* itemsIn(directory: TreeNode): Generator<Item> {
 export function layoutOf(directory: TreeNode): QueueLayout | undefined {
   const [sample] = itemsIn(directory)
   if (sample === undefined) return undefined
-  // kazoo's LockingQueue keeps its items in `entries`, and locks of the same names in `taken`.
+  // kazoo's LockingQueue keeps its items in `entries`, and locks of the same names in `taken`. The queue is therefore
+  // their parent, and `taken` is not a queue of its own.
   if (sample.kind === 'kazoo' && directory.name === 'taken' && directory.sibling('entries')) return undefined
   const locks = sample.kind === 'kazoo' && directory.name === 'entries' ? directory.sibling('taken') : undefined
   return { path: locks === undefined ? directory.path : parentPath(directory.path), directory, sample, locks }
 }
 
 /**
- * Curator locks an item with an ephemeral znode of the same name in a directory of the application's choice. Nothing in
- * the tree links the two, so the directory is assigned to the queue with the most similar path that has an older item
- * of that name.
+ * If `directory` contains item locks, sets it as the `locks` of the best matching queue. Curator locks an item with an
+ * ephemeral znode of the same name, but nothing in the tree links the two directories. The queue with the most older
+ * items of those names is chosen, and the more similar path breaks a tie.
  */
 export function assignLocks(directory: TreeNode, layouts: readonly QueueLayout[]): void {
   const [firstChild] = directory.children()
   if (firstChild === undefined || firstChild.session === null || !firstChild.name.startsWith('queue-')) return
-  const locks = [...directory.children()]
-  const precedes = (item: TreeNode | undefined, lock: TreeNode): boolean =>
+  const lockNodes = [...directory.children()]
+  const existedBefore = (item: TreeNode | undefined, lock: TreeNode): boolean =>
     item !== undefined && (item.znode?.stat.czxid ?? 0n) < (lock.znode?.stat.czxid ?? 0n)
   const [bestMatch] = layouts
-    .map((layout) => ({ layout, matches: locks.filter((lock) => precedes(layout.directory.child(lock.name), lock)) }))
+    .map((layout) => ({
+      layout,
+      matches: lockNodes.filter((lock) => existedBefore(layout.directory.child(lock.name), lock)),
+    }))
     .filter(({ matches }) => matches.length > 0)
-    .map((match) => ({ ...match, similarity: similarity(match.layout.path, directory.path) }))
+    .map((match) => ({ ...match, similarity: pathSimilarity(match.layout.path, directory.path) }))
     .sort((a, b) => b.matches.length - a.matches.length || b.similarity - a.similarity)
   if (bestMatch !== undefined) bestMatch.layout.locks = directory
 }
 
 /** The length of the common prefix, plus the length of the queue's name if the lock path has it (`/locks/NAME`). */
-function similarity(queue: string, locks: string): number {
+function pathSimilarity(queuePath: string, lockPath: string): number {
   let prefixLength = 0
-  while (prefixLength < queue.length && queue[prefixLength] === locks[prefixLength]) prefixLength++
-  const name = baseName(queue)
-  return prefixLength + (locks.includes(name) ? name.length : 0)
+  while (prefixLength < queuePath.length && queuePath[prefixLength] === lockPath[prefixLength]) prefixLength++
+  const name = baseName(queuePath)
+  return prefixLength + (lockPath.includes(name) ? name.length : 0)
 }

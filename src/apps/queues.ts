@@ -42,12 +42,12 @@ const RECIPES: Readonly<Record<ItemKind, string>> = {
   kazoo: 'kazoo Queue',
 }
 /** Captures the due time of a delayed item, in hexadecimal milliseconds. */
-const DUE = /^queue-\|([0-9A-F]{11})\|/
-const GENERIC = 'generic queue'
+const DUE_TIME = /^queue-\|([0-9A-F]{11})\|/
+const GENERIC_RECIPE = 'generic queue'
 const SAMPLED_ITEMS = 5
 /** Jute writes a length before the list of children and before each name. */
 const LENGTH_BYTES = 4
-/** The version that Curator writes before the items of a znode. */
+/** Curator wraps the items of a znode in a frame, which starts with this version number. */
 const FRAME_START = Buffer.of(0, 1, 0, 1)
 
 export const queues: Module<Queue> = {
@@ -55,7 +55,7 @@ export const queues: Module<Queue> = {
     const candidates = survey.withItems.map(layoutOf).filter((layout) => layout !== undefined)
     const layouts = await filterAsync(candidates, (layout) => isQueue(layout, survey))
     for (const directory of survey.withItems) assignLocks(directory, layouts)
-    return Promise.all(layouts.map((layout) => queueAt(layout, survey)))
+    return Promise.all(layouts.map((layout) => createInspectableQueue(layout, survey)))
   },
   summarize: ({ items, taken }) => `${plural(items, 'item')}, ${taken} taken`,
 }
@@ -70,13 +70,13 @@ function hasFrame(value: Value): boolean {
   return value instanceof Uint8Array && FRAME_START.equals(value.subarray(0, FRAME_START.length))
 }
 
-async function queueAt(layout: QueueLayout, survey: Survey): Promise<Inspectable<Queue>> {
+async function createInspectableQueue(layout: QueueLayout, survey: Survey): Promise<Inspectable<Queue>> {
   const { path, directory, locks, sample } = layout
   const isGeneric = mayBeFramed(layout) && !(await looksLikeCurator(directory, survey))
   return {
     kind: 'queues',
     path,
-    type: isGeneric ? GENERIC : recipeOf(layout, [sample]),
+    type: isGeneric ? GENERIC_RECIPE : identifyRecipe(layout, [sample]),
     running: locks !== undefined && locks.childCount > 0,
     subtrees: locks === undefined ? [directory] : [directory, locks],
     read: (context) => readQueue(layout, context),
@@ -94,51 +94,54 @@ async function looksLikeCurator(directory: TreeNode, { values }: Survey): Promis
     paths.push(node.path)
     if (paths.length > SAMPLED_ITEMS) break
   }
-  const [parent, ...items] = await values.all(paths)
-  return hasCreatorAddress(parent) || items.some(hasFrame)
+  const [parentValue, ...items] = await values.all(paths)
+  return hasCreatorAddress(parentValue) || items.some(hasFrame)
 }
 
 /** Curator writes the client's IP address into the parent that it creates. */
-function hasCreatorAddress(parent: Value | undefined): boolean {
-  return /^\d+(\.\d+){3}$/.test(Buffer.from(bytesOf(parent) ?? []).toString())
+function hasCreatorAddress(parentValue: Value | undefined): boolean {
+  return /^\d+(\.\d+){3}$/.test(Buffer.from(bytesOf(parentValue) ?? []).toString())
 }
 
-/** An item that was requeued after a failure has a plain name, even in a priority or delay queue. */
-function recipeOf({ path, directory }: QueueLayout, items: readonly Item[]): string {
+/** Names the recipe from the layout and the names of the items. */
+function identifyRecipe({ path, directory }: QueueLayout, items: readonly Item[]): string {
+  // Only this recipe keeps its items in a subdirectory.
   if (path !== directory.path) return 'kazoo LockingQueue'
   if (isDelayed(items)) return 'Curator delay queue'
+  // An item that was requeued after a failure has a plain name in any queue, so other names take precedence.
   const typicalItem = items.find(({ kind }) => kind !== 'plain') ?? items[0]!
   return RECIPES[typicalItem.kind]
 }
 
 function isDelayed(items: readonly Item[]): boolean {
   const keyedItems = items.filter(({ kind }) => kind === 'keyed')
-  return keyedItems.length > 0 && keyedItems.every(({ node }) => DUE.test(node.name))
+  return keyedItems.length > 0 && keyedItems.every(({ node }) => DUE_TIME.test(node.name))
 }
 
 /** Consumers sort by name, except that an id queue ignores the id. */
-function inDeliveryOrder(items: Item[]): readonly Item[] {
+function sortForDelivery(items: Item[]): readonly Item[] {
   const ignoresId = !isDelayed(items)
-  const key = ({ kind, sequence, node }: Item): string =>
+  const sortKey = ({ kind, sequence, node }: Item): string =>
     ignoresId && kind === 'keyed' ? `queue-${sequence}` : node.name
-  return items.sort((a, b) => compareText(key(a), key(b)))
+  return items.sort((a, b) => compareText(sortKey(a), sortKey(b)))
 }
 
 async function readQueue(layout: QueueLayout, context: Context): Promise<Queue> {
   const { path, directory, locks } = layout
-  const znodes = inDeliveryOrder([...itemsIn(directory)])
+  const znodes = sortForDelivery([...itemsIn(directory)])
   const lockedNames = new Set(locks === undefined ? [] : [...locks.children()].map(({ name }) => name))
   const isTaken = (index: number): boolean => lockedNames.has(znodes[index]!.node.name)
   const frames = mayBeFramed(layout) ? await readFrames(directory, znodes, isTaken, context) : undefined
   const counts = frames?.counts ?? znodes.map(() => 1)
   const head = znodes.find((_, index) => counts[index]! > 0 && !isTaken(index))?.node
+  // If no frame has supplied the head's data, the value of its znode is used.
   let headValue: Value = frames?.head ?? null
   if (headValue === null && head !== undefined) headValue = await context.values.one(head.path)
-  const dueHex = isDelayed(znodes) ? DUE.exec(head?.name ?? '')?.[1] : undefined
+  const dueHex = isDelayed(znodes) ? DUE_TIME.exec(head?.name ?? '')?.[1] : undefined
   const oldestItem = znodes.reduce((a, b) => (creationOrder(b) < creationOrder(a) ? b : a))
   return {
     path,
-    recipe: mayBeFramed(layout) && frames === undefined ? GENERIC : recipeOf(layout, znodes),
+    recipe: mayBeFramed(layout) && frames === undefined ? GENERIC_RECIPE : identifyRecipe(layout, znodes),
     items: counts.reduce((sum, count) => sum + count, 0),
     taken: counts.reduce((sum, count, index) => sum + (isTaken(index) ? count : 0), 0),
     head: head === undefined ? null : redactedData(context.serverPath(head.path), headValue),
@@ -160,6 +163,7 @@ function creationOrder({ sequence }: Item): number {
 interface Frames {
   /** Items per znode. A damaged znode counts as 0, because Curator drops it. An unreadable znode counts as 1. */
   readonly counts: readonly number[]
+  /** The data of the first item that is not taken. Null if there is none, or if it is unreadable. */
   readonly head: Uint8Array | null
 }
 
@@ -173,12 +177,13 @@ async function readFrames(
   const counts = znodes.map(() => 0)
   const damagedNodes: TreeNode[] = []
   let isCurator = false
+  // The earliest available item so far. The initial index is past the end, so that any item replaces it.
   let head = { index: znodes.length, bytes: null as Uint8Array | null }
   const paths = znodes.map(({ node }) => directory.below(node.name))
   const itemsRead = values.each(paths, (value, index) => {
     if (value === 'missing') return
     isCurator ||= hasFrame(value)
-    const items = framedItems(value)
+    const items = decodeFrame(value)
     if (items === null) {
       damagedNodes.push(znodes[index]!.node)
       return
@@ -186,14 +191,14 @@ async function readFrames(
     counts[index] = items.length
     if (items.length > 0 && index < head.index && !isTaken(index)) head = { index, bytes: items[0] ?? null }
   })
-  const [parent] = await Promise.all([values.one(directory.path), itemsRead])
-  if (!isCurator && !hasCreatorAddress(parent)) return undefined
+  const [parentValue] = await Promise.all([values.one(directory.path), itemsRead])
+  if (!isCurator && !hasCreatorAddress(parentValue)) return undefined
   for (const node of damagedNodes) report.unparsable(node.path, "Curator's queue frame", node.dataBytes)
   return { counts, head: head.bytes }
 }
 
 /** Null for a damaged frame. An unreadable znode stands for one item without data. */
-function framedItems(value: Exclude<Value, 'missing'>): readonly (Uint8Array | null)[] | null {
+function decodeFrame(value: Exclude<Value, 'missing'>): readonly (Uint8Array | null)[] | null {
   if (value === 'unreadable') return [null]
   return value === null ? null : decodeQueueItems(value)
 }

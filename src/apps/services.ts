@@ -49,7 +49,7 @@ const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\d{10})?$/
 const DUBBO_PARTS = ['providers', 'consumers', 'configurators', 'routers']
 
 export const services: Module<Service> = {
-  find: async (survey) => [...(await curatorServices(survey)), ...dubboServices(survey)],
+  find: async (survey) => [...(await findCuratorServices(survey)), ...findDubboServices(survey)],
   summarize({ instances }) {
     const disabledCount = instances.filter(({ enabled }) => !enabled).length
     return plural(instances.length, 'instance') + (disabledCount === 0 ? '' : `, ${disabledCount} disabled`)
@@ -61,14 +61,14 @@ interface ServiceDirectory {
   readonly recipe: string
 }
 
-async function curatorServices({ withDocuments, values }: Survey): Promise<readonly Inspectable<Service>[]> {
-  const perDirectory = Math.min(MAX_PROBES, Math.max(MIN_PROBES, Math.floor(PROBE_BUDGET / withDocuments.length)))
-  const probes = withDocuments.flatMap((directory) => probesIn(directory, perDirectory))
+async function findCuratorServices({ withDocuments, values }: Survey): Promise<readonly Inspectable<Service>[]> {
+  const probesPerDirectory = Math.min(MAX_PROBES, Math.max(MIN_PROBES, Math.floor(PROBE_BUDGET / withDocuments.length)))
+  const probes = withDocuments.flatMap((directory) => selectProbes(directory, probesPerDirectory))
   const servicesByNode = new Map<number, ServiceDirectory>()
   const paths = probes.map(({ path }) => path)
   await values.each(paths, (value, index) => {
     const { directory } = probes[index]!
-    const recipe = servicesByNode.has(directory.number) ? undefined : recipeIn(value, directory)
+    const recipe = servicesByNode.has(directory.number) ? undefined : detectRecipe(value, directory)
     if (recipe !== undefined) servicesByNode.set(directory.number, { directory, recipe })
   })
   addDamagedSiblings(servicesByNode)
@@ -95,7 +95,10 @@ function addDamagedSiblings(servicesByNode: Map<number, ServiceDirectory>): void
   }
 }
 
-function probesIn(directory: TreeNode, maxProbes: number): { readonly directory: TreeNode; readonly path: string }[] {
+function selectProbes(
+  directory: TreeNode,
+  maxProbes: number,
+): { readonly directory: TreeNode; readonly path: string }[] {
   const probes = []
   for (const child of directory.children()) {
     if (child.childCount > 0 || child.dataBytes < MIN_INSTANCE_BYTES) continue
@@ -108,15 +111,16 @@ function probesIn(directory: TreeNode, maxProbes: number): { readonly directory:
 /** The fields that precede the payload. Captures the name of the service. */
 const INSTANCE_START = /^\{"name":"([^"]*)","id":"[^"]*","address":[^,]*,"port":[^,]*,"sslPort":[^,]*,"payload"/
 
-/** A truncated instance is recognized by the prefix that Curator's serializer writes. */
-function recipeIn(value: Value, directory: TreeNode): string | undefined {
+/** Returns the recipe if the value is an instance of the service that the directory is named after. */
+function detectRecipe(value: Value, directory: TreeNode): string | undefined {
   if (!(value instanceof Uint8Array) || value[0] !== OPENING_BRACE) return undefined
   const text = textOf(value)
   if (!text.includes('"sslPort"') && !text.includes('"serviceType"')) return undefined
   const instance = CURATOR_INSTANCE.parse(value)
   if (instance !== null) return instance.service === directory.name ? instance.recipe : undefined
-  const start = INSTANCE_START.exec(text)
-  return start?.[1] === directory.name ? 'Curator discovery' : undefined
+  // A truncated instance does not parse, so it is recognized by the prefix that Curator's serializer writes.
+  const prefixMatch = INSTANCE_START.exec(text)
+  return prefixMatch?.[1] === directory.name ? 'Curator discovery' : undefined
 }
 
 async function readCuratorService(directory: TreeNode, recipe: string, context: Context): Promise<Service> {
@@ -126,7 +130,7 @@ async function readCuratorService(directory: TreeNode, recipe: string, context: 
     parseValue(context.report, node.path, values[i] as Value, CURATOR_INSTANCE),
   )
   const instances = parsedInstances.flatMap((instance, i) =>
-    instance ? [instanceOf(instance.registration, nodes[i]!, context)] : [],
+    instance ? [describeInstance(instance.registration, nodes[i]!, context)] : [],
   )
   const service = { path: directory.path, name: directory.name, recipe, instances, consumers: null }
   const isComplete = !parsedInstances.includes(null)
@@ -134,7 +138,7 @@ async function readCuratorService(directory: TreeNode, recipe: string, context: 
   return service
 }
 
-function dubboServices(survey: Survey): readonly Inspectable<Service>[] {
+function findDubboServices(survey: Survey): readonly Inspectable<Service>[] {
   const directories = [...survey.named('providers'), ...survey.named('consumers')]
     .filter((category) => category.someChild(({ name }) => isDubboUrl(name)))
     .map((category) => category.parent!)
@@ -150,7 +154,7 @@ function readDubboService(directory: TreeNode, context: Context): Service {
   const nodes = providers?.sortedChildren() ?? []
   const instances = nodes.flatMap((node) => {
     const registration = parseProvider(node.name)
-    if (registration !== null) return [instanceOf(registration, node, context)]
+    if (registration !== null) return [describeInstance(registration, node, context)]
     // The name is not quoted, because a URL can contain a password.
     context.report.unparsable(providers!.path, 'only encoded provider URLs as children', node.name.length)
     return []
@@ -162,15 +166,16 @@ function readDubboService(directory: TreeNode, context: Context): Service {
   return service
 }
 
-function instanceOf(registration: Registration, node: TreeNode, context: Context): Instance {
+function describeInstance(registration: Registration, node: TreeNode, context: Context): Instance {
   return { ...registration, session: node.session, ...ageOf(node, context) }
 }
 
+/** `isComplete` is false if a registration could not be read, which might be an enabled instance. */
 function checkService({ path, name, recipe, instances }: Service, isComplete: boolean, { report }: Context): void {
   if (isComplete && !instances.some(({ enabled }) => enabled)) {
     report.add('services.no-instances', 'warning', `service ${name} has no enabled instance`, { path })
   }
-  // One Dubbo process can provide several versions of an interface on the same port.
+  // One Dubbo process can provide several versions of an interface on the same port, so its whole id is compared.
   const endpoint = ({ id, address, port, sslPort }: Instance): string | undefined => {
     if (recipe === 'Dubbo') return id
     return address === null || (port ?? sslPort) === null ? undefined : hostText(address, port ?? sslPort)

@@ -36,9 +36,9 @@ export const MIN_INSTANCE_BYTES = 100
 /** Curator creates parents without data, or with the creator's IP address. */
 const MAX_ADDRESS_BYTES = 45
 const UUID_LENGTH = 36
-const QUEUE = Buffer.from('queue')
+const QUEUE_NAME = Buffer.from('queue')
 /** Kafka has a `state` znode for each partition, each in its own directory. They are too many to probe as instances. */
-const STATE = Buffer.from('state')
+const KAFKA_STATE_NAME = Buffer.from('state')
 
 /** `skip` selects the subtrees that a live survey need not read. */
 export async function surveyTree(source: TreeSource, root: string, skip: Skip): Promise<Survey | 'missing'> {
@@ -46,6 +46,7 @@ export async function surveyTree(source: TreeSource, root: string, skip: Skip): 
   if (shape === 'missing') return shape
   const siblings = new Map<string, TreeNode>()
   const unreadable: string[] = []
+  // Some recipes use two directories next to each other, so the root's counterpart is loaded too.
   for (const name of relatedSiblingsOf(baseName(root))) {
     const sibling = await source.shape(childPath(parentPath(root), name), skip)
     if (sibling === 'missing') continue
@@ -54,13 +55,13 @@ export async function surveyTree(source: TreeSource, root: string, skip: Skip): 
   }
   // Only a live source, which has no fixed zxid, enforces ACLs.
   const hasAcls = source.zxid === null
-  const candidates = collect({ shape, indexes: new Map(), siblings }, unreadable, hasAcls)
+  const candidates = collectCandidates({ shape, indexes: new Map(), siblings }, unreadable, hasAcls)
   return { ...candidates, values: valueReader(source), zxid: source.zxid ?? highestZxid(shape) }
 }
 
-/** `hasAcls` is false if every znode is readable. */
+/** Classifies each directory by its children, and appends to `unreadable`. Without ACLs, every znode is readable. */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop visits every znode, so it tests all traits in one pass and keeps them in local variables.
-function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit<Survey, 'values' | 'zxid'> {
+function collectCandidates(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit<Survey, 'values' | 'zxid'> {
   const { shape } = subtree
   const { root, firsts } = shape
   const markers = new Map<Marker, TreeNode[]>(MARKERS.map((marker) => [marker, []]))
@@ -69,7 +70,7 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
   const withDocuments: TreeNode[] = []
   const clickhouseTables: TableLayout[] = []
   // Marks the large subtrees of ClickHouse tables, in which only the queues are searched.
-  const isBulk = new Uint8Array(firsts.length)
+  const bulkFlags = new Uint8Array(firsts.length)
   if (shape.owner(root) === null) unreadable.push(shape.path(root))
   for (const { from, to } of levelsOf(shape)) {
     for (let directory = from; directory < to; directory++) {
@@ -77,9 +78,9 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
       const firstChild = firsts[directory]!
       const childrenEnd = firsts[directory + 1]!
       if (firstChild === childrenEnd) continue
-      if (isBulk[directory] === 1 && !isNamed(shape.name(directory), QUEUE)) {
-        isBulk.fill(1, firstChild, childrenEnd)
-        if (hasAcls) findUnreadable(shape, directory, unreadable)
+      if (bulkFlags[directory] === 1 && !isNamed(shape.name(directory), QUEUE_NAME)) {
+        bulkFlags.fill(1, firstChild, childrenEnd)
+        if (hasAcls) appendUnreadableChildren(shape, directory, unreadable)
         continue
       }
       const hasLittleData = shape.dataBytes(directory) <= MAX_ADDRESS_BYTES
@@ -95,18 +96,20 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
         const isLeaf = firsts[child] === firsts[child + 1]
         if (!isLeaf) continue
 
+        // The owner is null for an unreadable znode, and 0 for an ordinary persistent one.
         const owner = shape.owner(child)
         if (owner === null) unreadable.push(shape.path(child))
         const mayBeEphemeral = owner !== 0n && (owner === null || nodeKind(owner) === 'ephemeral')
         hasSessions ||= mayBeEphemeral ? isRecipeName(name) : isKazooName(name)
         hasItems ||= isItemName(name)
         const mayBeInstance = hasLittleData || mayBeEphemeral || name.length === UUID_LENGTH
-        hasDocuments ||= mayBeInstance && !isNamed(name, STATE) && shape.dataBytes(child) >= MIN_INSTANCE_BYTES
+        hasDocuments ||=
+          mayBeInstance && !isNamed(name, KAFKA_STATE_NAME) && shape.dataBytes(child) >= MIN_INSTANCE_BYTES
       }
       const table = hasBlockNumbers ? tableAt(new TreeNode(subtree, directory)) : undefined
       if (table !== undefined) {
         clickhouseTables.push(table)
-        for (const { number } of largeSubtreesOf(table)) isBulk[number] = 1
+        for (const { number } of largeSubtreesOf(table)) bulkFlags[number] = 1
         continue
       }
       if (hasSessions) withSessions.push(new TreeNode(subtree, directory))
@@ -126,7 +129,7 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
   }
 }
 
-function findUnreadable(shape: TreeShape, directory: number, unreadable: string[]): void {
+function appendUnreadableChildren(shape: TreeShape, directory: number, unreadable: string[]): void {
   for (let child = shape.firsts[directory]!; child < shape.firsts[directory + 1]!; child++) {
     if (shape.owner(child) === null) unreadable.push(shape.path(child))
   }

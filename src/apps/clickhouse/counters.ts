@@ -35,8 +35,8 @@ export function suspectCounters(
   usedNumbers: UsedNumbers,
   report: Report,
 ): ReadonlyMap<string, number> {
-  const suspects = suspectBlocks(nodes.block_numbers, usedNumbers, report)
-  // A replica's log pointer remains after the entries that it has read are deleted.
+  const suspects = findSuspectBlockCounters(nodes.block_numbers, usedNumbers, report)
+  // Entries that were read may have been deleted from the log, so the replicas' pointers count as used numbers too.
   const lastReadEntries = usedNumbers.replicas.map(({ replica }) => (replica.logPointer ?? 0) - 1)
   const highestUsed = {
     log: Math.max(usedNumbers.log.at(-1) ?? NONE_USED, ...lastReadEntries),
@@ -46,6 +46,7 @@ export function suspectCounters(
     const directory = nodes[name]
     const highest = highestUsed[name]
     if (directory === undefined) continue
+    // The counter is the number of children ever created, so a value below the current child count cannot be trusted.
     const next = directory.creates
     const isPlausible = next !== null && next >= directory.childCount
     if (isPlausible && next <= highest) suspects.set(name, highest)
@@ -72,7 +73,8 @@ export async function confirmCounters(
     }
     const next = counterZnode === 'missing' ? 0 : childCreateCount(counterZnode)
     if (next > highest) continue
-    // Keeper's converter preserves ZooKeeper's stored cversion, so the real counter can be twice the reported value.
+    // Keeper's converter preserves ZooKeeper's stored cversion, so the real counter can be twice the reported value. If
+    // that would be high enough, the counter is reported as unchecked instead of behind.
     const maxRealNext = 2 * next + 1
     if (isKeeper && next > 0 && maxRealNext > highest) uncheckedZnodes.push(znode)
     else countersBehind.push({ znode, next, highest })
@@ -88,29 +90,36 @@ export async function confirmCounters(
   return countersBehind
 }
 
-function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers, report: Report): Map<string, number> {
+/** Compares the block counter of each partition with the highest numbers in the names of the partition's parts. */
+function findSuspectBlockCounters(
+  counters: TreeNode | undefined,
+  usedNumbers: UsedNumbers,
+  report: Report,
+): Map<string, number> {
   const suspects = new Map<string, number>()
   if (counters === undefined || counters.unreadable) return suspects
   const counterByPartition = new Map<string, TreeNode>()
   counters.eachChildName((name, at) => counterByPartition.set(ascii(name, name.length), counters.childAt(at)))
   const isPartition = (id: string): boolean => counterByPartition.has(id)
-  const partsOf = (replicas: readonly ReplicaFacts[]): TreeNode[] => replicas.flatMap(({ parts }) => parts ?? [])
-  const directories = partsOf(filterOrAll(usedNumbers.replicas, ({ replica }) => replica.lost !== true))
+  const partDirectoriesOf = (replicas: readonly ReplicaFacts[]): TreeNode[] =>
+    replicas.flatMap(({ parts }) => parts ?? [])
+  const directories = partDirectoriesOf(filterOrAll(usedNumbers.replicas, ({ replica }) => replica.lost !== true))
   const { partitions, invalid: invalidName } = summarizeParts(directories, isPartition)
   if (invalidName !== null) {
     const part = directories.map((directory) => directory.child(invalidName)).find((node) => node !== undefined)
     if (part !== undefined) report.unparsable(part.path, 'the name of a part', part.dataBytes)
   }
 
-  let currentPartitions: ReadonlyMap<string, unknown> | undefined
-  const checkCounter = (id: string, highest: number): void => {
+  let activePartitions: ReadonlyMap<string, unknown> | undefined
+  const recordIfBehind = (id: string, highest: number): void => {
     if (highest < 0) return
     const counter = counterByPartition.get(id)
     if (counter === undefined) {
-      // A stopped replica still lists the parts of a partition that has since been removed (DROP and FORGET PARTITION).
+      // A stopped replica still lists the parts of a partition that has since been removed (DROP and FORGET PARTITION),
+      // so a missing counter is suspect only if an active replica has the partition.
       const activeReplicas = filterOrAll(usedNumbers.replicas, ({ replica }) => replica.active === true)
-      currentPartitions ??= summarizeParts(partsOf(activeReplicas), isPartition).partitions
-      if (!currentPartitions.has(id)) return
+      activePartitions ??= summarizeParts(partDirectoriesOf(activeReplicas), isPartition).partitions
+      if (!activePartitions.has(id)) return
     } else if (counter.creates === null || counter.creates > highest) {
       return
     }
@@ -120,9 +129,9 @@ function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers,
 
   for (const [id, { block, mutation }] of partitions) {
     const patchedId = id.replace(PATCH_PREFIX, '')
-    checkCounter(isPartition(id) ? id : patchedId, block)
+    recordIfBehind(isPartition(id) ? id : patchedId, block)
     // An attached part can keep the mutation version of another table, which matters only if this one has mutations.
-    if (usedNumbers.mutations.length > 0) checkCounter(patchedId, mutation)
+    if (usedNumbers.mutations.length > 0) recordIfBehind(patchedId, mutation)
   }
   return suspects
 }

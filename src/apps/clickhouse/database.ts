@@ -36,32 +36,33 @@ export interface Database {
 /** A database with the Replicated engine, whose replicas apply a common log of DDL statements. */
 export async function readDatabase(root: TreeNode, context: Context): Promise<Database> {
   const { path } = root
-  const directory = root.child('replicas')!
+  const replicasNode = root.child('replicas')!
   // This is read before the replicas' pointers, so that a statement added in between is not counted as lag.
   const maxLogPointer = (await readParsed(context, root.below('max_log_ptr'), POINTER)) ?? null
-  const log = sequenceNumbers(root.child('log'), 'query-')
+  const logNumbers = sequenceNumbers(root.child('log'), 'query-')
   const readReplica = async (node: TreeNode): Promise<DatabaseReplica> => {
     const [value, pointer] = await Promise.all([
       context.values.one(node.path),
       readParsed(context, node.below('log_ptr'), POINTER),
     ])
     const bytes = bytesOf(value)
+    // The pointer is undefined if its znode is missing (a half-dropped replica), and null if it cannot be read.
     const isPointerKnown = pointer !== undefined && pointer !== null
     const lag = !isPointerKnown || maxLogPointer === null ? null : Math.max(0, maxLogPointer - pointer)
-    const nextEntry = lag ? log.find((number) => number > pointer!) : undefined
+    const nextEntry = lag ? logNumbers.find((number) => number > pointer!) : undefined
     return {
       name: node.name,
-      active: isActive(node),
+      active: inferActive(node),
       halfDropped: pointer === undefined || (bytes !== null && textOf(bytes) === 'DROPPED'),
       lag,
       lagMs: nextEntry === undefined ? null : await ageAt(root.below(sequenceName('log/query-', nextEntry)), context),
     }
   }
 
-  const replicas = await Promise.all(directory.sortedChildren().map(readReplica))
+  const replicas = await Promise.all(replicasNode.sortedChildren().map(readReplica))
   const report = new Report(context.report)
   for (const replica of replicas) checkReplica(path, replica, report)
-  if (replicas.length === 0 && !directory.unreadable) {
+  if (replicas.length === 0 && !replicasNode.unreadable) {
     const message = `database ${path} has no replicas: its znodes are left from a drop or a failed CREATE DATABASE`
     const remedy = 'Check in system.databases whether a server still has a database with this path.'
     report.add('clickhouse.no-replicas', 'warning', message, { path, remedy })
@@ -69,8 +70,11 @@ export async function readDatabase(root: TreeNode, context: Context): Promise<Da
   return { kind: 'database', path, problems: report.problems, maxLogPointer, replicas }
 }
 
-/** If no child was ever deleted, the replica has never had an `active` znode, and its release may not create one. */
-function isActive(replica: TreeNode): boolean | null {
+/**
+ * Whether the replica is active, or null if that is unknown. Early releases never create the `active` znode, so its
+ * absence means "inactive" only if a child of the replica was deleted at some time.
+ */
+function inferActive(replica: TreeNode): boolean | null {
   if (replica.has('active')) return isHeld(replica.child('active'))
   return (replica.creates ?? 0) > replica.childCount ? false : null
 }

@@ -65,12 +65,14 @@ export async function readDdlQueue(
   }
 }
 
+/** Returns the tasks that at least one host has yet to finish, oldest first. */
 async function readUnfinished(nodes: readonly TreeNode[], { values, report }: Context): Promise<readonly Task[]> {
-  const candidates: Task[] = []
+  const unconfirmedTasks: Task[] = []
   const paths = nodes.map(({ path }) => path)
   await values.each(paths, (value, index) => {
     const node = nodes[index]!
     const { active, finished } = pickStatus(node)
+    // `creates` counts every child that was ever created.
     const hasDeletedChild = (node.creates ?? 0) > node.childCount
     const isHalfRemoved = active === undefined && hasDeletedChild
     const hasLostContent = isHalfRemoved && (finished === undefined || !bytesOf(value)?.length)
@@ -79,18 +81,18 @@ async function readUnfinished(nodes: readonly TreeNode[], { values, report }: Co
     const entry = parseValue(report, node.path, value, DDL_ENTRY)
     if (!entry) return
     const finishedHosts = new Set([...(finished?.children() ?? [])].map(({ name }) => name))
-    // The cleanup also deletes the results, but a host that has finished a later task is past this one.
-    const isPast = (id: string): boolean =>
+    // The cleanup deletes a task's results too. Hosts work in order, so a result for a later task counts instead.
+    const hasMovedOn = (id: string): boolean =>
       isHalfRemoved && nodes.slice(index + 1).some((laterTask) => pickStatus(laterTask).finished?.has(id))
-    const pending = [...new Set(entry.hosts)].filter((id) => !finishedHosts.has(id) && !isPast(id))
-    if (pending.length > 0) candidates.push({ ...entry, node, pending, isHalfRemoved })
+    const pending = [...new Set(entry.hosts)].filter((id) => !finishedHosts.has(id) && !hasMovedOn(id))
+    if (pending.length > 0) unconfirmedTasks.push({ ...entry, node, pending, isHalfRemoved })
   })
-  // A host may have finished since a live walk listed the task.
-  const confirm = async (task: Task): Promise<Task> => {
+  // A host may have finished since a live walk listed the task, so the missing results are looked up again.
+  const dropFinishedHosts = async (task: Task): Promise<Task> => {
     const results = await values.all(task.pending.map((id) => task.node.below(`finished/${id}`)))
     return { ...task, pending: task.pending.filter((_, i) => results[i] === 'missing') }
   }
-  const tasks = await Promise.all(candidates.map(confirm))
+  const tasks = await Promise.all(unconfirmedTasks.map(dropFinishedHosts))
   return tasks.filter(({ pending }) => pending.length > 0).sort((a, b) => (a.node.name < b.node.name ? -1 : 1))
 }
 
@@ -109,6 +111,7 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
   const { node, statement, isHalfRemoved } = tasks[0]!
   const host = hostPort(parseHostId(id))
   const { ageMs } = ageOf(node, context)
+  // The host could start the task once the task existed and the host had finished its previous one.
   const idleMs = Math.min(ageMs ?? 0, msSinceLastResult(id, nodes.slice(0, nodes.indexOf(node)), context))
   const isRunning = (await context.stat(node.below(`active/${id}`))) !== 'missing'
   const isStopped = !isRunning && (await isDown(id))
@@ -118,9 +121,9 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
 
   const { state, remedy } = explainWait(host, { isRunning, isStopped, isHalfRemoved })
   const task = `ON CLUSTER task ${node.name}${statement === null ? '' : ` (${statement})`} in ${queue.path}`
-  const age = ageMs === null ? '' : ` for ${spanText(ageMs)}`
+  const ageText = ageMs === null ? '' : ` for ${spanText(ageMs)}`
   const laterTasksText = tasks.length === 1 ? '' : `; ${plural(tasks.length - 1, 'later task')} must wait too`
-  const message = `${task} has waited${age} on ${host}, which ${state}${laterTasksText}`
+  const message = `${task} has waited${ageText} on ${host}, which ${state}${laterTasksText}`
   const details = { path: queue.path, evidence: { task: node.name, host, tasks: tasks.length, ageMs } }
   if (isStuck) context.report.add('clickhouse.ddl-hanging', 'warning', message, { ...details, remedy })
   else context.report.add('clickhouse.ddl-unfinished', 'info', message, details)
@@ -163,6 +166,7 @@ const SUCCESS_BYTES = 2
 
 /** Adds one note for each host, without the error text, which can contain a password. `tasks` are oldest first. */
 async function noteFailures(queue: TreeNode, tasks: readonly TreeNode[], context: Context): Promise<void> {
+  // Only a result that is longer than a success can be a failure. Its `code` is filled in by the read below.
   const results = tasks.flatMap((task) =>
     [...(pickStatus(task).finished?.children() ?? [])]
       .filter(({ dataBytes }) => dataBytes > SUCCESS_BYTES)

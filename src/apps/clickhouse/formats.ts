@@ -4,7 +4,7 @@ import type { HostPort } from '../../support/host-port.ts'
 import { textFormat } from '../format.ts'
 import { hasPrefix, type TreeNode } from '../node.ts'
 
-/** Empty until the replica has read its first entry. */
+/** A replica's position in the log. The znode is empty until the first entry is read, which parses as 0. */
 export const POINTER = textFormat('a log position', (text) => (/^\d{0,15}$/.test(text) ? Number(text) : null))
 
 /** Precedes the number of every mutation. */
@@ -29,7 +29,7 @@ export const QUORUM_PART = textFormat(
   (text) => /^part_name: (.+)$/m.exec(text)?.[1] ?? null,
 )
 
-/** The first line of a host's result. It is 0 for a success. */
+/** Parses the error code in the first line of a host's DDL result. Returns 0 for a success, or if there is no code. */
 export function errorCodeIn(bytes: Uint8Array | null): number {
   if (bytes === null) return 0
   const code = /^-?\d{1,9}(?=\n)/.exec(textOf(bytes))?.[0]
@@ -43,7 +43,7 @@ export function addressIn(bytes: Uint8Array | null): HostPort | null {
   return match ? { host: match[1]!, port: Number(match[2]) } : null
 }
 
-/** Whether a ReplicatedMergeTreeLogEntry describes an operation that can take hours. */
+/** Returns the operation of a ReplicatedMergeTreeLogEntry if it is one that can take hours, and null otherwise. */
 export function longOperationIn(bytes: Uint8Array | null): 'merge' | 'mutate' | null {
   if (bytes === null) return null
   // The first line that names a type decides, so the short operations have to match too.
@@ -71,7 +71,7 @@ export const DDL_ENTRY = textFormat<DdlEntry>('a DDL task with a list of hosts',
     .split('\n')
     .findLast((line) => line.startsWith('hosts: '))
     ?.slice('hosts: '.length)
-  // The tasks of a Replicated database have no hosts.
+  // The tasks of a Replicated database have no hosts, so the `initiator` line identifies them as valid.
   if (hostList === undefined) return text.includes('\ninitiator: ') ? { statement: null, hosts: [] } : null
   if (!HOST_LIST.test(hostList.replaceAll(/[.-]/g, '_'))) return null
   return { statement: STATEMENT.exec(text)?.[1] ?? null, hosts: hostList.match(/[^[\]',]+/g) ?? [] }

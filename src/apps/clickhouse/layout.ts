@@ -44,8 +44,8 @@ export interface TableLayout {
 /** Undefined unless the znode is a table. The survey calls this for the parents of the two `block_numbers` markers. */
 export function tableAt(root: TreeNode): TableLayout | undefined {
   const nodes = pickTable(root)
-  const count = Object.keys(nodes).length - STATE_CHILDREN.filter((name) => name in nodes).length
-  return count < MIN_CHILDREN ? undefined : { root, nodes }
+  const knownChildCount = Object.keys(nodes).length - STATE_CHILDREN.filter((name) => name in nodes).length
+  return knownChildCount < MIN_CHILDREN ? undefined : { root, nodes }
 }
 
 /** The subtrees that hold nearly all znodes of a table. Apart from the queues, nothing in them is a recipe. */
@@ -58,7 +58,10 @@ export function hasActiveReplica({ nodes }: TableLayout): boolean {
   return nodes.replicas?.someChild((replica) => isHeld(pickActive(replica).is_active)) ?? false
 }
 
-/** A copied tree can have a persistent `is_active`, which does not belong to a running server. */
+/**
+ * Whether a running server holds the marker znode. A copied tree can have a persistent `is_active`, so the marker must
+ * be ephemeral. An unreadable marker is assumed to be held.
+ */
 export function isHeld(marker: TreeNode | undefined): boolean {
   return marker !== undefined && (marker.unreadable || marker.session !== null)
 }
@@ -69,7 +72,10 @@ export function findDatabases(survey: Survey): readonly TreeNode[] {
 
 export const TASK = /^query-\d{10}$/
 
-/** The queue can be at any path. The log of a Replicated database has the same shape. */
+/**
+ * A queue can be at any path, so it is recognized by its tasks. The log of a Replicated database has the same shape,
+ * and is excluded by its `max_log_ptr` sibling.
+ */
 export function findDdlQueues(survey: Survey): readonly TreeNode[] {
   const tasks = survey.parentsOf('finished').filter((task) => TASK.test(task.name))
   const defaultQueues = [...survey.named('ddl'), survey.root].filter(({ path }) => path.endsWith('/task_queue/ddl'))
@@ -101,12 +107,13 @@ const COUNT_ONLY = /\/(log\/(log|query)-|mutations\/|replicas\/[^/]+\/queue\/que
 const PART = /\/replicas\/[^/]+\/parts\/[^/]+_\d+_\d+$/
 
 /**
- * Most of the tree is parts, log entries and block hashes. The hashes are not listed, and only the names of the others
- * are read. The siblings distinguish a table's `blocks` znode from a table of that name.
+ * Limits a live walk, because most of the tree is parts, log entries and block hashes. Returns 'stat' if the name of
+ * the znode is enough, false if the znode must be walked, and undefined to leave the choice to the caller.
  */
 export function skipModeFor(path: string, siblings: readonly string[]): Skipped | undefined {
   if (COUNT_ONLY.test(path) || PART.test(path)) return 'stat'
   const name = baseName(path)
+  // The siblings distinguish a table's `blocks` znode, for example, from a table of that name.
   if (BOOKKEEPING.includes(name) && siblings.includes('block_numbers') && siblings.includes('replicas')) return 'stat'
   if (name === 'metadata' && siblings.includes('max_log_ptr')) return 'stat'
   if (EXISTENCE_ONLY.test(path)) return 'stat'

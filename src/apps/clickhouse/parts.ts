@@ -38,26 +38,28 @@ const HASH_MASK = 0xffffff
 /** `isPartition` disambiguates the rare names that are valid in both forms. */
 export function summarizeParts(directories: readonly TreeNode[], isPartition: (id: string) => boolean): PartSummary {
   const partitions = new Map<string, PartitionUsage>()
+  // The numbers of the current part name. The array is reused for every part.
   const fields = new Array<number>(MAX_FIELDS).fill(0)
   let invalid: string | null = null
   // A lookup by hash avoids allocating a string for each part.
   const partitionByHash = new Map<number, { readonly id: string; readonly usage: PartitionUsage }>()
-  const usageOf = (name: Uint8Array, length: number): PartitionUsage => {
+  const getOrCreateUsage = (name: Uint8Array, idLength: number): PartitionUsage => {
     let hash = 0
-    for (let i = 0; i < length; i++) hash = (hash * HASH_MULTIPLIER + name[i]!) & HASH_MASK
+    for (let i = 0; i < idLength; i++) hash = (hash * HASH_MULTIPLIER + name[i]!) & HASH_MASK
     const partition = partitionByHash.get(hash)
-    if (partition?.id.length === length && hasPrefix(name, partition.id)) return partition.usage
-    const id = ascii(name, length)
+    if (partition?.id.length === idLength && hasPrefix(name, partition.id)) return partition.usage
+    const id = ascii(name, idLength)
     const usage = partitions.get(id) ?? { block: -1, mutation: -1 }
     partitions.set(id, usage)
     partitionByHash.set(hash, { id, usage })
     return usage
   }
 
-  const visit = (name: Uint8Array): void => {
+  const recordPart = (name: Uint8Array): void => {
     const end = firstFieldEnd(name)
-    const fieldCount = end > 0 ? readFields(name, end + 1, fields) : 0
+    const fieldCount = end > 0 ? parseFieldsInto(name, end + 1, fields) : 0
     const mayHaveOldSyntax = fieldCount > REQUIRED_FIELDS && startsWithDates(name)
+    // With four numbers, the name could also be a mutated part of a partition that is named like a date.
     const hasOldSyntax = mayHaveOldSyntax && (fieldCount === MAX_FIELDS || !isPartition(ascii(name, end)))
     const minBlockField = hasOldSyntax ? 1 : 0
     const hasMutation = fieldCount - minBlockField === REQUIRED_FIELDS + 1
@@ -65,11 +67,11 @@ export function summarizeParts(directories: readonly TreeNode[], isPartition: (i
       invalid ??= Buffer.from(name).toString()
       return
     }
-    const usage = usageOf(name, hasOldSyntax ? MONTH_DIGITS : end)
+    const usage = getOrCreateUsage(name, hasOldSyntax ? MONTH_DIGITS : end)
     usage.block = Math.max(usage.block, fields[minBlockField + MAX_BLOCK_FIELD]!)
     if (hasMutation) usage.mutation = Math.max(usage.mutation, fields[minBlockField + MUTATION_FIELD]!)
   }
-  for (const directory of directories) directory.eachChildName(visit)
+  for (const directory of directories) directory.eachChildName(recordPart)
   return { partitions, invalid }
 }
 
@@ -81,7 +83,7 @@ function firstFieldEnd(name: Uint8Array): number {
 
 /** Returns the number of fields, or 0 unless the rest of the name consists of underscore-separated integers. */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop reads each byte of every part name once, without allocating.
-function readFields(name: Uint8Array, from: number, fields: number[]): number {
+function parseFieldsInto(name: Uint8Array, from: number, fields: number[]): number {
   for (let at = from, fieldCount = 0; fieldCount < MAX_FIELDS; at++) {
     const isNegative = name[at] === MINUS
     if (isNegative) at++

@@ -13,23 +13,26 @@ import type { TableLayout } from './layout.ts'
 import { QUORUM_TIMEOUT_MS } from './limits.ts'
 import { hasBacklog, type ReplicaFacts } from './replica.ts'
 
-const pickStatus = childPicker(['status'])
+const pickQuorumStatus = childPicker(['status'])
 
-/** Nearly every table needs no further read. The result is then undefined, so that the caller need not wait. */
+/**
+ * Starts the checks that apply to the table. For nearly every table none applies, and the result is then undefined
+ * instead of a promise, so that the caller need not wait.
+ */
 export function checkRejections(
   table: TableLayout,
   replicas: readonly ReplicaFacts[],
   context: Context,
 ): Promise<unknown> | undefined {
   const { quorum, metadata, lost_part_count: lostParts } = table.nodes
-  const status = quorum === undefined ? undefined : pickStatus(quorum).status
+  const quorumStatus = quorum === undefined ? undefined : pickQuorumStatus(quorum).status
   const version = metadata?.znode?.stat.version
   const differingReplicas = replicas.filter(
     ({ replica, metadataVersion }) =>
       version !== undefined && metadataVersion !== null && metadataVersion !== version && replica.lost === false,
   )
   const checks: Promise<void>[] = []
-  if (status !== undefined) checks.push(checkQuorum(table.root, status, replicas, context))
+  if (quorumStatus !== undefined) checks.push(checkQuorum(table.root, quorumStatus, replicas, context))
   if (differingReplicas.length > 0) checks.push(checkVersions(table.root, metadata!, differingReplicas, context))
   if (lostParts !== undefined && lostParts.dataBytes > 0) checks.push(noteLostParts(table.root, lostParts, context))
   return checks.length === 0 ? undefined : Promise.all(checks)
@@ -37,33 +40,37 @@ export function checkRejections(
 
 async function checkQuorum(
   { path }: TreeNode,
-  status: TreeNode,
+  quorumStatus: TreeNode,
   replicas: readonly ReplicaFacts[],
   context: Context,
 ): Promise<void> {
-  const part = await readParsed(context, status.path, QUORUM_PART)
-  // On a live server, the value may belong to a later insert, whose part was not listed.
-  const currentZnode = await context.stat(status.path)
-  if (!part || isAbsent(currentZnode) || currentZnode.stat.czxid !== status.znode?.stat.czxid) return
+  const part = await readParsed(context, quorumStatus.path, QUORUM_PART)
+  // On a live server, a later insert may have replaced the znode after the parts were listed. The check is skipped
+  // then, which a different czxid reveals.
+  const currentZnode = await context.stat(quorumStatus.path)
+  if (!part || isAbsent(currentZnode) || currentZnode.stat.czxid !== quorumStatus.znode?.stat.czxid) return
 
-  const { ageMs } = ageOf(status, context)
+  const { ageMs } = ageOf(quorumStatus, context)
   const arePartsKnown = replicas.every(({ replica }) => replica.parts !== null)
   const holders = replicas.filter(({ parts }) => parts?.has(part)).map(({ replica }) => replica.name)
   const details = { path, evidence: { part, ageMs, replicas: holders.length } }
   if (arePartsKnown && holders.length === 0) {
     const message = `table ${path} rejects quorum inserts: it waits for a quorum for part ${part}, which no replica has`
-    const remedy = `Check that the part was dropped on purpose, and that system.parts has it on no server. Only then run "${shell`zkops znode rm ${status.path}`}".`
+    const remedy = `Check that the part was dropped on purpose, and that system.parts has it on no server. Only then run "${shell`zkops znode rm ${quorumStatus.path}`}".`
     context.report.add('clickhouse.quorum-pending', 'warning', message, { ...details, remedy })
     return
   }
 
   const isOverdue = (ageMs ?? 0) > QUORUM_TIMEOUT_MS
-  const age = ageMs === null ? '' : ` after ${spanText(ageMs)}`
-  const message = `table ${path} rejects further quorum inserts until part ${part} has its quorum, which it lacks${age}`
+  const ageText = ageMs === null ? '' : ` after ${spanText(ageMs)}`
+  const message = `table ${path} rejects further quorum inserts until part ${part} has its quorum, which it lacks${ageText}`
   context.report.add('clickhouse.quorum-pending', isOverdue ? 'warning' : 'info', message, details)
 }
 
-/** A replica with an older version counts as stuck only if it has no backlog that could contain the ALTER. */
+/**
+ * Reports replicas whose metadata version differs from the table's. A replica with a newer version is always stuck. One
+ * with an older version is stuck only if it has no backlog that could contain the ALTER.
+ */
 async function checkVersions(
   { path }: TreeNode,
   metadata: TreeNode,
@@ -74,7 +81,7 @@ async function checkVersions(
   const isStuck = async (facts: ReplicaFacts): Promise<boolean> => {
     if (facts.metadataVersion! > version) return true
     if (hasBacklog(facts) || facts.replica.lag === null || facts.queue === undefined) return false
-    // On a live server, the replica may have queued or applied the ALTER during the reads.
+    // On a live server, the replica may have queued or applied the ALTER meanwhile, so both znodes are read again.
     const queue = await context.stat(facts.queue.path)
     const replicaVersion = await readParsed(context, facts.queue.parent!.below('metadata_version'), VERSION)
     return !isAbsent(queue) && queue.children === 0 && replicaVersion === facts.metadataVersion
@@ -82,6 +89,7 @@ async function checkVersions(
 
   const stuckReplicas = await filterAsync(differingReplicas, isStuck)
   const currentZnode = await context.stat(metadata.path)
+  // If the table was dropped or altered during the reads, the comparison is out of date.
   if (isAbsent(currentZnode) || currentZnode.stat.version !== version) return
   const reportedReplicas = stuckReplicas.length > 0 ? stuckReplicas : differingReplicas
   const versionList = abbreviateList(
@@ -94,9 +102,10 @@ async function checkVersions(
 }
 
 async function noteLostParts({ path }: TreeNode, counter: TreeNode, { values, report }: Context): Promise<void> {
-  const parts = parseValue(report, counter.path, await values.one(counter.path), POINTER)
-  if (parts) {
-    const message = `table ${path} has lost ${plural(parts, 'part')} for good since it was created`
-    report.add('clickhouse.parts-lost', 'info', message, { path, evidence: { parts } })
+  // The counter has the same decimal format as a log pointer.
+  const lostPartCount = parseValue(report, counter.path, await values.one(counter.path), POINTER)
+  if (lostPartCount) {
+    const message = `table ${path} has lost ${plural(lostPartCount, 'part')} for good since it was created`
+    report.add('clickhouse.parts-lost', 'info', message, { path, evidence: { parts: lostPartCount } })
   }
 }

@@ -98,12 +98,12 @@ export function parseReplica(
   report: Report,
 ): ReplicaFacts {
   const { node, children } = layout
-  const { is_active: marker, queue, parts } = children
-  const active = node.unreadable ? null : isHeld(marker)
+  const { is_active: activeMarker, queue, parts } = children
+  const active = node.unreadable ? null : isHeld(activeMarker)
   const { logPointer, lost, mutationPointer, metadataVersion } = parseState(layout, rawValues, logs, report)
   // `replicaAt` lists the host last, and only for an inactive replica.
-  const host = active === false ? bytesOf(rawValues.at(-1)) : null
-  const address = addressIn(host)
+  const hostBytes = active === false ? bytesOf(rawValues.at(-1)) : null
+  const address = addressIn(hostBytes)
   const missing: string[] = active === null ? [] : REQUIRED_CHILDREN.filter((name) => children[name] === undefined)
   if (children.metadata_version !== undefined && children.metadata === undefined) missing.push('metadata')
 
@@ -112,21 +112,22 @@ export function parseReplica(
     active,
     lost,
     missing,
-    session: marker?.session ?? null,
-    activeSince: active ? dateOf(marker?.znode?.stat.ctime) : null,
+    session: activeMarker?.session ?? null,
+    activeSince: active ? dateOf(activeMarker?.znode?.stat.ctime) : null,
     address: address === null ? null : hostPort(address),
     logPointer,
-    lag: lagOf(logs.log, logPointer),
+    lag: countUnreadEntries(logs.log, logPointer),
     lagMs: null,
-    queueSize: countOf(queue),
+    queueSize: childCountIfReadable(queue),
     queueAgeMs: null,
-    parts: countOf(parts),
+    parts: childCountIfReadable(parts),
   }
-  return { replica, queue, parts, neverActive: host?.length === 0, mutationPointer, metadataVersion, entries: [] }
+  // The `host` znode is empty until the replica first becomes active.
+  return { replica, queue, parts, neverActive: hostBytes?.length === 0, mutationPointer, metadataVersion, entries: [] }
 }
 
 /** `logPointer` is the number of the next entry that the replica will read. */
-function lagOf(log: Logs['log'], logPointer: number | null): number | null {
+function countUnreadEntries(log: Logs['log'], logPointer: number | null): number | null {
   if (log === null || logPointer === null) return null
   const newestEntry = log.at(-1)
   return newestEntry === undefined ? 0 : Math.max(0, newestEntry + 1 - logPointer)
@@ -147,6 +148,8 @@ function parseState(
     return parseValue(report, paths[index]!, rawValues[index]!, format)
   }
 
+  // A value is undefined if its znode is missing, and null if it is unreadable or unparsable. A missing `is_lost` or
+  // `mutation_pointer` has a default, whereas null remains "unknown".
   const logPointer = parseNext(POINTER)
   const lost = parseNext(FLAG)
   const mutationPointer = logs.mutations.length > 0 ? parseNext(MUTATION_POINTER) : null
@@ -163,8 +166,10 @@ export function hasBacklog({ replica }: ReplicaFacts): boolean {
   return (replica.lag ?? 0) > 0 || (replica.queueSize ?? 0) > 0
 }
 
+/** Adds the ages of the oldest unread log entry and the oldest queue entry, and the entries if any may be overdue. */
 export async function withAges(facts: ReplicaFacts, logs: Logs, context: Context): Promise<ReplicaFacts> {
   const { replica, queue, mutationPointer } = facts
+  // The lag is known only if both the log and the pointer are.
   const firstUnreadEntry = replica.lag ? logs.log!.find((number) => number >= replica.logPointer!) : undefined
   const queueNumbers = sequenceNumbers(queue, 'queue-').slice(0, MAX_QUEUE_SIZE)
   const queuePaths = queueNumbers.map((number) => queue!.below(sequenceName('queue-', number)))
@@ -180,7 +185,7 @@ export async function withAges(facts: ReplicaFacts, logs: Logs, context: Context
   return { ...facts, replica: { ...replica, lagMs, queueAgeMs }, entries }
 }
 
-function countOf(directory: TreeNode | undefined): number | null {
+function childCountIfReadable(directory: TreeNode | undefined): number | null {
   return directory === undefined || directory.unreadable ? null : directory.childCount
 }
 
@@ -193,11 +198,11 @@ async function hasOldMutation({ root, mutations }: Logs, pointer: number | null,
 
 /** Entries of a queue or of the log. Deleted entries are omitted. */
 export async function readEntries(paths: readonly string[], context: Context): Promise<readonly QueueEntry[]> {
-  const ages = Promise.all(paths.map((path) => ageAt(path, context)))
-  const [rawValues, ageMs] = await Promise.all([context.values.all(paths), ages])
+  const pendingAges = Promise.all(paths.map((path) => ageAt(path, context)))
+  const [rawValues, agesMs] = await Promise.all([context.values.all(paths), pendingAges])
   return paths.flatMap((path, i) => {
     const name = path.slice(path.lastIndexOf('/') + 1)
     const bytes = bytesOf(rawValues[i])
-    return bytes === null ? [] : [{ name, ageMs: ageMs[i] ?? 0, operation: longOperationIn(bytes) }]
+    return bytes === null ? [] : [{ name, ageMs: agesMs[i] ?? 0, operation: longOperationIn(bytes) }]
   })
 }

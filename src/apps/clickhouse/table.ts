@@ -66,7 +66,7 @@ export interface TableFacts {
 }
 
 const MANY_TABLES = 500
-const LOG_TAIL = 100
+const LOG_TAIL_ENTRIES = 100
 
 /**
  * Reads the values of all tables in one batch, on the first call. Thousands of suspended reads would take more memory
@@ -76,11 +76,11 @@ export function tableReader(tables: readonly TableLayout[]): (index: number, con
   // The values of table i are those from starts[i] up to starts[i + 1].
   const starts = [0]
   let pendingValues: Promise<readonly Value[]> | undefined
-  const load = ({ values }: Context): Promise<readonly Value[]> => {
+  const readAllValues = ({ values }: Context): Promise<readonly Value[]> => {
     if (tables.length >= MANY_TABLES) limitHeapGrowth()
     const paths: string[] = []
     for (const { nodes } of tables) {
-      const { leaderPaths, layouts } = contentsOf(nodes)
+      const { leaderPaths, layouts } = listContents(nodes)
       paths.push(...leaderPaths, ...layouts.flatMap((layout) => layout.paths))
       starts.push(paths.length)
     }
@@ -88,7 +88,7 @@ export function tableReader(tables: readonly TableLayout[]): (index: number, con
   }
 
   return (index, context) => {
-    pendingValues ??= load(context)
+    pendingValues ??= readAllValues(context)
     return pendingValues.then((rawValues) =>
       readTable(tables[index]!, rawValues.slice(starts[index], starts[index + 1]), context),
     )
@@ -98,10 +98,11 @@ export function tableReader(tables: readonly TableLayout[]): (index: number, con
 interface TableContents {
   readonly mutations: readonly number[]
   readonly layouts: readonly ReplicaLayout[]
+  /** The path of the leader's election znode, or nothing if there is no candidate. */
   readonly leaderPaths: readonly string[]
 }
 
-function contentsOf(nodes: TableNodes): TableContents {
+function listContents(nodes: TableNodes): TableContents {
   const mutations = sequenceNumbers(nodes.mutations, '')
   const layouts = (nodes.replicas?.sortedChildren() ?? []).map((node) => replicaAt(node, mutations.length > 0))
   return { mutations, layouts, leaderPaths: leaderPathsIn(nodes.leader_election) }
@@ -109,8 +110,8 @@ function contentsOf(nodes: TableNodes): TableContents {
 
 /** `rawValues` contains the value of the leader znode, followed by the values of each replica. */
 async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value[], context: Context): Promise<Table> {
-  const { mutations, layouts, leaderPaths } = contentsOf(nodes)
-  const leader = leaderPaths.length === 0 ? null : bytesOf(rawValues[0])
+  const { mutations, layouts, leaderPaths } = listContents(nodes)
+  const leaderBytes = leaderPaths.length === 0 ? null : bytesOf(rawValues[0])
   const log = isReadable(nodes.log) ? sequenceNumbers(nodes.log, 'log-') : null
   const logs = { root, log, mutations }
   let replicaFacts = parseReplicas(layouts, rawValues.slice(leaderPaths.length), logs, context.report)
@@ -119,19 +120,19 @@ async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value
   }
 
   const replicas = replicaFacts.map(({ replica }) => replica)
-  const pendingMutations = unfinishedMutations(mutations, replicaFacts)
+  const pendingMutations = findUnfinishedMutations(mutations, replicaFacts)
   const suspects = suspectCounters(nodes, { log: log ?? [], mutations, replicas: replicaFacts }, context.report)
   const table = {
     kind: 'table' as const,
     path: root.path,
     // Set after the checks. It is listed here for the order of the JSON keys.
     problems: 0,
-    leader: leaderAmong(replicas, leader),
+    leader: findLeaderName(replicas, leaderBytes),
     ...countReplicas(nodes.replicas, replicas),
     replicas,
     logEntries: log?.length ?? null,
     logMaxIndex: log?.at(-1) ?? null,
-    logHeldBy: logHolder(replicas)?.name ?? null,
+    logHeldBy: findLogHolder(replicas)?.name ?? null,
     unfinishedMutations: pendingMutations,
     mutationAgeMs: pendingMutations[0] ? await ageAt(root.below(`mutations/${pendingMutations[0].id}`), context) : null,
     countersBehind: suspects.size === 0 ? [] : await confirmCounters(root, suspects, context),
@@ -143,8 +144,10 @@ async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value
   const logTail = (table.mutationAgeMs ?? 0) > MUTATION_STALL_MS ? await readLogTail(logs, context) : []
   const report = new Report(context.report)
   checkTable({ table, replicas: replicaFacts, drop, isCleanupOverdue, logTail }, report)
-  const rejections = drop === null ? checkRejections({ root, nodes }, replicaFacts, { ...context, report }) : undefined
-  if (rejections !== undefined) await rejections
+  // A table that is being dropped is not checked. The result is also undefined if no check has to be awaited.
+  const pendingRejectionChecks =
+    drop === null ? checkRejections({ root, nodes }, replicaFacts, { ...context, report }) : undefined
+  if (pendingRejectionChecks !== undefined) await pendingRejectionChecks
   table.problems = report.problems
   return table
 }
@@ -175,9 +178,9 @@ function countReplicas(
   }
 }
 
-function leaderAmong(replicas: readonly Replica[], leader: Uint8Array | null): string | null {
-  if (leader === null) return null
-  return replicas.find(({ name }) => name === textOf(leader))?.name ?? null
+function findLeaderName(replicas: readonly Replica[], leaderBytes: Uint8Array | null): string | null {
+  if (leaderBytes === null) return null
+  return replicas.find(({ name }) => name === textOf(leaderBytes))?.name ?? null
 }
 
 function dropState(dropped: TreeNode | undefined): TableFacts['drop'] {
@@ -190,7 +193,7 @@ function isLongLog(log: Logs['log']): boolean {
 }
 
 function readLogTail({ root, log }: Logs, context: Context): Promise<readonly QueueEntry[]> {
-  const paths = (log ?? []).slice(-LOG_TAIL).map((number) => root.below(sequenceName('log/log-', number)))
+  const paths = (log ?? []).slice(-LOG_TAIL_ENTRIES).map((number) => root.below(sequenceName('log/log-', number)))
   return readEntries(paths, context)
 }
 
@@ -204,7 +207,10 @@ function leaderPathsIn(election: TreeNode | undefined): string[] {
   return first === undefined ? [] : [election!.below(sequenceName('leader_election-', first))]
 }
 
-function unfinishedMutations(numbers: readonly number[], replicaFacts: readonly ReplicaFacts[]): readonly Mutation[] {
+function findUnfinishedMutations(
+  numbers: readonly number[],
+  replicaFacts: readonly ReplicaFacts[],
+): readonly Mutation[] {
   return numbers.flatMap((number) => {
     const replicas = replicaFacts
       .filter(
@@ -220,7 +226,7 @@ function unfinishedMutations(numbers: readonly number[], replicaFacts: readonly 
  * The replica that keeps old entries in the log. ReplicatedMergeTreeCleanupThread fails if a replica lacks `host` or
  * `log_pointer`. Otherwise it waits for the slowest one that is not both lost and inactive.
  */
-function logHolder(replicas: readonly Replica[]): Replica | undefined {
+function findLogHolder(replicas: readonly Replica[]): Replica | undefined {
   const blocker = replicas.find(({ missing }) => missing.includes('host') || missing.includes('log_pointer'))
   const laggingReplicas = replicas.filter(({ lag, lost, active }) => (lag ?? 0) > 0 && (!lost || active))
   return blocker ?? laggingReplicas.sort((a, b) => b.lag! - a.lag!)[0]
@@ -228,7 +234,7 @@ function logHolder(replicas: readonly Replica[]): Replica | undefined {
 
 /** Whether the log has many old entries that no replica needs. */
 async function hasOldEntries({ root, log }: Logs, replicas: readonly Replica[], context: Context): Promise<boolean> {
-  const firstNeededEntry = logHolder(replicas)?.logPointer ?? Number.POSITIVE_INFINITY
+  const firstNeededEntry = findLogHolder(replicas)?.logPointer ?? Number.POSITIVE_INFINITY
   const consumedEntries = log?.filter((entry) => entry < firstNeededEntry) ?? []
   const excessCount = consumedEntries.length - MAX_CONSUMED_ENTRIES
   if (excessCount <= 0) return false

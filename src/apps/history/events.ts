@@ -74,14 +74,17 @@ const VERBS = {
   member: { start: 'joined', end: 'left' },
 } as const
 
-/** The tree does not record when a wait queue or elector granted a role. Other roles start at the znode's ctime. */
+/**
+ * The tenures at the start of the history. The tree does not record when a role was granted by a wait queue or derived
+ * from other znodes, so its start is null. Other roles start at the znode's ctime.
+ */
 export function initialTenures(occupants: readonly Occupant[]): Tenures {
-  const sinceOf = ({ role, node, derived }: Occupant): number | null =>
+  const knownStartMs = ({ role, node, derived }: Occupant): number | null =>
     hasWaitQueue(role) || derived ? null : node.ctimeMs
   return new Map(
     occupants.map((occupant) => [
       occupant.node.path,
-      { occupant, sinceMs: sinceOf(occupant), hadRole: !occupant.waiting },
+      { occupant, sinceMs: knownStartMs(occupant), hadRole: !occupant.waiting },
     ]),
   )
 }
@@ -104,23 +107,23 @@ export function transition(input: Transition, emit: (event: AppEvent) => void): 
   const { after, newHolders, continuedPaths } = compareTenures(input)
 
   // When each of the new holders began to wait.
-  const requestedMs = new Map<Occupant, number>()
+  const waitStartMsByHolder = new Map<Occupant, number>()
   for (const [path, tenure] of before) {
     if (continuedPaths.has(path)) continue
     const { occupant } = tenure
-    const newHolder = promotionOf(occupant, newHolders, change)
-    if (newHolder) requestedMs.set(newHolder, occupant.node.ctimeMs)
+    const newHolder = findPromotedHolder(occupant, newHolders, change)
+    if (newHolder) waitStartMsByHolder.set(newHolder, occupant.node.ctimeMs)
     else endTenure(tenure, input, emit)
   }
 
   for (const occupant of newHolders) {
-    emit(startTenure(occupant, requestedMs.get(occupant) ?? occupant.node.ctimeMs, change, vacancies))
+    emit(startTenure(occupant, waitStartMsByHolder.get(occupant) ?? occupant.node.ctimeMs, change, vacancies))
   }
   return after
 }
 
 /** The holder that a waiter has become. A semaphore client waits with one znode, and holds the lease with another. */
-function promotionOf(occupant: Occupant, newHolders: readonly Occupant[], change: Change): Occupant | undefined {
+function findPromotedHolder(occupant: Occupant, newHolders: readonly Occupant[], change: Change): Occupant | undefined {
   if (!occupant.waiting) return undefined
   return newHolders.find((holder) => holder.node.path === occupant.node.path || isHandOver(occupant, holder, change))
 }
@@ -141,6 +144,7 @@ function compareTenures({ before, occupants, change }: Transition): TenureChange
     const { path } = occupant.node
     const oldTenure = before.get(path)
     const continues = oldTenure !== undefined && isSameTenure(oldTenure.occupant, occupant)
+    // A former holder that now waits keeps `hadRole`. `occupant.path` is the application's path, not the znode's.
     const hadRole = !occupant.waiting || (oldTenure?.hadRole === true && oldTenure.occupant.path === occupant.path)
     after.set(path, { occupant, sinceMs: continues ? oldTenure.sinceMs : change.timeMs, hadRole })
     if (continues) continuedPaths.add(path)
@@ -156,39 +160,43 @@ function endTenure(
   emit: (event: AppEvent) => void,
 ): void {
   const { node, role, waiting, who } = occupant
-  const cause = causeOf(occupant, change, exists(node.path))
+  const cause = inferEndCause(occupant, change, exists(node.path))
   const by = cause === 'deleted' || cause === 'replaced' ? change.session : null
   if (waiting) {
-    // An elector that resigns deletes the breadcrumb first, so it seems to wait until it deletes the lock.
-    if (!hadRole) emit({ ...eventOf(occupant, 'gave-up', change), cause, by, waitMs: elapsed(node.ctimeMs, change) })
+    // An elector that resigns deletes the breadcrumb first, so it seems to wait until it deletes the lock. A former
+    // holder is therefore not reported as giving up.
+    if (!hadRole) {
+      emit({ ...createEvent(occupant, 'gave-up', change), cause, by, waitMs: elapsedMs(node.ctimeMs, change) })
+    }
     return
   }
 
   const family = ROLES[role]
+  // If the owner is unknown, it may have deleted the znode itself, so the lock does not count as broken.
   const isOwnerKnown = node.session !== null || node.creator !== null
   const isBroken = family === 'lock' && cause === 'deleted' && isOwnerKnown
-  const holdMs = sinceMs === null ? null : elapsed(sinceMs, change)
+  const holdMs = sinceMs === null ? null : elapsedMs(sinceMs, change)
   const reason = cause === 'session-expired' ? null : (occupant.reasonAt?.(change.timeMs) ?? null)
-  emit({ ...eventOf(occupant, isBroken ? 'broken' : VERBS[family].end, change), cause, reason, by, holdMs })
+  emit({ ...createEvent(occupant, isBroken ? 'broken' : VERBS[family].end, change), cause, reason, by, holdMs })
   if (family === 'single') vacancies.set(vacancyKey(occupant), { who, cause, reason, timeMs: change.timeMs })
 }
 
 /** Returns the event of a gained role, and removes the vacancy that it fills. */
-function startTenure(occupant: Occupant, requestedMs: number, change: Change, vacancies: Vacancies): AppEvent {
+function startTenure(occupant: Occupant, waitStartMs: number, change: Change, vacancies: Vacancies): AppEvent {
   const family = ROLES[occupant.role]
   const vacancy = family === 'single' ? vacancies.get(vacancyKey(occupant)) : undefined
   if (vacancy !== undefined) vacancies.delete(vacancyKey(occupant))
   return {
-    ...eventOf(occupant, VERBS[family].start, change),
+    ...createEvent(occupant, VERBS[family].start, change),
     cause: vacancy?.cause ?? null,
     reason: occupant.electedBy ?? vacancy?.reason ?? null,
     previous: vacancy?.who ?? null,
-    waitMs: hasWaitQueue(occupant.role) ? elapsed(requestedMs, change) : null,
-    vacantMs: vacancy === undefined ? null : elapsed(vacancy.timeMs, change),
+    waitMs: hasWaitQueue(occupant.role) ? elapsedMs(waitStartMs, change) : null,
+    vacantMs: vacancy === undefined ? null : elapsedMs(vacancy.timeMs, change),
   }
 }
 
-function elapsed(fromMs: number, change: Change): number {
+function elapsedMs(fromMs: number, change: Change): number {
   return Math.max(0, change.timeMs - fromMs)
 }
 
@@ -202,18 +210,23 @@ function isSameTenure(a: Occupant, b: Occupant): boolean {
   return a.role !== 'controller' || a.who === b.who
 }
 
+/** Whether both znodes belong to one session, which made the change itself and remains open. */
 function isHandOver(waiter: Occupant, holder: Occupant, change: Change): boolean {
   return holder.node.session === waiter.node.session && change.session === waiter.node.session && !change.end
 }
 
-function causeOf({ node, derived }: Occupant, { end, session }: Change, stillExists: boolean): Cause | null {
+function inferEndCause({ node, derived }: Occupant, { end, session }: Change, stillExists: boolean): Cause | null {
   if (end !== undefined) return end
   if (derived) return null
   if (session === (node.session ?? node.creator)) return 'released'
   return stillExists ? 'replaced' : 'deleted'
 }
 
-function eventOf({ kind, path, part, role, who, node }: Occupant, event: AppEvent['event'], change: Change): AppEvent {
+function createEvent(
+  { kind, path, part, role, who, node }: Occupant,
+  event: AppEvent['event'],
+  change: Change,
+): AppEvent {
   return {
     zxid: change.zxid,
     time: dateOf(change.timeMs),

@@ -12,6 +12,7 @@ import { compareText } from '../node.ts'
 import { MIN_INSTANCE_BYTES } from '../survey.ts'
 import { EMPTY, markedBy, type Occupant, singleZnodeTracker, type TrackedNode, type Tracker } from './tracker.ts'
 
+/** Here and below, `levels` is the depth of the znode below its application, and a null `holderName` rejects it. */
 export function kafkaTrackers(): readonly Tracker[] {
   const controller = singleZnodeTracker({
     kind: 'kafka',
@@ -70,8 +71,8 @@ export function electorTracker(): Tracker {
 }
 
 export function serviceTrackers(): readonly Tracker[] {
-  const instanceName = (data: Uint8Array, path: string): string | null => {
-    // This search spares most other values the JSON parser.
+  const parseInstanceName = (data: Uint8Array, path: string): string | null => {
+    // Most values are not service instances, so a search for a required key rejects them before JSON parsing.
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
     if (!bytes.includes('"serviceType"')) return null
     const instance = CURATOR_INSTANCE.parse(data)
@@ -85,7 +86,7 @@ export function serviceTrackers(): readonly Tracker[] {
     role: 'instance',
     levels: 1,
     matches: (_path, _isEphemeral, dataBytes) => dataBytes >= MIN_INSTANCE_BYTES,
-    holderName: instanceName,
+    holderName: parseInstanceName,
   })
   const dubbo = singleZnodeTracker({
     kind: 'services',
@@ -94,12 +95,13 @@ export function serviceTrackers(): readonly Tracker[] {
     matches: (path) => parentPath(path).endsWith('/providers') && isDubboUrl(baseName(path)),
     holderName: (_, path) => parseProvider(baseName(path))?.id ?? null,
   })
-  return [{ ...curator, accepts: ({ data, path }) => instanceName(data ?? EMPTY, path) !== null }, dubbo]
+  return [{ ...curator, accepts: ({ data, path }) => parseInstanceName(data ?? EMPTY, path) !== null }, dubbo]
 }
 
 /** REPLICA/is_active in a table, or SHARD|REPLICA/active in a database. */
 const ACTIVE_MARKER = /\/replicas\/([^/]+\/is_active|[^/|]+\|[^/]+\/active)$/
 const CANDIDATE = /\/leader_election\/leader_election-\d{10}$/
+/** Since 20.6, a candidate's value has this suffix, and no single leader is elected. */
 const MULTIPLE_LEADERS = ' (multiple leaders Ok)'
 
 /** Tracks replicas that leave and return, and the leaders of releases before 20.6. */
@@ -115,6 +117,7 @@ export function clickhouseTrackers(): readonly Tracker[] {
   const leaders: Tracker = {
     groupOf: (path, isEphemeral) => (isEphemeral && CANDIDATE.test(path) ? parentPath(path) : undefined),
     occupants(group, nodes) {
+      // The candidate with the lowest sequence number is the leader.
       const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
       if (!node?.data) return []
       const holderName = textOf(node.data)

@@ -14,10 +14,10 @@ interface TrackedEntry extends WaitQueueEntry {
 
 const cachedContenders = new WeakMap<TrackedNode, TrackedEntry>()
 
-function contenderOf(node: TrackedNode): TrackedEntry {
+function parseContenderCached(node: TrackedNode): TrackedEntry {
   return getOrInsert(cachedContenders, node, () => {
     const { path, session, czxid } = node
-    return { ...parseContender(baseName(path))!, node, session, czxid, who: idIn(node) }
+    return { ...parseContender(baseName(path))!, node, session, czxid, who: parseParticipantId(node) }
   })
 }
 
@@ -26,13 +26,14 @@ const KAZOO_LOCK = /__r?lock__-?\d+$/
 const MAX_ID_BYTES = 200
 
 /** The participant's data, if it is short text. */
-function idIn({ path, data }: TrackedNode): string | null {
+function parseParticipantId({ path, data }: TrackedNode): string | null {
   if (data === null || data.length === 0 || data.length > MAX_ID_BYTES) return null
+  // Null means that the value must not be shown.
   if (redactedData(path, data) === null) return null
   return printableText(data)
 }
 
-function occupantsOf(kind: string, path: string, role: Role, queue: WaitQueue<TrackedEntry>): Occupant[] {
+function toOccupants(kind: string, path: string, role: Role, queue: WaitQueue<TrackedEntry>): Occupant[] {
   return [
     ...queue.holders.map(({ node, who }) => ({ kind, path, role, node, who, waiting: false })),
     ...queue.waiters.map(({ node, who }) => ({ kind, path, role, node, who, waiting: true })),
@@ -44,36 +45,40 @@ function occupantsOf(kind: string, path: string, role: Role, queue: WaitQueue<Tr
  * only after the first client has acquired the mutex. Both cases therefore use the path of `locks` as their group.
  */
 export function lockTracker(): Tracker {
-  const curatorQueues = new Set<string>()
-  const kazooQueues = new Set<string>()
+  const curatorSemaphoreQueues = new Set<string>()
+  const kazooSemaphoreQueues = new Set<string>()
   return {
     observe(path) {
-      if (path.endsWith(KAZOO_LOCK_SUFFIX)) kazooQueues.add(path)
+      if (path.endsWith(KAZOO_LOCK_SUFFIX)) kazooSemaphoreQueues.add(path)
     },
     groupOf(path, isEphemeral) {
       if (!isEphemeral && !KAZOO_LOCK.test(path)) return undefined
-      const name = parseContender(baseName(path))
+      const contender = parseContender(baseName(path))
       const directory = parentPath(path)
-      if (name?.role === 'lock') return directory
-      if (name?.role !== 'lease') return undefined
-      if (name.library === 'kazoo') {
-        return kazooQueues.has(directory + KAZOO_LOCK_SUFFIX) ? directory + KAZOO_LOCK_SUFFIX : undefined
+      if (contender?.role === 'lock') return directory
+      if (contender?.role !== 'lease') return undefined
+      // A lease joins the group of its semaphore's wait queue, so that holders and waiters are evaluated together.
+      if (contender.library === 'kazoo') {
+        return kazooSemaphoreQueues.has(directory + KAZOO_LOCK_SUFFIX) ? directory + KAZOO_LOCK_SUFFIX : undefined
       }
       if (baseName(directory) !== 'leases') return undefined
       const queuePath = childPath(parentPath(directory), 'locks')
-      curatorQueues.add(queuePath)
+      curatorSemaphoreQueues.add(queuePath)
       return queuePath
     },
     occupants(group, nodes) {
-      const contenders = nodes.map(contenderOf)
-      const isKazoo = group.endsWith(KAZOO_LOCK_SUFFIX)
-      if (!isKazoo && !curatorQueues.has(group)) return occupantsOf('locks', group, 'holder', lockWaitQueue(contenders))
-      const path = isKazoo ? group.slice(0, -KAZOO_LOCK_SUFFIX.length) : parentPath(group)
+      const contenders = nodes.map(parseContenderCached)
+      const isKazooSemaphore = group.endsWith(KAZOO_LOCK_SUFFIX)
+      if (!isKazooSemaphore && !curatorSemaphoreQueues.has(group)) {
+        return toOccupants('locks', group, 'holder', lockWaitQueue(contenders))
+      }
+      const path = isKazooSemaphore ? group.slice(0, -KAZOO_LOCK_SUFFIX.length) : parentPath(group)
       const withRole = (role: WaitQueueEntry['role']): TrackedEntry[] =>
         contenders.filter((contender) => contender.role === role)
-      return occupantsOf('locks', path, 'holder', semaphoreWaitQueue(withRole('lease'), withRole('lock')))
+      return toOccupants('locks', path, 'holder', semaphoreWaitQueue(withRole('lease'), withRole('lock')))
     },
-    confirms: (path) => !curatorQueues.has(path),
+    // Discards the events of a supposed mutex that has turned out to be the wait queue of a semaphore.
+    confirms: (path) => !curatorSemaphoreQueues.has(path),
   }
 }
 
@@ -83,12 +88,14 @@ const SOLR_ELECTION = /\/(overseer_elect|leader_elect\/[^/]+)\/election\//
 export function electionTracker(electionPath: string | undefined): Tracker {
   return {
     groupOf(path, isEphemeral) {
-      const name = isEphemeral ? parseContender(baseName(path)) : undefined
-      if (name === undefined || isYarnLatch(path) || SOLR_ELECTION.test(path)) return undefined
-      const isExplicitPath = parentPath(path) === electionPath && name.mode === 'exclusive' && !name.readWrite
-      return name.role === 'election' || isExplicitPath ? parentPath(path) : undefined
+      const contender = isEphemeral ? parseContender(baseName(path)) : undefined
+      // YARN and Solr have their own trackers.
+      if (contender === undefined || isYarnLatch(path) || SOLR_ELECTION.test(path)) return undefined
+      const isExplicitPath = parentPath(path) === electionPath && contender.mode === 'exclusive' && !contender.readWrite
+      return contender.role === 'election' || isExplicitPath ? parentPath(path) : undefined
     },
-    occupants: (group, nodes) => occupantsOf('elections', group, 'leader', lockWaitQueue(nodes.map(contenderOf))),
+    occupants: (group, nodes) =>
+      toOccupants('elections', group, 'leader', lockWaitQueue(nodes.map(parseContenderCached))),
   }
 }
 
@@ -100,10 +107,11 @@ export function yarnLatchTracker(): Tracker {
   return {
     groupOf: (path, isEphemeral) =>
       isEphemeral && isYarnLatch(path) && parseContender(baseName(path)) ? parentPath(path) : undefined,
-    occupants: (group, nodes) => occupantsOf('yarn', group, 'active', lockWaitQueue(nodes.map(contenderOf))),
+    occupants: (group, nodes) => toOccupants('yarn', group, 'active', lockWaitQueue(nodes.map(parseContenderCached))),
   }
 }
 
+/** Tracks ROOT/master and ROOT/workers/NAME. Both names are common, so a root counts only if it has had both. */
 export function masterWorkerTracker(): Tracker {
   const workersMarker = markedBy('/workers')
   const rootsWithMaster = new Set<string>()
@@ -120,7 +128,7 @@ export function masterWorkerTracker(): Tracker {
         const commonFields = { kind: 'elections', node, waiting: false }
         return directory.endsWith('/workers')
           ? { ...commonFields, path: parentPath(directory), role: 'worker', who: baseName(group) }
-          : { ...commonFields, path: directory, role: 'master', who: idIn(node) }
+          : { ...commonFields, path: directory, role: 'master', who: parseParticipantId(node) }
       }),
     confirms: (path) => workersMarker.confirms(path) && rootsWithMaster.has(path),
   }

@@ -10,6 +10,7 @@ import type { TreeSource } from '../../znodes/source.ts'
 import { type AppEvent, type Change, initialTenures, type Tenures, transition, type Vacancies } from './events.ts'
 import type { TrackedNode, Tracker } from './tracker.ts'
 
+/** The znodes that a tracker evaluates together, such as the contenders of one lock. */
 interface Group {
   readonly tracker: Tracker
   readonly key: string
@@ -28,19 +29,20 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
   const groupsByPath = new Map<string, readonly Group[]>()
   const pathsBySession = new Map<bigint, Set<string>>()
   const vacancies: Vacancies = new Map()
+  // The groups that have changed since the last call of `updateTenures`.
   const touchedGroups = new Set<Group>()
 
-  const add = (node: TrackedNode): void => {
+  const trackNode = (node: TrackedNode): void => {
     const { path, session, data } = node
     const joinedGroups: Group[] = []
-    let copy: TrackedNode | undefined
-    for (const [tracker, byKey] of groupsByTracker) {
+    let retainedNode: TrackedNode | undefined
+    for (const [tracker, groupsByKey] of groupsByTracker) {
       tracker.observe?.(path)
       const key = tracker.groupOf(path, session !== null, data?.length ?? 0)
       if (key === undefined || tracker.accepts?.(node) === false) continue
-      const group = getOrInsert(byKey, key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
-      copy ??= { ...node, data: copyOf(data) }
-      group.nodes.set(path, copy)
+      const group = getOrInsert(groupsByKey, key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
+      retainedNode ??= { ...node, data: copyData(data) }
+      group.nodes.set(path, retainedNode)
       touchedGroups.add(group)
       joinedGroups.push(group)
     }
@@ -49,7 +51,7 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
     if (session !== null) getOrInsert(pathsBySession, session, () => new Set<string>()).add(path)
   }
 
-  const remove = (path: string): void => {
+  const untrackNode = (path: string): void => {
     for (const group of groupsByPath.get(path) ?? []) {
       const session = group.nodes.get(path)?.session ?? null
       if (session !== null) pathsBySession.get(session)?.delete(path)
@@ -59,9 +61,9 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
     groupsByPath.delete(path)
   }
 
-  const update = (path: string, data: Uint8Array | null): void => {
+  const updateData = (path: string, data: Uint8Array | null): void => {
     for (const group of groupsByPath.get(path) ?? []) {
-      group.nodes.set(path, { ...group.nodes.get(path)!, data: copyOf(data) })
+      group.nodes.set(path, { ...group.nodes.get(path)!, data: copyData(data) })
       touchedGroups.add(group)
     }
   }
@@ -70,20 +72,21 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
     if (!('path' in body) || body.path === null) return
     const path = textOf(body.path)
     if (body.kind === 'delete') {
-      remove(path)
+      untrackNode(path)
     } else if (body.kind === 'setData') {
-      update(path, body.data)
+      updateData(path, body.data)
     } else if ('data' in body) {
+      // The remaining operations with data create a znode.
       const owner = body.kind === 'create' && body.ephemeral ? session : null
-      add({ path, session: owner, creator: session, czxid: zxid, ctimeMs: timeMs, data: body.data })
+      trackNode({ path, session: owner, creator: session, czxid: zxid, ctimeMs: timeMs, data: body.data })
     }
   }
 
   const touchDependents = ({ tracker, key }: Group): void => {
     const isDependent = tracker.dependents?.(key)
     if (isDependent === undefined) return
-    for (const other of groupsByTracker.get(tracker)!.values()) {
-      if (isDependent(other.key)) touchedGroups.add(other)
+    for (const otherGroup of groupsByTracker.get(tracker)!.values()) {
+      if (isDependent(otherGroup.key)) touchedGroups.add(otherGroup)
     }
   }
 
@@ -95,7 +98,7 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
       const occupants = tracker.occupants(
         key,
         [...nodes.values()],
-        (other) => groupsByTracker.get(tracker)!.get(other)?.nodes,
+        (otherKey) => groupsByTracker.get(tracker)!.get(otherKey)?.nodes,
       )
       const exists = (path: string): boolean => nodes.has(path)
       group.tenures =
@@ -109,15 +112,16 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
 
   return {
     async seed(source) {
-      await loadTrackedNodes(source, trackers, add)
+      await loadTrackedNodes(source, trackers, trackNode)
       updateTenures(undefined)
     },
     apply({ header, body }) {
       const { zxid, session } = header
       const end = body.kind === 'closeSession' ? sessionEnd(header.cxid) : undefined
       const change = { zxid, timeMs: Number(header.timeMs), session, end }
+      // Closing a session deletes its ephemeral znodes.
       if (end !== undefined) {
-        for (const path of [...(pathsBySession.get(session) ?? [])]) remove(path)
+        for (const path of [...(pathsBySession.get(session) ?? [])]) untrackNode(path)
         pathsBySession.delete(session)
       }
       for (const op of appliedOps(header.type, body)) applyOp(op.body, change)
@@ -126,8 +130,8 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
   }
 }
 
-/** The data of a transaction is a view of a buffer that the next batch overwrites. */
-function copyOf(data: Uint8Array | null): Uint8Array | null {
+/** The data of a transaction is a view of a buffer that the next batch overwrites, so retained data must be copied. */
+function copyData(data: Uint8Array | null): Uint8Array | null {
   return data === null ? null : new Uint8Array(data)
 }
 

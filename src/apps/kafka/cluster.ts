@@ -90,6 +90,7 @@ async function readCluster(root: TreeNode, context: Context): Promise<KafkaClust
   const deleting = root.child('admin')?.child('delete_topics')?.childNames() ?? []
   const deletingNames = new Set(deleting)
   const topicNames = (topics?.childNames() ?? []).filter((name) => !deletingNames.has(name))
+  // `readParsed` returns undefined for a missing znode, and null for a value that is unreadable or unparsable.
   const [clusterId, controller, epoch, migration, brokers, storedTopics] = await Promise.all([
     readParsed(context, root.below('cluster/id'), CLUSTER_ID),
     readParsed(context, root.below('controller'), CONTROLLER),
@@ -100,9 +101,9 @@ async function readCluster(root: TreeNode, context: Context): Promise<KafkaClust
   ])
   const registeredIds = new Set(brokers.map(({ id }) => id))
   const isKraft = isKraftController(controller)
-  // KRaft brokers do not register in ZooKeeper, so an unregistered broker may then be alive.
-  const areAllKnown = idsNode !== undefined && !idsNode.unreadable && !isKraft
-  const isAlive = (id: number): boolean => !areAllKnown || registeredIds.has(id)
+  // KRaft brokers do not register in ZooKeeper. If the list of brokers may be incomplete, every broker counts as alive.
+  const areAllBrokersKnown = idsNode !== undefined && !idsNode.unreadable && !isKraft
+  const isAlive = (id: number): boolean => !areAllBrokersKnown || registeredIds.has(id)
   const hasNoBrokers = idsNode?.unreadable === false && brokers.length === 0
 
   const cluster: KafkaCluster = {
@@ -129,9 +130,10 @@ async function readCluster(root: TreeNode, context: Context): Promise<KafkaClust
 
 async function readBrokers(idsNode: TreeNode | undefined, context: Context): Promise<readonly Broker[]> {
   const readBroker = async (node: TreeNode): Promise<readonly Broker[]> => {
-    const info = await readParsed(context, node.path, BROKER)
-    if (info === undefined) return []
-    const { endpoints, rack } = info ?? { endpoints: [], rack: null }
+    const registration = await readParsed(context, node.path, BROKER)
+    // A broker whose znode has since been deleted is left out. One whose value cannot be read (null) is still listed.
+    if (registration === undefined) return []
+    const { endpoints, rack } = registration ?? { endpoints: [], rack: null }
     const epoch = node.znode?.stat.czxid ?? null
     return [{ id: Number(node.name), endpoints, rack, session: node.session, epoch, ...ageOf(node, context) }]
   }
@@ -143,6 +145,7 @@ function isKraftController(controller: Controller | null | undefined): boolean {
   return controller !== undefined && controller !== null && controller.kraftEpoch !== null
 }
 
+/** `migration` and `controller` are undefined if the znode is missing, and null if its value cannot be read. */
 function migrationState(
   migration: MigrationInfo | null | undefined,
   controller: Controller | null | undefined,
@@ -163,17 +166,17 @@ function checkPartitions(cluster: KafkaCluster, { report }: Context, isAlive: (i
     .flatMap((partition) => partition.replicas)
   const missingIds = [...new Set(replicas)].filter((id) => !isAlive(id)).sort((a, b) => a - b)
   const brokers = `${missingIds.length === 1 ? 'broker' : 'brokers'} ${abbreviateList(missingIds.map(String))}`
-  const lists = [
+  const problemLists = [
     ['kafka.offline', 'error', offline, 'offline'],
     ['kafka.under-min-isr', 'warning', underMinIsr, 'below min.insync.replicas'],
     ['kafka.under-replicated', 'warning', underReplicated, 'under-replicated'],
   ] as const
-  for (const [code, severity, list, state] of lists) {
-    if (list.length === 0) continue
-    const message = `${plural(list.length, 'partition')} ${list.length === 1 ? 'is' : 'are'} ${state}`
-    const evidence = { partitions: list.length }
+  for (const [code, severity, affected, state] of problemLists) {
+    if (affected.length === 0) continue
+    const message = `${plural(affected.length, 'partition')} ${affected.length === 1 ? 'is' : 'are'} ${state}`
+    const evidence = { partitions: affected.length }
     const remedy = missingIds.length > 0 && code !== 'kafka.offline' ? `Start the missing ${brokers}.` : undefined
-    report.add(code, severity, `${message}: ${abbreviateList(list.map(partitionName))}`, { path, evidence, remedy })
+    report.add(code, severity, `${message}: ${abbreviateList(affected.map(partitionName))}`, { path, evidence, remedy })
   }
   if (deleting.length > 0) {
     report.add('kafka.deleting', 'info', `topics waiting for deletion: ${abbreviateList(deleting)}`, { path })
@@ -185,6 +188,7 @@ export function partitionName({ topic, partition }: TopicPartition): string {
 }
 
 interface ControllerFacts {
+  /** Undefined if there is no controller, and null if its znode cannot be read. */
   readonly controller: Controller | null | undefined
   readonly isAlive: (broker: number) => boolean
   readonly storedTopics: readonly StoredTopic[]
@@ -208,12 +212,13 @@ function checkController(root: TreeNode, cluster: KafkaCluster, facts: Controlle
     }
   }
 
-  // A KRaft controller writes its own epoch into the partition states. Only a ZooKeeper controller compares the two.
+  // A KRaft controller writes its own epoch into the partition states, so they are compared with `controller_epoch`
+  // only in ZooKeeper mode. Without a readable controller, the migration state decides the mode.
   const isZooKeeperMode = controller ? controller.kraftEpoch === null : migration.state === 'pre-migration'
   if (!isZooKeeperMode) return
-  const isAhead = ({ states }: StoredTopic): boolean =>
+  const hasNewerEpoch = ({ states }: StoredTopic): boolean =>
     controllerEpoch !== null && states.some((state) => state && state.controllerEpoch > controllerEpoch)
-  const topicAhead = storedTopics.find(isAhead)
+  const topicAhead = storedTopics.find(hasNewerEpoch)
   if (topicAhead !== undefined) {
     reportMismatch(`topic ${topicAhead.name} has a newer controller epoch than ${controllerEpoch}`)
   }

@@ -8,7 +8,7 @@ function isIdList(value: unknown): value is readonly number[] {
 }
 
 /** Kafka writes -1 for a number that it has not recorded. */
-function recordedNumber(value: unknown): number | null {
+function nonNegativeOrNull(value: unknown): number | null {
   const number = integerOrNull(value)
   return number === null || number < 0 ? null : number
 }
@@ -26,10 +26,10 @@ export interface Controller {
 const CONTROLLER_JSON = jsonFormat<Controller>('the JSON of a controller', (json) => {
   const id = integerOrNull(json.brokerid)
   if (id === null) return null
-  return { id, kraftEpoch: recordedNumber(json.kraftControllerEpoch) }
+  return { id, kraftEpoch: nonNegativeOrNull(json.kraftControllerEpoch) }
 })
 
-/** Early releases of 0.8 wrote only the id. */
+/** Early releases of 0.8 wrote only the broker id, so a plain number (the format of `EPOCH`) is tried before JSON. */
 export const CONTROLLER: Format<Controller> = {
   name: CONTROLLER_JSON.name,
   parse(bytes) {
@@ -65,18 +65,18 @@ export interface TopicInfo {
 
 export const TOPIC = jsonFormat<TopicInfo>('the JSON of a replica assignment', (json) => {
   if (!isRecord(json.partitions)) return null
-  const listIn = (lists: unknown, key: string): readonly number[] => {
-    const list = isRecord(lists) ? lists[key] : undefined
+  const replicasForPartition = (replicasByPartition: unknown, partitionKey: string): readonly number[] => {
+    const list = isRecord(replicasByPartition) ? replicasByPartition[partitionKey] : undefined
     return isIdList(list) ? list : []
   }
 
   const assignments: Assignment[] = []
-  // Keys that are integers are listed in ascending order.
-  for (const [key, replicas] of Object.entries(json.partitions)) {
-    if (!/^\d{1,9}$/.test(key) || !isIdList(replicas)) return null
-    const adding = listIn(json.adding_replicas, key)
-    const removing = listIn(json.removing_replicas, key)
-    assignments.push({ partition: Number(key), replicas, adding, removing })
+  // `Object.entries` lists integer keys in ascending order, so the assignments need no sorting.
+  for (const [partitionKey, replicas] of Object.entries(json.partitions)) {
+    if (!/^\d{1,9}$/.test(partitionKey) || !isIdList(replicas)) return null
+    const adding = replicasForPartition(json.adding_replicas, partitionKey)
+    const removing = replicasForPartition(json.removing_replicas, partitionKey)
+    assignments.push({ partition: Number(partitionKey), replicas, adding, removing })
   }
   return { id: stringOrNull(json.topic_id), assignments }
 })
@@ -94,7 +94,7 @@ export const PARTITION_STATE = jsonFormat<PartitionState>('the JSON of a partiti
   return { leader, isr: json.isr, controllerEpoch: integerOrNull(json.controller_epoch) ?? 0 }
 })
 
-/** Only this setting is kept, because a configuration can contain passwords. */
+/** Keeps only min.insync.replicas (null if it is not set), because a configuration can contain passwords. */
 export const MIN_ISR = jsonFormat<{ readonly minIsr: number | null }>('the JSON of a configuration', ({ config }) => {
   if (!isRecord(config)) return null
   const value = stringOrNull(config['min.insync.replicas'])?.trim() ?? ''
@@ -117,8 +117,8 @@ export interface MigrationInfo {
 export const MIGRATION = jsonFormat<MigrationInfo>('the JSON of a KRaft migration', (json) => {
   if (integerOrNull(json.kraft_metadata_offset) === null) return null
   return {
-    controllerId: recordedNumber(json.kraft_controller_id),
-    controllerEpoch: recordedNumber(json.kraft_controller_epoch),
-    metadataOffset: recordedNumber(json.kraft_metadata_offset),
+    controllerId: nonNegativeOrNull(json.kraft_controller_id),
+    controllerEpoch: nonNegativeOrNull(json.kraft_controller_epoch),
+    metadataOffset: nonNegativeOrNull(json.kraft_metadata_offset),
   }
 })

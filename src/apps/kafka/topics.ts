@@ -44,32 +44,36 @@ export interface StoredTopic extends TopicInfo {
   readonly requested: ReadonlySet<string>
 }
 
-/** The states are read by path, so the two other znodes of each partition need no request. */
+/**
+ * Reads the assignment, configuration and partition states of each topic. The paths of the states follow from the
+ * assignment, so the `partitions` subtree need not be listed.
+ */
 export async function readTopics(root: TreeNode, names: readonly string[], context: Context): Promise<StoredTopic[]> {
-  const clusterValues = Promise.all([
+  const pendingClusterValues = Promise.all([
     readParsed(context, root.below('config/brokers/<default>'), MIN_ISR),
     readParsed(context, root.below('admin/reassign_partitions'), REASSIGNMENT),
   ])
   const readTopic = async (name: string): Promise<readonly StoredTopic[]> => {
     const path = root.below(`brokers/topics/${name}`)
-    const [info, config, [defaults, requested]] = await Promise.all([
+    const [topicInfo, config, [defaults, requested]] = await Promise.all([
       readParsed(context, path, TOPIC),
       readParsed(context, root.below(`config/topics/${name}`), MIN_ISR),
-      clusterValues,
+      pendingClusterValues,
     ])
-    if (info === undefined) return []
+    // A topic whose znode has since been deleted is left out. One that cannot be read (null) has no partitions.
+    if (topicInfo === undefined) return []
 
-    const { id, assignments } = info ?? { id: null, assignments: [] }
-    const paths = assignments.map(({ partition }) => `${path}/partitions/${partition}/state`)
-    const states = new Array<PartitionState | null | undefined>(paths.length)
-    await context.values.each(paths, (value, index) => {
-      states[index] = parseValue(context.report, paths[index]!, value, PARTITION_STATE)
+    const { id, assignments } = topicInfo ?? { id: null, assignments: [] }
+    const statePaths = assignments.map(({ partition }) => `${path}/partitions/${partition}/state`)
+    const states = new Array<PartitionState | null | undefined>(statePaths.length)
+    await context.values.each(statePaths, (value, index) => {
+      states[index] = parseValue(context.report, statePaths[index]!, value, PARTITION_STATE)
     })
     const minIsr = config?.minIsr ?? defaults?.minIsr ?? null
     return [{ name, id, assignments, states, minIsr, requested: requested ?? NO_PARTITIONS }]
   }
-  // The cluster's values are awaited here too, in case there is no topic.
-  const [topics] = await Promise.all([Promise.all(names.map(readTopic)), clusterValues])
+  // Without topics, nothing else awaits the cluster's values, so they are awaited here too.
+  const [topics] = await Promise.all([Promise.all(names.map(readTopic)), pendingClusterValues])
   return topics.flat()
 }
 
@@ -100,6 +104,7 @@ function classifyPartition(
   const isRequested = requested.size > 0 && requested.has(`${topic}/${partition}`)
   if (adding.length + removing.length > 0 || isRequested) lists.reassigning.push({ topic, partition })
 
+  // An unreadable state (null) allows no conclusion. A missing one (undefined) means no leader and an empty ISR.
   const state = states[index]
   if (state === null) return { partition, leader: null, replicas, isr: null }
 
@@ -107,6 +112,7 @@ function classifyPartition(
   const isr = state?.isr ?? []
   if (leader === null) lists.offline.push({ topic, partition })
   if (leader === null || isr.length < (minIsr ?? DEFAULT_MIN_ISR)) lists.underMinIsr.push({ topic, partition })
+  // Replicas that a reassignment is still adding are not expected to be in sync.
   if (isr.length < replicas.length - adding.length) lists.underReplicated.push({ topic, partition })
   return { partition, leader, replicas, isr }
 }

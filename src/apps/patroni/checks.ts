@@ -18,26 +18,26 @@ export function checkCluster(evidence: Evidence, context: Context): void {
   const { cluster, observedMembers } = evidence
   const { path, scope, group, leader, leaderKnown, members } = cluster
   const subject = `cluster ${scope}${group === null ? '' : ` (group ${group})`}`
-  const add: AddFinding = (code, severity, text, remedy) =>
+  const addFinding: AddFinding = (code, severity, text, remedy) =>
     context.report.add(code, severity, `${subject} ${text}`, { path, remedy })
-  if (cluster.paused) add('patroni.paused', 'info', 'is paused, so it does not fail over automatically')
+  if (cluster.paused) addFinding('patroni.paused', 'info', 'is paused, so it does not fail over automatically')
   if (leaderKnown && leader === null) {
-    const { awaitsData } = explainNoLeader(evidence, add)
+    const { awaitsData } = explainNoLeader(evidence, addFinding)
     if (awaitsData) return
   }
   if (members === null) return
   if (leader !== null) {
-    checkLeader(evidence, add)
-    checkSynchronousStandby(evidence, add)
+    checkLeader(evidence, addFinding)
+    checkSynchronousStandby(evidence, addFinding)
   }
-  checkPrimaries(evidence, add)
-  for (const member of observedMembers) checkMember(member, evidence, context.nowMs, add)
+  checkPrimaries(evidence, addFinding)
+  for (const member of observedMembers) checkMember(member, evidence, context.nowMs, addFinding)
   if (leader !== null && cluster.leaderLsn === null && members.length > 1) {
     const message = `the replication lag of ${subject} was not checked: the leader has not published its position`
     context.report.notChecked(path, message, 'Read pg_stat_replication on the leader.')
   }
   if (leader !== null && cluster.absentMembers.length > 0) {
-    add(
+    addFinding(
       'patroni.member-left',
       'info',
       `still keeps replication slots for absent members: ${cluster.absentMembers.join(', ')}`,
@@ -45,23 +45,24 @@ export function checkCluster(evidence: Evidence, context: Context): void {
   }
 }
 
-function checkPrimaries({ cluster: { leader }, observedMembers }: Evidence, add: AddFinding): void {
+function checkPrimaries({ cluster: { leader }, observedMembers }: Evidence, addFinding: AddFinding): void {
   const primaries = observedMembers.filter(({ record }) => record?.role === 'primary' && record.state === 'running')
   const otherPrimaries = primaries.filter(({ member }) => member.name !== leader)
   // Without a leader, one primary conflicts with no other.
   const toleratedCount = leader === null ? 1 : 0
   if (otherPrimaries.length > toleratedCount) {
-    const lock = leader === null ? '' : `, but ${leader} holds the leader lock`
-    add('patroni.second-primary', 'error', `has a running primary on ${namesOf(otherPrimaries)}${lock}`)
+    const lockText = leader === null ? '' : `, but ${leader} holds the leader lock`
+    addFinding('patroni.second-primary', 'error', `has a running primary on ${namesOf(otherPrimaries)}${lockText}`)
   }
 }
 
-function checkLeader({ cluster: { leader }, observedMembers, lock }: Evidence, add: AddFinding): void {
+function checkLeader({ cluster: { leader }, observedMembers, lock }: Evidence, addFinding: AddFinding): void {
   const holder = observedMembers.find(({ member }) => member.name === leader)
   // An unreadable record is taken to be healthy.
   const { state, role } = holder?.record ?? { state: 'running', role: 'primary' }
   const reportUnavailable = (text: string, remedy?: string): void =>
-    add('patroni.leader-unavailable', 'error', `has the leader ${leader}, but ${text}`, remedy)
+    addFinding('patroni.leader-unavailable', 'error', `has the leader ${leader}, but ${text}`, remedy)
+  // The leader's name was read from the lock, so the lock exists.
   if (lock!.session === null) {
     reportUnavailable(
       'the lock is persistent and never expires',
@@ -78,7 +79,7 @@ function checkLeader({ cluster: { leader }, observedMembers, lock }: Evidence, a
 
 function checkSynchronousStandby(
   { cluster: { leader }, observedMembers, settings, sync }: Evidence,
-  add: AddFinding,
+  addFinding: AddFinding,
 ): void {
   if (settings === null || settings.synchronousMode === 'off' || sync === null) return
 
@@ -87,21 +88,27 @@ function checkSynchronousStandby(
   )
   if (replicas.some(({ member }) => member.synchronous)) return
 
-  // In strict mode, Patroni lets any replica confirm commits until it has chosen one.
+  // In strict mode, any replica can confirm commits until Patroni has chosen one, so commits block only without any.
   const blocksCommits = settings.strict && replicas.length === 0
   const effect = blocksCommits ? 'commits block' : 'it cannot fail over automatically'
-  add(
+  addFinding(
     'patroni.no-sync-standby',
     blocksCommits ? 'error' : 'warning',
     `has no synchronous standby that replicates, so ${effect}`,
   )
 }
 
+/** Old releases of Patroni do not publish the replication state, so their running members are assumed to replicate. */
 function isReplicating({ state, replicationState, reportsReplication }: MemberRecord): boolean {
   return state === 'running' && (replicationState !== null || !reportsReplication)
 }
 
-function checkMember(observedMember: ObservedMember, evidence: Evidence, nowMs: number | null, add: AddFinding): void {
+function checkMember(
+  observedMember: ObservedMember,
+  evidence: Evidence,
+  nowMs: number | null,
+  addFinding: AddFinding,
+): void {
   const { cluster, observedMembers } = evidence
   const { member, record, node } = observedMember
   const { name } = member
@@ -110,17 +117,17 @@ function checkMember(observedMember: ObservedMember, evidence: Evidence, nowMs: 
   const leader = observedMembers.find((other) => other.member.name === cluster.leader)
   if (node.session === null) {
     const remedy = `Check whether Patroni runs on ${name}, and whether the znode comes from a copy of the tree.`
-    add('patroni.member-down', 'warning', `has a persistent znode for ${name}, which may be out of date`, remedy)
+    addFinding('patroni.member-down', 'warning', `has a persistent znode for ${name}, which may be out of date`, remedy)
   } else if (record.state === 'creating replica') {
-    add('patroni.bootstrapping', 'info', `is copying the data to ${name}`)
+    addFinding('patroni.bootstrapping', 'info', `is copying the data to ${name}`)
   } else if (record.state !== 'running') {
-    // Without a leader, the related finding about the leader is reported instead, because its remedy is safer.
+    // `checkLeader` reports a stopped leader. A cluster without a leader has its own finding, with a safer remedy.
     if (observedMember !== leader && cluster.leader !== null) {
-      add('patroni.member-down', 'warning', `has the member ${name} in state "${record.state}"`)
+      addFinding('patroni.member-down', 'warning', `has the member ${name} in state "${record.state}"`)
     }
   } else if (leader !== undefined && record.role !== 'primary' && record.role !== 'promoted') {
-    const replicates = checkReplication(observedMember, record, leader, add)
-    if (replicates) checkLag(observedMember, evidence, nowMs, add)
+    const replicates = checkReplication(observedMember, record, leader, addFinding)
+    if (replicates) checkLag(observedMember, evidence, nowMs, addFinding)
   }
 }
 
@@ -129,7 +136,7 @@ function checkReplication(
   standby: ObservedMember,
   record: MemberRecord,
   leader: ObservedMember,
-  add: AddFinding,
+  addFinding: AddFinding,
 ): boolean {
   const { name } = standby.member
   const timeline = record.timeline
@@ -140,35 +147,53 @@ function checkReplication(
   const isDisconnected = mustReplicate && !isReplicating(record)
   if (!isDiverged && !isDisconnected) return true
 
-  const timelines = isDiverged ? `: it is on timeline ${timeline}, and the leader on ${leaderTimeline}` : ''
+  const timelinesText = isDiverged ? `: it is on timeline ${timeline}, and the leader on ${leaderTimeline}` : ''
   const remedy =
     standby === leader ? `Check the source in standby_cluster, and the PostgreSQL log of ${name}.` : undefined
-  add('patroni.not-replicating', 'warning', `has the member ${name}, which does not replicate${timelines}`, remedy)
+  addFinding(
+    'patroni.not-replicating',
+    'warning',
+    `has the member ${name}, which does not replicate${timelinesText}`,
+    remedy,
+  )
   return false
 }
 
-/** The leader and a replica publish their positions at different times, so a busy replica may falsely appear to lag. */
-function checkLag({ member, node }: ObservedMember, evidence: Evidence, nowMs: number | null, add: AddFinding): void {
+/**
+ * Reports a replica that is behind in receiving or in replaying WAL. The leader and the replica publish their positions
+ * at different times, so a lag that this could explain is only a note.
+ */
+function checkLag(
+  { member, node }: ObservedMember,
+  evidence: Evidence,
+  nowMs: number | null,
+  addFinding: AddFinding,
+): void {
   const { maxLagBytes, loopMs } = evidence.settings ?? DEFAULT_SETTINGS
-  const limit = Math.max(maxLagBytes, MIB)
-  const lag = member.lagBytes ?? 0
-  const unreplayedBytes = (member.replayLagBytes ?? 0) - lag
-  const size = (bytes: number): string => `${Math.round(bytes / MIB)} MiB`
+  const limitBytes = Math.max(maxLagBytes, MIB)
+  const lagBytes = member.lagBytes ?? 0
+  const unreplayedBytes = (member.replayLagBytes ?? 0) - lagBytes
+  const mibText = (bytes: number): string => `${Math.round(bytes / MIB)} MiB`
   const subject = `has the replica ${member.name}`
-  if (lag > limit) {
-    const replicaMs = Number(node.znode!.stat.mtime)
-    const leaderMs = Number(evidence.statusNode!.znode!.stat.mtime)
+  if (lagBytes > limitBytes) {
+    const replicaPublishedMs = Number(node.znode!.stat.mtime)
+    const leaderPublishedMs = Number(evidence.statusNode!.znode!.stat.mtime)
     const isSampledEarlier =
-      replicaMs < leaderMs && Math.max(leaderMs, nowMs ?? 0) - replicaMs <= RECENT_SAMPLE_LOOPS * loopMs
-    const isUncertain = isSampledEarlier && lag <= CERTAIN_LAG_BYTES
+      replicaPublishedMs < leaderPublishedMs &&
+      Math.max(leaderPublishedMs, nowMs ?? 0) - replicaPublishedMs <= RECENT_SAMPLE_LOOPS * loopMs
+    const isUncertain = isSampledEarlier && lagBytes <= CERTAIN_LAG_BYTES
     const text = isUncertain
-      ? `up to ${size(lag)} behind: its position is older than the leader's`
-      : `${size(lag)} behind`
-    add('patroni.lagging', isUncertain ? 'info' : 'warning', `${subject} ${text}`)
+      ? `up to ${mibText(lagBytes)} behind: its position is older than the leader's`
+      : `${mibText(lagBytes)} behind`
+    addFinding('patroni.lagging', isUncertain ? 'info' : 'warning', `${subject} ${text}`)
   }
-  if (unreplayedBytes > Math.max(limit, REPLAY_LAG_BYTES)) {
-    // A replica that is delayed on purpose has this tag.
+  if (unreplayedBytes > Math.max(limitBytes, REPLAY_LAG_BYTES)) {
+    // A replica that is delayed on purpose has the nofailover tag, so its replay lag is only a note.
     const severity = member.noFailover ? 'info' : 'warning'
-    add('patroni.lagging', severity, `${subject}, which has received but not replayed ${size(unreplayedBytes)}`)
+    addFinding(
+      'patroni.lagging',
+      severity,
+      `${subject}, which has received but not replayed ${mibText(unreplayedBytes)}`,
+    )
   }
 }

@@ -123,21 +123,22 @@ async function isScope(root: TreeNode, values: ValueReader): Promise<boolean> {
 }
 
 async function readCluster(root: TreeNode, context: Context): Promise<PatroniCluster> {
-  const read = async <T>(node: TreeNode | undefined, format: Format<T>): Promise<T | null | undefined> =>
+  const readIfPresent = async <T>(node: TreeNode | undefined, format: Format<T>): Promise<T | null | undefined> =>
     node === undefined ? undefined : readParsed(context, node.path, format)
   const lock = root.child('leader')
   const membersNode = root.child('members')
   const statusNode = root.child('status') ?? root.child('optime')?.child('leader')
   const memberNodes = membersNode?.sortedChildren() ?? []
+  // Each value is undefined if its znode is missing, and null if it is unreadable or unparsable.
   const [leader, systemId, config, status, sync, failover, timelines, records] = await Promise.all([
-    read(lock, LEADER),
-    read(root.child('initialize'), INITIALIZE),
-    read(root.child('config'), CONFIG),
-    read(statusNode, STATUS),
-    read(root.child('sync'), SYNC),
-    read(root.child('failover'), FAILOVER),
-    read(root.child('history'), HISTORY),
-    Promise.all(memberNodes.map((node) => read(node, MEMBER))),
+    readIfPresent(lock, LEADER),
+    readIfPresent(root.child('initialize'), INITIALIZE),
+    readIfPresent(root.child('config'), CONFIG),
+    readIfPresent(statusNode, STATUS),
+    readIfPresent(root.child('sync'), SYNC),
+    readIfPresent(root.child('failover'), FAILOVER),
+    readIfPresent(root.child('history'), HISTORY),
+    Promise.all(memberNodes.map((node) => readIfPresent(node, MEMBER))),
   ])
 
   const settings = config === undefined ? DEFAULT_SETTINGS : config
@@ -149,18 +150,19 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
     return [{ member, record, node }]
   })
 
-  const slots = new Set(memberNodes.map(({ name }) => slotName(name)))
+  const presentMemberSlots = new Set(memberNodes.map(({ name }) => slotName(name)))
   const cluster = {
     path: root.path,
-    ...nameOf(context.serverPath(root.path)),
+    ...parseScopePath(context.serverPath(root.path)),
     leader: leader ?? null,
     leaderSince: ageOf(leader === undefined ? undefined : lock, context).since,
     leaderKnown: leader !== null,
+    // The id is an empty string during the bootstrap.
     systemId: systemId || null,
     ...settingFields(settings),
     leaderLsn: status?.lsn ?? null,
     members: membersNode?.unreadable ? null : observedMembers.map(({ member }) => member),
-    absentMembers: membersNode?.unreadable ? [] : (status?.slots ?? []).filter((slot) => !slots.has(slot)),
+    absentMembers: membersNode?.unreadable ? [] : (status?.slots ?? []).filter((slot) => !presentMemberSlots.has(slot)),
     switchover: failover === 'none' ? null : (failover ?? null),
     timelines: timelines ?? [],
   }
@@ -169,6 +171,7 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
 }
 
 interface ClusterState {
+  /** Undefined if there is no leader, and null if the leader is unknown. */
   readonly leader: string | null | undefined
   readonly settings: Settings | null
   readonly status: Status | null | undefined
@@ -183,7 +186,7 @@ function describeMember(
   context: Context,
 ): PatroniMember {
   const { name, session } = node
-  const lagOf = (lsn: number | null | undefined): number | null =>
+  const bytesBehindLeader = (lsn: number | null | undefined): number | null =>
     name === leader || !lsn || !status?.lsn ? null : Math.max(0, status.lsn - lsn)
   const isPrimary = name === leader && !settings?.standbyCluster
   const replicationState = isPrimary ? null : record?.replicationState
@@ -195,8 +198,8 @@ function describeMember(
     state: replicationState ?? record?.state ?? null,
     synchronous: name !== leader && standbys.includes(name.toLowerCase()),
     timeline: record?.timeline ?? null,
-    lagBytes: lagOf(record?.lsn),
-    replayLagBytes: lagOf(record?.replayLsn),
+    lagBytes: bytesBehindLeader(record?.lsn),
+    replayLagBytes: bytesBehindLeader(record?.replayLsn),
     noFailover: record?.noFailover ?? null,
     pendingRestart: record?.pendingRestart ?? null,
     version: record?.version ?? null,
@@ -216,7 +219,7 @@ function settingFields(
 /** /NAMESPACE/SCOPE/NUMBER */
 const CITUS_GROUP = /^(\/[^/]+){2,}\/(0|[1-9]\d{0,8})$/
 
-function nameOf(path: string): Pick<PatroniCluster, 'scope' | 'group'> {
+function parseScopePath(path: string): Pick<PatroniCluster, 'scope' | 'group'> {
   if (!CITUS_GROUP.test(path)) return { scope: baseName(path), group: null }
   return { scope: baseName(parentPath(path)), group: Number(baseName(path)) }
 }

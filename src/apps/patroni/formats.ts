@@ -49,7 +49,7 @@ export const MEMBER = jsonFormat<MemberRecord>("a Patroni member's JSON with con
     timeline: positiveOrNull(json.timeline),
     lsn: positiveOrNull(json.xlog_location),
     replayLsn: positiveOrNull(json.replay_lsn),
-    noFailover: isOn(tags.nofailover) || (numberOf(tags.failover_priority) ?? DEFAULT_FAILOVER_PRIORITY) <= 0,
+    noFailover: isOn(tags.nofailover) || (parseInteger(tags.failover_priority) ?? DEFAULT_FAILOVER_PRIORITY) <= 0,
     pendingRestart: json.pending_restart === true,
     version,
   }
@@ -80,23 +80,23 @@ export interface Settings {
 const DEFAULT_MAX_LAG_BYTES = 1_048_576
 const DEFAULT_LOOP_SECONDS = 10
 
-export const DEFAULT_SETTINGS: Settings = settingsOf({})
-export const CONFIG = jsonFormat("Patroni's dynamic configuration as JSON", settingsOf)
+export const DEFAULT_SETTINGS: Settings = parseSettings({})
+export const CONFIG = jsonFormat("Patroni's dynamic configuration as JSON", parseSettings)
 
-function settingsOf(json: JsonObject): Settings {
+function parseSettings(json: JsonObject): Settings {
   const { standby_cluster: source, synchronous_mode: mode } = json
   const standbyCluster = isRecord(source) && Boolean(source.host || source.port || source.restore_command)
   return {
     paused: isOn(json.pause),
     standbyCluster,
-    synchronousMode: standbyCluster ? 'off' : synchronousModeOf(mode),
+    synchronousMode: standbyCluster ? 'off' : parseSynchronousMode(mode),
     strict: isOn(json.synchronous_mode_strict),
-    maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? DEFAULT_MAX_LAG_BYTES,
-    loopMs: (numberOf(json.loop_wait) ?? DEFAULT_LOOP_SECONDS) * 1000,
+    maxLagBytes: parseInteger(json.maximum_lag_on_failover) ?? DEFAULT_MAX_LAG_BYTES,
+    loopMs: (parseInteger(json.loop_wait) ?? DEFAULT_LOOP_SECONDS) * 1000,
   }
 }
 
-function synchronousModeOf(value: unknown): SynchronousMode {
+function parseSynchronousMode(value: unknown): SynchronousMode {
   if (stringOrNull(value)?.toLowerCase() === 'quorum') return 'quorum'
   return isOn(value) ? 'on' : 'off'
 }
@@ -107,7 +107,7 @@ export interface Status {
   readonly slots: readonly string[]
 }
 
-/** Before Patroni 2.1, optime/leader has only the position. */
+/** Parses the JSON of `status`, or the plain position that `optime/leader` has before Patroni 2.1. */
 export const STATUS: Format<Status> = {
   name: "the leader's position as a number, or JSON with optime",
   parse(bytes) {
@@ -120,16 +120,16 @@ export const STATUS: Format<Status> = {
   },
 }
 
-const MAX_IDENTIFIER_LENGTH = 63
+const MAX_POSTGRES_IDENTIFIER_LENGTH = 63
 
 /** The name that Patroni gives the replication slot of a member. */
 export function slotName(member: string): string {
-  const replacement = (char: string): string =>
+  const escapeCharacter = (char: string): string =>
     '-.'.includes(char) ? '_' : `u${String(char.codePointAt(0)).padStart(4, '0')}`
   return member
     .toLowerCase()
-    .replace(/[^a-z0-9_]/gu, replacement)
-    .slice(0, MAX_IDENTIFIER_LENGTH)
+    .replace(/[^a-z0-9_]/gu, escapeCharacter)
+    .slice(0, MAX_POSTGRES_IDENTIFIER_LENGTH)
 }
 
 export interface SyncState {
@@ -154,7 +154,10 @@ export interface Switchover {
   readonly scheduledAt: Date | null
 }
 
-/** A finished switchover leaves `{}`, or an empty value in old releases, which also wrote `LEADER:CANDIDATE`. */
+/**
+ * Parses a request as JSON, or as `LEADER:CANDIDATE` from old releases. Returns 'none' if no request is pending: a
+ * finished switchover leaves `{}`, or an empty value in old releases.
+ */
 export const FAILOVER: Format<Switchover | 'none'> = {
   name: 'a switchover request as JSON',
   parse(bytes) {
@@ -164,7 +167,7 @@ export const FAILOVER: Format<Switchover | 'none'> = {
     if (json === null) return null
     const from = stringOrNull(json.leader) || null
     const to = stringOrNull(json.member) || null
-    return from === null && to === null ? 'none' : { from, to, scheduledAt: timeOf(json.scheduled_at) }
+    return from === null && to === null ? 'none' : { from, to, scheduledAt: parseTime(json.scheduled_at) }
   },
 }
 
@@ -184,18 +187,18 @@ export const HISTORY = textFormat<readonly TimelineEnd[]>('a JSON list of timeli
   return lines.map(([timeline, lsn, , time, leader]) => ({
     timeline: positiveOrNull(timeline)!,
     lsn: positiveOrNull(lsn),
-    time: timeOf(time),
+    time: parseTime(time),
     newLeader: stringOrNull(leader),
   }))
 })
 
-/** Patroni also accepts numbers and booleans as strings. */
-function numberOf(value: unknown): number | null {
+/** Like Patroni, this also accepts a number that is written as a string. */
+function parseInteger(value: unknown): number | null {
   return integerOrNull(typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value)
 }
 
 function positiveOrNull(value: unknown): number | null {
-  const number = numberOf(value)
+  const number = parseInteger(value)
   return number !== null && number > 0 ? number : null
 }
 
@@ -203,6 +206,6 @@ function isOn(value: unknown): boolean {
   return typeof value !== 'object' && ['on', 'true', 'yes', '1'].includes(String(value).toLowerCase())
 }
 
-function timeOf(value: unknown): Date | null {
+function parseTime(value: unknown): Date | null {
   return typeof value === 'string' ? dateOf(Date.parse(value)) : null
 }

@@ -32,19 +32,23 @@ function primaryTracker(): Tracker {
       // The group has at most two znodes: the ephemeral `leader` and the persistent `failover`.
       const node = nodes.find(({ session }) => session !== null)
       const holderName = LEADER.parse(node?.data ?? EMPTY)
-      // Solr and Pulsar store JSON in their leader znodes, and there can be thousands of them.
+      // Solr and Pulsar can have thousands of `leader` znodes too. Their values are JSON, so those are rejected here.
       if (node === undefined || holderName === null || holderName.startsWith('{')) return []
 
+      // The request is 'none' if none is pending, and null if it is malformed.
       const request = FAILOVER.parse(nodes.find(({ session }) => session === null)?.data ?? EMPTY)
+      // Explains why this leader lost its role at `timeMs`. A request that is scheduled for later is not the reason.
       const reasonAt = (timeMs: number): string | null => {
         if (request === null || request === 'none' || (request.scheduledAt?.getTime() ?? 0) > timeMs) return null
         if (request.from === null) return 'manual failover'
         return request.from === holderName ? 'switchover' : null
       }
 
-      // In a cluster without a leader, the request arrives after the last leader has left.
-      const isForced = request !== null && request !== 'none' && request.from === null && request.to === holderName
-      const electedBy = isForced ? 'manual failover' : undefined
+      // In a cluster without a leader, the request arrives after the last leader has left, so the reason is attached to
+      // the election of the new leader.
+      const isFailoverTarget =
+        request !== null && request !== 'none' && request.from === null && request.to === holderName
+      const electedBy = isFailoverTarget ? 'manual failover' : undefined
       return [{ kind: 'patroni', path, role: 'primary', node, who: holderName, waiting: false, reasonAt, electedBy }]
     },
   }

@@ -4,35 +4,39 @@ import { shell } from '../quoting.ts'
 import type { PatroniCluster } from './cluster.ts'
 import { type AddFinding, type Evidence, namesOf, type ObservedMember } from './evidence.ts'
 
-function patronictl(command: string, { scope, group }: PatroniCluster): string {
+function patronictlCommand(command: string, { scope, group }: PatroniCluster): string {
   return shell`patronictl ${command} ${scope}` + (group === null ? '' : ` --group ${group}`)
 }
 
-/** Reports why there is no leader. While the cluster `awaitsData`, the checks of its members do not apply. */
-export function explainNoLeader(evidence: Evidence, add: AddFinding): { awaitsData: boolean } {
+/**
+ * Reports why there is no leader. `awaitsData` is true if a bootstrap is unfinished or no member has data; the checks
+ * of the members do not apply then.
+ */
+export function explainNoLeader(evidence: Evidence, addFinding: AddFinding): { awaitsData: boolean } {
   const { cluster, observedMembers, systemId } = evidence
   const { members } = cluster
+  // The system id is undefined before a bootstrap, and empty during one.
   const hasBootstrapBegun = systemId === ''
-  const removeCommand = patronictl('remove', cluster)
+  const removeCommand = patronictlCommand('remove', cluster)
   const isIdle = ({ record }: ObservedMember): boolean => /^stopped$|failed$/.test(record?.state ?? 'stopped')
-  const isEmpty = (member: ObservedMember): boolean => member.record?.role === 'uninitialized' && isIdle(member)
+  const hasNoData = (member: ObservedMember): boolean => member.record?.role === 'uninitialized' && isIdle(member)
   const busyMembers = observedMembers.filter((member) => !isIdle(member))
   if (hasBootstrapBegun && busyMembers.length > 0) {
-    add('patroni.bootstrapping', 'info', `has no leader yet: ${namesOf(busyMembers)} is bootstrapping it`)
+    addFinding('patroni.bootstrapping', 'info', `has no leader yet: ${namesOf(busyMembers)} is bootstrapping it`)
   } else if (hasBootstrapBegun && members !== null) {
     const remedy = `Check the log of the member that began the bootstrap. Only if no member has data to keep, run "${removeCommand}" to start again.`
-    add(
+    addFinding(
       'patroni.waiting-for-bootstrap',
       'error',
       'has no leader: a bootstrap began, but no member continues it',
       remedy,
     )
-  } else if (observedMembers.length === 0 || !observedMembers.every(isEmpty)) {
-    const [reason, remedy] = whyNoLeader(evidence)
-    add('patroni.no-leader', 'error', `has no leader: ${reason}`, remedy)
+  } else if (observedMembers.length === 0 || !observedMembers.every(hasNoData)) {
+    const [reason, remedy] = diagnoseFailedElection(evidence)
+    addFinding('patroni.no-leader', 'error', `has no leader: ${reason}`, remedy)
     return { awaitsData: false }
   } else if (systemId === undefined) {
-    add(
+    addFinding(
       'patroni.not-initialized',
       'error',
       `has no leader: it is not initialized, and no data is on ${namesOf(observedMembers)}`,
@@ -40,22 +44,22 @@ export function explainNoLeader(evidence: Evidence, add: AddFinding): { awaitsDa
   } else {
     const text = `has no leader: it is initialized, but no data is on ${namesOf(observedMembers)} ("waiting for leader to bootstrap")`
     const remedy = `Start a member that has the data, or restore a backup. Only if no host has the data any more, and an empty cluster is wanted, run "${removeCommand}".`
-    add('patroni.waiting-for-bootstrap', 'error', text, remedy)
+    addFinding('patroni.waiting-for-bootstrap', 'error', text, remedy)
   }
   return { awaitsData: true }
 }
 
-function whyNoLeader({
+function diagnoseFailedElection({
   cluster,
   observedMembers,
   settings,
   sync,
 }: Evidence): readonly [reason: string, remedy?: string] {
   const lastLeader = sync?.leader ?? inferLastLeader(cluster)
-  const leader = lastLeader === null ? 'the last leader' : `the last leader (${lastLeader})`
-  const startAdvice = `Start Patroni on ${leader}.`
-  // A missing znode shows that Patroni has stopped, but PostgreSQL may still be running.
-  const failoverAdvice = `Only if you have confirmed on that host that PostgreSQL is stopped and stays so, run "${patronictl('failover', cluster)} --candidate NAME". That loses the transactions that the candidate has not received.`
+  const lastLeaderText = lastLeader === null ? 'the last leader' : `the last leader (${lastLeader})`
+  const startAdvice = `Start Patroni on ${lastLeaderText}.`
+  // A missing znode shows only that Patroni has stopped, so the advice requires a check that PostgreSQL has too.
+  const failoverAdvice = `Only if you have confirmed on that host that PostgreSQL is stopped and stays so, run "${patronictlCommand('failover', cluster)} --candidate NAME". That loses the transactions that the candidate has not received.`
   const runningMembers = observedMembers.filter(({ record }) => record?.state === 'running')
   const candidates = runningMembers.filter(({ member }) => !member.noFailover)
   if (cluster.members === null || observedMembers.some(({ record }) => record === null)) {
@@ -63,7 +67,7 @@ function whyNoLeader({
   }
   if (observedMembers.length === 0) return ['no member is registered', `${startAdvice} Then start the other members.`]
   if (cluster.paused) {
-    const reason = `it is paused, and PostgreSQL on ${leader} may still be the primary${streamingText(observedMembers)}`
+    const reason = `it is paused, and PostgreSQL on ${lastLeaderText} may still be the primary${streamingText(observedMembers)}`
     return [
       reason,
       `${startAdvice} Do not resume before it leads again: that can create a second primary. ${failoverAdvice}`,

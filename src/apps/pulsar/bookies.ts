@@ -20,11 +20,13 @@ export interface Bookie extends Age {
 export interface Registrations {
   stateOf(id: string): Bookie['state']
   readonly nodes: ReadonlyMap<string, TreeNode>
+  /** False if a directory of registrations is unreadable, so that an unlisted bookie may still be running. */
   readonly complete: boolean
 }
 
 const READ_ONLY = 'readonly'
 
+/** A running bookie registers in `available`, or in `available/readonly` if it accepts no writes. */
 export function registrationsIn(root: TreeNode): Registrations {
   const availableNode = root.child('available')
   const readOnlyNode = availableNode?.child(READ_ONLY)
@@ -42,15 +44,15 @@ export function registrationsIn(root: TreeNode): Registrations {
   }
 }
 
-/** Includes the bookies that appear only in ledger metadata. */
+/** Lists every bookie that has a cookie, is registered, or appears in the metadata of a ledger. */
 export function listBookies(
   root: TreeNode,
   registrations: Registrations,
   scan: LedgerScan,
   context: Context,
 ): Bookie[] {
-  const cookies = root.child('cookies')?.childNames() ?? []
-  return [...new Set([...cookies, ...registrations.nodes.keys(), ...scan.byBookie.keys()])]
+  const cookieIds = root.child('cookies')?.childNames() ?? []
+  return [...new Set([...cookieIds, ...registrations.nodes.keys(), ...scan.byBookie.keys()])]
     .sort(compareText)
     .map((id) => {
       const node = registrations.nodes.get(id)
@@ -67,16 +69,17 @@ export function listBookies(
     })
 }
 
+/** Reports read-only and stopped bookies, and then checks that enough bookies are writable. */
 export function checkBookies(root: TreeNode, bookies: readonly Bookie[], scan: LedgerScan, { report }: Context): void {
-  const cookies = root.child('cookies')
+  const cookiesNode = root.child('cookies')
   const irreplaceableIds = new Set(scan.unavailable.flatMap((ledger) => ledger.bookies))
   for (const { id, path, state, ledgers } of bookies) {
     if (state === 'read-only') {
       report.add('bookkeeper.bookie-read-only', 'warning', `bookie ${id} is read-only`, { path })
     }
     if (state !== 'down') continue
-    const isRemoved = !cookies?.unreadable && !cookies?.has(id)
-    const message = `bookie ${id} is down${isRemoved ? ', has no cookie' : ''} and stores ${plural(ledgers, 'ledger')}`
+    const lacksCookie = !cookiesNode?.unreadable && !cookiesNode?.has(id)
+    const message = `bookie ${id} is down${lacksCookie ? ', has no cookie' : ''} and stores ${plural(ledgers, 'ledger')}`
     const remedy = irreplaceableIds.has(id)
       ? 'Start the bookie. Do not format or decommission it: some of its entries are on no running bookie.'
       : undefined

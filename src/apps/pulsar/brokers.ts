@@ -42,10 +42,10 @@ const REGISTRATION: Format<JsonObject> = { name: 'the JSON of a Pulsar broker', 
 
 /** Before Pulsar 3.2, the value has only the broker's URL. */
 export const LEADER = jsonFormat<string>('the JSON of the leader broker', (json) => {
-  return stringOrNull(json.brokerId) ?? authority(json.serviceUrl)
+  return stringOrNull(json.brokerId) ?? parseUrlAuthority(json.serviceUrl)
 })
 
-function authority(url: unknown): string | null {
+function parseUrlAuthority(url: unknown): string | null {
   return /^[\w+]+:\/\/([^/]+)/.exec(stringOrNull(url) ?? '')?.[1] ?? null
 }
 
@@ -59,20 +59,21 @@ interface Registration {
 export async function readCoordination(root: TreeNode, context: Context): Promise<Coordination> {
   const { path } = root
   const loadBalanceNode = root.child('loadbalance')
-  const directory = loadBalanceNode?.child('brokers')
+  const brokersNode = loadBalanceNode?.child('brokers')
   const extension = loadBalanceNode?.child('extension')
   const leaderNode = extension?.child('leader') ?? loadBalanceNode?.child('leader')
   const [registrations, electedId, ownerships] = await Promise.all([
-    readRegistered(directory?.sortedChildren() ?? [], context),
+    readRegistrations(brokersNode?.sortedChildren() ?? [], context),
     leaderNode === undefined ? undefined : readParsed(context, leaderNode.path, LEADER),
-    readRegistered(bundlesIn(root.child('namespace')), context),
+    readRegistrations(findBundleNodes(root.child('namespace')), context),
   ])
 
-  const areBrokersKnown = !loadBalanceNode?.unreadable && !directory?.unreadable
-  const brokerOf = brokerLookup(registrations)
+  const areBrokersKnown = !loadBalanceNode?.unreadable && !brokersNode?.unreadable
+  const findBrokerId = createBrokerLookup(registrations)
   const isExtensible =
     extension?.has('leader') || registrations.some(({ json }) => /Extensible/.test(String(json?.loadManagerClassName)))
-  const registeredLeader = electedId ? brokerOf([electedId], leaderNode!) : undefined
+  // `electedId` is set only if the leader znode exists and could be parsed.
+  const registeredLeader = electedId ? findBrokerId([electedId], leaderNode!) : undefined
   const leader = electedId ? (registeredLeader ?? electedId) : null
   if (areBrokersKnown) {
     const isVacant = leaderNode === undefined && !extension?.unreadable
@@ -80,7 +81,7 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
   }
 
   const ownedBundles = ownerships.map((bundle) =>
-    bundleOf(root, bundle, brokerOf(bundle.addresses, bundle.node), areBrokersKnown, context),
+    describeAndCheckBundle(root, bundle, findBrokerId(bundle.addresses, bundle.node), areBrokersKnown, context),
   )
   const areOwnersInTopic = isExtensible && ownedBundles.length === 0
   if (areOwnersInTopic) {
@@ -113,6 +114,7 @@ interface Leadership {
   readonly isVacant: boolean
   /** The id or address in the leader znode. */
   readonly electedId: string | null | undefined
+  /** The id of the registered broker that matches the leader znode, if there is one. */
   readonly registeredLeader: string | undefined
 }
 
@@ -139,25 +141,28 @@ function loadManagerOf(isExtensible: boolean, brokers: readonly Registration[]):
 
 const URL_FIELDS = ['webServiceUrl', 'httpUrl', 'pulsarServiceUrl', 'nativeUrl'].flatMap((name) => [name, `${name}Tls`])
 
-async function readRegistered(
+async function readRegistrations(
   nodes: readonly TreeNode[],
   { values, report }: Context,
 ): Promise<readonly Registration[]> {
   const rawValues = await values.all(nodes.map(({ path }) => path))
   return nodes.flatMap((node, i) => {
     const json = parseValue(report, node.path, rawValues[i]!, REGISTRATION)
-    return json === undefined ? [] : [{ node, json, addresses: URL_FIELDS.map((field) => authority(json?.[field])) }]
+    return json === undefined
+      ? []
+      : [{ node, json, addresses: URL_FIELDS.map((field) => parseUrlAuthority(json?.[field])) }]
   })
 }
 
 /** Finds a broker by one of its addresses, or by its session if its registration cannot be parsed. */
-function brokerLookup(
+function createBrokerLookup(
   brokers: readonly Registration[],
 ): (addresses: Registration['addresses'], node: TreeNode) => string | undefined {
   const brokerIdByKey = new Map<string | bigint | null, string>()
   for (const { node, addresses } of brokers) {
     for (const key of [...addresses, node.name, node.session]) brokerIdByKey.set(key, node.name)
   }
+  // An absent address or session is null, and must not match any broker.
   brokerIdByKey.delete(null)
   return (addresses, { session }) =>
     [...addresses, session].map((key) => brokerIdByKey.get(key)).find((id) => id !== undefined)
@@ -165,7 +170,7 @@ function brokerLookup(
 
 const RANGE = /^0x[0-9a-f]{8}_0x[0-9a-f]{8}$/
 
-function bundlesIn(directory: TreeNode | undefined): readonly TreeNode[] {
+function findBundleNodes(directory: TreeNode | undefined): readonly TreeNode[] {
   const collect = (node: TreeNode): TreeNode[] =>
     RANGE.test(node.name) ? [node] : [...node.children()].flatMap(collect)
   return directory === undefined ? [] : collect(directory).sort((a, b) => compareText(a.path, b.path))
@@ -175,23 +180,24 @@ function hasUnreadable(directory: TreeNode | undefined): boolean {
   return directory !== undefined && (directory.unreadable || directory.someChild(hasUnreadable))
 }
 
-/** A broker stops closing the topics of a bundle after namespaceBundleUnloadingTimeoutMs, by default one minute. */
+/** Well above namespaceBundleUnloadingTimeoutMs (default: one minute), after which a broker stops closing topics. */
 const MAX_UNLOADING_MS = 5 * 60_000
 
-function bundleOf(
+function describeAndCheckBundle(
   root: TreeNode,
   ownership: Registration,
-  broker: string | undefined,
+  brokerId: string | undefined,
   areBrokersKnown: boolean,
   context: Context,
 ): Bundle {
   const { node, json } = ownership
   const { path } = node
   const name = path.slice(root.below('namespace/').length)
-  const owner = broker ?? stringOrNull(json?.nativeUrl) ?? stringOrNull(json?.nativeUrlTls)
+  const owner = brokerId ?? stringOrNull(json?.nativeUrl) ?? stringOrNull(json?.nativeUrlTls)
   const unloading = json?.disabled === true
+  // If either time is unknown, this is at most 0, so the unloading is not reported.
   const unchangedMs = (context.nowMs ?? 0) - Number(node.znode?.stat.mtime ?? context.nowMs)
-  if (areBrokersKnown && json !== null && broker === undefined) {
+  if (areBrokersKnown && json !== null && brokerId === undefined) {
     const message = `bundle ${name} is owned by ${owner ?? 'a process'}, which is not a registered broker`
     context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
   } else if (unloading && unchangedMs > MAX_UNLOADING_MS) {

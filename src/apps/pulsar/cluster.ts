@@ -29,10 +29,10 @@ export interface PulsarCluster extends Coordination {
 
 export type PulsarEntry = PulsarCluster | BookKeeperCluster
 
-const LOCAL_PARTS = ['managed-ledgers', 'loadbalance', 'namespace', 'bookies', 'counters', 'schemas']
+const METADATA_STORE_PARTS = ['managed-ledgers', 'loadbalance', 'namespace', 'bookies', 'counters', 'schemas']
 const BOOKKEEPER_PART = /^(LAYOUT|INSTANCEID|available|cookies|underreplication|idgen(-long)?|\d{2,3}|L\d{10})$/
 
-const PARTS = [...LOCAL_PARTS, 'admin', 'pulsar']
+const PARTS = [...METADATA_STORE_PARTS, 'admin', 'pulsar']
 const COVERAGE: Coverage = {
   ...covered('managed-ledgers namespace counters'),
   loadbalance: covered('brokers leader extension'),
@@ -42,14 +42,20 @@ const COVERAGE: Coverage = {
 export const pulsar: Module<PulsarEntry> = {
   ownsRecipes: true,
   find(survey) {
-    const storages = bookKeeperRoots(survey).map(storageAt)
-    return [...pulsarRoots(survey).map((root) => pulsarAt(root, storages)), ...storages.map(bookKeeperAt)]
+    const storages = findBookKeeperRoots(survey).map(storageAt)
+    return [
+      ...findPulsarRoots(survey).map((root) => createInspectablePulsar(root, storages)),
+      ...storages.map(createInspectableBookKeeper),
+    ]
   },
   summarize: (entry) => (entry.kind === 'pulsar' ? summarizePulsar(entry) : summarizeBookKeeper(entry)),
 }
 
-/** Pulsar's metadata driver writes no LAYOUT, and old releases of BookKeeper no INSTANCEID. Both can also be lost. */
-function bookKeeperRoots(survey: Survey): readonly TreeNode[] {
+/**
+ * Pulsar's metadata driver writes no LAYOUT, and old releases of BookKeeper no INSTANCEID, so either marks a root. Both
+ * can also be lost, so a root is recognized by the directories of its bookies too.
+ */
+function findBookKeeperRoots(survey: Survey): readonly TreeNode[] {
   const formattedRoots = [...survey.parentsOf('LAYOUT'), ...survey.parentsOf('INSTANCEID')].filter(
     (root) => root.childrenNamed(['LAYOUT', 'INSTANCEID', 'available', 'cookies']).length > 1,
   )
@@ -59,9 +65,12 @@ function bookKeeperRoots(survey: Survey): readonly TreeNode[] {
   return distinctNodes([...formattedRoots, ...rootsWithBookies])
 }
 
-/** Most of Pulsar's directories are container znodes, so few of them exist in a cluster without brokers or topics. */
+/**
+ * Most of Pulsar's directories are container znodes, which disappear when they are empty. A store therefore needs only
+ * `managed-ledgers` or `bookies`, and one other known child.
+ */
 function isMetadataStore(root: TreeNode): boolean {
-  const parts = root.childrenNamed(LOCAL_PARTS).map(({ name }) => name)
+  const parts = root.childrenNamed(METADATA_STORE_PARTS).map(({ name }) => name)
   if (parts.includes('managed-ledgers')) return parts.length > 1 || root.has('admin') || root.has('ledgers')
   if (!parts.includes('bookies')) return false
   return parts.length > 1 || root.has('ledgers') || isConfigurationStore(root)
@@ -73,7 +82,7 @@ function isConfigurationStore(root: TreeNode): boolean {
   return admin.has('partitioned-topics') || root.has('managed-ledgers') || root.has('bookies')
 }
 
-function pulsarRoots(survey: Survey): readonly TreeNode[] {
+function findPulsarRoots(survey: Survey): readonly TreeNode[] {
   const candidates = [
     ...survey.parentsOf('managed-ledgers'),
     ...survey.parentsOf('bookies'),
@@ -82,7 +91,7 @@ function pulsarRoots(survey: Survey): readonly TreeNode[] {
   return distinctNodes(candidates).filter((root) => isMetadataStore(root) || isConfigurationStore(root))
 }
 
-function pulsarAt(root: TreeNode, storages: readonly Storage[]): Inspectable<PulsarEntry> {
+function createInspectablePulsar(root: TreeNode, storages: readonly Storage[]): Inspectable<PulsarEntry> {
   return {
     ...partsOfRoot('pulsar', isMetadataStore(root) ? 'Pulsar' : 'Pulsar configuration store', root, PARTS, COVERAGE),
     running: root.child('loadbalance')?.child('brokers')?.hasEphemeralChild() ?? false,
@@ -92,7 +101,7 @@ function pulsarAt(root: TreeNode, storages: readonly Storage[]): Inspectable<Pul
 
 const nonEmptyChildren = uncoveredIn({})
 
-function bookKeeperAt(storage: Storage): Inspectable<PulsarEntry> {
+function createInspectableBookKeeper(storage: Storage): Inspectable<PulsarEntry> {
   const { root } = storage
   const available = root.child('available')
   return {
@@ -100,6 +109,7 @@ function bookKeeperAt(storage: Storage): Inspectable<PulsarEntry> {
     path: root.path,
     type: 'BookKeeper',
     running: [available, available?.child('readonly')].some((directory) => directory?.hasEphemeralChild()),
+    // Other applications can share `/`, so only the known children belong to BookKeeper there.
     subtrees: root.path === '/' ? [...root.children()].filter(({ name }) => BOOKKEEPER_PART.test(name)) : [root],
     uncovered: () => (root.path === '/' ? [] : nonEmptyChildren(root).filter((name) => !BOOKKEEPER_PART.test(name))),
     read: (context) => readBookKeeper(storage, context),
@@ -108,7 +118,7 @@ function bookKeeperAt(storage: Storage): Inspectable<PulsarEntry> {
 
 async function readPulsar(root: TreeNode, storages: readonly Storage[], context: Context): Promise<PulsarCluster> {
   const { path } = root
-  const identity = { kind: 'pulsar', path, ...configurationIn(root) } as const
+  const identity = { kind: 'pulsar', path, ...describeConfiguration(root) } as const
   if (identity.store === 'configuration') {
     const message = `the brokers and topics of the Pulsar configuration store at ${path} were not checked here: each cluster has its own metadata store`
     context.report.notChecked(path, message, "Inspect the ensemble in the brokers' metadataStoreUrl.")
@@ -117,6 +127,7 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
   }
 
   const nodes = topicNodes(root)
+  // A null stands for an unreadable directory, which makes the list of topics incomplete.
   const readableNodes = nodes.filter((node) => node !== null)
   const [coordination, storedTopics] = await Promise.all([
     readCoordination(root, context),
@@ -139,12 +150,12 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
   }
 }
 
-function configurationIn(root: TreeNode): Pick<PulsarCluster, 'store' | 'configuredClusters' | 'namespaces'> {
+function describeConfiguration(root: TreeNode): Pick<PulsarCluster, 'store' | 'configuredClusters' | 'namespaces'> {
   const clusters = root.child('admin')?.child('clusters')
   const policies = root.child('admin')?.child('policies')
   const tenants = policies === undefined || policies.unreadable ? null : [...policies.children()]
   return {
-    store: storeAt(root),
+    store: classifyStore(root),
     configuredClusters: clusters === undefined || clusters.unreadable ? null : clusters.childNames(),
     namespaces: tenants?.every(({ unreadable }) => !unreadable)
       ? tenants.reduce((sum, { childCount }) => sum + childCount, 0)
@@ -152,14 +163,14 @@ function configurationIn(root: TreeNode): Pick<PulsarCluster, 'store' | 'configu
   }
 }
 
-function storeAt(root: TreeNode): PulsarCluster['store'] {
+function classifyStore(root: TreeNode): PulsarCluster['store'] {
   if (!isMetadataStore(root)) return 'configuration'
   return isConfigurationStore(root) ? 'both' : 'metadata'
 }
 
 function summarizePulsar({ store, configuredClusters, namespaces, brokers, leader, topics }: PulsarCluster): string {
-  const countText = (number: number | null | undefined, noun: string): string =>
-    number === null || number === undefined ? `${noun}s unknown` : plural(number, noun)
+  const countText = (count: number | null | undefined, noun: string): string =>
+    count === null || count === undefined ? `${noun}s unknown` : plural(count, noun)
   if (store === 'configuration') {
     return `${countText(configuredClusters?.length, 'cluster')}, ${countText(namespaces, 'namespace')}`
   }

@@ -16,11 +16,11 @@ export type Layout = 'flat' | 'hierarchical' | 'longhierarchical' | 'other'
 
 export const LAYOUT = textFormat<Layout>("BookKeeper's ledger layout", (text) => {
   // The value is a version, and then a line CLASS:VERSION that names the ledger manager.
-  const manager = /^\d+\n([\w.$]+):\d+/.exec(text)?.[1]?.split('.').at(-1)
-  if (manager === undefined) return null
-  if (/^LongHierarchical/i.test(manager)) return 'longhierarchical'
-  if (/^((Legacy)?Hierarchical|Pulsar)/i.test(manager)) return 'hierarchical'
-  return /^flat/i.test(manager) ? 'flat' : 'other'
+  const managerClass = /^\d+\n([\w.$]+):\d+/.exec(text)?.[1]?.split('.').at(-1)
+  if (managerClass === undefined) return null
+  if (/^LongHierarchical/i.test(managerClass)) return 'longhierarchical'
+  if (/^((Legacy)?Hierarchical|Pulsar)/i.test(managerClass)) return 'hierarchical'
+  return /^flat/i.test(managerClass) ? 'flat' : 'other'
 })
 
 /** Pulsar's metadata driver stores no layout, and always uses the hierarchical one. Null if the layout is unknown. */
@@ -39,6 +39,7 @@ export function ledgerId(digits: string): ExactInteger {
   return digits.length <= MAX_SAFE_DIGITS ? Number(digits) : exactInteger(BigInt(digits))
 }
 
+/** Compares numerically. Ids that are too large for a number are compared as bigints. */
 export function compareIds(a: ExactInteger, b: ExactInteger): number {
   return typeof a === 'number' && typeof b === 'number' ? a - b : Number(BigInt(a) - BigInt(b))
 }
@@ -59,20 +60,21 @@ export interface LedgerIndex {
   readonly complete: boolean
 }
 
+/** Lists the ledgers in any layout. A ledger's id is the digits of its directories, followed by those of its name. */
 export function indexLedgers(root: TreeNode): LedgerIndex {
   const index = { ids: [] as ExactInteger[], paths: [] as string[], complete: true }
-  const walk = (directory: TreeNode, digits: string): void => {
+  const walk = (directory: TreeNode, idPrefix: string): void => {
     if (directory.unreadable) index.complete = false
-    const isRoot = digits === ''
-    const ledgerName = isRoot ? /^L\d{10}$/ : /^L\d{4}$/
-    const directoryName = isRoot ? /^\d{2,3}$/ : /^\d{4}$/
+    const isRoot = idPrefix === ''
+    const ledgerPattern = isRoot ? /^L\d{10}$/ : /^L\d{4}$/
+    const directoryPattern = isRoot ? /^\d{2,3}$/ : /^\d{4}$/
     for (const child of directory.children()) {
       const { name } = child
-      if (ledgerName.test(name)) {
-        index.ids.push(ledgerId(digits + name.slice(1)))
+      if (ledgerPattern.test(name)) {
+        index.ids.push(ledgerId(idPrefix + name.slice(1)))
         index.paths.push(directory.below(name))
-      } else if (directoryName.test(name)) {
-        walk(child, digits + name)
+      } else if (directoryPattern.test(name)) {
+        walk(child, idPrefix + name)
       }
     }
   }

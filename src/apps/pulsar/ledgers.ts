@@ -55,22 +55,24 @@ export async function scanLedgers(
   let hasTopics = false
 
   const recordCopies = (id: ExactInteger, ledger: LedgerMetadata): void => {
-    const segments = segmentsOf(ledger)
-    const bookies = [...new Set(segments.flatMap((segment) => holdersOf(segment, ledger.quorumSize)))]
+    const segments = nonEmptySegments(ledger)
+    const bookies = [...new Set(segments.flatMap((segment) => bookiesStoring(segment, ledger.quorumSize)))]
     for (const bookie of bookies) byBookie.set(bookie, (byBookie.get(bookie) ?? 0) + 1)
     if (!bookies.some(isDown)) return
     const affectedLedger = { id, topic: topicOfLedger(ledger), bookies: bookies.filter(isDown) }
     degraded.push(affectedLedger)
-    if (segments.some((segment) => lacksEveryCopy(segment, ledger.quorumSize, isDown))) unavailable.push(affectedLedger)
+    if (segments.some((segment) => hasUnavailableEntry(segment, ledger.quorumSize, isDown))) {
+      unavailable.push(affectedLedger)
+    }
   }
 
   await values.each(paths, (value, index) => {
     const ledger = parseValue(report, paths[index]!, value, LEDGER)
-    // On a live server, the ledger can be deleted after it was listed.
+    // A ledger that was deleted after it was listed (undefined) is not counted. An unreadable one (null) still is.
     if (ledger === undefined) totals.total--
     if (!ledger) return
     const id = ids[index]!
-    totals[totalFor(ledger)]++
+    totals[totalsKeyFor(ledger)]++
     if (newestLedger === undefined || compareIds(id, newestLedger.id) > 0) {
       newestLedger = { id, ensembleSize: ledger.ensembleSize }
     }
@@ -90,43 +92,46 @@ export async function scanLedgers(
   }
 }
 
-function totalFor({ state }: LedgerMetadata): keyof LedgerTotals {
+function totalsKeyFor({ state }: LedgerMetadata): keyof LedgerTotals {
   if (state === 'OPEN') return 'open'
   return state === 'CLOSED' ? 'closed' : 'inRecovery'
 }
 
 interface Segment {
   readonly ensemble: readonly string[]
+  /** The id of the first entry. */
   readonly first: number
-  /** Infinite while the segment can still grow. */
+  /** The number of entries; infinite while the segment can still grow. */
   readonly entries: number
 }
 
 /** Segments without entries are left out, because nothing is read from their bookies. */
-function segmentsOf({ segment = [], state, lastEntryId = '-1' }: LedgerMetadata): readonly Segment[] {
-  const end = state === 'CLOSED' ? Number(lastEntryId) + 1 : Number.POSITIVE_INFINITY
+function nonEmptySegments({ segment = [], state, lastEntryId = '-1' }: LedgerMetadata): readonly Segment[] {
+  const endEntryId = state === 'CLOSED' ? Number(lastEntryId) + 1 : Number.POSITIVE_INFINITY
   return segment.flatMap(({ ensembleMember: ensemble = [], firstEntryId }, i) => {
     const first = Number(firstEntryId)
-    const entries = Math.min(end, Number(segment[i + 1]?.firstEntryId ?? end)) - first
+    const entries = Math.min(endEntryId, Number(segment[i + 1]?.firstEntryId ?? endEntryId)) - first
     return entries > 0 && first >= 0 && ensemble.length > 0 ? [{ ensemble, first, entries }] : []
   })
 }
 
 /** Entry N is written to `quorum` consecutive members of the ensemble, starting at N (RoundRobinDistributionSchedule). */
-function holdersOf({ ensemble, first, entries }: Segment, quorum: number): readonly string[] {
+function bookiesStoring({ ensemble, first, entries }: Segment, quorum: number): readonly string[] {
+  // The first entry occupies `quorum` bookies, and each further entry adds the next bookie.
   const length = entries + Math.max(1, quorum) - 1
   return length >= ensemble.length
     ? ensemble
     : Array.from({ length }, (_, i) => ensemble[(first + i) % ensemble.length]!)
 }
 
-function lacksEveryCopy(
+/** Whether every copy of some entry is down. The placement repeats after one round through the ensemble. */
+function hasUnavailableEntry(
   { ensemble, first, entries }: Segment,
   quorum: number,
   isDown: (bookie: string) => boolean,
 ): boolean {
   for (let i = 0; i < Math.min(entries, ensemble.length); i++) {
-    if (holdersOf({ ensemble, first: first + i, entries: 1 }, quorum).every(isDown)) return true
+    if (bookiesStoring({ ensemble, first: first + i, entries: 1 }, quorum).every(isDown)) return true
   }
   return false
 }

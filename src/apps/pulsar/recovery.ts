@@ -34,6 +34,7 @@ export const VOTE = /^V_\d{10}$/
 
 const DOUBLE_QUOTE = 0x22
 
+/** The value is either a JSON string or a vote in the text format of Protocol Buffers. */
 export const AUDITOR: Format<string> = {
   name: 'the id of the auditor',
   parse(bytes) {
@@ -67,7 +68,7 @@ export function marksIn(root: TreeNode): ReadonlyMap<ExactInteger, TreeNode> | n
   return isComplete ? marks : null
 }
 
-/** The topics of the ledgers are null, because their metadata is read separately. */
+/** Reads the auditor and the marked ledgers. Each `topic` is left null, because ledger metadata is read separately. */
 export async function readRecovery(
   root: TreeNode,
   marks: ReturnType<typeof marksIn>,
@@ -80,14 +81,14 @@ export async function readRecovery(
     auditorNode === undefined ? undefined : readParsed(context, auditorNode.path, AUDITOR),
     marks === null ? null : readMarks(marks, directory?.child('locks'), context),
   ])
-  const state = (): Recovery['autoRecovery'] => {
+  const inferAutoRecoveryState = (): Recovery['autoRecovery'] => {
     if (directory?.has('disable')) return 'disabled'
     if (auditorNode !== undefined) return 'running'
     if (directory?.unreadable || election?.unreadable) return 'unknown'
-    // The first auditor creates lostBookieRecoveryDelay.
+    // The first auditor creates lostBookieRecoveryDelay, so that znode also shows that there has been an auditor.
     return election !== undefined || directory?.has('lostBookieRecoveryDelay') ? 'stopped' : 'unused'
   }
-  return { autoRecovery: state(), auditor: auditor ?? null, underReplicated }
+  return { autoRecovery: inferAutoRecoveryState(), auditor: auditor ?? null, underReplicated }
 }
 
 async function readMarks(
@@ -100,6 +101,7 @@ async function readMarks(
   return sortedMarks.flatMap(([id, node], i) => {
     const bookies = parseValue(context.report, node.path, values[i]!, MISSING_REPLICAS)
     const locked = locks?.has(node.name) ?? false
+    // A mark that has since been deleted is left out. One that cannot be read (null) is listed without bookies.
     return bookies === undefined ? [] : [{ id, topic: null, bookies: bookies ?? [], ...ageOf(node, context), locked }]
   })
 }

@@ -18,6 +18,8 @@ export function storageAt(root: TreeNode): Storage {
       index ??= indexLedgers(root)
       return index
     },
+    // True for a default `ledgers` directory that has no bookies or ledgers, although every topic with data was created
+    // after it was formatted. Those topics must be stored elsewhere.
     isLeftover() {
       const { parent } = root
       const hasBookies = root
@@ -26,14 +28,14 @@ export function storageAt(root: TreeNode): Storage {
       if (parent === undefined || root.name !== 'ledgers') return false
       if (hasBookies || storage.index().ids.length > 0) return false
       const writtenTopics = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
-      const formatZxid = createdAt(root.child('INSTANCEID') ?? root.child('LAYOUT'))
-      return writtenTopics.length > 0 && writtenTopics.every((node) => createdAt(node!) > formatZxid)
+      const formatZxid = creationZxid(root.child('INSTANCEID') ?? root.child('LAYOUT'))
+      return writtenTopics.length > 0 && writtenTopics.every((node) => creationZxid(node!) > formatZxid)
     },
   }
   return storage
 }
 
-function createdAt(node: TreeNode | undefined): bigint {
+function creationZxid(node: TreeNode | undefined): bigint {
   return node?.znode?.stat.czxid ?? 0n
 }
 
@@ -64,7 +66,8 @@ export async function findStorage(
   const defaultStorage = candidates.find((storage) => storage.root.path === root.below('ledgers'))
   if (defaultStorage?.matches) return defaultStorage
 
-  // The storage of another Pulsar cluster can have the same topic names and ledger ids, so it is passed over.
+  // Another Pulsar cluster can have the same topic names and ledger ids, so a storage at the default path of another
+  // cluster (`ledgers` next to `managed-ledgers`) is chosen only as the last resort.
   const unclaimedStorages = matchingStorages.filter(
     (storage) => storage.root.name !== 'ledgers' || !storage.root.sibling('managed-ledgers'),
   )
@@ -79,7 +82,10 @@ interface Probe {
   readonly id: ExactInteger
 }
 
-/** The storage `matches` if one of the ledgers names its topic. Undefined if its ledgers cannot be located. */
+/**
+ * Reads the probes' ledgers from a storage, which `matches` if the metadata of any names the expected topic. Returns
+ * undefined if the layout is unknown or keeps the ledgers outside ZooKeeper.
+ */
 async function probeStorage(
   storage: Storage,
   probes: readonly Probe[],
@@ -100,7 +106,10 @@ export interface MissingLedgers {
   readonly ledgers: readonly ExactInteger[]
 }
 
-/** On a live server, the ledger and then the topic are reread, because ledgers are constantly created and deleted. */
+/**
+ * Reports and returns the ledgers that topics need and BookKeeper lacks. A live cluster constantly creates and deletes
+ * ledgers, so each suspect ledger and then its topic are read again first.
+ */
 export async function missingLedgers(
   topics: readonly StoredTopic[],
   storage: IdentifiedStorage,
@@ -108,11 +117,12 @@ export async function missingLedgers(
 ): Promise<readonly MissingLedgers[]> {
   const { values, report } = context
   const existingIds = new Set(storage.index().ids)
-  const confirm = async ({ topic, node, required }: StoredTopic): Promise<readonly MissingLedgers[]> => {
+  const reportIfStillMissing = async ({ topic, node, required }: StoredTopic): Promise<readonly MissingLedgers[]> => {
     const absentIds = required.filter((id) => !existingIds.has(id))
     const currentValues = await values.all(absentIds.map((id) => ledgerPath(storage.root, storage.layout, id)))
-    const info = TOPIC.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    const stillRequiredIds = new Set(info === null || info === 'zstd' ? [] : requiredLedgers(info))
+    const topicInfo = TOPIC.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
+    // 'zstd' stands for compressed metadata that this release of Node cannot read.
+    const stillRequiredIds = new Set(topicInfo === null || topicInfo === 'zstd' ? [] : requiredLedgers(topicInfo))
     const ledgers = absentIds.filter((id, i) => currentValues[i] === 'missing' && stillRequiredIds.has(id))
     if (ledgers.length === 0) return []
     const message = `topic ${topic.name} has ${plural(ledgers.length, 'ledger')} that BookKeeper at ${storage.root.path} lacks, starting with ledger ${ledgers[0]}`
@@ -123,27 +133,30 @@ export async function missingLedgers(
     return [{ topic: topic.name, ledgers }]
   }
   const suspects = topics.filter(({ required }) => required.some((id) => !existingIds.has(id)))
-  return (await Promise.all(suspects.map(confirm))).flat()
+  return (await Promise.all(suspects.map(reportIfStillMissing))).flat()
 }
 
-/** On a live server, the ledger and then the cursor are reread, because a broker deletes the ledger last. */
+/**
+ * Reports cursors whose ledger is missing. A live broker updates a cursor before it deletes the old ledger, so the
+ * ledger and then the cursor are read again first.
+ */
 export async function checkCursorLedgers(
   topics: readonly StoredTopic[],
   storage: IdentifiedStorage,
   { values, report }: Context,
 ): Promise<void> {
   const existingIds = new Set(storage.index().ids)
-  const confirm = async (topic: string, { node, id }: CursorLedger): Promise<void> => {
+  const reportIfStillMissing = async (topic: string, { node, id }: CursorLedger): Promise<void> => {
     if ((await values.one(ledgerPath(storage.root, storage.layout, id))) !== 'missing') return
-    const info = CURSOR.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    if (info === null || info === 'zstd' || info.cursorLedger !== String(id)) return
+    const cursorInfo = CURSOR.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
+    if (cursorInfo === null || cursorInfo === 'zstd' || cursorInfo.cursorLedger !== String(id)) return
     const message = `cursor ${urlDecode(node.name)} of topic ${topic} keeps its position in ledger ${id}, which BookKeeper at ${storage.root.path} lacks: acknowledged messages can be delivered again`
     report.add('pulsar.cursor-ledger-missing', 'warning', message, { path: node.path, evidence: { ledger: id } })
   }
 
   await Promise.all(
     topics.flatMap(({ topic, cursorLedgers }) =>
-      cursorLedgers.filter(({ id }) => !existingIds.has(id)).map((cursor) => confirm(topic.name, cursor)),
+      cursorLedgers.filter(({ id }) => !existingIds.has(id)).map((cursor) => reportIfStillMissing(topic.name, cursor)),
     ),
   )
 }

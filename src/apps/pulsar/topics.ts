@@ -47,6 +47,7 @@ export interface CursorLedger {
   readonly id: ExactInteger
 }
 
+/** This format and `CURSOR` return 'zstd' for compressed metadata that this release of Node cannot read. */
 export const TOPIC: Format<ManagedLedgerInfo | 'zstd'> = {
   name: 'the metadata of a Pulsar topic',
   parse: (bytes) => decodeManagedInfo('Topic', bytes),
@@ -59,9 +60,10 @@ export const CURSOR: Format<ManagedCursorInfo | 'zstd'> = {
 
 /** The depth of `persistent` below `managed-ledgers`. */
 const DOMAIN_DEPTH = 3
+/** Before Pulsar 2.0, the cluster name follows the tenant in the path. */
 const LEGACY_DOMAIN_DEPTH = 4
 
-/** Before Pulsar 2.0, the cluster name follows the tenant in the path. A null entry is an unreadable directory. */
+/** Lists the znodes of all persistent topics. A null entry stands for an unreadable directory. */
 export function topicNodes(root: TreeNode): readonly (TreeNode | null)[] {
   const collect = (node: TreeNode, depth: number): (TreeNode | null)[] => {
     if (node.unreadable) return [null]
@@ -94,7 +96,7 @@ export async function readTopics(
     const cursors: Cursor[] = []
     const cursorLedgers: CursorLedger[] = []
     for (const cursor of cursorNodes[i]!) {
-      cursors.push({ name: urlDecode(cursor.name), heldLedgers: countHeld(ledgers, positions.get(cursor.path)) })
+      cursors.push({ name: urlDecode(cursor.name), heldLedgers: countHeldLedgers(ledgers, positions.get(cursor.path)) })
       const id = cursorLedgerIds.get(cursor.path)
       if (id !== undefined) cursorLedgers.push({ node: cursor, id })
     }
@@ -114,11 +116,11 @@ async function readSummaries(
   const summaries: LedgerSummary[] = []
   let compressedCount = 0
   await values.each(paths, (value, i) => {
-    const info = parseValue(report, paths[i]!, value ?? new Uint8Array(), TOPIC)
-    if (info === undefined) return
-    if (info === 'zstd') compressedCount++
-    if (info === 'zstd' || info === null) summaries[i] = { ledgers: null, bytes: null, required: [] }
-    else summaries[i] = { ...measure(info), required: requiredLedgers(info) }
+    const topicInfo = parseValue(report, paths[i]!, value ?? new Uint8Array(), TOPIC)
+    if (topicInfo === undefined) return
+    if (topicInfo === 'zstd') compressedCount++
+    if (topicInfo === 'zstd' || topicInfo === null) summaries[i] = { ledgers: null, bytes: null, required: [] }
+    else summaries[i] = { ...summarizeLedgers(topicInfo), required: requiredLedgers(topicInfo) }
   })
   return { summaries, compressedCount }
 }
@@ -137,28 +139,28 @@ async function readCursors(nodes: readonly TreeNode[], { values, report }: Conte
   await values.each(paths, (value, i) => {
     if (bytesOf(value)?.length === 0) return
     const path = paths[i]!
-    const info = parseValue(report, path, value, CURSOR)
-    if (!info || info === 'zstd') return
-    if (info.markDeleteLedger) positions.set(path, ledgerId(info.markDeleteLedger))
-    const hasCursorLedger = Number(info.cursorLedger) >= 0
-    if (hasCursorLedger) cursorLedgerIds.set(path, ledgerId(info.cursorLedger))
+    const cursorInfo = parseValue(report, path, value, CURSOR)
+    if (!cursorInfo || cursorInfo === 'zstd') return
+    if (cursorInfo.markDeleteLedger) positions.set(path, ledgerId(cursorInfo.markDeleteLedger))
+    const hasCursorLedger = Number(cursorInfo.cursorLedger) >= 0
+    if (hasCursorLedger) cursorLedgerIds.set(path, ledgerId(cursorInfo.cursorLedger))
   })
   return { positions, cursorLedgerIds }
 }
 
-function countHeld(ledgers: Topic['ledgers'], position: ExactInteger | undefined): number | null {
+function countHeldLedgers(ledgers: Topic['ledgers'], position: ExactInteger | undefined): number | null {
   if (ledgers === null || position === undefined) return null
   return ledgers.filter((id) => compareIds(id, position) >= 0).length
 }
 
-function measure({ ledgers = [] }: ManagedLedgerInfo): Pick<Topic, 'ledgers' | 'bytes'> {
+function summarizeLedgers({ ledgers = [] }: ManagedLedgerInfo): Pick<Topic, 'ledgers' | 'bytes'> {
   const bytes = ledgers.reduce((sum, { size = '0' }) => sum + Math.max(0, Number(size)), 0)
   return { ledgers: ledgers.map(({ id }) => ledgerId(id)), bytes }
 }
 
 /**
- * A broker deletes an empty ledger before it updates the list, and an offloaded one is no longer needed. A shadow topic
- * lists the ledgers of its source, which can delete them first.
+ * The ledgers that BookKeeper must have. Empty ledgers are excluded, because a broker deletes them before it updates
+ * the list, and so are offloaded ones. A shadow topic requires none, because its source can delete them first.
  */
 export function requiredLedgers({ ledgers = [], properties = [] }: ManagedLedgerInfo): readonly ExactInteger[] {
   if (properties.some(({ key }) => key === 'PULSAR.SHADOW_SOURCE')) return []

@@ -46,7 +46,10 @@ export const LIBRARY_NAMES: Readonly<Record<Library, string>> = {
 
 const contendersByDirectory = new WeakMap<TreeNode, readonly Contender[]>()
 
-/** The children with one role. Persistent ones are included only with an ephemeral sibling or a kazoo name. */
+/**
+ * Returns the children whose names have this role. A name alone proves little, so the result is empty unless one of
+ * them is ephemeral, is unreadable, or is a kazoo lock, which can be persistent.
+ */
 export function contendersIn(directory: TreeNode | undefined, role: ContenderName['role']): readonly Contender[] {
   if (directory === undefined) return []
   if (!contendersByDirectory.has(directory)) contendersByDirectory.set(directory, parseChildren(directory))
@@ -110,6 +113,7 @@ export function checkConnected(path: string, node: TreeNode, { report, sessions 
   report.add('clients.no-connection', 'warning', message, { path, evidence: { session, node: node.path } })
 }
 
+/** Reports disconnected holders, persistent contenders and herd effects. */
 export function checkWaitQueue(path: string, { holders, waiters }: WaitQueue<Contender>, context: Context): void {
   for (const { node } of holders) checkConnected(path, node, context)
   const waitQueue = [...holders, ...waiters]
@@ -127,7 +131,7 @@ const MAX_OUTSIDE_WATCHERS = 10
  * The sessions of the exclusive waiters that do not watch their predecessor. Readers are left out, because they wait
  * for the same writer by design. If a waiter does watch its predecessor, its other watches are merely stale.
  */
-function misplacedWaiters(waitQueue: readonly Contender[], sessions: Context['sessions']): ReadonlySet<bigint> {
+function findHerdingWaiters(waitQueue: readonly Contender[], sessions: Context['sessions']): ReadonlySet<bigint> {
   const waiters = new Set<bigint>()
   for (const [i, { mode, session }] of waitQueue.entries()) {
     if (i === 0 || mode !== 'exclusive' || session === null) continue
@@ -139,14 +143,15 @@ function misplacedWaiters(waitQueue: readonly Contender[], sessions: Context['se
 
 /** Reports each contender whose deletion wakes more sessions than the recipe needs. */
 function checkHerd(path: string, waitQueue: readonly Contender[], { sessions, report }: Context): void {
+  // Null means that the watches are unknown.
   if (sessions.watchers(path) === null) return
   const queuedSessions = new Set(waitQueue.map(({ session }) => session))
-  const misplacedSessions = misplacedWaiters(waitQueue, sessions)
+  const herdingSessions = findHerdingWaiters(waitQueue, sessions)
   for (const { node, session } of waitQueue) {
     const watchers = [...(sessions.watchers(node.path) ?? [])].filter((watcher) => watcher !== session)
-    const outsideWatchers = watchers.filter((watcher) => !queuedSessions.has(watcher)).length
-    const wakesWaiters = watchers.length > 1 && watchers.some((watcher) => misplacedSessions.has(watcher))
-    if (outsideWatchers <= MAX_OUTSIDE_WATCHERS && !wakesWaiters) continue
+    const outsideWatcherCount = watchers.filter((watcher) => !queuedSessions.has(watcher)).length
+    const wakesWaiters = watchers.length > 1 && watchers.some((watcher) => herdingSessions.has(watcher))
+    if (outsideWatcherCount <= MAX_OUTSIDE_WATCHERS && !wakesWaiters) continue
     const message = `${watchers.length} sessions watch ${node.path}: its deletion notifies all of them`
     report.add('clients.herd', 'warning', message, { path, evidence: { node: node.path, sessions: watchers.length } })
   }

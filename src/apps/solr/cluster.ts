@@ -21,6 +21,7 @@ export interface SolrCluster extends OverseerState {
 
 /** Two of these identify a cluster, so that it is still found after the third was deleted. */
 const MAIN_PARTS = ['live_nodes', 'collections', 'overseer_elect']
+/** A cluster must also have one of these, which are specific to Solr. */
 const DISTINCTIVE_PARTS = ['overseer_elect', 'overseer', 'aliases.json', 'clusterstate.json']
 const PARTS = [
   ...new Set([...MAIN_PARTS, ...DISTINCTIVE_PARTS]),
@@ -43,7 +44,7 @@ export const solr: Module<SolrCluster> = {
     return path.includes('/overseer/collection-map-failure/') ? 'stat' : false
   },
   find(survey, report) {
-    noteCollectionAt(survey.root, report)
+    noteIfRootIsInsideCluster(survey.root, report)
     const parents = [...survey.parentsOf('live_nodes'), ...survey.parentsOf('overseer_elect')]
     return distinctNodes(parents)
       .filter((root) => root.childrenNamed(MAIN_PARTS).length > 1 && root.childrenNamed(DISTINCTIVE_PARTS).length > 0)
@@ -54,9 +55,9 @@ export const solr: Module<SolrCluster> = {
       }))
   },
   summarize({ liveNodes, overseer, collections }) {
-    const nodes = liveNodes === null ? 'live nodes unknown' : plural(liveNodes.length, 'live node')
+    const liveNodesText = liveNodes === null ? 'live nodes unknown' : plural(liveNodes.length, 'live node')
     const overseerText = overseer === null ? ', no overseer' : ''
-    return `${nodes}${overseerText}, ${collectionsText(collections)}`
+    return `${liveNodesText}${overseerText}, ${collectionsText(collections)}`
   },
 }
 
@@ -70,7 +71,7 @@ export function collectionsText(collections: readonly SolrCollection[] | null): 
   return parts.join(', ')
 }
 
-function noteCollectionAt(root: TreeNode, report: Report): void {
+function noteIfRootIsInsideCluster(root: TreeNode, report: Report): void {
   const isCollection = (node: TreeNode): boolean => node.has('state.json', 'leader_elect')
   if (!isCollection(root) && !(root.name === 'collections' && root.someChild(isCollection))) return
   const message = `${root.path} is part of a Solr cluster, which was not checked because it is above the root`
@@ -100,18 +101,22 @@ function checkDownNodes(
   liveNodes: LiveNodes | null,
   context: Context,
 ): string[] {
+  // If the live nodes are unreadable (null), no replica counts as offline.
   const offlineReplicas = collections
     .flatMap(({ shards }) => shards ?? [])
     .flatMap(({ state, replicas }) => (state === 'active' ? replicas : []))
     .filter(({ node }) => liveNodes?.names.has(node) === false)
   const replicasByNode = [...groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => compareText(a, b))
   const downNodes = replicasByNode.map(([node]) => node)
-  // A cluster without any live node has one finding for all of them.
+  // `checkLiveNodes` has reported a cluster without any live node, so its nodes are not reported one by one.
   if (liveNodes?.names.size === 0) return downNodes
 
-  for (const [node, { length }] of replicasByNode) {
-    const message = `node ${node} is not live and has ${plural(length, 'replica')}`
-    context.report.add('solr.node-down', 'warning', message, { path: root.path, evidence: { node, replicas: length } })
+  for (const [node, { length: replicaCount }] of replicasByNode) {
+    const message = `node ${node} is not live and has ${plural(replicaCount, 'replica')}`
+    context.report.add('solr.node-down', 'warning', message, {
+      path: root.path,
+      evidence: { node, replicas: replicaCount },
+    })
   }
   return downNodes
 }

@@ -18,6 +18,7 @@ interface CollectionFacts {
   readonly stored: StoredCollection
   /** The operation that is creating, restoring or deleting the collection. */
   readonly operation: string | undefined
+  /** Whether any Collections API request for the collection is being processed. */
   readonly hasRequests: boolean
 }
 
@@ -28,29 +29,33 @@ export function checkCollection(
   context: Context,
 ): string | null {
   const { name, path, stored, configName, operation, hasRequests } = facts
-  const configProblem = operation === undefined && configName !== null ? configSetProblem(root, configName) : undefined
+  const configProblem =
+    operation === undefined && configName !== null ? describeConfigSetProblem(root, configName) : undefined
   if (configProblem !== undefined) {
     const message = `collection ${name} uses the config set ${configName}, which ${configProblem}: its cores cannot be loaded again`
     context.report.add('solr.no-config', 'warning', message, { path })
   }
 
-  const gap = operation === undefined && !hasRequests ? gapIn(stored.shards) : undefined
-  if (gap !== undefined) context.report.add('solr.missing-shard', 'error', `collection ${name} ${gap}`, { path })
-  const targets = names === null ? [] : missingTargets(stored.shards, names, context)
-  if (targets.length > 0) {
-    const message = `collection ${name} forwards updates to ${targets.join(', ')}, which does not exist: updates of the migrated keys fail`
+  const gapText = operation === undefined && !hasRequests ? describeHashGap(stored.shards) : undefined
+  if (gapText !== undefined) {
+    context.report.add('solr.missing-shard', 'error', `collection ${name} ${gapText}`, { path })
+  }
+  const missingTargetNames = names === null ? [] : findMissingTargets(stored.shards, names, context)
+  if (missingTargetNames.length > 0) {
+    const message = `collection ${name} forwards updates to ${missingTargetNames.join(', ')}, which does not exist: updates of the migrated keys fail`
     context.report.add('solr.missing-target', 'warning', message, { path })
   }
   if (stored.readOnly) context.report.add('solr.read-only', 'info', `collection ${name} is read-only`, { path })
-  if (gap !== undefined) return 'solr.missing-shard'
+  if (gapText !== undefined) return 'solr.missing-shard'
   if (configProblem !== undefined) return 'solr.no-config'
-  return targets.length > 0 ? 'solr.missing-target' : null
+  return missingTargetNames.length > 0 ? 'solr.missing-target' : null
 }
 
 /** Describes what a config set lacks. The schema file can have any name, but the usual ones contain "schema". */
-function configSetProblem(root: TreeNode, name: string): string | undefined {
+function describeConfigSetProblem(root: TreeNode, name: string): string | undefined {
   const configSet = descendant(root, 'configs', name)
   if (configSet === undefined) return 'does not exist'
+  // Null means that the config set is unreadable, which allows no conclusion.
   if (configSet === null || configSet.someChild((file) => /schema/i.test(file.name))) return undefined
   return 'has no schema file'
 }
@@ -64,7 +69,7 @@ export async function checkAliases(
   const file = descendant(root, 'aliases.json')
   const aliases = file && file.dataBytes > 0 ? await readParsed(context, file.path, ALIASES) : undefined
   for (const [alias, targets] of aliases ?? []) {
-    // An alias can name another alias.
+    // A target can also be another alias, but not the alias itself.
     const missingNames = targets.filter((name) => !collections.has(name) && (name === alias || !aliases!.has(name)))
     if (missingNames.length === 0) continue
     const message = `alias ${alias} refers to the collection ${missingNames.join(', ')}, which does not exist: its requests fail`
@@ -74,7 +79,7 @@ export async function checkAliases(
 }
 
 /** The missing collections to which the active shards still forward updates after a MIGRATE. */
-function missingTargets(shards: readonly StoredShard[], names: ReadonlySet<string>, { nowMs }: Context): string[] {
+function findMissingTargets(shards: readonly StoredShard[], names: ReadonlySet<string>, { nowMs }: Context): string[] {
   const rules = shards.flatMap(({ state, routingRules }) => (state === 'active' ? routingRules : []))
   const brokenRules = rules.filter(({ target, expiresMs }) => expiresMs >= (nowMs ?? 0) && !names.has(target))
   return [...new Set(brokenRules.map(({ target }) => target))]
@@ -84,7 +89,7 @@ const MIN_HASH = -(2 ** 31)
 const MAX_HASH = 2 ** 31 - 1
 
 /** Describes the hash range that no active shard covers, if there is one. */
-function gapIn(shards: readonly StoredShard[]): string | undefined {
+function describeHashGap(shards: readonly StoredShard[]): string | undefined {
   const activeShards = shards.filter(({ state }) => state === 'active')
   if (activeShards.length === 0) return 'has no active shard'
   const ranges = activeShards
@@ -95,6 +100,7 @@ function gapIn(shards: readonly StoredShard[]): string | undefined {
   for (const [from, to] of ranges) {
     if (from <= firstUncoveredHash) firstUncoveredHash = Math.max(firstUncoveredHash, to + 1)
   }
+  // With the implicit router, shards have no ranges, so there is nothing to cover.
   const isCovered = ranges.length === 0 || firstUncoveredHash === MAX_HASH + 1
   // Solr prints its signed hashes as unsigned hexadecimal numbers.
   return isCovered ? undefined : `has no active shard for the hashes from ${(firstUncoveredHash >>> 0).toString(16)}`
@@ -103,7 +109,10 @@ function gapIn(shards: readonly StoredShard[]): string | undefined {
 /** The size of a terms znode without entries. */
 const EMPTY_TERMS_BYTES = 3
 
-/** Returns the finding's code, unless the directory is an empty leftover of a deletion, which Solr ignores. */
+/**
+ * Reports a collection without a state.json, and returns the finding's code. An empty leftover of a deletion, which
+ * Solr ignores, gets only a note and returns null.
+ */
 export function reportNoState(directory: TreeNode, { report }: Context): string | null {
   const { name, path } = directory
   const hasShardLeader = directory.child('leaders')?.someChild((shard) => shard.has('leader'))

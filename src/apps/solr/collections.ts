@@ -36,6 +36,7 @@ interface Cluster {
   readonly requests: readonly Request[]
 }
 
+// `descendant` and `readDescendant` return undefined for a missing znode, and null for one that cannot be read.
 const NO_STATE = undefined
 const UNKNOWN_STATE = null
 type CollectionState = StoredCollection | typeof NO_STATE | typeof UNKNOWN_STATE
@@ -59,16 +60,18 @@ export async function readCollections(
     context.report.add('solr.no-state', 'error', message, { path: root.path })
   }
 
-  const file = descendant(root, 'clusterstate.json')
-  const legacyStates = file?.dataBytes === 0 ? undefined : await readDescendant(file, STATE, context)
+  const legacyStateFile = descendant(root, 'clusterstate.json')
+  const legacyStates =
+    legacyStateFile?.dataBytes === 0 ? undefined : await readDescendant(legacyStateFile, STATE, context)
   const isLegacyUnknown = legacyStates === null
   const names = new Set([...(collectionsNode?.childNames() ?? []), ...(legacyStates?.keys() ?? [])])
+  // Aliases may refer to a collection that a request is still creating. They are checked only if all names are known.
   const expectedNames = new Set([...names, ...requests.flatMap(({ collection }) => collection ?? [])])
   const aliases =
     isLegacyUnknown || collectionsNode === undefined ? null : await checkAliases(root, expectedNames, context)
   const cluster = { ...baseCluster, names: aliases === null ? null : new Set([...expectedNames, ...aliases]) }
 
-  const collections = [...names].sort(compareText).map(async (name) => {
+  const pendingCollections = [...names].sort(compareText).map(async (name) => {
     const directory = collectionsNode?.child(name)
     const stateFile = directory === undefined ? undefined : descendant(directory, 'state.json')
     // Solr prefers the entry in clusterstate.json while a collection has both.
@@ -83,7 +86,7 @@ export async function readCollections(
     // On a live server, the collection can be deleted after its znodes were listed.
     return storedState === NO_STATE ? [] : readCollection(name, directory, storedState, cluster, context)
   })
-  return (await Promise.all(collections)).flat()
+  return (await Promise.all(pendingCollections)).flat()
 }
 
 async function readCollection(
@@ -96,10 +99,10 @@ async function readCollection(
   const { root, live, requests } = cluster
   const path = root.below(`collections/${name}`)
   const collectionRequests = requests.filter(({ collection }) => collection === name)
-  const file = directory?.child('state.json')
+  const stateFile = directory?.child('state.json')
   const operation =
     collectionRequests.find((request) => COLLECTION_CHANGES.has(request.operation))?.operation ??
-    operationFromLock(root, name, file, storedState)
+    inferOperationFromLock(root, name, stateFile, storedState)
   if (operation !== undefined) {
     const message = `collection ${name} was ${LIMITS.notChecked}, because ${operation.toUpperCase()} is in progress`
     context.report.add('solr.in-progress', 'info', message, { path })
@@ -117,15 +120,17 @@ async function readCollection(
     isChanging: (shard: StoredShard) =>
       operation !== undefined ||
       collectionRequests.some((request) => SHARD_CHANGES.has(request.operation) && request.shard === shard.name),
-    isBusy: collectionRequests.length > 0 || hasSession(descendant(root, 'distributedapi', 'collectionlocks', name)),
+    isBusy:
+      collectionRequests.length > 0 ||
+      hasEphemeralDescendant(descendant(root, 'distributedapi', 'collectionlocks', name)),
     isScaling:
       collectionRequests.some((request) => REPLICA_CHANGES.has(request.operation)) ||
       requests.some((request) => NODE_CHANGES.has(request.operation)),
   }
-  const children = [...(file?.children() ?? [])].map((child) => child.name)
+  const replicaStateNames = [...(stateFile?.children() ?? [])].map((child) => child.name)
   const [configName, shards] = await Promise.all([
-    storedState.configName ?? configNameOf(directory, context),
-    Promise.all(currentShards(storedState, children).map((shard) => readShard(shard, scope, context))),
+    storedState.configName ?? readConfigName(directory, context),
+    Promise.all(currentShards(storedState, replicaStateNames).map((shard) => readShard(shard, scope, context))),
   ])
   const facts = { name, path, stored: storedState, configName, operation, hasRequests: collectionRequests.length > 0 }
   const collectionProblem = checkCollection(facts, cluster, context)
@@ -141,15 +146,17 @@ async function readCollection(
   }
 }
 
+/** `HEALTHS` is ordered from best to worst. */
 function worstHealth(shards: readonly SolrShard[]): Health {
   return HEALTHS.findLast((health) => shards.some((shard) => shard.health === health)) ?? 'GREEN'
 }
 
-function hasSession(node: TreeNode | null | undefined): boolean {
-  return node?.someChild((child) => child.session !== null || hasSession(child)) ?? false
+function hasEphemeralDescendant(node: TreeNode | null | undefined): boolean {
+  return node?.someChild((child) => child.session !== null || hasEphemeralDescendant(child)) ?? false
 }
 
-async function configNameOf(directory: TreeNode | undefined, { values }: Context): Promise<string | null> {
+/** Before Solr 9, the name of the config set is in the collection's own znode instead of its state. */
+async function readConfigName(directory: TreeNode | undefined, { values }: Context): Promise<string | null> {
   if (directory === undefined) return null
   const bytes = bytesOf(await values.one(directory.path))
   return bytes ? stringOrNull(jsonObject(bytes)?.configName) : null
@@ -159,16 +166,16 @@ async function configNameOf(directory: TreeNode | undefined, { values }: Context
  * A cluster that runs commands without the overseer has locks instead of queued requests. A lock does not name its
  * operation, but only CREATE takes it before the state exists, and only DELETE removes every replica of a shard.
  */
-function operationFromLock(
+function inferOperationFromLock(
   root: TreeNode,
   name: string,
-  file: TreeNode | undefined,
+  stateFile: TreeNode | undefined,
   storedState: CollectionState,
 ): string | undefined {
   const locks = descendant(root, 'distributedapi', 'collectionlocks', name, 'Locks')
   const lock = locks?.sortedChildren().find((child) => child.name.startsWith('W_') && child.session !== null)
   if (lock === undefined) return undefined
   if (storedState === NO_STATE) return 'create or delete'
-  if ((file?.znode?.stat.czxid ?? 0n) > lock.znode!.stat.czxid) return 'create'
+  if ((stateFile?.znode?.stat.czxid ?? 0n) > lock.znode!.stat.czxid) return 'create'
   return storedState?.shards.some(({ replicas }) => replicas.length === 0) ? 'delete' : undefined
 }

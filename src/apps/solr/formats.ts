@@ -44,28 +44,28 @@ const ZLIB_HEADER = 0x78
 export const STATE: Format<ReadonlyMap<string, StoredCollection>> = {
   name: "Solr's collection state as JSON, plain or compressed with zlib",
   parse(bytes) {
-    const json = bytes.length === 0 ? {} : jsonObject(decompressed(bytes))
-    const collections = entriesOf(json, parseCollection)
+    const json = bytes.length === 0 ? {} : jsonObject(decompressIfZlib(bytes))
+    const collections = parseEntries(json, parseCollection)
     return collections === null ? null : new Map(collections)
   },
 }
 
-function decompressed(bytes: Uint8Array): Uint8Array {
+function decompressIfZlib(bytes: Uint8Array): Uint8Array {
   if (bytes[0] !== ZLIB_HEADER) return bytes
   // zlib ignores the eight bytes of sizes that Solr appends.
   return attempt(() => inflateSync(bytes, { maxOutputLength: MAX_STATE_BYTES })) ?? bytes
 }
 
 function parseCollection(name: string, json: JsonObject): [name: string, collection: StoredCollection] | null {
-  const shards = entriesOf(json.shards, parseShard)
+  const shards = parseEntries(json.shards, parseShard)
   if (shards === null) return null
   const configName = stringOrNull(json.configName)
   return [name, { configName, perReplicaState: isTrue(json.perReplicaState), readOnly: isTrue(json.readOnly), shards }]
 }
 
 function parseShard(name: string, shard: JsonObject): StoredShard | null {
-  const replicas = entriesOf(shard.replicas ?? {}, parseReplica)
-  const routingRules = entriesOf(shard.routingRules ?? {}, (_key, rule) => parseRoutingRule(rule))
+  const replicas = parseEntries(shard.replicas ?? {}, parseReplica)
+  const routingRules = parseEntries(shard.routingRules ?? {}, (_key, rule) => parseRoutingRule(rule))
   if (replicas === null || routingRules === null) return null
 
   const state = stringOrNull(shard.state) ?? 'active'
@@ -82,6 +82,7 @@ function parseRange(value: unknown): StoredShard['range'] {
 
 function parseTimestampMs(nanoseconds: unknown): number | null {
   const ms = Number(stringOrNull(nanoseconds)) / NANOSECONDS_PER_MS
+  // A missing timestamp converts to 0, and a malformed one to NaN.
   return Number.isNaN(ms) || ms === 0 ? null : ms
 }
 
@@ -103,7 +104,7 @@ function parseReplica(name: string, { core, node_name: node, type, state, leader
 }
 
 /** Parses an object of objects, sorted by key. Null if any of them is malformed. */
-function entriesOf<T>(json: unknown, parse: (key: string, value: JsonObject) => T | null): readonly T[] | null {
+function parseEntries<T>(json: unknown, parse: (key: string, value: JsonObject) => T | null): readonly T[] | null {
   if (!isRecord(json)) return null
   const entries: T[] = []
   for (const key of Object.keys(json).sort(compareText)) {
@@ -123,14 +124,17 @@ function isTrue(value: unknown): boolean {
 const PER_REPLICA_STATE = /^([^:]+):(\d+):([ADRF])(:L)?$/
 const STATE_NAMES: Readonly<Record<string, string>> = { A: 'active', D: 'down', R: 'recovering', F: 'recovery_failed' }
 
-/** With perReplicaState, the children of state.json override it. If a replica has several, the newest applies. */
+/**
+ * Returns the shards with the current state of each replica. With perReplicaState, that state is encoded in the names
+ * of the `children` of state.json: the highest version applies, and a replica without such a child is down.
+ */
 export function currentShards(collection: StoredCollection, children: Iterable<string>): readonly StoredShard[] {
   if (!collection.perReplicaState) return collection.shards
   const states = new Map<string, { readonly version: number; readonly state: string; readonly leader: boolean }>()
   for (const child of children) {
-    const [, name, version, letter, leader] = PER_REPLICA_STATE.exec(child) ?? []
+    const [, name, version, stateLetter, leader] = PER_REPLICA_STATE.exec(child) ?? []
     if (name === undefined || Number(version) < (states.get(name)?.version ?? 0)) continue
-    states.set(name, { version: Number(version), state: STATE_NAMES[letter!]!, leader: leader !== undefined })
+    states.set(name, { version: Number(version), state: STATE_NAMES[stateLetter!]!, leader: leader !== undefined })
   }
   return collection.shards.map((shard) => ({
     ...shard,
@@ -167,8 +171,8 @@ export const TERMS: Format<ReadonlyMap<string, number>> = {
 export const ALIASES = jsonFormat<ReadonlyMap<string, readonly string[]>>("Solr's aliases as JSON", (json) => {
   const aliases = json.collection ?? {}
   if (!isRecord(aliases)) return null
-  const namesIn = (list: unknown): string[] => stringOrNull(list)?.match(/[^,\s]+/g) ?? []
-  return new Map(Object.entries(aliases).map(([alias, list]) => [alias, namesIn(list)]))
+  const splitNames = (list: unknown): string[] => stringOrNull(list)?.match(/[^,\s]+/g) ?? []
+  return new Map(Object.entries(aliases).map(([alias, list]) => [alias, splitNames(list)]))
 })
 
 export interface ElectionName {

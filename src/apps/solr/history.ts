@@ -28,14 +28,14 @@ export function solrTrackers(): readonly Tracker[] {
     matches: (path, isEphemeral) => isEphemeral && path.endsWith('/overseer_elect/leader'),
     holderName: OVERSEER.parse,
   })
-  const nodes = singleZnodeTracker({
+  const liveNodes = singleZnodeTracker({
     kind: 'solr',
     role: 'node',
     levels: 2,
     matches: isLiveNode,
     holderName: (_, path) => baseName(path),
   })
-  return [{ ...nodes, ...markedBy('/overseer_elect', '/aliases.json') }, overseer, leaders, replicaTracker()]
+  return [{ ...liveNodes, ...markedBy('/overseer_elect', '/aliases.json') }, overseer, leaders, replicaTracker()]
 }
 
 function isLiveNode(path: string, isEphemeral: boolean): boolean {
@@ -43,11 +43,14 @@ function isLiveNode(path: string, isEphemeral: boolean): boolean {
 }
 
 /** Returns the cluster root, given the path of live_nodes, clusterstate.json or a state.json. */
-function rootOf(group: string): string {
+function clusterRootOf(group: string): string {
   return group.endsWith('/state.json') ? parentPath(parentPath(parentPath(group))) : parentPath(group)
 }
 
-/** A replica is present while it is active on a live node. A node that is killed does not update state.json. */
+/**
+ * A replica is present while it is active on a live node. A killed node does not update state.json, so live_nodes is
+ * tracked too. It forms one group, and each state file with its children forms another.
+ */
 function replicaTracker(): Tracker {
   const statesByFile = new WeakMap<TrackedNode, ReturnType<typeof STATE.parse>>()
   return {
@@ -56,38 +59,42 @@ function replicaTracker(): Tracker {
       if (path.endsWith(LEGACY_FILE)) return path
       return path.includes('/state.json') ? STATE_FILE.exec(path)?.[1] : undefined
     },
+    // A change of the live nodes affects every state file of the same cluster.
     dependents(group) {
-      const root = rootOf(group)
-      return group.endsWith(LIVE_NODES) ? (other) => other !== group && rootOf(other) === root : undefined
+      const root = clusterRootOf(group)
+      return group.endsWith(LIVE_NODES)
+        ? (otherGroup) => otherGroup !== group && clusterRootOf(otherGroup) === root
+        : undefined
     },
     occupants(group, nodes, nodesOf): readonly Occupant[] {
-      const file = nodes.find(({ path }) => path === group)
-      if (!file?.data) return []
-      if (!statesByFile.has(file)) statesByFile.set(file, STATE.parse(file.data))
-      const root = rootOf(group)
+      // The live_nodes group has no state file, and therefore no occupants.
+      const stateFile = nodes.find(({ path }) => path === group)
+      if (!stateFile?.data) return []
+      if (!statesByFile.has(stateFile)) statesByFile.set(stateFile, STATE.parse(stateFile.data))
+      const root = clusterRootOf(group)
       const liveNodesPath = childPath(root, 'live_nodes')
       const children = nodes.map(({ path }) => baseName(path))
-      const liveNodeOf = (name: string) => nodesOf(liveNodesPath)?.get(`${liveNodesPath}/${name}`)
-      const collections = [...(statesByFile.get(file) ?? [])]
+      const findLiveNode = (name: string) => nodesOf(liveNodesPath)?.get(`${liveNodesPath}/${name}`)
+      const collections = [...(statesByFile.get(stateFile) ?? [])]
       return collections.flatMap(([name, collection]) => {
         const path = childPath(root, `collections/${name}`)
-        return currentShards(collection, children).flatMap((shard) => activeReplicas(path, shard, liveNodeOf))
+        return currentShards(collection, children).flatMap((shard) => activeReplicas(path, shard, findLiveNode))
       })
     },
   }
 }
 
-/** `path` is that of the shard's collection. */
+/** The replicas of a shard that are active on a live node. `path` is the path of the collection. */
 function activeReplicas(
   path: string,
   { name: part, replicas }: StoredShard,
-  liveNodeOf: (name: string) => TrackedNode | undefined,
+  findLiveNode: (name: string) => TrackedNode | undefined,
 ): Occupant[] {
   const occupants: Occupant[] = []
   for (const replica of replicas) {
-    const liveNode = replica.state === 'active' ? liveNodeOf(replica.node) : undefined
+    const liveNode = replica.state === 'active' ? findLiveNode(replica.node) : undefined
     if (liveNode === undefined) continue
-    // A replica has no znode, so that of its live node stands in, under a path that is unique to the replica.
+    // A replica has no znode, so the znode of its live node is used, under a path that is unique to the replica.
     const node = { ...liveNode, path: `${path}/${part}/${replica.name}` }
     const who = `${replica.name} on ${replica.node}`
     occupants.push({ kind: 'solr', path, part, role: 'replica', node, who, waiting: false, derived: true })

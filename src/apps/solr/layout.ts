@@ -1,4 +1,4 @@
-/* Helpers shared by the Solr checks: the live nodes, and access to znodes that may be unreadable. */
+/* Helpers shared by the Solr checks: access to znodes that may be unreadable, live nodes and election candidates. */
 
 import { ageOf, type Context, readParsed } from '../application.ts'
 import type { Format } from '../format.ts'
@@ -59,8 +59,10 @@ export function candidatesOf(election: TreeNode | null | undefined): readonly Ca
     .sort((a, b) => a.sequence - b.sequence || compareText(a.node.name, b.node.name))
 }
 
-/** A node joins the overseer's election up to a minute before it registers as live. */
-const STARTUP_MS = 180_000
+/**
+ * A node joins the overseer's election up to a minute before it registers as live, so a new candidate gets this time.
+ */
+const STARTUP_GRACE_MS = 180_000
 
 /** The first candidate that no live node owns, if it blocks the election now or will once it reaches the head. */
 export function blockerOf(
@@ -68,10 +70,11 @@ export function blockerOf(
   liveNodes: LiveNodes | null,
   context: Context,
 ): Candidate | undefined {
-  const sessions = liveNodes?.sessions
-  if (!sessions) return undefined
+  const liveSessions = liveNodes?.sessions
+  // Without the sessions of all live nodes, no candidate can be shown to be stale.
+  if (!liveSessions) return undefined
   return candidates.find(({ node }, index) => {
-    if (node.unreadable || sessions.has(node.session)) return false
-    return index === 0 || (ageOf(node, context).ageMs ?? 0) > STARTUP_MS
+    if (node.unreadable || liveSessions.has(node.session)) return false
+    return index === 0 || (ageOf(node, context).ageMs ?? 0) > STARTUP_GRACE_MS
   })
 }

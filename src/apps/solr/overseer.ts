@@ -24,7 +24,10 @@ export interface OverseerState {
   readonly queues: readonly OverseerQueue[]
 }
 
-/** Also returns the requests that the overseer is presumably working on. */
+/**
+ * Reads and checks the overseer, its election and its queues. The result's `requests` are those that the overseer is
+ * presumably working on: each is marked as running, or is not overdue yet.
+ */
 export async function readOverseer(
   root: TreeNode,
   live: LiveNodes | null,
@@ -34,23 +37,24 @@ export async function readOverseer(
   const candidates = candidatesOf(descendant(root, 'overseer_elect', 'election'))
   const updates = queueOf(root, 'queue', context)
   const requests = queueOf(root, 'collection-queue-work', context)
-  const [node, queuedRequests, properties] = await Promise.all([
+  // The overseer's name is undefined if the leader znode is missing, and null if its value cannot be read.
+  const [overseerName, queuedRequests, clusterPropsValue] = await Promise.all([
     readDescendant(leaderZnode, OVERSEER, context),
     readRequests(root, requests.nodes, context),
     root.has('clusterprops.json') ? context.values.one(root.below('clusterprops.json')) : undefined,
   ])
 
   const overseer =
-    node === undefined
+    overseerName === undefined
       ? null
-      : { node, session: leaderZnode?.session ?? null, ...ageOf(leaderZnode ?? undefined, context) }
-  const settings = jsonObject(bytesOf(properties) ?? new Uint8Array())
-  const isDisabled = String(settings?.overseerEnabled) === 'false'
-  const isGone = isOverseerGone(node, leaderZnode, live)
+      : { node: overseerName, session: leaderZnode?.session ?? null, ...ageOf(leaderZnode ?? undefined, context) }
+  const clusterProps = jsonObject(bytesOf(clusterPropsValue) ?? new Uint8Array())
+  const isDisabled = String(clusterProps?.overseerEnabled) === 'false'
+  const isGone = isOverseerGone(overseerName, leaderZnode, live)
   const blocker = blockerOf(candidates, live, context)
   const { path } = root
   if (isGone && !isDisabled) {
-    reportNoOverseer(path, { node, candidates, blocker, live }, updates.queue, requests.queue, context)
+    reportNoOverseer(path, { node: overseerName, candidates, blocker, live }, updates.queue, requests.queue, context)
   } else if (!isGone) {
     if (blocker !== undefined) reportBlocker("the overseer's election", blocker, path, context)
     checkQueues(path, updates.queue, requests.queue, queuedRequests, context)
@@ -63,18 +67,19 @@ export async function readOverseer(
   }
 }
 
-/** `node` is undefined if the leader znode is missing, and null if its value is unknown. */
+/** True if the leader znode is missing, is not ephemeral or names a stopped node. False if it cannot be read. */
 function isOverseerGone(
-  node: string | null | undefined,
+  overseerName: string | null | undefined,
   leaderZnode: TreeNode | null | undefined,
   live: LiveNodes | null,
 ): boolean {
-  if (node === undefined) return true
-  if (node === null) return false
-  return live?.names.has(node) === false || !leaderZnode?.session
+  if (overseerName === undefined) return true
+  if (overseerName === null) return false
+  return live?.names.has(overseerName) === false || !leaderZnode?.session
 }
 
 interface OverseerElection {
+  /** The Solr node that the leader znode names. Undefined if that znode is missing, and null if it cannot be read. */
   readonly node: string | null | undefined
   readonly candidates: readonly Candidate[]
   readonly blocker: Candidate | undefined
@@ -83,7 +88,7 @@ interface OverseerElection {
 
 function reportNoOverseer(
   path: string,
-  { node, candidates, blocker, live }: OverseerElection,
+  { node: overseerName, candidates, blocker, live }: OverseerElection,
   updates: OverseerQueue,
   requests: OverseerQueue,
   context: Context,
@@ -92,10 +97,10 @@ function reportNoOverseer(
   const queuedCount = (updates.items ?? 0) + (requests.items ?? 0)
   if (live?.names.size === 0 && queuedCount === 0) return
 
-  const isBlocked = node === undefined && blocker !== undefined && blocker === candidates[0]
-  const reason = isBlocked ? blockedText(blocker) : absenceText(node, candidates, live)
-  const counts = `${plural(requests.items ?? 0, 'request')} and ${plural(updates.items ?? 0, 'state update')}`
-  const message = `the Solr cluster at ${path} has no overseer: ${reason}; ${counts} are queued, and state.json may be stale`
+  const isBlocked = overseerName === undefined && blocker !== undefined && blocker === candidates[0]
+  const reason = isBlocked ? blockedText(blocker) : absenceText(overseerName, candidates, live)
+  const countsText = `${plural(requests.items ?? 0, 'request')} and ${plural(updates.items ?? 0, 'state update')}`
+  const message = `the Solr cluster at ${path} has no overseer: ${reason}; ${countsText} are queued, and state.json may be stale`
   const evidence = { requests: requests.items, stateUpdates: updates.items, head: candidates[0]?.node.path }
   context.report.add('solr.no-overseer', 'error', message, {
     path,
@@ -105,13 +110,13 @@ function reportNoOverseer(
 }
 
 function absenceText(
-  node: string | null | undefined,
+  overseerName: string | null | undefined,
   candidates: readonly Candidate[],
   live: LiveNodes | null,
 ): string {
   if (live?.names.size === 0) return 'no node is live'
-  if (node !== undefined && node !== null) {
-    return `overseer_elect/leader names ${node}, but no session of a live node owns it`
+  if (overseerName !== undefined && overseerName !== null) {
+    return `overseer_elect/leader names ${overseerName}, but no session of a live node owns it`
   }
   return candidates.length === 0
     ? 'no node is in the election'

@@ -8,15 +8,18 @@ import { checkShard, type Health, type Scope, type SolrReplica, type SolrShard }
 export async function readShard(storedShard: StoredShard, scope: Scope, context: Context): Promise<SolrShard> {
   const { directory, live } = scope
   const { name, state } = storedShard
-  const inCollection = (...names: string[]) => (directory === undefined ? undefined : descendant(directory, ...names))
-  const leaderZnode = inCollection('leaders', name, 'leader')
-  const termsNode = inCollection('terms', name)
-  const election = inCollection('leader_elect', name, 'election')
+  const findInCollection = (...names: string[]) =>
+    directory === undefined ? undefined : descendant(directory, ...names)
+  const leaderZnode = findInCollection('leaders', name, 'leader')
+  const termsNode = findInCollection('terms', name)
+  const election = findInCollection('leader_elect', name, 'election')
+  // `record` is the value of the leader znode. Znodes and values are undefined if missing, and null if unreadable.
   const [record, terms] = await Promise.all([
     readDescendant(leaderZnode, LEADER, context),
     readDescendant(termsNode, TERMS, context),
   ])
-  const replicas = replicasOf(storedShard, live, terms ?? new Map())
+  const replicas = describeReplicas(storedShard, live, terms ?? new Map())
+  // If state.json marks several replicas as the leader, an active one is preferred.
   const recordedLeaders = storedShard.replicas.filter(({ leader }) => leader).map((replica) => replica.name)
   const activeNames = replicas.filter((replica) => replica.state === 'active').map((replica) => replica.name)
   const recordedLeader = recordedLeaders.find((replica) => activeNames.includes(replica)) ?? recordedLeaders[0] ?? null
@@ -25,12 +28,13 @@ export async function readShard(storedShard: StoredShard, scope: Scope, context:
   const shard = {
     name,
     state,
-    health: live === null ? null : healthOf(activeNames.length, replicas.length, hasActiveLeader),
-    leader: record ? leaderName(record, replicas) : null,
+    health: live === null ? null : rateHealth(activeNames.length, replicas.length, hasActiveLeader),
+    leader: record ? resolveLeaderName(record, replicas) : null,
     leaderSince: ageOf(record ? leaderZnode! : undefined, context).since,
     recordedLeader,
     replicas,
   }
+  // The checks need the live nodes, and do not apply to the parent of a split or a shard being created or deleted.
   if (live === null || state === 'inactive' || scope.isChanging(storedShard)) return { ...shard, problem: null }
   const candidates = election === null ? null : candidatesOf(election)
   const blocker = blockerOf(candidates ?? [], live, context)
@@ -38,22 +42,27 @@ export async function readShard(storedShard: StoredShard, scope: Scope, context:
   return { ...shard, problem: checkShard(storedShard, evidence, scope, context) }
 }
 
-/** Older releases record only the leader's core. */
-function leaderName(record: LeaderRecord, replicas: readonly SolrReplica[]): string | null {
+/** Older releases record only the leader's core, so the replica is then looked up by its core and node. */
+function resolveLeaderName(record: LeaderRecord, replicas: readonly SolrReplica[]): string | null {
   const replicaWithCore = replicas.find(({ core, node }) => core === record.core && node === record.node)
   return record.replica ?? replicaWithCore?.name ?? record.core
 }
 
-function replicasOf(shard: StoredShard, live: LiveNodes | null, terms: ReadonlyMap<string, number>): SolrReplica[] {
+function describeReplicas(
+  shard: StoredShard,
+  live: LiveNodes | null,
+  terms: ReadonlyMap<string, number>,
+): SolrReplica[] {
   const highestTerm = [...terms.values()].reduce((a, b) => Math.max(a, b), 0)
   return shard.replicas.map(({ name, core, node, type, state }) => {
     const term = terms.get(name) ?? null
+    // A replica is current if it has the highest term and is not recovering. Without a term, that is unknown.
     const current = term === null ? null : term === highestTerm && !terms.has(`${name}_recovering`)
     return { name, core, node, type, state: live?.names.has(node) === false ? 'down' : state, term, current }
   })
 }
 
-function healthOf(activeCount: number, total: number, hasLeader: boolean): Health {
+function rateHealth(activeCount: number, total: number, hasLeader: boolean): Health {
   if (!hasLeader) return 'RED'
   if (activeCount === total) return 'GREEN'
   const hasMajority = activeCount > total / 2

@@ -68,9 +68,11 @@ interface Evidence {
   readonly shard: Omit<SolrShard, 'problem'>
   /** Undefined if there is no leader znode, and null if that is unknown. */
   readonly record: LeaderRecord | null | undefined
+  /** Whether the leader znode is persistent instead of ephemeral. */
   readonly isPersistent: boolean
   /** Null if the election is unreadable. */
   readonly candidates: readonly Candidate[] | null
+  /** The first candidate in the election that no live node owns. */
   readonly blocker: Candidate | undefined
   readonly live: ReadonlySet<string>
 }
@@ -86,9 +88,9 @@ export function checkShard(
   const { blocker } = evidence
   const { name, state, replicas } = evidence.shard
   const problem =
-    splitProblem(storedShard, replicas, scope, context) ??
-    leaderProblem(evidence) ??
-    replicaProblem(evidence, scope.isScaling)
+    findSplitProblem(storedShard, replicas, scope, context) ??
+    findLeaderProblem(evidence) ??
+    findReplicaProblem(evidence, scope.isScaling)
   const subject = `${name} of collection ${scope.name}`
   if (problem !== undefined) {
     const { code, severity, text, remedy } = problem
@@ -104,7 +106,7 @@ export function checkShard(
 /** The new shards of a split change their state within this time, unless their replicas are recovering. */
 const SPLIT_STEP_MS = 600_000
 
-function splitProblem(
+function findSplitProblem(
   { state, stateSinceMs }: StoredShard,
   replicas: readonly SolrReplica[],
   { isBusy }: Scope,
@@ -120,18 +122,27 @@ function splitProblem(
   return { code: 'solr.in-progress', severity: 'info', text: `is in state ${state} and does not serve requests yet` }
 }
 
-function leaderProblem(evidence: Evidence): Problem | undefined {
+function findLeaderProblem(evidence: Evidence): Problem | undefined {
   const { shard, record } = evidence
   const { health, leader, recordedLeader } = shard
+  // The leader znode cannot be read, so only state.json is available as evidence.
   if (record === null) {
     const text = 'has no active leader according to state.json'
     return health === 'RED' ? { code: 'solr.no-leader', severity: 'error', text } : undefined
   }
 
-  const absence = record === undefined ? whyNoLeader(evidence) : whyInvalid(record, evidence)
-  if (absence) return { code: 'solr.no-leader', severity: 'error', ...absence, text: `has no leader: ${absence.text}` }
+  const noLeaderReason = record === undefined ? whyNoLeaderIsElected(evidence) : whyLeaderIsInvalid(record, evidence)
+  if (noLeaderReason) {
+    return {
+      code: 'solr.no-leader',
+      severity: 'error',
+      ...noLeaderReason,
+      text: `has no leader: ${noLeaderReason.text}`,
+    }
+  }
   if (health !== 'RED' && recordedLeader === leader) return undefined
 
+  // A valid leader is elected (a missing record always has a reason above), but state.json does not agree.
   const state = shard.replicas.find(({ name }) => name === leader)?.state
   const recordedText = recordedLeader === leader ? `has it as ${state}` : `names ${recordedLeader ?? 'no leader'}`
   const text = `has elected ${leader} on ${record!.node}, but state.json ${recordedText}, so updates can fail`
@@ -140,7 +151,7 @@ function leaderProblem(evidence: Evidence): Problem | undefined {
 
 type Reason = Pick<Problem, 'text' | 'remedy'>
 
-function whyInvalid({ node }: LeaderRecord, { shard, live, isPersistent }: Evidence): Reason | undefined {
+function whyLeaderIsInvalid({ node }: LeaderRecord, { shard, live, isPersistent }: Evidence): Reason | undefined {
   const { leader, replicas } = shard
   if (isPersistent) {
     const remedy = `Check whether ${node} still acts as the leader, and which tool copied the tree.`
@@ -152,12 +163,14 @@ function whyInvalid({ node }: LeaderRecord, { shard, live, isPersistent }: Evide
   return { text: `${leader} holds the leader znode, but is not in state.json`, remedy: `Restart ${node}.` }
 }
 
-function whyNoLeader({ shard: { replicas }, candidates, blocker, live }: Evidence): Reason {
-  const nodesOf = (subset: readonly SolrReplica[]): string => [...new Set(subset.map(({ node }) => node))].join(', ')
+function whyNoLeaderIsElected({ shard: { replicas }, candidates, blocker, live }: Evidence): Reason {
+  const nodeListText = (subset: readonly SolrReplica[]): string =>
+    [...new Set(subset.map(({ node }) => node))].join(', ')
   const eligibleReplicas = replicas.filter(({ type }) => type !== 'PULL')
   const liveReplicas = eligibleReplicas.filter(({ node }) => live.has(node))
+  // `current` is null for a replica without a term, which is therefore not ruled out.
   const currentReplicas = eligibleReplicas.filter((replica) => replica.current !== false)
-  const startAdvice = `Start Solr on ${nodesOf(currentReplicas.length > 0 ? currentReplicas : eligibleReplicas)}.`
+  const startAdvice = `Start Solr on ${nodeListText(currentReplicas.length > 0 ? currentReplicas : eligibleReplicas)}.`
   if (eligibleReplicas.length === 0) {
     const text = replicas.length === 0 ? 'it has no replica' : 'it has only PULL replicas, which cannot lead'
     return {
@@ -170,13 +183,13 @@ function whyNoLeader({ shard: { replicas }, candidates, blocker, live }: Evidenc
     const text = hasLivePullReplica
       ? 'only PULL replicas are live, which cannot lead'
       : 'none of its replicas is on a live node'
-    return { text: `${text} (down: ${nodesOf(eligibleReplicas)})`, remedy: startAdvice }
+    return { text: `${text} (down: ${nodeListText(eligibleReplicas)})`, remedy: startAdvice }
   }
   if (candidates === null) return { text: 'its election is unreadable' }
 
   const [head] = candidates
   if (head === undefined) {
-    const remedy = `Check the Solr log on ${nodesOf(liveReplicas)} for cores that failed to load.`
+    const remedy = `Check the Solr log on ${nodeListText(liveReplicas)} for cores that failed to load.`
     return { text: 'no replica on a live node has joined the election', remedy }
   }
   if (blocker === head) return { text: blockedText(head), remedy: unblockRemedy(head) }
@@ -184,13 +197,13 @@ function whyNoLeader({ shard: { replicas }, candidates, blocker, live }: Evidenc
     const remedy =
       currentReplicas.length > 0
         ? startAdvice
-        : `Check the Solr log on ${nodesOf(liveReplicas)} for recoveries that fail.`
+        : `Check the Solr log on ${nodeListText(liveReplicas)} for recoveries that fail.`
     return { text: 'no live replica is current according to the terms of the shard', remedy }
   }
   return { text: `${head.name} heads the election but has not taken over yet` }
 }
 
-function replicaProblem({ shard: { replicas }, live }: Evidence, isScaling: boolean): Problem | undefined {
+function findReplicaProblem({ shard: { replicas }, live }: Evidence, isScaling: boolean): Problem | undefined {
   const inactiveReplicas = replicas.filter(({ state }) => state !== 'active')
   if (inactiveReplicas.length === 0) return undefined
   const states = inactiveReplicas.map(
