@@ -52,6 +52,7 @@ export class Catalog {
   timelines: TimelineDocument[] = []
   readonly #keys = new ManifestKeys()
   readonly #foundRollbacks: Rollback[] = []
+  // The contents, branches and facts are caches, which are cleared when a manifest is added.
   readonly #contents = new Map<number, TimelineContent>()
   readonly #branches = new Map<number, readonly Branch[]>()
   readonly #condensed: boolean
@@ -107,7 +108,7 @@ export class Catalog {
     return { unreadCount, indexes }
   }
 
-  /** Publishes the objects and facts in a manifest, and returns its key. */
+  /** Publishes objects and facts in a manifest, and returns its key. Positions omit a source that equals `source`. */
   async commit(kind: ManifestKind, content: Partial<Manifest>, source?: string): Promise<string> {
     const key = `manifests/${timestampedName()}.${kind}.json`
     const manifest = { ...EMPTY_MANIFEST, ...content }
@@ -129,6 +130,7 @@ export class Catalog {
     return this.#keys.isReplaced(key)
   }
 
+  /** Merges the states that the manifests record for a timeline. The values only grow, so the highest ones apply. */
   state(timeline: number): TimelineState {
     let mergedState: TimelineState = { timeline, acceptedEpoch: 0, floorZxid: 0n, closed: false }
     for (const { states } of this.manifests.values()) {
@@ -150,7 +152,10 @@ export class Catalog {
     return this.#facts
   }
 
-  /** The objects and facts of a timeline that are neither expired nor retired. `except` is the key of a manifest. */
+  /**
+   * The objects and facts of a timeline that are neither expired nor retired. If `except` is given, the manifest with
+   * that key is left out.
+   */
   content(timeline: number, except?: string): TimelineContent {
     if (except !== undefined) return this.#collect(timeline, this.manifests.get(except))
     return getOrInsert(this.#contents, timeline, () => this.#collect(timeline))
@@ -218,10 +223,12 @@ export class Catalog {
     return this.manifests.has(key) || this.isReplaced(key) || this.damaged.has(key)
   }
 
+  /** Reads and validates a manifest, and adds it to the catalog unless it is damaged or an index has replaced it. */
   async #load(key: string, packer?: LogPacker): Promise<void> {
     if (this.#isKnownKey(key)) return
     const manifest = await this.#read<Manifest & { readonly source: string }>(key, packer?.decode.bind(packer))
     if (manifest === undefined || this.isReplaced(key)) return
+    // Restores the sources that `commit` omits.
     const positions = manifest.positions?.map((position) => ({
       ...position,
       source: position.source ?? manifest.source,
@@ -236,6 +243,7 @@ export class Catalog {
     this.#add(key, positions === undefined ? manifest : { ...manifest, positions })
   }
 
+  /** Stores a manifest, and drops those that it replaces. `#keys` records the replacements, so the list is not kept. */
   #add(key: string, manifest: Manifest): void {
     this.#contents.clear()
     this.#facts = undefined
@@ -248,6 +256,7 @@ export class Catalog {
     }
   }
 
+  /** Returns undefined if the document is missing or damaged. Damage is recorded in `damaged`. */
   async #read<T>(key: string, decode?: Decode<T>): Promise<T | undefined> {
     try {
       return await readDocument<T>(this.repository.store, key, decode)
@@ -258,7 +267,10 @@ export class Catalog {
     }
   }
 
-  /** Ids are consecutive. A timeline whose document is lost stays restorable, because the manifests refer to it. */
+  /**
+   * Reads the documents of new timelines, whose ids are consecutive. If a document is damaged, or is missing although a
+   * manifest refers to its timeline, a placeholder keeps the timeline restorable.
+   */
   async #loadTimelines(): Promise<void> {
     let highestId = 0
     for (const { snapshots, logs, states } of this.manifests.values()) {

@@ -18,7 +18,7 @@ const CHUNK_BYTES = 1 << 20
 const CHECKSUM_BYTES = 8
 
 /** Yields the stored bytes. Throws `input.damaged-object` at the end if their size or hash is wrong. */
-async function* storedBytes(
+async function* readStoredBytes(
   repository: Repository,
   object: StoredObject,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ async function* storedBytes(
 
 /** Verifies the size and hash, which needs no decryption key. Throws `input.damaged-object`. */
 export async function checkObject(repository: Repository, object: StoredObject, signal: AbortSignal): Promise<void> {
-  for await (const _ of storedBytes(repository, object, signal)) {
+  for await (const _ of readStoredBytes(repository, object, signal)) {
     // The checks run at the end of the stream.
   }
 }
@@ -55,11 +55,11 @@ export async function* objectBytes(
   signal: AbortSignal,
 ): AsyncIterable<Buffer> {
   const decrypt = await repository.decryption()
-  const storedChunks = storedBytes(repository, object, signal)
+  const storedChunks = readStoredBytes(repository, object, signal)
   const gunzip = createGunzip({ chunkSize: Math.min(CHUNK_BYTES, object.rawBytes + constants.Z_MIN_CHUNK) })
   let size = 0
   try {
-    const gzipChunks = decrypt === undefined ? releasedAfter(gunzip, storedChunks) : decrypt(storedChunks)
+    const gzipChunks = decrypt === undefined ? releaseWhenConsumed(gunzip, storedChunks) : decrypt(storedChunks)
     // The loop receives the errors of the pipeline, so the callback has nothing to do.
     for await (const chunk of pipeline(gzipChunks, gunzip, () => {})) {
       size += chunk.length
@@ -69,16 +69,16 @@ export async function* objectBytes(
     }
   } catch (error) {
     if (error instanceof ZkopsError || signal.aborted) throw error
-    // Distinguishes a damaged object from a store failure, which must not be reported as damage.
+    // The cause is either a damaged object or a store failure. A second read throws if the object is damaged.
     await checkObject(repository, object, signal)
     throw new ZkopsError('input.unreadable', `cannot read ${repository.name(object.key)}: ${(error as Error).message}`)
   }
-  // zlib ends silently at trailing zeros, possibly before the hash has been compared.
+  // zlib ends silently at trailing zeros, possibly before the hash has been compared, so the size is checked too.
   if (size !== object.rawBytes) throw damagedObject(repository.name(object.key), 'its content has the wrong size')
 }
 
 /** Frees each chunk that `consumer` has finished with, so that garbage does not add to the memory of a replay. */
-async function* releasedAfter(consumer: Writable, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+async function* releaseWhenConsumed(consumer: Writable, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   for await (const chunk of chunks) {
     yield chunk
     if (consumer.writable && consumer.writableLength === 0) release(chunk)
@@ -96,30 +96,32 @@ export async function* pieceBytes(
   signal: AbortSignal,
   { aligned = false } = {},
 ): AsyncIterable<Buffer> {
-  const isEntireLog = !aligned && fromZxid === log.first.zxid && toZxid === log.last.zxid
+  const canPassThrough = !aligned && fromZxid === log.first.zxid && toZxid === log.last.zxid
   // The zxids in a stored log are consecutive, so records are selected by their position.
   const firstIndex = Number(fromZxid - log.first.zxid)
   const lastIndex = Number(toZxid - log.first.zxid)
   let headerBytesLeft = LOG_HEADER_BYTES
-  let index = 0
+  let recordIndex = 0
   let partialRecord: Buffer = Buffer.alloc(0)
   for await (const chunk of objectBytes(repository, log, signal)) {
     const body = chunk.subarray(headerBytesLeft)
     headerBytesLeft = Math.max(0, headerBytesLeft - chunk.length)
-    if (isEntireLog) yield body
-    if (isEntireLog || index > lastIndex) continue
+    if (canPassThrough) yield body
+    // After the last selected record, the stream is still read to its end, where the object is verified.
+    if (canPassThrough || recordIndex > lastIndex) continue
     const bytes = partialRecord.length === 0 ? body : Buffer.concat([partialRecord, body])
-    let start = 0
+    let selectionStart = 0
     let at = 0
     // The length of a record can be read once the bytes before its session id are present.
-    while (index <= lastIndex && at + FIELD.session <= bytes.length) {
-      const end = at + recordBytesAt(bytes, at)
-      if (end > bytes.length) break
-      at = end
-      if (index < firstIndex) start = at
-      index++
+    while (recordIndex <= lastIndex && at + FIELD.session <= bytes.length) {
+      const recordEnd = at + recordBytesAt(bytes, at)
+      if (recordEnd > bytes.length) break
+      at = recordEnd
+      if (recordIndex < firstIndex) selectionStart = at
+      recordIndex++
     }
-    if (at > start) yield bytes.subarray(start, at)
+    if (at > selectionStart) yield bytes.subarray(selectionStart, at)
+    // The chunk is about to be released, so the remainder is copied.
     partialRecord = Buffer.from(bytes.subarray(at))
   }
 }

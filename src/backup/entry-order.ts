@@ -15,8 +15,8 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
 
   const mergeRuns = (start: number, middle: number, end: number): void => {
     for (let i = start, left = start, right = middle; i < end; i++) {
-      const isLeft = right === end || (left < middle && zxids[order[left]!]! <= zxids[order[right]!]!)
-      mergedOrder[i] = order[isLeft ? left++ : right++]!
+      const takesLeft = right === end || (left < middle && zxids[order[left]!]! <= zxids[order[right]!]!)
+      mergedOrder[i] = order[takesLeft ? left++ : right++]!
     }
     for (let i = start; i < end; i++) order[i] = mergedOrder[i]!
   }
@@ -26,6 +26,7 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
     for (let start = 0; start + width < count; start += 2 * width) {
       const middle = start + width
       const end = Math.min(start + 2 * width, count)
+      // Two runs that are already in order need no merge.
       if (zxids[order[middle - 1]!]! <= zxids[order[middle]!]!) continue
       mergeRuns(start, middle, end)
     }
@@ -33,14 +34,17 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
   return order
 }
 
-const orders = new WeakMap<readonly LogEntry[], Uint32Array>()
+const cachedOrders = new WeakMap<readonly LogEntry[], Uint32Array>()
 
 /** The indexes of the logs in the order of their first zxids. */
 export function logOrder(logs: readonly LogEntry[]): Uint32Array {
-  return getOrInsert(orders, logs, () => orderByZxid(logs.length, (index) => logs[index]!.first.zxid))
+  return getOrInsert(cachedOrders, logs, () => orderByZxid(logs.length, (index) => logs[index]!.first.zxid))
 }
 
-/** The entries that pass `test`. Among entries with the same key and end zxid, the last replaces the first in place. */
+/**
+ * Concatenates the entries that pass `test`, without duplicates (the same key and end zxid). The last duplicate is
+ * kept, at the position of the first.
+ */
 export function distinct<T extends LogEntry | SnapshotEntry>(
   lists: readonly (readonly T[])[],
   test: (entry: T) => boolean,
@@ -54,7 +58,7 @@ export function distinct<T extends LogEntry | SnapshotEntry>(
   const hashes = new Int32Array(maxEntries)
 
   /** The slot of an equal entry, or else the free slot for this one. */
-  const slotOf = (entry: T, zxid: bigint, hash: number): number => {
+  const findSlot = (entry: T, zxid: bigint, hash: number): number => {
     // The high bits of the hash select the first slot.
     let slot = hash >>> Math.clz32(mask)
     for (; slots[slot] !== 0; slot = (slot + 1) & mask) {
@@ -70,8 +74,8 @@ export function distinct<T extends LogEntry | SnapshotEntry>(
     for (const entry of list) {
       if (!test(entry)) continue
       const zxid = lastZxidOf(entry)
-      const hash = hashOf(zxid)
-      const slot = slotOf(entry, zxid, hash)
+      const hash = hashZxid(zxid)
+      const slot = findSlot(entry, zxid, hash)
       if (slots[slot] === 0) {
         count++
         slots[slot] = count
@@ -96,7 +100,7 @@ function slotCountFor(maxEntries: number): number {
 const zxidView = new DataView(new ArrayBuffer(8))
 
 /** Multiplies the epoch and the counter by large odd numbers, which spreads consecutive zxids over the high bits. */
-function hashOf(zxid: bigint): number {
+function hashZxid(zxid: bigint): number {
   zxidView.setBigUint64(0, zxid)
   const epoch = zxidView.getInt32(0)
   const counter = zxidView.getInt32(4)

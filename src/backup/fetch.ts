@@ -61,6 +61,8 @@ export async function fetchPointInTime(catalog: Catalog, request: PointInTimeReq
     if (!isCode(error, 'refused.not-restorable') || at.timeMs === undefined || request.timeline !== undefined) {
       throw error
     }
+    // The user gave a time and no timeline, so any timeline with the same history at that time will do. If they all
+    // refuse too, the original error is thrown.
     for (const otherTimeline of timelinesSharingHistory(catalog, timeline, at.timeMs)) {
       try {
         return await fetchFromTimeline(catalog, otherTimeline, at, request)
@@ -79,15 +81,16 @@ async function fetchFromTimeline(
   request: PointInTimeRequest,
 ): Promise<FetchedPointInTime> {
   const { repository } = catalog
+  // Whether to include proposals that are not known to be committed.
   const undecided = request.acceptLoss ?? false
   const branch = selectBranch(catalog, timeline, at, undecided)
   const history = historyOf(branch.content, { undecided })
   const options = { undecided, without: request.without ?? [] }
 
-  const findingsAt = async (lastZxid: bigint, isEnd: boolean): Promise<Finding[]> => {
+  const collectPointFindings = async (lastZxid: bigint, isLatestPoint: boolean): Promise<Finding[]> => {
     const findings = branchFindings(catalog.history(timeline), branch, lastZxid)
     if (counterOf(lastZxid) > 0n) findings.push(...unconfirmedFinding(history, lastZxid))
-    if (isEnd) {
+    if (isLatestPoint) {
       findings.push(...unrestorableFinding(history, 'warning'))
       findings.push(...(await endFindings(catalog, timeline, history, at.timeMs)))
     } else if (at.timeMs !== undefined && request.timeline === undefined) {
@@ -96,36 +99,41 @@ async function fetchFromTimeline(
     return findings
   }
 
-  return retryWithoutDamaged(catalog, branch, options, async (readable, damage) => {
-    const point = await selectPoint(repository, { history, readable, content: branch.content }, at, request)
+  return retryWithoutDamaged(catalog, branch, options, async (readableHistory, damageFindings) => {
+    const point = await selectPoint(
+      repository,
+      { history, readable: readableHistory, content: branch.content },
+      at,
+      request,
+    )
     const { zxid, text } = point
     const namesTransaction = at.zxid !== undefined || at.beforeZxid !== undefined || at.beforeDelete !== undefined
-    const isEnd = !namesTransaction && zxid === history.ranges.at(-1)?.toZxid
-    if (isEnd) requireNewestManifest(catalog, history)
+    const isLatestPoint = !namesTransaction && zxid === history.ranges.at(-1)?.toZxid
+    if (isLatestPoint) requireNewestManifest(catalog, history)
 
-    const base = requireBase(readable, zxid, undecided)
-    const pieces = readable.between(base.afterZxid, zxid)
-    const snapshots = snapshotsOf(base)
+    const base = requireBase(readableHistory, zxid, undecided)
+    const pieces = readableHistory.between(base.afterZxid, zxid)
+    const snapshots = snapshotsToFetch(base)
     const files = await materialize(repository, { snapshots, pieces }, request, request.readEarly)
     const lastZxid = pieces.at(-1)?.toZxid ?? base.afterZxid
     const findings = [
       ...damagedFindings(catalog, 'warning'),
-      ...damage,
+      ...damageFindings,
       ...(point.findings ?? []),
-      ...(await findingsAt(lastZxid, isEnd)),
+      ...(await collectPointFindings(lastZxid, isLatestPoint)),
     ]
     return { ...files, timeline, history, base, zxid: lastZxid, text, findings }
   })
 }
 
-function snapshotsOf(base: Base | undefined): Selection['snapshots'] {
+function snapshotsToFetch(base: Base | undefined): Selection['snapshots'] {
   if (base === undefined || base.snapshot === null) return []
   return [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
 }
 
 /** Throws as `requireRestorable` does, unless `acceptLoss` allows a fuzzy snapshot that ends at the zxid. */
 function requireBase(history: History, zxid: bigint, acceptLoss: boolean): Base {
-  const fuzzy = acceptLoss && history.baseOf(zxid) === undefined ? fuzzyBase(history, zxid) : undefined
+  const fuzzy = acceptLoss && history.baseOf(zxid) === undefined ? findFuzzyBase(history, zxid) : undefined
   if (fuzzy !== undefined) return fuzzy
   requireRestorable(history, zxid)
   return history.baseOf(zxid)!
@@ -157,26 +165,31 @@ export async function fetchRange(catalog: Catalog, request: RangeRequest): Promi
   const wantedPieces = history
     .between(fromZxid - 1n, request.toZxid ?? history.headZxid!)
     .filter(({ log }) => log.maxMs >= sinceMs && log.minMs <= untilMs)
-  // Without pieces, both bounds are 0, which is an empty range.
+  // `afterZxid` is an exclusive bound. Without pieces, both bounds are 0, which is an empty range.
   const afterZxid = (wantedPieces[0]?.fromZxid ?? 1n) - 1n
   const lastZxid = wantedPieces.at(-1)?.toZxid ?? 0n
-  return retryWithoutDamaged(catalog, branch, { undecided: false, without: [] }, async (readable, damage) => {
-    const lostPiece = wantedPieces.find((piece) => readable.reachFrom(piece.fromZxid - 1n) < piece.toZxid)
-    if (lostPiece !== undefined) {
-      throw new ZkopsError('refused.not-restorable', `cannot read ${hex64(lostPiece.fromZxid)}`)
-    }
-    const base = request.snapshot && wantedPieces.length > 0 ? readable.baseOf(afterZxid) : undefined
-    const snapshots = snapshotsOf(base)
-    const pieces = readable.between(base?.afterZxid ?? afterZxid, lastZxid)
-    const files = await materialize(catalog.repository, { snapshots, pieces }, request)
-    const rangeFindings = historyFindings(history, discardedOf(catalog, timeline, history)).filter(
-      ({ zxid }) => zxid !== undefined && afterZxid <= zxid && zxid <= lastZxid,
-    )
-    const findings = [...damagedFindings(catalog, 'warning'), ...damage, ...rangeFindings]
-    const isDefaultBranch = request.timeline === undefined && request.toZxid === undefined
-    if (isDefaultBranch) findings.push(...omittedFindings(catalog, timeline, branch, sinceMs))
-    return { ...files, timeline, findings }
-  })
+  return retryWithoutDamaged(
+    catalog,
+    branch,
+    { undecided: false, without: [] },
+    async (readableHistory, damageFindings) => {
+      const lostPiece = wantedPieces.find((piece) => readableHistory.reachFrom(piece.fromZxid - 1n) < piece.toZxid)
+      if (lostPiece !== undefined) {
+        throw new ZkopsError('refused.not-restorable', `cannot read ${hex64(lostPiece.fromZxid)}`)
+      }
+      const base = request.snapshot && wantedPieces.length > 0 ? readableHistory.baseOf(afterZxid) : undefined
+      const snapshots = snapshotsToFetch(base)
+      const pieces = readableHistory.between(base?.afterZxid ?? afterZxid, lastZxid)
+      const files = await materialize(catalog.repository, { snapshots, pieces }, request)
+      const rangeFindings = historyFindings(history, discardedOf(catalog, timeline, history)).filter(
+        ({ zxid }) => zxid !== undefined && afterZxid <= zxid && zxid <= lastZxid,
+      )
+      const findings = [...damagedFindings(catalog, 'warning'), ...damageFindings, ...rangeFindings]
+      const isDefaultBranch = request.timeline === undefined && request.toZxid === undefined
+      if (isDefaultBranch) findings.push(...omittedFindings(catalog, timeline, branch, sinceMs))
+      return { ...files, timeline, findings }
+    },
+  )
 }
 
 /** The point in time that selects the timeline and the branch of a range. */
@@ -186,7 +199,8 @@ function endOfRange({ fromZxid, toZxid, untilMs }: RangeRequest): PointInTime {
   return untilMs === undefined ? {} : { timeMs: untilMs }
 }
 
-function fuzzyBase({ snapshots }: History, zxid: bigint): Base | undefined {
+/** Treats a snapshot that ends at the zxid as a base, even if the logs that would make it consistent are missing. */
+function findFuzzyBase({ snapshots }: History, zxid: bigint): Base | undefined {
   const snapshot = snapshots.findLast(({ endZxid }) => endZxid === zxid)
   if (snapshot === undefined) return undefined
   return { snapshot, afterZxid: snapshot.zxid, fromZxid: zxid, toZxid: zxid }
@@ -195,6 +209,7 @@ function fuzzyBase({ snapshots }: History, zxid: bigint): Base | undefined {
 /** Fails if the newest manifest is unreadable, because the other manifests would not yield the latest backup. */
 function requireNewestManifest({ damaged, manifests }: Catalog, history: History): void {
   const manifestsWithData = [...manifests].filter(([, { logs, snapshots }]) => logs.length + snapshots.length > 0)
+  // The keys of manifests begin with a timestamp, so they sort chronologically.
   const keysWithData = manifestsWithData.map(([key]) => key).sort()
   const newestKey = keysWithData.at(-1) ?? ''
   for (const [key, { code, message, file }] of damaged) {

@@ -36,6 +36,7 @@ export interface HistoryOptions {
 }
 
 export class History {
+  /** For each epoch, the zxid from which its leader continued. */
   readonly links: readonly Link[]
   /** In zxid order, without overlap. */
   readonly pieces: readonly Piece[]
@@ -44,6 +45,7 @@ export class History {
   readonly discarded: readonly Span[]
   readonly undecided: readonly Span[]
   readonly bases: readonly Base[]
+  /** The restorable zxids: the union of all bases. */
   readonly ranges: readonly Span[]
   /** The last stored zxid of the history, whether or not it is restorable. Undefined if nothing is stored. */
   readonly headZxid: bigint | undefined
@@ -56,6 +58,7 @@ export class History {
     const snapshots = content.snapshots
       .filter(({ zxid, endZxid }) => !this.isDiscarded(zxid) && !this.isDiscarded(endZxid))
       .sort((a, b) => ascending(a.zxid, b.zxid) || (a.revision ?? 0) - (b.revision ?? 0))
+    // A zxid from which a leader continued is committed too. The highest committed zxid of each epoch is recorded.
     const committedZxids = [...this.links.map(({ after }) => after), ...confirmationsOf({ ...content, snapshots })]
     for (const zxid of committedZxids) this.#confirmedByEpoch.set(epochOf(zxid), maxOf(zxid, this.confirmedIn(zxid)))
     const lastLoggedZxid = content.logs.reduce((highest, { last }) => maxOf(highest, last.zxid), 0n)
@@ -87,7 +90,8 @@ export class History {
       const log = logs[index]!
       const fromZxid = log.first.zxid
       const last = log.last.zxid
-      // A part that ends at `fromZxid - 1` is empty.
+      // The history is `fromZxid` to `toZxid`, the undecided part follows up to `lastKeptZxid`, and the rest is
+      // discarded. A part that ends at `fromZxid - 1` is empty.
       const lastKeptZxid = maxOf(this.#lastKept(last), fromZxid - 1n)
       const isSettled = undecided || epochOf(last) === newestEpoch
       const toZxid = isSettled ? lastKeptZxid : maxOf(minOf(lastKeptZxid, this.confirmedIn(last)), fromZxid - 1n)
@@ -132,12 +136,14 @@ export class History {
   lastConfirmed(zxid: bigint): bigint {
     const confirmedZxid = minOf(zxid, this.confirmedIn(zxid))
     if (confirmedZxid === zxid) return zxid
+    // If nothing in the epoch is confirmed, the result is the zxid from which the epoch is known to have continued.
     return this.links.find(({ start, firm }) => firm && start === confirmedZxid)?.after ?? confirmedZxid
   }
 
   /** Whether no transaction is missing between `zxid` and `next`. */
   follows(zxid: bigint, next: bigint): boolean {
     if (next <= zxid + 1n) return true
+    // Otherwise, `next` must begin an epoch, and a firm link must span the distance between the two.
     const start = startOfEpoch(epochOf(next))
     return counterOf(next) <= 1n && this.links.some((link) => link.firm && link.start >= start && link.after <= zxid)
   }
@@ -182,7 +188,7 @@ export class History {
       for (const mark of [log.first, log.last]) if (mark.zxid <= zxid) times.push(mark.timeMs)
     }
     const latestMs = times.reduce((a, b) => Math.max(a, b), 0)
-    // The empty tree has the time 0.
+    // The time is 0 if none is known or the tree is empty.
     return latestMs === 0 ? null : latestMs
   }
 
@@ -202,14 +208,18 @@ export class History {
   #hasPast(firstZxid: bigint): boolean {
     const isEarlier = (zxid: bigint): boolean => 0n < zxid && zxid < firstZxid
     // An empty snapshot counts only if the logs continue it, because it may have been stored long after them.
-    const isStart = ({ zxid, endZxid }: SnapshotEntry): boolean =>
+    const precedesLogs = ({ zxid, endZxid }: SnapshotEntry): boolean =>
       zxid < firstZxid && (endZxid > 0n || this.follows(0n, firstZxid))
     return (
-      this.snapshots.some((snapshot) => isStart(snapshot) || snapshot.marks.some(({ zxid }) => isEarlier(zxid))) ||
+      this.snapshots.some((snapshot) => precedesLogs(snapshot) || snapshot.marks.some(({ zxid }) => isEarlier(zxid))) ||
       this.links.some(({ after }) => isEarlier(after))
     )
   }
 
+  /**
+   * Lists the starting points of a restore in zxid order: snapshots with their logs, the empty tree, and snapshots that
+   * no log continues, which can restore only their own zxid.
+   */
   #findBases(content: TimelineContent): Base[] {
     const bases: Base[] = []
     const isolatedSnapshots: SnapshotEntry[] = []
@@ -224,7 +234,7 @@ export class History {
 
     const emptyTreeBase = this.#emptyTreeBase(content)
     if (emptyTreeBase !== undefined) {
-      // The position decides ties in the sort below.
+      // The sort below is stable, so this position decides the order of bases that start at the same zxid.
       const position = bases.filter(({ fromZxid }) => fromZxid < emptyTreeBase.fromZxid).length
       bases.splice(position, 0, emptyTreeBase)
     }
@@ -236,7 +246,10 @@ export class History {
     return [...bases, ...singlePoints].sort((a, b) => ascending(startOf(a), startOf(b)))
   }
 
-  /** A snapshot at the start of an epoch connects to a later epoch only if a member made that transition. */
+  /**
+   * Whether the snapshot is at the start of an epoch, and neither a log nor a firm link continues from there. No member
+   * is then known to have moved from that state to a later epoch.
+   */
   #isDeadEnd({ zxid, seal }: SnapshotEntry, { links }: TimelineContent): boolean {
     const isFromEarlierRelease = seal === undefined
     const startsEpoch = zxid > 0n && counterOf(zxid) === 0n
@@ -269,12 +282,15 @@ function singlePointBase(snapshot: SnapshotEntry): Base {
   return { snapshot, afterZxid: endZxid, fromZxid: endZxid, toZxid: endZxid }
 }
 
-const histories = { plain: new WeakMap<TimelineContent, History>(), undecided: new WeakMap<TimelineContent, History>() }
+const historyCaches = {
+  plain: new WeakMap<TimelineContent, History>(),
+  undecided: new WeakMap<TimelineContent, History>(),
+}
 
 /** Like the constructor, but reuses an earlier result, because the history of a long archive is large. */
 export function historyOf(content: TimelineContent, options: HistoryOptions = {}): History {
   if (options.without?.size) return new History(content, options)
-  const cache = options.undecided ? histories.undecided : histories.plain
+  const cache = options.undecided ? historyCaches.undecided : historyCaches.plain
   if (!cache.has(content)) cache.set(content, new History(content, options))
   return cache.get(content)!
 }

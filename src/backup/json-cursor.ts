@@ -1,16 +1,20 @@
 /* Reads JSON of a known layout from its bytes, without creating strings or objects. */
 
-const ZERO = 0x30
+const ASCII_ZERO = 0x30
 /** Every integer of this length is exact as a number. */
 const MAX_DECIMAL_DIGITS = 15
 const MAX_HEX_DIGITS = 16
 const WORD_BYTES = 8
 /** The value of each character code as a digit, or -1. */
-const HEX_DIGITS = new Int8Array(256).map((_, code) => '0123456789abcdef'.indexOf(String.fromCharCode(code)))
+const HEX_VALUE_BY_CODE = new Int8Array(256).map((_, code) => '0123456789abcdef'.indexOf(String.fromCharCode(code)))
 
-/** ASCII text that is compared eight bytes at a time. Read as a double, such text is never NaN or zero. */
+/**
+ * ASCII text that is compared eight bytes at a time, as doubles. Such a double is never NaN or zero, so two are equal
+ * exactly if their bytes are.
+ */
 export interface Literal {
   readonly words: Float64Array
+  /** The bytes after the last whole word. */
   readonly rest: Uint8Array
   readonly length: number
 }
@@ -61,7 +65,7 @@ export class JsonCursor {
     const bytes = this.#bytes
     let end = this.at
     let value = 0
-    for (let digit = bytes[end]! - ZERO; digit >= 0 && digit <= 9; digit = bytes[++end]! - ZERO) {
+    for (let digit = bytes[end]! - ASCII_ZERO; digit >= 0 && digit <= 9; digit = bytes[++end]! - ASCII_ZERO) {
       value = value * 10 + digit
     }
     this.#endNumber(end, MAX_DECIMAL_DIGITS)
@@ -69,13 +73,13 @@ export class JsonCursor {
     return value
   }
 
-  /** Reads a hexadecimal number of up to 64 bits into its upper and lower half. */
+  /** Reads a hexadecimal number of up to 64 bits. `halves` receives the upper 32 bits, and then the lower ones. */
   hexNumber(halves: Uint32Array): void {
     const bytes = this.#bytes
     let end = this.at
     let high = 0
     let low = 0
-    for (let digit = HEX_DIGITS[bytes[end]!]!; digit >= 0; digit = HEX_DIGITS[bytes[++end]!]!) {
+    for (let digit = HEX_VALUE_BY_CODE[bytes[end]!]!; digit >= 0; digit = HEX_VALUE_BY_CODE[bytes[++end]!]!) {
       // The top digit of the lower half moves into the upper half.
       high = (high << 4) | (low >>> 28)
       low = (low << 4) | digit
@@ -89,21 +93,22 @@ export class JsonCursor {
   hexBytes(into: Uint8Array, offset: number, length: number): void {
     const bytes = this.#bytes
     let { at } = this
-    // An invalid digit makes its byte negative, and with it this union of all bytes.
-    let bits = 0
+    // An invalid digit is -1 and makes its byte negative. All bytes are ORed together, so one sign test finds it.
+    let combinedBits = 0
     for (let i = 0; i < length; i++, at += 2) {
-      const byte = (HEX_DIGITS[bytes[at]!]! << 4) | HEX_DIGITS[bytes[at + 1]!]!
-      bits |= byte
+      const byte = (HEX_VALUE_BY_CODE[bytes[at]!]! << 4) | HEX_VALUE_BY_CODE[bytes[at + 1]!]!
+      combinedBits |= byte
       into[offset + i] = byte
     }
-    this.require(bits >= 0 && at <= bytes.length)
+    this.require(combinedBits >= 0 && at <= bytes.length)
     this.at = at
   }
 
+  /** Checks the length of the number that ends at `end`, rejects leading zeros, and advances past it. */
   #endNumber(end: number, maxDigits: number): void {
-    const digits = end - this.at
-    const hasLeadingZero = digits > 1 && this.#bytes[this.at] === ZERO
-    this.require(digits > 0 && digits <= maxDigits && !hasLeadingZero)
+    const digitCount = end - this.at
+    const hasLeadingZero = digitCount > 1 && this.#bytes[this.at] === ASCII_ZERO
+    this.require(digitCount > 0 && digitCount <= maxDigits && !hasLeadingZero)
     this.at = end
   }
 }

@@ -11,6 +11,7 @@ const DEFAULT_VOTERS = 3
 export interface Link {
   readonly after: bigint
   readonly start: bigint
+  /** False if the only evidence is a member that has joined the epoch but logged nothing in it. */
   readonly firm: boolean
 }
 
@@ -23,7 +24,11 @@ export interface TimelineContent {
   readonly floorZxid: bigint
 }
 
-/** Returns at most one link per epoch, in ascending order. */
+/**
+ * Returns at most one link per epoch, in ascending order. The stored links are claims that can disagree about an
+ * epoch's base, the zxid from which it continued. Firm claims take precedence, then links inferred from snapshots, and
+ * then tentative claims.
+ */
 export function resolveLinks(content: TimelineContent): readonly Link[] {
   const { snapshots, logs, links } = content
   const claims = links
@@ -31,28 +36,29 @@ export function resolveLinks(content: TimelineContent): readonly Link[] {
     .map(linkOf)
     .filter((link) => !snapshots.some((snapshot) => contradicts(snapshot, link)))
   const firmClaims = claims.filter((link) => link.firm)
-  // Only a link read from a member's logs may discard confirmed transactions.
+  // Only a firm link, read from a member's logs, may discard confirmed transactions. Others that would are dropped.
   const confirmedZxids = confirmationsOf(content)
   const keepsConfirmed = (link: Link): boolean => !confirmedZxids.some((zxid) => discardsZxid(link, zxid))
   const inferredLinks = snapshots
-    .map((snapshot) => linkFromUnchangedTree(snapshot, logs))
+    .map((snapshot) => inferLinkFromUnchangedTree(snapshot, logs))
     .filter((link) => link !== undefined)
     .filter(keepsConfirmed)
   const tentativeClaims = claims.filter((link) => !link.firm && keepsConfirmed(link))
 
   const linksByStart = new Map<bigint, Link>()
-  // If the preceding epoch has no transactions, its own base is used. The epochs are therefore resolved in order.
-  const baseOf = ({ after }: Link): bigint => {
+  // A link can point to the start of an epoch without transactions, and then takes over that epoch's base. The epochs
+  // are therefore resolved in ascending order.
+  const resolveBase = ({ after }: Link): bigint => {
     const precedingLink = linksByStart.get(after)
     return precedingLink?.firm ? precedingLink.after : after
   }
   const epochStarts = new Set([...claims, ...inferredLinks].map((link) => link.start))
   for (const start of [...epochStarts].sort(ascending)) {
-    const basesIn = (candidates: readonly Link[]): bigint[] =>
-      candidates.filter((link) => link.start === start).map(baseOf)
-    const firmBases = basesIn(firmClaims)
-    const confirmedBases = firmBases.length > 0 ? firmBases : basesIn(inferredLinks)
-    const assumedBases = basesIn(tentativeClaims)
+    const basesForThisEpoch = (candidates: readonly Link[]): bigint[] =>
+      candidates.filter((link) => link.start === start).map(resolveBase)
+    const firmBases = basesForThisEpoch(firmClaims)
+    const confirmedBases = firmBases.length > 0 ? firmBases : basesForThisEpoch(inferredLinks)
+    const assumedBases = basesForThisEpoch(tentativeClaims)
     if (confirmedBases.length > 0) linksByStart.set(start, { after: confirmedBases.reduce(minOf), start, firm: true })
     else if (assumedBases.length > 0) linksByStart.set(start, { after: assumedBases.reduce(maxOf), start, firm: false })
   }
@@ -116,14 +122,16 @@ function contradicts(snapshot: SnapshotEntry, link: Link): boolean {
  * A snapshot named after the start of an epoch does not identify its last transaction. If its tree equals the tree
  * after the last logged transaction, no transaction is missing in between.
  */
-function linkFromUnchangedTree(snapshot: SnapshotEntry, logs: readonly LogEntry[]): Link | undefined {
+function inferLinkFromUnchangedTree(snapshot: SnapshotEntry, logs: readonly LogEntry[]): Link | undefined {
   const { zxid: start, endZxid, tree, applied } = snapshot
   if (counterOf(start) !== 0n || epochOf(start) === 0n || endZxid !== start) return undefined
-  let last: LogEntry['last'] | undefined
-  for (const log of logs) if (log.last.zxid < start && log.last.zxid > (last?.zxid ?? 0n)) last = log.last
-  if (last === undefined) return applied.length === 0 ? { after: 0n, start, firm: true } : undefined
-  const isSame = last.tree === undefined ? last.zxid === applied.at(-1)?.zxid : last.tree === tree
-  return isSame ? { after: last.zxid, start, firm: true } : undefined
+  let lastLogged: LogEntry['last'] | undefined
+  for (const log of logs) if (log.last.zxid < start && log.last.zxid > (lastLogged?.zxid ?? 0n)) lastLogged = log.last
+  if (lastLogged === undefined) return applied.length === 0 ? { after: 0n, start, firm: true } : undefined
+  // If the log has no tree digest, the snapshot's newest zxid is compared instead.
+  const isTreeUnchanged =
+    lastLogged.tree === undefined ? lastLogged.zxid === applied.at(-1)?.zxid : lastLogged.tree === tree
+  return isTreeUnchanged ? { after: lastLogged.zxid, start, firm: true } : undefined
 }
 
 /** The content of the timeline without the link's epoch and all later epochs. */

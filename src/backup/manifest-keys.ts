@@ -6,7 +6,7 @@
 const ARCHIVE_KEY = /^manifests\/(\d{8})T(\d{9})Z-([0-9a-f]{8})([0-9a-f]{8})\.archive\.json$/
 const ARCHIVE_SUFFIX = '.archive.json'
 /** The 32-bit words of a slot. The first has the date and the flags, and is 0 in a free slot. */
-const WORDS = 4
+const WORDS_PER_SLOT = 4
 const TIME_WORD = 1
 const ID_HIGH_WORD = 2
 const ID_LOW_WORD = 3
@@ -22,33 +22,35 @@ export class ManifestKeys {
   /** Keys that do not have the standard format, and whether each is replaced. */
   readonly #unpackedKeys = new Map<string, boolean>()
   /** An open-addressed table of the date, the time and the two halves of the id. */
-  #slots = new Uint32Array(INITIAL_SLOTS * WORDS)
+  #slots = new Uint32Array(INITIAL_SLOTS * WORDS_PER_SLOT)
   #count = 0
-  /** Most keys that indexes replace have been deleted, and sort before this one. */
+  /** Most keys that an index replaces have been deleted and sort before this one, so `replace` skips them unparsed. */
   #oldestArchiveKey = AFTER_ALL_KEYS
 
   add(key: string): void {
     if (key < this.#oldestArchiveKey && key.endsWith(ARCHIVE_SUFFIX)) this.#oldestArchiveKey = key
-    if (!parse(key)) {
+    if (!fillParsedKey(key)) {
       this.#unpackedKeys.set(key, this.#unpackedKeys.get(key) ?? false)
       return
     }
-    if (!insert(this.#slots, parsedKey, 0)) return
+    if (!insertIfAbsent(this.#slots, parsedKey, 0)) return
     this.#count++
-    if (this.#count * WORDS > this.#slots.length * MAX_LOAD_FACTOR) this.#grow()
+    if (this.#count * WORDS_PER_SLOT > this.#slots.length * MAX_LOAD_FACTOR) this.#grow()
   }
 
   #grow(): void {
     const oldSlots = this.#slots
     this.#slots = new Uint32Array(oldSlots.length * 2)
-    for (let at = 0; at < oldSlots.length; at += WORDS) if (oldSlots[at] !== 0) insert(this.#slots, oldSlots, at)
+    for (let at = 0; at < oldSlots.length; at += WORDS_PER_SLOT) {
+      if (oldSlots[at] !== 0) insertIfAbsent(this.#slots, oldSlots, at)
+    }
   }
 
-  /** Ignores a key that was not added, and returns false for it. */
+  /** Marks a key as replaced by an index. Returns false, and records nothing, if the key was never added. */
   replace(key: string): boolean {
     if (key < this.#oldestArchiveKey && key.endsWith(ARCHIVE_SUFFIX)) return false
-    if (parse(key)) {
-      const at = find(this.#slots, parsedKey, 0)
+    if (fillParsedKey(key)) {
+      const at = findSlot(this.#slots, parsedKey, 0)
       if (this.#slots[at] === 0) return false
       this.#slots[at]! |= REPLACED
       return true
@@ -59,23 +61,23 @@ export class ManifestKeys {
   }
 
   isReplaced(key: string): boolean {
-    if (!parse(key)) return this.#unpackedKeys.get(key) === true
-    return (this.#slots[find(this.#slots, parsedKey, 0)]! & REPLACED) !== 0
+    if (!fillParsedKey(key)) return this.#unpackedKeys.get(key) === true
+    return (this.#slots[findSlot(this.#slots, parsedKey, 0)]! & REPLACED) !== 0
   }
 
   /** The keys that are not replaced, in ascending order. */
   current(): string[] {
     const keys = [...this.#unpackedKeys].filter(([, isReplaced]) => !isReplaced).map(([key]) => key)
     const slots = this.#slots
-    for (let at = 0; at < slots.length; at += WORDS) {
-      if ((slots[at]! & (USED | REPLACED)) === USED) keys.push(keyAt(slots, at))
+    for (let at = 0; at < slots.length; at += WORDS_PER_SLOT) {
+      if ((slots[at]! & (USED | REPLACED)) === USED) keys.push(unpackKey(slots, at))
     }
     return keys.sort()
   }
 }
 
 /** Restores the text of a key, with the field widths of `ARCHIVE_KEY`. */
-function keyAt(slots: Uint32Array, at: number): string {
+function unpackKey(slots: Uint32Array, at: number): string {
   const date = String(slots[at]! & DATE_MASK).padStart(8, '0')
   const time = String(slots[at + TIME_WORD]).padStart(9, '0')
   const idHigh = slots[at + ID_HIGH_WORD]!.toString(16).padStart(8, '0')
@@ -84,10 +86,10 @@ function keyAt(slots: Uint32Array, at: number): string {
 }
 
 /** Reused for every key, to avoid an allocation. */
-const parsedKey = new Uint32Array(WORDS)
+const parsedKey = new Uint32Array(WORDS_PER_SLOT)
 
 /** Fills `parsedKey`, or returns false if the key does not have the standard format. */
-function parse(key: string): boolean {
+function fillParsedKey(key: string): boolean {
   const parts = ARCHIVE_KEY.exec(key)
   if (parts === null) return false
   parsedKey[0] = Number.parseInt(parts[1]!, 10) | USED
@@ -97,27 +99,27 @@ function parse(key: string): boolean {
   return true
 }
 
-/** Returns the offset of the slot that holds the key at `from` in `words`, or of the free slot for that key. */
-function find(slots: Uint32Array, words: Uint32Array, from: number): number {
+/** Returns the offset of the slot that holds the key at `keyOffset` in `keyWords`, or of the free slot for that key. */
+function findSlot(slots: Uint32Array, keyWords: Uint32Array, keyOffset: number): number {
   // The length is a power of two, so this mask both wraps an offset and aligns it to a slot.
-  const mask = slots.length - WORDS
+  const mask = slots.length - WORDS_PER_SLOT
   // This is Knuth's multiplicative hash, whose lowest bits are dropped because they are mixed least.
   const hash = Math.imul(
-    words[from + TIME_WORD]! ^ words[from + ID_HIGH_WORD]! ^ words[from + ID_LOW_WORD]!,
+    keyWords[keyOffset + TIME_WORD]! ^ keyWords[keyOffset + ID_HIGH_WORD]! ^ keyWords[keyOffset + ID_LOW_WORD]!,
     0x9e3779b1,
   )
-  for (let at = (hash >>> 4) & mask; ; at = (at + WORDS) & mask) {
+  for (let at = (hash >>> 4) & mask; ; at = (at + WORDS_PER_SLOT) & mask) {
     if (slots[at] === 0) return at
-    let isSameKey = (slots[at]! & DATE_MASK) === (words[from]! & DATE_MASK)
-    for (let i = 1; isSameKey && i < WORDS; i++) isSameKey = slots[at + i] === words[from + i]
+    let isSameKey = (slots[at]! & DATE_MASK) === (keyWords[keyOffset]! & DATE_MASK)
+    for (let i = 1; isSameKey && i < WORDS_PER_SLOT; i++) isSameKey = slots[at + i] === keyWords[keyOffset + i]
     if (isSameKey) return at
   }
 }
 
 /** Returns false if the key is already in the table. */
-function insert(slots: Uint32Array, words: Uint32Array, from: number): boolean {
-  const at = find(slots, words, from)
+function insertIfAbsent(slots: Uint32Array, keyWords: Uint32Array, keyOffset: number): boolean {
+  const at = findSlot(slots, keyWords, keyOffset)
   if (slots[at] !== 0) return false
-  for (let i = 0; i < WORDS; i++) slots[at + i] = words[from + i]!
+  for (let i = 0; i < WORDS_PER_SLOT; i++) slots[at + i] = keyWords[keyOffset + i]!
   return true
 }

@@ -15,7 +15,7 @@ const MARKS_PER_LOG = 2
 export const marksOf = (entry: LogEntry | SnapshotEntry): readonly Mark[] =>
   isLogEntry(entry) ? [entry.first, entry.last] : entry.marks
 
-/** The indexes are built on first use. */
+/** Looks up the marks (known transactions) and the logs of a timeline by zxid. The indexes are built on first use. */
 export class StoredMarks {
   readonly #logs: readonly LogEntry[]
   readonly #nonLogMarks: readonly Mark[]
@@ -51,25 +51,31 @@ export class StoredMarks {
   logsAt(zxid: bigint): LogEntry[] {
     const order = logOrder(this.#logs)
     const logAt = (index: number): LogEntry => this.#logs[order[index]!]!
-    let highest = 0n
+    let highestZxid = 0n
     this.#reach ??= new BigUint64Array(order.length).map((_, index) => {
-      highest = maxOf(highest, logAt(index).last.zxid)
-      return highest
+      highestZxid = maxOf(highestZxid, logAt(index).last.zxid)
+      return highestZxid
     })
     const containingLogs: LogEntry[] = []
     const startedLogCount = countWhile(order.length, (index) => logAt(index).first.zxid <= zxid)
+    // Logs can overlap, so the search goes backwards until no earlier log reaches the zxid.
     for (let i = startedLogCount - 1; i >= 0 && this.#reach[i]! >= zxid; i--) {
       if (logAt(i).last.zxid >= zxid) containingLogs.push(logAt(i))
     }
     return containingLogs
   }
 
+  /**
+   * Compares a transaction with the stored mark of its zxid, or else with the time ranges of the logs that contain it.
+   */
   compare({ zxid, timeMs, tree, hash }: Mark): Verdict {
     const storedMark = this.at(zxid)
     if (storedMark !== undefined) {
-      const agree = (a: string | undefined, b: string | undefined): boolean =>
+      const isEqualOrUnknown = (a: string | undefined, b: string | undefined): boolean =>
         a === undefined || b === undefined || a === b
-      return storedMark.timeMs === timeMs && agree(storedMark.tree, tree) && agree(storedMark.hash, hash)
+      return storedMark.timeMs === timeMs &&
+        isEqualOrUnknown(storedMark.tree, tree) &&
+        isEqualOrUnknown(storedMark.hash, hash)
         ? 'same'
         : 'different'
     }
@@ -78,7 +84,7 @@ export class StoredMarks {
     return logs.every(({ minMs, maxMs }) => minMs <= timeMs && timeMs <= maxMs) ? 'fits' : 'different'
   }
 
-  /** The ids count the marks of snapshots and positions, and then the two ends of each log. */
+  /** The lowest ids are the marks of snapshots and positions. The first and last mark of each log follow in pairs. */
   #markOf(id: number): Mark {
     const logMarkId = id - this.#nonLogMarks.length
     if (logMarkId < 0) return this.#nonLogMarks[id]!
@@ -86,16 +92,17 @@ export class StoredMarks {
     return logMarkId % MARKS_PER_LOG === 0 ? log.first : log.last
   }
 
+  /** Builds `#ids`: sorts all ids by zxid, and removes duplicates in place. */
   #index(): Uint32Array {
     const ids = orderByZxid(this.#nonLogMarks.length + MARKS_PER_LOG * this.#logs.length, (id) => this.#markOf(id).zxid)
     let count = 0
-    let previous: bigint | undefined
+    let previousZxid: bigint | undefined
     // If several marks have the same zxid, the last one is kept.
     for (const id of ids) {
       const { zxid } = this.#markOf(id)
-      if (zxid !== previous) count++
+      if (zxid !== previousZxid) count++
       ids[count - 1] = id
-      previous = zxid
+      previousZxid = zxid
     }
     return ids.subarray(0, count)
   }

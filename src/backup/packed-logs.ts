@@ -8,10 +8,10 @@ import { JsonCursor, type Literal, literalOf } from './json-cursor.ts'
 /** The offsets in a row. The last zxid and the other times are stored as differences from the first transaction. */
 const FIRST_ZXID = 0
 const FIRST_MS = 8
-const LAST_ZXID = 16
-const LAST_MS = 20
-const MIN_MS = 24
-const MAX_MS = 28
+const LAST_ZXID_DELTA = 16
+const LAST_MS_DELTA = 20
+const MIN_MS_DELTA = 24
+const MAX_MS_DELTA = 28
 const TIMELINE = 32
 const FLAGS = 34
 const SIZE = 36
@@ -24,6 +24,7 @@ const LAST_HASH = 60
 const ID = 64
 const SHA256 = 72
 const ROW_BYTES = 104
+/** A tag is a short hash: the `tree` or `hash` of a mark. */
 const TAG_BYTES = 4
 const ID_BYTES = 8
 const SHA256_BYTES = 32
@@ -75,6 +76,7 @@ class PackedMark implements Record<keyof Mark, unknown> {
   }
 }
 
+/** A view of the row at a byte offset in a page, which reads like a `LogEntry`. */
 class PackedLog implements Record<keyof LogEntry, unknown> {
   readonly #page: Page
   readonly #at: number
@@ -136,16 +138,16 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   get last(): PackedMark {
     const { view } = this.#page
     const at = this.#at
-    const zxid = BigInt.asUintN(64, view.getBigUint64(at + FIRST_ZXID) + BigInt(view.getUint32(at + LAST_ZXID)))
-    return new PackedMark(zxid, timeAt(view, at, LAST_MS), this.#page, at, 'last')
+    const zxid = BigInt.asUintN(64, view.getBigUint64(at + FIRST_ZXID) + BigInt(view.getUint32(at + LAST_ZXID_DELTA)))
+    return new PackedMark(zxid, timeAt(view, at, LAST_MS_DELTA), this.#page, at, 'last')
   }
 
   get minMs(): number {
-    return timeAt(this.#page.view, this.#at, MIN_MS)
+    return timeAt(this.#page.view, this.#at, MIN_MS_DELTA)
   }
 
   get maxMs(): number {
-    return timeAt(this.#page.view, this.#at, MAX_MS)
+    return timeAt(this.#page.view, this.#at, MAX_MS_DELTA)
   }
 
   toJSON(): object {
@@ -184,21 +186,24 @@ export class LogPacker {
       logs.push(log)
     } while (cursor.skip(TEXT.comma))
     if (!cursor.skip(TEXT.endOfList)) return decodeDocument<T>(bytes, file)
+    // The rest of the document is parsed as usual, without the byte range of the logs.
     return { ...decodeDocument<T>(bytes, file, { start, end: cursor.at - 1 }), logs }
   }
 
+  /** Packs the entry at the cursor. Returns undefined if it has another layout or does not fit in a row. */
   #pack(cursor: JsonCursor): LogEntry | undefined {
     if (this.#page === undefined || this.#at === PAGE_BYTES) {
       const bytes = Buffer.alloc(PAGE_BYTES)
       this.#page = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, PAGE_BYTES) }
       this.#at = 0
     }
-    readRow(cursor, this.#page, this.#at)
+    parseEntryIntoRow(cursor, this.#page, this.#at)
     if (!cursor.matches) return undefined
 
     const log = new PackedLog(this.#page, this.#at)
     const slot = this.#page.view.getUint32(this.#at + ID) % RECENT_ROWS
     const recentLog = this.#recentLogs[slot]
+    // A duplicate shares the earlier row. The offset does not advance, so the next entry overwrites the new row.
     if (recentLog !== undefined && PackedLog.equal(recentLog, log)) return recentLog as LogEntry
     this.#at += ROW_BYTES
     this.#recentLogs[slot] = log
@@ -235,17 +240,18 @@ const TEXT = {
 const MAX_UINT16 = 0xffff
 const MAX_UINT32 = 0xffff_ffff
 /** The epoch and the counter of the zxid that was read last. */
-const halves = new Uint32Array(2)
+const zxidHalves = new Uint32Array(2)
 
 /** Reads one JSON entry into the row at `at`. The row is valid only if `cursor.matches` still holds afterwards. */
-function readRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
+function parseEntryIntoRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
   let flags = 0
   const timeline = cursor.expect(TEXT.timeline).integer(MAX_UINT16)
   view.setUint16(at + TIMELINE, timeline)
+  // The key repeats the timeline and the first zxid. A row stores each only once, so both copies must agree.
   cursor.require(cursor.expect(TEXT.key).integer() === timeline)
-  cursor.expect(TEXT.name).hexNumber(halves)
-  const epoch = halves[0]!
-  const counter = halves[1]!
+  cursor.expect(TEXT.name).hexNumber(zxidHalves)
+  const epoch = zxidHalves[0]!
+  const counter = zxidHalves[1]!
   cursor.expect(TEXT.dot).hexBytes(bytes, at + ID, ID_BYTES)
   if (cursor.expect(TEXT.gz).skip(TEXT.age)) flags |= ENCRYPTED
   view.setUint32(at + SIZE, cursor.expect(TEXT.size).integer(MAX_UINT32))
@@ -254,8 +260,8 @@ function readRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
   if (cursor.skip(TEXT.compared)) flags |= COMPARED
   view.setUint32(at + LARGEST, cursor.expect(TEXT.largest).integer(MAX_UINT32))
 
-  cursor.expect(TEXT.first).hexNumber(halves)
-  cursor.require(halves[0] === epoch && halves[1] === counter)
+  cursor.expect(TEXT.first).hexNumber(zxidHalves)
+  cursor.require(zxidHalves[0] === epoch && zxidHalves[1] === counter)
   view.setUint32(at + FIRST_ZXID, epoch)
   view.setUint32(at + FIRST_ZXID + 4, counter)
   const firstMs = cursor.expect(TEXT.timeMs).integer()
@@ -263,15 +269,15 @@ function readRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
   if (readTag(cursor, TEXT.tree, bytes, at + FIRST_TREE)) flags |= HAS_FIRST_TREE
   if (readTag(cursor, TEXT.hash, bytes, at + FIRST_HASH)) flags |= HAS_FIRST_HASH
 
-  cursor.expect(TEXT.last).hexNumber(halves)
-  cursor.require(halves[0] === epoch && halves[1]! >= counter)
-  view.setUint32(at + LAST_ZXID, halves[1]! - counter)
-  view.setInt32(at + LAST_MS, readTimeSince(cursor.expect(TEXT.timeMs), firstMs))
+  cursor.expect(TEXT.last).hexNumber(zxidHalves)
+  cursor.require(zxidHalves[0] === epoch && zxidHalves[1]! >= counter)
+  view.setUint32(at + LAST_ZXID_DELTA, zxidHalves[1]! - counter)
+  view.setInt32(at + LAST_MS_DELTA, readTimeDelta(cursor.expect(TEXT.timeMs), firstMs))
   if (readTag(cursor, TEXT.tree, bytes, at + LAST_TREE)) flags |= HAS_LAST_TREE
   if (readTag(cursor, TEXT.hash, bytes, at + LAST_HASH)) flags |= HAS_LAST_HASH
 
-  view.setInt32(at + MIN_MS, readTimeSince(cursor.expect(TEXT.minMs), firstMs))
-  view.setInt32(at + MAX_MS, readTimeSince(cursor.expect(TEXT.maxMs), firstMs))
+  view.setInt32(at + MIN_MS_DELTA, readTimeDelta(cursor.expect(TEXT.minMs), firstMs))
+  view.setInt32(at + MAX_MS_DELTA, readTimeDelta(cursor.expect(TEXT.maxMs), firstMs))
   if (!cursor.skip(TEXT.uncommitted)) {
     cursor.expect(TEXT.committed)
     flags |= COMMITTED
@@ -290,7 +296,8 @@ function readTag(cursor: JsonCursor, name: Literal, bytes: Buffer, at: number): 
   return true
 }
 
-function readTimeSince(cursor: JsonCursor, firstMs: number): number {
+/** Reads a time and returns its difference from `firstMs`, which must fit in 32 bits. */
+function readTimeDelta(cursor: JsonCursor, firstMs: number): number {
   const differenceMs = cursor.integer() - firstMs
   const int32 = differenceMs | 0
   cursor.require(int32 === differenceMs)

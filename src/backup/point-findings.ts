@@ -17,6 +17,7 @@ import { periodOf } from './timeline-period.ts'
 
 /** Reports a restore point that is not in the ensemble's current history. */
 export function branchFindings(currentHistory: History, branch: Branch, zxid: bigint): Finding[] {
+  // Only the current branch has no end time.
   const isAbandonedBranch = branch.untilMs < Infinity
   if (isAbandonedBranch || !currentHistory.isDiscarded(zxid)) return abandonedFindings(branch, zxid)
   const message = `the ensemble discarded the transactions after ${hex64(branch.forkZxid)}: unless it was rolled back, no client saw them succeed`
@@ -30,10 +31,11 @@ export function branchFindings(currentHistory: History, branch: Branch, zxid: bi
 
 /** Reports the abandoned transactions since `sinceMs` that the logs of a branch do not contain. */
 export function omittedFindings(catalog: Catalog, timeline: number, branch: Branch, sinceMs: number): Finding[] {
-  const omissionFinding = (what: string, flag: string): Finding =>
-    backupFinding('backup.rolled-back', 'warning', `the ensemble was rolled back, and ${what} are not shown`, {
+  const omissionFinding = (omittedText: string, flag: string): Finding =>
+    backupFinding('backup.rolled-back', 'warning', `the ensemble was rolled back, and ${omittedText} are not shown`, {
       remedy: `Pass ${flag} to read them.`,
     })
+  // Timeline ids start at 1.
   const document = catalog.timelines[timeline - 1]!
   const isRecentRollback =
     isRollback(document, catalog.timelines) &&
@@ -65,7 +67,8 @@ export async function endFindings(
     .filter(({ id }) => id > timeline && catalog.hasData(id))
     .map((document) => ({ ...document, ...periodOf(catalog, document) }))
     .filter((period) => period.endMs > endMs)
-  // A status does not narrow the interval, because a member that was rolled back also confirms the old timeline.
+  // A rollback happened at some time between the two timelines. The archiver's status is not used to narrow that
+  // interval, because a member that was rolled back also confirms the old timeline.
   const isBetweenTimelines = nextTimeline !== undefined && endMs < timeMs && timeMs < nextTimeline.startMs
   if (isBetweenTimelines && isRollback(nextTimeline, catalog.timelines)) {
     const message = `the members were rolled back at an unknown time between ${isoTime(endMs)} (timeline ${timeline}) and ${isoTime(nextTimeline.startMs)} (timeline ${nextTimeline.id}): the result is the state before the rollback, including the writes that it lost`
@@ -73,14 +76,17 @@ export async function endFindings(
     return [backupFinding('backup.rolled-back', 'warning', message, { remedy })]
   }
 
+  // The status can confirm that the backups were still current after their last transaction.
   const status = (await readStatuses(catalog.repository)).find((candidate) => candidate.timeline === timeline)
   const currentMs = Math.max(status?.confirmedMs ?? 0, endMs)
   if (reachesPoint({ timeMs }, { zxid: history.headZxid!, timeMs: currentMs }).answer === 'yes') return []
-  const current = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
+  const currentAsOfText = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
   if (nextTimeline === undefined) {
-    return [backupFinding('backup.behind', 'warning', `the backups are ${current}: the result is the latest backup`)]
+    return [
+      backupFinding('backup.behind', 'warning', `the backups are ${currentAsOfText}: the result is the latest backup`),
+    ]
   }
-  const message = `timeline ${timeline} is ${current}: the result is its last backup, and timeline ${nextTimeline.id} has later transactions`
+  const message = `timeline ${timeline} is ${currentAsOfText}: the result is its last backup, and timeline ${nextTimeline.id} has later transactions`
   return [
     backupFinding('backup.behind', 'warning', message, {
       remedy: `Pass --timeline ${nextTimeline.id} to select those.`,
@@ -106,9 +112,9 @@ export async function skippedTimelineFindings(
     .map((document) => ({ id: document.id, ...periodOf(catalog, document) }))
     .filter(({ startMs, endMs }) => startMs <= endMs && endMs <= timeMs)
   if (endedTimelines.length === 0) return []
-  const lastMs = (await earliestTimeOf(catalog.history(timeline), zxid, catalog.repository, signal)) ?? 0
+  const selectedMs = (await earliestTimeOf(catalog.history(timeline), zxid, catalog.repository, signal)) ?? 0
   return endedTimelines
-    .filter(({ startMs }) => startMs > lastMs)
+    .filter(({ startMs }) => startMs > selectedMs)
     .map(({ id, endMs }) => {
       const message = `timeline ${id} has later transactions, up to ${isoTime(endMs)}, and may have been in use at ${isoTime(timeMs)}`
       return backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${id} to select those.` })

@@ -81,7 +81,7 @@ async function openRepository(
   // Building an encryptor validates the recipients before anything is written.
   if (write && requestedRecipients.length > 0) await encryptor(requestedRecipients)
   const root = await openRoot(store, requestedRecipients, { write, create })
-  if (root === undefined) throw noRepository(store, settings, write)
+  if (root === undefined) throw noRepositoryError(store, settings, write)
 
   const { id, createdMs, recipients } = root.document
   if (write) requireSameRecipients(store, recipients, requestedRecipients)
@@ -95,7 +95,7 @@ async function openRepository(
     readable,
     isRootKnown: root.isRootKnown,
     isNew: root.isNew,
-    decryption: lazyDecryption(store, recipients, settings),
+    decryption: createLazyDecryption(store, recipients, settings),
   }
 }
 
@@ -108,13 +108,14 @@ async function openRoot(
   const storedRoot = await readRoot(store)
   if (storedRoot !== undefined) return { document: storedRoot, isRootKnown: true, isNew: false }
 
-  const reconstructedRoot = await reconstructRoot(store, requestedRecipients, write)
+  const reconstructedRoot = await inferLostRoot(store, requestedRecipients, write)
   if (reconstructedRoot === undefined) {
     if (!create) return undefined
     const newRoot = await writeRoot(store, undefined, requestedRecipients)
     return { ...newRoot, isRootKnown: true }
   }
 
+  // The repository exists but has lost repository.json. A writer stores it again; a reader keeps it only in memory.
   const rebuiltRoot = write || create ? await writeRoot(store, reconstructedRoot, requestedRecipients) : undefined
   warnOfLostRoot(`${store.location}/${ROOT_KEY}`, { isRebuilt: write })
   return { document: rebuiltRoot?.document ?? reconstructedRoot, isRootKnown: write, isNew: false }
@@ -134,12 +135,12 @@ function requireSameRecipients(store: ObjectStore, recipients: readonly string[]
 }
 
 /** The identity file is read only once a data object is needed. */
-function lazyDecryption(
+function createLazyDecryption(
   store: ObjectStore,
   recipients: readonly string[],
   settings: InventoryBackup,
 ): Repository['decryption'] {
-  let decrypting: Promise<Transform> | undefined
+  let pendingDecryptor: Promise<Transform> | undefined
   return async () => {
     if (recipients.length === 0) return undefined
     if (settings.identity === undefined) {
@@ -148,8 +149,8 @@ function lazyDecryption(
         hintWithoutFlags: identityVariableHint(recipients),
       })
     }
-    decrypting ??= decryptor(settings.identity, recipients)
-    return decrypting
+    pendingDecryptor ??= decryptor(settings.identity, recipients)
+    return pendingDecryptor
   }
 }
 
@@ -181,20 +182,23 @@ async function writeRoot(
   return { document, isNew }
 }
 
-function noRepository(store: ObjectStore, settings: InventoryBackup, write: boolean): ZkopsError {
-  const firstBackup = `create the first backup: zkops backup create DIR --repo ${quoted(settings.repo)}`
+function noRepositoryError(store: ObjectStore, settings: InventoryBackup, write: boolean): ZkopsError {
+  const firstBackupAdvice = `create the first backup: zkops backup create DIR --repo ${quoted(settings.repo)}`
   return new FlagHintError(
     'input.no-repository',
     `${store.location} is not a backup repository: it has no ${ROOT_KEY}`,
     {
-      hint: `Check --repo${write ? ' and that its volume is mounted' : ''}, or ${firstBackup}`,
-      hintWithoutFlags: `Check the path, or ${firstBackup}`,
+      hint: `Check --repo${write ? ' and that its volume is mounted' : ''}, or ${firstBackupAdvice}`,
+      hintWithoutFlags: `Check the path, or ${firstBackupAdvice}`,
     },
   )
 }
 
-/** Reconstructs a lost repository.json. Throws `refused.encryption` if a writer cannot determine the recipients. */
-async function reconstructRoot(
+/**
+ * Infers the content of a lost repository.json from the other objects, without writing it. Returns undefined if there
+ * is no repository. Throws `refused.encryption` if a writer cannot determine the recipients.
+ */
+async function inferLostRoot(
   store: ObjectStore,
   requestedRecipients: readonly string[],
   write: boolean,
@@ -203,6 +207,7 @@ async function reconstructRoot(
   if (recoveredRoot === undefined) return undefined
   const { id = randomId(), createdMs, recipients, isEncrypted } = recoveredRoot
   if (recipients !== undefined || !isEncrypted) return { id, createdMs, recipients: recipients ?? [] }
+  // The data is encrypted to unknown recipients. A reader needs only its identity, but a writer must name them.
   if (!write) return { id, createdMs, recipients: [UNKNOWN_RECIPIENT] }
   requireDecryptable(requestedRecipients)
   if (requestedRecipients.length > 0) return { id, createdMs, recipients: requestedRecipients }
@@ -224,7 +229,7 @@ export async function requirePresent(repository: Repository): Promise<void> {
   const document = await readRoot(store)
   if (document?.id === id) return
   const recoveredRoot = document === undefined ? await recoverRootDocument(store) : undefined
-  // The manifests of earlier releases have no repository id.
+  // The manifests of earlier releases have no repository id, so they are assumed to belong to this repository.
   const hasOwnManifests = recoveredRoot !== undefined && (recoveredRoot.id === undefined || recoveredRoot.id === id)
   if (hasOwnManifests && !(await hasOnlyStrayWrite(store))) {
     await store.putIfAbsent(ROOT_KEY, encodeDocument({ id, createdMs, recipients }))

@@ -18,7 +18,10 @@ import { ambiguousPosition, discardedAt, positionAt } from './time-position.ts'
 export const spanText = ({ fromZxid, toZxid }: Span): string =>
   fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
 
-/** Resolves input that has two possible interpretations. Throws `usage.ambiguous-id`. */
+/**
+ * Resolves input that has two interpretations, such as a zxid that may be decimal or hexadecimal, by comparing them
+ * with the stored history. Throws `usage.ambiguous-id`.
+ */
 export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
   if (pointInTime.localMs === undefined && pointInTime.hexReading === undefined) return { pointInTime }
   const histories = catalog.timelines.map(({ id }) => catalog.history(id))
@@ -29,18 +32,19 @@ export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime)
       const last = pieces.at(-1)!
       return { firstZxid: first.fromZxid, lastZxid: last.toZxid, firstMs: first.log.minMs, lastMs: last.log.maxMs }
     })
-  const reading = disambiguate(pointInTime, {
+  const interpretation = disambiguate(pointInTime, {
     spans,
     exists: (zxid) => histories.some((history) => history.baseOf(zxid) !== undefined),
   })
-  // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction.
+  // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction. Such a
+  // time selects the point just before that transaction.
   const { unixMs } = pointInTime
   const [firstSpan] = spans
-  const isUnixTime = unixMs !== undefined && reading.pointInTime.timeMs === unixMs
+  const isUnixTime = unixMs !== undefined && interpretation.pointInTime.timeMs === unixMs
   if (isUnixTime && firstSpan !== undefined && unixMs < firstSpan.firstMs) {
     return { pointInTime: { beforeZxid: firstSpan.firstZxid } }
   }
-  return reading
+  return interpretation
 }
 
 /** Like `interpretPointInTime`, but for a restore. Also throws `refused.time-zone`. */
@@ -76,6 +80,10 @@ export async function selectPoint(
   return selectByTime(repository, branch, timeMs, context)
 }
 
+/**
+ * Selects the last transaction at or before the time. Refuses if the timestamps are out of order there, if the time
+ * precedes the backups, if discarded writes existed then, or if a gap may hide a later transaction.
+ */
 async function selectByTime(
   repository: Repository,
   { history, readable, content }: BranchHistory,
@@ -83,18 +91,19 @@ async function selectByTime(
   context: TaskContext,
 ): Promise<Point> {
   const position = await positionAt(readable, timeMs, repository, context.signal)
-  const text = isoTime(timeMs)
-  const alternativePosition = await ambiguousPosition(readable, position, timeMs, repository, context.signal)
+  const timeText = isoTime(timeMs)
+  const alternativeZxid = await ambiguousPosition(readable, position, timeMs, repository, context.signal)
   const { zxid } = position
-  if (alternativePosition !== undefined) throw timesOutOfOrder(text, zxid, alternativePosition)
-  const tooEarly = `${text} is before the first restorable point`
-  if (zxid === undefined) throw notRestorable(history, tooEarly)
+  if (alternativeZxid !== undefined) throw timesOutOfOrderError(timeText, zxid, alternativeZxid)
+  const tooEarlyMessage = `${timeText} is before the first restorable point`
+  if (zxid === undefined) throw notRestorableError(history, tooEarlyMessage)
 
   const discardedZxid = await discardedAt(content, history, position, timeMs, repository, context.signal)
-  if (discardedZxid !== undefined) throw writesInDoubt(text, zxid, discardedZxid)
+  if (discardedZxid !== undefined) throw writesInDoubtError(timeText, zxid, discardedZxid)
   const isEmptyTree = counterOf(zxid) === 0n && history.timeOf(zxid) === null
-  if (isEmptyTree) throw notRestorable(history, tooEarly)
+  if (isEmptyTree) throw notRestorableError(history, tooEarlyMessage)
 
+  // The position is certain if no transaction can be missing between it and the requested time.
   let isCertain = position.certain
   if (!isCertain && history.undecided.length > 0) {
     // The next proposal shows that nothing is missing before it, even if its own outcome is unknown.
@@ -102,11 +111,13 @@ async function selectByTime(
     isCertain = next?.zxid === zxid + 1n
   }
   const endsAtDamage = zxid === readable.headZxid && zxid !== history.headZxid
-  if (!isCertain || endsAtDamage) throw notRestorable(history, `${text} may be in the gap after ${hex64(zxid)}`)
-  return { zxid, text: `at ${text}` }
+  if (!isCertain || endsAtDamage) {
+    throw notRestorableError(history, `${timeText} may be in the gap after ${hex64(zxid)}`)
+  }
+  return { zxid, text: `at ${timeText}` }
 }
 
-function timesOutOfOrder(time: string, zxid: bigint | undefined, alternativeZxid: bigint): ZkopsError {
+function timesOutOfOrderError(time: string, zxid: bigint | undefined, alternativeZxid: bigint): ZkopsError {
   const message = `the times of the transactions are out of order around ${time}, because a clock was wrong or the ensemble went back to older data`
   const firstChoice = zxid === undefined ? '' : `--at ${hex64(zxid)}, the last point before a later time, or `
   return new ZkopsError('refused.ambiguous-time', message, {
@@ -114,7 +125,7 @@ function timesOutOfOrder(time: string, zxid: bigint | undefined, alternativeZxid
   })
 }
 
-function writesInDoubt(time: string, keptZxid: bigint, discardedZxid: bigint): ZkopsError {
+function writesInDoubtError(time: string, keptZxid: bigint, discardedZxid: bigint): ZkopsError {
   const message = `at ${time}, a member had logged up to ${hex64(discardedZxid)}, but the ensemble continued from ${hex64(keptZxid)}: no backup shows whether those writes were acknowledged`
   return new ZkopsError('refused.ambiguous-time', message, {
     hint: `Pass --at ${hex64(keptZxid)} for the history that the ensemble kept, or --at ${hex64(discardedZxid)} --accept-loss to include the writes.`,
@@ -140,7 +151,7 @@ export function requireRestorable(history: History, zxid: bigint): void {
     })
   }
   if (history.baseOf(zxid) !== undefined) return
-  throw notRestorable(history, `cannot restore ${hex64(zxid)}: ${whyNoBase(history, zxid)}`)
+  throw notRestorableError(history, `cannot restore ${hex64(zxid)}: ${whyNoBase(history, zxid)}`)
 }
 
 function whyNoBase(history: History, zxid: bigint): string {
@@ -155,7 +166,7 @@ function whyNoBase(history: History, zxid: bigint): string {
   return 'no snapshot and unbroken sequence of logs lead to it'
 }
 
-function notRestorable(history: History, message: string): ZkopsError {
+function notRestorableError(history: History, message: string): ZkopsError {
   return new ZkopsError('refused.not-restorable', message, { hint: rangesHint(history) })
 }
 

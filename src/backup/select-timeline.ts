@@ -31,17 +31,17 @@ export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, reque
   if (requestedId !== undefined) return requestedId
   if (idsWithData.length === 1) return idsWithData[0]!
 
-  const ids = candidatesFor(catalog, idsWithData, pointInTime)
+  const ids = findCandidateTimelines(catalog, idsWithData, pointInTime)
   if (ids.length === 1) return ids[0]!
   throw new ZkopsError('refused.timeline', `the point in time exists on timelines ${timelinesText(catalog, ids)}`, {
     hint: `Compare them with "zkops backup ls", then pass --timeline ${ids.join(' or --timeline ')}.`,
   })
 }
 
-function candidatesFor(catalog: Catalog, idsWithData: readonly number[], pointInTime: PointInTime): number[] {
+function findCandidateTimelines(catalog: Catalog, idsWithData: readonly number[], pointInTime: PointInTime): number[] {
   const { zxid = pointInTime.beforeZxid, timeMs } = pointInTime
-  if (zxid !== undefined) return byZxid(catalog, idsWithData, zxid)
-  if (timeMs !== undefined) return byTime(catalog, idsWithData, timeMs)
+  if (zxid !== undefined) return timelinesForZxid(catalog, idsWithData, zxid)
+  if (timeMs !== undefined) return timelinesForTime(catalog, idsWithData, timeMs)
   return liveTimelines(catalog)
 }
 
@@ -49,31 +49,39 @@ function candidatesFor(catalog: Catalog, idsWithData: readonly number[], pointIn
 export function timelinesSharingHistory(catalog: Catalog, timeline: number, timeMs: number): number[] {
   const timeOf = (id: number, zxid: bigint): number =>
     new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
-  const shares = (id: number): boolean =>
-    [id, timeline].some((side) => timeMs <= timeOf(side, sharedUpTo(catalog, id, timeline)))
-  return catalog.timelines.map(({ id }) => id).filter((id) => id !== timeline && catalog.hasData(id) && shares(id))
+  const hadNotForkedYet = (id: number): boolean =>
+    [id, timeline].some((side) => timeMs <= timeOf(side, lastSharedZxid(catalog, id, timeline)))
+  return catalog.timelines
+    .map(({ id }) => id)
+    .filter((id) => id !== timeline && catalog.hasData(id) && hadNotForkedYet(id))
 }
 
-/** With `discarded`, a zxid may select proposals that a later leader did not keep. */
-export function selectBranch(catalog: Catalog, timeline: number, pointInTime: PointInTime, discarded: boolean): Branch {
-  const branch = branchAt(catalog.branches(timeline), pointInTime, { undecided: discarded })
+/** With `allowDiscarded`, a zxid may select proposals that a later leader did not keep. */
+export function selectBranch(
+  catalog: Catalog,
+  timeline: number,
+  pointInTime: PointInTime,
+  allowDiscarded: boolean,
+): Branch {
+  const branch = branchAt(catalog.branches(timeline), pointInTime, { undecided: allowDiscarded })
   const zxid = pointInTime.zxid ?? pointInTime.beforeZxid
-  if (zxid === undefined || !discarded) return branch
+  if (zxid === undefined || !allowDiscarded) return branch
   const history = historyOf(branch.content)
   if (!contains(history.discarded, zxid)) return branch
+  // Cutting the branch before the epoch that discarded the zxid makes that proposal part of the history again.
   const link = history.links.find((candidate) => discardsZxid(candidate, zxid))
   return link === undefined ? branch : { ...branch, content: beforeLink(branch.content, link), forkZxid: link.after }
 }
 
 /** The newest timeline that contains the zxid, and those on which the zxid may denote a different transaction. */
-function byZxid(catalog: Catalog, idsWithData: readonly number[], zxid: bigint): number[] {
+function timelinesForZxid(catalog: Catalog, idsWithData: readonly number[], zxid: bigint): number[] {
   const containingIds = idsWithData.filter((id) =>
     catalog.branches(id).some(({ content }) => historyOf(content).baseOf(zxid)),
   )
   const matchingIds = withoutCopies(catalog, containingIds)
   const newestId = matchingIds.at(-1)
   if (newestId !== undefined) {
-    return matchingIds.filter((id) => id === newestId || zxid > sharedUpTo(catalog, id, newestId))
+    return matchingIds.filter((id) => id === newestId || zxid > lastSharedZxid(catalog, id, newestId))
   }
 
   // No timeline can restore the zxid, so the one that best explains the refusal is chosen.
@@ -87,15 +95,17 @@ function byZxid(catalog: Catalog, idsWithData: readonly number[], zxid: bigint):
 
 /** If both an `unproven` timeline (one that may be a copy) and its parent are listed, omits the superseded one. */
 function withoutCopies(catalog: Catalog, ids: readonly number[]): number[] {
-  const copies = validSuccessions(catalog)
+  // In a succession, `by` supersedes `timeline`, and `source` names a member that moved between them. The higher id is
+  // the possible copy. Ids start at 1.
+  const copySuccessions = validSuccessions(catalog)
     .filter(({ by, source }) => ids.includes(by) && source === undefined)
     .filter(({ timeline, by }) => catalog.timelines[Math.max(timeline, by) - 1]!.reason === 'unproven')
-  const remainingIds = ids.filter((id) => !copies.some(({ timeline }) => timeline === id))
+  const remainingIds = ids.filter((id) => !copySuccessions.some(({ timeline }) => timeline === id))
   return remainingIds.length > 0 ? remainingIds : [...ids]
 }
 
 /** The last zxid that two timelines are known to have in common. */
-function sharedUpTo({ timelines }: Catalog, first: number, second: number): bigint {
+function lastSharedZxid({ timelines }: Catalog, first: number, second: number): bigint {
   let commonZxid = ABOVE_ALL_ZXIDS
   let older = Math.min(first, second)
   let newer = Math.max(first, second)
@@ -111,7 +121,7 @@ function sharedUpTo({ timelines }: Catalog, first: number, second: number): bigi
 }
 
 /** The timelines that had begun by `timeMs`, except those that had ended and whose successor had begun. */
-function byTime(catalog: Catalog, idsWithData: readonly number[], timeMs: number): number[] {
+function timelinesForTime(catalog: Catalog, idsWithData: readonly number[], timeMs: number): number[] {
   const periods = new Map(idsWithData.map((id) => [id, periodOf(catalog, catalog.timelines[id - 1]!)]))
   const hasStarted = (id: number): boolean => (periods.get(id)?.startMs ?? -Infinity) <= timeMs
   const pastSuccessions = validSuccessions(catalog).filter(
@@ -124,5 +134,6 @@ function byTime(catalog: Catalog, idsWithData: readonly number[], timeMs: number
   const startedIds = idsWithData.filter((id) => hasStarted(id) && (originalIds.includes(id) || beganAfterOthers(id)))
   const currentIds = startedIds.filter((id) => !pastSuccessions.some(({ timeline }) => timeline === id))
   if (currentIds.length > 0) return currentIds
+  // If every started timeline was superseded, all are candidates. If none had started, the oldest is used.
   return startedIds.length > 0 ? startedIds : idsWithData.slice(0, 1)
 }

@@ -54,7 +54,7 @@ export function fetchLogs(
   // The range covers both interpretations of an ambiguous bound, so that the command can detect the ambiguity.
   const zxids = { fromZxid: from?.value, toZxid: to?.hexReading ?? to?.value }
   const times = { sinceMs: since?.timeMs, untilMs: until?.endOfDayMs ?? until?.timeMs }
-  return withCatalog(source, context, async (catalog) => {
+  return fetchFromRepository(source, context, async (catalog) => {
     const range = await fetchRange(catalog, { ...request, ...zxids, ...times })
     if (range.objects.length > 0) return range
     await range.remove()
@@ -71,7 +71,7 @@ export function fetchTree(
   request: TreeRequest,
   context: TaskContext,
 ): Promise<FetchedSource> {
-  return withCatalog(source, context, async (catalog) => {
+  return fetchFromRepository(source, context, async (catalog) => {
     const { pointInTime: at, refusal } = interpretPointInTime(catalog, request.at ?? {})
     const fetchedPoint = await fetchPointInTime(catalog, { ...context, at, timeline: source.timeline })
     const { history } = request
@@ -90,6 +90,10 @@ export function fetchTree(
   })
 }
 
+/**
+ * Extends a fetched point with the logs since `sinceMs`, or with all logs. If that needs more objects, they are fetched
+ * into a new directory, and the original one is removed.
+ */
 async function withEarlierLogs(
   catalog: Catalog,
   fetchedPoint: FetchedPointInTime,
@@ -100,11 +104,11 @@ async function withEarlierLogs(
   const fromZxid = history.pieces.find(({ log }) => sinceMs === undefined || log.maxMs >= sinceMs)?.fromZxid
   if (fromZxid === undefined || fromZxid > base.afterZxid) return fetchedPoint
   const range = await fetchRange(catalog, { ...context, timeline, fromZxid, toZxid: zxid, snapshot: true })
-  // Adding the snapshot of the requested tree makes it independent of the earlier logs, which may have gaps.
-  const from = join(fetchedPoint.directory, 'version-2')
-  const to = join(range.directory, 'version-2')
-  for (const name of await readdir(from)) {
-    if (name.startsWith('snapshot.')) await rename(join(from, name), join(to, name))
+  // The earlier logs may have gaps, so the point's own snapshot is moved over to keep the requested tree loadable.
+  const sourceDirectory = join(fetchedPoint.directory, 'version-2')
+  const targetDirectory = join(range.directory, 'version-2')
+  for (const name of await readdir(sourceDirectory)) {
+    if (name.startsWith('snapshot.')) await rename(join(sourceDirectory, name), join(targetDirectory, name))
   }
   await fetchedPoint.remove()
   const isNew = ({ message }: Finding): boolean => fetchedPoint.findings.every((finding) => finding.message !== message)
@@ -115,7 +119,7 @@ async function withEarlierLogs(
   }
 }
 
-function unreadTimelines(catalog: Catalog, timeline: number): Finding[] {
+function unreadTimelineFindings(catalog: Catalog, timeline: number): Finding[] {
   const others = catalog.timelines.map(({ id }) => id).filter((id) => id !== timeline && catalog.hasData(id))
   if (others.length === 0) return []
   const noun = others.length === 1 ? 'timeline' : 'timelines'
@@ -125,7 +129,8 @@ function unreadTimelines(catalog: Catalog, timeline: number): Finding[] {
   return [backupFinding('backup.other-timelines', 'info', message, { evidence: { timeline, others }, remedy })]
 }
 
-async function withCatalog(
+/** Opens the repository and runs `fetch`. If the user gave a path instead of --repo, the hints use that syntax too. */
+async function fetchFromRepository(
   source: RepositorySource,
   context: TaskContext,
   fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'refusal' | 'point'>>,
@@ -134,7 +139,7 @@ async function withCatalog(
     const catalog = await new Catalog(repository).refresh()
     const { directory, timeline, juteMaxbuffer, findings: fetchFindings, refusal, point } = await fetch(catalog)
     const findings =
-      source.timeline === undefined ? [...fetchFindings, ...unreadTimelines(catalog, timeline)] : fetchFindings
+      source.timeline === undefined ? [...fetchFindings, ...unreadTimelineFindings(catalog, timeline)] : fetchFindings
     registerTemporaryName(directory, `${repository.store.location}@timeline-${timeline}`)
     return {
       location: directory,

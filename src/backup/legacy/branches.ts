@@ -29,12 +29,13 @@ const entriesOf = ({ snapshots, logs }: TimelineContent): (LogEntry | SnapshotEn
 export function branchesOf(entireTimeline: TimelineContent, rollbacksMs: readonly number[]): Branch[] {
   const branches: Branch[] = []
   let content = entireTimeline
+  // Each round splits off the objects before the next rollback, and continues with the rest.
   for (;;) {
     const untilMs = firstRollbackTime(content, rollbacksMs)
     const isCurrent = untilMs === Infinity
     const branchContent = isCurrent ? content : filterContent(content, (entry) => lastTimeOf(entry) < untilMs)
     const isMixed = content !== entireTimeline
-    branches.push(...cutBranches(branchContent), { content: branchContent, forkZxid: 0n, untilMs, isMixed })
+    branches.push(...findDiscardedBranches(branchContent), { content: branchContent, forkZxid: 0n, untilMs, isMixed })
     if (isCurrent) return branches
     content = filterContent(content, (entry) => lastTimeOf(entry) >= untilMs)
   }
@@ -55,13 +56,14 @@ function firstRollbackTime(content: TimelineContent, rollbacksMs: readonly numbe
     .reduce(minTime, Infinity)
 }
 
-/** A link that discards confirmed transactions shows that the ensemble lost them. */
-function cutBranches(content: TimelineContent): Branch[] {
+/** A link that discards confirmed transactions shows that the ensemble lost them, so each such link ends a branch. */
+function findDiscardedBranches(content: TimelineContent): Branch[] {
   const confirmedZxids = confirmationsOf(content)
   return resolveLinks(content)
     .filter((link) => confirmedZxids.some((zxid) => discardsZxid(link, zxid)))
     .map((link) => {
-      // This must be finite, because an infinite end marks the current branch.
+      // The branch ends with the first transaction after the link. The default must be finite, because an infinite end
+      // marks the current branch.
       let untilMs = Number.MAX_SAFE_INTEGER
       for (const entry of entriesOf(content)) {
         for (const { zxid, timeMs } of marksOf(entry)) if (zxid > link.start) untilMs = Math.min(untilMs, timeMs)
@@ -72,30 +74,32 @@ function cutBranches(content: TimelineContent): Branch[] {
 
 /** The times of the transactions in snapshots that contradict older objects. */
 function conflictTimes({ snapshots, logs }: TimelineContent): number[] {
+  // A `compared` snapshot was checked against the timeline before it was stored, so it cannot conflict.
   if (snapshots.every(({ compared }) => compared)) return []
   const logMarks = new StoredMarks({ logs, snapshots: [] })
   const times: number[] = []
   // A transaction cannot be newer than the write time of a snapshot with a higher zxid.
-  let writtenMs = Infinity
+  let earliestWrittenMs = Infinity
   const contradictsObjects = ({ zxid, timeMs }: Mark): boolean => {
     const coveringLogs = logMarks.logsAt(zxid)
-    return coveringLogs.length > 0 ? coveringLogs.some(({ maxMs }) => maxMs < timeMs) : writtenMs < timeMs
+    return coveringLogs.length > 0 ? coveringLogs.some(({ maxMs }) => maxMs < timeMs) : earliestWrittenMs < timeMs
   }
 
   const newestFirst = snapshots.toSorted((a, b) => ascending(b.endZxid, a.endZxid) || b.writtenMs - a.writtenMs)
   for (const snapshot of newestFirst) {
     if (!snapshot.compared) times.push(...snapshot.marks.filter(contradictsObjects).map(({ timeMs }) => timeMs))
-    writtenMs = Math.min(writtenMs, snapshot.writtenMs)
+    earliestWrittenMs = Math.min(earliestWrittenMs, snapshot.writtenMs)
   }
   return times
 }
 
+/** Keeps the objects that pass `test`, and the links between their epochs. At least one object must pass. */
 function filterContent(content: TimelineContent, test: (entry: LogEntry | SnapshotEntry) => boolean): TimelineContent {
   const keptContent = { ...content, snapshots: content.snapshots.filter(test), logs: content.logs.filter(test) }
   const epochs = entriesOf(keptContent).map((entry) => epochOf(lastZxidOf(entry)))
-  const lowest = epochs.reduce(minOf)
-  const highest = epochs.reduce(maxOf)
-  return { ...keptContent, links: content.links.filter(({ epoch }) => epoch > lowest && epoch <= highest) }
+  const lowestEpoch = epochs.reduce(minOf)
+  const highestEpoch = epochs.reduce(maxOf)
+  return { ...keptContent, links: content.links.filter(({ epoch }) => epoch > lowestEpoch && epoch <= highestEpoch) }
 }
 
 /** The current branch, unless the point exists only on an abandoned one. `undecided` lets a zxid select undecided proposals. */
@@ -117,13 +121,16 @@ export function branchAt(
   return branches.findLast(containsZxid) ?? currentBranch
 }
 
-/** Uses a member's records to find where an earlier release mixed two branches. Readers cannot always detect that. */
+/**
+ * Uses a member's records (`marks`) to detect a rollback that the repository alone may not reveal. Two branches were
+ * mixed if one record conflicts with the timeline, but a later one of the same epoch matches a legacy log.
+ */
 export function findMixedBranches(catalog: Catalog, timeline: number, marks: readonly Mark[]): Rollback | undefined {
   const logs = catalog.content(timeline).logs.filter(({ compared }) => !compared)
   if (logs.length === 0 || catalog.rollbacks().some((rollback) => rollback.timeline === timeline)) return undefined
   const legacyMarks = new StoredMarks({ logs, snapshots: [] })
-  const entireTimeline = new StoredMarks(catalog.content(timeline))
-  const firstConflict = marks.find((mark) => entireTimeline.compare(mark) === 'different')
+  const timelineMarks = new StoredMarks(catalog.content(timeline))
+  const firstConflict = marks.find((mark) => timelineMarks.compare(mark) === 'different')
   if (firstConflict === undefined) return undefined
 
   const isAppended = (mark: Mark): boolean =>

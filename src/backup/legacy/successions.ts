@@ -7,21 +7,22 @@ import { lastTimeOf, type Succession, type TimelineDocument } from '../format.ts
 export function isRollback(timeline: TimelineDocument, timelines: readonly TimelineDocument[]): boolean {
   const { id, parent, minEpoch, restore, reason } = timeline
   if (reason !== undefined) return reason === 'diverged'
+  // Legacy timelines have no `reason`. A restore either raised the epoch, or has an id that no earlier timeline has.
   const isOwnRestore = restore !== null && !timelines.some((other) => other.id < id && other.restore === restore)
   return parent !== null && minEpoch === null && !isOwnRestore
 }
 
-/** The most recently written legacy timeline supersedes the other, unless both were in use at the same time. */
+/** For each pair of legacy timelines, the one written last supersedes the other, unless they were in use together. */
 export function legacySuccessions(catalog: Catalog): Succession[] {
   const timelines = catalog.timelines.filter(({ reason }) => reason === undefined)
   if (timelines.length < 2) return []
 
-  const summaries = timelines.map((timeline) => summarize(catalog, timeline))
+  const summaries = timelines.map((timeline) => summarizeLegacyObjects(catalog, timeline))
   const successions: Succession[] = []
   for (const [index, newer] of summaries.entries()) {
     if (newer.isEmpty) continue
     for (const older of summaries.slice(0, index)) {
-      const succession = successionBetween(catalog, older, newer)
+      const succession = inferSuccession(catalog, older, newer)
       if (succession !== undefined) successions.push(succession)
     }
   }
@@ -35,8 +36,9 @@ interface LegacySummary extends TimelineDocument {
   readonly isEmpty: boolean
 }
 
-function summarize(catalog: Catalog, timeline: TimelineDocument): LegacySummary {
+function summarizeLegacyObjects(catalog: Catalog, timeline: TimelineDocument): LegacySummary {
   const { logs, snapshots } = catalog.content(timeline.id)
+  // Earlier releases stored neither record hashes nor snapshot checksums, which identifies their objects.
   const legacyLogs = logs.filter(({ last }) => last.hash === undefined)
   const legacySnapshots = snapshots.filter(({ seal }) => seal === undefined)
   const endZxids = [...legacyLogs.map(({ last }) => last.zxid), ...legacySnapshots.map(({ endZxid }) => endZxid)]
@@ -49,8 +51,9 @@ function summarize(catalog: Catalog, timeline: TimelineDocument): LegacySummary 
   }
 }
 
-function successionBetween(catalog: Catalog, older: LegacySummary, newer: LegacySummary): Succession | undefined {
+function inferSuccession(catalog: Catalog, older: LegacySummary, newer: LegacySummary): Succession | undefined {
   const olderOutlivedRollback = isRollback(newer, catalog.timelines) && older.lastMs > newer.lastMs
+  // In the usual case, the newer timeline supersedes an older one that had ended before it was created.
   if (!olderOutlivedRollback) {
     return older.lastMs <= newer.createdMs ? { timeline: older.id, zxid: older.zxid, by: newer.id } : undefined
   }

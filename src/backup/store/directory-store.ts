@@ -18,7 +18,7 @@ const readDescriptor = promisify(read)
 
 const UPLOAD_DIRECTORY = 'tmp'
 const READ_BYTES = 1 << 20
-const LIST_PAGE = 256
+const LIST_PAGE_SIZE = 256
 
 export class DirectoryStore implements ObjectStore {
   readonly location: string
@@ -35,6 +35,7 @@ export class DirectoryStore implements ObjectStore {
     let isCreated = true
     await this.#write(key, body, async (temporaryFile, file) => {
       try {
+        // Unlike a rename, a hard link fails if the file exists, which makes the check atomic.
         await link(temporaryFile, file)
       } catch (error) {
         // Some mounted file systems have no hard links. There, the check and the rename are two steps.
@@ -48,7 +49,7 @@ export class DirectoryStore implements ObjectStore {
   async get(key: string): Promise<AsyncIterable<Uint8Array> | undefined> {
     const file = join(this.location, key)
     try {
-      return chunksOf(await openDescriptor(file, 'r'), file)
+      return readChunksAndClose(await openDescriptor(file, 'r'), file)
     } catch (error) {
       if (systemErrorCode(error) === 'ENOENT') return undefined
       throw this.#readError(error, systemErrorCode(error) === 'ENOTDIR' ? this.location : file)
@@ -57,21 +58,22 @@ export class DirectoryStore implements ObjectStore {
 
   async *list(prefix: string): AsyncIterable<ObjectEntry> {
     const keys = (await this.#keysRecursively(prefix)).sort()
-    for (let at = 0; at < keys.length; at += LIST_PAGE) {
-      const page = await Promise.all(keys.slice(at, at + LIST_PAGE).map((key) => this.#entry(key)))
+    for (let at = 0; at < keys.length; at += LIST_PAGE_SIZE) {
+      const page = await Promise.all(keys.slice(at, at + LIST_PAGE_SIZE).map((key) => this.#entry(key)))
       yield* page.filter((entry) => entry !== undefined)
     }
   }
 
+  /** Yields the keys in one directory, in pages. Unlike `list`, it does not recurse, sort or stat. */
   async *keys(prefix: string): AsyncIterable<readonly string[]> {
     const parentKey = prefix.slice(0, prefix.lastIndexOf('/') + 1)
     const path = join(this.location, parentKey)
     const namePrefix = prefix.slice(parentKey.length)
     let directory: Dir | undefined
     try {
-      directory = await opendir(path, { bufferSize: LIST_PAGE })
-      for (let first = await directory.read(); first !== null; first = await directory.read()) {
-        yield readPage(directory, first)
+      directory = await opendir(path, { bufferSize: LIST_PAGE_SIZE })
+      for (let firstEntry = await directory.read(); firstEntry !== null; firstEntry = await directory.read()) {
+        yield readPage(directory, firstEntry)
           .filter((entry) => !entry.isDirectory() && entry.name.startsWith(namePrefix))
           .map((entry) => parentKey + entry.name)
       }
@@ -84,7 +86,7 @@ export class DirectoryStore implements ObjectStore {
 
   async delete(key: string): Promise<void> {
     const file = join(this.location, key)
-    await rm(file, { force: true }).catch((error) => Promise.reject(writeError(error, this.location, file, 'delete')))
+    await rm(file, { force: true }).catch((error) => Promise.reject(toWriteError(error, this.location, file, 'delete')))
     await confirmRemoved(file)
   }
 
@@ -97,11 +99,12 @@ export class DirectoryStore implements ObjectStore {
 
   close(): void {}
 
+  /** Writes and syncs a temporary file, and then calls `publish` to give it its final name. */
   async #write(key: string, body: ObjectBody, publish: (from: string, to: string) => Promise<void>): Promise<void> {
     const file = join(this.location, key)
     const temporaryFile = join(this.location, UPLOAD_DIRECTORY, `${randomBytes(12).toString('hex')}.partial`)
     try {
-      const setOwner = await ownerSetterFor(this.location)
+      const setOwner = await createOwnerSetter(this.location)
       await makeDirectory(dirname(temporaryFile), setOwner)
       await makeDirectory(dirname(file), setOwner)
       const handle = await open(temporaryFile, 'wx', 0o600)
@@ -117,7 +120,7 @@ export class DirectoryStore implements ObjectStore {
       await confirmWritten(file)
       await syncDirectory(dirname(file))
     } catch (error) {
-      throw writeError(error, this.location, file, 'write')
+      throw toWriteError(error, this.location, file, 'write')
     } finally {
       await rm(temporaryFile, { force: true }).catch(() => {})
     }
@@ -158,7 +161,7 @@ export class DirectoryStore implements ObjectStore {
 /** Reading the first entry has filled the directory's buffer, so the rest of the page needs no I/O. */
 function readPage(directory: Dir, firstEntry: Dirent): Dirent[] {
   const entries = [firstEntry]
-  while (entries.length < LIST_PAGE) {
+  while (entries.length < LIST_PAGE_SIZE) {
     const entry = directory.readSync()
     if (entry === null) break
     entries.push(entry)
@@ -168,16 +171,21 @@ function readPage(directory: Dir, firstEntry: Dirent): Dirent[] {
 
 /** Creates missing directories and makes their entries durable. */
 async function makeDirectory(directory: string, setOwner: SetOwner): Promise<void> {
-  const first = await mkdir(directory, { recursive: true, mode: 0o700 })
-  if (first === undefined) return
-  for (let newDirectory = directory; newDirectory.length >= first.length; newDirectory = dirname(newDirectory)) {
+  const topmostCreated = await mkdir(directory, { recursive: true, mode: 0o700 })
+  if (topmostCreated === undefined) return
+  // Walks up through the directories that mkdir has created.
+  for (
+    let newDirectory = directory;
+    newDirectory.length >= topmostCreated.length;
+    newDirectory = dirname(newDirectory)
+  ) {
     await setOwner(newDirectory)
     await syncDirectory(dirname(newDirectory))
   }
 }
 
-/** Only opening and reading wait for the storage. The other calls take less time than a trip to the thread pool. */
-async function* chunksOf(descriptor: number, file: string): AsyncIterable<Uint8Array> {
+/** Only opening and reading wait for the storage, so fstat and close are synchronous, which is faster here. */
+async function* readChunksAndClose(descriptor: number, file: string): AsyncIterable<Uint8Array> {
   try {
     const { size } = fstatSync(descriptor)
     for (let position = 0; position < size; ) {
@@ -207,13 +215,13 @@ function ownerHint(root: string): string {
   return `Run zkops as the owner of the repository. If some files have another owner, run as root: chown -R --reference=${quoted(root)} ${quoted(root)}`
 }
 
-function writeError(error: unknown, root: string, file: string, verb: 'write' | 'delete'): unknown {
+function toWriteError(error: unknown, root: string, file: string, verb: 'write' | 'delete'): unknown {
   const code = systemErrorCode(error)
   if (code === undefined || error instanceof ZkopsError || !/^E[A-Z]+$/.test(code)) return error
   const remedy = isDiskFull(error) ? 'Enlarge the volume or run "zkops backup expire"' : 'Fix the cause'
   const hint =
     code === 'EACCES' ? ownerHint(root) : `No stored backup is affected. ${remedy}, then run the command again.`
-  // mkdir reports EEXIST if a file has the name of the directory.
+  // mkdir reports EEXIST if a file has the name of the directory, so that is explained as "not a directory".
   const reason = writeFailure(code === 'EEXIST' ? 'ENOTDIR' : code)
   return new ZkopsError('stopped.output', `cannot ${verb} ${file}: ${reason}`, { file, cause: error, hint })
 }
@@ -221,7 +229,7 @@ function writeError(error: unknown, root: string, file: string, verb: 'write' | 
 type SetOwner = (path: string) => Promise<void>
 
 /** When root writes to a repository, new files are assigned to its owner, whose backups must keep working. */
-async function ownerSetterFor(root: string): Promise<SetOwner> {
+async function createOwnerSetter(root: string): Promise<SetOwner> {
   const owner = process.geteuid?.() === 0 ? await stat(root).catch(() => undefined) : undefined
   if (owner === undefined || owner.uid === 0) return async () => {}
   // Some mounts have fixed owners, and reject the change.
