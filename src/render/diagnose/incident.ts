@@ -16,19 +16,24 @@ const MARGIN_DIVISOR = 10
 /** A pause of more than a quarter of a finding's duration separates two incidents. */
 const GAP_DIVISOR = 4
 
-/** Undefined if the logs have no times. */
+/** The range from the first timed event to the end of the logs. Undefined if the logs have no times. */
 export function fullRange({ events, servers }: DiagnoseResult): TimeRange | undefined {
   const timedEvents = events.filter(({ time }) => time !== null)
   if (timedEvents.length === 0) return undefined
   const from = Date.parse(timedEvents[0]!.time!)
   const ends = [timedEvents.at(-1)!.until, timedEvents.at(-1)!.time, ...servers.map(({ lastTime }) => lastTime)]
+  // A missing time parses as NaN. It is replaced by 0, so that it does not affect the maximum.
   const endsMs = ends.map((time) => Date.parse(time ?? '') || 0)
   return { from, to: Math.max(from + MIN_RANGE_MS, ...endsMs) }
 }
 
-/** Undefined if there is no cause with a time, or if the incident fills most of the logs. */
+/**
+ * The range of the likely cause, with a margin on each side. Undefined if there is no cause with a time, or if the
+ * incident fills at least half of the logs.
+ */
 export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
   const logRange = fullRange(result)
+  // The first finding is the likely cause, unless `result.cause` is null because the evidence shows none.
   const cause = result.findings[0]
   if (logRange === undefined || result.cause === null || cause?.time === undefined) return undefined
 
@@ -40,7 +45,7 @@ export function incidentRange(result: DiagnoseResult): TimeRange | undefined {
   return end > start && isLessThanHalf ? { from: start, to: end } : undefined
 }
 
-/** `cause` must have a time. */
+/** The range of the incident that the finding quotes. `cause` must have both `time` and `until`. */
 function causeRange(result: DiagnoseResult, cause: DiagnosisFinding): TimeRange {
   let from = Date.parse(cause.time!)
   let to = Date.parse(cause.until!)
@@ -54,6 +59,7 @@ function causeRange(result: DiagnoseResult, cause: DiagnosisFinding): TimeRange 
 
   // Narrow the range to the nearest long pause on each side of that line.
   for (const [i, event] of causeEvents.slice(1).entries()) {
+    // The loop skips the first event, so `causeEvents[i]` is the one before `event`.
     const pauseStart = Date.parse(causeEvents[i]!.until ?? causeEvents[i]!.time!)
     const pauseEnd = Date.parse(event.time!)
     if (pauseEnd - pauseStart <= maxPauseMs) continue

@@ -17,7 +17,7 @@ const BAR_MS_PER_SECOND = 900
 const RESOLUTION = 1 / 1500
 const MIN_SPAN_WIDTH = 3 * RESOLUTION
 
-/** Maps a time to its share of the chart's width, from 0 to 1. */
+/** Maps a time to its share of the chart's width. Times before the chart's range give 0, and times after it 1. */
 type Scale = (time: string) => number
 
 /** What all lanes of a chart share. */
@@ -34,6 +34,7 @@ export interface Lane {
   readonly content: Content
 }
 
+/** Draws the lane of a server or client: its name, a bar for each state, and a mark for each symptom. */
 export function eventLane(
   { name, version, lastTime }: Pick<DiagnosedServer, 'name' | 'version' | 'lastTime'>,
   events: readonly TimelineEvent[],
@@ -46,7 +47,7 @@ export function eventLane(
   return { height: LANE_HEIGHT, content }
 }
 
-/** Drops a `serving` event that follows a role event, so that the lane keeps showing the role. */
+/** Selects the state changes to draw. A `serving` event after a role is dropped, so the lane keeps the role. */
 export function statesOf(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
   const states = events.filter(isStateEvent)
   return states.filter(({ kind }, i) => {
@@ -90,13 +91,16 @@ function symptomMarks(events: readonly TimelineEvent[], { positionOf, reportedCo
   })
 }
 
+/** Draws a bar for each bucket with transactions in the chart's range. The heights are relative to the peak. */
 export function rateLane({ directory, buckets, bucketSeconds }: WriteRate, { positionOf, spanMs }: LaneContext): Lane {
   const peak = Math.max(...buckets.map(({ txns }) => txns))
-  const rate = (txns: number): string => {
+  const rateText = (txns: number): string => {
     const perSecond = txns / bucketSeconds
+    // A rate of 100 per second or more is shown as an integer, and a lower one with two significant digits.
     const rounded = txns >= 100 * bucketSeconds ? countText(Math.round(perSecond)) : Number(perSecond.toPrecision(2))
     return `${rounded} transactions/s`
   }
+
   const bars = buckets.map(({ time, txns }) => {
     const left = positionOf(time)
     const isAfterRange = left === 1
@@ -107,20 +111,22 @@ export function rateLane({ directory, buckets, bucketSeconds }: WriteRate, { pos
 
     const height = Math.max(1, Math.round((MAX_RATE_BAR_HEIGHT * txns) / peak))
     const geometry = extent(left, Math.min(1, left + (BAR_MS_PER_SECOND * bucketSeconds) / spanMs))
-    return html`<rect class="is-rate" ${geometry} y="${RATE_BASELINE - height}" height="${height}"><title>${clockText(time)}: ${rate(txns)}</title></rect>`
+    return html`<rect class="is-rate" ${geometry} y="${RATE_BASELINE - height}" height="${height}"><title>${clockText(time)}: ${rateText(txns)}</title></rect>`
   })
   const label =
-    peak === 0 ? `no transactions in this period in ${directory}` : `write rate, peak ${rate(peak)}, from ${directory}`
+    peak === 0
+      ? `no transactions in this period in ${directory}`
+      : `write rate, peak ${rateText(peak)}, from ${directory}`
   const content = html`<svg height="${RATE_HEIGHT}"><text class="note" y="11">${label}</text>${bars}</svg>`
   return { height: RATE_HEIGHT, content }
 }
 
-/** Times in the same slot cannot be told apart in the chart. */
+/** Numbers the horizontal position of a time. Times in the same slot cannot be told apart in the chart. */
 export function slotOf(time: string, positionOf: Scale): number {
   return Math.round(positionOf(time) / RESOLUTION)
 }
 
-/** Even the shortest span stays visible. */
+/** The `x` and `width` attributes of a span between two positions. A short span is widened to stay visible. */
 export function extent(from: number, to: number): Markup {
   const width = Math.max(to - from, MIN_SPAN_WIDTH)
   return html`x="${percent(Math.min(from, 1 - width))}" width="${percent(width)}"`

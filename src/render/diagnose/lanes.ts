@@ -9,7 +9,7 @@ import type { TimeRange } from './incident.ts'
 import { eventLane, extent, type Lane, type LaneContext, rateLane, slotOf, statesOf } from './lane-shapes.ts'
 import { isStateEvent, leaderlessText } from './timeline.ts'
 
-const TICKS = 4
+const TICK_INTERVALS = 4
 const STATE_LEGEND = [
   'start',
   'looking',
@@ -32,12 +32,12 @@ const TICK_LENGTH = 4
 const TICK_LABEL_OFFSET = 18
 
 export function laneChart(fullResult: DiagnoseResult, range: TimeRange): Markup {
-  const result = withinRange(fullResult, range)
+  const result = restrictToRange(fullResult, range)
   const context = laneContext(result, range)
 
   let height = 0
   const lanes: Markup[] = []
-  for (const lane of lanesOf(result, context)) {
+  for (const lane of drawLanes(result, context)) {
     lanes.push(html`<g transform="translate(0 ${height})">${lane.content}</g>\n`)
     height += lane.height
   }
@@ -46,10 +46,10 @@ export function laneChart(fullResult: DiagnoseResult, range: TimeRange): Markup 
   const ticks = timeTicks(range, height)
   return html`<figure><svg class="lanes" role="img" aria-label="The states and symptoms of each member over time" height="${height + AXIS_HEIGHT}">
 ${bands}${ticks}${lanes}</svg>
-<figcaption class="legend">${legendOf(result)}</figcaption></figure>`
+<figcaption class="legend">${drawLegend(result)}</figcaption></figure>`
 }
 
-function withinRange(result: DiagnoseResult, { from, to }: TimeRange): DiagnoseResult {
+function restrictToRange(result: DiagnoseResult, { from, to }: TimeRange): DiagnoseResult {
   const start = new Date(from).toISOString()
   const end = new Date(to).toISOString()
   const events = result.events.filter((event) => {
@@ -72,12 +72,14 @@ function laneContext({ findings }: DiagnoseResult, { from, to }: TimeRange): Lan
 }
 
 /** Each server with its write rates, then the clients, then the write rates that belong to no known server. */
-function lanesOf(result: DiagnoseResult, context: LaneContext): readonly Lane[] {
+function drawLanes(result: DiagnoseResult, context: LaneContext): readonly Lane[] {
   const { servers, clients, writeRates } = result
-  const ownerOf = (rate: WriteRate): DiagnosedServer | undefined =>
+  // If there is only one server, every write rate is attributed to it, whatever its id.
+  const findServer = (rate: WriteRate): DiagnosedServer | undefined =>
     servers.length === 1 ? servers[0] : servers.find(({ id }) => id === rate.server)
+  // An undefined `owner` selects the rates that match no server.
   const rateLanes = (owner: DiagnosedServer | undefined): Lane[] =>
-    writeRates.filter((rate) => ownerOf(rate) === owner).map((rate) => rateLane(rate, context))
+    writeRates.filter((rate) => findServer(rate) === owner).map((rate) => rateLane(rate, context))
 
   return [
     ...servers.flatMap((server) => [eventLane(server, eventsOf(result, server.name), context), ...rateLanes(server)]),
@@ -90,6 +92,7 @@ function eventsOf({ events }: DiagnoseResult, name: string): readonly TimelineEv
   return events.filter(({ serverName }) => serverName === name)
 }
 
+/** Shades each period without a leader across all lanes. A period without an end reaches the right edge. */
 function leaderlessBands({ leaderless }: DiagnoseResult, { positionOf }: LaneContext, height: number): Markup[] {
   return distinctBy(leaderless, ({ from }) => slotOf(from, positionOf)).map((period) => {
     const geometry = extent(positionOf(period.from), period.to === null ? 1 : positionOf(period.to))
@@ -97,7 +100,7 @@ function leaderlessBands({ leaderless }: DiagnoseResult, { positionOf }: LaneCon
   })
 }
 
-function legendOf(result: DiagnoseResult): readonly Markup[] {
+function drawLegend(result: DiagnoseResult): readonly Markup[] {
   const { servers, leaderless, writeRates } = result
   const shownStates = new Set(servers.flatMap(({ name }) => statesOf(eventsOf(result, name))).map(({ kind }) => kind))
   const legend = STATE_LEGEND.filter((kind) => shownStates.has(kind)).map((kind) => swatch(kind, kind))
@@ -112,18 +115,18 @@ function swatch(kind: string, text: string): Markup {
 }
 
 function timeTicks({ from, to }: TimeRange, height: number): readonly Markup[] {
-  return Array.from({ length: TICKS + 1 }, (_, i) => {
-    const clock = clockText(new Date(from + ((to - from) * i) / TICKS).toISOString())
-    const at = percent(i / TICKS)
+  return Array.from({ length: TICK_INTERVALS + 1 }, (_, i) => {
+    const clock = clockText(new Date(from + ((to - from) * i) / TICK_INTERVALS).toISOString())
+    const at = percent(i / TICK_INTERVALS)
     const line = html`<line class="axis" x1="${at}" x2="${at}" y2="${height + TICK_LENGTH}"/>`
     const label = html`<text class="note" x="${at}" y="${height + TICK_LABEL_OFFSET}" text-anchor="${tickAnchor(i)}">${clock}</text>`
     // Narrow pages show only the first and the last tick.
-    const isOuterTick = i === 0 || i === TICKS
+    const isOuterTick = i === 0 || i === TICK_INTERVALS
     return html`<g class="${isOuterTick ? '' : 'wide'}">${line}${label}</g>`
   })
 }
 
 function tickAnchor(tick: number): string {
   if (tick === 0) return 'start'
-  return tick === TICKS ? 'end' : 'middle'
+  return tick === TICK_INTERVALS ? 'end' : 'middle'
 }

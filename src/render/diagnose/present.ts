@@ -3,7 +3,7 @@ import type { DiagnoseResult, MemberCondition } from '../../operations/diagnose/
 import { groupBy } from '../../support/group.ts'
 import { countText } from '../common/amounts.ts'
 
-const CONDITIONS: Readonly<Record<MemberCondition, string>> = {
+const CONDITION_TEXTS: Readonly<Record<MemberCondition, string>> = {
   down: 'down',
   suspended: 'suspended',
   dark: 'no answer from the host',
@@ -19,22 +19,24 @@ const CONDITIONS: Readonly<Record<MemberCondition, string>> = {
 export interface CurrentStateText {
   /** Such as "No quorum." */
   readonly verdict: string
-  /** One sentence for each member condition. Serving members are listed last. */
+  /** One sentence for each member condition, with the serving members last. Empty if all members are serving. */
   readonly members: readonly string[]
   readonly isHealthy: boolean
 }
 
+/** Describes the quorum and the condition of each member. Undefined if the result has no current state. */
 export function currentStateText({ present, findings }: DiagnoseResult): CurrentStateText | undefined {
   if (present === undefined || present.members.length === 0) return undefined
   const { hasQuorum, members } = present
   const byCondition = groupBy(members, ({ condition }) => condition)
   const servingCount = byCondition.get('serving')?.length ?? 0
   const isHealthy = servingCount === members.length
-  // Members that cannot be queried may still have a quorum.
+
+  // Running members that cannot be queried may still form a quorum, so it is then reported as unknown (null).
   const mayHaveUnseenQuorum = members.some(({ condition }) => condition === 'unreachable') && hasQuorum !== true
   const quorum = quorumText(mayHaveUnseenQuorum ? null : hasQuorum)
 
-  const lines = Object.entries(CONDITIONS).flatMap(([condition, text]) => {
+  const conditionLines = Object.entries(CONDITION_TEXTS).flatMap(([condition, text]) => {
     const group = members.filter((member) => member.condition === condition)
     if (group.length === 0) return []
     const names = group.map(({ id, host }) => (id === null ? host : `server ${id} (${host})`))
@@ -48,7 +50,7 @@ export function currentStateText({ present, findings }: DiagnoseResult): Current
     members.length === 1
       ? `The server is ${negation}serving${stallNote}.`
       : `${quorum}; ${servingCount} of ${members.length} members are ${certainty}serving${stallNote}.`
-  return { verdict, members: isHealthy ? [] : lines, isHealthy }
+  return { verdict, members: isHealthy ? [] : conditionLines, isHealthy }
 }
 
 function quorumText(hasQuorum: boolean | null): string {
@@ -56,6 +58,7 @@ function quorumText(hasQuorum: boolean | null): string {
   return hasQuorum ? 'The ensemble has a quorum' : 'The ensemble has no quorum'
 }
 
+/** A sentence that counts the routine log records. Undefined if there are none. */
 export function routineCount({ routine }: DiagnoseResult): string | undefined {
   const total = routine.reduce((sum, { count }) => sum + count, 0)
   if (total === 0) return undefined

@@ -1,4 +1,4 @@
-/* The detail sections of a diagnosis: routine records, servers, clients and the timeline. */
+/* The detail sections of a diagnosis: routine records, data directories, servers, clients and the timeline. */
 
 import type { DiagnoseResult } from '../../operations/diagnose/result.ts'
 import { idAndPlaceOf, isClientName } from '../../serverlog/member-names.ts'
@@ -23,6 +23,7 @@ export function directoryLines({ directories }: DiagnoseResult): readonly string
   })
 }
 
+/** A table of the servers, followed by the verdicts on their data directories and of the health check. */
 export function serverLines(result: DiagnoseResult, { color }: Style): readonly string[] {
   const { servers, health } = result
   const rows = servers.map(({ id, name, version, role, state, lastTime, dataDir, dataLogDir }) =>
@@ -45,6 +46,7 @@ export function serverLines(result: DiagnoseResult, { color }: Style): readonly 
 
 const MAX_ADDRESSES = 8
 
+/** Lists the addresses that each client dialed, with a note if the server logs are missing or show no fault. */
 export function clientLines({ clients, servers, findings }: DiagnoseResult, { color }: Style): readonly string[] {
   if (clients.length === 0) return []
   const lines = clients.map(({ name, addresses }) =>
@@ -64,6 +66,7 @@ export function clientLines({ clients, servers, findings }: DiagnoseResult, { co
 
 const OMISSION_ROW = ['...', '', '', '']
 
+/** Shows at most `maxRows` rows of the timeline, and marks where earlier or later rows are omitted. */
 export function timelineLines(result: DiagnoseResult, style: Style, maxRows: number): readonly string[] {
   const rows = timelineRows(result)
   if (rows.length === 0) return []
@@ -79,12 +82,13 @@ export function timelineLines(result: DiagnoseResult, style: Style, maxRows: num
 /** The index at which a shortened timeline starts: just before the cause, or else at the last row. */
 function rowBeforeCause({ findings }: DiagnoseResult, rows: readonly TimelineRow[]): number {
   const causeTime = findings[0]?.time
-  const causeAt = rows.findIndex(({ time }) => time !== null && causeTime !== undefined && time >= causeTime)
-  return causeAt === -1 ? rows.length - 1 : Math.max(0, causeAt - 1)
+  const causeIndex = rows.findIndex(({ time }) => time !== null && causeTime !== undefined && time >= causeTime)
+  return causeIndex === -1 ? rows.length - 1 : Math.max(0, causeIndex - 1)
 }
 
 function timelineCells({ time, event, text }: TimelineRow, { color }: Style): readonly string[] {
   const clock = time === null ? '-' : preciseClockText(time)
+  // A row without an event is a period without a leader.
   if (event === undefined) return [clock, '', color.yellow(text), '']
   const placeholder = isClientName(event.serverName) ? 'client' : '-'
   const name = event.server === null ? placeholder : printable(event.serverName)

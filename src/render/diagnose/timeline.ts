@@ -11,13 +11,17 @@ export interface TimelineRow {
   readonly text: string
 }
 
+/** The content of one row: its first event, the number of occurrences, and the time of the last one. */
 interface Repeat {
   readonly event: TimelineEvent
   count: number
   until: string | null
 }
 
-/** Events that are at most `maxGapMs` apart get a row each, until one of them has occurred `listedRounds` times. */
+/**
+ * Equal events that are at most `maxGapMs` apart form a series. The first `listedRounds` events of a series get a row
+ * each, and later ones are counted in the last of those rows.
+ */
 const STATE_REPEATS = { maxGapMs: 60_000, listedRounds: 3 }
 const SYMPTOM_REPEATS = { maxGapMs: 5 * 60_000, listedRounds: 1 }
 
@@ -47,6 +51,7 @@ function byTime(a: TimelineRow, b: TimelineRow): number {
 
 function collapseRepeats(events: readonly TimelineEvent[]): readonly Repeat[] {
   const repeats: Repeat[] = []
+  // For each series: its latest row, and as `round` the number of that row in the series, from 1.
   const latestByKey = new Map<string, { repeat: Repeat; round: number }>()
   for (const event of events) {
     const key = `${event.serverName} ${event.kind} ${event.code} ${event.peer}`
@@ -55,15 +60,16 @@ function collapseRepeats(events: readonly TimelineEvent[]): readonly Repeat[] {
     // Without times the gap is NaN, which exceeds no limit, so undated events count as repeats.
     const gapMs = Date.parse(event.time ?? '') - Date.parse(previousRow?.repeat.until ?? '')
     const { maxGapMs, listedRounds } = isStateEvent(event) ? STATE_REPEATS : SYMPTOM_REPEATS
-    const round = previousRow === undefined || gapMs > maxGapMs ? 1 : previousRow.round + 1
-    if (round > listedRounds) {
+    const rowNumber = previousRow === undefined || gapMs > maxGapMs ? 1 : previousRow.round + 1
+    if (rowNumber > listedRounds) {
+      // The first event of a series always gets a row, so a previous row exists here.
       previousRow!.repeat.count += event.count ?? 1
       previousRow!.repeat.until = until
       continue
     }
     const repeat = { event, count: event.count ?? 1, until }
     repeats.push(repeat)
-    latestByKey.set(key, { repeat, round })
+    latestByKey.set(key, { repeat, round: rowNumber })
   }
   return repeats
 }

@@ -10,7 +10,7 @@ import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columnsText } from '../common/table.ts'
 
-/** `id host state`. */
+/** The leading cells of a member's row, which match MEMBER_COLUMNS. */
 export function memberHead({ id, host, clientPort, state }: ClientMember): readonly string[] {
   return [id === null ? '?' : String(id), printable(hostText(host, clientPort)), state]
 }
@@ -28,6 +28,7 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
     ...memberHead(member),
     countOrDash(member.connections),
     countOrDash(member.secure),
+    // The limit is maxClientCnxns, for which 0 means unlimited. Null means that the member did not report it.
     member.limit === 0 ? 'none' : countOrDash(member.limit),
   ])
   const clientRows = clients.map((client) => [
@@ -36,9 +37,9 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
     connectionsByMemberText(client),
   ])
   const counts = `${countOf(result.connections, 'connection')} from ${countOf(result.clientCount, 'client')}`
-  const isListed = result.members.some(({ connections }) => connections !== null)
+  const anyMemberListsConnections = result.members.some(({ connections }) => connections !== null)
   return [
-    `${color.bold(printable(result.ensemble))}: ${isListed ? counts : 'no member lists its connections'}\n`,
+    `${color.bold(printable(result.ensemble))}: ${anyMemberListsConnections ? counts : 'no member lists its connections'}\n`,
     findingsText(result.findings, style),
     columnsText([[...MEMBER_COLUMNS, 'connections', 'tls', 'per client'], ...memberRows], [3, 4, 5]),
     clientRows.length === 0 ? '' : `\n${columnsText([CLIENT_COLUMNS, ...clientRows], [1, 2, 3, 4])}`,
@@ -48,12 +49,12 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
 
 const CLIENT_COLUMNS = ['client', 'connections', 'sessions', 'no session', 'queued', 'servers'] as const
 
-/** `1: 12 (20%), 3: 4 tls`. */
-function connectionsByMemberText({ at }: Client): string {
-  return at
-    .map(({ member, secure, connections, limitPercent }) => {
+/** A client's connections to each member, with their share of the limit: `1: 12 (20%), 3: 4 tls`. */
+function connectionsByMemberText({ at: perMember }: Client): string {
+  return perMember
+    .map(({ member, secure: usesTls, connections, limitPercent }) => {
       const share = limitPercent === null ? '' : ` (${limitPercent}%)`
-      return `${member}: ${countText(connections)}${secure ? ' tls' : ''}${share}`
+      return `${member}: ${countText(connections)}${usesTls ? ' tls' : ''}${share}`
     })
     .join(', ')
 }
@@ -62,18 +63,19 @@ export function sessionsText(result: EnsembleSessions, style: Style): string {
   const { color } = style
   const { members, sessions } = result
   const memberRows = members.map((member) => [...memberHead(member), countOrDash(member.sessions)])
-  const rows = sessions.map((session) => sessionRow(session, Date.parse(result.at)))
+  const sessionRows = sessions.map((session) => sessionRow(session, Date.parse(result.at)))
   return [
     `${color.bold(printable(result.ensemble))}: ${sessionsSentence(result)}\n`,
     findingsText(result.findings, style),
     columnsText([[...MEMBER_COLUMNS, 'sessions'], ...memberRows], [3]),
-    rows.length === 0 ? '' : `\n${columnsText([SESSION_COLUMNS, ...rows], [3, 5, 6])}`,
-    sessions.length === 1 ? pathsText(sessions[0]!) : '',
+    sessionRows.length === 0 ? '' : `\n${columnsText([SESSION_COLUMNS, ...sessionRows], [3, 5, 6])}`,
+    sessions.length === 1 ? ephemeralPathsText(sessions[0]!) : '',
     omittedText(result.omittedSessions, style),
     result.heavy ? '' : `${color.dim('Pass --heavy to list the ephemeral znodes of each session.')}\n`,
   ].join('')
 }
 
+/** Names the owner of the znode that was passed with --path. Without that flag, it counts the sessions. */
 function sessionsSentence({ path, members, sessionCount, ephemeralsFrom }: EnsembleSessions): string {
   if (path !== null) {
     const name = printable(path.path)
@@ -87,20 +89,20 @@ function sessionsSentence({ path, members, sessionCount, ephemeralsFrom }: Ensem
 
 const SESSION_COLUMNS = ['session', 'client', 'server', 'timeout', 'op', 'age', 'ephemerals'] as const
 
-function sessionRow(session: SessionInfo, atMs: number): readonly string[] {
-  const { id, client, member, secure, timeoutMs, lastOperation, connectedSince, ephemerals } = session
+function sessionRow(session: SessionInfo, sampledAtMs: number): readonly string[] {
+  const { id, client, member, secure: usesTls, timeoutMs, lastOperation, connectedSince, ephemerals } = session
   return [
     hex64(id),
     printable(client ?? 'not connected'),
-    `${member ?? '-'}${secure ? ' tls' : ''}`,
+    `${member ?? '-'}${usesTls ? ' tls' : ''}`,
     timeoutMs === null ? '-' : spanText(timeoutMs),
     lastOperation ?? '-',
-    connectedSince === null ? '-' : spanText(Math.max(0, atMs - Date.parse(connectedSince))),
+    connectedSince === null ? '-' : spanText(Math.max(0, sampledAtMs - Date.parse(connectedSince))),
     countOrDash(ephemerals),
   ]
 }
 
-function pathsText({ paths, ephemerals }: SessionInfo): string {
+function ephemeralPathsText({ paths, ephemerals }: SessionInfo): string {
   const omittedCount = (ephemerals ?? 0) - paths.length
   return [
     ...paths.map((path) => `  ${printable(path)}\n`),

@@ -1,3 +1,5 @@
+/* The text of `ensemble divergence`: the verdict, the znodes that differ, the findings and a table of members. */
+
 import type { ComparedTrees, Divergence } from '../../operations/ensemble/divergence.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { groupBy } from '../../support/group.ts'
@@ -25,7 +27,8 @@ const VALUE_WIDTH = 60
 export function divergenceText(result: Divergence, terminal: TableDisplay): string {
   const { style } = terminal
   const { trees } = result
-  const coverage = trees?.znodes ? znodesText(trees) : `compared at ${countText(result.compared)} zxids`
+  // If no znodes were read, the headline counts the zxids at which digests were compared instead.
+  const coverage = trees?.znodes ? treeCoverageText(trees) : `compared at ${countText(result.compared)} zxids`
   return [
     `${style.color.bold(printable(result.ensemble))}: ${verdictText(result, style)}; ${coverage}\n`,
     trees ? differencesText(trees, style) : '',
@@ -44,7 +47,7 @@ function verdictText({ verdict, trees, zxid, aclsCompared }: Divergence, { color
 }
 
 function differencesText({ differences, differing }: ComparedTrees, style: Style): string {
-  const entries = differences.slice(0, SHOWN_ZNODES).map((znode) => znodeText(znode, style))
+  const entries = differences.slice(0, SHOWN_ZNODES).map((znode) => differingZnodeText(znode, style))
   const omittedCount = differing - entries.length
   if (omittedCount > 0) {
     entries.push(
@@ -54,13 +57,13 @@ function differencesText({ differences, differing }: ComparedTrees, style: Style
   return entries.join('')
 }
 
-function znodesText({ znodes, differing, notCompared }: ComparedTrees): string {
+function treeCoverageText({ znodes, differing, notCompared }: ComparedTrees): string {
   const caveat = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
   return `${countText(znodes)} znodes read, ${countText(differing)} different${caveat}`
 }
 
-/** Members with the same copy share a line. */
-function znodeText({ path, parts, copies }: DifferingZnode, style: Style): string {
+/** Shows the path of a znode and each member's copy of it. Members with the same copy share a line. */
+function differingZnodeText({ path, parts, copies }: DifferingZnode, style: Style): string {
   const { color } = style
   const lines = [...groupBy(copies, (copy) => copyText(copy, parts, style))].map(([text, group]) => {
     const members = printable(group.map(({ member }) => member).join(', '))
@@ -69,6 +72,7 @@ function znodeText({ path, parts, copies }: DifferingZnode, style: Style): strin
   return `${color.yellow('~')} ${printable(path)}  ${color.dim(parts.join(', '))}\n${lines.join('')}`
 }
 
+/** Describes the differing `parts` of one member's copy. A copy without a stat is missing or unreadable. */
 function copyText(copy: MemberCopy, parts: DifferingZnode['parts'], style: Style): string {
   const { state, stat, error, acl = '' } = copy
   if (stat === undefined) return error === undefined ? state : `cannot be served (${error})`
@@ -80,10 +84,15 @@ function copyText(copy: MemberCopy, parts: DifferingZnode['parts'], style: Style
     children: `numChildren ${stat.numChildren}, cversion ${stat.cversion}, pzxid ${hex64(stat.pzxid)}`,
   }
   const descriptions = parts.map((part) => partDescriptions[part])
+  // If the existence differs, the value is shown too, unless the `data` part has already shown it.
   if (parts.includes('existence') && !parts.includes('data')) descriptions.unshift(valueText(copy, style))
   return descriptions.join(', ')
 }
 
+/**
+ * `data` is null for null data, and undefined for a value that is secret, unreadable or so large that only its
+ * hash was kept. The copy must have a stat.
+ */
 function valueText({ stat, data, sha256, redacted }: MemberCopy, style: Style): string {
   if (data !== undefined) {
     const value = data === null ? null : Buffer.from(data.value, data.encoding)
@@ -97,6 +106,7 @@ function valueText({ stat, data, sha256, redacted }: MemberCopy, style: Style): 
 
 type Member = Divergence['members'][number]
 
+/** On a narrow terminal, the columns with the highest `keep` are dropped first. Those with 0 always stay. */
 function memberColumns(style: Style): readonly Column<Member>[] {
   return [
     { head: 'id', keep: 0, text: ({ id }) => (id === null ? '?' : String(id)) },

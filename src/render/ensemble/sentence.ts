@@ -24,25 +24,28 @@ export function ensembleSentence(summary: EnsembleSummary): string {
 }
 
 function stateSentence(summary: EnsembleSummary): string {
-  const { quorum, moreVoters, standalone, leader, leaderUptimeMs, members } = summary
+  const { quorum, moreVoters: hasUnknownVoters, standalone, leader, leaderUptimeMs, members } = summary
+  // `via` is the interface through which a member answered, or null if the member did not answer.
   if (members.every(({ via }) => via === null)) return noResponseSentence(summary)
   if (standalone) return 'one server, standalone'
   if (quorum === null) return members.map(singleServerText).join('; ')
   if (summary.findings?.some(({ code }) => code === 'health.two-leaders')) return 'more than one leader'
 
   const { serving, voters } = quorum
-  const since = leaderUptimeMs === null ? '' : ` for ${spanText(leaderUptimeMs)}`
+  const uptimeNote = leaderUptimeMs === null ? '' : ` for ${spanText(leaderUptimeMs)}`
   const leaderText = members.some(({ state }) => state === 'leading')
-    ? `leader ${leader ?? '?'}${since}`
+    ? `leader ${leader ?? '?'}${uptimeNote}`
     : 'no leader seen'
-  if (moreVoters) return `${serving} of ${voters} known voters synced, membership unknown; ${leaderText}`
+  if (hasUnknownVoters) return `${serving} of ${voters} known voters synced, membership unknown; ${leaderText}`
   return quorumSentence(summary, quorum, leaderText)
 }
 
+/** Describes a check in which no member answered. `unreachable` is set if the member may still be running. */
 function noResponseSentence({ quorum, members }: EnsembleSummary): string {
   if (members.some(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
   if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
   if (quorum !== null) {
+    // If the only known member has no known role, nothing is known about the rest of the ensemble.
     return members.length === 1 && members[0]!.role === null ? SINGLE_SERVER_UNRESPONSIVE : 'no member responds'
   }
   if (members[0]?.unreachable === undefined) return 'the server does not respond'
@@ -55,19 +58,22 @@ function quorumSentence(summary: EnsembleSummary, quorum: QuorumView, leaderText
   const unseenNote = unseenVoters === 0 ? '' : `, ${unseenVoters} not seen`
   const syncedText = `${serving} of ${voters} voters synced${unseenNote}`
 
+  // `hasQuorum` is null if it is unknown. Unless the quorum is confirmed, it counts as lost if every voter was seen, or
+  // if even the unseen voters could not complete it.
   const isLost = !hasQuorum && (unseenVoters === 0 || serving + unseenVoters < needed)
   if (isLost) {
     const loss = mayHaveQuorum(summary) ? 'no quorum seen from here' : 'quorum is lost'
     return `${syncedText}; ${loss}: ${neededText(quorum)}; ${leaderText}`
   }
 
+  // Unseen voters may be serving too, so "can lose 0" is stated only if every voter was seen.
   const isMarginKnown = unseenVoters === 0 || canLose > 0
   if (!isMarginKnown) return `${syncedText}; ${leaderText}`
   const assumption = majorityAssumed ? '; equal votes assumed' : ''
   return `${syncedText}; can lose ${canLose}; ${leaderText}${assumption}`
 }
 
-/** The voters that cannot be reached from here could form a quorum. */
+/** Whether the no-quorum finding says that voters that cannot be reached from here could form a quorum. */
 const mayHaveQuorum = ({ findings = [] }: EnsembleSummary): boolean =>
   findings.some(({ code, evidence }) => code === 'health.no-quorum' && evidence?.unreached !== undefined)
 

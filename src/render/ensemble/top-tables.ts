@@ -11,8 +11,9 @@ import { colorByState } from './status.ts'
 
 /** Values that are older than this many polling intervals are shown with their age. */
 const STALE_INTERVALS = 2
-/** From these values on, a rate and a latency are shown without a decimal. */
+/** A rate that rounds to 10 or more is shown without a decimal. */
 const ROUNDS_TO_TEN = 9.95
+/** A latency that rounds to 100 ms or more is shown without a decimal. */
 const ROUNDS_TO_HUNDRED = 99.95
 
 const MISSING_CLIENT_REASONS = {
@@ -20,26 +21,28 @@ const MISSING_CLIENT_REASONS = {
   'too-many': 'too many connections to list (--most-connections)',
 } as const
 
-export function tableLines(update: TopUpdate, view: TopView, columns: number, style: Style): readonly string[] {
+export function tableLines(update: TopUpdate, view: TopView, screenWidth: number, style: Style): readonly string[] {
   const { sample, history } = update
   const members = visibleMembers(sample.members, view)
-  const table = fittedTable(members, memberColumns(update, view, style), columns, style, {
+  // The last argument adds a sparkline in the remaining width. Columns with a higher `keep` give way to it.
+  const table = fittedTable(members, memberColumns(update, view, style), screenWidth, style, {
     keep: 7,
     text: (curveWidth, member) => sparkline((history.members.get(topKey(member)) ?? []).slice(-curveWidth), style),
   })
-  return view.clients ? [...table, '', ...clientLines(sample, view, columns, style)] : table
+  return view.clients ? [...table, '', ...clientLines(sample, view, screenWidth, style)] : table
 }
 
+/** On a narrow screen, the columns with the highest `keep` are dropped first. Those with 0 always stay. */
 function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, style: Style): Column<TopMember>[] {
   // By default, ids ascend and all other columns descend.
   const isDescending = sort === 'id' ? reversed : !reversed
   const direction = isDescending ? '↓' : '↑'
   const arrow = style.unicode ? direction : '*'
-  const head = (text: string, name: string) => (name === sort ? `${text}${arrow}` : text)
+  const sortableHead = (text: string, sortKey: string) => (sortKey === sort ? `${text}${arrow}` : text)
   const ageNote = ({ ageMs }: TopMember) =>
     ageMs !== null && ageMs > STALE_INTERVALS * everyMs ? ` (${spanText(ageMs)} ago)` : ''
   return [
-    { head: head('id', 'id'), keep: 0, right: true, text: ({ id }) => (id === null ? '?' : String(id)) },
+    { head: sortableHead('id', 'id'), keep: 0, right: true, text: ({ id }) => (id === null ? '?' : String(id)) },
     { head: 'host', keep: 0, text: ({ host, clientPort }) => hostText(host, clientPort) },
     {
       head: 'state',
@@ -48,28 +51,33 @@ function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, styl
       paint: (text, { state }) => colorByState(state, text, style),
     },
     {
-      head: head('req/s', 'requests'),
+      head: sortableHead('req/s', 'requests'),
       keep: 2,
       right: true,
       minWidth: 7,
       text: (member) => rateText(member.requestsPerS),
     },
     {
-      head: head('latency', 'latency'),
+      head: sortableHead('latency', 'latency'),
       keep: 3,
       right: true,
       minWidth: 8,
       text: (member) => latencyText(member.recentLatencyMs ?? member.latencyMs),
     },
     {
-      head: head('wait', 'waiting'),
+      head: sortableHead('wait', 'waiting'),
       keep: 5,
       right: true,
       minWidth: 5,
       text: (member) => roundedText(member.outstanding),
     },
-    { head: head('clients', 'clients'), keep: 4, right: true, text: (member) => roundedText(member.connections) },
-    { head: head('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (member) => roundedText(member.lag) },
+    {
+      head: sortableHead('clients', 'clients'),
+      keep: 4,
+      right: true,
+      text: (member) => roundedText(member.connections),
+    },
+    { head: sortableHead('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (member) => roundedText(member.lag) },
     { head: 'version', keep: 8, text: ({ version }) => version ?? '-' },
     { head: 'zxid', keep: 9, text: ({ zxid }) => hexOrDash(zxid) },
     { head: 'znodes', keep: 10, right: true, text: (member) => roundedText(member.znodes) },
@@ -87,7 +95,7 @@ const CLIENT_COLUMNS: readonly Column<NonNullable<TopSample['clients']>[number]>
   { head: 'servers', keep: 4, text: ({ members }) => members.join(' ') },
 ]
 
-function clientLines(sample: TopSample, view: TopView, columns: number, style: Style): readonly string[] {
+function clientLines(sample: TopSample, view: TopView, screenWidth: number, style: Style): readonly string[] {
   const { clients, clientsLeftOut, clientsMissing } = sample
   if (clients === null) return ['clients: querying …']
 
@@ -98,8 +106,8 @@ function clientLines(sample: TopSample, view: TopView, columns: number, style: S
     if (ids.length > 0) notes.push(`server ${ids.join(', ')}: ${text}`)
   }
 
-  const table = fittedTable(visibleClients(clients, view), CLIENT_COLUMNS, columns, style)
-  return [...table, ...notes.map((note) => style.color.dim(fitted(asciiText(note), columns, style)))]
+  const table = fittedTable(visibleClients(clients, view), CLIENT_COLUMNS, screenWidth, style)
+  return [...table, ...notes.map((note) => style.color.dim(fitted(asciiText(note), screenWidth, style)))]
 }
 
 const roundedText = (value: number | null): string => (value === null ? '-' : countText(Math.round(value)))

@@ -1,3 +1,5 @@
+/* The text of `health canary`: a summary, the findings, and the time that each step took on each member. */
+
 import { CUT_OFF } from '../../ensemble/outage.ts'
 import type { CanaryResult } from '../../operations/health/canary/run.ts'
 import { hostText } from '../../support/host-port.ts'
@@ -9,11 +11,12 @@ import { TLS_MISMATCH } from '../ensemble/sentence.ts'
 
 type Member = CanaryResult['members'][number]
 
-/** `3 of 3 members passed, 1 of them too slowly`. */
+/** The one-line summary, such as `3 of 3 members passed, 1 of them too slowly`. */
 export function canarySentence({ members, findings }: Pick<CanaryResult, 'members' | 'findings'>): string {
   if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
   if (members.every(({ state }) => state === 'down')) return 'no member responds'
   if (members.every(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
+
   const unreachableCount = findings.filter(({ code }) => code === 'canary.unreachable').length
   const unreachableNote = unreachableCount === 0 ? '' : `; ${unreachableCount} not reachable from here`
   const slowCount = new Set(findings.filter(({ code }) => code === 'canary.slow').map(({ member }) => member)).size
@@ -24,9 +27,10 @@ export function canarySentence({ members, findings }: Pick<CanaryResult, 'member
 export function canaryText(result: CanaryResult, style: Style): string {
   const { color } = style
   const { status, verdict, members } = result
+  // Only a run of several rounds (--performance) has a verdict, pass or fail, which replaces a known status.
   const label = verdict === null || status === 'unknown' ? status : verdict
   const paint = color[STATUS_COLORS[status]]
-  // Only a run of several rounds has a verdict.
+  // A null verdict therefore identifies a run of a single round.
   const table = verdict === null ? singleRoundRows(members) : multiRoundRows(members)
   return [
     `${color.bold(printable(result.ensemble))}: ${paint(label.toUpperCase())}: ${canarySentence(result)}\n`,
@@ -51,6 +55,7 @@ function singleRoundRows(members: readonly Member[]): readonly string[] {
   return columns([['id', 'host', 'state', 'create', 'read', 'watch', 'delete', 'read on'], ...rows], [3, 4, 5, 6])
 }
 
+/** One row of percentiles for each member and step. A member without measurements gets a row of dashes. */
 function multiRoundRows(members: readonly Member[]): readonly string[] {
   const rows = members.flatMap((member) => {
     if (member.performance === null) return [[...memberCells(member), '-', '0', '-', '-', '-', '-']]

@@ -25,10 +25,10 @@ export function healthNagios(result: HealthResult, maxBytes = Infinity): string 
   const names = downMembers.map(({ id, host, clientPort }) =>
     id === null ? hostText(host, clientPort) : `server ${id} (${host})`,
   )
-  const outage =
+  const downNote =
     downMembers.length > 0 && downMembers.length < result.members.length ? `; down: ${names.join(', ')}` : ''
   return nagiosText(
-    ensembleSentence(result) + outage,
+    ensembleSentence(result) + downNote,
     { ...result, findings: [...result.findings, ...notes] },
     maxBytes,
   )
@@ -40,8 +40,9 @@ export function canaryNagios(result: CanaryResult, maxBytes = Infinity): string 
 
 /** NRPE 2 passes on 1,024 bytes, including a terminating null byte. */
 const NRPE_BYTES = 1023
+/** The share of the packet that the summary may fill. */
 const MAX_SUMMARY_SHARE = 0.5
-/** How much of the packet after the summary the problems may take from the performance data. */
+/** The largest share of the space after the summary that is reserved for problems instead of performance data. */
 const MAX_PROBLEM_SHARE = 0.75
 
 /** The member metrics that stay on the first line if not all fit. */
@@ -53,10 +54,11 @@ function nagiosText(sentence: string, { status, findings, metrics }: CheckOutcom
   const problemLines = problems.map(detailLine)
   const noteLines = findings.filter(({ severity }) => severity === 'info').map(detailLine)
 
+  // Divide the packet: the summary comes first, then the problems, and the performance data gets the rest.
   const packetBytes = Math.min(NRPE_BYTES, maxBytes)
   const summary = truncated(summaryText(status, sentence, problems[0]), packetBytes * MAX_SUMMARY_SHARE)
-  const freeBytes = packetBytes - sizeOf([summary, '|'])
-  const problemBytes = Math.min(sizeOf(problemLines), freeBytes * MAX_PROBLEM_SHARE)
+  const freeBytes = packetBytes - joinedBytes([summary, '|'])
+  const problemBytes = Math.min(joinedBytes(problemLines), freeBytes * MAX_PROBLEM_SHARE)
   const { leadingData, remainingData } = splitPerfdata(metrics, freeBytes - problemBytes)
 
   const firstLine = leadingData.length === 0 ? summary : `${summary} | ${leadingData.join(' ')}`
@@ -65,19 +67,19 @@ function nagiosText(sentence: string, { status, findings, metrics }: CheckOutcom
 }
 
 function summaryText(status: CheckOutcome['status'], sentence: string, worstProblem: Finding | undefined): string {
-  const reason = worstProblem === undefined || status === 'ok' ? '' : ` - ${findingLine(worstProblem)}`
+  const reason = worstProblem === undefined || status === 'ok' ? '' : ` - ${messageWithMember(worstProblem)}`
   return `ZOOKEEPER ${status.toUpperCase()}: ${sanitize(sentence + reason)}`
 }
 
 function detailLine(finding: Finding): string {
-  return `${finding.severity} ${finding.code}: ${sanitize(findingLine(finding))}`
+  return `${finding.severity} ${finding.code}: ${sanitize(messageWithMember(finding))}`
 }
 
 /** If not all metrics fit on the first line, the most important ones get its space. */
 function splitPerfdata(metrics: readonly HealthMetric[], firstLineBytes: number) {
-  const allFit = sizeOf(metrics.map(perfText)) <= firstLineBytes
-  const orderedMetrics = allFit ? metrics : metrics.toSorted((a, b) => rankOf(a) - rankOf(b))
-  const perfdata = orderedMetrics.map(perfText)
+  const allFit = joinedBytes(metrics.map(perfdataEntry)) <= firstLineBytes
+  const orderedMetrics = allFit ? metrics : metrics.toSorted((a, b) => metricRank(a) - metricRank(b))
+  const perfdata = orderedMetrics.map(perfdataEntry)
   const leadingData = takeWithinBytes(perfdata, firstLineBytes)
   return { leadingData, remainingData: perfdata.slice(leadingData.length) }
 }
@@ -85,24 +87,26 @@ function splitPerfdata(metrics: readonly HealthMetric[], firstLineBytes: number)
 function withTrailingPerfdata(lines: readonly string[], perfdata: readonly string[], maxBytes: number): string {
   // The second `|` must follow a detail line, so one is added if there is none.
   const linesWithDetail = lines.length === 1 ? [...lines, 'more performance data'] : lines
-  const trailingData = takeWithinBytes(perfdata, maxBytes - sizeOf([...linesWithDetail, '|']))
+  const trailingData = takeWithinBytes(perfdata, maxBytes - joinedBytes([...linesWithDetail, '|']))
   if (trailingData.length === 0) return `${lines.join('\n')}\n`
   return `${linesWithDetail.join('\n')} | ${trailingData.join(' ')}\n`
 }
 
 /** The metrics of the whole ensemble come first, then KEY_METRICS, then the others. */
-function rankOf({ name, host }: HealthMetric): number {
+function metricRank({ name, host }: HealthMetric): number {
   if (host === null) return -1
   return KEY_METRICS.includes(name) ? KEY_METRICS.indexOf(name) : KEY_METRICS.length
 }
 
 /** Counts one separator byte after each part. */
-const sizeOf = (parts: readonly string[]): number => parts.reduce((sum, part) => sum + Buffer.byteLength(part) + 1, 0)
+const joinedBytes = (parts: readonly string[]): number =>
+  parts.reduce((sum, part) => sum + Buffer.byteLength(part) + 1, 0)
 
+/** The leading parts that fit into `bytes`, including their separators. */
 function takeWithinBytes(parts: readonly string[], bytes: number): readonly string[] {
   let usedBytes = 0
   return parts.filter((part) => {
-    usedBytes += sizeOf([part])
+    usedBytes += joinedBytes([part])
     return usedBytes <= bytes
   })
 }
@@ -120,13 +124,14 @@ export function nagiosUnknown(message: string): string {
   return `ZOOKEEPER UNKNOWN: ${sanitize(message)}\n`
 }
 
-const findingLine = ({ member, message }: Finding): string =>
+const messageWithMember = ({ member, message }: Finding): string =>
   member === undefined || startsWithMember(message, member) ? message : `server ${member}: ${message}`
 
-/** A `|` would start the perfdata. */
+/** Escapes control characters, and replaces `|`, which Nagios would take for the start of the perfdata. */
 const sanitize = (text: string): string => printable(text).replaceAll('|', '/')
 
-function perfText({ name, member, host, value, unit, warn, critical }: HealthMetric): string {
+function perfdataEntry({ name, member, host, value, unit, warn, critical }: HealthMetric): string {
+  // A member's metric is labelled with its id or else its host. A metric of the ensemble has neither.
   const suffix = member ?? host?.replace(/[='\s|]/g, '_')
   const label = suffix === undefined ? name : `${name}_${suffix}`
   return `'${label}'=${value}${unit};${warn ?? ''};${critical ?? ''};0;`

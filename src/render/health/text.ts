@@ -1,3 +1,5 @@
+/* The text of `health check`: the status, the changes since the last run, the findings and the members. */
+
 import type { FaultChange } from '../../operations/health/changes.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import { DAY_MS, HOUR_MS, spanText } from '../../support/duration.ts'
@@ -15,17 +17,20 @@ export function healthText(result: HealthResult, style: Style): string {
     .map(({ code }) => code.slice('health.'.length))
   const findings = verbose ? result.findings : result.findings.filter((finding) => !isSetupLimit(finding))
   const notChecked = verbose ? notCheckedLines(result.checks) : notCheckedSummary(result)
+
+  // With --changes, the headline is RECOVERED if every change is the end of a fault and no silence is active. Without a
+  // list of changes, `isRecovered` is undefined and the ordinary status is shown.
   const isRecovered = result.silence === null && result.changes?.every(({ kind }) => kind === 'ended')
   const status = isRecovered
     ? color.green('RECOVERED')
     : color[STATUS_COLORS[result.status]](result.status.toUpperCase())
-  const silence =
+  const silenceLine =
     result.silence === null
       ? ''
       : `silenced until ${result.silence.until} by ${printable(result.silence.by)}: ${printable(result.silence.why)}\n`
   return [
     `${color.bold(printable(result.ensemble))}: ${status}: ${ensembleSentence(result)}\n`,
-    silence,
+    silenceLine,
     changesText(result),
     findingsText(findings, style, passedRules.length),
     ...notChecked.map((line) => `${printable(line)}\n`),
@@ -35,20 +40,21 @@ export function healthText(result: HealthResult, style: Style): string {
   ].join('')
 }
 
-const NO_STATE = 'No state is kept, so every run reports every fault. Pass --state with a writable file.\n'
+const NO_STATE_NOTICE = 'No state is kept, so every run reports every fault. Pass --state with a writable file.\n'
 
 /** `changes` is absent unless it was requested, and null if there is no state to compare with. */
 function changesText({ changes = [] }: HealthResult): string {
-  return changes === null ? NO_STATE : changes.map(changeText).join('')
+  return changes === null ? NO_STATE_NOTICE : changes.map(changeText).join('')
 }
 
+/** One line such as `ended: CODE (server 2) since TIME, lasted 12 min`. The time is cut to whole seconds. */
 function changeText({ kind, code, member, subject, since, durationMs, times }: FaultChange): string {
   const place = [member && `server ${member}`, subject].filter(Boolean).join(', ')
   const title = place === '' ? `${kind}: ${code}` : `${kind}: ${code} (${place})`
   const start = `${kind === 'event' ? 'seen at' : 'since'} ${since.replace(/\.\d+/, '')}`
-  const singleSpan = kind === 'ended' ? 'lasted' : 'for'
-  const span = times > 1 ? `${times} times in` : singleSpan
-  const duration = durationMs === 0 ? '' : `, ${span} ${durationText(durationMs)}`
+  const singleOccurrenceLabel = kind === 'ended' ? 'lasted' : 'for'
+  const durationLabel = times > 1 ? `${times} times in` : singleOccurrenceLabel
+  const duration = durationMs === 0 ? '' : `, ${durationLabel} ${durationText(durationMs)}`
   const notice = kind === 'recurring' ? '; it comes and goes, and is not reported at every turn' : ''
   return `${printable(title)} ${start}${duration}${notice}\n`
 }
@@ -57,12 +63,13 @@ const MINUTE_MS = 60_000
 
 /** `40 s`, `12 min`, `1 h 55 min` or `3 d 4 h`. */
 function durationText(ms: number): string {
-  const rest = ms % (ms < DAY_MS ? HOUR_MS : DAY_MS)
-  const hasOneUnit = ms < HOUR_MS || rest < MINUTE_MS
-  return hasOneUnit ? spanText(ms) : `${spanText(ms)} ${spanText(rest)}`
+  // `spanText` shows only the largest unit, so the remainder of the hour or day is formatted separately.
+  const remainderMs = ms % (ms < DAY_MS ? HOUR_MS : DAY_MS)
+  const hasOneUnit = ms < HOUR_MS || remainderMs < MINUTE_MS
+  return hasOneUnit ? spanText(ms) : `${spanText(ms)} ${spanText(remainderMs)}`
 }
 
-/** `tableText` gives the same layout, but its library would take a tenth of the time of a check. */
+/** Uses `columnsText`, because the table library behind `tableText` would take a tenth of the time of a check. */
 function memberTable({ members }: HealthResult, style: Style): string {
   const paint = (text: string, column: number) =>
     MEMBER_HEAD[column] === 'state' ? colorByState(text, text, style) : text

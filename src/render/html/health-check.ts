@@ -19,7 +19,7 @@ const TONES: Readonly<Record<HealthResult['status'], Tone>> = {
 }
 
 /** The metrics that are charted to compare members. */
-const CHARTS: Readonly<Record<string, string>> = {
+const CHART_TITLES: Readonly<Record<string, string>> = {
   latency: 'Average latency',
   update_latency_p99: 'Update latency, 99th percentile',
   outstanding: 'Outstanding requests',
@@ -48,51 +48,63 @@ export function healthCheckPage(result: HealthResult, pageInfo: ReportOrigin): s
         : html`<p>Silenced until ${clockText(silence.until)} UTC by ${silence.by}: ${silence.why}</p>`,
       findingsSection(findings),
       section('Members', memberTable(result)),
-      section('Member comparison', ...chartsOf(result)),
+      section('Member comparison', ...comparisonCharts(result)),
       section('Checks', checkList(result)),
     ],
   }
   return pageText(page, pageInfo)
 }
 
-function quorumFigures({ quorum, hasQuorum, moreVoters, standalone, leader }: HealthResult): readonly Figure[] {
+/** The headline figures of the quorum. There are none for a single server, or if the quorum is unknown. */
+function quorumFigures({
+  quorum,
+  hasQuorum,
+  moreVoters: hasUnknownVoters,
+  standalone,
+  leader,
+}: HealthResult): readonly Figure[] {
   if (standalone || quorum === null || hasQuorum === null) return []
   const synced = `${quorum.serving} of ${quorum.voters}`
   const leaderFigure: Figure = [leader === null ? 'none' : `server ${leader}`, 'leader']
-  if (moreVoters) return [[synced, 'known voters synced'], leaderFigure]
+  // `quorum` covers only the known voters, so the failure tolerance is omitted if there are others.
+  if (hasUnknownVoters) return [[synced, 'known voters synced'], leaderFigure]
   return [[synced, 'voters synced'], [countText(quorum.canLose), 'more failures tolerated'], leaderFigure]
 }
 
 function memberTable({ members }: HealthResult): Content {
   const rows = members.map((member) => {
     const state = html`<span class="state ${acceptsWrites(member.state) ? 'good' : 'bad'}">${member.state}</span>`
-    const why = member.reason === null ? null : html`<p class="note">${member.reason}</p>`
-    return memberCells(member).map((cell, i) => (MEMBER_HEAD[i] === 'state' ? [state, why] : cell))
+    const reasonNote = member.reason === null ? null : html`<p class="note">${member.reason}</p>`
+    return memberCells(member).map((cell, i) => (MEMBER_HEAD[i] === 'state' ? [state, reasonNote] : cell))
   })
   return table({ caption: 'As reported by each member', head: MEMBER_HEAD, rows, right: [5, 6, 7] })
 }
 
-function chartsOf({ metrics }: HealthResult): readonly Content[] {
-  const charts = Object.entries(CHARTS).map(([name, title]) => {
-    const values = metrics.filter((metric) => metric.name === name)
-    return values.some(({ value }) => value > 0) ? chart(title, values) : null
+/** One chart for each metric that is above zero on at least one member. */
+function comparisonCharts({ metrics }: HealthResult): readonly Content[] {
+  const charts = Object.entries(CHART_TITLES).map(([name, title]) => {
+    const memberMetrics = metrics.filter((metric) => metric.name === name)
+    return memberMetrics.some(({ value }) => value > 0) ? metricChart(title, memberMetrics) : null
   })
   return charts.every((content) => content === null) ? [] : [html`<div class="cards">${charts}</div>`]
 }
 
 /** Bars are scaled to the warning threshold, if there is one, so a short bar means ample headroom. */
-function chart(caption: string, values: readonly HealthMetric[]): Content {
-  const { warn } = values[0]!
-  const scaleMax = Math.max(warn ?? 0, ...values.map(({ value }) => value))
-  const rows = values.map((metric) => [
-    [metric.member === null ? metric.host : `server ${metric.member}`, barOf(metric.value, scaleMax, toneOf(metric))],
+function metricChart(caption: string, memberMetrics: readonly HealthMetric[]): Content {
+  const { warn } = memberMetrics[0]!
+  const scaleMax = Math.max(warn ?? 0, ...memberMetrics.map(({ value }) => value))
+  const rows = memberMetrics.map((metric) => [
+    [
+      metric.member === null ? metric.host : `server ${metric.member}`,
+      barOf(metric.value, scaleMax, thresholdTone(metric)),
+    ],
     valueText(metric, metric.value),
   ])
-  const limit = warn === null ? 'value' : `warning at ${valueText(values[0]!, warn)}`
-  return table({ caption, head: ['member', limit], rows, right: [1] })
+  const valueHeading = warn === null ? 'value' : `warning at ${valueText(memberMetrics[0]!, warn)}`
+  return table({ caption, head: ['member', valueHeading], rows, right: [1] })
 }
 
-function toneOf({ value, warn, critical }: HealthMetric): Tone {
+function thresholdTone({ value, warn, critical }: HealthMetric): Tone {
   if (critical !== null && value >= critical) return 'bad'
   return warn !== null && value >= warn ? 'warn' : 'plain'
 }

@@ -17,7 +17,7 @@ const BAR_Y = 18
 const RANGE_Y = 48
 /** The number of characters that fit on a phone screen. */
 const MAX_NAME_LENGTH = 44
-/** The limit applies per directory. The table lists all gaps. */
+/** The maximum number of gaps that are drawn for one directory. The table below the chart lists the others too. */
 const MAX_GAPS = 20
 
 type Scale = (zxid: bigint) => number
@@ -41,11 +41,12 @@ const RANGE_KINDS: Readonly<Record<Part['kind'], string>> = {
  */
 export function historyChart(result: CompareDataResult): Markup | null {
   const { directories, firstDifference } = result
-  const rows = directories.map((row) => ({ row, parts: partsOf(row, result) }))
-  const marks = firstDifference === null ? [] : [firstDifference.zxid]
+  const rows = directories.map((row) => ({ row, parts: splitHistory(row, result) }))
+  const differenceZxids = firstDifference === null ? [] : [firstDifference.zxid]
   const allParts = rows.flatMap(({ parts }) => parts)
-  const positionOf = scaleOf([...marks, ...allParts.flatMap(({ from, end }) => [from, end])])
+  const positionOf = createScale([...differenceZxids, ...allParts.flatMap(({ from, end }) => [from, end])])
   if (positionOf === null) return null
+
   const headHeight = firstDifference === null ? 0 : HEAD_HEIGHT
   const bars = rows.map(({ row, parts }, i) => directoryRow(row, parts, headHeight + i * ROW_HEIGHT, positionOf))
   const shownKinds = new Set(allParts.map(({ kind }) => kind))
@@ -70,14 +71,20 @@ function directoryRow(row: ComparedDirectory, parts: readonly Part[], top: numbe
   return html`${nameLabel}${rects}${rangeLabel}\n`
 }
 
-function partsOf(
+/**
+ * Splits the logged zxids of a directory into the range that a majority shares and the tail after it. The gaps come
+ * last, so that they are drawn on top. A directory without logs has no parts.
+ */
+function splitHistory(
   { directory, firstLoggedZxid, lastZxid, agreedTo }: ComparedDirectory,
   result: CompareDataResult,
 ): Part[] {
   if (firstLoggedZxid === null) return []
   const start = firstLoggedZxid
   const end = lastZxid + 1n
+  // The agreed range is clamped to the logged one, and is empty if `agreedTo` is null.
   const agreedEnd = maxOf(start, minOf(end, (agreedTo ?? 0n) + 1n))
+  // `result.only` lists the runs of transactions that a directory lacks. Those inside its range are gaps.
   const gaps = result.only
     .filter(({ lacking, fromZxid, toZxid }) => lacking === directory && fromZxid > start && toZxid < lastZxid)
     .slice(0, MAX_GAPS)
@@ -91,19 +98,19 @@ function partsOf(
 }
 
 /** Maps a zxid to a position from 0 to 1. Null if there are fewer than two distinct zxids. */
-function scaleOf(zxids: readonly bigint[]): Scale | null {
+function createScale(zxids: readonly bigint[]): Scale | null {
   const points = [...new Set(zxids)].sort((a, b) => (a < b ? -1 : 1))
   if (points.length < 2) return null
-  let sum = 0
+  let totalDistance = 0
   const positions = new Map<bigint, number>()
   for (const [i, zxid] of points.entries()) {
-    if (i > 0) sum += drawnDistance(points[i - 1]!, zxid)
-    positions.set(zxid, sum)
+    if (i > 0) totalDistance += drawnDistance(points[i - 1]!, zxid)
+    positions.set(zxid, totalDistance)
   }
-  return (zxid) => positions.get(zxid)! / sum
+  return (zxid) => positions.get(zxid)! / totalDistance
 }
 
-/** Across epochs, only the number of transactions in the later epoch is known. */
+/** The relative width between two zxids. Across epochs, it counts only the transactions of the later epoch. */
 function drawnDistance(before: bigint, zxid: bigint): number {
   const distance = epochOf(before) === epochOf(zxid) ? zxid - before : counterOf(zxid)
   // Adding 2 gives every distance a width of at least 1.
@@ -117,6 +124,7 @@ function rangeText({ firstLoggedZxid, lastZxid, tail }: ComparedDirectory): Cont
 }
 
 function differenceLine(at: number, zxid: bigint, height: number): Markup {
-  const side = at > 0.5 ? html` text-anchor="end"` : null
-  return html`<line x1="${percent(at)}" x2="${percent(at)}" y1="16" y2="${height}"/><text x="${percent(at)}" y="12"${side} class="difference">first difference ${hex64(zxid)}</text>\n`
+  // In the right half of the chart, the label extends to the left of the line, so that it is not cut off.
+  const textAnchor = at > 0.5 ? html` text-anchor="end"` : null
+  return html`<line x1="${percent(at)}" x2="${percent(at)}" y1="16" y2="${height}"/><text x="${percent(at)}" y="12"${textAnchor} class="difference">first difference ${hex64(zxid)}</text>\n`
 }

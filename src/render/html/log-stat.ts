@@ -22,17 +22,17 @@ export function logStatPage(result: StatLogResult, pageInfo: ReportOrigin): stri
       label: readable ? 'Readable.' : 'Damaged: only the records that a server can read are counted.',
       sentence: rangeText(result),
     },
-    figures: figuresOf(result),
+    figures: headlineFigures(result),
     sections: [
       findingsSection(findings),
-      overTime(result),
+      overTimeSection(result),
       sideBySide(section('Types', ...typeTable(result)), section('Failed requests', ...errorTables(result))),
       sideBySide(
-        section(`Path prefixes of depth ${depth}`, ranking('prefix', prefixes, distinct.prefixes)),
-        section('Paths', ranking('path', paths, distinct.paths)),
+        section(`Path prefixes of depth ${depth}`, rankingTable('prefix', prefixes, distinct.prefixes)),
+        section('Paths', rankingTable('path', paths, distinct.paths)),
       ),
       sideBySide(
-        section('Sessions', ranking('session', sessions, distinct.sessions)),
+        section('Sessions', rankingTable('session', sessions, distinct.sessions)),
         section('Largest records', largestTable(result)),
       ),
       section('Files', ...fileTable(result)),
@@ -46,7 +46,7 @@ function rangeText({ fromZxid, toZxid, firstTime, lastTime }: StatLogResult): Co
   return html`${code(hex64(fromZxid))} to ${code(hex64(toZxid))}, ${clockText(firstTime)} to ${clockText(lastTime)} UTC`
 }
 
-function figuresOf({ txns, bytes, rates, errors, distinct }: StatLogResult): readonly Figure[] {
+function headlineFigures({ txns, bytes, rates, errors, distinct }: StatLogResult): readonly Figure[] {
   const { mean, peakSecond } = rates
   const failedCount = errors.reduce((sum, { count }) => sum + count, 0)
   const figures: Figure[] = [
@@ -60,14 +60,15 @@ function figuresOf({ txns, bytes, rates, errors, distinct }: StatLogResult): rea
   return figures
 }
 
-function overTime({ rates }: StatLogResult): Markup | null {
-  const { buckets, bucketSeconds, outside } = rates
+/** Histograms of the transactions and bytes over time. Null if there is nothing to chart. */
+function overTimeSection({ rates }: StatLogResult): Markup | null {
+  const { buckets, bucketSeconds, outside: outlierCount } = rates
   if (buckets.length === 0) return null
-  const bucketText = spanText(bucketSeconds * 1000)
+  const bucketLengthText = spanText(bucketSeconds * 1000)
   const end = new Date(Date.parse(buckets.at(-1)!.time) + bucketSeconds * 1000)
-  const span = `from ${clockText(buckets[0]!.time)} to ${clockText(end.toISOString())} UTC`
+  const periodText = `from ${clockText(buckets[0]!.time)} to ${clockText(end.toISOString())} UTC`
   const chart = (title: string, unit: 'count' | 'bytes') => {
-    const label = `${title} per ${bucketText}, ${span}`
+    const label = `${title} per ${bucketLengthText}, ${periodText}`
     const slices = buckets.map(({ time, txns, bytes }) => ({ time, value: unit === 'count' ? txns : bytes }))
     return html`<figure><figcaption>${label}</figcaption>${histogram({ label, slices, sliceSeconds: bucketSeconds, unit })}</figure>`
   }
@@ -75,9 +76,9 @@ function overTime({ rates }: StatLogResult): Markup | null {
     'Over time',
     chart('Transactions', 'count'),
     chart('Bytes', 'bytes'),
-    outside === 0
+    outlierCount === 0
       ? null
-      : html`<p class="note">${countText(outside)} transactions are far outside this range or have no timestamp.</p>`,
+      : html`<p class="note">${countText(outlierCount)} transactions are far outside this range or have no timestamp.</p>`,
   )
 }
 
@@ -96,17 +97,24 @@ function typeTable({ byType, byOp, txns }: StatLogResult): readonly Content[] {
 }
 
 function errorTables({ errors, failedOps }: StatLogResult): readonly Content[] {
-  const counts = (caption: string, list: readonly ErrorCount[]) => {
+  const errorTable = (caption: string, list: readonly ErrorCount[]) => {
     const maxCount = Math.max(...list.map(({ count }) => count))
     const rows = list.map((error) => [[errorText(error), barOf(error.count, maxCount)], countText(error.count)])
     return table({ caption, head: ['error', 'count'], rows, right: [1] })
   }
   if (errors.length + failedOps.length === 0) return [html`<p>No failed requests in these logs.</p>`]
-  return [counts('Requests by error', errors), counts('Operations inside multi by error', failedOps)]
+  return [errorTable('Requests by error', errors), errorTable('Operations inside multi by error', failedOps)]
 }
 
-/** `distinct` is the total number of distinct keys, or null if that is unknown. */
-function ranking(title: string, list: readonly (readonly [string, Estimated])[], distinct: number | null): Content {
+/**
+ * A table of the busiest keys. `distinct` is the total number of keys, or null if that is unknown. Only an estimated
+ * count has `maxMissed`, the amount by which it may be too low.
+ */
+function rankingTable(
+  title: string,
+  list: readonly (readonly [string, Estimated])[],
+  distinct: number | null,
+): Content {
   const maxCount = Math.max(...list.map(([, { count }]) => count))
   const rows = list.map(([key, { count, bytes, maxMissed }]) => [
     [code(key), barOf(count, maxCount)],

@@ -1,3 +1,5 @@
+/* The text view of ClickHouse: totals, then a block for each listed table, database and DDL queue. */
+
 import type { Database } from '../../apps/clickhouse/database.ts'
 import type { DdlQueue } from '../../apps/clickhouse/ddl.ts'
 import { entriesText } from '../../apps/clickhouse/formats.ts'
@@ -12,11 +14,11 @@ import { columns } from '../common/table.ts'
 import { ageText, type Block, blockView, firstRows, joined, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
 
 /** If all entries are healthy, up to this many are shown in full. */
-const MAX_HEALTHY = 10
+const MAX_HEALTHY_ENTRIES = 10
 
 const NOUN = 'ClickHouse tables'
 
-const BLOCKS = blockView<ClickHouseEntry>(NOUN, (entry) => {
+const DETAIL_VIEW = blockView<ClickHouseEntry>(NOUN, (entry) => {
   if (entry.kind === 'table') return tableBlock(entry)
   if (entry.kind === 'database') return databaseBlock(entry)
   return queueBlock(entry)
@@ -26,10 +28,11 @@ export const CLICKHOUSE_VIEW: View<ClickHouseEntry> = {
   noun: NOUN,
   lines(entries, style) {
     const unhealthyEntries = entries.filter(({ problems }) => problems > 0)
-    const listedEntries = unhealthyEntries.length === 0 && entries.length <= MAX_HEALTHY ? entries : unhealthyEntries
-    // There are few queues and databases, so the tables must not crowd them out.
+    const listedEntries =
+      unhealthyEntries.length === 0 && entries.length <= MAX_HEALTHY_ENTRIES ? entries : unhealthyEntries
+    // The list is cut at MAX_ROWS, so tables are sorted last to keep the few queues and databases visible.
     const tablesLast = listedEntries.toSorted((a, b) => Number(a.kind === 'table') - Number(b.kind === 'table'))
-    const blocks = BLOCKS.lines(tablesLast.slice(0, MAX_ROWS), style)
+    const blocks = DETAIL_VIEW.lines(tablesLast.slice(0, MAX_ROWS), style)
     const omittedCount = listedEntries.length - MAX_ROWS
 
     const lines = columns(summaryRows(entries).map((row) => row.map(printable)))
@@ -48,6 +51,7 @@ function summaryRows(entries: readonly ClickHouseEntry[]): Rows {
       : [[label, `${countText(entriesOfKind.length)}, ${countText(unhealthyCount)} with problems`]]
   }
   const replicas = entries.flatMap((entry) => (entry.kind === 'table' ? entry.replicas : []))
+  // `active` is null if the state of a replica is unknown. Such a replica counts as neither active nor inactive.
   const activeCount = replicas.filter((replica) => replica.active === true).length
   const replicaRows =
     replicas.length === 0 ? [] : [['replicas', `${countText(replicas.length)}, ${countText(activeCount)} active`]]
@@ -99,7 +103,7 @@ function replicaText(replica: Replica, leader: string | null): string {
 
 function tableBlock(table: Table): Block {
   const { leader, logEntries, logHeldBy, unfinishedMutations, countersBehind } = table
-  const holder = logHeldBy === null ? '' : `, held back by ${logHeldBy}`
+  const heldBackNote = logHeldBy === null ? '' : `, held back by ${logHeldBy}`
   return {
     title: 'ClickHouse table',
     rows: [
@@ -110,7 +114,7 @@ function tableBlock(table: Table): Block {
         ({ znode, next, highest }) => `${znode} (next ${next}, in use ${highest})`,
       ),
       ...firstRows(table.replicas, (replica) => [`replica ${replica.name}`, replicaText(replica, leader)]),
-      ['log', logEntries === null ? 'unknown' : entriesText(logEntries) + holder],
+      ['log', logEntries === null ? 'unknown' : entriesText(logEntries) + heldBackNote],
       ...listRow('unfinished mutations', unfinishedMutations, ({ id }) => id),
     ],
   }
@@ -133,6 +137,7 @@ function queueBlock({ tasks, unfinished }: DdlQueue): Block {
       name,
       statement ?? '',
       ageText(ageMs),
+      // Only the value cell of `listRow` is used, which shortens a long list of names.
       `waits for ${listRow('', waitingFor)[0]?.[1]}`,
     ]),
   }

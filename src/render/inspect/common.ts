@@ -1,4 +1,7 @@
-/* The layout that all inspect commands share: problems first, then the entries, the history and the notes. */
+/*
+ * The layout that all inspect commands share: problems first, then the entries, the history and the notes. The file
+ * also has the helpers from which each application's view builds its rows and cells.
+ */
 
 import type { InspectionResult } from '../../operations/inspect/inspect.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -45,10 +48,11 @@ function nothingFoundText(noun: string, { root, findings }: InspectionResult<unk
   return `No ${noun} found${scope}.`
 }
 
-const MAX_FINDINGS = 10
+const MAX_FINDINGS_PER_GROUP = 10
 
-/** One stopped server can cause thousands of findings, so only the first of each code and severity are shown. */
+/** Groups findings by severity and code. One stopped server can cause thousands, so long groups are shortened. */
 function findingLines(findings: readonly Finding[], style: Style): readonly string[] {
+  // Notes are the info findings that are only counted without --verbose, so they need no grouping.
   const essentialFindings = findings.filter((finding) => !isNote(finding)).toSorted(bySeverity)
   const groups = groupBy(essentialFindings, ({ severity, code }) => `${severity} ${code}`)
   const lines = [...groups].flatMap(([title, group]) => groupLines(title, group, style))
@@ -60,8 +64,8 @@ function findingLines(findings: readonly Finding[], style: Style): readonly stri
 
 function groupLines(title: string, group: readonly Finding[], style: Style): readonly string[] {
   // A single further finding is printed, because counting it would also take a line.
-  const showsAll = style.verbose || group.length <= MAX_FINDINGS + 1
-  const shownCount = showsAll ? group.length : MAX_FINDINGS
+  const showsAll = style.verbose || group.length <= MAX_FINDINGS_PER_GROUP + 1
+  const shownCount = showsAll ? group.length : MAX_FINDINGS_PER_GROUP
   const lines = [findingsText(group.slice(0, shownCount), style).trimEnd()]
 
   // A finding with `evidence.omitted` already stands for that many others.
@@ -73,13 +77,13 @@ function groupLines(title: string, group: readonly Finding[], style: Style): rea
 /** A view with a heading and indented rows for each entry. */
 export function blockView<Entry extends { readonly path: string }>(
   noun: string,
-  block: (entry: Entry) => Block,
+  toBlock: (entry: Entry) => Block,
 ): View<Entry> {
   return {
     noun,
     lines: (entries, style) =>
       entries.flatMap((entry, index) => {
-        const { title, rows } = block(entry)
+        const { title, rows } = toBlock(entry)
         const columnCount = Math.max(0, ...rows.map(({ length }) => length))
         const cells = rows.map((row) => Array.from({ length: columnCount }, (_, i) => printable(row[i] ?? '')))
         const heading = `${style.color.bold(printable(entry.path))}  ${printable(title)}`
@@ -101,8 +105,8 @@ const MAX_NAMES = 10
 
 /** A row with the first names of a list; none if the list is empty. */
 export function listRow<T>(label: string, items: readonly T[], nameOf: (item: T) => string = String): Rows {
-  const more = items.length > MAX_NAMES ? ` and ${countText(items.length - MAX_NAMES)} more (see --json)` : ''
-  return items.length === 0 ? [] : [[label, items.slice(0, MAX_NAMES).map(nameOf).join(', ') + more]]
+  const omissionNote = items.length > MAX_NAMES ? ` and ${countText(items.length - MAX_NAMES)} more (see --json)` : ''
+  return items.length === 0 ? [] : [[label, items.slice(0, MAX_NAMES).map(nameOf).join(', ') + omissionNote]]
 }
 
 /** A row with a single value; none if the value is null. */
@@ -133,7 +137,7 @@ export function dataText(data: DataValue | null): string {
   return shortened(data.encoding === 'utf8' ? data.value : `base64:${data.value}`, VALUE_WIDTH)
 }
 
-/** Joins the parts that are present. */
+/** Joins the parts with commas. It skips false, null and '', so callers can pass `condition && text`. */
 export function joined(...parts: readonly (string | false | null)[]): string {
   return parts.filter((part) => part).join(', ')
 }

@@ -20,17 +20,17 @@ const EVENT_HEAD = ['TIME (UTC)', 'ZXID', 'PATH', 'EVENT']
 
 export function historyLines({ fromZxid, toZxid, events, locks }: History, style: Style): readonly string[] {
   const range = fromZxid === null || toZxid === null ? '' : ` from ${hex64(fromZxid)} to ${hex64(toZxid)}`
-  const totals = locks.map(({ path, acquired, broken, expired, gaveUp, hold, wait }) => [
+  const lockRows = locks.map(({ path, acquired, broken, expired, gaveUp, hold, wait }) => [
     printable(path),
     ...[acquired, broken, expired, gaveUp].map(String),
-    ...[hold, wait].map(durationsText),
+    ...[hold, wait].map(meanAndMaxText),
   ])
-  const head = ['LOCK', 'ACQUIRED', 'BROKEN', 'EXPIRED', 'GAVE UP', 'HOLD MEAN / MAX', 'WAIT MEAN / MAX']
+  const lockHead = ['LOCK', 'ACQUIRED', 'BROKEN', 'EXPIRED', 'GAVE UP', 'HOLD MEAN / MAX', 'WAIT MEAN / MAX']
 
   const title = `History${range}:${events.length === 0 ? ' no events.' : ''}`
   const eventLines = events.length === 0 ? [] : headedColumns(EVENT_HEAD, events.map(eventRow), style)
-  if (totals.length === 0) return [title, ...eventLines]
-  return [title, ...eventLines, '', ...headedColumns(head, totals, style, [1, 2, 3, 4])]
+  if (lockRows.length === 0) return [title, ...eventLines]
+  return [title, ...eventLines, '', ...headedColumns(lockHead, lockRows, style, [1, 2, 3, 4])]
 }
 
 function eventRow(event: AppEvent): readonly string[] {
@@ -40,31 +40,37 @@ function eventRow(event: AppEvent): readonly string[] {
 
 function eventText(appEvent: AppEvent): string {
   const { role, event, waitMs, holdMs, vacantMs } = appEvent
-  const action = event === 'gave-up' ? 'waiter gave up' : `${subjectText(appEvent)} ${event}`
+  const action = event === 'gave-up' ? 'waiter gave up' : `${roleText(appEvent)} ${event}`
   const parts = [`${action}: ${participantName(appEvent)}`]
 
   const reason = reasonText(appEvent)
   if (reason !== '') parts.push(reason)
+  // `vacantMs` is how long the role was unfilled before this election.
   if (vacantMs !== null) parts.push(`${durationText(vacantMs)} without one`)
   if (waitMs !== null && waitMs !== 0) parts.push(`waited ${durationText(waitMs)}`)
   if (holdMs !== null) parts.push(`${role === 'holder' ? 'held' : 'lasted'} ${durationText(holdMs)}`)
   return parts.join(', ')
 }
 
-function subjectText({ kind, part, role }: AppEvent): string {
+function roleText({ kind, part, role }: AppEvent): string {
   const prefix = part === null ? '' : `${part} `
   if (role === 'holder') return `${prefix}lock`
   if (role === 'active') return `${prefix}active ${kind === 'hdfs' ? 'NameNode' : 'ResourceManager'}`
   return prefix + role
 }
 
-function participantName({ role, who, session }: AppEvent): string {
-  if (session === null) return who ?? '(unknown)'
+/** Uses the participant's name, or else its session. A lock holder is shown with both. */
+function participantName({ role, who: name, session }: AppEvent): string {
+  if (session === null) return name ?? '(unknown)'
   const owner = `session ${hex64(session)}`
-  if (who === null) return owner
-  return role === 'holder' ? `${who} (${owner})` : who
+  if (name === null) return owner
+  return role === 'holder' ? `${name} (${owner})` : name
 }
 
+/**
+ * Explains why a role ended or, for an election, why the predecessor lost it. A reason that the application recorded
+ * takes precedence over the cause in the log. Returns '' if there is nothing to explain.
+ */
 function reasonText(appEvent: AppEvent): string {
   const { role, event, cause, previous } = appEvent
   const reason = appEvent.reason ?? causeText(appEvent)
@@ -74,9 +80,9 @@ function reasonText(appEvent: AppEvent): string {
   return isOrdinaryRelease ? '' : reason
 }
 
-function causeText({ cause, by }: AppEvent): string {
+function causeText({ cause, by: endingSession }: AppEvent): string {
   if (cause === null) return ''
-  return by === null ? CAUSES[cause] : `${cause} by session ${hex64(by)}`
+  return endingSession === null ? CAUSES[cause] : `${cause} by session ${hex64(endingSession)}`
 }
 
 /** Below ten minutes, a duration is shown to a tenth of a second. */
@@ -86,6 +92,6 @@ function durationText(ms: number): string {
   return ms >= 1000 && ms < MAX_PRECISE_MS ? `${(ms / 1000).toFixed(1)} s` : spanText(ms)
 }
 
-function durationsText(durations: Durations | null): string {
+function meanAndMaxText(durations: Durations | null): string {
   return durations === null ? '-' : `${durationText(durations.meanMs)} / ${durationText(durations.maxMs)}`
 }

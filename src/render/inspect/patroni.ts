@@ -1,3 +1,5 @@
+/* The text view of a Patroni cluster: its leader, its members, a pending switchover and the latest promotions. */
+
 import type { PatroniCluster, PatroniMember } from '../../apps/patroni/cluster.ts'
 import type { Switchover } from '../../apps/patroni/formats.ts'
 import { hostText } from '../../support/host-port.ts'
@@ -30,7 +32,7 @@ export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', 
       ...memberRows(members),
       ...listRow('left recently', cluster.absentMembers),
       ...optionalRow('switchover', switchover, switchoverText),
-      // A history entry names the timeline that the promotion ended.
+      // A history entry names the timeline that a promotion ended, so the new leader's timeline is one higher.
       ...timelines
         .slice(-SHOWN_PROMOTIONS)
         .map(({ timeline, time, newLeader }) => [
@@ -47,6 +49,7 @@ function memberRows(members: PatroniCluster['members']): Rows {
   return firstRows(members, (member) => [`member ${member.name}`, memberText(member)])
 }
 
+/** Lists what is known about a member. `joined` skips the parts that are false or null. */
 function memberText(member: PatroniMember): string {
   const { host, port, role, state, timeline, lagBytes, replayLagBytes } = member
   return joined(

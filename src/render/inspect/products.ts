@@ -1,3 +1,5 @@
+/* The text views of Kafka, HBase, HDFS and YARN. */
+
 import type { ElectorState, Nameservice, YarnCluster } from '../../apps/hadoop.ts'
 import { type HbaseCluster, serverText } from '../../apps/hbase.ts'
 import { type KafkaCluster, type Migration, partitionName } from '../../apps/kafka/cluster.ts'
@@ -17,8 +19,8 @@ import {
   type View,
 } from './common.ts'
 
-/** A role with a start time has a holder, even if its name could not be read. */
-function unnamedHolder(since: Date | null): string {
+/** Stands in for the name of a role's holder. A start time shows that there is a holder whose name is unknown. */
+function holderPlaceholder(since: Date | null): string {
   return since === null ? 'none' : 'unknown'
 }
 
@@ -29,8 +31,8 @@ function migrationText({ state, metadataOffset, updated }: Migration): string {
 
 export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (cluster) => {
   const { clusterId, controller, controllerEpoch, controllerSince, brokers, topics } = cluster
-  const partitions = topics.reduce((sum, topic) => sum + topic.partitions.length, 0)
-  const holder = controller ?? unnamedHolder(controllerSince)
+  const partitionCount = topics.reduce((sum, topic) => sum + topic.partitions.length, 0)
+  const controllerName = controller ?? holderPlaceholder(controllerSince)
   return {
     title: `Kafka cluster ${clusterId ?? 'without a known id'}`,
     rows: [
@@ -39,13 +41,13 @@ export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (clust
       ...listRow('under-replicated', cluster.underReplicated, partitionName),
       ...listRow('reassigning', cluster.reassigning, partitionName),
       ...listRow('deleting', cluster.deleting),
-      ['controller', `${holder}${sinceText(controllerSince)}, epoch ${controllerEpoch ?? 'unknown'}`],
+      ['controller', `${controllerName}${sinceText(controllerSince)}, epoch ${controllerEpoch ?? 'unknown'}`],
       ...(brokers.length === 0 ? [['brokers', 'none']] : []),
       ...firstRows(brokers, ({ id, endpoints, rack, ageMs }) => [
         `broker ${id}`,
         joined(...endpoints, rack !== null && `rack ${rack}`, ageText(ageMs)),
       ]),
-      ['topics', `${countText(topics.length)} with ${plural(partitions, 'partition')}`],
+      ['topics', `${countText(topics.length)} with ${plural(partitionCount, 'partition')}`],
       ['KRaft migration', migrationText(cluster.migration)],
     ],
   }
@@ -53,11 +55,11 @@ export const KAFKA_VIEW: View<KafkaCluster> = blockView('Kafka clusters', (clust
 
 export const HBASE_VIEW: View<HbaseCluster> = blockView('HBase clusters', (cluster) => {
   const { clusterId, master, masterSince, meta } = cluster
-  const holder = master === null ? unnamedHolder(masterSince) : serverText(master)
+  const masterName = master === null ? holderPlaceholder(masterSince) : serverText(master)
   return {
     title: `HBase cluster ${clusterId ?? 'without a known id'}, ${plural(cluster.regionServers.length, 'region server')}`,
     rows: [
-      ['master', holder + sinceText(masterSince)],
+      ['master', masterName + sinceText(masterSince)],
       ...firstRows(cluster.backupMasters, (server) => ['backup master', serverText(server)]),
       ['hbase:meta', meta === null ? 'unknown' : `${meta.state} on ${serverText(meta.server)}`],
       ...firstRows(cluster.draining, (server) => ['draining', serverText(server)]),
@@ -70,14 +72,18 @@ export const HBASE_VIEW: View<HbaseCluster> = blockView('HBase clusters', (clust
   }
 })
 
+/**
+ * The rows of Hadoop's leader election. `elected` is the id in ActiveStandbyElectorLock, and `lastActive` is the id in
+ * ActiveBreadCrumb. `active` is null unless the two agree.
+ */
 function electorRows(active: string | null, state: ElectorState): Rows {
   const { elected, electedSince, session, lastActive, lastActivation } = state
   const isVacant = session === null && elected === null
-  const missingActive = isVacant ? 'none' : 'not confirmed'
+  const activePlaceholder = isVacant ? 'none' : 'not confirmed'
   const lock = isVacant ? 'none' : `${elected ?? 'unknown'}, ${sessionText(session)}`
-  const breadcrumb = lastActive ?? unnamedHolder(lastActivation)
+  const breadcrumb = lastActive ?? holderPlaceholder(lastActivation)
   return [
-    ['active', active ?? missingActive],
+    ['active', active ?? activePlaceholder],
     ['lock', lock + sinceText(electedSince)],
     ['breadcrumb', breadcrumb + sinceText(lastActivation)],
   ]

@@ -1,3 +1,5 @@
+/* The text views of the ZooKeeper recipes: locks, elections, queues and service registries. */
+
 import type { Election } from '../../apps/elections.ts'
 import type { Lock } from '../../apps/locks.ts'
 import type { Queue } from '../../apps/queues.ts'
@@ -12,14 +14,19 @@ import { countText } from '../common/amounts.ts'
 import { ageText, blockView, dataText, firstRows, joined, sessionText, timeText, type View } from './common.ts'
 
 function participantCells({ data, session, ageMs, fencingToken, client, watchers }: Participant): readonly string[] {
-  const live = joined(client !== null && `from ${client}`, (watchers ?? 0) > 1 && plural(watchers!, 'watcher'))
+  // The client is shown if it is known, and the number of watchers only if there are several.
+  const connectionDetails = joined(
+    client !== null && `from ${client}`,
+    (watchers ?? 0) > 1 && plural(watchers!, 'watcher'),
+  )
   const token = fencingToken === null ? '' : `token ${hex64(fencingToken)}`
-  return [dataText(data), sessionText(session), ageText(ageMs), token, live]
+  return [dataText(data), sessionText(session), ageText(ageMs), token, connectionDetails]
 }
 
 /** The counter of sequential znodes is a signed 32-bit integer. */
 const SEQUENCE_NUMBERS = 2 ** 31
 
+/** A suffix for the title: the share of the sequence numbers that remain before the counter overflows. */
 function headroomText(sequence: Sequence | null): string {
   return sequence === null ? '' : `, sequence headroom ${Math.floor((sequence.headroom / SEQUENCE_NUMBERS) * 100)}%`
 }
@@ -42,14 +49,25 @@ export const ELECTIONS_VIEW: View<Election> = blockView('elections', (election) 
 }))
 
 export const QUEUES_VIEW: View<Queue> = blockView('queues', (queue) => {
-  const { recipe, items, taken, znodes, head, headNode, headDue, oldest, lockPath, sequence } = queue
-  const due = headDue === null ? '' : `, due ${timeText(headDue)}`
+  const {
+    recipe,
+    items: itemCount,
+    taken: takenCount,
+    znodes: znodeCount,
+    head: headValue,
+    headNode,
+    headDue,
+    oldest,
+    lockPath,
+    sequence,
+  } = queue
+  const dueNote = headDue === null ? '' : `, due ${timeText(headDue)}`
   return {
     title: recipe + headroomText(sequence),
     rows: [
-      ['items', countText(items) + (znodes === items ? '' : ` in ${plural(znodes, 'znode')}`)],
-      ...(lockPath === null ? [] : [['taken', `${countText(taken)} (in ${lockPath})`]]),
-      ['next', headNode === null ? 'none available' : dataText(head) + due],
+      ['items', countText(itemCount) + (znodeCount === itemCount ? '' : ` in ${plural(znodeCount, 'znode')}`)],
+      ...(lockPath === null ? [] : [['taken', `${countText(takenCount)} (in ${lockPath})`]]),
+      ['next', headNode === null ? 'none available' : dataText(headValue) + dueNote],
       ['oldest', ageText(oldest.ageMs) || 'unknown'],
     ],
   }

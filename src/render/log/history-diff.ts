@@ -15,16 +15,20 @@ type DiffOptions = TxnTextOptions & BodyOptions
 /** Null is null data. Undefined means that the znode does not exist, or that the logs do not record its value. */
 type Value = Uint8Array | null | undefined
 
+/**
+ * An ACL change shows only the ACL. Any other change shows the value, unless values are turned off. A creation also
+ * shows its ACL, unless that is the default open ACL.
+ */
 export function changeDiff(event: ZnodeEvent, options: DiffOptions): readonly DiffLine[] {
   const { change, before, after } = event
   if (change === 'acl') return aclDiff(before?.acl, after!.acl!)
   const hasCustomAcl = change === 'created' && !isOpenAcl(after?.acl)
   const acl = hasCustomAcl ? aclDiff(before?.acl, after!.acl!) : []
   if (!options.data || options.dataWidth === 0) return acl
-  return [...dataLines(event, options), ...acl]
+  return [...valueDiff(event, options), ...acl]
 }
 
-function dataLines(event: ZnodeEvent, options: DiffOptions): readonly DiffLine[] {
+function valueDiff(event: ZnodeEvent, options: DiffOptions): readonly DiffLine[] {
   const { dataWidth } = options
   const path = Buffer.from(event.path)
   const before: Value = event.before?.data
@@ -52,6 +56,7 @@ function dataLines(event: ZnodeEvent, options: DiffOptions): readonly DiffLine[]
 function decodedValueLines(path: Uint8Array, value: Value, options: DiffOptions): readonly string[] | null {
   const { decode } = options
   if (isRedacted(path, value, options)) {
+    // If decoding is on, the fields of a redacted value that are not secret are still shown.
     const fields = decode === undefined ? null : publicFields(value!)
     const publicLines = fields === null ? null : decodedLines(fields)
     return publicLines ?? ['(redacted)']
@@ -63,6 +68,7 @@ function decodedValueLines(path: Uint8Array, value: Value, options: DiffOptions)
   return decodedLines(payload)
 }
 
+/** `before` is undefined if there is no known earlier ACL. Every entry is then shown as added. */
 function aclDiff(before: AclList | undefined, after: AclList): DiffLine[] {
   const entries = (acl: AclList) => (acl === null ? ['(null)'] : aclEntries(acl))
   return lineDiff(before === undefined ? [] : entries(before), entries(after)).map(({ sign, text }) => ({
@@ -71,7 +77,7 @@ function aclDiff(before: AclList | undefined, after: AclList): DiffLine[] {
   }))
 }
 
-/** The default open ACL is not printed. */
+/** Whether the ACL is known and is the default one, which grants every permission to every client. */
 function isOpenAcl(acl: AclList | undefined): boolean {
   return acl !== undefined && acl !== null && aclEntries(acl).join() === 'world:anyone:cdrwa'
 }

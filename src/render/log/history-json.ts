@@ -47,10 +47,12 @@ function auditJson({ audited }: HistoryEvent): AuditJson {
   return { user, ip, audit: { match, ambiguous } }
 }
 
+/** A null state means that the znode does not exist. An undefined field is unknown, and is left out. */
 function stateJson(state: ZnodeState | null, path: string, options: HistoryJsonOptions): StateJson | null {
   if (state === null) return null
   const { data, dataBytes, version, acl, aversion } = state
   const json: StateJson = data === undefined ? {} : dataJson({ path: Buffer.from(path), data }, options)
+  // The size of a value can be known even if the value itself is not.
   if (data === undefined && dataBytes !== undefined) json.dataBytes = dataBytes
   if (version !== undefined) json.version = version
   if (acl !== undefined) json.acl = aclJson(acl)
@@ -58,7 +60,10 @@ function stateJson(state: ZnodeState | null, path: string, options: HistoryJsonO
   return json
 }
 
-/** Builds the document of `log history --json` as the events arrive. */
+/**
+ * Builds the document of `log history --json`. Call `events` for each batch, `end` to collect the findings of a log or
+ * of the whole run, and `result` last.
+ */
 export function historyDocument(path: string, recursive: boolean, options: Omit<HistoryJsonOptions, 'decode'>) {
   const events: EventJson[] = []
   const findings: Finding[] = []

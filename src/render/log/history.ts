@@ -28,29 +28,31 @@ export interface HistoryRenderOptions extends TxnTextOptions, CsvOptions {
 /** Includes the decoder that was delivered with the events. */
 type EventOptions = HistoryRenderOptions & HistoryJsonOptions
 
-/** Writes events one by one. */
+/** Returns a function that writes each batch of events as text, JSON Lines or CSV. A CSV header is written at once. */
 export function historyRenderer(
   options: HistoryRenderOptions,
   write: (text: string) => void,
 ): (part: HistoryEvents) => void {
-  const text = eventFormatter(options)
+  const formatEvent = createEventFormatter(options)
   if (options.format === 'csv') write(HISTORY_CSV_HEADER)
   return ({ events, decode }) => {
-    for (const event of events) write(text(event, { ...options, decode }))
+    for (const event of events) write(formatEvent(event, { ...options, decode }))
   }
 }
 
-function eventFormatter({
+function createEventFormatter({
   format,
   style,
 }: HistoryRenderOptions): (event: HistoryEvent, options: EventOptions) => string {
   if (format === 'jsonl') return (event, options) => jsonLine(eventJson(event, options))
   if (format === 'csv') return eventCsv
-  let head = ''
+
+  // The heading names the file and the day, and is printed only when it changes.
+  let previousHeading = ''
   return (event, options) => {
-    const { head: newHead, clock } = dayAndClock(event.file, event.timeMs)
-    const title = newHead === head ? '' : style.color.bold(newHead)
-    head = newHead
+    const { head: heading, clock } = dayAndClock(event.file, event.timeMs)
+    const title = heading === previousHeading ? '' : style.color.bold(heading)
+    previousHeading = heading
     return title + eventText(event, clock, options)
   }
 }
@@ -62,14 +64,21 @@ function eventText(event: HistoryEvent, clock: string, options: EventOptions): s
   const { color } = options.style
   const change = color[CHANGE_COLORS[event.change]](event.change.padEnd('created'.length))
   const title = `${color.dim(`${clock} ${hex64(event.zxid).padEnd(ZXID_WIDTH)}`)} ${change} ${printable(event.path)}`
-  const lines = changeDiff(event, options).map(({ sign, text }) =>
+  const diffLines = changeDiff(event, options).map(({ sign, text }) =>
     color[sign === '-' ? 'red' : 'green'](`${sign} ${text}`),
   )
-  const details = [originText(event), auditText(event), unrecordedText(event), versionChangeText(event), ...lines]
+  const details = [
+    originText(event),
+    auditText(event),
+    unrecordedDeletionText(event),
+    versionChangeText(event),
+    ...diffLines,
+  ]
   const detailLines = details.filter((line) => line !== '').map((line) => `${INDENT}${line}\n`)
   return `${title}\n${detailLines.join('')}`
 }
 
+/** Describes what made the change: a client's request, the end of a session, or a cleanup by the servers. */
 function originText(event: ZnodeEvent): string {
   const { session, cxid, type, inMulti, cause, kind, ttlMs } = event
   if (cause !== undefined && cause !== 'explicit' && cause !== 'multi') return causeText(cause, event)
@@ -106,26 +115,27 @@ function auditText({ audited }: HistoryEvent): string {
   return `audit: ${printable(user ?? 'no user')} from ${printable(ip ?? 'no address')}${inferredNote}${ambiguous ? '; other matches are possible' : ''}`
 }
 
-function unrecordedText({ unrecordedEnd }: ZnodeEvent): string {
+function unrecordedDeletionText({ unrecordedEnd }: ZnodeEvent): string {
   return unrecordedEnd ? 'the znode already existed according to these logs, so its deletion was not recorded' : ''
 }
 
 /** Describes the change in version and size. */
 function versionChangeText({ change, before, after }: ZnodeEvent): string {
   if (change === 'data') {
-    const version = fromTo(before?.version, after?.version, '')
-    const isUnchanged = before?.data !== undefined && after?.data !== undefined && isSame(before.data, after.data)
-    return `version ${version}, ${fromTo(before?.dataBytes, after?.dataBytes, ' B')}${isUnchanged ? ', the same data' : ''}`
+    const version = transitionText(before?.version, after?.version, '')
+    const isUnchanged = before?.data !== undefined && after?.data !== undefined && isSameValue(before.data, after.data)
+    return `version ${version}, ${transitionText(before?.dataBytes, after?.dataBytes, ' B')}${isUnchanged ? ', the same data' : ''}`
   }
-  if (change === 'acl') return `aversion ${fromTo(before?.aversion, after?.aversion, '')}`
+  if (change === 'acl') return `aversion ${transitionText(before?.aversion, after?.aversion, '')}`
   return ''
 }
 
-function isSame(before: Uint8Array | null, after: Uint8Array | null): boolean {
+function isSameValue(before: Uint8Array | null, after: Uint8Array | null): boolean {
   return before === null || after === null ? before === after : Buffer.compare(before, after) === 0
 }
 
-function fromTo(before: number | null | undefined, after: number | null | undefined, unit: string): string {
+/** Formats `before -> after`. Undefined, which the logs do not record, is shown as `?`. Null stands for null data. */
+function transitionText(before: number | null | undefined, after: number | null | undefined, unit: string): string {
   const formatValue = (value: number | null | undefined) => {
     if (value === undefined) return '?'
     return value === null ? 'null' : `${value}${unit}`

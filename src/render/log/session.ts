@@ -15,14 +15,15 @@ import { type TxnJsonOptions, timeText, txnJson } from './txn-json.ts'
 /** Converts everything except the records. */
 function summaryJson(sessionSummary: SessionSummary): SessionSummaryJson {
   const { session, created, ended, txns, byType, errors, first, last, ephemerals, ephemeralsOmitted } = sessionSummary
-  const position = ({ file, offset }: Pick<TxnJson, 'file' | 'offset'>) => ({ file, offset })
+  const filePosition = ({ file, offset }: Pick<TxnJson, 'file' | 'offset'>) => ({ file, offset })
   return {
     session: hex64(session),
-    created: created === null ? null : { ...zxidTimeJson(created), timeoutMs: created.timeoutMs, ...position(created) },
+    created:
+      created === null ? null : { ...zxidTimeJson(created), timeoutMs: created.timeoutMs, ...filePosition(created) },
     ended:
       ended === null
         ? null
-        : { ...zxidTimeJson(ended), cxid: ended.cxid, how: endReasonText(ended.how), ...position(ended) },
+        : { ...zxidTimeJson(ended), cxid: ended.cxid, how: endReasonText(ended.how), ...filePosition(ended) },
     txns,
     byType,
     errors,
@@ -47,13 +48,14 @@ export function sessionDocument(options: TxnJsonOptions) {
     },
     end(part: HistoryLogEnd | SessionSummary): void {
       findings.push(...part.findings)
+      // The part of kind `life` is the summary of the session. It must arrive before `result` is called.
       if (part.kind === 'life') sessionSummary = summaryJson(part)
     },
     result: (): SessionJson => ({ ...sessionSummary, records, findings }),
   }
 }
 
-/** Formats the summary that follows the session's records. */
+/** Formats the summary that follows the session's records. It is empty if the session has no transactions. */
 export function summaryText(sessionSummary: SessionSummary, { color }: Style): string {
   const { session, created, ended, txns, byType, errors, ephemerals, ephemeralsOmitted } = sessionSummary
   const startText = created === null ? 'before these logs' : `${zxidTimeText(created)}, timeout ${created.timeoutMs} ms`
@@ -78,14 +80,15 @@ function endText(ended: SessionSummary['ended']): string {
   return `${zxidTimeText(ended)}, expired (closed by the servers)`
 }
 
+/** The lifetime of an ephemeral znode. `created` and `removed` are null if the logs do not contain that event. */
 function ephemeralText({ path, created, removed }: Ephemeral): string {
   const from = created === null ? 'before' : hex64(created.zxid)
-  const to = removed === null ? 'the end of the logs' : `${hex64(removed.zxid)} ${REMOVALS[removed.cause]}`
+  const to = removed === null ? 'the end of the logs' : `${hex64(removed.zxid)} ${REMOVAL_TEXTS[removed.cause]}`
   const removedBy = removed?.cause === 'explicit' || removed?.cause === 'multi' ? ` by ${hex64(removed.session)}` : ''
   return `  ${printable(path)}  ${from} to ${to}${removedBy}`
 }
 
-const REMOVALS = {
+const REMOVAL_TEXTS = {
   explicit: 'deleted',
   multi: 'deleted in a multi',
   'session-closed': 'with the session',

@@ -12,9 +12,10 @@ import { columns } from '../common/table.ts'
 const BAR_WIDTH = 24
 const MAX_SLICES = 8
 const MAX_FILES = 8
+/** A mean of at least this many transactions per second is rounded to an integer. */
 const MIN_ROUNDED_RATE = 10
 /** The line width, excluding the margin. */
-const MAX_COLUMNS = 78
+const MAX_LINE_WIDTH = 78
 
 /** `top` limits the rows of each list. */
 export function statText(result: StatLogResult, style: Style, top = Number.POSITIVE_INFINITY): string {
@@ -39,9 +40,9 @@ function listsText(result: StatLogResult, style: Style, top: number): string {
   return [
     sectionText('TYPES', typeRows(result, style), style),
     sectionText('ERRORS', errorRows(result), style),
-    sectionText(prefixTitle, keyedRows(prefixes), style),
-    sectionText(rankingTitle('PATHS', paths.length, distinct.paths), keyedRows(paths), style),
-    sectionText(rankingTitle('SESSIONS', sessions.length, distinct.sessions), keyedRows(sessions), style),
+    sectionText(prefixTitle, rankingRows(prefixes), style),
+    sectionText(rankingTitle('PATHS', paths.length, distinct.paths), rankingRows(paths), style),
+    sectionText(rankingTitle('SESSIONS', sessions.length, distinct.sessions), rankingRows(sessions), style),
     sectionText('LARGEST', largestRows(result.largest.slice(0, top)), style),
     sectionText('FILES', fileRows(result.files, style), style),
   ].join('')
@@ -52,7 +53,7 @@ function sectionText(title: string, rows: readonly string[], { color }: Style): 
   return `\n${color.bold(title)}\n${rows.map((row) => `  ${row}\n`).join('')}`
 }
 
-/** `PREFIXES (depth 2, top 10 of 1,234)`. */
+/** A title such as `PREFIXES (depth 2, top 10 of 1,234)`. `total` is null if the number of keys is unknown. */
 function rankingTitle(name: string, shownCount: number, total: number | null, scope?: string): string {
   const qualifiers = scope === undefined ? [] : [scope]
   if (total === null) qualifiers.push(`top ${shownCount}`)
@@ -66,7 +67,7 @@ function largestRows(records: StatLogResult['largest']): string[] {
 }
 
 /** Adds a column for the error bound only if some count is an estimate. */
-function keyedRows(rows: readonly KeyedCount[]): string[] {
+function rankingRows(rows: readonly KeyedCount[]): string[] {
   const hasEstimates = rows.some(([, { maxMissed }]) => maxMissed !== undefined)
   const cells = rows.map(([key, { count, bytes, maxMissed }]) => {
     if (!hasEstimates) return [countText(count), sizeText(bytes), printable(key)]
@@ -84,7 +85,7 @@ function headText({ txns, bytes, files, fromZxid, toZxid, firstTime, lastTime }:
 }
 
 function rateRows({ rates }: StatLogResult, style: Style): string[] {
-  const { mean, peakSecond, peakMinute, bucketSeconds, buckets, outside } = rates
+  const { mean, peakSecond, peakMinute, bucketSeconds, buckets, outside: outlierCount } = rates
   if (mean === null || peakSecond === null || peakMinute === null) return []
   const counts = buckets.map(({ txns }) => txns)
   const rows = [
@@ -93,7 +94,9 @@ function rateRows({ rates }: StatLogResult, style: Style): string[] {
     `${style.color.cyan(sparkline(counts, style))}  (${spanText(bucketSeconds * 1000)} each)`,
     ...histogramRows(buckets, style),
   ]
-  if (outside > 0) rows.push(`${countText(outside)} transactions are far outside this range or have no timestamp`)
+  if (outlierCount > 0) {
+    rows.push(`${countText(outlierCount)} transactions are far outside this range or have no timestamp`)
+  }
   return rows
 }
 
@@ -130,27 +133,27 @@ function typeRows({ byType, byOp, txns }: StatLogResult, style: Style): string[]
     ]),
     [1, 2, 3],
   )
-  return [...rows, ...insideMulti(byOp.map(({ type, count }) => `${type} ${countText(count)}`))]
+  return [...rows, ...insideMultiLines(byOp.map(({ type, count }) => `${type} ${countText(count)}`))]
 }
 
 function errorRows({ errors, failedOps }: StatLogResult): string[] {
   const rows = errors.map((error) => [countText(error.count), errorText(error)])
   const multiErrors = failedOps.map((error) => `${errorText(error)}: ${countText(error.count)}`)
-  return [...columns(rows, [0]), ...insideMulti(multiErrors)]
+  return [...columns(rows, [0]), ...insideMultiLines(multiErrors)]
 }
 
 export const errorText = ({ code, name }: ErrorCount): string =>
   code === null ? '(no code)' : `${name ?? 'unknown'} ${code}`
 
 /** Formats `inside multi: one, two, three`, wrapped to the line width. */
-function insideMulti(items: readonly string[]): string[] {
+function insideMultiLines(items: readonly string[]): string[] {
   if (items.length === 0) return []
   const label = 'inside multi:'
   const lines = [label]
   for (const [i, item] of items.entries()) {
-    const next = ` ${item}${i === items.length - 1 ? '' : ','}`
-    if (lines.at(-1)!.length + next.length > MAX_COLUMNS) lines.push(' '.repeat(label.length))
-    lines[lines.length - 1] += next
+    const itemText = ` ${item}${i === items.length - 1 ? '' : ','}`
+    if (lines.at(-1)!.length + itemText.length > MAX_LINE_WIDTH) lines.push(' '.repeat(label.length))
+    lines[lines.length - 1] += itemText
   }
   return lines
 }
@@ -158,8 +161,8 @@ function insideMulti(items: readonly string[]): string[] {
 /** If there are many files, only the largest are listed. */
 function fileRows(files: readonly StatFile[], style: Style): string[] {
   const largestFiles = [...files].sort((a, b) => b.usedBytes - a.usedBytes).slice(0, MAX_FILES)
-  const inOrder = files.filter((file) => largestFiles.includes(file))
-  const rows = inOrder.map(({ file, txns, usedBytes, apparentBytes, allocatedBytes }) => [
+  const largestInLogOrder = files.filter((file) => largestFiles.includes(file))
+  const rows = largestInLogOrder.map(({ file, txns, usedBytes, apparentBytes, allocatedBytes }) => [
     countText(txns),
     sizeText(usedBytes),
     sizeOrDash(apparentBytes),
@@ -172,6 +175,7 @@ function fileRows(files: readonly StatFile[], style: Style): string[] {
   return [style.color.dim(head!), ...lines]
 }
 
+/** The closing notes: the write amplification, and how to read estimated counts. */
 function notesText({ amplification, exact, txns, maxMissed }: StatLogResult): string {
   const ratios = amplificationText(amplification)
   const lines = ratios === '' || txns === 0 ? [] : [`Amplification: ${ratios}.`]

@@ -45,30 +45,38 @@ export function txnColumns(size: GroupSize, valueWriter: ValueColumns) {
 
 /** Returns the function that fills a row directly from the bytes of a body. */
 export function bodyCopier(columns: TxnColumns, valueWriter: ValueColumns) {
-  const aclAt = serializedAcls()
+  const readAcl = serializedAcls()
 
-  /** Copies the fields of the ordinary record body in [at, end). */
+  /**
+   * Copies the fields of the ordinary record body in [at, end). An error body has only its code, and every other body
+   * starts with a length-prefixed path.
+   */
   const copyBody = (row: number, batch: DumpBatch, type: number, at: number, end: number): void => {
     const { view } = batch
     columns.type.set(row, opName(type)!)
     if (type === OP.error) return setError(columns, row, view.getInt32(at))
+
     const pathEnd = at + INT_BYTES + view.getInt32(at)
     columns.path.copy(row, batch, at + INT_BYTES, pathEnd - at - INT_BYTES)
     if (type === OP.delete || type === OP.deleteContainer) return
-    if (type === OP.setACL) columns.acl.set(row, aclAt(batch, pathEnd, end - INT_BYTES))
+
+    // The path is followed by the ACL in setACL, directly by the version in check, and otherwise by the value.
+    // `valueWriter.copy` reads the path too, so it is given the start of the body.
+    if (type === OP.setACL) columns.acl.set(row, readAcl(batch, pathEnd, end - INT_BYTES))
     else if (type !== OP.check) valueWriter.copy(row, batch, at)
+
     if (endsWithVersion(type)) columns.version.set(row, view.getInt32(end - INT_BYTES))
     else copyCreateFields(row, batch, type, pathEnd, end)
   }
 
-  /** Copies the fields that follow the value of a new znode. */
+  /** Copies what follows the value of a new znode: `acl [ephemeral] parentCversion [ttl]`. */
   const copyCreateFields = (row: number, batch: DumpBatch, type: number, pathEnd: number, end: number): void => {
     const { view } = batch
     const aclEnd = end - bytesAfterAcl(type)
     const hasEphemeralFlag = type === OP.create || type === OP.create2
     // Null data has the length -1.
     const valueEnd = pathEnd + INT_BYTES + Math.max(0, view.getInt32(pathEnd))
-    columns.acl.set(row, aclAt(batch, valueEnd, aclEnd))
+    columns.acl.set(row, readAcl(batch, valueEnd, aclEnd))
     columns.ephemeral.set(row, hasEphemeralFlag && view.getUint8(aclEnd) !== 0)
     columns.parentCversion.set(row, view.getInt32(hasEphemeralFlag ? aclEnd + FLAG_BYTES : aclEnd))
     if (type === OP.createTTL) columns.ttlMs.copy(row, view, end - LONG_BYTES)
@@ -84,11 +92,12 @@ function endsWithVersion(type: number): boolean {
 /** Returns the function that fills a row from a decoded body. */
 export function bodySetter(columns: TxnColumns, valueWriter: ValueColumns) {
   const setBody = (row: number, batch: DumpBatch, type: number, body: TxnBody): void => {
+    // An error keeps its type name even if its body could not be decoded.
     const isUnknown = body.kind === 'unknown' && type !== OP.error
     columns.type.set(row, isUnknown ? 'unknown' : opName(type)!)
     if (isUnknown) columns.op.set(row, type)
     setZnodeFields(row, batch, body)
-    setKindFields(row, body)
+    setKindSpecificFields(row, body)
   }
 
   const setZnodeFields = (row: number, batch: DumpBatch, body: TxnBody): void => {
@@ -96,13 +105,15 @@ export function bodySetter(columns: TxnColumns, valueWriter: ValueColumns) {
     if ('data' in body) valueWriter.set(row, body.path, body.data, batch.decode)
     if ('acl' in body) columns.acl.set(row, flatAcl(body.acl))
     if ('version' in body) columns.version.set(row, body.version)
+
+    // Only the bodies that create a znode have the remaining fields.
     if (!('parentCversion' in body)) return
     if (body.parentCversion !== null) columns.parentCversion.set(row, body.parentCversion)
     columns.ephemeral.set(row, body.kind === 'create' && body.ephemeral)
   }
 
   /** Sets the fields that only one kind of body has. */
-  const setKindFields = (row: number, body: TxnBody): void => {
+  const setKindSpecificFields = (row: number, body: TxnBody): void => {
     if (body.kind === 'createTTL') {
       columns.ttlMs.set(row, body.ttlMs)
     } else if (body.kind === 'createSession') {

@@ -58,10 +58,10 @@ function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJso
   switch (body.kind) {
     case 'create':
     case 'createContainer':
-      return { type: name, ...createJson(body, options) }
+      return { type: name, ...newZnodeJson(body, options) }
     case 'createTTL':
       // A valid TTL is at most 2^40 ms. A larger value is corrupt, and is rounded to the nearest double.
-      return { type: name, ...createJson(body, options), ttlMs: Number(body.ttlMs) }
+      return { type: name, ...newZnodeJson(body, options), ttlMs: Number(body.ttlMs) }
     case 'delete':
       return { type: name, path: textOrNull(body.path) }
     case 'setData':
@@ -71,7 +71,7 @@ function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJso
     case 'check':
       return { type: name, path: textOrNull(body.path), version: body.version }
     case 'multi':
-      return { type: name, ops: body.ops === null ? null : body.ops.map((op) => opJson(op, options)) }
+      return { type: name, ops: body.ops === null ? null : body.ops.map((op) => multiOpJson(op, options)) }
     case 'error':
       return { type: name, code: body.code, name: errorName(body.code) }
     case 'createSession':
@@ -79,16 +79,18 @@ function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJso
     case 'closeSession':
       return { type: name, paths: body.paths === null ? null : body.paths.map(textOrNull) }
     case 'unknown':
-      return { type: 'unknown', op: type, ...bytesJson('data', body.bytes, options) }
+      return { type: 'unknown', op: type, ...rawBodyJson('data', body.bytes, options) }
   }
 }
 
-function opJson({ type, data, body }: SubTxn, options: BodyOptions): TxnBodyJson {
+/** Converts one operation of a multi. An error whose body could not be decoded has raw bytes instead of a code. */
+function multiOpJson({ type, data, body }: SubTxn, options: BodyOptions): TxnBodyJson {
   if (type !== OP.error || body.kind === 'error') return bodyJson(type, body, options)
-  return { type: 'error', code: null, name: null, ...bytesJson('body', data ?? new Uint8Array(), options) }
+  return { type: 'error', code: null, name: null, ...rawBodyJson('body', data ?? new Uint8Array(), options) }
 }
 
-function bytesJson(name: string, bytes: Uint8Array, options: BodyOptions): OmittedDataJson {
+/** Outputs an undecoded body as base64 in the field `name`. An omitted or redacted body is replaced by its size. */
+function rawBodyJson(name: string, bytes: Uint8Array, options: BodyOptions): OmittedDataJson {
   if (!options.data) return { dataBytes: bytes.length }
   return isRedactedBody(bytes, options) ? redactedJson(bytes) : { [name]: base64(bytes) }
 }
@@ -98,7 +100,7 @@ interface Payload {
   readonly data: Uint8Array | null
 }
 
-function createJson(body: TxnBody & { kind: 'create' | 'createContainer' | 'createTTL' }, options: BodyOptions) {
+function newZnodeJson(body: TxnBody & { kind: 'create' | 'createContainer' | 'createTTL' }, options: BodyOptions) {
   const { path, acl, parentCversion } = body
   const ephemeral = body.kind === 'create' && body.ephemeral
   return { path: textOrNull(path), ...dataJson(body, options), acl: aclJson(acl), ephemeral, parentCversion }
@@ -109,6 +111,7 @@ export function dataJson({ path, data }: Payload, options: BodyOptions): DataJso
   const { data: showsData, decode } = options
   if (!showsData) return { dataBytes: data?.length ?? null }
   if (isRedacted(path, data, options)) {
+    // If decoding is on, the fields of a redacted value that are not secret are still output.
     const decoded = decode === undefined ? null : publicFields(data)
     return decoded ? { ...redactedJson(data!), decoded } : redactedJson(data!)
   }

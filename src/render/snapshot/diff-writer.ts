@@ -16,7 +16,9 @@ import { nodeAclFields } from './json.ts'
 const NO_ADDRESS = 0
 
 export interface ChangeWriter {
+  /** Formats a change in JavaScript, and writes it after the buffered lines. */
   readonly onChange: (change: NodeChange) => void
+  /** Formats a change in the kernel. Undefined for coloured text, which the kernel cannot write. */
   readonly onPair: OnPair | undefined
   /** Writes the lines that are still buffered. */
   readonly flush: () => void
@@ -24,11 +26,12 @@ export interface ChangeWriter {
 
 /** Writes the lines of `snapshot diff` in order. The kernel formats ordinary znodes, and JavaScript formats the rest. */
 export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): ChangeWriter {
-  const { format, data, dataWidth, showSecrets } = options
-  const line = changeLine(options)
+  const { format, data: showsData, dataWidth, showSecrets } = options
+  const formatChange = changeLine(options)
   // For JSON Lines, the kernel only distinguishes 0 (no values) from 1 (complete values).
   const shownWidth = format === 'text' ? Math.min(dataWidth, MAX_WIDTH) : 1
-  const width = data ? shownWidth : 0
+  const width = showsData ? shownWidth : 0
+
   const formatAcl = format === 'text' ? nodeAclText : nodeAclFields
   const formatChangedAcl = format === 'text' ? changedAclText : nodeAclFields
   const removedAcls = new AclTexts(formatAcl)
@@ -37,6 +40,7 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
   const newAcls = new AclTexts(formatChangedAcl)
   const aclCaches = [removedAcls, addedAcls, oldAcls, newAcls]
 
+  // The kernel buffers its lines, which are taken through the pair. Undefined means that none are buffered.
   let pairWithOutput: NodePair | undefined
   const flush = (): void => {
     if (pairWithOutput !== undefined) write(pairWithOutput.take())
@@ -45,46 +49,49 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
 
   // Returns false for a znode that the kernel cannot format, which is then passed to `onChange`.
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This runs for every differing znode, and decides on raw offsets whether the kernel can format it.
-  const onPair: OnPair = (pair, fields, before, after) => {
+  const onPair: OnPair = (pair, differingFields, aclTableBefore, aclTableAfter) => {
+    // These are the addresses of the old and the new znode. An added znode has no left, and a removed one no right.
     const { left, right } = pair
     const hasLeft = left !== NO_ADDRESS
     const hasRight = right !== NO_ADDRESS
     const node = hasRight ? right : left
-    if (data && !showSecrets && isSecretPath(pair.bytes, node + INT_BYTES, pair.pathEnd(node))) return false
+    // A value that may need redaction is left to JavaScript.
+    if (showsData && !showSecrets && isSecretPath(pair.bytes, node + INT_BYTES, pair.pathEnd(node))) return false
     if (pair.isFull) flush()
     pairWithOutput = pair
 
     const isChanged = hasLeft && hasRight
-    const showsValues = isChanged && format === 'text' && width > 0 && (fields & DIFFERS.data) !== 0
-    // The kernel shows only the beginning of a value, which would hide a later difference.
-    if (showsValues && beginAlike(pair, minShownBytes(width))) return false
-    const omitsAcls = isChanged && format === 'text' && (fields & DIFFERS.acl) === 0
-    if (omitsAcls) return pair.write(format, fields, width, NO_ADDRESS, NO_ADDRESS)
+    const showsChangedValues = isChanged && format === 'text' && width > 0 && (differingFields & DIFFERS.data) !== 0
+    // The kernel shows only the beginning of a value, so values that differ later are left to JavaScript.
+    if (showsChangedValues && valuesSharePrefix(pair, minShownBytes(width))) return false
+    const omitsAcls = isChanged && format === 'text' && (differingFields & DIFFERS.acl) === 0
+    if (omitsAcls) return pair.write(format, differingFields, width, NO_ADDRESS, NO_ADDRESS)
 
+    // The ACL texts are stored in the kernel. If it discards them to make space, the cached addresses are invalid.
     const wereTextsDiscarded = pair.reserveTexts()
     if (wereTextsDiscarded) {
       for (const cache of aclCaches) cache.clear()
     }
     const leftTexts = isChanged ? oldAcls : removedAcls
     const rightTexts = isChanged ? newAcls : addedAcls
-    const leftAcl = hasLeft ? leftTexts.address(pair, left, before) : NO_ADDRESS
-    const rightAcl = hasRight ? rightTexts.address(pair, right, after) : NO_ADDRESS
+    const leftAcl = hasLeft ? leftTexts.address(pair, left, aclTableBefore) : NO_ADDRESS
+    const rightAcl = hasRight ? rightTexts.address(pair, right, aclTableAfter) : NO_ADDRESS
     if (hasLeft && leftAcl === NO_ADDRESS) return false
     if (hasRight && rightAcl === NO_ADDRESS) return false
-    return pair.write(format, fields, width, leftAcl, rightAcl)
+    return pair.write(format, differingFields, width, leftAcl, rightAcl)
   }
   return {
     flush,
     onPair: format === 'text' && options.style.color.level > 0 ? undefined : onPair,
     onChange(change) {
       flush()
-      write(line(change))
+      write(formatChange(change))
     },
   }
 }
 
 /** Whether both values start with the same `length` bytes. A value follows the path and its own length field. */
-function beginAlike(pair: NodePair, length: number): boolean {
+function valuesSharePrefix(pair: NodePair, length: number): boolean {
   const left = pair.pathEnd(pair.left)
   const right = pair.pathEnd(pair.right)
   if (Math.min(pair.view.getInt32(left), pair.view.getInt32(right)) < length) return false

@@ -42,7 +42,7 @@ function nodeText(batch: NodeDumpBatch, row: number, options: TxnTextOptions): s
   let details = `${printable(pathText(path))}  version ${stat.version}  ${value}`
   if (kind === 'ttl') details += `  ttl ${ttlMs(stat.ephemeralOwner)} ms`
   if (kind === 'ephemeral') details += `  owner ${hex64(stat.ephemeralOwner)}`
-  return `${color.dim(prefix)}${paint(kind, options)} ${details}${nodeAclText(batch.acls, aclRef)}\n`
+  return `${color.dim(prefix)}${kindLabel(kind, options)} ${details}${nodeAclText(batch.acls, aclRef)}\n`
 }
 
 /** Formats the ACL suffix of a line, which is empty for the open ACL. */
@@ -52,13 +52,13 @@ export function nodeAclText(acls: AclTable, aclRef: bigint): string {
   return text === '' ? '' : `  ${text}`
 }
 
-function paint(kind: NodeKind, { style: { color } }: TxnTextOptions): string {
+function kindLabel(kind: NodeKind, { style: { color } }: TxnTextOptions): string {
   const text = kind.padEnd('persistent'.length)
   if (kind === 'persistent') return text
   return kind === 'ephemeral' ? color.yellow(text) : color.cyan(text)
 }
 
-const COLUMNS = [
+const CSV_COLUMNS = [
   'kind',
   'path',
   'type',
@@ -83,7 +83,7 @@ const COLUMNS = [
   'zxid',
   'value',
 ] as const
-/** The trailing columns, which are empty for znodes. */
+/** The five columns from `dbId` to `value`, which are empty for znodes. */
 const EMPTY_TRAILING_COLUMNS = ',,,,,'
 
 /**
@@ -93,9 +93,9 @@ const EMPTY_TRAILING_COLUMNS = ',,,,,'
  */
 function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const { decoded } = options
-  const columns = COLUMNS.filter((column) => column !== 'decoded' || decoded)
+  const columns = CSV_COLUMNS.filter((column) => column !== 'decoded' || decoded)
   const aclFieldsByRef = new Map<bigint, string>()
-  const aclFieldsOf = (acls: AclTable, ref: bigint): string =>
+  const cachedAclFields = (acls: AclTable, ref: bigint): string =>
     getOrInsert(aclFieldsByRef, ref, () => {
       const { acl, aclRef } = nodeAclJson(acls, ref)
       return `${csvField(acl)},${csvField(aclRef, options)}`
@@ -108,15 +108,18 @@ function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsho
     const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
     const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
     const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`
-    return `node,${leadingFields},${valueFields},${aclFieldsOf(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
+    return `node,${leadingFields},${valueFields},${cachedAclFields(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
   }
 
   const kernelFormat = options.rawCsv ? 'rawCsv' : 'csv'
+  // The kernel cannot decode values. An undefined format bypasses it, so that `line` formats every znode.
   const format = decoded ? undefined : kernelFormat
-  const writeNodes = nodeWriter({ ...options, format, acl: aclFieldsOf, line }, write)
+  const writeNodes = nodeWriter({ ...options, format, acl: cachedAclFields, line }, write)
   write(csvLine(columns))
   return (part) =>
-    part.kind === 'nodes' ? writeNodes(part) : eachJson(part, (json) => write(csvRow(columns, json, options)))
+    part.kind === 'nodes'
+      ? writeNodes(part)
+      : emitNonZnodeEntries(part, (json) => write(csvRow(columns, json, options)))
 }
 
 /** The fields `data`, `decoded` if it was requested, and `dataBytes`. */
@@ -128,6 +131,7 @@ function csvValueFields(
 ): string {
   const showsValue = options.data && !isRedacted(path, data, options)
   const value = showsValue ? csvField(dataValue(data), options) : ''
+  // The size is given only in place of a value that is omitted or redacted.
   const bytes = showsValue || data === null ? '' : data.length
   if (!options.decoded) return `${value},${bytes}`
   if (!options.data) return `,,${bytes}`
@@ -155,7 +159,7 @@ function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
   const writeNodes = nodeWriter(
     {
       ...options,
-      // The kernel writes neither colours nor decoded values.
+      // The kernel writes neither colours nor decoded values. An undefined format leaves every znode to `line`.
       format: color.level > 0 || options.decoded ? undefined : 'text',
       acl: nodeAclText,
       line: (batch, row) => nodeText(batch, row, options),
@@ -184,14 +188,16 @@ function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
 }
 
 function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
+  // As for CSV, an undefined format bypasses the kernel.
   const format = options.decoded ? undefined : 'jsonl'
   const line: NodeForm['line'] = (batch, row) => jsonLine(nodeJson(batch, row, options))
   const writeNodes = nodeWriter({ ...options, format, acl: nodeAclFields, line }, write)
-  return (part) => (part.kind === 'nodes' ? writeNodes(part) : eachJson(part, (json) => write(jsonLine(json))))
+  return (part) =>
+    part.kind === 'nodes' ? writeNodes(part) : emitNonZnodeEntries(part, (json) => write(jsonLine(json)))
 }
 
 /** Emits every entry except znodes. */
-function eachJson(part: SnapshotDumpPart, emit: (json: SnapshotLine) => void): void {
+function emitNonZnodeEntries(part: SnapshotDumpPart, emit: (json: SnapshotLine) => void): void {
   if (part.kind === 'header') {
     emit({ kind: 'header', version: part.header.version, dbId: hex64(part.header.dbId) })
   } else if (part.kind === 'digest') {

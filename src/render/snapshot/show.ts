@@ -21,8 +21,20 @@ const MAX_LOGS = 3
 
 export function snapshotShowText(tree: ShownTree, style: Style): string {
   const { color } = style
-  const { snapshot, zxid, timeMs, nodes, kinds, dataBytes, sessions, acls, digest, proof, parents } = tree
-  const time = timeMs === null ? '' : `  ${clock(timeMs)}`
+  const {
+    snapshot,
+    zxid,
+    timeMs,
+    nodes,
+    kinds,
+    dataBytes,
+    sessions,
+    acls,
+    digest,
+    proof,
+    parents: widestParents,
+  } = tree
+  const time = timeMs === null ? '' : `  ${utcTimeText(timeMs)}`
   const rows: readonly (readonly [string, string])[] = [
     ['from', printable(sourceText(tree))],
     ...(snapshot === null ? [] : [['snapshot', snapshotFormatText(snapshot)] as const]),
@@ -32,7 +44,7 @@ export function snapshotShowText(tree: ShownTree, style: Style): string {
     ['ACLs', `${countText(acls)} lists`],
     ['digest', digest === null ? 'none in these files' : hex64(digest)],
     ['proof', verificationText(proof, style)],
-    ...parents.map(
+    ...widestParents.map(
       ({ path, children }, i) =>
         [i === 0 ? 'widest' : '', `${printable(path)}  ${countText(children)} children`] as const,
     ),
@@ -44,7 +56,7 @@ export function snapshotShowText(tree: ShownTree, style: Style): string {
   ].join('')
 }
 
-function clock(timeMs: number): string {
+function utcTimeText(timeMs: number): string {
   return `${(timeText(BigInt(timeMs)) ?? '-').replace('T', ' ').slice(0, -'Z'.length)} UTC`
 }
 
@@ -66,7 +78,7 @@ function kindsText(kinds: ShownTree['kinds']): string {
     .join(', ')
 }
 
-const SNAPSHOT_DIGEST: Readonly<Record<TreeProof['snapshotDigest'], string>> = {
+const SNAPSHOT_DIGEST_TEXTS: Readonly<Record<TreeProof['snapshotDigest'], string>> = {
   right: "the snapshot's digest matches its tree",
   wrong: "the snapshot's digest does not match its tree",
   stale: "the snapshot's digest was already outdated when it was written",
@@ -76,22 +88,35 @@ const SNAPSHOT_DIGEST: Readonly<Record<TreeProof['snapshotDigest'], string>> = {
   none: 'the snapshot has no digest',
 }
 
+/** Says how far the digests in the files confirm the tree. `proof` is null if the files have no digests. */
 export function verificationText(proof: TreeProof | null, { color }: Style): string {
   if (proof === null) {
     return 'none: these files have no digest (none is written by 3.4, by 3.5, or after a start without replay)'
   }
-  const { fromZxid, toZxid, txns, checked, undigested, firstMismatch, snapshotDigest } = proof
+  const {
+    fromZxid,
+    toZxid,
+    txns,
+    checked: comparedDigests,
+    undigested: changesWithoutDigest,
+    firstMismatch,
+    snapshotDigest,
+  } = proof
   if (firstMismatch !== null) {
+    // The root can be stored with an empty path.
     const location = firstMismatch.path === null ? '' : ` on ${printable(firstMismatch.path || '/')}`
     return color.red(`NOT verified: the first digest mismatch is at ${hex64(firstMismatch.zxid)}${location}`)
   }
+
+  // If nothing was replayed, the snapshot's own digest is the only evidence.
   if (txns === 0 || fromZxid === null) {
-    const text = `no transactions; ${SNAPSHOT_DIGEST[snapshotDigest]}`
+    const text = `no transactions; ${SNAPSHOT_DIGEST_TEXTS[snapshotDigest]}`
     if (snapshotDigest === 'right') return color.green(text)
     return snapshotDigest === 'wrong' ? color.red(text) : text
   }
+
   const range = `from ${hex64(fromZxid)} to ${hex64(toZxid)}, ${countOf(txns, 'transaction')}`
-  if (checked === 0) return `replayed ${range}, none with a digest that can be compared`
-  if (undigested === 0) return color.green(`verified ${range}, all digests match`)
-  return `partly verified ${range}, ${countText(checked)} digests match; the last ${countText(undigested)} changes have no digest`
+  if (comparedDigests === 0) return `replayed ${range}, none with a digest that can be compared`
+  if (changesWithoutDigest === 0) return color.green(`verified ${range}, all digests match`)
+  return `partly verified ${range}, ${countText(comparedDigests)} digests match; the last ${countText(changesWithoutDigest)} changes have no digest`
 }

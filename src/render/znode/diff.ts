@@ -35,16 +35,20 @@ export interface DiffStyle extends TxnTextOptions {
 
 const OPEN_ACL = 'world:anyone:cdrwa'
 
+/**
+ * A changed znode shows `old -> new` for each differing field. An added or removed znode has only one side, and shows
+ * its type, its value, and its ACL unless that is the open one.
+ */
 export function differenceLine(difference: ZnodeDifference, options: DiffStyle): string {
   const { change, path, fields, before, after } = difference
-  const redacted = difference.secret && !options.showSecrets
+  const hidesSecret = difference.secret && !options.showSecrets
   if (options.format === 'jsonl') {
-    const json = (side: ZnodeRecord | null) => (side === null ? null : contentJson(side, redacted, options.data))
-    return jsonLine({ change, path, fields, before: json(before), after: json(after) } satisfies DifferenceLine)
+    const sideJson = (side: ZnodeRecord | null) => (side === null ? null : contentJson(side, hidesSecret, options.data))
+    return jsonLine({ change, path, fields, before: sideJson(before), after: sideJson(after) } satisfies DifferenceLine)
   }
 
   const fieldText = (field: DiffField, side: ZnodeRecord, otherSide?: ZnodeRecord): string => {
-    if (field === 'data') return valueText(side, redacted, options, otherSide?.data)
+    if (field === 'data') return valueText(side, hidesSecret, options, otherSide?.data)
     if (field === 'acl') return aclText(side)
     return side.type === 'ttl' ? `ttl ${side.ttlMs} ms` : side.type
   }
@@ -68,33 +72,38 @@ function aclText({ acl }: ZnodeRecord): string {
   return `acl ${entries.join(',')}`
 }
 
+/**
+ * `data` is undefined if the source has no value: it was already redacted there if `redactedBytes` is set, and is
+ * otherwise unreadable. A long value is shown from just before its first difference from `otherValue`.
+ */
 function valueText(
   { data, redactedBytes }: ZnodeRecord,
-  redacted: boolean,
+  hidesSecret: boolean,
   options: DiffStyle,
   otherValue: ZnodeRecord['data'],
 ): string {
   if (data === undefined) return redactedBytes === undefined ? '(unreadable)' : `(redacted) ${redactedBytes} B`
-  if (redacted && data !== null) return `(redacted) ${data.length} B`
+  if (hidesSecret && data !== null) return `(redacted) ${data.length} B`
   return dataText({ path: null, data }, options, otherValue)
 }
 
+/** The JSON counterpart of `valueText`. An unreadable value has no fields. */
 function dataFields(
   { data, redactedBytes }: ZnodeRecord,
-  redacted: boolean,
+  hidesSecret: boolean,
   showsData: boolean,
 ): Pick<ContentJson, 'data' | 'dataBytes' | 'redacted'> {
   if (data === undefined) return redactedBytes === undefined ? {} : { dataBytes: redactedBytes, redacted: true }
-  if (redacted && data !== null) return { dataBytes: data.length, redacted: true }
+  if (hidesSecret && data !== null) return { dataBytes: data.length, redacted: true }
   return showsData ? { data: dataValue(data) } : { dataBytes: data?.length ?? null }
 }
 
-function contentJson(record: ZnodeRecord, redacted: boolean, showsData: boolean): ContentJson {
+function contentJson(record: ZnodeRecord, hidesSecret: boolean, showsData: boolean): ContentJson {
   const { type, ttlMs, acl } = record
   return {
     type,
     ...(ttlMs === undefined ? {} : { ttlMs }),
-    ...dataFields(record, redacted, showsData),
+    ...dataFields(record, hidesSecret, showsData),
     acl: acl?.map(({ perms, scheme, id }) => ({ perms: permsText(perms), scheme, id })) ?? null,
   }
 }
@@ -103,12 +112,12 @@ export function diffSummaryText(
   { added, removed, changed, notCompared, sides, findings }: ZnodeDiffResult,
   style: Style,
 ): string {
-  const names = sides.map(
+  const sideDescriptions = sides.map(
     ({ name, path, zxid, znodes }) =>
       `${printable(path)} in ${printable(name)} (${zxid === null ? '' : `${hex64(zxid)}, `}${countText(znodes)} znodes)`,
   )
   const caveat = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
   const counts = `${countText(added)} added, ${countText(removed)} removed, ${countText(changed)} changed${caveat}`
   const paint = added + removed + changed + notCompared === 0 ? style.color.green : style.color.yellow
-  return `${findingsText(findings, style)}${paint(counts)}: ${names.join(' and ')}\n`
+  return `${findingsText(findings, style)}${paint(counts)}: ${sideDescriptions.join(' and ')}\n`
 }

@@ -14,14 +14,16 @@ import { aclEntries } from '../log/txn-text.ts'
 import { znodeJson } from './json.ts'
 
 const HEAD = ['TYPE', 'BYTES', 'CHILDREN', 'VERSION', 'MODIFIED (UTC)', 'NAME'] as const
-const RIGHT = [1, 2, 3]
+const RIGHT_ALIGNED_COLUMNS = [1, 2, 3]
 
 export const nameLine = (name: string): string => `${printable(name)}\n`
 
 /** Prints one name per line, or a table if `long` is set. */
 export function listingText(listing: Listing, long: boolean, style: Style): string {
   const { path, children } = listing
-  const lines = long ? [...longListingLines(listing, style)] : children.map((child) => nameLine(nameIn(path, child)))
+  const lines = long
+    ? [...longListingLines(listing, style)]
+    : children.map((child) => nameLine(relativeName(path, child)))
   return lines.join('')
 }
 
@@ -31,18 +33,18 @@ export function* longListingLines({ path, children }: Listing<Iterable<Znode>>, 
   if (firstChild === undefined) return
   const lines = alignedLines(function* () {
     yield HEAD
-    for (const child of children) yield [...rowOf(child), printable(nameIn(path, child))]
-  }, RIGHT)
+    for (const child of children) yield [...statCells(child), printable(relativeName(path, child))]
+  }, RIGHT_ALIGNED_COLUMNS)
   yield `${color.bold(lines.next().value)}\n`
   for (const line of lines) yield `${line}\n`
 }
 
-function nameIn(parent: string, { path }: Znode): string {
+function relativeName(parent: string, { path }: Znode): string {
   return path.slice(parent === '/' ? 1 : parent.length + 1)
 }
 
 /** Returns the cells that precede the name. */
-function rowOf({ type, dataBytes, children, stat }: Znode): string[] {
+function statCells({ type, dataBytes, children, stat }: Znode): string[] {
   const time = (timeText(stat.mtime) ?? '-').replace('T', ' ').slice(0, 'YYYY-MM-DD hh:mm:ss'.length)
   return [type, dataBytes === null ? 'null' : String(dataBytes), String(children), String(stat.version), time]
 }
@@ -53,12 +55,12 @@ export function foundLine(
   source: Pick<TreeSource, 'acls'>,
 ): (znode: Znode) => string {
   if (format === 'jsonl') return (znode) => jsonLine(znodeJson(znode, source))
-  return long ? foundText : ({ path }) => `${printable(path)}\n`
+  return long ? longMatchLine : ({ path }) => `${printable(path)}\n`
 }
 
-/** Uses fixed column widths, because those of a table would be known only after the last line. */
-function foundText(znode: Znode): string {
-  const [type, bytes, children, version, time] = rowOf(znode)
+/** Formats a match with fixed column widths, because the widest cell would be known only after the last match. */
+function longMatchLine(znode: Znode): string {
+  const [type, bytes, children, version, time] = statCells(znode)
   const owner = znode.type === 'ephemeral' ? `  owner ${hex64(znode.stat.ephemeralOwner)}` : ''
   const sizes = `${bytes!.padStart(8)} B ${children!.padStart(7)} children`
   return `${type!.padEnd(10)} ${sizes}  version ${version!.padEnd(4)} ${time}  ${printable(znode.path)}${owner}\n`
@@ -67,8 +69,9 @@ function foundText(znode: Znode): string {
 /** Prints the fields of zkCli's stat under the same names, plus those that zkCli omits. */
 export function statText(znode: Znode, { acls }: Pick<TreeSource, 'acls'>, { color }: Style): string {
   const { stat, type, ttlMs, dataBytes, children, aclRef } = znode
-  const list = acls.list(aclRef)
-  const entries = list === undefined ? [`undefined ACL reference ${aclRef}`] : aclEntries(list ?? [])
+  const aclList = acls.list(aclRef)
+  // The list is undefined if the ACL table lacks the reference. A null list is shown without entries.
+  const entries = aclList === undefined ? [`undefined ACL reference ${aclRef}`] : aclEntries(aclList ?? [])
   const rows: readonly (readonly [string, string])[] = [
     ['cZxid', hex64(stat.czxid)],
     ['ctime', timeText(stat.ctime) ?? '-'],
@@ -97,22 +100,23 @@ const BRANCHES = {
 export function treeText(branch: TreeBranch, style: Style): string {
   const { fork, last, bar } = style.unicode ? BRANCHES.unicode : BRANCHES.ascii
   const lines: string[] = []
-  const addSubtree = (subtree: TreeBranch, name: string, lead: string, indent: string) => {
-    lines.push(`${lead}${printable(name)}${amounts(subtree, style)}\n`)
+  const addSubtree = (subtree: TreeBranch, name: string, linePrefix: string, childIndent: string) => {
+    lines.push(`${linePrefix}${printable(name)}${subtreeSizeText(subtree, style)}\n`)
     const { children, omitted } = subtree
     for (const [i, child] of children.entries()) {
       const isLast = i === children.length - 1 && omitted.children === 0
-      addSubtree(child, child.name, `${indent}${isLast ? last : fork}`, `${indent}${isLast ? '   ' : bar}`)
+      addSubtree(child, child.name, `${childIndent}${isLast ? last : fork}`, `${childIndent}${isLast ? '   ' : bar}`)
     }
     if (omitted.children === 0) return
     const omissionNote = `${countText(omitted.children)} more, ${countOf(omitted.nodes, 'znode')}`
-    lines.push(`${indent}${last}${style.color.dim(`${style.unicode ? '…' : '...'} ${omissionNote}`)}\n`)
+    lines.push(`${childIndent}${last}${style.color.dim(`${style.unicode ? '…' : '...'} ${omissionNote}`)}\n`)
   }
   addSubtree(branch, branch.path, '', '')
   return lines.join('')
 }
 
-function amounts({ nodes, dataBytes }: TreeBranch, { color }: Style): string {
+/** The totals that follow a name in the diagram. A leaf shows only its size, and an empty leaf shows nothing. */
+function subtreeSizeText({ nodes, dataBytes }: TreeBranch, { color }: Style): string {
   const count = nodes === 1 ? '' : `${countOf(nodes, 'znode')}, `
   return nodes === 1 && dataBytes === 0 ? '' : color.dim(`  ${count}${sizeText(dataBytes)}`)
 }
