@@ -32,8 +32,8 @@ export interface ServerFiles {
   readonly jvmFlags: string
 }
 
-export function serverFiles(spec: SandboxSpec, { id }: ServerSpec): ServerFiles {
-  const directory = join(spec.dir, `server.${id}`)
+export function serverFiles(sandbox: SandboxSpec, { id }: ServerSpec): ServerFiles {
+  const directory = join(sandbox.dir, `server.${id}`)
   return {
     directory,
     config: join(directory, 'zoo.cfg'),
@@ -45,82 +45,96 @@ export function serverFiles(spec: SandboxSpec, { id }: ServerSpec): ServerFiles 
   }
 }
 
-export const passwordFile = (spec: SandboxSpec): string => join(spec.dir, 'superuser.password')
+export const passwordFile = (sandbox: SandboxSpec): string => join(sandbox.dir, 'superuser.password')
 
 /** Writes all files, and generates the superuser's password. */
-export async function writeFiles(spec: SandboxSpec): Promise<void> {
-  await mkdir(spec.dir, { recursive: true, mode: 0o700 })
-  await writeFile(passwordFile(spec), randomBytes(PASSWORD_BYTES).toString('base64url'), { mode: 0o600 })
-  for (const server of spec.servers) await writeServerFiles(spec, server)
+export async function writeFiles(sandbox: SandboxSpec): Promise<void> {
+  await mkdir(sandbox.dir, { recursive: true, mode: 0o700 })
+  await writeFile(passwordFile(sandbox), randomBytes(PASSWORD_BYTES).toString('base64url'), { mode: 0o600 })
+  for (const server of sandbox.servers) await writeServerFiles(sandbox, server)
 }
 
-/** `properties` are additional zoo.cfg lines for this server only. */
+/** Creates the directories and configuration of one server. `properties` are zoo.cfg lines for this server only. */
 export async function writeServerFiles(
-  spec: SandboxSpec,
+  sandbox: SandboxSpec,
   server: ServerSpec,
   properties: readonly string[] = [],
 ): Promise<void> {
-  const password = await readFile(passwordFile(spec), 'utf8')
-  // A joiner gets the members' superuser, which `reconfig enable` may have set from another password.
-  const digest = currentSetting(spec, SUPER_DIGEST_KEY) ?? superDigest('super', password)
+  const password = await readFile(passwordFile(sandbox), 'utf8')
+  // `reconfig enable` may have set a superuser with another password, so the digest in an existing zoo.cfg takes
+  // precedence. A joining server then has the same superuser as the members.
+  const digest = currentSetting(sandbox, SUPER_DIGEST_KEY) ?? superDigest('super', password)
   const templates = join(packageRoot(), 'templates/sandbox')
-  const files = serverFiles(spec, server)
+  const files = serverFiles(sandbox, server)
+
   await mkdir(files.dataDir, { recursive: true })
   await mkdir(files.logDir, { recursive: true })
   if (server.role !== 'standalone') await writeFile(join(files.dataDir, 'myid'), `${server.id}\n`)
-  const text = configText({ ...spec, properties: [...properties, ...spec.properties] }, server, digest)
+  const text = configText({ ...sandbox, properties: [...properties, ...sandbox.properties] }, server, digest)
   await writeFile(files.config, text, { mode: 0o600 })
-  if (isDynamic(spec, server)) await writeFile(`${files.config}.dynamic`, memberLines(spec))
+  if (usesDynamicFile(sandbox, server)) await writeFile(`${files.config}.dynamic`, memberLines(sandbox))
   for (const name of ['logback.xml', 'log4j.properties']) {
     await copyFile(join(templates, name), join(files.directory, name))
   }
 }
 
 /**
- * A server that has not been added yet, or was removed, adopts a membership that excludes it and cannot restart with
- * that. This restores its initial membership.
+ * A server that has not been added yet, or was removed, adopts a membership that excludes it, and then cannot restart.
+ * If the current dynamic file lacks the server, this points zoo.cfg back to the initial one.
  */
-export function restoreMembership(spec: SandboxSpec, server: ServerSpec): void {
-  const { config } = serverFiles(spec, server)
+export function restoreMembership(sandbox: SandboxSpec, server: ServerSpec): void {
+  const { config } = serverFiles(sandbox, server)
   const bytes = readFileSync(config)
   const dynamicFile = lastEntries(parseProperties(bytes)).get('dynamicConfigFile')?.value
-  const ownEntry = new RegExp(`^server\\.${server.id}=`, 'm')
-  if (dynamicFile === undefined || !existsSync(dynamicFile) || ownEntry.test(readFileSync(dynamicFile, 'utf8'))) return
-  // A static server has no initial dynamic file: ZooKeeper created its first one.
-  if (isStatic(spec, server)) writeFileSync(`${config}.dynamic`, memberLines(spec))
+  const ownEntryPattern = new RegExp(`^server\\.${server.id}=`, 'm')
+  if (
+    dynamicFile === undefined ||
+    !existsSync(dynamicFile) ||
+    ownEntryPattern.test(readFileSync(dynamicFile, 'utf8'))
+  ) {
+    return
+  }
+
+  // A server that was created static has no initial dynamic file, so one is written now.
+  if (wasCreatedStatic(sandbox, server)) writeFileSync(`${config}.dynamic`, memberLines(sandbox))
   const line = `dynamicConfigFile=${escapeNonAscii(config)}.dynamic`
+  // The replacement is a function, so that a `$` in the path is taken literally.
   const text = bytes.toString('latin1').replace(/^dynamicConfigFile=.*$/m, () => line)
   writeFileSync(config, text, 'latin1')
 }
 
 /** Removes the files that `writeFiles` and the servers created, and the directory if it is then empty. */
-export async function removeFiles(spec: SandboxSpec): Promise<void> {
-  for (const server of spec.servers) await rm(serverFiles(spec, server).directory, { recursive: true, force: true })
-  await rm(passwordFile(spec), { force: true })
-  await rmdir(spec.dir).catch(() => {})
+export async function removeFiles(sandbox: SandboxSpec): Promise<void> {
+  for (const server of sandbox.servers) {
+    await rm(serverFiles(sandbox, server).directory, { recursive: true, force: true })
+  }
+  await rm(passwordFile(sandbox), { force: true })
+  await rmdir(sandbox.dir).catch(() => {})
 }
 
 /** Returns a setting from the first zoo.cfg that has it. */
-export function currentSetting(spec: SandboxSpec, key: string): string | undefined {
-  return spec.servers
-    .map((server) => serverFiles(spec, server).config)
+export function currentSetting(sandbox: SandboxSpec, key: string): string | undefined {
+  return sandbox.servers
+    .map((server) => serverFiles(sandbox, server).config)
     .filter((config) => existsSync(config))
     .map((config) => lastEntries(parseProperties(readFileSync(config))).get(key)?.value)
     .find((value) => value !== undefined)
 }
 
-function isStatic(spec: SandboxSpec, { id }: ServerSpec): boolean {
-  return spec.staticIds?.includes(id) ?? false
+/** Whether the server was created with --static: with default settings, and without reconfig or a superuser. */
+function wasCreatedStatic(sandbox: SandboxSpec, { id }: ServerSpec): boolean {
+  return sandbox.staticIds?.includes(id) ?? false
 }
 
-function isDynamic(spec: SandboxSpec, server: ServerSpec): boolean {
-  return server.role !== 'standalone' && isAtLeast(spec.zookeeper, '3.5') && !isStatic(spec, server)
+/** Whether the members are listed in zoo.cfg.dynamic. Standalone, 3.4 and static servers have no such file. */
+function usesDynamicFile(sandbox: SandboxSpec, server: ServerSpec): boolean {
+  return server.role !== 'standalone' && isAtLeast(sandbox.zookeeper, '3.5') && !wasCreatedStatic(sandbox, server)
 }
 
-/** The user's properties come last, because the last line for a key wins. */
-function configText(spec: SandboxSpec, server: ServerSpec, digest: string): string {
-  const files = serverFiles(spec, server)
-  const hasDynamicFile = isDynamic(spec, server)
+/** Generates zoo.cfg. The user's properties follow the defaults, because the last line for a key wins. */
+function configText(sandbox: SandboxSpec, server: ServerSpec, digest: string): string {
+  const files = serverFiles(sandbox, server)
+  const hasDynamicFile = usesDynamicFile(sandbox, server)
   const lines = [
     'tickTime=2000',
     'initLimit=10',
@@ -128,9 +142,9 @@ function configText(spec: SandboxSpec, server: ServerSpec, digest: string): stri
     `dataDir=${files.dataDir}`,
     `dataLogDir=${files.logDir}`,
   ]
-  if (!isStatic(spec, server)) lines.push('4lw.commands.whitelist=*', `${SUPER_DIGEST_KEY}=${digest}`)
-  if (isAtLeast(spec.zookeeper, '3.10')) lines.push('admin.enableServer=true')
-  if (isAtLeast(spec.zookeeper, '3.5')) {
+  if (!wasCreatedStatic(sandbox, server)) lines.push('4lw.commands.whitelist=*', `${SUPER_DIGEST_KEY}=${digest}`)
+  if (isAtLeast(sandbox.zookeeper, '3.10')) lines.push('admin.enableServer=true')
+  if (isAtLeast(sandbox.zookeeper, '3.5')) {
     lines.push(`admin.serverAddress=${HOST}`, `admin.serverPort=${server.adminPort}`)
   }
   if (hasDynamicFile) {
@@ -139,18 +153,18 @@ function configText(spec: SandboxSpec, server: ServerSpec, digest: string): stri
     lines.push(`clientPort=${server.clientPort}`, `clientPortAddress=${HOST}`)
     if (server.role === 'observer') lines.push('peerType=observer')
   }
-  lines.push(...spec.properties)
+  lines.push(...sandbox.properties)
 
-  const members = server.role === 'standalone' || hasDynamicFile ? '' : memberLines(spec)
+  const members = server.role === 'standalone' || hasDynamicFile ? '' : memberLines(sandbox)
   return escapeNonAscii(`${lines.join('\n')}\n${members}`)
 }
 
-function memberLines(spec: SandboxSpec): string {
-  return spec.servers
+function memberLines(sandbox: SandboxSpec): string {
+  return sandbox.servers
     .map((server) => {
       const { id, role, quorumPort, electionPort, clientPort } = server
       const peer = `server.${id}=${HOST}:${quorumPort}:${electionPort}`
-      if (isDynamic(spec, server)) return `${peer}:${role};${HOST}:${clientPort}\n`
+      if (usesDynamicFile(sandbox, server)) return `${peer}:${role};${HOST}:${clientPort}\n`
       return role === 'observer' ? `${peer}:observer\n` : `${peer}\n`
     })
     .join('')

@@ -30,14 +30,16 @@ export interface LocateOptions {
 }
 
 /**
- * Selects `home` if it is given, then ZOOKEEPER_HOME unless a release is requested, and otherwise the release in the
- * cache, which is installed if missing. Throws `environment.*`, `usage`, and `input.*` for an invalid home.
+ * Selects `home` if it is given, then ZOOKEEPER_HOME unless a release is requested, then Debian's package if it has the
+ * right release, and otherwise the release in the cache, which is installed if missing. Throws `environment.*`,
+ * `usage`, and `input.*` for an invalid home.
  */
 export async function locate(options: LocateOptions): Promise<Installation> {
   const defaultHome = options.version === undefined ? process.env.ZOOKEEPER_HOME : undefined
   const home = options.home ?? defaultHome
   if (home !== undefined && home !== '') {
-    const installation = await fromHome(resolve(home))
+    // A requested version must name either the exact release in the home directory or its release line.
+    const installation = await readHomeInstallation(resolve(home))
     if (
       options.version !== undefined &&
       ![installation.version, lineOf(installation.version)].includes(options.version)
@@ -47,30 +49,37 @@ export async function locate(options: LocateOptions): Promise<Installation> {
     await requireJava(installation.version)
     return installation
   }
+
   const version = resolveRelease(options.version ?? DEFAULT_RELEASE)
   await requireJava(version)
-  const debian = await fromDebian()
+  const debian = await findDebianInstallation()
   if (debian?.version === version) return debian
-  return fromCache(version, await installRelease(version, options))
+  return cachedInstallation(version, await installRelease(version, options))
 }
 
 /** Lists the installations in the cache, ZOOKEEPER_HOME and Debian's packages. */
 export async function listInstallations(): Promise<readonly Installation[]> {
   const names = await readdir(join(cacheDirectory(), 'zookeeper')).catch(() => [])
-  const cachedReleases = names.filter((name) => /^\d/.test(name)).map((name) => fromCache(name, releaseDirectory(name)))
+  const cachedReleases = names
+    .filter((name) => /^\d/.test(name))
+    .map((name) => cachedInstallation(name, releaseDirectory(name)))
   const home = process.env.ZOOKEEPER_HOME
-  const others = await Promise.all([home ? fromHome(resolve(home)).catch(() => undefined) : undefined, fromDebian()])
-  return [...cachedReleases, ...others.filter((installation) => installation !== undefined)].sort((a, b) =>
+  // An invalid ZOOKEEPER_HOME is left out of the list instead of causing an error.
+  const homeAndDebian = await Promise.all([
+    home ? readHomeInstallation(resolve(home)).catch(() => undefined) : undefined,
+    findDebianInstallation(),
+  ])
+  return [...cachedReleases, ...homeAndDebian.filter((installation) => installation !== undefined)].sort((a, b) =>
     a.version.localeCompare(b.version, 'en', { numeric: true }),
   )
 }
 
-function fromCache(version: string, directory: string): Installation {
+function cachedInstallation(version: string, directory: string): Installation {
   return { version, source: 'cache', location: directory, classPath: [join(directory, 'lib/*')] }
 }
 
 /** Finds zookeeper-X.Y.Z.jar in the directory (3.4) or in lib/ (3.5 and later). Throws `input.zookeeper-home`. */
-async function fromHome(home: string): Promise<Installation> {
+async function readHomeInstallation(home: string): Promise<Installation> {
   for (const directory of [join(home, 'lib'), home]) {
     const names = await readdir(directory).catch(() => [])
     const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)[\w.-]*\.jar$/.exec(name)?.[1]).find(Boolean)
@@ -82,7 +91,7 @@ async function fromHome(home: string): Promise<Installation> {
   throw new ZkopsError('input.zookeeper-home', message, { file: home })
 }
 
-const DEBIAN_JARS = '/usr/share/java'
+const DEBIAN_JAR_DIRECTORY = '/usr/share/java'
 /** The jars on the class path of Debian's start script, and the others that its server needs. */
 const DEBIAN_CLASS_PATH_JARS = [
   /^zookeeper(-jute)?\.jar$/,
@@ -99,10 +108,10 @@ const DEBIAN_CLASS_PATH_JARS = [
 const isOnDebianClassPath = (name: string): boolean => DEBIAN_CLASS_PATH_JARS.some((jar) => jar.test(name))
 
 /** Debian's libzookeeper-java, if it is installed. */
-async function fromDebian(): Promise<Installation | undefined> {
-  const names = await readdir(DEBIAN_JARS).catch(() => [])
+async function findDebianInstallation(): Promise<Installation | undefined> {
+  const names = await readdir(DEBIAN_JAR_DIRECTORY).catch(() => [])
   const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)\.jar$/.exec(name)?.[1]).find(Boolean)
-  if (version === undefined || !existsSync(join(DEBIAN_JARS, 'zookeeper.jar'))) return undefined
-  const classPath = names.filter(isOnDebianClassPath).map((name) => join(DEBIAN_JARS, name))
-  return { version, source: 'debian', location: DEBIAN_JARS, classPath }
+  if (version === undefined || !existsSync(join(DEBIAN_JAR_DIRECTORY, 'zookeeper.jar'))) return undefined
+  const classPath = names.filter(isOnDebianClassPath).map((name) => join(DEBIAN_JAR_DIRECTORY, name))
+  return { version, source: 'debian', location: DEBIAN_JAR_DIRECTORY, classPath }
 }

@@ -1,3 +1,5 @@
+/* Determines the state of a sandbox's servers from their processes and their responses to `srvr`. */
+
 import { existsSync } from 'node:fs'
 import { openResources } from '../datadir/server-process.ts'
 import { fourLetterCommand } from '../net/admin/four-letter.ts'
@@ -41,51 +43,54 @@ export interface SandboxStatus {
 }
 
 const QUERY_TIMEOUT_MS = 2000
-const SERVING = ['leading', 'following', 'observing', 'standalone'] as const
+const SERVING_STATES = ['leading', 'following', 'observing', 'standalone'] as const
 
 /** Queries all servers concurrently. */
-export async function observe(spec: SandboxSpec, signal?: AbortSignal): Promise<SandboxStatus> {
-  const servers = await Promise.all(spec.servers.map((server) => observeServer(spec, server, signal)))
-  const connect = spec.servers.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(',')
-  const { name, dir, zookeeper } = spec
-  const status = { name, dir, zookeeper, connect, passwordFile: passwordFile(spec), servers }
-  return spec.staticIds === undefined ? status : { ...status, static: true }
+export async function observe(sandbox: SandboxSpec, signal?: AbortSignal): Promise<SandboxStatus> {
+  const servers = await Promise.all(sandbox.servers.map((server) => observeServer(sandbox, server, signal)))
+  const connect = sandbox.servers.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(',')
+  const { name, dir, zookeeper } = sandbox
+  const status = { name, dir, zookeeper, connect, passwordFile: passwordFile(sandbox), servers }
+  return sandbox.staticIds === undefined ? status : { ...status, static: true }
 }
 
-async function observeServer(spec: SandboxSpec, server: ServerSpec, signal?: AbortSignal): Promise<SandboxServer> {
-  const { dataDir, logDir, config, logFile } = serverFiles(spec, server)
-  const identity = identityOf(spec, server)
+async function observeServer(sandbox: SandboxSpec, server: ServerSpec, signal?: AbortSignal): Promise<SandboxServer> {
+  const { dataDir, logDir, config, logFile } = serverFiles(sandbox, server)
+  const identity = identityOf(sandbox, server)
   const paths = { dataDir, logDir, config, logFile }
   if (identity === undefined || !isRunning(identity)) return { ...server, pid: null, state: 'down', ...paths }
   const state = isPaused(identity) ? 'paused' : await queryState(server, signal)
   return { ...server, pid: identity.pid, state, ...paths }
 }
 
+/** Queries a server whose process is running, so a server that does not respond is taken to be starting. */
 async function queryState({ clientPort }: ServerSpec, signal?: AbortSignal): Promise<ServerState> {
   const options = { timeoutMs: QUERY_TIMEOUT_MS, routes: null, signal }
   const response = await fourLetterCommand('127.0.0.1', clientPort, 'srvr', options).catch(() => undefined)
   if (response === undefined) return 'starting'
   // A server that is not serving requests reports no mode.
   const state = stateFrom(/^Mode: (\w+)/m.exec(response)?.[1])
-  return SERVING.find((serving) => serving === state) ?? 'looking'
+  return SERVING_STATES.find((serving) => serving === state) ?? 'looking'
 }
 
 /** True for a standalone server, or for one leader that all other servers follow or observe. */
 export function isServing({ servers }: SandboxStatus): boolean {
   // Ignore the configured role, because 3.4 runs a one-member ensemble in standalone mode.
   if (servers.length === 1 && servers[0]!.state === 'standalone') return true
-  const leaders = servers.filter(({ state }) => state === 'leading').length
-  const learners = servers.filter(({ state }) => state === 'following' || state === 'observing').length
-  return leaders === 1 && leaders + learners === servers.length
+  const leaderCount = servers.filter(({ state }) => state === 'leading').length
+  const learnerCount = servers.filter(({ state }) => state === 'following' || state === 'observing').length
+  return leaderCount === 1 && leaderCount + learnerCount === servers.length
 }
 
 /**
- * A standalone server serves plaintext clients before it opens its TLS port (ZooKeeperServerMain). This reads the socket
- * table, because the server would log a connection as a failed handshake. Returns false if no socket is visible.
+ * Whether a standalone server has yet to open its TLS port, which it does after it begins to serve plaintext clients
+ * (ZooKeeperServerMain). The socket table is read, because the server would log a test connection as a failed
+ * handshake. Returns false if no socket is visible.
  */
-export async function isTlsPortPending(spec: SandboxSpec, { pid, state }: SandboxServer): Promise<boolean> {
-  if (state !== 'standalone' || pid === null || !isAtLeast(spec.zookeeper, '3.5')) return false
-  const port = Number(currentSetting(spec, 'secureClientPort'))
+export async function isTlsPortPending(sandbox: SandboxSpec, { pid, state }: SandboxServer): Promise<boolean> {
+  if (state !== 'standalone' || pid === null || !isAtLeast(sandbox.zookeeper, '3.5')) return false
+  const port = Number(currentSetting(sandbox, 'secureClientPort'))
+  // A missing setting gives NaN, which fails this comparison.
   const hasTlsPort = port > 0
   if (!hasTlsPort) return false
   const { ports: openPorts } = await openResources(pid)
@@ -96,8 +101,8 @@ export async function isTlsPortPending(spec: SandboxSpec, { pid, state }: Sandbo
  * Returns the most recently started process of a server from its pid file. If the server's directory was deleted, the
  * process is found by the path of its zoo.cfg, which no other process has on its command line.
  */
-export function identityOf(spec: SandboxSpec, server: ServerSpec): ProcessIdentity | undefined {
-  const { directory, config, pidFile } = serverFiles(spec, server)
+export function identityOf(sandbox: SandboxSpec, server: ServerSpec): ProcessIdentity | undefined {
+  const { directory, config, pidFile } = serverFiles(sandbox, server)
   if (existsSync(directory)) return readIdentity(pidFile)
   const pids = namesIn('/proc').map(Number).filter(Number.isInteger)
   const serverPid = pids.find((pid) => textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').includes(config))
