@@ -29,7 +29,9 @@ export class Departures {
   private readonly outsiders = new Set<number>()
   /** The timeouts of a leader that do not name their follower yet. */
   private timeouts: LogEvent[] = []
+  /** The departure for the last closed election connection, which the leader may still confirm. */
   private lastElectionDisconnect: LogEvent | undefined
+  /** When the leader last dropped a follower with an unknown address. The initial NaN matches no time. */
   private unknownFollowerDroppedAt = Number.NaN
 
   events(): readonly LogEvent[] {
@@ -40,7 +42,10 @@ export class Departures {
     this.latestDepartures.clear()
   }
 
-  /** The leader logs the address of the follower after a timeout, and its id whenever it joins. */
+  /**
+   * Keeps a leader's timeout event until later records identify its follower. The leader logs the follower's address
+   * after the timeout, and the follower's id whenever it joins.
+   */
   awaitFollower(timeout: LogEvent): void {
     const pendingTimeouts = this.timeouts.filter(({ peer }) => peer === undefined)
     this.timeouts = [...pendingTimeouts.slice(-MAX_MEMBERS), timeout]
@@ -49,34 +54,48 @@ export class Departures {
   /** The capture groups of the rule, in rules/lifecycle.ts, show which message the record is. */
   accept(run: Run, match: Match): void {
     const { time, groups = {} } = match
-    const { broken, dropped, droppedId, reconfigured, outsider, learner, observer, subject } = groups
-    if (broken !== undefined) {
+    const {
+      broken: disconnectedPeerId,
+      dropped: droppedAddress,
+      droppedId,
+      reconfigured,
+      outsider: outsiderId,
+      learner: learnerAddress,
+      observer,
+      subject: learnerId,
+    } = groups
+    if (disconnectedPeerId !== undefined) {
+      // "Connection broken for id N": an election connection has closed.
       const confirmation = isSameExit(time, this.unknownFollowerDroppedAt) ? LEFT_LEADER : UNCONFIRMED
-      this.lastElectionDisconnect = this.add(run, match, Number(broken), confirmation)
-    } else if (dropped !== undefined) {
-      this.followerDropped(run, match, dropped, droppedId)
+      this.lastElectionDisconnect = this.add(run, match, Number(disconnectedPeerId), confirmation)
+    } else if (droppedAddress !== undefined) {
+      this.followerDropped(run, match, droppedAddress, droppedId)
     } else if (reconfigured !== undefined) {
       if (time > this.reconfiguredAt) this.reconfiguredAt = time
-    } else if (outsider !== undefined) {
-      if (this.outsiders.size < MAX_MEMBERS) this.outsiders.add(Number(outsider))
-    } else if (learner !== undefined && this.followers.size < MAX_MEMBERS) {
-      this.learnerJoined(Number(subject), learner, { isObserver: observer !== undefined })
+    } else if (outsiderId !== undefined) {
+      if (this.outsiders.size < MAX_MEMBERS) this.outsiders.add(Number(outsiderId))
+    } else if (learnerAddress !== undefined && this.followers.size < MAX_MEMBERS) {
+      this.learnerJoined(Number(learnerId), learnerAddress, { isObserver: observer !== undefined })
     }
   }
 
+  /**
+   * Handles the leader's GOODBYE record: names the follower in a recent timeout event, and records its departure. Only
+   * ZooKeeper 3.10 and later provide `loggedId`.
+   */
   private followerDropped(run: Run, match: Match, address: string, loggedId: string | undefined): void {
     const { time } = match
-    const [follower] = [...this.followers].find(([, followerAddress]) => followerAddress === address) ?? []
+    const [followerId] = [...this.followers].find(([, followerAddress]) => followerAddress === address) ?? []
     const timeout = this.timeouts.find((event) => {
       const isStale = time - event.time > SAME_EXIT_MS
       return event.subject === undefined && !isStale
     })
     if (timeout !== undefined) {
       timeout.subject = detachedCopy(addressText(address))
-      timeout.peer = loggedId === undefined ? follower : Number(loggedId)
+      timeout.peer = loggedId === undefined ? followerId : Number(loggedId)
     }
-    if (follower !== undefined) {
-      this.add(run, match, follower, LEFT_LEADER)
+    if (followerId !== undefined) {
+      this.add(run, match, followerId, LEFT_LEADER)
       return
     }
 
@@ -88,17 +107,22 @@ export class Departures {
     }
   }
 
-  private learnerJoined(id: number, learner: string, { isObserver }: { isObserver: boolean }): void {
+  private learnerJoined(id: number, learnerAddress: string, { isObserver }: { isObserver: boolean }): void {
+    // The server is in the leader's configuration now, so its departures count again.
     this.outsiders.delete(id)
     // A follower returns from another port, so only its host is compared. A loopback host could be any member.
-    const host = LOOPBACK.test(learner) ? undefined : addressText(learner).replace(/\d+$/, '')
+    const hostPrefix = LOOPBACK.test(learnerAddress) ? undefined : addressText(learnerAddress).replace(/\d+$/, '')
     for (const timeout of this.timeouts) {
-      if (host && timeout.subject?.startsWith(host)) timeout.peer ??= id
+      if (hostPrefix && timeout.subject?.startsWith(hostPrefix)) timeout.peer ??= id
     }
     // Observers are not tracked, because they also disconnect from the leader to switch to an observer master.
-    if (!isObserver) this.followers.set(id, detachedCopy(learner))
+    if (!isObserver) this.followers.set(id, detachedCopy(learnerAddress))
   }
 
+  /**
+   * Records and returns the latest departure of a peer. A confirmed departure for the same exit is kept instead.
+   * Returns undefined if the peer is not in the configuration, or if too many peers are tracked.
+   */
   private add(run: Run, match: Match, peer: number, confirmation: Confirmation): LogEvent | undefined {
     const key = `${run.id} ${peer}`
     const previous = this.latestDepartures.get(key)

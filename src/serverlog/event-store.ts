@@ -20,8 +20,8 @@ const HEADROOM = MAX_EVENTS / 4
 const NO_MERGING = -1
 const FIRST_GAP_MS = 1000
 const GAP_GROWTH_FACTOR = 4
-/** A restart never causes a member to log one routine message this many times in a minute. */
-const ROUTINE_FLOOD = 300
+/** A routine message counts as a flood from this many occurrences in a minute, which a restart never causes. */
+const MIN_FLOOD_SIZE = 300
 
 export class EventStore {
   /** The number of dropped state changes, and the time of the latest one. */
@@ -29,8 +29,10 @@ export class EventStore {
   droppedUntil = Number.NEGATIVE_INFINITY
   private readonly series: Series[] = []
   private readonly groups: Groups[] = []
+  /** A counter that all `Groups` share, so that they can limit their combined size. */
   private readonly groupCount = { size: 0 }
   private eventCount = 0
+  /** The number of events above which the store shrinks. */
   private limit = MAX_EVENTS
 
   newSeries(): Series {
@@ -39,13 +41,17 @@ export class EventStore {
     return series
   }
 
+  /** Creates and registers a collection for the unexplained records of one member in one stream. */
   newGroups(): Groups {
     const groups = new Groups(this.groupCount)
     this.groups.push(groups)
     return groups
   }
 
-  /** Counts an occurrence in the last event of the series. Returns false if it needs an event of its own. */
+  /**
+   * Counts an occurrence in the last event of the series. Returns false if it needs an event of its own. `value` is the
+   * occurrence's duration, length or burst size, of which the event keeps the largest.
+   */
   merge({ events, gapMs }: Series, time: number, value: number): boolean {
     const last = events[events.length - 1]
     if (gapMs === NO_MERGING || last === undefined || Math.abs(time - last.until) > gapMs) return false
@@ -62,11 +68,12 @@ export class EventStore {
     if (this.eventCount > this.limit) this.shrink()
   }
 
+  /** The events of all series and groups, except floods whose largest burst (`value`) is too small to report. */
   all(): readonly LogEvent[] {
     const unexplainedEvents = this.groups.flatMap((groups) => groups.events())
     return [
       ...this.series.flatMap(({ events }) => events),
-      ...unexplainedEvents.filter(({ kind, value }) => kind !== 'flood' || value >= ROUTINE_FLOOD),
+      ...unexplainedEvents.filter(({ kind, value }) => kind !== 'flood' || value >= MIN_FLOOD_SIZE),
     ]
   }
 

@@ -39,30 +39,35 @@ export interface History {
 }
 
 /** The lines of one start that go to different files are written within this time. */
-const SPLIT_MS = 1000
+const SAME_START_MS = 1000
 /** The number of earlier events that are searched for a copy. */
 const MAX_COPY_DISTANCE = 1000
 /** The members apply a membership change within this time of each other. */
 const RECONFIG_MS = 5000
 const NOT_IN_TIMELINE = -1
 
-/** `isNamed` returns whether the user passed a file, rather than a directory that contains it. */
+/**
+ * Builds the servers, the clients and their common timeline. `isNamed` returns whether the user passed a file, rather
+ * than a directory that contains it.
+ */
 export function historyOf(
   streams: readonly Stream[],
   logEvents: readonly LogEvent[],
   isNamed: (file: string) => boolean,
 ): History {
+  // The roster gives each server stream an owner: a server id, or the log's family if the id is unknown.
   const roster = new Roster(streams, logEvents, isNamed)
   mergeFacts(roster)
 
   const clientStreams = new Set(streams.filter((stream) => stream.isClient && isLog(stream, isNamed)))
   for (const stream of clientStreams) {
-    // `memberOf` creates the member, so that a client is listed even if it has no events.
+    // Without an owner, `memberOf` creates a client, which is then listed even if it has no events.
     if (!roster.owners.has(stream)) roster.memberOf(stream, undefined)
   }
-  const events = assignEvents(withoutEchoes(logEvents).sort(compareEvents), roster, clientStreams)
+  const events = assignEvents(withoutStderrEchoes(logEvents).sort(compareEvents), roster, clientStreams)
 
-  // Members are created for facts and events. A pasted routine message has neither, but still comes from a server.
+  // So far, only facts and events have created members. A pasted routine message yields neither, so its server is
+  // created here.
   if (roster.members.size === 0) {
     for (const [stream, owner] of roster.owners) {
       if (stream.isServer) roster.memberOf(stream, owner)
@@ -74,8 +79,8 @@ export function historyOf(
   )
   const servers = allMembers.filter((member) => !member.isClient && !isLeftover(member, allMembers))
   const clients = allMembers.filter(({ isClient }) => isClient)
-  const departures = departuresOf(streams, servers, roster)
-  return { members: servers, clients, events, departures, end: lastTimeOf(servers) }
+  const departures = collectDepartures(streams, servers, roster)
+  return { members: servers, clients, events, departures, end: latestLogTime(servers) }
 }
 
 /** A start that rejected its id leaves an empty member, which does not indicate an additional server. */
@@ -84,7 +89,7 @@ function isLeftover(member: Member, allMembers: readonly Member[]): boolean {
   return isEmpty && allMembers.some(({ id, origin }) => id !== null && origin === member.origin)
 }
 
-function lastTimeOf(servers: readonly Member[]): number {
+function latestLogTime(servers: readonly Member[]): number {
   const times = servers.map(({ lastTime }) => lastTime).filter((time) => !Number.isNaN(time))
   return times.length === 0 ? Number.NaN : Math.max(...times)
 }
@@ -94,6 +99,7 @@ function mergeFacts(roster: Roster): void {
   const entries = [...roster.owners].flatMap(([stream, streamOwner]) =>
     [...stream.facts].map(([id, facts]) => ({ stream, owner: id ?? streamOwner, facts })),
   )
+  // The oldest facts are applied first, so that newer ones overwrite them.
   entries.sort((a, b) => compareTimes(a.facts.lastTime, b.facts.lastTime))
 
   for (const { stream, owner, facts } of entries) {
@@ -113,7 +119,7 @@ function compareTimes(a: number, b: number): number {
   return (a || 0) - (b || 0)
 }
 
-function withoutEchoes(logEvents: readonly LogEvent[]): LogEvent[] {
+function withoutStderrEchoes(logEvents: readonly LogEvent[]): LogEvent[] {
   // Standard error repeats the last message of a failed start, without a time, and is often a separate file.
   const hasTimedFailure = logEvents.some(({ kind, time }) => kind === 'start-failed' && !Number.isNaN(time))
   const isEcho = ({ time, text }: LogEvent): boolean =>
@@ -143,12 +149,12 @@ function assignEvents(
   return timeline
 }
 
-/** Skips an event that repeats or continues an earlier one. */
+/** Adds an event to the timeline and to its member, unless it repeats or continues an earlier event. */
 function appendEvent(timeline: MemberEvent[], member: Member, event: LogEvent): void {
-  if (isCopy(event, member.events)) return
+  if (isCopyFromOtherFile(event, member.events)) return
   const previousState = member.states.at(-1)
   if (continuesPrevious(event, previousState)) {
-    // systemd reports the OOM killer and the exit on separate lines.
+    // systemd reports the OOM killer and the exit on separate lines, so the cause is copied to the recorded exit.
     if (event.advice?.variant === 'oom-killer' && previousState!.kind === 'exited') previousState!.advice = event.advice
     return
   }
@@ -160,8 +166,8 @@ function appendEvent(timeline: MemberEvent[], member: Member, event: LogEvent): 
   if (event.until > member.lastTime || Number.isNaN(member.lastTime)) member.lastTime = event.until
 }
 
-/** The departures since the last membership change. */
-function departuresOf(streams: readonly Stream[], servers: readonly Member[], roster: Roster): MemberEvent[] {
+/** A membership change also closes connections, so only the departures after the last change are returned. */
+function collectDepartures(streams: readonly Stream[], servers: readonly Member[], roster: Roster): MemberEvent[] {
   const reconfiguredAt = Math.max(...streams.map(({ departures }) => departures.reconfiguredAt))
   const memberEvents: MemberEvent[] = []
   for (const event of streams.flatMap(({ departures }) => departures.events())) {
@@ -197,7 +203,7 @@ function compareEvents(a: LogEvent, b: LogEvent): number {
 }
 
 /** A server often writes the same record to its console output and to its log file. */
-function isCopy(event: LogEvent, earlierEvents: readonly LogEvent[]): boolean {
+function isCopyFromOtherFile(event: LogEvent, earlierEvents: readonly LogEvent[]): boolean {
   const oldest = Math.max(0, earlierEvents.length - MAX_COPY_DISTANCE)
   for (let i = earlierEvents.length - 1; i >= oldest && earlierEvents[i]!.time === event.time; i--) {
     const { kind, text, run } = earlierEvents[i]!
@@ -214,5 +220,5 @@ function continuesPrevious({ kind, code, time, run }: LogEvent, previousState: L
 
   const isStartOrFailure = kind === 'start' || kind === 'start-failed'
   if (!isStartOrFailure || previousState?.kind !== kind) return false
-  return previousState.run.stream.file !== run.stream.file && time - previousState.time < SPLIT_MS
+  return previousState.run.stream.file !== run.stream.file && time - previousState.time < SAME_START_MS
 }

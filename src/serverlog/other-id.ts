@@ -5,7 +5,7 @@ import type { LogEvent, Run } from './events.ts'
 const IP_ADDRESS_OR_FIRST_LABEL = /^(?:[\d.]+(?![\w-])|[\w-]+)/
 
 /** Drops the domain and the port, because the server list and the host may qualify the same name differently. */
-function shortName(address: string | undefined): string | undefined {
+function shortHostName(address: string | undefined): string | undefined {
   return IP_ADDRESS_OR_FIRST_LABEL.exec(address ?? '')?.[0].toLowerCase()
 }
 
@@ -26,15 +26,20 @@ export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
 
     explainFailedBinds(run, evidence)
     moveFacts(run, evidence.correctId, events)
-    // The two steps above still need the wrong id.
+    // The id is corrected last, because both calls above read the wrong id from `run`.
     run.id = evidence.correctId
     for (const event of evidence.callsToSelf) callsToSelf.add(event)
   }
   return events.filter((event) => !callsToSelf.has(event))
 }
 
+/**
+ * Returns evidence only if the run failed to bind another host's address, and dialed its own host under exactly one
+ * peer id. That id is the one that the server list assigns to this host.
+ */
 function findWrongId(run: Run, runEvents: readonly LogEvent[]): WrongIdEvidence | undefined {
-  const isOwnHost = ({ subject }: LogEvent): boolean => shortName(subject) === shortName(run.hostName)
+  // The `subject` of these events is the address that the server tried to bind or dial.
+  const isOwnHost = ({ subject }: LogEvent): boolean => shortHostName(subject) === shortHostName(run.hostName)
   const failedBinds = runEvents.filter((event) => event.advice?.variant === 'address-not-local' && !isOwnHost(event))
   const callsToSelf = runEvents.filter((event) => event.kind === 'peer-unreachable' && isOwnHost(event))
   const [correctId, ...otherIds] = new Set(callsToSelf.map(({ peer }) => peer))
@@ -42,6 +47,7 @@ function findWrongId(run: Run, runEvents: readonly LogEvent[]): WrongIdEvidence 
   return { correctId, failedBinds, callsToSelf }
 }
 
+/** Rewrites the code and advice of the failed binds in place, so that they report the wrong myid. */
 function explainFailedBinds(run: Run, { correctId, failedBinds }: WrongIdEvidence): void {
   const phrase = `has myid ${run.id}, although its host ${run.hostName} is server.${correctId} in the server list`
   const remedy = `Write ${correctId} to the file myid in dataDir on ${run.hostName}. Its data can be kept.`

@@ -10,8 +10,10 @@ export const MIN_LITERAL_BYTES = 7
 const WORD_BYTES = 4
 const HASH_BITS = 16
 
+/** A word under which a literal is indexed. Where the input has this word, the whole literal is compared. */
 interface Candidate {
   readonly word: number
+  /** The index of the literal in the list that was passed to the constructor. */
   readonly literal: number
   readonly bytes: Uint8Array
   /** The position of `word` in the literal. */
@@ -27,6 +29,7 @@ export class LiteralSearch {
   /** 1 for each hash that has a bucket. The inner loop reads only this table, which is the smaller one. */
   private readonly isHashIndexed = new Uint8Array(1 << HASH_BITS)
   private readonly bucketOfHash = new Uint16Array(1 << HASH_BITS)
+  /** The candidates, grouped by hash. Bucket 0 stays empty, because `bucketOfHash` is 0 for unused hashes. */
   private readonly buckets: Candidate[][] = [[]]
 
   constructor(literals: readonly string[], sample: Int32Array) {
@@ -37,7 +40,10 @@ export class LiteralSearch {
     }
   }
 
-  /** Reports, in ascending order, a position inside each occurrence whose indexed word is in [from, to). */
+  /**
+   * Reports, in ascending order, a position inside each occurrence whose indexed word is in the byte range [from, to).
+   * `words` and `bytes` are two views of the same input.
+   */
   scan(
     words: Int32Array,
     bytes: Uint8Array,
@@ -55,13 +61,14 @@ export class LiteralSearch {
       const word = words[i]!
       const position = WORD_BYTES * i
       for (const candidate of this.buckets[this.bucketOfHash[hash(word)]!]!) {
-        if (candidate.word === word && isAt(bytes, position - candidate.offset, candidate.bytes)) {
+        if (candidate.word === word && occursAt(bytes, position - candidate.offset, candidate.bytes)) {
           onMatch(candidate.literal, position)
         }
       }
     }
   }
 
+  /** The index of the first word in [from, end) whose hash is indexed, or `end` if there is none. */
   private nextCandidateWord(words: Int32Array, from: number, end: number): number {
     const { isHashIndexed } = this
     let i = from
@@ -82,6 +89,7 @@ export class LiteralSearch {
 
   private index(candidate: Candidate): void {
     const wordHash = hash(candidate.word)
+    // A new hash gets a new bucket, whose index is one less than the length that `push` returns.
     if (this.isHashIndexed[wordHash] === 0) this.bucketOfHash[wordHash] = this.buckets.push([]) - 1
     this.isHashIndexed[wordHash] = 1
     this.buckets[this.bucketOfHash[wordHash]!]!.push(candidate)
@@ -95,8 +103,8 @@ function rarestWords(literal: number, text: string, frequency: Uint32Array): Can
   for (let offset = 0; offset + WORD_BYTES <= bytes.length; offset++) {
     const word = wordAt(bytes, offset)
     const alignment = offset % WORD_BYTES
-    const rival = byAlignment[alignment]
-    if (rival === undefined || frequency[hash(word)]! < frequency[hash(rival.word)]!) {
+    const rarestSoFar = byAlignment[alignment]
+    if (rarestSoFar === undefined || frequency[hash(word)]! < frequency[hash(rarestSoFar.word)]!) {
       byAlignment[alignment] = { word, literal, bytes, offset }
     }
   }
@@ -112,7 +120,7 @@ function wordAt(bytes: Uint8Array, offset: number): number {
   return scratchWord[0]!
 }
 
-function isAt(bytes: Uint8Array, at: number, literal: Uint8Array): boolean {
+function occursAt(bytes: Uint8Array, at: number, literal: Uint8Array): boolean {
   if (at < 0 || at + literal.length > bytes.length) return false
   for (let i = 0; i < literal.length; i++) if (bytes[at + i] !== literal[i]) return false
   return true

@@ -21,42 +21,44 @@ export function isLaterOrUnknown(time: number, other: number): boolean {
 /** Reads `%d{ISO8601}` at the start of a line, with or without brackets. NaN for anything else. */
 export function log4jClock(text: string): number {
   const at = text.charCodeAt(0) === OPENING_BRACKET ? 1 : 0
-  const after = text.charCodeAt(at + STAMP_LENGTH)
-  const isStamp = text.charCodeAt(at + SEPARATOR_AT) === COMMA && (after === SPACE || after === CLOSING_BRACKET)
+  const charAfterStamp = text.charCodeAt(at + STAMP_LENGTH)
+  const isStamp =
+    text.charCodeAt(at + SEPARATOR_AT) === COMMA && (charAfterStamp === SPACE || charAfterStamp === CLOSING_BRACKET)
   return isStamp ? clockAt(text, at) : Number.NaN
 }
 
-/** Consecutive records nearly always have the same date. */
-let cachedDate = 0
-let cachedMidnight = Number.NaN
+/** Consecutive records nearly always have the same date, so the last one (as YYYYMMDD) is cached with its midnight. */
+let cachedDateKey = 0
+let cachedMidnightMs = Number.NaN
 
 /** The timestamp at a position, in milliseconds as if it were UTC. NaN if it is invalid. */
 export function clockAt(text: string, at: number): number {
-  const year = 100 * twoDigits(text, at) + twoDigits(text, at + 2)
-  const month = twoDigits(text, at + MONTH_AT)
-  const day = twoDigits(text, at + DAY_AT)
-  const date = year * 10_000 + month * 100 + day
-  if (date !== cachedDate) {
+  const year = 100 * parseTwoDigits(text, at) + parseTwoDigits(text, at + 2)
+  const month = parseTwoDigits(text, at + MONTH_AT)
+  const day = parseTwoDigits(text, at + DAY_AT)
+  const dateKey = year * 10_000 + month * 100 + day
+  if (dateKey !== cachedDateKey) {
     const isValidDate = year >= 1970 && year < 9999 && month >= 1 && month <= 12
-    cachedDate = date
-    cachedMidnight = isValidDate ? Date.UTC(year, month - 1, day) : Number.NaN
+    cachedDateKey = dateKey
+    cachedMidnightMs = isValidDate ? Date.UTC(year, month - 1, day) : Number.NaN
   }
 
-  const minutes = 60 * twoDigits(text, at + HOUR_AT) + twoDigits(text, at + MINUTE_AT)
-  const seconds = 60 * minutes + twoDigits(text, at + SECOND_AT)
+  const minutes = 60 * parseTwoDigits(text, at + HOUR_AT) + parseTwoDigits(text, at + MINUTE_AT)
+  const seconds = 60 * minutes + parseTwoDigits(text, at + SECOND_AT)
   const isValidTime = seconds >= 0 && seconds <= DAY_SECONDS
-  return isValidTime ? cachedMidnight + 1000 * seconds + millisOf(text, at) : Number.NaN
+  return isValidTime ? cachedMidnightMs + 1000 * seconds + parseMillis(text, at) : Number.NaN
 }
 
-function millisOf(text: string, at: number): number {
+/** The milliseconds of the timestamp that starts at `at`, or 0 if they are missing or invalid. */
+function parseMillis(text: string, at: number): number {
   const separator = text.charCodeAt(at + SEPARATOR_AT)
   if (separator !== COMMA && separator !== PERIOD) return 0
-  const millis = 10 * twoDigits(text, at + MILLIS_AT) + text.charCodeAt(at + MILLIS_AT + 2) - ZERO
+  const millis = 10 * parseTwoDigits(text, at + MILLIS_AT) + text.charCodeAt(at + MILLIS_AT + 2) - ZERO
   return millis >= 0 && millis < 1000 ? millis : 0
 }
 
 /** Does not validate: the callers check the range, and non-digits nearly always give a value outside it. */
-function twoDigits(text: string, at: number): number {
+function parseTwoDigits(text: string, at: number): number {
   return 10 * (text.charCodeAt(at) - ZERO) + (text.charCodeAt(at + 1) - ZERO)
 }
 

@@ -9,14 +9,20 @@ const MAX_LOGS = 64
 /** Groups the logs that share a server id by the server that wrote them. Returns the log keys of each server. */
 export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): readonly (readonly Key[])[] {
   if (logs.size < 2 || logs.size > MAX_LOGS) return [[...logs.keys()]]
-  const summaries = new Map([...logs].map(([key, events]) => [key, summaryOf(events)]))
+  const summaries = new Map([...logs].map(([key, events]) => [key, summarizeLog(events)]))
   const servers: Key[][] = []
   for (const [key, log] of summaries) {
-    const logsOf = (serverKeys: readonly Key[]): readonly Summary[] =>
+    const summariesFor = (serverKeys: readonly Key[]): readonly Summary[] =>
       serverKeys.map((logKey) => summaries.get(logKey)!)
-    const candidates = servers.filter((serverKeys) => logsOf(serverKeys).every((other) => areCompatible(log, other)))
-    const serverWithCopy = candidates.find((serverKeys) => logsOf(serverKeys).some((other) => shareEvent(log, other)))
-    const server = serverWithCopy ?? candidates[0]
+    // A log joins a server with whose logs it is compatible, preferably one that has logged the same event. If there is
+    // no compatible server, the log comes from a further one.
+    const compatibleServers = servers.filter((serverKeys) =>
+      summariesFor(serverKeys).every((other) => areCompatible(log, other)),
+    )
+    const serverWithCopy = compatibleServers.find((serverKeys) =>
+      summariesFor(serverKeys).some((other) => haveCommonEvent(log, other)),
+    )
+    const server = serverWithCopy ?? compatibleServers[0]
     if (server === undefined) servers.push([key])
     else server.push(key)
   }
@@ -26,15 +32,18 @@ export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): rea
 interface Summary {
   /** The events that appear in every complete log of the server. */
   readonly marks: readonly LogEvent[]
+  /** The keys of `marks` at millisecond precision. */
   readonly exactKeys: ReadonlySet<string>
   /** The keys of `marks` at one-second precision, for comparison with a log whose timestamps come from a collector. */
   readonly roughKeys: ReadonlySet<string>
+  /** The latest runs of the server that have a state change. They give the time spans that the log covers. */
   readonly runs: readonly Run[]
+  /** True if the server wrote the timestamps itself, rather than a log collector. */
   readonly isStamped: boolean
 }
 
-function summaryOf(events: readonly LogEvent[]): Summary {
-  // A second process on the same host fails to bind the first one's ports, and is not a separate server.
+function summarizeLog(events: readonly LogEvent[]): Summary {
+  // A second process on a host fails to bind the ports. It is not a separate server, so its run is ignored.
   const portConflictRuns = new Set(events.filter(({ code }) => code === 'diagnose.port-in-use').map(({ run }) => run))
   const marks = events
     .filter(({ kind }) => isState(kind) || kind === 'duplicate-id')
@@ -64,7 +73,7 @@ function containsEvent(log: Summary, { kind, time, run }: LogEvent): boolean {
   return [-1000, 0, 1000].some((shift) => log.roughKeys.has(roughKey(kind, time + shift)))
 }
 
-function shareEvent(log: Summary, other: Summary): boolean {
+function haveCommonEvent(log: Summary, other: Summary): boolean {
   return log.marks.some((mark) => containsEvent(other, mark))
 }
 
@@ -72,7 +81,10 @@ function areCompatible(log: Summary, other: Summary): boolean {
   return !contradicts(log, other) && !contradicts(other, log)
 }
 
-/** Whether `log` has events that are missing from `other`, within the time span that `other` covers. */
+/**
+ * Whether `log` must come from another server than `other`. Only the marks within the time spans that `other` covers
+ * are considered: `other` must lack most of them, or one that reports a duplicate id.
+ */
 function contradicts(log: Summary, other: Summary): boolean {
   const coveredMarks = log.marks.filter(({ time }) =>
     other.runs.some((run) => run.firstTime < time && time < run.lastTime),

@@ -1,4 +1,8 @@
-/* A part of a log in memory, with access to the lines around a position. */
+/*
+ * A part of a log in memory, with access to the lines around a position. A record is a line with its continuation
+ * lines, such as a stack trace. A line's `tag` names its origin, such as a pod, and is empty if there is none.
+ */
+
 import { CARRIAGE_RETURN, OPENING_BRACE } from './ascii.ts'
 import { isContinuation, type LogLine, parseLine, startsRecord, syslogYears, type YearOf } from './layout.ts'
 import type { Prefixes } from './prefixes.ts'
@@ -24,8 +28,9 @@ export class TextWindow {
   private readonly prefixes: Prefixes
   /** The last result of `restOfRecord`, which several steps need for the same record. */
   private cachedRest: readonly LogLine[] = []
+  /** The `end` argument for which `cachedRest` was computed, or -1 before the first call. */
   private cachedRestAfter = -1
-  /** The line that was parsed last. The one that ends a record is often the next to be examined. */
+  /** Caches the line that was parsed last, because the line that ends a record is often examined next. */
   private line: LogLine | undefined
   private lineStart = -1
 
@@ -42,6 +47,7 @@ export class TextWindow {
     return end === -1 ? this.text.length : end
   }
 
+  /** Parses the line in [start, end), without a trailing carriage return and cut to the maximum length. */
   lineAt(start: number, end: number): LogLine {
     if (start === this.lineStart) return this.line!
     const { text } = this
@@ -81,19 +87,23 @@ export class TextWindow {
 
   /**
    * Finds the first line of the record to which the line at `start` belongs. Lines of other origins are skipped. The
-   * search stops at `knownLine`, an earlier line of the same origin that belongs to the record `knownHeader`.
+   * search stops at `knownLinePosition`, the file offset of an earlier line of the same origin that belongs to the
+   * record `knownHeader`.
    */
-  headerOf(line: LogLine, start: number, knownLine: number, knownHeader: Header | undefined): Header {
+  headerOf(line: LogLine, start: number, knownLinePosition: number, knownHeader: Header | undefined): Header {
     let header: Header = { line, position: this.base + start }
     if (!isContinuation(line)) return header
     for (let end = start - 1, count = 0; end > 0 && count < MAX_RECORD_LINES; count++) {
       const from = this.text.lastIndexOf('\n', end - 1) + 1
-      const isKnown = knownHeader !== undefined && this.base + from === knownLine
-      const lineAbove = isKnown && knownHeader.position === knownLine ? knownHeader.line : this.lineAt(from, end)
+      const isKnownLine = knownHeader !== undefined && this.base + from === knownLinePosition
+      // If the known line is the known header itself, it need not be parsed again.
+      const lineAbove =
+        isKnownLine && knownHeader.position === knownLinePosition ? knownHeader.line : this.lineAt(from, end)
       end = from - 1
-      if (!hasOrigin(lineAbove, line.tag)) continue
+      if (!belongsToOrigin(lineAbove, line.tag)) continue
+      // Some lines look like continuations but start a record, such as an exception directly below a stack trace.
       if (startsRecord(header.line, lineAbove)) break
-      if (isKnown) return knownHeader
+      if (isKnownLine) return knownHeader
       header = { line: lineAbove, position: this.base + from }
       if (!isContinuation(lineAbove)) break
     }
@@ -108,7 +118,7 @@ export class TextWindow {
       const lineEnd = this.endOf(start)
       const lineBelow = this.lineAt(start, lineEnd)
       start = lineEnd + 1
-      if (!hasOrigin(lineBelow, line.tag)) continue
+      if (!belongsToOrigin(lineBelow, line.tag)) continue
       if (!isContinuation(lineBelow) || startsRecord(lineBelow, lines.at(-1) ?? line)) break
       lines.push(lineBelow)
     }
@@ -139,8 +149,9 @@ export class TextWindow {
   }
 }
 
-/** Text copied from a web page can have an empty line after each line. */
-function hasOrigin(line: LogLine, tag: string): boolean {
+/** Whether a line has the origin `tag`, or is a continuation line that names no origin. */
+function belongsToOrigin(line: LogLine, tag: string): boolean {
+  // Text copied from a web page can have an empty line after each line, so empty lines are skipped.
   if (line.text === '') return false
   return line.tag === tag || (line.tag === '' && isContinuation(line))
 }
