@@ -13,10 +13,7 @@ import type { SERVER_ERRORS } from './codes/server.ts'
 import type { STOPPED_ERRORS } from './codes/stopped.ts'
 
 /**
- * The only error type of zkops. An error stops the operation. A problem that can be collected instead is a Finding
- * (support/finding.ts).
- *
- * The part of `code` before the first dot says which kind of failure it is; cli/exit-codes.ts maps it to an exit code:
+ * The kind of a failure, which is the part of its code before the first dot. cli/exit-codes.ts maps it to an exit code:
  * usage 2, input 3, server and environment 4, refused 5, stopped 6, bug 70, interrupted 130.
  */
 export type ErrorKind = 'usage' | 'input' | 'server' | 'environment' | 'refused' | 'stopped' | 'bug' | 'interrupted'
@@ -48,12 +45,16 @@ export interface ErrorDetails {
   /** Byte position in `file` (after decompression). */
   readonly offset?: number | undefined
   readonly cause?: unknown
-  /** What the command line lacks. The CLI then adds an example, and for `files` the way to read those of a member. */
+  /** What the command line lacks. The CLI adds an example, and for `files` explains how to read a member's files. */
   readonly missing?: 'files' | 'argument' | undefined
   /** The hint is an example, so the CLI adds no other. */
   readonly hasExample?: boolean | undefined
 }
 
+/**
+ * The only error type of zkops. An error stops the operation. A problem that can be collected instead is a Finding
+ * (support/finding.ts).
+ */
 export class ZkopsError extends Error {
   readonly code: ErrorCode
   readonly hint: string | undefined
@@ -97,7 +98,8 @@ export function systemErrorCode(error: unknown): string | undefined {
   return typeof code === 'string' ? code : undefined
 }
 
-const SYSTEM_ERROR_MESSAGES: Readonly<Record<string, string>> = {
+/** Each phrase completes a sentence that begins with the name of the file. */
+const FILE_ERROR_PHRASES: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',
   ENOTDIR: 'is not a directory',
   EISDIR: 'is a directory',
@@ -119,17 +121,17 @@ const SYSTEM_ERROR_MESSAGES: Readonly<Record<string, string>> = {
 export function fileError(error: unknown, file: string): unknown {
   const code = systemErrorCode(error)
   if (code === undefined || error instanceof ZkopsError) return error
-  const description = SYSTEM_ERROR_MESSAGES[code]
+  const description = FILE_ERROR_PHRASES[code]
   if (description === undefined) return error
-  const missing = code === 'ENOENT' || code === 'ENOTDIR'
-  return new ZkopsError(missing ? 'input.missing' : 'input.unreadable', `${file} ${description}`, {
+  const isMissing = code === 'ENOENT' || code === 'ENOTDIR'
+  return new ZkopsError(isMissing ? 'input.missing' : 'input.unreadable', `${file} ${description}`, {
     file,
     cause: error,
     hint: code === 'EACCES' ? 'Run the command as the owner of the file, or as root.' : undefined,
   })
 }
 
-const WRITE_FAILURES: Readonly<Record<string, string>> = {
+const WRITE_FAILURE_REASONS: Readonly<Record<string, string>> = {
   ENOSPC: 'no space left on device',
   EDQUOT: 'disk quota exceeded',
   EFBIG: 'file too large',
@@ -143,7 +145,7 @@ const WRITE_FAILURES: Readonly<Record<string, string>> = {
 
 /** Describes the code of a system error that a write has caused. */
 export function writeFailure(code: string): string {
-  return WRITE_FAILURES[code] ?? code
+  return WRITE_FAILURE_REASONS[code] ?? code
 }
 
 /** The error that an operation throws when its AbortSignal fires. */
@@ -199,7 +201,7 @@ export function ignoreCodes(...codes: readonly ErrorCode[]): (error: unknown) =>
   return (error) => (isCode(error, ...codes) ? Promise.resolve(undefined) : Promise.reject(error))
 }
 
-/** The same for all errors of these kinds. */
+/** A rejection handler that yields undefined for errors of one of these kinds, and rethrows all others. */
 export function ignoreKinds(...kinds: readonly ErrorKind[]): (error: unknown) => Promise<undefined> {
   return (error) => (kinds.some((kind) => isKind(error, kind)) ? Promise.resolve(undefined) : Promise.reject(error))
 }

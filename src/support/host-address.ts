@@ -35,15 +35,20 @@ const MAX_LENGTH = 4096
 export const MAX_PORT = 65_535
 /** No part may begin with a dash, because each becomes an argument of a program. */
 const NAME = String.raw`\w[\w.-]*`
-const CONFIG = String.raw`(?:/|(?<config>/[^\x00-\x1f]+))?`
+/** Matches nothing, a trailing slash, or the absolute path of a zoo.cfg without control characters. */
+const OPTIONAL_CONFIG_PATH = String.raw`(?:/|(?<config>/[^\x00-\x1f]+))?`
 const SSH_HOST = String.raw`(?:(?<host>${NAME})|\[(?<ipv6>[\da-fA-F:.]+)\])`
 
 /** For each scheme: its syntax as errors show it, and the pattern of what follows `://`. */
 const FORMS = {
-  local: ['local://[/ZOO.CFG]', CONFIG],
-  ssh: ['ssh://[USER@]HOST[:PORT]', String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${CONFIG}`],
+  local: ['local://[/ZOO.CFG]', OPTIONAL_CONFIG_PATH],
+  ssh: [
+    'ssh://[USER@]HOST[:PORT]',
+    String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${OPTIONAL_CONFIG_PATH}`,
+  ],
   docker: ['docker://NAME', `(?<name>${NAME})/?`],
   podman: ['podman://NAME', `(?<name>${NAME})/?`],
+  // kubectl's own prefixes `pod/` and `pods/` are accepted, and the lookahead keeps them from being a namespace.
   kubectl: ['kubectl://[NAMESPACE/]POD', `(?:(?!pods?/)(?<namespace>${NAME})/)?(?:pods?/)?(?<pod>${NAME})/?`],
 } as const
 
@@ -55,22 +60,27 @@ export const isHostAddress = (text: string | undefined): boolean => text !== und
 /** `input` must satisfy `isHostAddress`. Throws `usage`. */
 export function parseHostAddress(input: string): HostAddress {
   const scheme = SCHEME.exec(input)![1]!.toLowerCase() as HostAddress['scheme']
-  const [form, pattern] = FORMS[scheme]
-  const rest = input.replace(SCHEME, '').trimEnd()
-  if (rest.length > MAX_LENGTH) throw new ZkopsError('usage', `invalid address: it exceeds ${MAX_LENGTH} characters`)
-  if (USER_WITH_PASSWORD.test(rest)) {
+  const [syntax, pattern] = FORMS[scheme]
+  const afterScheme = input.replace(SCHEME, '').trimEnd()
+  if (afterScheme.length > MAX_LENGTH) {
+    throw new ZkopsError('usage', `invalid address: it exceeds ${MAX_LENGTH} characters`)
+  }
+  if (USER_WITH_PASSWORD.test(afterScheme)) {
     throw new ZkopsError('usage', 'invalid address: a password is not accepted before the host', {
       hint: 'Log in with an ssh key or agent.',
     })
   }
-  const parts = new RegExp(`^${pattern}$`).exec(rest)?.groups
+
+  const parts = new RegExp(`^${pattern}$`).exec(afterScheme)?.groups
   const port = parts?.port === undefined ? undefined : Number(parts.port)
   const isPortOutOfRange = port !== undefined && (port === 0 || port > MAX_PORT)
   if (parts === undefined || isPortOutOfRange) {
-    throw new ZkopsError('usage', `invalid address "${input}": expected ${form}`, {
+    throw new ZkopsError('usage', `invalid address "${input}": expected ${syntax}`, {
       hint: 'Name one member. zkops finds the others.',
     })
   }
+
+  // The pattern of each scheme guarantees the groups that are asserted below.
   const { user, host, ipv6, config, name, namespace, pod } = parts
   if (scheme === 'local') return { scheme, config }
   if (scheme === 'ssh') return { scheme, user, host: (host ?? ipv6)!, port, config }
@@ -94,7 +104,10 @@ export function hostAddressText(address: HostAddress): string {
   }
 }
 
-/** A path is always one of this machine, and is read as this user. Throws `usage` if the flags suggest otherwise. */
+/**
+ * Throws `usage` if a path is combined with --connect or --sudo. A path is always read on this machine and as this
+ * user, so neither flag would apply to it.
+ */
 export function requireLocalPaths(
   { connect, sudo }: { readonly connect?: string | undefined; readonly sudo?: boolean | undefined },
   paths: readonly (string | undefined)[],
