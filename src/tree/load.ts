@@ -79,8 +79,11 @@ export async function loadSnapshot(
 /** Reads the sections of a snapshot into a tree, and keeps the checksum of the consumed bytes. */
 class SnapshotLoader {
   private readonly kernel: TreeKernel
+  /** jute.maxbuffer: the maximum length of a string or value. */
   private readonly limit: number
+  /** The buffered input. The unread bytes are [head, fill), and adding `base` gives an offset in the file. */
   private readonly window: Window
+  /** The Adler-32 checksum of the consumed bytes, whose initial value is 1. */
   private adler = 1
 
   constructor({ kernel, limit }: Tree, read: ReadBytes) {
@@ -104,11 +107,13 @@ class SnapshotLoader {
   }
 
   async sessions(): Promise<void> {
-    for (let left = await this.int(); left > 0; left--) this.kernel.addSession(await this.long(), await this.int())
+    for (let remainingSessions = await this.int(); remainingSessions > 0; remainingSessions--) {
+      this.kernel.addSession(await this.long(), await this.int())
+    }
   }
 
   async acls(): Promise<void> {
-    for (let left = await this.int(); left > 0; left--) {
+    for (let remainingAcls = await this.int(); remainingAcls > 0; remainingAcls--) {
       const id = await this.long()
       const bytes = await this.aclListBytes()
       this.kernel.addAcl(id, this.window.head, bytes)
@@ -116,6 +121,7 @@ class SnapshotLoader {
     }
   }
 
+  /** Lets the kernel load the buffered znodes, and refills the buffer until the kernel reaches the end marker. */
   async nodes(source: number): Promise<void> {
     const { kernel, window, limit } = this
     for (;;) {
@@ -129,17 +135,18 @@ class SnapshotLoader {
     }
   }
 
+  /** Reads the optional sections after the znodes, and verifies every checksum. */
   async trailer(): Promise<Blocks> {
     const { window } = this
     await this.verifyChecksum()
 
-    // The size of the remainder shows which sections are present.
+    // The size of the remainder shows which sections are present. One extra byte reveals an overlong file.
     await window.ensure(BOTH_SECTIONS_BYTES + 1)
-    const left = window.fill - window.head
-    const hasDigest = left === DIGEST_SECTION_BYTES || left === BOTH_SECTIONS_BYTES
-    const hasLastZxid = left === LAST_ZXID_SECTION_BYTES || left === BOTH_SECTIONS_BYTES
-    if (left !== 0 && !hasDigest && !hasLastZxid) {
-      throw this.invalid(`${left} bytes follow the znodes, which matches the format of no release`)
+    const trailingBytes = window.fill - window.head
+    const hasDigest = trailingBytes === DIGEST_SECTION_BYTES || trailingBytes === BOTH_SECTIONS_BYTES
+    const hasLastZxid = trailingBytes === LAST_ZXID_SECTION_BYTES || trailingBytes === BOTH_SECTIONS_BYTES
+    if (trailingBytes !== 0 && !hasDigest && !hasLastZxid) {
+      throw this.invalid(`${trailingBytes} bytes follow the znodes, which matches the format of no release`)
     }
 
     const digest = hasDigest ? await this.digestBlock() : null
@@ -149,6 +156,7 @@ class SnapshotLoader {
     return { digest, lastZxid }
   }
 
+  /** Skips the checksum, and reads the digest block only if it is complete and the server would read it. */
   async uncheckedTrailer(accepted: AcceptedTrailer): Promise<Blocks> {
     const { window } = this
     const hasDigest = (await window.ensure(SNAPSHOT_CHECKSUM_BYTES + DIGEST_BLOCK_BYTES)) && accepted.digest
@@ -174,12 +182,13 @@ class SnapshotLoader {
   private async aclListBytes(): Promise<number> {
     await this.ensureBuffered(INT_BYTES)
     const count = this.peekInt(0)
+    // Jute encodes a null list or string with the length -1.
     if (count === -1) throw this.invalid('an ACL is missing')
     let size = INT_BYTES
     for (let i = 0; i < count; i++) {
       // The permissions are followed by two strings: the scheme and the id.
       size += INT_BYTES
-      for (let text = 0; text < 2; text++) {
+      for (let stringIndex = 0; stringIndex < 2; stringIndex++) {
         await this.ensureBuffered(size + INT_BYTES)
         const length = this.peekInt(size)
         if (length < -1 || length > this.limit) {
@@ -211,8 +220,8 @@ class SnapshotLoader {
     return value
   }
 
-  private peekInt(ahead: number): number {
-    return this.view().getInt32(this.window.head + ahead)
+  private peekInt(bytesAhead: number): number {
+    return this.view().getInt32(this.window.head + bytesAhead)
   }
 
   private view(): DataView {

@@ -18,7 +18,7 @@ import { type Ignored, REPLAY, type ReplayStart, type ReplayState, type TreeKern
 import type { Tree } from './tree.ts'
 
 /** Testing the causes scans the whole tree, so it stops after this many failed attempts. */
-const MAX_FAILURES = 32
+const MAX_FAILED_EXPLANATIONS = 32
 
 /** The transaction at which the digests stopped matching. */
 export interface Mismatch {
@@ -67,7 +67,7 @@ export interface Replay {
   proof(): ReplayProof
 }
 
-function pathAt(batch: RecordBatch, i: number): string | null {
+function firstPathInRecord(batch: RecordBatch, i: number): string | null {
   const path = pathsOf(txnAt(batch, i).body).find((candidate) => candidate !== null)
   return path ? textOf(path) : null
 }
@@ -90,6 +90,7 @@ function checkSnapshotDigest(
 ): SnapshotDigestCheck {
   if (digest === null || digest.version !== DIGEST_VERSION) return NOT_COMPARED
   const { zxid, value } = digest
+  // An empty block has no positive zxid, and a digest for an earlier zxid does not describe this tree.
   if (zxid <= 0n || zxid < snapshotZxid) return NOT_COMPARED
   if (zxid > snapshotZxid) return { ...NOT_COMPARED, awaitedDigest: { zxid, value } }
 
@@ -106,33 +107,41 @@ export function startReplay(tree: Tree, snapshotZxid: bigint, digest: DigestBloc
   kernel.openReplay({ from: snapshotZxid + 1n, awaited: awaitedDigest })
 
   let firstMismatch: Mismatch | null = null
-  /** A mismatch whose suspected cause is confirmed only if the digests match again later. */
+  /** The start of the current run of mismatches, or null while the digests match. */
   let pendingMismatch: Mismatch | null = null
   let failedExplanations = 0
   let everMatched = resultAtStart === 'right'
 
-  const suspectedCause = (recordZxid: bigint, highestBefore: bigint, undigested: number): MismatchCause | null => {
-    if (recordZxid <= highestBefore) return 'repeated-record'
+  /** Suggests a harmless cause, which is confirmed only if the digests match again. Null if none is plausible. */
+  const suspectedCause = (
+    recordZxid: bigint,
+    highestEarlierZxid: bigint,
+    changesWithoutDigest: number,
+  ): MismatchCause | null => {
+    if (recordZxid <= highestEarlierZxid) return 'repeated-record'
+    // The remaining causes apply only to a tree that has never matched a digest.
     if (everMatched) return null
-    if (undigested > 0) return 'undigested-history'
-    // A server writes the digest of a transaction while later ones are already in the tree.
+    if (changesWithoutDigest > 0) return 'undigested-history'
+    // A fuzzy snapshot already contains later transactions, so it is suspected unless its digest was compared.
     return isComparedAtStart ? null : 'fuzzy-snapshot'
   }
 
-  /** The digests match again at this zxid. */
-  function onRecovery(recordZxid: bigint): void {
+  /** Ends a run of mismatches. The run counts as explained if it had a suspected cause, and as real otherwise. */
+  function onDigestsMatchAgain(recordZxid: bigint): void {
     everMatched = true
     if (pendingMismatch?.suspected) explained.push({ cause: pendingMismatch.suspected, zxid: pendingMismatch.zxid })
     else if (pendingMismatch !== null) firstMismatch ??= { ...pendingMismatch, matchesAgainAt: recordZxid }
     pendingMismatch = null
   }
 
-  /** The digests stopped matching at this record. */
+  /** Handles the record at which the digests stopped matching: proves a harmless cause, or opens a pending run. */
   function onMismatch(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
     const recordZxid = zxidAt(batch, row)
     const actual = kernel.digest()
     const cause =
-      failedExplanations < MAX_FAILURES ? explainMismatch(kernel, state.expected, state.highestBefore) : undefined
+      failedExplanations < MAX_FAILED_EXPLANATIONS
+        ? explainMismatch(kernel, state.expected, state.highestBefore)
+        : undefined
     if (cause !== undefined) {
       kernel.setMatching()
       everMatched = true
@@ -142,7 +151,7 @@ export function startReplay(tree: Tree, snapshotZxid: bigint, digest: DigestBloc
     failedExplanations++
     pendingMismatch = {
       zxid: recordZxid,
-      path: pathAt(batch, row),
+      path: firstPathInRecord(batch, row),
       source,
       offset: recordOffset(batch, row),
       expected: state.expected,
@@ -154,9 +163,9 @@ export function startReplay(tree: Tree, snapshotZxid: bigint, digest: DigestBloc
 
   /** Handles the record at which the digests stopped matching, or matched again. */
   function onStop(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
-    // The views of the batch are detached when the tree's memory grows.
+    // The replay may have grown the tree's memory, which detaches the views of the batch, so they are recreated.
     const currentBatch = batchOf({ kernel: kernel.log, base: batch.base }, batch.header, batch.count)
-    if (state.stop === REPLAY.recovered) onRecovery(zxidAt(currentBatch, row))
+    if (state.stop === REPLAY.recovered) onDigestsMatchAgain(zxidAt(currentBatch, row))
     else onMismatch(currentBatch, row, source, state)
   }
 

@@ -1,4 +1,7 @@
-/* The tree kernel on top of assembly/. Rows are read directly from its memory, because writers do that for every znode. */
+/*
+ * Implements TreeKernel with the WebAssembly module that is built from assembly/. Each znode is a row in the module's
+ * memory, and `row` is its address. Writers read every znode, so rows are read directly instead of through calls.
+ */
 
 import {
   FIRST_FREE,
@@ -44,7 +47,7 @@ const ROW = {
   nameBytes: 108,
 } as const
 /** For each word of a stat in file order, its offset in a row's stat. pzxid is last in a file and third in a row. */
-const STAT_WORDS = [0, 4, 8, 12, 24, 28, 32, 36, 40, 44, 48, 52, 56, 16, 20]
+const STAT_WORD_OFFSETS = [0, 4, 8, 12, 24, 28, 32, 36, 40, 44, 48, 52, 56, 16, 20]
 /** The bits of a row's `name` word that hold the length of the name. */
 const NAME_MASK = 0x1fffffff
 
@@ -54,16 +57,21 @@ const SHORT_NAME_BYTES = 128
 /** Undefined where WebAssembly or its SIMD instructions are missing. */
 export function createWasmTree(): TreeKernel | undefined {
   const kernel = instantiate<Exports>(WASM_BASE64)
-  return kernel === undefined ? undefined : wrap(kernel)
+  return kernel === undefined ? undefined : createTreeKernel(kernel)
 }
 
-/** WebAssembly returns 32-bit values as signed, so `>>> 0` converts addresses and checksums to unsigned. */
-function wrap(kernel: Exports): TreeKernel {
+/**
+ * Adapts the module's exports. WebAssembly returns 32-bit values as signed, so `>>> 0` converts addresses and checksums
+ * to unsigned.
+ */
+function createTreeKernel(kernel: Exports): TreeKernel {
   let { buffer } = kernel.memory
   let bytes = new Uint8Array(buffer)
   let view = new DataView(buffer)
   let table = new Uint32Array(0)
+  // The end of the input buffer, which `open` sets. The tree is stored after it.
   let bufferEnd = 0
+
   /** Recreates the views, which are detached when the memory grows. */
   const refreshViews = (): void => {
     // A detached view has a length of 0.
@@ -73,8 +81,9 @@ function wrap(kernel: Exports): TreeKernel {
     view = new DataView(buffer)
     table = new Uint32Array(buffer, TABLE_AT, TABLE_ROWS * 2)
   }
-  /** Wraps calls that may allocate memory. */
-  const allocating = <T>(work: () => T): T => {
+
+  /** Runs a call that may grow the memory, then refreshes the views. Throws `treeTooLarge` if the memory is full. */
+  const runAllocating = <T>(work: () => T): T => {
     try {
       return work()
     } catch (error) {
@@ -84,7 +93,9 @@ function wrap(kernel: Exports): TreeKernel {
       refreshViews()
     }
   }
-  const u32 = (at: number): number => view.getUint32(at, true)
+  const readUint32 = (at: number): number => view.getUint32(at, true)
+
+  /** Gives the readers of snapshots and logs access to the input buffer. */
   const log: Kernel = {
     bytes: () => bytes,
     reserve: (size) => size <= bufferEnd,
@@ -100,21 +111,23 @@ function wrap(kernel: Exports): TreeKernel {
     lines: undefined,
     memory: undefined,
   }
-  const copy = (at: number, length: number): Uint8Array => bytes.slice(at, at + length)
+
+  const copyBytes = (at: number, length: number): Uint8Array => bytes.slice(at, at + length)
   const pathView = (row: number): Uint8Array => {
-    const length = allocating(() => kernel.writePath(row))
+    const length = runAllocating(() => kernel.writePath(row))
     return new Uint8Array(buffer, kernel.pathAt() >>> 0, length)
   }
   /** One reusable array for each length of a short name. */
   const nameBuffers = new Array<Uint8Array | undefined>(SHORT_NAME_BYTES)
-  const statBytes = new Uint8Array(4 * STAT_WORDS.length)
+  const statBytes = new Uint8Array(4 * STAT_WORD_OFFSETS.length)
   const statView = new DataView(statBytes.buffer)
   const copyStat = (row: number, into: DataView, at: number): void => {
     const from = view
-    for (let i = 0; i < STAT_WORDS.length; i++) {
-      into.setInt32(at + 4 * i, from.getInt32(row + ROW.stat + STAT_WORDS[i]!, true), true)
+    for (let i = 0; i < STAT_WORD_OFFSETS.length; i++) {
+      into.setInt32(at + 4 * i, from.getInt32(row + ROW.stat + STAT_WORD_OFFSETS[i]!, true), true)
     }
   }
+
   const listRows = (): Uint32Array => {
     // Each slot of the hash table has two words. The second is the row, or 0 if the slot is empty.
     const slots = new Uint32Array(kernel.memory.buffer, kernel.slotTable() >>> 0, kernel.slotCount() * 2)
@@ -130,16 +143,17 @@ function wrap(kernel: Exports): TreeKernel {
     log,
     open(rules, extendedTypes, bufferBytes) {
       bufferEnd = FIRST_FREE + bufferBytes
+      // `kernel.open` returns 0 if it fails.
       if (bufferEnd + VECTOR_GAP > MAX_TREE_BYTES || kernel.open(bufferEnd + VECTOR_GAP) === 0) throw treeTooLarge()
       kernel.setRules(rules)
       kernel.setTypes(extendedTypes ? 1 : 0, (rules & RULE.containers) === 0 ? 0 : 1)
       refreshViews()
     },
     reset: () => void kernel.open(bufferEnd + VECTOR_GAP),
-    addSession: (id, timeoutMs) => allocating(() => kernel.putSession(id, timeoutMs)),
-    addAcl: (id, at, length) => allocating(() => kernel.addAcl(id, at, length)),
+    addSession: (id, timeoutMs) => runAllocating(() => kernel.putSession(id, timeoutMs)),
+    addAcl: (id, at, length) => runAllocating(() => kernel.addAcl(id, at, length)),
     loadNodes: (from, to, limit, base, source) =>
-      allocating(() => {
+      runAllocating(() => {
         const at = kernel.loadNodes(from, to, limit, BigInt(base), source) >>> 0
         return { stop: kernel.loadStop.value, at }
       }),
@@ -147,21 +161,21 @@ function wrap(kernel: Exports): TreeKernel {
     highest: () => ({ highestZxid: kernel.highestZxid.value, highestTimeMs: kernel.highestTime.value }),
     openReplay: ({ from, awaited }) => kernel.openReplay(from, awaited?.zxid ?? 0n, awaited?.value ?? 0n),
     replay: (row, count, base, source) =>
-      allocating(() => {
+      runAllocating(() => {
         kernel.setSource(source, BigInt(base))
         return kernel.replay(TABLE_AT, row, count)
       }),
     state: () => replayState(kernel),
     setMatching: () => void kernel.setMatching(),
-    deleteRow: (row, zxid) => allocating(() => kernel.deleteRow(row, zxid)),
+    deleteRow: (row, zxid) => runAllocating(() => kernel.deleteRow(row, zxid)),
     counts: () => treeCounts(kernel),
     digest: () => BigInt.asIntN(64, kernel.treeDigest.value),
     charset: () => (Object.keys(CHARSET) as Charset[])[kernel.charset.value]!,
     digestIn(charset, keep) {
-      const digest = allocating(() => kernel.digestIn(CHARSET[charset], keep ? 1 : 0))
+      const digest = runAllocating(() => kernel.digestIn(CHARSET[charset], keep ? 1 : 0))
       return BigInt.asIntN(64, digest)
     },
-    digestOf: (row) => u32(row + ROW.digest),
+    digestOf: (row) => readUint32(row + ROW.digest),
     digestWithPzxid: (row, pzxid) => kernel.digestWithPzxid(row, pzxid) >>> 0,
     find(path) {
       if (path.length > bufferEnd - FIRST_FREE) return NO_ROW
@@ -180,15 +194,15 @@ function wrap(kernel: Exports): TreeKernel {
       return largest
     },
     hasUndefinedAcl: () => hasUndefinedAcl(kernel, view),
-    parentOf: (row) => u32(row + ROW.parent),
-    isLeaf: (row) => u32(row + ROW.refs) === 0,
+    parentOf: (row) => readUint32(row + ROW.parent),
+    isLeaf: (row) => readUint32(row + ROW.refs) === 0,
     pathOf: (row) => pathView(row).slice(),
     pathView,
     copyPath: (row, into, at) => copyPath(view, row, into, at),
-    nameOf: (row) => copy(row + ROW.nameBytes, u32(row + ROW.name) & NAME_MASK),
+    nameOf: (row) => copyBytes(row + ROW.nameBytes, readUint32(row + ROW.name) & NAME_MASK),
     nameView(row) {
-      const length = u32(row + ROW.name) & NAME_MASK
-      if (length >= nameBuffers.length) return copy(row + ROW.nameBytes, length)
+      const length = readUint32(row + ROW.name) & NAME_MASK
+      if (length >= nameBuffers.length) return copyBytes(row + ROW.nameBytes, length)
       nameBuffers[length] ??= new Uint8Array(length)
       const name = nameBuffers[length]
       for (let i = 0; i < length; i++) name[i] = bytes[row + ROW.nameBytes + i]!
@@ -202,12 +216,12 @@ function wrap(kernel: Exports): TreeKernel {
     copyStat,
     value(row) {
       // The low byte extends the offset to 40 bits, and the other bytes are the file number.
-      const location = u32(row + ROW.location)
-      const offset = u32(row + ROW.offset) + (location & 0xff) * 2 ** 32
+      const location = readUint32(row + ROW.location)
+      const offset = readUint32(row + ROW.offset) + (location & 0xff) * 2 ** 32
       return { length: view.getInt32(row + ROW.length, true), source: location >>> 8, offset }
     },
     aclId(row) {
-      const entry = u32(row + ROW.acl)
+      const entry = readUint32(row + ROW.acl)
       return entry === 0 ? OPEN_ACL_REF : view.getBigInt64(entry + ACL.id, true)
     },
     ownerOf: (row) => view.getBigInt64(row + ROW.stat + DIGEST_STAT.ephemeralOwner),
@@ -220,10 +234,12 @@ function wrap(kernel: Exports): TreeKernel {
 
 /** Measures the path, then writes its names backwards, four bytes at a time. It runs per znode and allocates nothing. */
 function copyPath(from: DataView, row: number, into: DataView, at: number): number {
+  // Each znode up to the root, whose parent is 0, adds its name and a slash.
   let length = 0
   for (let node = row; from.getUint32(node + ROW.parent, true) !== 0; node = from.getUint32(node + ROW.parent, true)) {
     length += (from.getInt32(node + ROW.name, true) & NAME_MASK) + 1
   }
+  // If the path does not fit, nothing is written, and the caller learns the required length.
   if (at + length > into.byteLength) return length
   for (let node = row, end = at + length; end > at; node = from.getUint32(node + ROW.parent, true)) {
     let bytesLeft = from.getInt32(node + ROW.name, true) & NAME_MASK

@@ -46,9 +46,10 @@ export function treeTally(members: readonly string[]): TreeTally {
     add(copies, ancestorPzxids = []) {
       for (const [a, ownCopy] of copies.entries()) {
         for (const [b, otherCopy] of copies.entries()) {
+          // An unreadable copy (undefined) proves nothing, whereas a missing znode (null) is a difference.
           if (ownCopy === undefined || otherCopy === undefined || isSameCopy(ownCopy, otherCopy)) continue
           differing[a]![b]!++
-          if (isExclusive(ownCopy, otherCopy, ancestorPzxids[a])) exclusive[a]![b]!++
+          if (hasExclusiveWriteOrDelete(ownCopy, otherCopy, ancestorPzxids[a])) exclusive[a]![b]!++
         }
       }
     },
@@ -56,8 +57,11 @@ export function treeTally(members: readonly string[]): TreeTally {
   }
 }
 
-/** The copies must differ, so at most one of them is null. */
-function isExclusive(
+/**
+ * Whether the member with `ownCopy` may have a write or a deletion that the other member lacks. Null stands for a
+ * missing znode. The copies must differ, so at most one of them is null.
+ */
+function hasExclusiveWriteOrDelete(
   ownCopy: ZnodeVersion | null,
   otherCopy: ZnodeVersion | null,
   ancestorPzxid: bigint | undefined,
@@ -89,8 +93,9 @@ export function hasExclusiveWrite(ownCopy: ZnodeVersion, otherCopy: ZnodeVersion
 }
 
 /**
- * Whether a member that lacks the znode may have deleted it, which also counts as a write. `lastZxid` is the last one at
- * which that could have happened. An ephemeral znode is deleted on every member when its session ends.
+ * Whether a member that lacks the znode may have deleted it, which also counts as a write. `lastZxid` is the latest
+ * zxid at which the deletion could have happened, or undefined if that is unknown. An ephemeral znode never counts,
+ * because every member deletes it when its session ends.
  */
 export function mayHaveDeleted(
   znode: Pick<ZnodeVersion, 'czxid' | 'ephemeral'>,
