@@ -49,9 +49,10 @@ export interface DiskUsageOptions {
   readonly top?: number | undefined
 }
 
+/** The default length of the lists of the largest and the widest znodes. */
 export const TOP = 10
 
-/** Throws the errors of `requireFound`. */
+/** Computes the usage of a subtree, with all listed children in memory. Throws the errors of `requireFound`. */
 export async function diskUsage(source: TreeSource, options: DiskUsageOptions): Promise<DiskUsage> {
   const usage = await lazyDiskUsage(source, options)
   return { ...usage, ...materialize(usage) }
@@ -61,7 +62,10 @@ function materialize(usage: LazyUsage): Usage {
   return { ...usage, children: Array.from(usage.children, materialize) }
 }
 
-/** For results without `top`, which may list every znode. Throws the errors of `requireFound`. */
+/**
+ * Like `diskUsage`, but creates the children during iteration, because a result without `top` may list every znode.
+ * Throws the errors of `requireFound`.
+ */
 export async function lazyDiskUsage(
   source: TreeSource,
   { path, depth, top }: DiskUsageOptions,
@@ -75,28 +79,33 @@ export async function lazyDiskUsage(
       for (let i = from; i < to; i++) dataBytes += sizes.dataBytes(i)
       return { depth, nodes: to - from, dataBytes }
     }),
-    largest: largest.map(({ number, value }) => ({ path: sizes.path(number), dataBytes: value })),
+    largest: largest.map(({ number: znodeNumber, value }) => ({ path: sizes.path(znodeNumber), dataBytes: value })),
     widest: widestParents(sizes, top ?? TOP),
   }
 }
 
-/** `depth` is small: the caller bounds it. */
-function usageAt(sizes: SubtreeSizes, number: number, depth: number, top: number): LazyUsage {
-  const { firsts } = sizes
+/**
+ * The usage of one znode, with its `top` largest children down to `depth` levels. Znodes are numbered level by level,
+ * so the children of znode n range from `firstChild[n]` up to `firstChild[n + 1]`.
+ */
+function usageAt(sizes: SubtreeSizes, znodeNumber: number, depth: number, top: number): LazyUsage {
+  const { firsts: firstChild } = sizes
   const { nodes, dataBytes } = sizes.totals()
   const children: number[] = []
   if (depth > 0) {
-    for (let child = firsts[number]!; child < firsts[number + 1]!; child++) children.push(child)
+    for (let child = firstChild[znodeNumber]!; child < firstChild[znodeNumber + 1]!; child++) children.push(child)
   }
+
+  // Sort by bytes, then by znode count. `splice` then removes all but the first `top` from `largestChildren`.
   const largestChildren = children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
   const omittedChildren = largestChildren.splice(top)
   function* childUsages(): Generator<LazyUsage> {
     for (const child of largestChildren) yield usageAt(sizes, child, depth - 1, top)
   }
   return {
-    path: sizes.path(number),
-    nodes: nodes[number]!,
-    dataBytes: dataBytes[number]!,
+    path: sizes.path(znodeNumber),
+    nodes: nodes[znodeNumber]!,
+    dataBytes: dataBytes[znodeNumber]!,
     children: largestChildren.length === 0 ? [] : { [Symbol.iterator]: childUsages },
     omitted: {
       children: omittedChildren.length,
@@ -108,12 +117,12 @@ function usageAt(sizes: SubtreeSizes, number: number, depth: number, top: number
 
 /** The znodes of the subtree that have the most children. */
 export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
-  const { firsts } = sizes
-  const topParents = topZnodes(sizes, top, (i) => firsts[i + 1]! - firsts[i]!)
+  const { firsts: firstChild } = sizes
+  const topParents = topZnodes(sizes, top, (i) => firstChild[i + 1]! - firstChild[i]!)
   return topParents.map(({ number: i, value }) => {
     // Jute writes a length before the list and before each name.
     let listBytes = INT_BYTES
-    for (let child = firsts[i]!; child < firsts[i + 1]!; child++) {
+    for (let child = firstChild[i]!; child < firstChild[i + 1]!; child++) {
       listBytes += INT_BYTES + Buffer.byteLength(textOf(sizes.name(child)))
     }
     return { path: sizes.path(i), children: value, listBytes }
@@ -121,7 +130,7 @@ export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
 }
 
 /** The `top` znodes of the subtree by a positive `measure`, highest first. Ties keep the earlier znode. */
-function topZnodes(sizes: SubtreeSizes, top: number, measure: (number: number) => number) {
+function topZnodes(sizes: SubtreeSizes, top: number, measure: (znodeNumber: number) => number) {
   const ranking = topEntries<{ readonly number: number; readonly value: number }>(top)
   for (const { from, to } of levelsOf(sizes)) {
     for (let i = from; i < to; i++) {
@@ -143,6 +152,7 @@ export function topEntries<T>(limit: number) {
       const at = ranking.findIndex((ranked) => ranked.value < value)
       ranking.splice(at === -1 ? ranking.length : at, 0, { value, entry })
       if (ranking.length > limit) ranking.pop()
+      // A full ranking admits only values above its last one. With a limit of 0, it admits none.
       if (ranking.length === limit) minValue = ranking.at(-1)?.value ?? Number.POSITIVE_INFINITY
     },
     all: () => ranking.map(({ entry }) => entry),

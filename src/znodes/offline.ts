@@ -18,6 +18,7 @@ export interface OfflineTree extends TreeSource, OpenTree {
 }
 
 const WITHOUT_SIGN_BIT = 0x7fffffff
+/** The location of null data. It stands in for a missing znode, so that the other values keep their indexes. */
 const NO_VALUE = { length: -1, source: 0, offset: 0 } as const
 
 /** Throws the errors of `openTree`. */
@@ -25,39 +26,51 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
   const openTree = await openAnySize(options)
   const { tree, sources } = openTree
   const { kernel } = tree
+  // This is set only for a partly loaded snapshot, whose index does not contain every child.
   const childCounts = openTree.snapshot?.childCounts
-  const { rows, parents, firsts, numberOf } = treeIndexOf(tree)
+  // `rows[n]` is the kernel's row for znode n. Its children range from `firstChild[n]` up to `firstChild[n + 1]`.
+  const { rows, parents, firsts: firstChild, numberOf } = treeIndexOf(tree)
   const acls = aclTable([...tree.acls()].map(([id, bytes]) => [id, readAcls(juteReader(bytes))] as const))
-  const valueLocation = (number: number) => kernel.value(rows[number]!)
+  const valueLocation = (znodeNumber: number) => kernel.value(rows[znodeNumber]!)
   let totals: SubtreeTotals | undefined
   const treeSizes: SubtreeSizes = {
     root: 0,
-    firsts,
-    path: (number) => textOf(kernel.pathView(rows[number]!)) || '/',
-    name: (number) => kernel.nameOf(rows[number]!),
-    dataBytes: (number) => Math.max(0, valueLocation(number).length),
+    firsts: firstChild,
+    path: (znodeNumber) => textOf(kernel.pathView(rows[znodeNumber]!)) || '/',
+    name: (znodeNumber) => kernel.nameOf(rows[znodeNumber]!),
+    dataBytes: (znodeNumber) => Math.max(0, valueLocation(znodeNumber).length),
     totals: () => {
       totals ??= subtreeTotals(rows.length, parents, treeSizes.dataBytes)
       return totals
     },
   }
 
-  const withZnode = <T>(path: string, read: (number: number) => T): T | 'missing' => {
+  /** Calls `read` with the number of the znode at `path`, or returns 'missing' if there is no such znode. */
+  const withZnode = <T>(path: string, read: (znodeNumber: number) => T): T | 'missing' => {
     checkStoredPath(path)
-    const number = numberOf(rowOf(kernel, path))
-    return number < 0 ? 'missing' : read(number)
+    const znodeNumber = numberOf(rowOf(kernel, path))
+    return znodeNumber < 0 ? 'missing' : read(znodeNumber)
   }
 
-  const znodeAt = (number: number): Znode => {
-    const storedStat = kernel.stat(rows[number]!)
-    const children = childCounts ? (childCounts.get(rows[number]!) ?? 0) : firsts[number + 1]! - firsts[number]!
-    const { length } = valueLocation(number)
+  const znodeAt = (znodeNumber: number): Znode => {
+    const storedStat = kernel.stat(rows[znodeNumber]!)
+    const childCount = childCounts
+      ? (childCounts.get(rows[znodeNumber]!) ?? 0)
+      : firstChild[znodeNumber + 1]! - firstChild[znodeNumber]!
+    const { length } = valueLocation(znodeNumber)
     // Files count only the creates in cversion. Clients also see the deletes, as in DataNode.copyStat.
     // The sum overflows as a Java int does.
     const creates = storedStat.cversion
-    const deletes = creates - children
+    const deletes = creates - childCount
     const stat = { ...storedStat, cversion: (creates + deletes) | 0 }
-    return znodeOf(treeSizes.path(number), stat, length < 0 ? null : length, children, kernel.aclId(rows[number]!))
+    // A negative length stands for null data.
+    return znodeOf(
+      treeSizes.path(znodeNumber),
+      stat,
+      length < 0 ? null : length,
+      childCount,
+      kernel.aclId(rows[znodeNumber]!),
+    )
   }
 
   const scan = (path: string): Scan<number> => ({
@@ -71,10 +84,10 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
       }),
     hasOwner: (id) => rows.some((row) => kernel.ownerOf(row) === id),
     path: treeSizes.path,
-    owner: (number) => kernel.ownerOf(rows[number]!),
+    owner: (znodeNumber) => kernel.ownerOf(rows[znodeNumber]!),
     dataBytes: treeSizes.dataBytes,
-    mtime: (number) => kernel.stat(rows[number]!).mtime,
-    aclRef: (number) => kernel.aclId(rows[number]!),
+    mtime: (znodeNumber) => kernel.stat(rows[znodeNumber]!).mtime,
+    aclRef: (znodeNumber) => kernel.aclId(rows[znodeNumber]!),
     znode: znodeAt,
     values: (numbers) => readValues(sources, numbers.map(valueLocation), options.signal),
   })
@@ -85,11 +98,16 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
     scan,
     stat: async (path) => withZnode(path, znodeAt),
     children: async (path) =>
-      withZnode(path, (number) => childrenOf(treeSizes, number).map((child) => textOf(treeSizes.name(child)))),
-    data: async (path) => withZnode(path, (number) => readValue(sources, valueLocation(number), options.signal)),
+      withZnode(path, (znodeNumber) =>
+        childrenOf(treeSizes, znodeNumber).map((child) => textOf(treeSizes.name(child))),
+      ),
+    data: async (path) =>
+      withZnode(path, (znodeNumber) => readValue(sources, valueLocation(znodeNumber), options.signal)),
     async *values(paths) {
-      const numbers = paths.map((path) => withZnode(path, (number) => number))
-      const locations = numbers.map((number) => (number === 'missing' ? NO_VALUE : valueLocation(number)))
+      const numbers = paths.map((path) => withZnode(path, (znodeNumber) => znodeNumber))
+      const locations = numbers.map((znodeNumber) =>
+        znodeNumber === 'missing' ? NO_VALUE : valueLocation(znodeNumber),
+      )
       for await (const { index, bytes } of readValues(sources, locations, options.signal)) {
         yield { index, bytes: numbers[index] === 'missing' ? 'missing' : bytes }
       }
@@ -98,32 +116,32 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
       withZnode(path, (root) => ({
         ...treeSizes,
         root,
-        name: (number) => kernel.nameView(rows[number]!),
-        owner: (number) => kernel.ownerOf(rows[number]!),
+        name: (znodeNumber) => kernel.nameView(rows[znodeNumber]!),
+        owner: (znodeNumber) => kernel.ownerOf(rows[znodeNumber]!),
         znode: znodeAt,
-        creates: (number) => kernel.stat(rows[number]!).cversion & WITHOUT_SIGN_BIT,
+        creates: (znodeNumber) => kernel.stat(rows[znodeNumber]!).cversion & WITHOUT_SIGN_BIT,
       })),
     async *list(path) {
-      const children = withZnode(path, (number) => childrenOf(treeSizes, number))
-      if (children === 'missing') throw noZnode(openTree, path)
+      const children = withZnode(path, (znodeNumber) => childrenOf(treeSizes, znodeNumber))
+      if (children === 'missing') throw missingZnodeError(openTree, path)
       for (const child of children) yield znodeAt(child)
     },
     sizes: (path) => withZnode(path, (root) => ({ ...treeSizes, root })),
     serverPath: (path) => path,
     error: (path, why) =>
       why === 'missing'
-        ? noZnode(openTree, path)
+        ? missingZnodeError(openTree, path)
         : new ZkopsError('input.not-readable', `cannot read the ACL of ${path}: the snapshot does not define it`),
   }
 }
 
 /** With these findings, as with any error, the tree may lack znodes that existed at the requested point in time. */
-const INCOMPLETE: ReadonlySet<string> = new Set(['tree.no-logs', 'tree.short', 'tree.hole'])
+const INCOMPLETE_TREE_CODES: ReadonlySet<string> = new Set(['tree.no-logs', 'tree.short', 'tree.hole'])
 
-function noZnode({ tree, zxid, findings }: OpenTree, path: string): ZkopsError {
+function missingZnodeError({ tree, zxid, findings }: OpenTree, path: string): ZkopsError {
   let ancestor = parentPath(path)
   while (ancestor !== '/' && tree.lookup(ancestor) === undefined) ancestor = parentPath(ancestor)
-  const cause = findings.find(({ code, severity }) => severity === 'error' || INCOMPLETE.has(code))
+  const cause = findings.find(({ code, severity }) => severity === 'error' || INCOMPLETE_TREE_CODES.has(code))
   const caveat = cause === undefined ? '' : ` The tree may be incomplete: ${cause.message}. ${cause.remedy}`
   const when = zxid === null ? 'in this snapshot' : `at ${hex64(zxid)}`
   return new ZkopsError('input.no-znode', `${path} does not exist ${when}`, {

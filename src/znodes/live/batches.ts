@@ -9,7 +9,7 @@ import type { TreeReads } from './reads.ts'
 export const BATCH_OPS = 500
 /** The target size of a reply. A server builds each reply in memory. */
 export const BATCH_BYTES = 512 << 10
-/** The sampling interval for the value sizes that are checked before a batch is requested. */
+/** Before a batch is requested, the value size of one in this many paths is checked. */
 const SAMPLE_EVERY = 100
 const MIN_SAMPLED_PATHS = 3
 /** How far each sample moves within its interval. It is coprime to the interval, so every position gets its turn. */
@@ -18,8 +18,8 @@ const SAMPLE_SHIFT = 7
 const LARGE_VALUE_BYTES = 8 << 10
 /** With at least this many children, a parent's stat is cheaper to read with its value than with its child list. */
 const MANY_CHILDREN = 10_000
-/** Keeps a request far below jute.maxbuffer. */
-const REQUEST_CHARS = 64 << 10
+/** A batch ends when its paths reach this total length, which keeps a request far below jute.maxbuffer. */
+const MAX_REQUEST_CHARS = 64 << 10
 
 /** All paths are server paths, which include the chroot. */
 export interface BatchReader {
@@ -27,7 +27,7 @@ export interface BatchReader {
   children(paths: readonly string[]): Promise<readonly (readonly string[] | Absent)[]>
   /** The caller keeps the total size within BATCH_BYTES. */
   values(paths: readonly string[]): Promise<readonly (Buffer | null | Absent)[]>
-  /** Samples the sizes first. */
+  /** Like `values`, but samples the sizes first and splits the paths into batches accordingly. */
   valuesOfAnySize(paths: readonly string[]): Promise<readonly (Buffer | null | Absent)[]>
 }
 
@@ -43,7 +43,7 @@ const valuesPerReply = (valueBytes: number): number => Math.floor(BATCH_BYTES / 
 
 export function batchReader(session: TreeReads): BatchReader {
   /** The mean size of recently read values. It accounts for scattered large values, which sampling misses. */
-  let recentBytes = 0
+  let recentMeanBytes = 0
   let sampleOffset = 0
 
   const multiRead = async <T>(
@@ -52,7 +52,8 @@ export function batchReader(session: TreeReads): BatchReader {
     pick: (result: ReadResult) => T | ErrorCode,
   ) => (await session.multiRead(paths.map((path) => ({ type, path })))).map(pick)
 
-  const statField = async (path: string, field: 'dataLength' | 'numChildren'): Promise<number> =>
+  /** Returns 0 for a znode that is missing or unreadable. */
+  const readStatField = async (path: string, field: 'dataLength' | 'numChildren'): Promise<number> =>
     (await session.exists(path).catch(ignoreCodes('server.no-node', 'server.no-auth')))?.[field] ?? 0
 
   /** The largest of the sampled value sizes. The sample positions vary, so that periodic patterns are detected. */
@@ -62,51 +63,57 @@ export function batchReader(session: TreeReads): BatchReader {
     for (let from = 0; from < paths.length; from += step) {
       sampleOffset += SAMPLE_SHIFT
       const path = paths[from + (sampleOffset % Math.min(step, paths.length - from))]!
-      sizes.push(statField(path, 'dataLength'))
+      sizes.push(readStatField(path, 'dataLength'))
     }
     return Math.max(...(await Promise.all(sizes)))
   }
 
-  /** Too few paths to sample count as large values, which are read singly, unless that would list a wide parent. */
-  const assumedBytes = async (paths: readonly string[]): Promise<number> => {
-    const childCounts = await Promise.all(paths.map((path) => statField(path, 'numChildren')))
+  /**
+   * Chooses a value size for paths that are too few to sample. LARGE_VALUE_BYTES makes `stats` read each path with
+   * getChildren. That is costly for a znode with many children, so 0 is then returned, which selects a multiRead.
+   */
+  const assumeValueBytes = async (paths: readonly string[]): Promise<number> => {
+    const childCounts = await Promise.all(paths.map((path) => readStatField(path, 'numChildren')))
     return childCounts.some((count) => count >= MANY_CHILDREN) ? 0 : LARGE_VALUE_BYTES
   }
 
-  const values = (paths: readonly string[], batchSize: number) =>
+  const readValues = (paths: readonly string[], batchSize: number) =>
     readInBatches(
       paths,
       batchSize,
-      (part) => multiRead('getData', part, (result) => ('data' in result ? result.data : codeOf(result))),
+      (part) => multiRead('getData', part, (result) => ('data' in result ? result.data : failureCode(result))),
       session.get,
     )
 
   return {
     // In a multiRead only getData returns a stat, so the values are transferred too and determine the batch size.
     async stats(paths) {
-      const sampledBytes = paths.length >= MIN_SAMPLED_PATHS ? await sampleValueBytes(paths) : await assumedBytes(paths)
-      const batchSize = sampledBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(Math.max(sampledBytes, recentBytes))
+      const sampledBytes =
+        paths.length >= MIN_SAMPLED_PATHS ? await sampleValueBytes(paths) : await assumeValueBytes(paths)
+      const batchSize = sampledBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(Math.max(sampledBytes, recentMeanBytes))
       // Unlike exists, getChildren checks the ACL on every release, as getData does.
       const readOne = async (path: string) => lazyStat((await session.children(path)).stat)
       const stats = await readInBatches(paths, batchSize, session.multiStat, readOne)
+
+      // Update the mean value size for later batches.
       let bytes = 0
       for (const stat of stats) if (!isAbsent(stat)) bytes += stat.dataLength
       // A small batch moves the mean only in proportion to its size.
       const weight = Math.min(1, paths.length / SAMPLE_EVERY)
-      if (paths.length > 0) recentBytes += (bytes / paths.length - recentBytes) * weight
+      if (paths.length > 0) recentMeanBytes += (bytes / paths.length - recentMeanBytes) * weight
       return stats
     },
     children: (paths) =>
       readInBatches(
         paths,
         paths.length,
-        (part) => multiRead('getChildren', part, (result) => ('names' in result ? result.names : codeOf(result))),
+        (part) => multiRead('getChildren', part, (result) => ('names' in result ? result.names : failureCode(result))),
         async (path) => (await session.children(path)).names,
       ),
-    values: (paths) => values(paths, paths.length),
+    values: (paths) => readValues(paths, paths.length),
     async valuesOfAnySize(paths) {
       const expectedBytes = paths.length >= MIN_SAMPLED_PATHS ? await sampleValueBytes(paths) : LARGE_VALUE_BYTES
-      return values(paths, expectedBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(expectedBytes))
+      return readValues(paths, expectedBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(expectedBytes))
     },
   }
 }
@@ -121,25 +128,26 @@ async function readInBatches<T extends object | null>(
   if (batchSize < 2) return Promise.all(paths.map((path) => readOne(path).catch(absentFor)))
   const readTogether = async (part: readonly string[]): Promise<(T | Absent)[]> =>
     (await readMany(part)).map((result, i) => (isErrorCode(result) ? absentForCode(result, part[i]!) : result))
-  const parts = split(paths, batchSize)
+  const parts = splitIntoBatches(paths, batchSize)
   return parts.length === 1 ? readTogether(paths) : (await Promise.all(parts.map(readTogether))).flat()
 }
 
 const isErrorCode = (result: object | null | ErrorCode): result is ErrorCode => typeof result === 'string'
 
-const codeOf = (result: ReadResult): ErrorCode => (result.type === 'error' ? result.code : 'server.answer')
+/** The code for a result without the expected field: the server's error, or `server.answer` for a wrong type. */
+const failureCode = (result: ReadResult): ErrorCode => (result.type === 'error' ? result.code : 'server.answer')
 
 const absentForCode = (code: ErrorCode, path: string): Absent =>
   absentFor(new ZkopsError(code, `cannot read ${path}: the server answered with ${code}`))
 
-function split(paths: readonly string[], batchSize: number): readonly (readonly string[])[] {
+function splitIntoBatches(paths: readonly string[], batchSize: number): readonly (readonly string[])[] {
   const parts: (readonly string[])[] = []
   let from = 0
   let chars = 0
   for (let i = 0; i < paths.length; i++) {
     chars += paths[i]!.length
     const end = i + 1
-    const hasRoom = end - from < batchSize && chars < REQUEST_CHARS
+    const hasRoom = end - from < batchSize && chars < MAX_REQUEST_CHARS
     if (hasRoom && end < paths.length) continue
     parts.push(paths.slice(from, end))
     from = end

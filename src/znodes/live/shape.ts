@@ -16,7 +16,7 @@ import {
 import { BATCH_OPS } from './batches.ts'
 import type { VisitedZnode, WalkParts } from './sorted-walk.ts'
 
-const IN_FLIGHT = 4
+const BATCHES_IN_FLIGHT = 4
 /** A parent with more children is listed in a separate request, which keeps replies small. */
 const MAX_BATCHED_CHILDREN = 16
 
@@ -26,9 +26,12 @@ export interface ShapeParts extends WalkParts {
   readonly onZnode: (znode: Pick<VisitedZnode, 'path' | 'stat'>, count: number) => void
 }
 
+/** A znode that its parent has listed, and that has not been read yet. */
 interface Pending {
   readonly path: string
+  /** The number of the parent. Znodes are numbered in the order in which they are added. */
   readonly parent: number
+  /** If true, the stat is not requested, and the znode appears as an empty leaf. */
   readonly isNameOnly: boolean
 }
 
@@ -51,11 +54,12 @@ export async function liveShape(parts: ShapeParts, start: string, skip: Skip): P
   const firsts = [1]
   let nextLevel: Pending[] = [{ path: start, parent: 0, isNameOnly: false }]
 
-  function add({ path, parent }: Pending, lazyStat: BatchStat, names: readonly string[]): void {
+  function addZnode({ path, parent }: Pending, lazyStat: BatchStat, names: readonly string[]): void {
     if (lazyStat === 'missing') return
-    // Children arrive in the order of their parents, so the child ranges of all parents up to this one have begun.
+    // Children arrive in the order of their parents. If this is the first child of `parent`, its range starts here, and
+    // the childless znodes before `parent` get empty ranges.
     while (firsts.length <= parent) firsts.push(paths.length)
-    const number = paths.length
+    const znodeNumber = paths.length
     paths.push(path)
     if (lazyStat === undefined) {
       znodes.push(undefined)
@@ -70,58 +74,62 @@ export async function liveShape(parts: ShapeParts, start: string, skip: Skip): P
       znodes.push(znodeOf(path, stat, stat.dataLength, stat.numChildren, unknownAcl))
       onZnode({ path, stat: lazyStat }, paths.length)
     }
-    queueChildren(number, names)
+    queueChildren(znodeNumber, names)
   }
 
   function queueChildren(parent: number, names: readonly string[]): void {
     for (const name of names) {
       const path = childPath(paths[parent]!, name)
-      const skipped = skip(path, names)
-      if (skipped !== true) nextLevel.push({ path, parent, isNameOnly: skipped === 'stat' })
+      // `skip` returns true to omit a subtree, 'stat' to keep only the name, and false to read the znode.
+      const skipMode = skip(path, names)
+      if (skipMode !== true) nextLevel.push({ path, parent, isNameOnly: skipMode === 'stat' })
     }
   }
 
   while (nextLevel.length > 0) {
     const batches = batchesOf(nextLevel, Math.min(BATCH_OPS, limiter.batchSize))
     nextLevel = []
-    const results = pipelined(batches, ({ batch }) => readBatch(parts, batch), IN_FLIGHT)
+    const results = pipelined(batches, ({ batch }) => readBatch(parts, batch), BATCHES_IN_FLIGHT)
     for await (const [{ batch }, { stats, lists }] of results) {
-      for (const [i, pending] of batch.entries()) add(pending, stats[i], lists.get(i) ?? [])
+      for (const [i, pending] of batch.entries()) addZnode(pending, stats[i], lists.get(i) ?? [])
     }
   }
 
   if (paths.length === 0) return 'missing'
+  // The remaining znodes have no children. One extra entry ends the range of the last znode.
   while (firsts.length <= paths.length) firsts.push(paths.length)
-  return shapeOf(paths, znodes, firsts)
+  return createShape(paths, znodes, firsts)
 }
 
-function shapeOf(paths: readonly string[], znodes: readonly ShapeZnode[], firsts: readonly number[]): TreeShape {
+function createShape(paths: readonly string[], znodes: readonly ShapeZnode[], firsts: readonly number[]): TreeShape {
   return {
     root: 0,
     firsts,
-    path: (number) => paths[number]!,
-    name: (number) => Buffer.from(baseName(paths[number]!)),
-    dataBytes: (number) => znodes[number]?.dataBytes ?? 0,
-    owner: (number) => (znodes[number] === null ? null : (znodes[number]?.stat.ephemeralOwner ?? 0n)),
-    znode: (number) => znodes[number] ?? null,
-    creates: (number) => (znodes[number] ? childCreateCount(znodes[number]) : null),
+    path: (znodeNumber) => paths[znodeNumber]!,
+    name: (znodeNumber) => Buffer.from(baseName(paths[znodeNumber]!)),
+    dataBytes: (znodeNumber) => znodes[znodeNumber]?.dataBytes ?? 0,
+    // The owner of an unreadable znode is unknown (null). A znode whose stat was skipped counts as persistent (0).
+    owner: (znodeNumber) => (znodes[znodeNumber] === null ? null : (znodes[znodeNumber]?.stat.ephemeralOwner ?? 0n)),
+    znode: (znodeNumber) => znodes[znodeNumber] ?? null,
+    creates: (znodeNumber) => (znodes[znodeNumber] ? childCreateCount(znodes[znodeNumber]) : null),
   }
 }
 
+/** Reads the stats and the child lists of a batch. Both are indexed by position in the batch. */
 async function readBatch(parts: WalkParts, batch: readonly Pending[]) {
-  const { reader, real, limiter } = parts
-  const pathsToRead = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => real(path))
+  const { reader, real: toServerPath, limiter } = parts
+  const pathsToRead = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => toServerPath(path))
   await limiter.take(pathsToRead.length)
   const replies = pathsToRead.length === 0 ? [] : await reader.stats(pathsToRead)
-  let at = 0
-  const stats = batch.map(({ isNameOnly }): BatchStat => (isNameOnly ? undefined : replies[at++]!))
+  let nextReply = 0
+  const stats = batch.map(({ isNameOnly }): BatchStat => (isNameOnly ? undefined : replies[nextReply++]!))
   const childCounts = stats.map((stat) => (stat === undefined || isAbsent(stat) ? 0 : stat.numChildren))
   return { stats, lists: await listChildren(parts, batch, childCounts) }
 }
 
 /** The sorted names of the children, by index in the batch. */
 async function listChildren(
-  { reader, real }: WalkParts,
+  { reader, real: toServerPath }: WalkParts,
   batch: readonly Pending[],
   childCounts: readonly number[],
 ): Promise<ReadonlyMap<number, readonly string[]>> {
@@ -131,25 +139,26 @@ async function listChildren(
   const lists = new Map<number, readonly string[]>()
   await Promise.all(
     groups.map(async (group) => {
-      const results = await reader.children(group.map((i) => real(batch[i]!.path)))
-      for (const [at, names] of results.entries()) {
-        if (!isAbsent(names)) lists.set(group[at]!, names.toSorted())
+      const results = await reader.children(group.map((i) => toServerPath(batch[i]!.path)))
+      for (const [indexInGroup, names] of results.entries()) {
+        if (!isAbsent(names)) lists.set(group[indexInGroup]!, names.toSorted())
       }
     }),
   )
   return lists
 }
 
+/** Reads the values in batches, and yields each with the index of its path. */
 export async function* liveValues(
-  { reader, real, limiter }: WalkParts,
+  { reader, real: toServerPath, limiter }: WalkParts,
   paths: readonly string[],
 ): AsyncGenerator<PathValue> {
   const read = async ({ batch }: { readonly batch: readonly string[] }) => {
     await limiter.take(batch.length)
-    return reader.valuesOfAnySize(batch.map((path) => real(path)))
+    return reader.valuesOfAnySize(batch.map((path) => toServerPath(path)))
   }
   const batches = batchesOf(paths, Math.min(BATCH_OPS, limiter.batchSize))
-  for await (const [{ from }, values] of pipelined(batches, read, IN_FLIGHT)) {
+  for await (const [{ from }, values] of pipelined(batches, read, BATCHES_IN_FLIGHT)) {
     for (const [i, bytes] of values.entries()) yield { index: from + i, bytes }
   }
 }

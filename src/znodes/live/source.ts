@@ -28,8 +28,8 @@ import {
 } from './znode.ts'
 
 /** At or above this number of znodes, a walk trades some speed for memory. */
-const LARGE_WALK = 50_000
-const JOINED_NAMES = 2000
+const LARGE_WALK_ZNODES = 50_000
+const NAMES_PER_CHUNK = 2000
 
 export interface LiveTreeOptions {
   /** The subtree of interest, which is validated before connecting. */
@@ -57,24 +57,27 @@ export async function withLiveTree<T>(
   })
 }
 
+/** Creates the source for an open session. Its findings grow as reads meet wide or unreadable znodes. */
 export function liveTree(
   live: Pick<LiveSession, 'findings' | 'real'> & { readonly session: TreeReads },
   progress: Progress,
   limiter: RateLimiter = rateLimiter(undefined),
 ): TreeSource {
-  const { session, real } = live
+  const { session, real: toServerPath } = live
   const acls = liveAcls()
   const unknownAcl = acls.ref(null)
   const wideFindings = new Map<string, Finding>()
   const unreadablePaths = new Set<string>()
-  const request = async <T>(path: string, send: (real: string) => Promise<T>): Promise<T | Absent> => {
+
+  /** Validates a path, adds the chroot and sends a request. A missing or unreadable znode is a result, not an error. */
+  const request = async <T>(path: string, send: (serverPath: string) => Promise<T>): Promise<T | Absent> => {
     checkStoredPath(path)
-    return send(real(path)).catch(absentFor)
+    return send(toServerPath(path)).catch(absentFor)
   }
 
   const znodeAt = (path: string, stat: ZnodeStat, aclRef = unknownAcl): Znode =>
     znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
-  const stat: TreeSource['stat'] = async (path, { acl } = {}) => {
+  const readZnode: TreeSource['stat'] = async (path, { acl } = {}) => {
     if (acl) {
       const reply = await request(path, session.acl)
       if (reply === 'missing') return reply
@@ -85,25 +88,29 @@ export function liveTree(
     return isAbsent(result) ? result : znodeAt(path, result)
   }
 
-  const aclRef = async (path: string): Promise<bigint> => {
+  const readAclRef = async (path: string): Promise<bigint> => {
     const reply = await request(path, session.acl)
     return isAbsent(reply) ? unknownAcl : acls.ref(reply.acl)
   }
 
-  /** The paths of the children, in parts whose names are joined because one string takes far less memory than many. */
-  const childPaths = async (path: string): Promise<Iterable<string>> => {
+  /**
+   * Lists the paths of the children in sorted order. One string takes far less memory than many, so the names are kept
+   * in chunks that are joined with slashes, which no name can contain.
+   */
+  const listChildPaths = async (path: string): Promise<Iterable<string>> => {
     await limiter.take()
     const listing = requireFound(source, path, await request(path, session.children))
     recordFindings({ path, stat: listing.stat })
     const names = sortedByBytes(listing.names)
-    const parts: string[] = []
-    for (let from = 0; from < names.length; from += JOINED_NAMES) {
-      parts.push(names.slice(from, from + JOINED_NAMES).join('/'))
+    const nameChunks: string[] = []
+    for (let from = 0; from < names.length; from += NAMES_PER_CHUNK) {
+      nameChunks.push(names.slice(from, from + NAMES_PER_CHUNK).join('/'))
     }
-    return pathsIn(path, parts)
+    return drainChildPaths(path, nameChunks)
   }
 
   const reader = batchReader(session)
+  /** Notes a znode that has very many children, or that is unreadable, in which case `stat` is null. */
   const recordFindings = ({ path, stat }: { path: string; stat: Pick<ZnodeStat, 'numChildren'> | null }): void => {
     if (stat === null) unreadablePaths.add(path)
     const finding = stat === null ? undefined : wideFinding(path, stat.numChildren)
@@ -114,10 +121,10 @@ export function liveTree(
     checkStoredPath(start)
     progress.start(`znodes below ${start}`)
     try {
-      for await (const batch of sortedWalk({ reader, real, limiter }, start)) {
+      for await (const batch of sortedWalk({ reader, real: toServerPath, limiter }, start)) {
         batch.forEach(recordFindings)
-        if (batch.some(({ index }) => index === LARGE_WALK)) limitHeapGrowth()
-        if (batch.some(({ stat }) => (stat?.numChildren ?? 0) > LARGE_WALK)) limitOldSpaceGrowth()
+        if (batch.some(({ index }) => index === LARGE_WALK_ZNODES)) limitHeapGrowth()
+        if (batch.some(({ stat }) => (stat?.numChildren ?? 0) > LARGE_WALK_ZNODES)) limitOldSpaceGrowth()
         progress.update(batch.at(-1)!.index + 1)
         yield batch
       }
@@ -140,10 +147,10 @@ export function liveTree(
       ]
     },
     acls,
-    stat,
+    stat: readZnode,
     children: (path) => request(path, async (realPath) => sortedByBytes((await session.children(realPath)).names)),
     data: (path) => request(path, session.get),
-    values: (paths) => liveValues({ reader, real, limiter }, paths),
+    values: (paths) => liveValues({ reader, real: toServerPath, limiter }, paths),
     async shape(start, skip) {
       checkStoredPath(start)
       progress.start(`znodes below ${start}`)
@@ -151,28 +158,36 @@ export function liveTree(
         recordFindings(znode)
         progress.update(count)
       }
-      return liveShape({ reader, real, limiter, unknownAcl, onZnode }, start, skip).finally(() => progress.finish())
+      return liveShape({ reader, real: toServerPath, limiter, unknownAcl, onZnode }, start, skip).finally(() =>
+        progress.finish(),
+      )
     },
     async *list(parent, options) {
       const readChild = async (path: string): Promise<Znode | Absent> => {
         await limiter.take()
-        return stat(path, options)
+        return readZnode(path, options)
       }
-      for await (const [path, znode] of pipelined(await childPaths(parent), readChild)) {
+      for await (const [path, znode] of pipelined(await listChildPaths(parent), readChild)) {
         if (znode === 'unreadable') unreadablePaths.add(path)
         else if (znode !== 'missing') yield znode
       }
     },
     sizes: (path) => liveSizes(walkSorted(path), path),
     scan: (path, { acl } = {}) =>
-      liveScan({ walk: () => walkSorted(path), reader, real, aclOf: acl ? aclRef : null, unknownAcl }),
-    serverPath: real,
+      liveScan({
+        walk: () => walkSorted(path),
+        reader,
+        real: toServerPath,
+        aclOf: acl ? readAclRef : null,
+        unknownAcl,
+      }),
+    serverPath: toServerPath,
     error: (path, why) => (why === 'missing' ? noZnode(path) : noAccess(path)),
   }
   return source
 }
 
-/** Empties `parts` as it goes. */
-function* pathsIn(parent: string, parts: string[]): Generator<string> {
-  while (parts.length > 0) for (const name of parts.shift()!.split('/')) yield childPath(parent, name)
+/** Yields the path for each name in the chunks. Each chunk is removed from the array, so that it can be freed. */
+function* drainChildPaths(parent: string, nameChunks: string[]): Generator<string> {
+  while (nameChunks.length > 0) for (const name of nameChunks.shift()!.split('/')) yield childPath(parent, name)
 }

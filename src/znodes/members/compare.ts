@@ -20,7 +20,7 @@ export interface CompareOptions {
   readonly depth: 'counts' | 'small-trees' | TreeScope
   /** Servers that are not members yet, and so do not count toward a majority. */
   readonly joiners?: readonly ObservedMember[]
-  /** The digest login. If it is undefined, a stored password is used, and there is no prompt. */
+  /** The digest login. If it is null or undefined, a stored password is used, and there is no prompt. */
   readonly auth?: SessionAuth | null | undefined
   readonly signal: AbortSignal
 }
@@ -38,7 +38,10 @@ export interface MemberComparison {
 const SMALL_ZNODES = 10_000
 const SMALL_BYTES = 32 << 20
 
-/** Throws `usage` and `input.*` for unusable credentials. A member that cannot be read is part of the result. */
+/**
+ * Samples the counts, counters and digests, then reads znodes if `depth` or a sign of a difference calls for it. Throws
+ * `usage` and `input.*` for unusable credentials. A member that cannot be read is part of the result.
+ */
 export async function compareMembers(
   members: readonly ObservedMember[],
   request: CompareOptions,
@@ -52,19 +55,21 @@ export async function compareMembers(
   const { compareTrees } = await import('./trees.ts')
   const login = auth ?? (await storedLogin(target))
   const trees = await compareTrees(members, scope, { target, auth: login ?? null, signal })
-  let verdict = withTrees(evidence, sampled, trees)
+  let verdict = judgeWithTrees(evidence, sampled, trees)
 
-  // Equal digests cannot replace a requested znode comparison: they omit ACLs and the latest transactions.
+  // Digests omit ACLs and the latest transactions, so they cannot replace a requested znode comparison. A verdict of
+  // "same" that did not examine ACLs rests on digests, and is therefore derived again without them.
   const reliesOnDigests = verdict.verdict === 'same' && !verdict.examined.acls
   if (isScope(depth) && reliesOnDigests) {
     const evidenceWithoutDigests = evidence.map((sample) => ({ ...sample, digests: undefined }))
-    verdict = withTrees(evidenceWithoutDigests, sampled, trees)
+    verdict = judgeWithTrees(evidenceWithoutDigests, sampled, trees)
   }
   return { members, evidence, sampled, trees, verdict }
 }
 
 const isScope = (depth: CompareOptions['depth']): depth is TreeScope => typeof depth === 'object'
 
+/** Whether at least two members responded that run ZooKeeper rather than ClickHouse Keeper. */
 const canCompare = (members: readonly ObservedMember[]): boolean =>
   members.filter((member) => member.answer !== null && !isKeeper(member)).length > 1
 
@@ -80,10 +85,11 @@ async function sampleMembers(
     (sample, i): MemberEvidence => ({
       ...sample,
       ...mismatches[i],
+      // A joiner is marked as an observer, so that it does not count toward a majority.
       observer: sample.observer || joiners.includes(members[i]!),
     }),
   )
-  const needsDigests = depth !== 'counts' || (canCompare(members) && isSuspect(evidence))
+  const needsDigests = depth !== 'counts' || (canCompare(members) && suggestsDifference(evidence))
   if (!needsDigests) return evidence
 
   const digestLists = await Promise.all(members.map((member) => (member.answer ? readDigests(member, options) : null)))
@@ -97,26 +103,30 @@ function scopeToRead(
   depth: CompareOptions['depth'],
 ): TreeScope | null {
   if (isScope(depth)) return depth
-  const wantsTrees = canCompare(members) && (depth === 'small-trees' || isSuspect(evidence))
-  return wantsTrees ? { path: '/', shallow: !members.every(isSmall) } : null
+  const wantsTrees = canCompare(members) && (depth === 'small-trees' || suggestsDifference(evidence))
+  return wantsTrees ? { path: '/', shallow: !members.every(hasSmallTree) } : null
 }
 
-function isSuspect(evidence: readonly MemberEvidence[]): boolean {
+function suggestsDifference(evidence: readonly MemberEvidence[]): boolean {
   return evidence.some(({ mismatches = 0 }) => mismatches > 0) || judgeData(evidence).verdict === 'different'
 }
 
-function isSmall(member: ObservedMember): boolean {
+function hasSmallTree(member: ObservedMember): boolean {
+  // A member that is not serving has no tree to read, so it does not limit the scope.
   if (member.answer === null || member.answer.state === 'looking') return true
   const znodes = metricOf(member, 'znode_count')
   return znodes !== null && znodes <= SMALL_ZNODES && (metricOf(member, 'approximate_data_size') ?? 0) <= SMALL_BYTES
 }
 
-/** A subtree is conclusive only if nothing suggests a difference outside it. It never justifies a wipe. */
-function withTrees(evidence: readonly MemberEvidence[], sampled: DataVerdict, trees: TreeComparison): DataVerdict {
+/**
+ * Derives the verdict from the samples and the compared znodes. A subtree is conclusive only if nothing suggests a
+ * difference outside it. A subtree never justifies wiping a member, so `replaceable` is then empty.
+ */
+function judgeWithTrees(evidence: readonly MemberEvidence[], sampled: DataVerdict, trees: TreeComparison): DataVerdict {
   if (trees.path === '/') return judgeData(evidence, trees.evidence)
   const { members, differing, complete } = trees.evidence
   const differInSubtree = (a: string, b: string): boolean => differing[members.indexOf(a)]?.[members.indexOf(b)] !== 0
   const explainsEveryPair = sampled.pairs.every(({ a, b, verdict }) => verdict === 'same' || differInSubtree(a, b))
-  const isExplained = trees.differing.count === 0 ? !isSuspect(evidence) : explainsEveryPair
-  return { ...judgeData(evidence, { ...trees.evidence, complete: complete && isExplained }), replaceable: [] }
+  const isSubtreeConclusive = trees.differing.count === 0 ? !suggestsDifference(evidence) : explainsEveryPair
+  return { ...judgeData(evidence, { ...trees.evidence, complete: complete && isSubtreeConclusive }), replaceable: [] }
 }

@@ -13,9 +13,10 @@ export interface DigestDifference {
 
 const MAX_LISTED_ZNODES = 5
 
-export function znodesText(count: number, first: readonly string[]): string {
+/** Lists the first few paths, and says how many of the `count` znodes are left out. */
+export function znodesText(count: number, firstPaths: readonly string[]): string {
   const more = count > MAX_LISTED_ZNODES ? ` and ${count - MAX_LISTED_ZNODES} more` : ''
-  return `${first.slice(0, MAX_LISTED_ZNODES).join(', ')}${more}`
+  return `${firstPaths.slice(0, MAX_LISTED_ZNODES).join(', ')}${more}`
 }
 
 interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
@@ -23,35 +24,49 @@ interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'>
   readonly text: string
 }
 
-/** The evidence of a difference that involves `name`, or of any difference. */
-export function differenceEvidence(comparison: MemberComparison, name?: string): DifferenceEvidence {
+/**
+ * The evidence of a difference that involves `memberName`, or of any difference. Digests are preferred, then znodes,
+ * then counts, and last the mismatch counters. The comparison must have found a difference.
+ */
+export function differenceEvidence(comparison: MemberComparison, memberName?: string): DifferenceEvidence {
   const { evidence, sampled, verdict, trees } = comparison
-  const byDigests = sampled.pairs.some((pair) => pair.by === 'digests' && pair.verdict === 'different')
-  const isSampled = name === undefined ? byDigests : sampled.divergent.includes(name)
-  const digest = isSampled ? firstDigestDifference(evidence, name) : null
-  if (digest !== null) {
-    const { zxid, digests } = digest
+  // `sampled` is the verdict from before any znodes were read.
+  const anyDigestsDiffer = sampled.pairs.some((pair) => pair.by === 'digests' && pair.verdict === 'different')
+  const mayCiteDigests = memberName === undefined ? anyDigestsDiffer : sampled.divergent.includes(memberName)
+  const digestDifference = mayCiteDigests ? firstDigestDifference(evidence, memberName) : null
+  if (digestDifference !== null) {
+    const { zxid, digests } = digestDifference
     return { code: 'divergence.digest', text: `the digests differ at ${hex64(zxid)}`, zxid, evidence: { digests } }
   }
+
   if (trees !== null && trees.differing.count > 0) {
-    const { count, first } = trees.differing
-    const paths = first.map(({ path }) => path)
+    const { count, first: firstZnodes } = trees.differing
+    const paths = firstZnodes.map(({ path }) => path)
     const text = `the members differ in ${znodesText(count, paths)}`
     return { code: 'divergence.znodes', text, zxid: trees.evidence.zxid, evidence: { count } }
   }
+
   const { a, b, zxid } = verdict.pairs.find((pair) => pair.verdict === 'different')!
   const text = `servers ${a} and ${b} compute different digests for new transactions`
   return countsEvidence(comparison) ?? { code: 'divergence.mismatches', text, zxid }
 }
 
-/** The first zxid at which members of one release line have different digests. If given, `name` must be one of them. */
-export function firstDigestDifference(evidence: readonly MemberEvidence[], name?: string): DigestDifference | null {
+/**
+ * The first zxid at which members of one release line have different digests, or null if there is none. If `memberName`
+ * is given, that member must be one of them.
+ */
+export function firstDigestDifference(
+  evidence: readonly MemberEvidence[],
+  memberName?: string,
+): DigestDifference | null {
   const zxids = [...new Set(evidence.flatMap(({ digests }) => [...(digests?.keys() ?? [])]))].sort(ascending)
   for (const zxid of zxids) {
     const samplesWithDigest = evidence.filter(({ digests }) => digests?.has(zxid))
-    for (const reference of samplesWithDigest.filter((sample) => name === undefined || sample.name === name)) {
+    for (const reference of samplesWithDigest.filter(
+      (sample) => memberName === undefined || sample.name === memberName,
+    )) {
       const digests = samplesWithDigest
-        .filter(({ line }) => line === reference.line)
+        .filter(({ line: releaseLine }) => releaseLine === reference.line)
         .map((sample) => ({ member: sample.name, digest: sample.digests!.get(zxid)! }))
       if (digests.some(({ digest }) => digest !== digests[0]!.digest)) return { zxid, digests }
     }
@@ -59,8 +74,10 @@ export function firstDigestDifference(evidence: readonly MemberEvidence[], name?
   return null
 }
 
+/** Cites the znode counts of members at the same zxid. Null if the counts show no difference. */
 export function countsEvidence({ evidence, verdict }: MemberComparison): DifferenceEvidence | null {
-  // The evidence includes counts only if they differ. A complete comparison with equal trees takes precedence.
+  // Samples have counts only if those differ. A complete comparison with equal trees overrules the counts, so the final
+  // verdict is checked too.
   const samples = evidence.filter((sample) => sample.counts !== undefined)
   if (samples.length === 0 || verdict.verdict !== 'different') return null
 

@@ -55,8 +55,11 @@ export interface ExclusiveWrites {
 const MAX_REPORTED_VALUE_BYTES = 1024
 
 export class Differences {
+  /** The number of differences between each pair of members, from which the verdict is derived. */
   readonly tally: TreeTally
+  /** The number of differing znodes, and the first of them for the report. */
   readonly znodes: Tally<DifferingZnode> = tally()
+  /** Keyed by the member that has the writes. */
   readonly exclusive = new Map<string, ExclusiveWrites>()
   readonly #members: readonly string[]
 
@@ -65,6 +68,10 @@ export class Differences {
     this.tally = treeTally(members)
   }
 
+  /**
+   * Records one differing znode. `round` has the znode as each member returned it, and `ancestorPzxids` has the pzxid
+   * of the nearest ancestor on each member. Both are in the order of the members.
+   */
   add(
     path: string,
     round: Round,
@@ -73,22 +80,35 @@ export class Differences {
   ): void {
     const { parts, copies } = difference
     this.tally.add(copies, ancestorPzxids)
-    const secret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
-    record(this.znodes, { path, parts, copies: this.#members.map((member, i) => copyOf(member, round[i], secret)) })
+
+    // If the value is a secret on any member, it is redacted for all of them.
+    const isSecret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
+    record(this.znodes, {
+      path,
+      parts,
+      copies: this.#members.map((member, i) => reportedCopy(member, round[i], isSecret)),
+    })
+
+    // A copy is null if the member lacks the znode, and undefined if the member could not be read. Only an existing,
+    // readable copy can have an exclusive write, but it is compared with the null copies too.
     for (const [i, copy] of copies.entries()) {
       if (copy == null || isUnreadableCopy(copy)) continue
       const isExclusive = copies.some(
         (other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(copy, other),
       )
       if (!isExclusive) continue
-      const entry = getOrInsert(this.exclusive, this.#members[i]!, () => ({ znodes: tally<string>(), root: path }))
-      record(entry.znodes, path)
-      while (!isWithin(path, entry.root)) entry.root = parentPath(entry.root)
+      const exclusiveWrites = getOrInsert(this.exclusive, this.#members[i]!, () => ({
+        znodes: tally<string>(),
+        root: path,
+      }))
+      record(exclusiveWrites.znodes, path)
+      // Move the root up until its subtree contains this path too.
+      while (!isWithin(path, exclusiveWrites.root)) exclusiveWrites.root = parentPath(exclusiveWrites.root)
     }
   }
 }
 
-function copyOf(member: string, znode: LiveZnode | undefined, secret: boolean): MemberCopy {
+function reportedCopy(member: string, znode: LiveZnode | undefined, isSecret: boolean): MemberCopy {
   if (znode === undefined || !isFound(znode)) {
     const state = znode?.state === 'missing' ? 'missing' : 'unreadable'
     return znode?.fault ? { member, state, error: znode.fault } : { member, state }
@@ -100,13 +120,14 @@ function copyOf(member: string, znode: LiveZnode | undefined, secret: boolean): 
     mtime: new Date(Number(mtime)),
     ephemeralOwner: BigInt.asUintN(64, ephemeralOwner),
   }
-  return { member, state: 'found', stat, acl: aclSummary(znode.acl), ...reportedValue(znode.data, secret) }
+  return { member, state: 'found', stat, acl: aclSummary(znode.acl), ...reportedValue(znode.data, isSecret) }
 }
 
-function reportedValue(data: LiveZnode['data'], secret: boolean): Pick<MemberCopy, 'data' | 'sha256' | 'redacted'> {
+/** An unreadable value (undefined) is left out, a secret is redacted, and a large value is replaced by its hash. */
+function reportedValue(data: LiveZnode['data'], isSecret: boolean): Pick<MemberCopy, 'data' | 'sha256' | 'redacted'> {
   if (data === undefined) return {}
   if (data === null) return { data }
-  if (secret) return { redacted: true }
+  if (isSecret) return { redacted: true }
   if (data.length > MAX_REPORTED_VALUE_BYTES) return { sha256: sha256(data) }
   return { data: dataValue(data) }
 }

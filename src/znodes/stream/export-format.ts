@@ -34,19 +34,19 @@ export const DIRECTORY_HINT =
 
 export const MAX_TTL_MS = 2 ** 40 - 1
 
-/** A record without a value is written as redacted. */
+/** Formats one znode, whose ACL must be known. Undefined data is written as redacted, and null data as null. */
 export function znodeLine({ path, type, ttlMs, data, redactedBytes, acl, stat }: ZnodeRecord): string {
   const value = data === undefined ? { dataBytes: redactedBytes, redacted: true } : { data: encodeData(data) }
   return `${JSON.stringify({ path, type, ttlMs, ...value, acl: encodeAcl(acl!), stat: stat && statJson(stat) })}\n`
 }
 
 function statJson({ czxid, mzxid, ctime, mtime, version, cversion, aversion, numChildren }: RecordStat): object {
-  const time = (ms: bigint) => new Date(Number(ms)).toJSON()
+  const isoTime = (ms: bigint) => new Date(Number(ms)).toJSON()
   return {
     czxid: hex64(czxid),
     mzxid: hex64(mzxid),
-    ctime: time(ctime),
-    mtime: time(mtime),
+    ctime: isoTime(ctime),
+    mtime: isoTime(mtime),
     version,
     cversion,
     aversion,
@@ -68,17 +68,23 @@ export function pathProblem(path: unknown): string | undefined {
 
 const isInt32 = (value: unknown): value is number => typeof value === 'number' && value === (value | 0)
 
-const isTtl = (ms = 0): boolean => Number.isInteger(ms) && ms > 0 && ms <= MAX_TTL_MS
+const isValidTtl = (ms = 0): boolean => Number.isInteger(ms) && ms > 0 && ms <= MAX_TTL_MS
 
-/** Files of earlier releases lack numChildren. */
-function savedCounter(stat: unknown): SavedCounter | undefined {
+/**
+ * Computes the counter for sequential children from cversion and numChildren. Exports of earlier zkops releases lack
+ * numChildren, and get a `DerivedCounter` instead. Undefined if the stat is missing or invalid.
+ */
+function parseSequenceCounter(stat: unknown): SavedCounter | undefined {
   if (!isRecord(stat) || !isInt32(stat.cversion)) return undefined
   const { cversion, numChildren } = stat
   if (numChildren === undefined) return new DerivedCounter(cversion)
   return isInt32(numChildren) && numChildren >= 0 ? { value: counterOf({ cversion, numChildren }) } : undefined
 }
 
-/** Returns the reason if the line is invalid. Of the stat, only the sequence counter, data version and mtime are read. */
+/**
+ * Parses the fields of a znode line. Returns the record, or the reason as a string if the line is invalid. Of the stat,
+ * only the sequence counter, data version and mtime are read.
+ */
 export function recordOf(fields: Readonly<Record<string, unknown>>): ZnodeRecord | string {
   const problem = pathProblem(fields.path)
   if (problem !== undefined) return problem
@@ -86,17 +92,18 @@ export function recordOf(fields: Readonly<Record<string, unknown>>): ZnodeRecord
   const type = fields.type as NodeKind
   if (!NODE_KINDS.includes(type)) return `"type" must be one of ${NODE_KINDS.join(', ')}`
   const ttlMs = type === 'ttl' ? (fields.ttlMs as number) : undefined
-  if (type === 'ttl' && !isTtl(ttlMs)) return 'invalid "ttlMs"'
+  if (type === 'ttl' && !isValidTtl(ttlMs)) return 'invalid "ttlMs"'
   const acl = decodeAcl(fields.acl)
   if (acl === undefined) return '"acl" must be a list of at least one entry with "perms", "scheme" and "id"'
 
   const stat = isRecord(fields.stat) ? fields.stat : undefined
-  const counter = savedCounter(stat)
+  const counter = parseSequenceCounter(stat)
   const version = isInt32(stat?.version) ? stat.version : undefined
   if (fields.redacted !== undefined && fields.redacted !== false) {
     const redactedBytes = typeof fields.dataBytes === 'number' ? fields.dataBytes : undefined
     return { path, type, ttlMs, acl, data: undefined, redactedBytes, counter }
   }
+
   const data = decodeData(fields.data)
   if (data === undefined) return '"data" must be null, or have an "encoding" of utf8 or base64 and a valid "value"'
   const mtime = typeof stat?.mtime === 'string' ? stat.mtime : undefined
