@@ -34,14 +34,16 @@ export async function positionAt(
   signal: AbortSignal,
   nowMs = Infinity,
 ): Promise<TimePosition> {
-  const { logged, next } = await stampsAround(history, timeMs, repository, signal, nowMs)
-  const points = history.snapshots
+  const { logged, next } = await findStampsAround(history, timeMs, repository, signal, nowMs)
+
+  // The position is the last logged transaction, unless a snapshot reaches further within the requested time.
+  const candidateZxids = history.snapshots
     .filter((snapshot) => latestTimeOf(snapshot) <= timeMs && (next === undefined || snapshot.endZxid < next.zxid))
     .map(({ endZxid }) => endZxid)
-  if (logged !== undefined) points.push(logged.zxid)
-  if (points.length === 0) return { zxid: undefined, certain: false, next }
+  if (logged !== undefined) candidateZxids.push(logged.zxid)
+  if (candidateZxids.length === 0) return { zxid: undefined, certain: false, next }
 
-  const zxid = points.reduce(maxOf)
+  const zxid = candidateZxids.reduce(maxOf)
   const certain = next === undefined ? isLastTransaction(history, zxid) : history.follows(zxid, next.zxid)
   return { zxid, certain, logged, next }
 }
@@ -53,7 +55,7 @@ function isLastTransaction(history: History, zxid: bigint): boolean {
 }
 
 /** The last logged transaction at or before `timeMs`, and the first one after it. */
-async function stampsAround(
+async function findStampsAround(
   history: History,
   timeMs: number,
   repository: Repository | undefined,
@@ -67,10 +69,13 @@ async function stampsAround(
     if (maxMs <= timeMs) {
       logged = { zxid: piece.toZxid, timeMs: maxMs }
     } else if (minMs > nowMs) {
+      // Every timestamp of this log is in the future, and therefore invalid.
       continue
     } else if ((minMs > timeMs && piece.fromZxid === first.zxid) || repository === undefined) {
+      // The whole piece is too late, or the log cannot be read, so the search ends at the start of the piece.
       next = { zxid: piece.fromZxid, timeMs: first.timeMs }
     } else {
+      // The timestamps of the log's bounds do not decide the position, so its records are read.
       await forEachStamp(repository, piece, signal, (stamp) => {
         if (next === undefined && stamp.timeMs <= timeMs) logged = stamp
         else if (stamp.timeMs <= nowMs) next ??= stamp
@@ -89,12 +94,15 @@ export async function ambiguousPosition(
   repository: Repository,
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
-  // A snapshot beyond the logs that is older than their end may be from another branch.
-  const isOlder = (snapshot: SnapshotEntry): boolean =>
+  // If the position comes from a snapshot with a higher zxid but an earlier time than the last logged transaction, that
+  // snapshot may be from another branch. The logged transaction is then the other candidate.
+  const predatesLogEnd = (snapshot: SnapshotEntry): boolean =>
     snapshot.endZxid === zxid && latestTimeOf(snapshot) < logged!.timeMs
-  if (logged !== undefined && logged.zxid < zxid! && history.snapshots.some(isOlder)) return logged.zxid
+  if (logged !== undefined && logged.zxid < zxid! && history.snapshots.some(predatesLogEnd)) return logged.zxid
   if (next === undefined) return undefined
 
+  // If the clock stepped back, transactions after `next` have earlier timestamps. The last one at or before `timeMs` is
+  // the preferred candidate.
   const laterPieces = history.between(next.zxid - 1n, history.headZxid!)
   let lastZxidInTime: bigint | undefined
   // The last transaction before the clock stepped back.
@@ -126,18 +134,24 @@ export async function discardedAt(
   repository: Repository,
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
-  const spans = [...history.discarded, ...history.undecided]
-  const epochs = new Set(spans.map(({ toZxid }) => epochOf(toZxid)))
+  const uncommittedSpans = [...history.discarded, ...history.undecided]
+  const epochs = new Set(uncommittedSpans.map(({ toZxid }) => epochOf(toZxid)))
   for (const epoch of [...epochs].sort(ascending).reverse()) {
-    const start = startOfEpoch(epoch + 1n)
+    const nextEpochStart = startOfEpoch(epoch + 1n)
     // After a rollback that looks like an election, the lost writes can be newer than those of a later epoch.
-    const keptMs = logged !== undefined && logged.zxid > start ? logged.timeMs : -Infinity
-    if (!content.logs.some((log) => log.maxMs > keptMs && epochOf(log.last.zxid) === epoch)) continue
-    const branch = historyOf(beforeLink(content, { start }), { undecided: true })
+    const laterCommitMs = logged !== undefined && logged.zxid > nextEpochStart ? logged.timeMs : -Infinity
+    if (!content.logs.some((log) => log.maxMs > laterCommitMs && epochOf(log.last.zxid) === epoch)) continue
+
+    // Repeat the search in the history as it would be without the later epochs.
+    const branch = historyOf(beforeLink(content, { start: nextEpochStart }), { undecided: true })
     const lostStamp = (await positionAt(branch, timeMs, repository, signal)).logged
-    if (lostStamp === undefined || epochOf(lostStamp.zxid) !== epoch || !contains(spans, lostStamp.zxid)) continue
+    if (lostStamp === undefined || epochOf(lostStamp.zxid) !== epoch || !contains(uncommittedSpans, lostStamp.zxid)) {
+      continue
+    }
+
+    // The transaction does not count if a later commit, epoch or snapshot appeared between its time and `timeMs`.
     const supersededAtMs = [
-      keptMs,
+      laterCommitMs,
       ...content.links.filter((link) => link.epoch > epoch).map(({ seenMs }) => seenMs ?? Infinity),
       ...history.snapshots.filter(({ endZxid }) => endZxid > lostStamp.zxid).map(latestTimeOf),
     ]
@@ -165,9 +179,10 @@ export async function earliestTimeOf(
 ): Promise<number | null> {
   const [piece] = history.between(zxid - 1n, zxid)
   if (piece === undefined) {
+    // No log has the transaction, so the snapshots that end at it and the following log bound its time.
     const snapshotTimes = history.snapshots.filter(({ endZxid }) => endZxid === zxid).map(latestTimeOf)
     const next = history.between(zxid, history.reachFrom(zxid))[0]?.log.first.timeMs
-    // The empty tree has no timestamp.
+    // A bound of 0 stands for the empty tree or for no following log. If no other remains, the time is unknown (null).
     const bounds = [...snapshotTimes, next ?? 0].filter((bound) => bound > 0)
     return bounds.length === 0 ? null : Math.min(...bounds)
   }
@@ -189,7 +204,7 @@ export async function earliestTimeOf(
   }
 }
 
-/** Always reads the object to its end, so that its hash is verified. */
+/** Visits the zxid and time of each record. The object is always read to its end, so that its hash is verified. */
 async function forEachStamp(
   repository: Repository,
   piece: Piece,

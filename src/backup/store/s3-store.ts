@@ -23,7 +23,11 @@ import type { S3Location } from './s3-location.ts'
 /** With S3's limit of 10,000 parts, the maximum object size is 78 GiB. */
 const PART_BYTES = 8 << 20
 const CONCURRENT_PARTS = 2
-const CLEANUP_UNAVAILABLE: readonly number[] = [HTTP_STATUS.forbidden, HTTP_STATUS.notFound, HTTP_STATUS.notImplemented]
+const CLEANUP_UNAVAILABLE_STATUSES: readonly number[] = [
+  HTTP_STATUS.forbidden,
+  HTTP_STATUS.notFound,
+  HTTP_STATUS.notImplemented,
+]
 
 export async function openS3Store(
   s3Location: S3Location,
@@ -59,20 +63,20 @@ class S3Store implements ObjectStore {
   async #putStream(key: string, body: AsyncIterable<Uint8Array>): Promise<void> {
     let sourceFailure: { readonly error: unknown } | undefined
     const { abortSignal } = this.#options
-    // The upload keeps chunks until a part is full, and the source may reuse its buffers.
-    async function* copies(): AsyncGenerator<Buffer> {
+    // The upload keeps chunks until a part is full, and the source may reuse its buffers, so each chunk is copied.
+    async function* copyChunks(): AsyncGenerator<Buffer> {
       try {
         for await (const chunk of body) {
           abortSignal.throwIfAborted()
           yield Buffer.from(chunk)
         }
       } catch (error) {
-        // A failed upload destroys the stream, which also throws here.
+        // A failed upload destroys the stream, which also throws here. That error is not a failure of the source.
         if (!Body.destroyed) sourceFailure = { error }
         throw error
       }
     }
-    const Body: Readable = Readable.from(copies(), { objectMode: false })
+    const Body: Readable = Readable.from(copyChunks(), { objectMode: false })
     const params = { ...this.#object(key), Body }
     try {
       await new Upload({ client: this.#client, params, partSize: PART_BYTES, queueSize: CONCURRENT_PARTS }).done()
@@ -83,6 +87,7 @@ class S3Store implements ObjectStore {
     }
   }
 
+  /** Writes the object unless the key exists. Returns whether this call has written it. */
   async putIfAbsent(key: string, body: Uint8Array): Promise<boolean> {
     try {
       await this.#client.send(
@@ -94,8 +99,10 @@ class S3Store implements ObjectStore {
       const status = httpStatus(error)
       const isConflict = status === HTTP_STATUS.conflict || status === HTTP_STATUS.preconditionFailed
       if (!isConflict && status !== HTTP_STATUS.notImplemented) throw this.#error(error, 'write', key)
+
       const storedBytes = await getBytes(this, key, body.length)
-      // The SDK repeats a request whose reply was lost, and then finds the object that it wrote itself.
+      // The SDK repeats a request whose reply was lost, and the repetition then conflicts with the first write. An
+      // equal object after several attempts therefore counts as written by this call.
       const { attempts = 1 } = (error as { $metadata: { attempts?: number } }).$metadata
       if (storedBytes !== undefined) return attempts > 1 && storedBytes.equals(body)
       if (isConflict) return false
@@ -143,7 +150,10 @@ class S3Store implements ObjectStore {
     await this.#request('delete', key, this.#client.send(new DeleteObjectCommand(this.#object(key)), this.#options))
   }
 
-  /** Handles up to 1,000 uploads per call. Without the permission to list uploads, a lifecycle rule must do this. */
+  /**
+   * Aborts the multipart uploads that have been idle since `beforeMs`, up to 1,000 per call. If the service denies or
+   * lacks these requests, the uploads are left for a lifecycle rule to remove.
+   */
   async discardIncomplete(beforeMs: number): Promise<void> {
     const { Bucket, Key: Prefix } = this.#object('')
     try {
@@ -153,7 +163,7 @@ class S3Store implements ObjectStore {
       )
       for (const upload of Uploads) await this.#discard(upload, beforeMs)
     } catch (error) {
-      if (!CLEANUP_UNAVAILABLE.includes(httpStatus(error) ?? 0)) throw this.#error(error, 'list', '')
+      if (!CLEANUP_UNAVAILABLE_STATUSES.includes(httpStatus(error) ?? 0)) throw this.#error(error, 'list', '')
     }
   }
 
@@ -161,6 +171,7 @@ class S3Store implements ObjectStore {
     this.#client.destroy()
   }
 
+  /** Aborts an upload, but only if its start and all its parts are known to be older than `beforeMs`. */
   async #discard({ Key, UploadId, Initiated }: MultipartUpload, beforeMs: number): Promise<void> {
     if (Initiated === undefined || Initiated.getTime() >= beforeMs) return
     const upload = { Bucket: this.#s3Location.bucket, Key, UploadId }
@@ -180,6 +191,7 @@ class S3Store implements ObjectStore {
     }
   }
 
+  /** The request parameters that address the object with this key. */
   #object(key: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#s3Location.bucket, Key: this.#s3Location.prefix + key }
   }
@@ -188,6 +200,7 @@ class S3Store implements ObjectStore {
     return reply.catch((error) => Promise.reject(this.#error(error, verb, key)))
   }
 
+  /** Converts a failure of the SDK to the error to throw. After an abort, that is the reason for the abort. */
   #error(error: unknown, verb: S3Verb, key: string): unknown {
     const { abortSignal } = this.#options
     return abortSignal.aborted ? abortSignal.reason : s3Error(error, verb, `${this.location}/${key}`)
