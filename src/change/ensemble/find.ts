@@ -1,4 +1,4 @@
-/* Lists journals: all of this user's, those of one ensemble, or the unfinished ones. */
+/* Finds journals by ensemble, id or progress, and reports the unreadable ones that block a new change. */
 
 import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -20,7 +20,7 @@ import {
   SUFFIX,
 } from './journal.ts'
 
-async function journalFiles(directory: string): Promise<readonly string[]> {
+async function listJournalFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory).catch((error) => {
     if (systemErrorCode(error) === 'ENOENT') return []
     throw appDirectoryError(error, directory)
@@ -31,7 +31,7 @@ async function journalFiles(directory: string): Promise<readonly string[]> {
 
 /** The readable journals of this user, oldest first. */
 export async function listJournals(directory: string = journalsDirectory()): Promise<readonly Journal[]> {
-  const results = await Promise.allSettled((await journalFiles(directory)).map(readJournal))
+  const results = await Promise.allSettled((await listJournalFiles(directory)).map(readJournal))
   return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
 }
 
@@ -85,31 +85,42 @@ export async function unfinishedChange<J extends Journal>(
   })
 }
 
+/** The timestamp that begins the file name of every journal. */
 const JOURNAL_NAME = /^\d{8}T\d{6}Z-/
-const CODE = 'journal.unreadable'
+const UNREADABLE_CODE = 'journal.unreadable'
 
 /** Reports the unreadable journals that may record an unfinished change of the ensemble, and so block new ones. */
 export async function unreadableJournalFindings(name: EnsembleName): Promise<readonly Finding[]> {
   const findings: Finding[] = []
-  for (const file of await journalFiles(journalsDirectory())) {
+  for (const file of await listJournalFiles(journalsDirectory())) {
     try {
       await readJournal(file)
     } catch (error) {
       if (!isKind(error, 'input')) throw error
       if (error.code === 'input.missing' || !mayBeUnfinished(file, name)) continue
       const message = `${error.message}, so a change of ${name.ensemble} may be unfinished`
-      findings.push({ code: CODE, severity: 'error', message, file, remedy: JOURNAL_FINDINGS[CODE].remedy })
+      findings.push({
+        code: UNREADABLE_CODE,
+        severity: 'error',
+        message,
+        file,
+        remedy: JOURNAL_FINDINGS[UNREADABLE_CODE].remedy,
+      })
     }
   }
   return findings
 }
 
+/** Judges an unreadable journal by its first and last lines. In case of doubt, it counts as unfinished. */
 function mayBeUnfinished(file: string, name: EnsembleName): boolean {
   const text = unlessError('input', () => readBounded(file, LIMITS.journal).toString()) ?? ''
   const lines = text.trimEnd().split('\n')
   const { zkopsJournal: version, ...head } = parseFields(lines[0]!)
+
+  // A file with neither the header nor the name of a journal is not one.
   if (version === undefined && !JOURNAL_NAME.test(basename(file))) return false
   if (version === FORMAT_VERSION && parseFields(lines.at(-1)!).event === 'end') return false
+  // If the header does not identify an ensemble, the journal may belong to this one.
   if (typeof head.ensemble !== 'string' || !Array.isArray(head.members)) return true
   return isSameEnsemble({ ...head, ensemble: head.ensemble, members: head.members }, name)
 }

@@ -109,8 +109,8 @@ export async function createJournal(head: NewJournal<Journal>, directory = journ
   const id = `${compactTime}-${head.kind}-${randomBytes(4).toString('hex')}`
   const file = join(directory, `${id}${SUFFIX}`)
   const header: Omit<Journal, 'file' | 'entries'> = { id, ...head, startedAt, by: journalAuthor() }
-  await putOwnFile(file, Buffer.from(lineOf({ zkopsJournal: FORMAT_VERSION, ...header })), 0o600)
-  return appender(file)
+  await putOwnFile(file, Buffer.from(toJsonLine({ zkopsJournal: FORMAT_VERSION, ...header })), 0o600)
+  return createAppender(file)
 }
 
 /** Opens a journal for a resume, and truncates a torn last line. Throws `input.*`, `stopped.journal`. */
@@ -119,7 +119,7 @@ export async function resumeJournal({ file }: Journal): Promise<OpenJournal> {
   const intactBytes = bytes.lastIndexOf('\n') + 1
   if (intactBytes < bytes.length) await truncate(file, intactBytes)
   await append(file, { at: now(), event: 'resume', by: journalAuthor() })
-  return appender(file)
+  return createAppender(file)
 }
 
 /** Ends the journals of all runs of a change that is now complete. */
@@ -130,7 +130,7 @@ export async function completeJournals(journals: readonly Journal[], detail: str
   }
 }
 
-function appender(file: string): OpenJournal {
+function createAppender(file: string): OpenJournal {
   return {
     file,
     step: (event, step, detail, evidence) => append(file, { at: now(), event, step, detail, evidence }),
@@ -144,7 +144,7 @@ async function append(file: string, entry: JournalEntry): Promise<void> {
     const handle = await open(file, 'r+')
     try {
       const { size } = await handle.stat()
-      await handle.write(lineOf(entry), size)
+      await handle.write(toJsonLine(entry), size)
       await handle.sync()
     } finally {
       await handle.close()
@@ -162,7 +162,7 @@ async function append(file: string, entry: JournalEntry): Promise<void> {
 
 const now = (): string => new Date().toISOString()
 
-function lineOf(value: unknown): string {
+function toJsonLine(value: unknown): string {
   return `${JSON.stringify(value, bigintAsHex)}\n`
 }
 
@@ -171,8 +171,8 @@ export async function readJournal(file: string): Promise<Journal> {
   const text = readBounded(file, LIMITS.journal).toString()
   // The text after the last line feed is empty or torn.
   const lines = text.split('\n').slice(0, -1)
-  const [first, ...entries] = lines.map(parseFields)
-  const { zkopsJournal: formatVersion, ...head } = first ?? {}
+  const [firstLineFields, ...entries] = lines.map(parseFields)
+  const { zkopsJournal: formatVersion, ...head } = firstLineFields ?? {}
   if (formatVersion !== FORMAT_VERSION) {
     const problem =
       typeof formatVersion === 'number'
@@ -191,17 +191,18 @@ export async function readJournal(file: string): Promise<Journal> {
 type Fields = Readonly<Record<string, unknown>>
 
 /** Returns an empty record for a value that is not an object. */
-const fieldsOf = (value: unknown): Fields => (typeof value === 'object' ? { ...value } : {})
+const asFields = (value: unknown): Fields => (typeof value === 'object' ? { ...value } : {})
 
 const areStrings = (values: readonly unknown[]): boolean => values.every((value) => typeof value === 'string')
 
+/** Parses a line of a journal. Returns an empty record if the line is not valid JSON. */
 export function parseFields(line: string): Fields {
-  return attempt(() => fieldsOf(JSON.parse(line))) ?? {}
+  return attempt(() => asFields(JSON.parse(line))) ?? {}
 }
 
 function isHeader({ id, kind, ensemble, members, startedAt, by, plan }: Fields): boolean {
-  if (!Array.isArray(members) || !Array.isArray(fieldsOf(plan).steps)) return false
-  return areStrings([id, kind, ensemble, startedAt, ...members]) && isAuthor(fieldsOf(by))
+  if (!Array.isArray(members) || !Array.isArray(asFields(plan).steps)) return false
+  return areStrings([id, kind, ensemble, startedAt, ...members]) && isAuthor(asFields(by))
 }
 
 function isAuthor({ user, host, pid, startedAt }: Fields): boolean {
@@ -209,7 +210,7 @@ function isAuthor({ user, host, pid, startedAt }: Fields): boolean {
 }
 
 function isEntry({ at, event, by, outcome, step, detail }: Fields): boolean {
-  if (event === 'resume') return areStrings([at]) && isAuthor(fieldsOf(by))
+  if (event === 'resume') return areStrings([at]) && isAuthor(asFields(by))
   if (!areStrings([at, detail])) return false
   if (event === 'end') return outcome === 'done' || outcome === 'aborted'
   return ['begin', 'done', 'failed', 'note'].includes(event as string) && Number.isInteger(step)
@@ -228,6 +229,7 @@ export function progressOf({ entries }: Journal): JournalProgress {
   return { done, open: openStep, outcome }
 }
 
+/** The process that last resumed the change, or else the one that started it. */
 export function lastAuthor({ by, entries }: Journal): JournalAuthor {
   return entries.findLast((entry) => entry.event === 'resume')?.by ?? by
 }
@@ -235,6 +237,6 @@ export function lastAuthor({ by, entries }: Journal): JournalAuthor {
 /** Whether the process that last wrote the journal is still running. Undefined if it cannot be seen. */
 export function isInProgress(journal: Journal): boolean | undefined {
   const last = lastAuthor(journal)
-  // A journal is a local file, so the other boot is an earlier one of this machine.
+  // A journal is a local file, so an author from another boot ran before this machine restarted, and has ended.
   return isFromOtherBoot(last) ? false : isAuthorRunning(last)
 }

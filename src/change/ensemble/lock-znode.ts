@@ -32,10 +32,12 @@ export async function lockHolder(session: Session): Promise<LockHolder | 'unknow
   }
 }
 
+/** Describes this process as the holder of the lock, from now on. */
 export const ownHolder = (kind: string): LockHolder => ({ ...journalAuthor(), kind, since: new Date().toISOString() })
 
-export function holderOf(data: Buffer | null): LockHolder | 'unknown' {
-  const holder = attempt(() => JSON.parse(data?.toString() ?? '') as LockHolder | null)
+/** Parses the value of the lock znode. Returns `unknown` if it does not name a user and a host. */
+export function holderOf(holderJson: Buffer | null): LockHolder | 'unknown' {
+  const holder = attempt(() => JSON.parse(holderJson?.toString() ?? '') as LockHolder | null)
   return typeof holder?.user === 'string' && typeof holder.host === 'string' ? holder : 'unknown'
 }
 
@@ -66,14 +68,14 @@ const QUICK_RENEWAL: Retry = { tries: 3, pauseMs: 0 }
  * Takes the lock for this session. Throws `refused.locked` if it is held, and `server.no-auth` if an ACL forbids it.
  */
 export async function takeLock(session: Session, kind: string): Promise<void> {
-  const data = Buffer.from(JSON.stringify(ownHolder(kind)))
+  const holderJson = Buffer.from(JSON.stringify(ownHolder(kind)))
   for (let tries = 1; ; tries++) {
     try {
       await session.create(LOCK_PARENT, null, 'container').catch(ignoreCodes('server.node-exists'))
-      await session.create(LOCK_PATH, data, 'ephemeral')
+      await session.create(LOCK_PATH, holderJson, 'ephemeral')
       return
     } catch (thrown) {
-      // After a lost reply, the owner of the lock shows whether it was created.
+      // A create may have succeeded although its reply was lost, so the owner of the lock is checked before a retry.
       const error = underlyingError(thrown)
       if (!isCode(error, 'server.node-exists', 'server.no-node', 'server.connection-loss')) throw error
       if (await hasLock(session)) return
@@ -116,7 +118,7 @@ export interface HeldLock {
 export async function requireLock(session: Session, kind: string): Promise<HeldLock> {
   try {
     await takeLock(session, kind)
-    return { session, keep: () => renew(session, kind, PATIENT_RENEWAL) }
+    return { session, keep: () => renewLock(session, kind, PATIENT_RENEWAL) }
   } catch (error) {
     if (!isCode(error, 'server.no-auth')) throw error
     return { session: null, problem: error.message, keep: async () => {} }
@@ -129,6 +131,7 @@ export async function withOptionalLock<T>(
   work: (lock: HeldLock) => Promise<T>,
 ): Promise<T> {
   let openSession: OpenSession | undefined
+  /** Records why the lock is not held. Rethrows interrupts, refusals, unexpected errors and a failed first login. */
   const continueUnlocked = (error: unknown): undefined => {
     signal.throwIfAborted()
     if (!(error instanceof ZkopsError) || errorKind(error.code) === 'refused') throw error
@@ -139,9 +142,10 @@ export async function withOptionalLock<T>(
   const lock: { session: Session | null; problem?: string; keep(): Promise<void> } = {
     session: null,
     async keep(): Promise<void> {
-      if (lock.session !== null) await renew(lock.session, kind, QUICK_RENEWAL).catch(continueUnlocked)
+      if (lock.session !== null) await renewLock(lock.session, kind, QUICK_RENEWAL).catch(continueUnlocked)
     },
   }
+
   try {
     openSession = await connect().catch(continueUnlocked)
     lock.session = openSession?.session ?? null
@@ -152,8 +156,11 @@ export async function withOptionalLock<T>(
   }
 }
 
-/** The previous step may have restarted or removed the server that the session was connected to. */
-async function renew(session: Session, kind: string, retry: Retry): Promise<void> {
+/**
+ * Takes the lock again if the session has lost it. The previous step may have restarted or removed the session's
+ * server, so connection failures are retried.
+ */
+async function renewLock(session: Session, kind: string, retry: Retry): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
       if (!(await hasLock(session))) await takeLock(session, kind)

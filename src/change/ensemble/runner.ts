@@ -27,7 +27,10 @@ import type { HeldLock } from './lock-znode.ts'
 
 export interface OnlineChange<J extends Journal> {
   readonly head: NewJournal<J>
-  /** `done`: the steps that the journal or the ensemble shows as done. `changed`: earlier runs may have had an effect. */
+  /**
+   * The earlier runs of the change, or null for a new one. `done` lists the steps that the journal or the ensemble
+   * shows as done, and `changed` is true if those runs may have had an effect.
+   */
   readonly resumed: { readonly journal: Journal; readonly done: Iterable<number>; readonly changed: boolean } | null
   /** A separate local lock and journal directory, for a change that may run concurrently with rolls and reconfigs. */
   readonly scope?: { readonly lock: string; readonly directory: string }
@@ -48,6 +51,7 @@ export interface ChangeStep {
 }
 
 export interface StepAction {
+  /** The step's number in the plan. */
   readonly n: number
   readonly detail: string
   /** The data that a resume uses to determine whether the action took effect. */
@@ -90,6 +94,7 @@ export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (
 
 function warnUnfinished({ head, scope }: OnlineChange<Journal>): void {
   const { kind, flags = '' } = head
+  // A change with its own scope is not in the journal directory that the resume commands read.
   const command = scope === undefined ? `"zkops ${kind} resume${flags}"` : 'the same command again'
   warn(`the change is unfinished. To continue it, run ${command}.`)
 }
@@ -109,6 +114,7 @@ const HALTING_ERROR_KINDS = ['refused', 'stopped', 'server', 'environment', 'inp
 
 function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journal: OpenJournal): Run {
   let mayHaveChanged = resumed?.changed ?? false
+  // The action that has begun and is not yet recorded as done. It stays set after a failure, so the halt can name it.
   let currentAction: StepAction | null = null
 
   async function runStep(step: ChangeStep): Promise<void> {
@@ -131,12 +137,16 @@ function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, j
     await action.after?.()
   }
 
-  /** Records nothing after an interrupt, a failure of the journal, or an atomic action whose outcome is unknown. */
+  /**
+   * Writes the `failed` entry of a step. No entry is written after an interrupt, an unexpected error, a failure of the
+   * journal itself, or an atomic action whose outcome is unknown.
+   */
   async function recordFailure(error: unknown, step: ChangeStep, changedBefore: boolean): Promise<void> {
     if (currentAction !== null) signal.throwIfAborted()
     if (!(error instanceof ZkopsError) || ['interrupted', 'stopped.journal'].includes(error.code)) return
     if (currentAction?.atomic === true) {
       if (!isKind(error, 'refused')) return
+      // A refused atomic action had no effect, so only the earlier steps can have changed anything.
       mayHaveChanged = changedBefore
     }
     const n = currentAction?.n ?? step.n
@@ -172,9 +182,11 @@ export async function withEnsembleLock<T>(name: string, work: () => Promise<T>, 
   const directory = journalsDirectory()
   await createAppDirectory(directory)
   const lock = join(directory, `.lock-${sha256(name + inventory).slice(0, 16)}`)
+  // The value is wrapped so that it cannot be mistaken for 'busy'.
   const result = await withLock(lock, async () => ({ value: await work() }), LOCK_WAIT_MS)
   if (result !== 'busy') return result.value
 
+  // The lock is a directory, and the name of its entry begins with the pid of the holder.
   const [holder = ''] = await readdir(lock).catch(() => [])
   const holderPid = /^\d+/.exec(holder)?.[0]
   const byProcess = holderPid === undefined ? '' : ` by process ${holderPid}`

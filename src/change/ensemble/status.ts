@@ -77,10 +77,12 @@ export function changeStatus(journal: Journal, flags: string): ChangeStatus {
   )
   const stateOf = (n: number): StepStatus['state'] => {
     if (done.has(n)) return 'done'
+    // `openStep` was begun and has no recorded outcome, whereas the state 'open' means that a step is still to do.
     if (openStep === n) return 'unknown'
     return failures.some(({ step }) => step === n) ? 'failed' : 'open'
   }
   const steps = plan.steps.map(({ n, target, detail }): StepStatus => ({ n, target, detail, state: stateOf(n) }))
+  // A finished change is never running. For an unfinished one, null means that its process cannot be seen from here.
   const running = outcome === null ? (isInProgress(journal) ?? null) : false
   const canResume = outcome === null && running !== true
   return {
@@ -129,7 +131,8 @@ export async function abortChange<J extends Journal>(
 
   const change = { ...changeStatus(journal, target.flags), outcome: 'aborted' as const, running: false, resume: null }
   const { undo } = journal.plan
-  // The clean-up covers every step except a reconfig, which only the undo command reverts.
+  // `verified` is defined only if a clean-up has run. The clean-up covers every step except a reconfig, which only the
+  // undo command reverts.
   const isCleanedUp = (n: number): boolean => verified !== undefined && journal.plan.steps[n - 1]?.action !== 'reconfig'
   const begunSteps = openStep === null ? [...done] : [...done, openStep]
   const needsUndo = !begunSteps.every(isCleanedUp)

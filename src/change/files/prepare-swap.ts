@@ -56,7 +56,7 @@ export async function prepareSwap(
     const directories = await describeDirectories(changes)
     const bundle = { root: await resolveRealPath(root), kind, time, entries, folders: directories }
     await directory.write(BUNDLE_FILE, (write) => write(Buffer.from(bundleText(bundle, root))))
-    // The owner of the data directory must be able to undo a change made by root.
+    // The owner of the data directory must be able to undo a change made by root, so the bundle is given to that owner.
     const { uid, gid } = await stat(root)
     for (const path of [join(directory.temporary, BUNDLE_FILE), directory.temporary]) {
       await lchown(path, uid, gid).catch(() => {})
@@ -70,6 +70,7 @@ export async function prepareSwap(
   }
 }
 
+/** Records the modification time of each affected directory, and the files in it that the change leaves alone. */
 async function describeDirectories(changes: readonly FileChange[]): Promise<BundleDirectory[]> {
   const targets = new Set(changes.map(({ target }) => target))
   const directories: BundleDirectory[] = []
@@ -100,9 +101,10 @@ async function prepareEntry(
   }
 
   const oldStats = await lstatOf(target)
-  const owner = await ownerAndModeOf(target, oldStats)
+  const ownerAndMode = await chooseOwnerAndMode(target, oldStats)
   const name = `old-${entryNumber}-${basename(target)}`
   const old = oldStats ? { ...(await contentOf(target)), name, ...attributesOf(oldStats) } : null
+  // `old` is null exactly if `oldStats` is undefined, which means that the target does not exist yet.
   if (old?.kind === 'directory') await requireSameDevice(target, oldStats!, directory)
   else if (old !== null) await linkOrCopy(target, oldStats!, name, directory)
   if (change.kind === 'remove') {
@@ -111,20 +113,26 @@ async function prepareEntry(
   }
 
   const stagedName = `new-${entryNumber}-${basename(target)}`
-  const staged = join(directory.temporary, stagedName)
+  const stagedPath = join(directory.temporary, stagedName)
   if (change.kind === 'put') {
-    const source = await lstatOf(change.source)
-    if (source === undefined) throw missingFileError(change.source)
-    await linkOrCopy(change.source, source, stagedName, directory)
+    const sourceStats = await lstatOf(change.source)
+    if (sourceStats === undefined) throw missingFileError(change.source)
+    await linkOrCopy(change.source, sourceStats, stagedName, directory)
   } else {
     await directory.write(stagedName, (write) => write(change.bytes))
   }
-  if (change.kind === 'write' || change.own) await copyAttributes(staged, owner)
-  return { target, old, fresh: { ...(await contentOf(staged)), name: stagedName } }
+  if (change.kind === 'write' || change.own) await copyAttributes(stagedPath, ownerAndMode)
+  return { target, old, fresh: { ...(await contentOf(stagedPath)), name: stagedName } }
 }
 
-/** A new file gets the owner and mode that the server would give it. Only root can assign those of another user. */
-async function ownerAndModeOf(target: string, old: Stats | undefined): Promise<Pick<Stats, 'uid' | 'gid' | 'mode'>> {
+/**
+ * A replacement keeps the owner and mode of the old file, and a new file gets the owner of its directory. Only root can
+ * assign another user's ownership, so any other caller must be that owner.
+ */
+async function chooseOwnerAndMode(
+  target: string,
+  old: Stats | undefined,
+): Promise<Pick<Stats, 'uid' | 'gid' | 'mode'>> {
   const currentUid = process.geteuid?.() ?? 0
   const { uid, gid, mode } = old ?? { ...(await stat(dirname(target))), mode: 0o644 }
   if (currentUid === 0 || currentUid === uid) return { uid, gid, mode }

@@ -21,7 +21,7 @@ import { ignoreCodes, throwFileError, ZkopsError } from '../../support/errors.ts
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { quoted } from '../../support/shell-words.ts'
 
-/** Throws for a relative path that escapes the directory. */
+/** Resolves a path of bundle.json against the data directory. Throws for a relative path that escapes it. */
 export function resolveBundlePath(root: string, path: string): string {
   if (isAbsolute(path)) return path
   if (!staysInside(path)) throw new RangeError(path)
@@ -50,12 +50,12 @@ function staysInside(path: string): boolean {
 
 export function mapPaths<T extends Pick<Bundle, 'entries' | 'folders'>>(
   bundle: T,
-  change: (path: string) => string,
+  mapPath: (path: string) => string,
 ): T {
   return {
     ...bundle,
-    entries: bundle.entries.map((entry) => ({ ...entry, target: change(entry.target) })),
-    folders: bundle.folders.map((directory) => ({ ...directory, folder: change(directory.folder) })),
+    entries: bundle.entries.map((entry) => ({ ...entry, target: mapPath(entry.target) })),
+    folders: bundle.folders.map((directory) => ({ ...directory, folder: mapPath(directory.folder) })),
   }
 }
 
@@ -83,7 +83,9 @@ export interface NewFile extends Content {
 /** A file that is created, replaced or removed. */
 export interface BundleEntry {
   readonly target: string
+  /** Null if the change creates the file. */
   readonly old: OldFile | null
+  /** The new content, or null if the change removes the file. */
   readonly fresh: NewFile | null
 }
 
@@ -139,7 +141,7 @@ export function bundleId(kind: string, time: string = new Date().toISOString()):
   return `${time.replace(/[:.]/g, '-')}-${kind.replaceAll(' ', '-')}`
 }
 
-/** Such a change has replaced the data of all members, and can only be undone on all of them. */
+/** Whether the bundle's change has replaced the data of all members, so that it can only be undone on all of them. */
 export const isEnsembleBundle = (id: string): boolean => /Z-(backup-restore|data-undo)$/.test(id)
 
 const isReadable = (bundle: Bundle | UnreadableBundle): bundle is Bundle => 'entries' in bundle
@@ -157,12 +159,12 @@ export async function unreadableBundles(root: string): Promise<readonly Unreadab
 }
 
 async function scanBundles(root: string): Promise<readonly (Bundle | UnreadableBundle)[]> {
-  const dir = join(root, UNDO_DIRECTORY)
-  const entries = await readdir(dir).catch(throwFileError(dir)).catch(ignoreCodes('input.missing'))
+  const undoDirectory = join(root, UNDO_DIRECTORY)
+  const entries = await readdir(undoDirectory).catch(throwFileError(undoDirectory)).catch(ignoreCodes('input.missing'))
   const names = (entries ?? []).filter((name) => !name.startsWith('.')).sort()
   const bundles: (Bundle | UnreadableBundle)[] = []
   for (const name of names) {
-    const bundle = await readBundle(join(dir, name), name)
+    const bundle = await readBundle(join(undoDirectory, name), name)
     if (bundle !== undefined) bundles.push(bundle)
   }
   return bundles
@@ -171,28 +173,32 @@ async function scanBundles(root: string): Promise<readonly (Bundle | UnreadableB
 /** Returns undefined for an entry that is not a bundle at all. */
 async function readBundle(directory: string, id: string): Promise<Bundle | UnreadableBundle | undefined> {
   const discardHint = `If the change is complete and will not be undone, move the bundle out of ${UNDO_DIRECTORY}.`
-  const unreadable = (cause: string, hint: string): UnreadableBundle => {
+  const describeUnreadable = (cause: string, hint: string): UnreadableBundle => {
     return { id, directory, why: `cannot read undo bundle ${directory}: ${cause}`, hint: `${hint} ${discardHint}` }
   }
+
   let cause = `${BUNDLE_FILE} is damaged or refers to files outside the server's directories`
   try {
-    const { zkopsUndo, ...fields } = JSON.parse(readTextFile(join(directory, BUNDLE_FILE), LIMITS.undoManifest))
-    if (zkopsUndo !== undefined && zkopsUndo !== FORMAT_VERSION) {
-      const version = JSON.stringify(zkopsUndo).slice(0, MAX_VERSION_CHARS)
-      return unreadable(
+    const { zkopsUndo: formatVersion, ...fields } = JSON.parse(
+      readTextFile(join(directory, BUNDLE_FILE), LIMITS.undoManifest),
+    )
+    if (formatVersion !== undefined && formatVersion !== FORMAT_VERSION) {
+      const version = JSON.stringify(formatVersion).slice(0, MAX_VERSION_CHARS)
+      return describeUnreadable(
         `unsupported format version ${version} (this zkops reads version ${FORMAT_VERSION})`,
         'Use the zkops release that wrote the bundle.',
       )
     }
     const root = resolve(dirname(dirname(directory)))
     const bundle: Bundle = mapPaths({ ...fields, directory, id }, (path) => resolveBundlePath(root, path))
-    if (zkopsUndo === FORMAT_VERSION && typeof fields.root === 'string' && (await isValidBundle(bundle, root))) {
+    if (formatVersion === FORMAT_VERSION && typeof fields.root === 'string' && (await isValidBundle(bundle, root))) {
       return bundle
     }
   } catch (error) {
+    // A read error has a more specific cause. Any other exception comes from malformed content.
     if (error instanceof ZkopsError) cause = error.message
   }
-  return isBundleId(id) ? unreadable(cause, 'The original files are stored in the bundle as old-*.') : undefined
+  return isBundleId(id) ? describeUnreadable(cause, 'The original files are stored in the bundle as old-*.') : undefined
 }
 
 /** Validates the bundle, so that no file is moved to or from a path that a change could not have used. */
@@ -213,6 +219,7 @@ const hasName = (entry: { readonly name: unknown } | null): boolean => typeof en
 
 /** The content of bundle.json. */
 export function bundleText(bundle: Omit<Bundle, 'directory' | 'id'>, root: string): string {
+  // A path may begin with the data directory as given or with its real path. A path outside both stays absolute.
   const toBundlePath = (path: string): string =>
     [resolve(root), bundle.root].map((base) => relative(base, path)).find(staysInside) ?? path
   return `${JSON.stringify({ zkopsUndo: FORMAT_VERSION, ...mapPaths(bundle, toBundlePath) }, null, 2)}\n`

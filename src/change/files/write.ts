@@ -30,12 +30,15 @@ export interface PlannedFiles {
   readonly diffs: readonly FileDiff[]
 }
 
-/** The name for the old file, whose content is `before`. An earlier copy that was edited keeps its name. */
+/**
+ * Chooses the name under which the old content `before` is kept. If a file of that name has other content, a number is
+ * appended, so that an edited backup is never overwritten.
+ */
 export function backupFileName(file: string, before: Uint8Array): string {
   const directory = dirname(existsSync(file) ? realpathSync(file) : file)
   const firstName = `${basename(file)}.before-${sha256(before).slice(0, HASH_CHARS)}`
-  for (let copy = 1; ; copy++) {
-    const name = copy === 1 ? firstName : `${firstName}-${copy}`
+  for (let copyNumber = 1; ; copyNumber++) {
+    const name = copyNumber === 1 ? firstName : `${firstName}-${copyNumber}`
     if (!existsSync(join(directory, name)) || hasContent(join(directory, name), before)) return name
   }
 }
@@ -55,12 +58,13 @@ function hasContent(file: string, content: Uint8Array | null): boolean {
   return wasRead(result) && Buffer.from(result).equals(content)
 }
 
+/** A planned write of one file. */
 export interface Draft {
   readonly file: string
   readonly bytes: Uint8Array
   /** The current content, or null if the file does not exist. */
   readonly before: Uint8Array | null
-  /** The name under which the old file is kept. */
+  /** The name under which the old file is kept, or null if there is no old file. */
   readonly keep: string | null
   /** The mode of a new file (default: world-readable). */
   readonly mode?: number | undefined
@@ -68,7 +72,7 @@ export interface Draft {
   readonly secret?: boolean
 }
 
-/** Undefined if the file already has this content. Throws `input.unreadable`. */
+/** Reads the file and plans its write. Returns undefined if it already has this content. Throws `input.unreadable`. */
 export function draftOf(file: string, content: string | Buffer, mode?: number): Draft | undefined {
   const bytes = Buffer.from(content)
   const before = readBytes(file)
@@ -97,13 +101,14 @@ export async function writeDraft(
   }
   try {
     if (keep !== null) {
+      // The replacement inherits the mode of the old file, so access for other users is removed first.
       if (secret) await chmod(file, (await stat(file)).mode & OWNER_AND_GROUP_BITS)
       return await replaceFile(file, bytes, keep)
     }
     await mkdir(dirname(file), { recursive: true })
     await createFile(file, bytes, mode ?? defaultMode(file, secret))
   } catch (error) {
-    // A refusal would claim that nothing was written.
+    // A refusal would claim that nothing was written, so after the first file it is reported as a stop.
     if (filesWritten > 0 && isCode(error, 'refused.target-exists')) {
       throw new ZkopsError('stopped.changed', error.message, { file, hint: 'Run the command again.' })
     }
@@ -139,7 +144,7 @@ async function createFile(file: string, bytes: Uint8Array, mode: number): Promis
 }
 
 /** The shell command that undoes the write. */
-function undoOf({ file, keep }: Draft): string {
+function undoCommandFor({ file, keep }: Draft): string {
   return keep === null ? `rm ${quoted(file)}` : restoreCommand(file, keep)
 }
 
@@ -175,14 +180,14 @@ export function createWriteChange(
 
 function undoText(drafts: readonly Draft[], output: string): string {
   if (drafts.length === 0) return 'Nothing is changed.'
-  return existsSync(output) ? drafts.map(undoOf).join(' && ') : `rm -r ${quoted(output)}`
+  return existsSync(output) ? drafts.map(undoCommandFor).join(' && ') : `rm -r ${quoted(output)}`
 }
 
 /** The diff of a replaced file. Empty for a new file. */
 export function diffOf({ file, bytes, before }: Draft): readonly FileDiff[] {
-  return before === null ? [] : [{ file, before: linesOf(before), after: linesOf(bytes) }]
+  return before === null ? [] : [{ file, before: redactedLines(before), after: redactedLines(bytes) }]
 }
 
-function linesOf(bytes: Uint8Array): readonly string[] {
+function redactedLines(bytes: Uint8Array): readonly string[] {
   return redactConfigLines(Buffer.from(bytes).toString('utf8').replace(/\n$/, '').split('\n'))
 }

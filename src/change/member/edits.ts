@@ -18,12 +18,14 @@ export interface MemberCopy {
   readonly survey: Survey
 }
 
+/** What the member has to do with a bundle: create and apply a new one, finish an existing one, or undo it. */
 export interface Swap {
   readonly kind: 'create' | 'finish' | 'undo'
   readonly bundle: Bundle
 }
 
 export interface FileEdits extends MemberCopy {
+  /** Undefined if the change uses no undo bundle. */
   readonly swap: Swap | undefined
   /** The directories to create, or to give to the server's user. Parents come first. */
   readonly directories: readonly (Attributes & { readonly path: string })[]
@@ -38,33 +40,40 @@ export interface FileEdits extends MemberCopy {
 export const hasEdits = ({ swap, directories, markers }: FileEdits): boolean =>
   swap !== undefined || directories.length + markers.length > 0
 
-/** `before` are the copy's bundles before the change, and `applied` is the directory of the one that it has applied. */
-export async function editsOf(copy: MemberCopy, before: readonly Bundle[], applied: string | null): Promise<FileEdits> {
+/**
+ * Derives the member's edits from the copy, after the change has run on it. `appliedDirectory` is the directory of the
+ * bundle that the change has applied, or null if there is none.
+ */
+export async function editsOf(
+  copy: MemberCopy,
+  bundlesBefore: readonly Bundle[],
+  appliedDirectory: string | null,
+): Promise<FileEdits> {
   const { root, host, files } = copy
-  const after = await listBundles(root + host.dataDir)
-  const swap = swapOf(root, before, after, applied)
-  const isNew = (path: string): boolean =>
+  const bundlesAfter = await listBundles(root + host.dataDir)
+  const swap = detectSwap(root, bundlesBefore, bundlesAfter, appliedDirectory)
+  const isNewOutsideBundle = (path: string): boolean =>
     existsSync(root + path) && !files.entries.has(path) && !swap?.bundle.entries.some(({ target }) => target === path)
   const directories = [...new Set([host.dataDir, host.dataLogDir])]
-    .filter((path) => isNew(join(path, 'version-2')))
+    .filter((path) => isNewOutsideBundle(join(path, 'version-2')))
     .flatMap((path) => newStore(path, copy))
   return {
     ...copy,
     swap,
     directories,
     markers: [join(host.dataLogDir, 'initialize'), join(host.dataDir, 'myid')]
-      .filter(isNew)
+      .filter(isNewOutsideBundle)
       .map((path) => ({ path, content: readFileSync(root + path, 'utf8') })),
     owner: directories.find(({ path }) => path === host.dataDir) ?? nearestEntry(files, host.dataDir)!,
-    bundleIds: after.map(({ id }) => id),
+    bundleIds: bundlesAfter.map(({ id }) => id),
   }
 }
 
 /** Compares the bundles of the copy at `root` before and after the change. Undefined if the change has used none. */
-function swapOf(
+function detectSwap(
   root: string,
-  before: readonly Bundle[],
-  after: readonly Bundle[],
+  bundlesBefore: readonly Bundle[],
+  bundlesAfter: readonly Bundle[],
   appliedDirectory: string | null,
 ): Swap | undefined {
   const memberPath = (path: string): string => path.slice(root.length)
@@ -73,13 +82,14 @@ function swapOf(
     directory: memberPath(bundle.directory),
   })
 
-  const undoneBundle = before.find(({ id }) => !after.some((bundle) => bundle.id === id))
+  // An undo removes its bundle, so a bundle that has disappeared was undone.
+  const undoneBundle = bundlesBefore.find(({ id }) => !bundlesAfter.some((bundle) => bundle.id === id))
   if (undoneBundle !== undefined) return { kind: 'undo', bundle: onMember(undoneBundle) }
   if (appliedDirectory === null) return undefined
 
-  const appliedBundle = after.find(({ id }) => id === basename(appliedDirectory))
+  const appliedBundle = bundlesAfter.find(({ id }) => id === basename(appliedDirectory))
   if (appliedBundle === undefined) return undefined
-  const existedBefore = before.some(({ id }) => id === appliedBundle.id)
+  const existedBefore = bundlesBefore.some(({ id }) => id === appliedBundle.id)
   return { kind: existedBefore ? 'finish' : 'create', bundle: onMember(appliedBundle) }
 }
 
@@ -96,12 +106,12 @@ export function newStore(
   const existingEntry = files.entries.get(directory)
   const parent = nearestEntry(files, directory)!
   const needsNewOwner = files.uid === 0 && parent.uid === 0 && user !== undefined && user.uid !== 0
-  // Only root can create a directory for another user.
+  // Only root can create a directory for another user, so any other user of `exec` (`files.uid`) becomes the owner.
   const defaultUid = files.uid === 0 ? parent.uid : files.uid
   const uid = needsNewOwner ? user.uid : defaultUid
   const gid = needsNewOwner ? (user.groups[0] ?? parent.gid) : parent.gid
-  const store = join(directory, 'version-2')
-  const paths = existingEntry === undefined || needsNewOwner ? [directory, store] : [store]
+  const versionDirectory = join(directory, 'version-2')
+  const paths = existingEntry === undefined || needsNewOwner ? [directory, versionDirectory] : [versionDirectory]
   return paths.map((path) => ({ path, uid, gid, mode: (existingEntry?.mode ?? 0o755) & PERMISSION_AND_SETGID_BITS }))
 }
 

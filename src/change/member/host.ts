@@ -68,14 +68,17 @@ export interface HostScript extends Pick<ScriptOptions, 'input' | 'timeoutMs'> {
 
 const TIMEOUT_MS = 300_000
 /** The errors that the exit codes of the scripts stand for. */
-const EXIT_CODES = { 3: 'refused.moved', 4: 'refused.busy', 5: 'stopped.purge' } as const
+const ERROR_BY_EXIT_CODE = { 3: 'refused.moved', 4: 'refused.busy', 5: 'stopped.purge' } as const
 /** A line of an `entries` section, such as `81a4 1000 1000 512 2049 2024-05-01 10:00:00.123 +0000|log.1`. */
 const ENTRY = /^([0-9a-f]+) (\d+) (\d+) (\d+) (\d+) (\S+) ([\d:]+)(\.\d+)?[^|]*\|(.*)$/gm
 
 /** The arguments of the shell functions for an owner and a mode. */
 export const ownerAndMode = ({ uid, gid, mode }: Attributes): readonly string[] => [`${uid}:${gid}`, mode.toString(8)]
 
-/** Stops at the first command that fails. Throws `refused.moved`, `refused.busy`, `stopped.*` and the failures of `exec`. */
+/**
+ * Runs the lines on the member, and stops at the first command that fails. Throws `refused.moved`, `refused.busy`,
+ * `stopped.*` and the failures of `exec`.
+ */
 export async function runOnHost(host: DataHost, script: HostScript, signal: AbortSignal): Promise<readonly Section[]> {
   const { executor, dataDir, dataLogDir, lease = '' } = host
   const { lines, input, timeoutMs = TIMEOUT_MS } = script
@@ -87,7 +90,10 @@ export async function runOnHost(host: DataHost, script: HostScript, signal: Abor
   }
   if (result.exitCode === 0) return result.sections
   const message = `cannot change the files of server ${executor.id}: ${lastLines(result.stderr)}`
-  throw new ZkopsError(EXIT_CODES[result.exitCode as keyof typeof EXIT_CODES] ?? 'stopped.output', message)
+  throw new ZkopsError(
+    ERROR_BY_EXIT_CODE[result.exitCode as keyof typeof ERROR_BY_EXIT_CODE] ?? 'stopped.output',
+    message,
+  )
 }
 
 export async function inspectHost(host: DataHost, signal: AbortSignal): Promise<HostFiles> {
@@ -104,32 +110,33 @@ export function parseHostFiles(sections: readonly Section[]): HostFiles {
     nowMs: 1000 * Number(seconds),
     fingerprint,
     realDataDir: path.join(' '),
-    entries: new Map(sectionsOf('entries').flatMap(entriesOf)),
+    entries: new Map(sectionsOf('entries').flatMap(parseEntries)),
     links: bodiesByDetail('link'),
     manifests: bodiesByDetail('manifest'),
+    // The header of the lease section has no detail, so its key is empty.
     lease: bodiesByDetail('lease').get(''),
     lockedBy: sectionsOf('locked')[0]?.detail,
     denied: sectionsOf('denied').map(({ detail }) => detail),
-    separate: sectionsOf('separate').flatMap(separateStoreOf),
+    separate: sectionsOf('separate').flatMap(parseSeparateStore),
     problem: sectionsOf('problem')[0]?.detail,
   }
 }
 
-function separateStoreOf({ detail }: Section): readonly SeparateStore[] {
+function parseSeparateStore({ detail }: Section): readonly SeparateStore[] {
   const [, device, blocks, blockBytes, root] = /^(\d+) (\d+) (\d+) (.*)/.exec(detail) ?? []
   return root === undefined ? [] : [{ root, device: device!, freeBytes: Number(blocks) * Number(blockBytes) }]
 }
 
-function kindOf(mode: number): HostEntry['kind'] {
+function kindFromMode(mode: number): HostEntry['kind'] {
   const type = mode & constants.S_IFMT
   if (type === constants.S_IFDIR) return 'directory'
   return type === constants.S_IFLNK ? 'link' : 'file'
 }
 
-function entriesOf({ detail: directory, body }: Section): readonly (readonly [string, HostEntry])[] {
+function parseEntries({ detail: directory, body }: Section): readonly (readonly [string, HostEntry])[] {
   return [...utf8(body).matchAll(ENTRY)].map(([, hexMode, uid, gid, size, device, day, time, fraction = '0', name]) => {
     const modeBits = Number.parseInt(hexMode!, 16)
-    const kind = kindOf(modeBits)
+    const kind = kindFromMode(modeBits)
     const mtimeMs = Date.parse(`${day}T${time}Z`) + 1000 * Number(fraction)
     const attributes = { uid: Number(uid), gid: Number(gid), mode: modeBits & 0o7777, device: device!, mtimeMs }
     return [resolve(directory, name!), { kind, bytes: kind === 'directory' ? 0 : Number(size), ...attributes }]
@@ -141,7 +148,9 @@ export function nearestEntry(files: HostFiles, path: string): HostEntry | undefi
   return files.entries.get(path) ?? (path === '/' ? undefined : nearestEntry(files, dirname(path)))
 }
 
-/** What `listOtherFiles` would return on the member. */
+/**
+ * Lists the member's entries in `directory`, except for targets and temporary files, as `listOtherFiles` does locally.
+ */
 export function otherFiles(
   { entries }: HostFiles,
   directory: string,

@@ -1,4 +1,7 @@
-/* The stop, put and start of one member, as steps for the runner. */
+/*
+ * The runner's steps for one member: stop it, change its files (the "put"), and start it. A rehearsal is the result of
+ * running the change on a local copy of the files.
+ */
 
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { type Applied, throwIfRefused } from '../../support/change.ts'
@@ -16,16 +19,17 @@ import { type MemberStep, shownSteps } from './steps.ts'
 
 const POLL_MS = 200
 
-/** An undo removes its bundle. */
+/** The directory of the undo bundle that the change leaves. Null if it uses none, or is an undo, which removes it. */
 export function bundleDirectoryOf({ edits: { swap } }: Rehearsal): string | null {
   return swap === undefined || swap.kind === 'undo' ? null : swap.bundle.directory
 }
 
 /** The steps of one run, and what they have done so far. */
 export class MemberRun<R extends Rehearsal> {
-  /** The put replaces it with one that is based on the files of the stopped member. */
+  /** The put step replaces this rehearsal with one that is based on the files of the stopped member. */
   rehearsal: R
   viewAfterStart: RollView | undefined
+  /** Whether the new files have been committed on the member. */
   private isPut = false
   private readonly work: MemberWork<R>
   private readonly host: DataHost
@@ -75,6 +79,10 @@ export class MemberRun<R extends Rehearsal> {
     }
   }
 
+  /**
+   * Plans again from the files of the stopped member, and stages the edits. The returned action commits them. Returns
+   * null, which skips the step, if there are no edits.
+   */
   private async preparePut(n: number): Promise<StepAction | null> {
     const { work, host, member, before } = this
     const { service, progress, signal } = work
@@ -101,7 +109,7 @@ export class MemberRun<R extends Rehearsal> {
       after: async () => {
         this.isPut = true
         if (!(await mayRun(member, work))) return
-        // The server may have read some files before they were replaced.
+        // A server that has started during the commit may have read some of the old files, so it is stopped again.
         await service?.stop.run(signal)
         throw restartedError(member)
       },
@@ -114,7 +122,7 @@ export class MemberRun<R extends Rehearsal> {
     if (!rehearsal.startsAfter) return null
     const view = await observer.poll()
     if (commands.length > 0) throwIfRefused(await work.startRefusal(view, rehearsal))
-    // Another operator may have begun a change while this plan was waiting for its confirmation.
+    // Without the lease, another operator may have begun a change while this plan was waiting for its confirmation.
     if (commands.length > 0 && host.lease === undefined) await requireNoChange(rehearsal.edits, signal)
     return {
       n,
@@ -125,10 +133,12 @@ export class MemberRun<R extends Rehearsal> {
     }
   }
 
+  /** Restarts the member on its old files if that is safe, and reports how far the change has come. */
   async handleHalt({ error, index, step }: Halt): Promise<Applied> {
     const { isPut } = this
     const { steps } = this.work
-    // Only the commit can leave a mixture of old and new files. If something else acts on the member, its state is unknown.
+    // Only the commit can leave a mixture of old and new files, so a restart is safe if the put failed before it began
+    // (`step` is undefined). If something else acts on the member, its state is unknown, and it is left alone.
     const isContended = isCode(error, 'stopped.not-gone', 'refused.busy', 'refused.moved')
     const isBeforeCommit = steps[index]!.kind === 'put' && step === undefined && !isPut
 
@@ -155,7 +165,10 @@ export class MemberRun<R extends Rehearsal> {
   }
 }
 
-/** The other members have to serve before they can be checked for the writes of a stopped leader. */
+/**
+ * Waits until the other members have a leader and a quorum, because only then can they be checked for the writes of a
+ * stopped leader. A timeout is not an error.
+ */
 async function waitForElection({ observer, member, waitMs, signal }: MemberWork<Rehearsal>): Promise<void> {
   const deadline = clock.now() + waitMs
   while (clock.now() < deadline) {

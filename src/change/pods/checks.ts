@@ -1,4 +1,4 @@
-/* What a plan checks before pods are held or released. It changes nothing. */
+/* The read-only checks before pods are held or released. A held pod sleeps instead of running its server. */
 
 import { evidenceOf } from '../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../ensemble/stop/verdict.ts'
@@ -18,9 +18,12 @@ export interface HoldOutlook {
   readonly notes: readonly string[]
 }
 
-const PERMISSIONS = 'A hold needs get and patch on statefulsets, get and delete on pods, and create on pods/exec'
+const PERMISSIONS_HINT = 'A hold needs get and patch on statefulsets, get and delete on pods, and create on pods/exec'
 
-/** Adds the lower pods that have to restart. One that serves is about to become ready, and is never restarted. */
+/**
+ * Under OrderedReady, a pod that is not ready blocks the creation of all higher pods. Adds such pods to the goal as
+ * restarts, or refuses the goal. A pod whose server already serves is about to become ready, and is not restarted.
+ */
 export async function withRestarts(
   set: MemberSet,
   goal: HoldGoal,
@@ -47,7 +50,9 @@ async function restartRefusal(
   work: PodWork,
 ): Promise<Refusal | null> {
   const executor = set.servers.get(pod.name)!
+  // `pod.object` is undefined if the pod does not exist.
   const mayHaveTree = pod.object !== undefined && !pod.keepsCrashing
+  // The location is undefined if no survey is needed, and null if the survey has failed.
   const location = mayHaveTree ? await locateMember(executor, work).catch(nullOnFailure) : undefined
   const wouldLoseFiles = pod.object !== undefined && !keepsData(pod.object, set.container, location ?? executor)
   const hasSurveyFailed = location === null
@@ -64,14 +69,20 @@ function blockedRefusal(set: PodSet, { name }: SetPod): Refusal {
   return refusal('hold', `${why}. For its events, run: ${set.kubectl('describe', 'pod', name).text}`)
 }
 
-/** The set has no record of how to end such a hold, as with the diagnostic mode of a chart. Pure. */
+/**
+ * Refuses pods that sleep although the set records no hold (`isOpen`), as in the diagnostic mode of a chart. Without
+ * that record, zkops does not know how to end the hold. Pure.
+ */
 export function foreignHoldRefusal(set: PodSet, names: readonly string[]): Refusal | null {
   const sleeping = podNamesOf(set.pods.filter(({ name, sleeps }) => sleeps && names.includes(name)))
   if (set.isOpen || sleeping.length === 0) return null
   return refusal('hold', `zkops has not held ${podsText(sleeping)}, so it cannot end that hold. Omit --hold`)
 }
 
-/** A dry run on the server also passes the admission policies. */
+/**
+ * Tries the commands of the hold and of its release as server-side dry runs, which test both the permissions and the
+ * admission policies. Also checks the permission to run commands in the held pods.
+ */
 async function permissionRefusal(set: PodSet, goal: HoldGoal, signal: AbortSignal): Promise<Refusal | null> {
   const { hold = [] } = goal
   const steps = [...holdSteps(set, goal), ...holdSteps(set, { release: hold })]
@@ -83,7 +94,7 @@ async function permissionRefusal(set: PodSet, goal: HoldGoal, signal: AbortSigna
     } catch (error) {
       // This rethrows anything but an expected failure.
       nullOnFailure(error)
-      return refusal('hold', `the cluster does not allow the hold: ${(error as Error).message}. ${PERMISSIONS}`)
+      return refusal('hold', `the cluster does not allow the hold: ${(error as Error).message}. ${PERMISSIONS_HINT}`)
     }
   }
   return null
@@ -127,7 +138,10 @@ export const joinOutlooks = (outlooks: readonly HoldOutlook[]): HoldOutlook => (
   notes: [...new Set(outlooks.flatMap(({ notes }) => notes))],
 })
 
-/** `hold` is the value of --hold, and undefined for a command without that flag. Pure. */
+/**
+ * Decides on a change that needs a hold. With --hold, only `obstacle` refuses it; without, it is always refused. `hold`
+ * is undefined for a command that has no such flag, so the flag is not suggested. Pure.
+ */
 export function holdRefusal(subject: string, hold: boolean | undefined, obstacle: Refusal | null): Refusal | null {
   if (hold) return obstacle
   const flagAdvice = hold === undefined ? '' : '. To let zkops do that, pass --hold'

@@ -13,12 +13,16 @@ import { type MemberSet, memberSets, type PodWork, podsOf, podsText } from './me
 const POD_WAIT_MS = 300_000
 /** Each poll runs kubectl, so the interval is longer than that of `pollUntil`. */
 const POLL_MS = 500
-/** One round may restore the template, and one may release a pod that was evicted while the template slept. */
+/**
+ * The limit for `reachGoal`. Besides the round that does the work, one may have to restore the pod template, and one
+ * may have to release a pod that was evicted and created again from the sleeping template.
+ */
 const MAX_ROUNDS = 3
 
 export const podWaitMs = ({ waitMs = 0 }: PodWork): number => Math.max(waitMs, POD_WAIT_MS)
 
-async function waitFor(
+/** Polls the set until `isDone` accepts it, and ignores failed reads. On a timeout, `problem` begins the message. */
+async function waitForSet(
   set: PodSet,
   problem: string,
   isDone: (currentSet: PodSet) => boolean,
@@ -44,25 +48,31 @@ function isWaitOver(step: Extract<HoldStep, { kind: 'wait' }>, { pods }: PodSet)
 }
 
 async function runSteps(set: PodSet, steps: readonly HoldStep[], work: PodWork): Promise<void> {
-  // The controller creates a pod from the last template that it has seen.
-  const isSeen = ({ object }: PodSet): boolean => object.status?.observedGeneration === object.metadata?.generation
+  // The controller creates a pod from the last template that it has seen, so a delete waits until it has the newest.
+  const hasControllerCaughtUp = ({ object }: PodSet): boolean =>
+    object.status?.observedGeneration === object.metadata?.generation
   // Undefined once a command has changed the set, until it is read again.
   let currentSet: PodSet | undefined = set
   for (const step of steps) {
     if (step.kind === 'wait') {
       const isReached = (state: PodSet): boolean => isWaitOver(step, state)
       if (currentSet !== undefined && isReached(currentSet)) continue
-      currentSet = await waitFor(set, `pod ${step.pod} is not ${step.until}`, isReached, work)
+      currentSet = await waitForSet(set, `pod ${step.pod} is not ${step.until}`, isReached, work)
       continue
     }
-    const deletes = step.kind === 'delete'
-    if (deletes) await waitFor(set, `the controller has not read StatefulSet ${set.name}`, isSeen, work)
-    await objectsFrom(set.kubectl(...step.args, ...(deletes ? ['--wait=false'] : [])), work.signal)
+    const isDelete = step.kind === 'delete'
+    if (isDelete) {
+      await waitForSet(set, `the controller has not read StatefulSet ${set.name}`, hasControllerCaughtUp, work)
+    }
+    await objectsFrom(set.kubectl(...step.args, ...(isDelete ? ['--wait=false'] : [])), work.signal)
     currentSet = undefined
   }
 }
 
-/** The servers that were restarted only for the order of the pods must be back before an election is judged. */
+/**
+ * Waits for each pod that was restarted only to unblock higher pods, because its server must be back before an election
+ * is judged. The wait also ends if the pod keeps crashing or sleeps.
+ */
 async function waitForRestarted(before: MemberSet, { restart = [] }: HoldGoal, work: PodWork): Promise<void> {
   for (const name of restart) {
     const hasSettled = async (): Promise<boolean> => {
@@ -74,7 +84,9 @@ async function waitForRestarted(before: MemberSet, { restart = [] }: HoldGoal, w
   }
 }
 
-/** Returns once the set has been read in the state of the goal. Throws `refused.*` and `stopped.*`. */
+/**
+ * Reads the set and runs the missing steps, until a read shows that none is left. Throws `refused.*` and `stopped.*`.
+ */
 export async function reachGoal(initialSet: MemberSet, requestedGoal: HoldGoal, work: PodWork): Promise<void> {
   for (let round = 0; ; round++) {
     const set = { ...initialSet, ...(await readAgain(initialSet, work.signal)) }
@@ -99,7 +111,7 @@ function goalOf(verb: keyof Service, set: MemberSet, ids: readonly number[]): Ho
   return verb === 'stop' ? { hold: podNames } : { release: podNames }
 }
 
-/** Ignores the members that are not pods. Throws like `reachGoal`. */
+/** Holds (`stop`) or releases (`start`) the members' pods, and ignores other members. Throws like `reachGoal`. */
 export async function movePods(verb: keyof Service, ids: readonly number[], work: PodWork): Promise<void> {
   for (const set of await memberSets(ids, work)) await reachGoal(set, goalOf(verb, set, ids), work)
 }

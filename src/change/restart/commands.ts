@@ -69,10 +69,10 @@ export async function restartAgain(
 ): Promise<RollView> {
   const { actions, signal } = work
   const target = actionMember(member)
-  const trace = await traceOf(member)
-  const watch = watchStart(member, undefined, work)
+  const traceBefore = await traceOf(member)
+  const startWatch = watchStart(member, undefined, work)
   const steps = commands ?? actions.restart(target)
-  const portWatch = watchPort(member, trace, work)
+  const portWatch = watchPort(member, traceBefore, work)
   const mayBeDown = true
   const isLastRestart = false
 
@@ -83,11 +83,14 @@ export async function restartAgain(
     if (start === undefined) throw error
     await start.run(signal)
   }
-  const missingEvidence = async (currentMember: RollMember): Promise<string | undefined> => {
+  /** Returns undefined if the restart is evident, or needs no proof because the member did not serve before. */
+  const whyRestartIsUnproven = async (currentMember: RollMember): Promise<string | undefined> => {
     if (!member.ready) return undefined
     const currentTrace = await traceOf(currentMember)
-    const isNew = hasRestarted(trace, currentTrace, currentMember, portWatch.seenAway) ?? (await watch.isNew())
-    return isNew ? undefined : 'there is no evidence of a restart'
+    // `hasRestarted` returns undefined if the traces are inconclusive, and the start watch then decides.
+    const isNewProcess =
+      hasRestarted(traceBefore, currentTrace, currentMember, portWatch.seenAway) ?? (await startWatch.isNew())
+    return isNewProcess ? undefined : 'there is no evidence of a restart'
   }
 
   let cutShort: ZkopsError | undefined
@@ -100,37 +103,49 @@ export async function restartAgain(
       member,
       before,
       work,
-      watch,
+      startWatch,
       { cutShort, actions: steps },
       isLastRestart,
-      missingEvidence,
+      whyRestartIsUnproven,
     )
   } finally {
     portWatch.over = true
   }
 }
 
-/** Polls the client port, for a member whose restart cannot be detected from its process. Set `over` to end the polling. */
-export function watchPort({ address, answer }: RollMember, trace: Trace, { found }: RestartWork) {
+/**
+ * Polls the client port, for a member whose restart cannot be detected from its process. `seenAway` becomes true once
+ * the port refuses a connection. The caller sets `over` to end the polling.
+ */
+export function watchPort({ address, answer }: RollMember, traceBefore: Trace, { found }: RestartWork) {
   const routes = routesOf(found.target)
   const port = address.clientPort ?? address.securePort
-  const watch = { seenAway: false, over: port === null || answer === null || trace.process !== null }
+  // Polling never begins if the member has no client port, did not answer before, or has a known process.
+  const portWatch = { seenAway: false, over: port === null || answer === null || traceBefore.process !== null }
   void clock.repeat(PORT_POLL_MS, async () => {
-    if (!watch.over) watch.seenAway = (await isListening(address.host, port!, PORT_TIMEOUT_MS, routes)) === false
-    return !watch.over && !watch.seenAway
+    // Null means that the host did not respond, which does not prove that the port is closed.
+    if (!portWatch.over) {
+      portWatch.seenAway = (await isListening(address.host, port!, PORT_TIMEOUT_MS, routes)) === false
+    }
+    return !portWatch.over && !portWatch.seenAway
   })
-  return watch
+  return portWatch
 }
 
+/** Returns false if the member has no client port, and null if its host does not respond. */
 export async function isPortOpen({ address }: RollMember, { found }: RestartEnv): Promise<boolean | null> {
   const port = address.clientPort ?? address.securePort
   return port !== null && isListening(address.host, port, PORT_TIMEOUT_MS, routesOf(found.target))
 }
 
-/** A start follows, so a host that cannot be asked leaves the answer to the port. Throws `stopped.not-gone`. */
+/**
+ * Waits while there is evidence that the stopped server still runs. Only a start follows, so if the query for the
+ * process fails, the state of the client port is enough to decide. Throws `stopped.not-gone`.
+ */
 export function waitForExit(member: RollMember, work: RestartWork): Promise<void> {
   const { sighting } = work.actions.supervisor(actionMember(member))
   const evidence: StopEvidence = {
+    // The server itself is not queried: only its process and its port count as evidence.
     responds: async () => false,
     async sighting() {
       const seen = await sighting(work.signal).catch(nullOnFailure)

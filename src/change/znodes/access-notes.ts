@@ -18,15 +18,18 @@ export class AccessChanges {
     this.count('loses', path, before, after)
   }
 
+  /** Counts `path` under `verb` for each identity that has permissions in `acl` which it lacks in `other`. */
   private count(verb: 'gains' | 'loses', path: string, acl: readonly Acl[], other: readonly Acl[]): void {
     const passwordNote = verb === 'gains' ? ' (added password)' : ' (removed password)'
     const texts = aclDifference(acl, other).map((entry) => {
       const name = identityText(entry)
+      // Names omit the password hash. After a password change, the same name both gains and loses access, so a suffix
+      // distinguishes the two entries.
       const isRotated =
         permsIn(other, entry) === 0 &&
         other.some((otherEntry) => otherEntry.id !== entry.id && identityText(otherEntry) === name)
-      const password = isRotated ? passwordNote : ''
-      return `${name}${password} ${verb} ${permsText(entry.perms)}`
+      const passwordSuffix = isRotated ? passwordNote : ''
+      return `${name}${passwordSuffix} ${verb} ${permsText(entry.perms)}`
     })
     for (const text of new Set(texts)) {
       const { count, first } = this.changes[verb].get(text) ?? { count: 0, first: [path] }
@@ -37,8 +40,10 @@ export class AccessChanges {
   notes(): string[] {
     return Object.entries(this.changes).flatMap(([verb, changes]) => {
       const lines = [...changes].slice(0, MAX_LISTED).map(([text, paths]) => `${text} on ${tallyText(paths)}.`)
-      const rest = changes.size - lines.length
-      return rest === 0 ? lines : [...lines, `An identity ${verb} permissions in ${plural(rest, 'more case')}.`]
+      const omittedCount = changes.size - lines.length
+      return omittedCount === 0
+        ? lines
+        : [...lines, `An identity ${verb} permissions in ${plural(omittedCount, 'more case')}.`]
     })
   }
 }
@@ -50,6 +55,7 @@ export interface ExistingAncestor {
 }
 
 interface Grant extends Tally<string> {
+  /** The start of the note, which names the identity and its permissions. */
   readonly subject: string
   /** The first existing ancestor on which the identity has fewer permissions. */
   readonly stricterAncestor: string | undefined
@@ -60,14 +66,14 @@ export class NewAccess {
   private readonly grants = new Map<string, Grant>()
 
   add(path: string, acl: readonly Acl[], ancestor: ExistingAncestor | undefined): void {
-    const counted = new Set<string>()
+    const countedKeys = new Set<string>()
     for (const entry of acl) {
       const subject = `${identityText(entry)} gets ${permsText(entry.perms)}`
-      const stricterAncestor = exceeds(entry, ancestor?.acl) ? ancestor?.path : undefined
+      const stricterAncestor = grantsMoreThan(entry, ancestor?.acl) ? ancestor?.path : undefined
       // Grants that exceed those on an ancestor are counted separately.
       const key = `${stricterAncestor === undefined} ${subject}`
-      if (entry.perms === 0 || counted.has(key)) continue
-      counted.add(key)
+      if (entry.perms === 0 || countedKeys.has(key)) continue
+      countedKeys.add(key)
       const grant = this.grants.get(key) ?? { subject, stricterAncestor, count: 0, first: [path] }
       this.grants.set(key, { ...grant, count: grant.count + 1 })
     }
@@ -75,29 +81,32 @@ export class NewAccess {
 
   /** Grants that exceed the identity's permissions on the existing ancestor are listed first. */
   notes(): string[] {
-    const all = [...this.grants.values()]
+    const allGrants = [...this.grants.values()]
     const sorted = [
-      ...all.filter(({ stricterAncestor }) => stricterAncestor),
-      ...all.filter(({ stricterAncestor }) => !stricterAncestor),
+      ...allGrants.filter(({ stricterAncestor }) => stricterAncestor),
+      ...allGrants.filter(({ stricterAncestor }) => !stricterAncestor),
     ]
     const lines = sorted.slice(0, MAX_LISTED).map((grant) => {
       const comparison =
         grant.stricterAncestor === undefined ? '' : `, which is more than it has on ${grant.stricterAncestor}`
       return `${grant.subject} on ${tallyText(grant, 'new znode')}${comparison}.`
     })
-    const rest = all.length - lines.length
-    return rest === 0
+    const omittedCount = allGrants.length - lines.length
+    return omittedCount === 0
       ? lines
-      : [...lines, `An identity gets permissions on new znodes in ${plural(rest, 'more case')}.`]
+      : [...lines, `An identity gets permissions on new znodes in ${plural(omittedCount, 'more case')}.`]
   }
 }
 
-/** Digests are compared by user, because their hashes may be masked. */
-function exceeds(entry: Acl, acl: readonly Acl[] | undefined): boolean {
+/**
+ * Whether `entry` grants a permission that its identity lacks in `acl`. The result is false if `acl` is unknown.
+ * Digests are compared by user, because their hashes may be masked.
+ */
+function grantsMoreThan(entry: Acl, acl: readonly Acl[] | undefined): boolean {
   if (acl === undefined) return false
   const applicableEntries = acl.filter(
     (other) => other.scheme === 'world' || identityText(other) === identityText(entry),
   )
-  const extraPerms = applicableEntries.reduce((rest, { perms }) => rest & ~perms, entry.perms)
+  const extraPerms = applicableEntries.reduce((remainingPerms, { perms }) => remainingPerms & ~perms, entry.perms)
   return extraPerms !== 0
 }

@@ -29,7 +29,7 @@ export interface Access {
   grants(acl: readonly Acl[], perms: number): boolean
   /** Replaces `auth` entries with the caller's known identities, for comparison with a stored ACL. */
   expand(acl: readonly Acl[]): readonly Acl[]
-  /** Whether the server allows the action on `path`. `acl` is that of the parent for `create` and `delete`. */
+  /** Whether the server allows the action on `path`. For `create` and `delete`, pass the parent's ACL as `acl`. */
   allows(action: Action, path: string, acl: readonly Acl[]): Promise<boolean>
   /** Whether the caller may create and delete children of `path`, which has the ACL `acl`. */
   allowsChildren(path: string, acl: readonly Acl[]): Promise<boolean>
@@ -39,7 +39,7 @@ export interface Access {
   acceptsAcl(znode: FoundZnode, acl: readonly Acl[]): Promise<boolean>
 }
 
-/** A znode reaches this version only after four billion writes. */
+/** Makes a probe fail its version check. A znode reaches this version only after four billion writes. */
 const WRONG_VERSION = -2
 
 /** Returns whether a request fails with none of the codes in `denialCodes`. The answer is cached under `key`. */
@@ -49,12 +49,13 @@ type Probe = (
   request: (session: Session) => Promise<unknown>,
 ) => Promise<boolean>
 
-function cachedProbe(connection: Connection): Probe {
+function createCachedProbe(connection: Connection): Probe {
   const answers = new Map<string, boolean>()
   return async (key, denialCodes, request) => {
     const cachedAnswer = answers.get(key)
     if (cachedAnswer !== undefined) return cachedAnswer
-    const code = await connection.read((session) => request(session).then(() => undefined, codeOf))
+    // The code is undefined if the request has succeeded.
+    const code = await connection.read((session) => request(session).then(() => undefined, serverCodeOrThrow))
     // The result for a znode that was deleted in the meantime does not apply to others with the same ACL.
     const isInconclusive = code === 'server.no-node' && denialCodes.includes('server.no-auth')
     const isAllowed = code === undefined || !denialCodes.includes(code)
@@ -64,43 +65,44 @@ function cachedProbe(connection: Connection): Probe {
 }
 
 export async function accessOf(connection: Connection, digestAlgorithm?: string): Promise<Access> {
-  const { login, real } = connection
-  const knownKeeper = connection.systemPath === KEEPER_ROOT
-  const reportedIdentities = knownKeeper
+  const { login, real: serverPath } = connection
+  const hasKeeperRoot = connection.systemPath === KEEPER_ROOT
+  const reportedIdentities = hasKeeperRoot
     ? undefined
     : await connection.read((session) => session.whoAmI()).catch(ignoreCodes('server.unimplemented'))
-  // Keeper has no whoAmI. Neither has ZooKeeper before 3.7, so without a reply the product is still unknown.
+  // ClickHouse Keeper has no whoAmI, so a reply proves that the server is ZooKeeper. ZooKeeper before 3.7 lacks it too,
+  // so without a reply `isKeeper` stays undefined until `supports` needs it.
   let isKeeper: boolean | undefined
-  if (knownKeeper) isKeeper = true
+  if (hasKeeperRoot) isKeeper = true
   else if (reportedIdentities !== undefined) isKeeper = false
 
   const identityAccess = knownAccess(login, reportedIdentities, digestAlgorithm)
   const { grants } = identityAccess
 
-  const probe = cachedProbe(connection)
+  const probe = createCachedProbe(connection)
   // The second create always fails, so the multi leaves nothing behind.
   const createTwice = (session: Session, path: string, options: object = {}) => {
-    const op: MultiOp = { type: 'create', path: real(path), data: null, ...options }
+    const op: MultiOp = { type: 'create', path: serverPath(path), data: null, ...options }
     return session.multi([op, op])
   }
-  const probes: Record<Action, (session: Session, path: string) => Promise<unknown>> = {
-    read: (session, path) => session.get(real(path)),
-    write: (session, path) => session.set(real(path), null, WRONG_VERSION),
+  const probeRequests: Record<Action, (session: Session, path: string) => Promise<unknown>> = {
+    read: (session, path) => session.get(serverPath(path)),
+    write: (session, path) => session.set(serverPath(path), null, WRONG_VERSION),
     create: (session, path) => createTwice(session, path),
-    delete: (session, path) => session.delete(real(path), WRONG_VERSION),
+    delete: (session, path) => session.delete(serverPath(path), WRONG_VERSION),
     admin: (session, path) =>
-      session.setAcl(real(path), [{ perms: PERM.read, scheme: 'world', id: 'anyone' }], WRONG_VERSION),
+      session.setAcl(serverPath(path), [{ perms: PERM.read, scheme: 'world', id: 'anyone' }], WRONG_VERSION),
   }
 
   return {
     ...identityAccess,
     allows: async (action, path, acl) =>
       grants(acl, PERM[action]) ||
-      probe(`${action} ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => probes[action](session, path)),
+      probe(`${action} ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => probeRequests[action](session, path)),
     allowsChildren: async (path, acl) =>
       grants(acl, PERM.create | PERM.delete) ||
       probe(`children ${JSON.stringify(acl)}`, ['server.no-auth'], (session) => {
-        const child = real(childPath(path, 'zkops-probe'))
+        const child = serverPath(childPath(path, 'zkops-probe'))
         return session.multi([
           { type: 'create', path: child, data: null },
           { type: 'delete', path: child, version: WRONG_VERSION },
@@ -108,10 +110,11 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
       }),
     async supports(path, { type, ttlMs }) {
       if (type === 'persistent') return true
-      // Old releases of ClickHouse Keeper have no /keeper.
+      // Old releases of ClickHouse Keeper have no /keeper znode, so they are recognized by their reply to srvr.
       isKeeper ??= (await srvrReportsKeeper(login)) ?? false
       if (isKeeper) return false
-      // Release 3.4 has no configuration znode, and drops the connection on a type that it does not know.
+      // Release 3.4 drops the connection on a type that it does not know, so the type cannot be probed there. That
+      // release is recognized by its lack of a configuration znode.
       const hasConfigZnode = await probe('3.5', ['server.no-node'], (session) => session.get('/zookeeper/config'))
       if (!hasConfigZnode) return false
       const denialCodes = ['server.unimplemented', 'server.bad-arguments']
@@ -120,7 +123,7 @@ export async function accessOf(connection: Connection, digestAlgorithm?: string)
     acceptsAcl: async ({ path }, acl) =>
       acl.every(({ scheme }) => scheme === 'world' || scheme === 'digest') ||
       probe(`acl ${JSON.stringify(acl)}`, ['server.invalid-acl'], (session) =>
-        session.setAcl(real(path), acl, WRONG_VERSION),
+        session.setAcl(serverPath(path), acl, WRONG_VERSION),
       ),
   }
 }
@@ -133,7 +136,7 @@ export function locksOut(access: Pick<Access, 'grants'>, before: readonly Acl[],
 export const denialText = (action: Action, path: string, acl: readonly Acl[]): string =>
   `no ${action.toUpperCase()} permission on ${path}, whose ACL is ${aclSummary(acl)}`
 
-function codeOf(error: unknown): string {
+function serverCodeOrThrow(error: unknown): string {
   if (isTransient(error) || !isKind(error as unknown, 'server')) throw error
   return (error as { code: string }).code
 }

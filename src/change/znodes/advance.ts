@@ -45,6 +45,7 @@ export class CounterAdvancer {
   private readonly skippedPaths = new Set<string>()
   private readonly overQuota = tally<string>()
   private batchBytes: number
+  /** The number of connection failures since the last successful multi. */
   private failures = 0
 
   constructor(options: CounterAdvancerOptions) {
@@ -61,6 +62,9 @@ export class CounterAdvancer {
     throw new ZkopsError('server.quota-exceeded', message, { hint })
   }
 
+  /**
+   * Sends the pairs that a group of parents needs. After a connection failure, it starts over from the live counters.
+   */
   private async advanceGroup(group: readonly Advance[], onProgress: (pairs: number) => void): Promise<void> {
     const { connection, rate } = this.options
     for (;;) {
@@ -70,6 +74,7 @@ export class CounterAdvancer {
           await rate.take(ops.length)
           connection.signal.throwIfAborted()
           pairsInFlight = ops.length / OPS_PER_PAIR
+          // The pairs are counted in advance, because a multi whose reply is lost may have been applied.
           this.written += pairsInFlight
           await connection.session().multi(ops)
           this.failures = 0
@@ -100,7 +105,10 @@ export class CounterAdvancer {
     for (const advance of group) await this.advanceGroup([advance], onProgress)
   }
 
-  /** The number of pairs that each parent still needs. */
+  /**
+   * Reads how many pairs each parent still needs. An unreadable or missing parent is recorded as a conflict, except for
+   * a missing container or TTL znode (`expires`), which the server may remove at any time.
+   */
   private async remaining(group: readonly Advance[]): Promise<{ path: string; pairs: number }[]> {
     const znodes = await readStats(this.options.connection, pathsOf(group))
     const parents: { path: string; pairs: number }[] = []
@@ -113,6 +121,7 @@ export class CounterAdvancer {
     return parents
   }
 
+  /** Packs the pairs into multi requests, within the limits on operations and bytes. */
   private *multis(parents: readonly { path: string; pairs: number }[]): Generator<MultiOp[]> {
     const { connection, rate } = this.options
     const maxOps = Math.min(OPS_PER_PAIR * BATCH_PAIRS, rate.batchSize)
@@ -122,7 +131,7 @@ export class CounterAdvancer {
       const realParent = connection.real(parent)
       const path = childPath(realParent, this.childName)
       const pairBytes = PAIR_BYTES + OPS_PER_PAIR * Buffer.byteLength(realParent)
-      for (let left = pairs; left > 0; left--) {
+      for (let pairsLeft = pairs; pairsLeft > 0; pairsLeft--) {
         const isFull = ops.length + OPS_PER_PAIR > maxOps || bytes + pairBytes > this.batchBytes
         if (isFull && ops.length > 0) {
           yield ops
@@ -142,11 +151,13 @@ export class CounterAdvancer {
       const message = `the writes that advance the sequence counter of ${path} were not answered in ${this.failures} attempts`
       throw new ZkopsError(cause.code, message, { hint: 'Check that the ensemble is stable.', cause })
     }
-    // A server also drops the connection when a request exceeds its jute.maxbuffer.
+    // A server also drops the connection when a request exceeds its jute.maxbuffer, so repeated failures shrink the
+    // batches.
     if (this.failures > 1) this.batchBytes /= PACKET_SHARE
     await this.options.connection.recover()
   }
 
+  /** Records why the server has rejected the writes to one parent. Rethrows an error that has no such explanation. */
   private reject(advance: Advance, error: ZkopsError): void {
     switch (error.code) {
       case 'server.quota-exceeded':
@@ -172,11 +183,11 @@ export class CounterAdvancer {
   async verify(plan: CounterPlan): Promise<Check[]> {
     const { connection } = this.options
     const restored = tally<string>()
-    const low = tally<string>()
+    const tooLow = tally<string>()
     const expired = tally<string>()
     const tallyFor = ({ wanted, expires }: Advance, { state, stat }: LiveZnode): Tally<string> => {
       if (state === 'missing' && expires) return expired
-      return stat !== undefined && counterOf(stat) >= wanted ? restored : low
+      return stat !== undefined && counterOf(stat) >= wanted ? restored : tooLow
     }
 
     await connection.recover()
@@ -186,11 +197,15 @@ export class CounterAdvancer {
         if (!this.skippedPaths.has(advance.path)) record(tallyFor(advance, znodes[index]!), advance.path)
       }
     }
-    const check = tallyCheck('sequence counters')
+    const checkIfAny = tallyCheck('sequence counters')
     return [
-      ...check(restored, true, `${plural(restored.count, 'znode')} read back with at least the planned counter`),
-      ...check(expired, null, `the server has removed ${tallyText(expired)} as an empty container or TTL znode`),
-      ...check(low, false, `the counter of ${tallyText(low)} is too low; another client may have written since`),
+      ...checkIfAny(restored, true, `${plural(restored.count, 'znode')} read back with at least the planned counter`),
+      ...checkIfAny(expired, null, `the server has removed ${tallyText(expired)} as an empty container or TTL znode`),
+      ...checkIfAny(
+        tooLow,
+        false,
+        `the counter of ${tallyText(tooLow)} is too low; another client may have written since`,
+      ),
     ]
   }
 }

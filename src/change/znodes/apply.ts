@@ -50,16 +50,16 @@ export function applyEdits(work: ZnodeWork): Promise<Applied> {
     scope: { lock: `${connection.real(data.path)} on ${name.ensemble}`, directory: changesDirectory() },
     signal: connection.signal,
     async withLock(run) {
-      if (resumed !== undefined) await checkUnchanged(resumed)
+      if (resumed !== undefined) await requireUnchangedJournal(resumed)
       return run({ session: null, keep: async () => {} })
     },
     begin: async () => begin?.(),
   }
-  return runChange(change, (run) => runSteps(work, run))
+  return runChange(change, (run) => writeAndVerify(work, run))
 }
 
-/** Another process may have continued or undone the change while the plan was waiting for confirmation. */
-async function checkUnchanged(journal: ZnodeJournal): Promise<void> {
+/** Refuses if another process has continued or undone the change while the plan was waiting for confirmation. */
+async function requireUnchangedJournal(journal: ZnodeJournal): Promise<void> {
   const currentJournal = await readJournal(journal.file)
   if (currentJournal.entries.length === journal.entries.length && progressOf(currentJournal).outcome === null) return
   const hint = 'No changes were made. Run the command again.'
@@ -86,19 +86,20 @@ function announceLargeChange({ edits, rate, progress }: ZnodeWork, journalFile: 
   }
 }
 
+/** Runs one journaled step for each phase that has work. A second pass is part of the last step. */
 async function writeAll(work: ZnodeWork, { journal, steps }: Run): Promise<WriteOutcome> {
   const { plan, edits, conflicts, progress, secondPass } = work
   const undo = await openUndoFile(undoFileOf(journal.file))
   // A second pass plans the conflicting znodes again, so only its own conflicts are reported.
   const writer = new Writer({ ...work, undo, conflicts: secondPass === undefined ? conflicts : tally() })
-  const lateWriter = new Writer({ ...work, undo })
+  const secondPassWriter = new Writer({ ...work, undo })
   const advancer = new CounterAdvancer(work)
   const { counters } = edits
   announceLargeChange(work, journal.file)
 
-  let lateChecks: readonly Check[] = []
+  let secondPassChecks: readonly Check[] = []
   let counterChecks: readonly Check[] = []
-  const write = async (step: Phase | 'advance'): Promise<void> => {
+  const writeStep = async (step: Phase | 'advance'): Promise<void> => {
     if (step !== 'advance') return writer.write(edits.read(step), (done) => progress.update(done))
     await advancer.advance(counters, (done) => progress.update(done))
     counterChecks = await advancer.verify(counters)
@@ -107,10 +108,12 @@ async function writeAll(work: ZnodeWork, { journal, steps }: Run): Promise<Write
     const { n, action, detail } = plan.steps[index]!
     const run = async () => {
       progress.start(action, step === 'advance' ? counters.pairs : edits.phases[step].count, 'items')
-      await write(step).finally(() => progress.finish())
+      await writeStep(step).finally(() => progress.finish())
       if (secondPass !== undefined && index === plan.steps.length - 1) {
-        const lateEdits = await secondPass(journal.file)
-        lateChecks = await writeSecondPass({ ...work, edits: lateEdits }, lateWriter).finally(lateEdits.close)
+        const secondPassEdits = await secondPass(journal.file)
+        secondPassChecks = await writeSecondPass({ ...work, edits: secondPassEdits }, secondPassWriter).finally(
+          secondPassEdits.close,
+        )
       }
       // An empty batch syncs the undo file before the journal records its size.
       await undo.begin(Buffer.alloc(0))
@@ -121,10 +124,10 @@ async function writeAll(work: ZnodeWork, { journal, steps }: Run): Promise<Write
   const halt = await steps(changeSteps).finally(undo.close)
   return {
     halt,
-    writes: writer.written + lateWriter.written,
+    writes: writer.written + secondPassWriter.written,
     pairs: advancer.written,
     skipped: writer.skipped,
-    checks: [...lateChecks, ...counterChecks],
+    checks: [...secondPassChecks, ...counterChecks],
   }
 }
 
@@ -134,10 +137,15 @@ function conflictsText(count: number, first: Conflict | undefined): string {
   return `${summary} (${count > 1 ? 'first: ' : ''}${first.path}: ${first.reason})`
 }
 
-async function runSteps(work: ZnodeWork, run: Run): Promise<Applied> {
+/**
+ * Writes the edits and reads them back. If a first run fails without any write, its record is removed and the error is
+ * thrown. Any other failure or conflict leaves the journal open, so that the change can be resumed.
+ */
+async function writeAndVerify(work: ZnodeWork, run: Run): Promise<Applied> {
   const { connection, plan, resumed, conflicts } = work
   const { journal } = run
   const undoCommand = `zkops znode undo ${changeId(journal.file)}${connection.target.flags}`
+  // The tally may already contain the conflicts from planning, which are not failures of this run.
   const initialConflicts = conflicts.count
   const { halt, writes, pairs, skipped, checks } = await writeAll(work, run)
 
@@ -173,15 +181,16 @@ async function runSteps(work: ZnodeWork, run: Run): Promise<Applied> {
 
 async function writeSecondPass(work: ZnodeWork, writer: Writer): Promise<Check[]> {
   const { grant, restrict } = work.edits.phases
-  const latePaths = { count: grant.count + restrict.count, first: pathsOf([...grant.first, ...restrict.first]) }
+  const secondPassPaths = { count: grant.count + restrict.count, first: pathsOf([...grant.first, ...restrict.first]) }
   for (const phase of PHASES) await writer.write(work.edits.read(phase), () => {})
-  const detail = `clients created or changed ${tallyText(latePaths)} in the meantime, which the second pass covered. ACLs are not inherited: run the same command again when all clients use the new ACL`
-  return [...(await verifyEdits(work, writer.skipped)), ...tallyCheck('warning')(latePaths, true, detail)]
+  const detail = `clients created or changed ${tallyText(secondPassPaths)} in the meantime, which the second pass covered. ACLs are not inherited: run the same command again when all clients use the new ACL`
+  return [...(await verifyEdits(work, writer.skipped)), ...tallyCheck('warning')(secondPassPaths, true, detail)]
 }
 
 function stoppedBy({ error, step }: Pick<Halt, 'error' | 'step'>): Stopped {
   const advice = error.code === 'stopped.journal' ? 'Make the directory writable.' : (error.hint ?? 'Fix the cause.')
   return {
+    // Writes may have been applied, so the kind of the error changes: server.timeout becomes stopped.timeout.
     code: error.code.replace(/^\w+/, 'stopped'),
     why: error.message,
     hint: `${advice} To resume, run the same command again.`,

@@ -10,12 +10,13 @@ import { readStats, readValues } from './read.ts'
 import { counterOf } from './sequence.ts'
 import { dataHash, type UndoEntry } from './undo-file.ts'
 
+// The reasons for a conflict, as they are shown to the user.
 export const CREATED = 'created by another client'
 export const NO_PARENT = 'the parent does not exist'
 export const DELETED = 'deleted by another client'
 export const RECREATED = 'deleted and created again by another client'
 
-/** All edits must have the same operation. */
+/** Reads the ACLs for `setacl` edits, and the values for all others. All edits must have the same operation. */
 export function readStates(connection: Connection, edits: readonly Edit[]): Promise<LiveZnode[]> {
   const paths = pathsOf(edits)
   return edits[0]?.op === 'setacl' ? readStats(connection, paths) : readValues(connection, paths)
@@ -28,6 +29,8 @@ export function readStates(connection: Connection, edits: readonly Edit[]): Prom
 export function conflictReason(edit: Edit, { state, stat }: LiveZnode): string | undefined {
   if (edit.op === 'create') return state === 'missing' ? undefined : CREATED
   if (stat === undefined) return state === 'missing' ? DELETED : 'permission denied'
+
+  // `seen` is the state in the plan. Its czxid is null if the same change creates the znode.
   const { czxid, version, aversion } = edit.seen
   if (czxid !== null && hex64(stat.czxid) !== czxid) return RECREATED
   if (edit.op !== 'setacl' && stat.version !== version) return 'the value was changed by another client'
@@ -41,16 +44,20 @@ export function conflictReason(edit: Edit, { state, stat }: LiveZnode): string |
 /** Whether the state is the one that the edit produces. */
 export function isApplied(edit: Edit, { state, stat, data, acl }: LiveZnode): boolean {
   if (edit.op === 'delete') return state === 'missing'
-  // The new ACL may deny the caller access.
+  // A create or setacl may have set an ACL that denies the caller access, so a denied read counts as applied for them.
   if (stat === undefined) return state === 'denied' && edit.op !== 'set'
   if (edit.op === 'create') return stat.version === 0 && sameData(data, dataFromBase64(edit.data))
+
   const { czxid, version, aversion } = edit.seen
   if (czxid !== null && hex64(stat.czxid) !== czxid) return false
   if (edit.op === 'setacl') return stat.aversion === aversion + 1 && isStoredAs(edit.acl, acl!)
   return stat.version === version + writeCountOf(edit) && sameData(data, dataFromBase64(edit.data))
 }
 
-/** The caller must have checked `live` with `conflictReason`. */
+/**
+ * Builds the undo entry of an edit. The caller must have checked `live` with `conflictReason`, which ensures that it
+ * has a stat for every edit except a create.
+ */
 export function undoEntryOf(edit: Edit, live: LiveZnode): UndoEntry {
   const { path } = edit
   if (edit.op === 'create') {

@@ -1,3 +1,4 @@
+/* Reads from the undo file what the interrupted runs of a change have written, so that a new plan can continue them. */
 import { isWithin } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
 import { isStoredAs, PERM } from './acl.ts'
@@ -8,12 +9,13 @@ import { dataHash, type UndoEntry } from './undo-file.ts'
 
 /** The incomplete writes of the interrupted runs of a change. */
 export interface EarlierRuns {
+  /** The number of deletes that the runs have logged. */
   readonly deletes: number
   /** The missing ancestors of the subtree that were created, in top-down order. */
   readonly ancestors: readonly string[]
-  /** Znodes that still lack their final value or ACL. */
+  /** Whether an earlier run created the znode without its final value or ACL, and no other client has changed it. */
   isProvisional(live: FoundZnode): boolean
-  /** Znodes that were written with an ACL that may deny the caller `perm`, which is READ (default) or ADMIN. */
+  /** Whether the znode was written with an ACL that may deny the caller `perm`, which is READ (default) or ADMIN. */
   hasRestrictiveAcl(path: string, perm?: number): boolean
 }
 
@@ -22,6 +24,7 @@ interface ProvisionalWrite {
   /** The hashes of all values that were written to it. */
   readonly hashes: (string | null)[]
   readonly acl: readonly Acl[]
+  /** The number of value writes since the create, which is the highest data version that they can explain. */
   sets: number
 }
 
@@ -31,24 +34,25 @@ export async function earlierRuns(
   access: Access,
   signal: AbortSignal,
 ): Promise<EarlierRuns> {
-  const provisional = new Map<string, ProvisionalWrite>()
-  const denied = new Map<number, Set<string>>([PERM.read, PERM.admin].map((perm) => [perm, new Set()]))
+  const provisionalWrites = new Map<string, ProvisionalWrite>()
+  const deniedPathsByPerm = new Map<number, Set<string>>([PERM.read, PERM.admin].map((perm) => [perm, new Set()]))
   const ancestors = new Set<string>()
   let deletes = 0
 
-  function noteSet(entry: Extract<UndoEntry, { op: 'set' }>): void {
-    const provisionalWrite = provisional.get(entry.path)
+  function recordValueWrite(entry: Extract<UndoEntry, { op: 'set' }>): void {
+    const provisionalWrite = provisionalWrites.get(entry.path)
     if (provisionalWrite === undefined) return
     provisionalWrite.hashes.push(entry.after.sha256)
     provisionalWrite.sets += entry.after.times ?? 1
   }
 
-  function noteAcl(entry: Extract<UndoEntry, { op: 'create' | 'setacl' }>): void {
+  function recordCreateOrSetAcl(entry: Extract<UndoEntry, { op: 'create' | 'setacl' }>): void {
     const acl = decodeAcl(entry.after.acl)!
+    // A path above the root of the change is a created ancestor. There are entries only if `journal` is defined.
     if (entry.path !== journal!.data.path && isWithin(journal!.data.path, entry.path)) ancestors.add(entry.path)
-    for (const [perm, paths] of denied) if (!access.grants(acl, perm)) paths.add(entry.path)
+    for (const [perm, paths] of deniedPathsByPerm) if (!access.grants(acl, perm)) paths.add(entry.path)
     if (entry.op === 'create' && entry.after.provisional) {
-      provisional.set(entry.path, { hashes: [entry.after.sha256], acl, sets: 0 })
+      provisionalWrites.set(entry.path, { hashes: [entry.after.sha256], acl, sets: 0 })
     }
   }
 
@@ -56,16 +60,17 @@ export async function earlierRuns(
   for await (const { entries } of batches) {
     for (const { entry } of entries) {
       if (entry.op === 'delete') deletes++
-      else if (entry.op === 'set') noteSet(entry)
-      else noteAcl(entry)
+      else if (entry.op === 'set') recordValueWrite(entry)
+      else recordCreateOrSetAcl(entry)
     }
   }
   return {
     deletes,
     ancestors: [...ancestors].sort(comparePaths),
-    hasRestrictiveAcl: (path, perm = PERM.read) => denied.get(perm)!.has(path),
+    hasRestrictiveAcl: (path, perm = PERM.read) => deniedPathsByPerm.get(perm)!.has(path),
     isProvisional({ path, stat, data, acl }) {
-      const provisionalWrite = provisional.get(path)
+      const provisionalWrite = provisionalWrites.get(path)
+      // Any ACL change, or more value writes than were logged, means that the znode has left its provisional state.
       if (provisionalWrite === undefined || stat.aversion !== 0 || stat.version > provisionalWrite.sets) return false
       return provisionalWrite.hashes.includes(dataHash(data ?? null)) && isStoredAs(provisionalWrite.acl, acl)
     },

@@ -29,7 +29,7 @@ export const expectedStateOfNew = (acl: readonly Acl[]): ExpectedState => ({
   bytes: 0,
 })
 
-/** Values are in Base64. */
+/** One planned write. `data` is in Base64, and `seen` is the state that the znode must still have. */
 export type Edit = { readonly path: string } & (
   | ({
       readonly op: 'create'
@@ -104,11 +104,11 @@ type Create = Extract<Edit, { op: 'create' }>
 /** The compact spool format for a create whose other fields equal those of the previous create. */
 type ShortCreate = readonly [path: string, data: string | null]
 
-function sharesFields(a: Create, b: Create | undefined): boolean {
+function differsOnlyInPathAndData(a: Create, b: Create | undefined): boolean {
   if (a.type !== b?.type || a.ttlMs !== b.ttlMs || a.provisional !== b.provisional) return false
-  const same = ({ perms, scheme, id }: Acl, i: number): boolean =>
+  const isSameAclEntry = ({ perms, scheme, id }: Acl, i: number): boolean =>
     perms === b.acl[i]!.perms && scheme === b.acl[i]!.scheme && id === b.acl[i]!.id
-  return a.acl.length === b.acl.length && a.acl.every(same)
+  return a.acl.length === b.acl.length && a.acl.every(isSameAclEntry)
 }
 
 /** `keepsCounters` is false if the user has accepted that sequence counters stay too low. */
@@ -127,19 +127,25 @@ export function createEditList(keepsCounters = true): EditList {
     },
     add(phase, edit) {
       const bytes = dataBytes(edit)
-      const seen = edit.op === 'create' ? '' : `${edit.seen.czxid} ${edit.seen.version} ${edit.seen.aversion}`
-      hash.update(`${phase} ${bytes} ${seen} ${edit.path}\n`)
+      const expectedVersions =
+        edit.op === 'create' ? '' : `${edit.seen.czxid} ${edit.seen.version} ${edit.seen.aversion}`
+      hash.update(`${phase} ${bytes} ${expectedVersions} ${edit.path}\n`)
       record(phases[phase], { path: edit.path, bytes })
       phases[phase].bytes += bytes
-      const isShort = edit.op === 'create' && sharesFields(edit, lastCreate)
+      const isShort = edit.op === 'create' && differsOnlyInPathAndData(edit, lastCreate)
       if (edit.op === 'create') lastCreate = edit
+      // The spool holds comma-separated JSON values, which `jsonItems` reads back.
       spools[phase].append(`${JSON.stringify(isShort ? [edit.path, edit.data] : edit)},`)
     },
     *read(phase) {
       let lastFullEdit: Edit | undefined
-      for (const item of jsonItems<Edit | ShortCreate>(spools[phase])) {
-        if ('op' in item) lastFullEdit = item
-        const edit: Edit = 'op' in item ? item : { ...(lastFullEdit as Create), path: item[0], data: item[1] }
+      for (const spooledEdit of jsonItems<Edit | ShortCreate>(spools[phase])) {
+        // A `ShortCreate` has no `op`, and takes its other fields from the last full edit, which is always a create.
+        if ('op' in spooledEdit) lastFullEdit = spooledEdit
+        const edit: Edit =
+          'op' in spooledEdit
+            ? spooledEdit
+            : { ...(lastFullEdit as Create), path: spooledEdit[0], data: spooledEdit[1] }
         const acl = amendedAcls.size === 0 ? undefined : amendedAcls.get(edit.path)
         yield acl !== undefined && edit.op === 'create' ? { ...edit, acl, provisional: true } : edit
       }

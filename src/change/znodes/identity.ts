@@ -23,23 +23,24 @@ export interface EnsembleIdentity {
 }
 
 const MAX_WITNESSES = 5
+/** The root's children are listed as possible witnesses only if there are fewer than this. */
 const TOO_MANY_TO_LIST = 1000
 
-/** `realPath` is the subtree that is changed. */
+/** Reads the identity of the connected ensemble. `realPath` is the server path of the subtree that is changed. */
 export async function identityOf(connection: Connection, realPath: string): Promise<EnsembleIdentity> {
-  const addresses = await serverAddresses(connection)
+  const addresses = await resolveServerAddresses(connection)
   const [root] = await readStats(withChroot(connection, null), ['/'])
   const rootStat = root!.stat
   const witnessPaths = await chooseWitnesses(connection, realPath, rootStat?.numChildren)
   return {
     addresses,
-    membership: await membershipHash(connection),
+    membership: await readMembershipHash(connection),
     rootZxid: rootStat === undefined ? null : hex64(rootStat.pzxid),
     witnesses: await readCreationStamps(connection, witnessPaths),
   }
 }
 
-async function serverAddresses({ target }: Connection): Promise<string[]> {
+async function resolveServerAddresses({ target }: Connection): Promise<string[]> {
   const resolvedAddresses = await Promise.all(
     target.connect.map(async ({ host, port }) => {
       const records = await lookup(host, { all: true }).catch(() => [])
@@ -49,15 +50,17 @@ async function serverAddresses({ target }: Connection): Promise<string[]> {
   return [...new Set([...target.connect.map(hostPort), ...resolvedAddresses.flat()])]
 }
 
-/** Chooses top-level znodes that the change leaves in place. `rootChildren` is undefined if the root is unreadable. */
+/**
+ * Chooses top-level znodes that the change leaves in place. `rootChildCount` is undefined if the root is unreadable.
+ */
 async function chooseWitnesses(
   connection: Connection,
   realPath: string,
-  rootChildren: number | undefined,
+  rootChildCount: number | undefined,
 ): Promise<string[]> {
   const topLevelAncestor = `/${realPath.split('/')[1]}`
   const paths = new Set([topLevelAncestor])
-  if (rootChildren !== undefined && rootChildren < TOO_MANY_TO_LIST) {
+  if (rootChildCount !== undefined && rootChildCount < TOO_MANY_TO_LIST) {
     const listing = await connection.read((session) =>
       session.children('/').catch(ignoreCodes('server.no-node', 'server.no-auth')),
     )
@@ -68,7 +71,7 @@ async function chooseWitnesses(
     .slice(0, MAX_WITNESSES)
 }
 
-async function membershipHash(connection: Connection): Promise<string> {
+async function readMembershipHash(connection: Connection): Promise<string> {
   const config = await connection.read((session) =>
     session.get(`${connection.systemPath}/config`).catch(ignoreCodes('server.no-node', 'server.no-auth')),
   )
@@ -83,20 +86,24 @@ async function readCreationStamps(connection: Connection, paths: readonly string
   )
 }
 
-/** `doubtful`: the address is the same, but none of the znodes in `witnesses` exists. */
+/**
+ * Decides whether the connected ensemble is the recorded one. The result is `doubtful` if they share an address, but
+ * none of the recorded witnesses still exists with its creation zxid and time.
+ */
 export async function compareEnsemble(
   connection: Connection,
   current: EnsembleIdentity,
   recorded: EnsembleIdentity,
 ): Promise<'same' | 'doubtful' | 'other'> {
   const sharesAddress = recorded.addresses.some((address) => current.addresses.includes(address))
-  // A copy of the data, such as a sandbox, has the same witnesses but other members.
+  // A copy of the data, such as a sandbox, has the same witnesses, so it is first ruled out by its address and members.
   if (!sharesAddress && recorded.membership !== current.membership) return 'other'
   const paths = Object.keys(recorded.witnesses)
   const currentStamps = await readCreationStamps(connection, paths)
   if (paths.some((path) => currentStamps[path] === recorded.witnesses[path])) return 'same'
   if (!sharesAddress) return 'other'
 
+  // Only the address matches. The root's zxid never decreases in one ensemble, so a lower one shows another ensemble.
   const { rootZxid: recordedZxid } = recorded
   const { rootZxid: currentZxid } = current
   const hasGoneBack = recordedZxid !== null && currentZxid !== null && BigInt(currentZxid) < BigInt(recordedZxid)

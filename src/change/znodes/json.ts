@@ -6,10 +6,12 @@ import { isRecord } from '../../support/is-record.ts'
 import { permsOf } from './acl.ts'
 import type { Acl } from './model.ts'
 
+/** Null stands for a znode whose value is null, which differs from an empty value. */
 export type DataField = { readonly encoding: 'utf8' | 'base64'; readonly value: string } | null
 
 /** Control characters and line separators are not stored as text: terminals interpret them, and editors alter them. */
 const NOT_TEXT = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u2028\u2029]/
+/** Half of a surrogate pair, which UTF-8 cannot encode. */
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 export function encodeData(data: Uint8Array | null): DataField {
@@ -26,7 +28,7 @@ export function decodeData(field: unknown): Buffer | null | undefined {
   const { encoding, value } = field
   if (encoding === 'utf8') return LONE_SURROGATE.test(value) ? undefined : Buffer.from(value)
   if (encoding !== 'base64') return undefined
-  // Node skips invalid characters silently.
+  // Node skips invalid Base64 characters silently, so the value is valid only if it encodes to the same text again.
   const bytes = Buffer.from(value, 'base64')
   return bytes.toString('base64') === value ? bytes : undefined
 }
@@ -40,6 +42,7 @@ export function decodeAcl(field: unknown): readonly Acl[] | undefined {
   const acl: Acl[] = []
   for (const entry of field) {
     if (!isRecord(entry) || typeof entry.scheme !== 'string' || typeof entry.id !== 'string') return undefined
+    // Permissions are letters or a bit mask. The comparison with `perms | 0` accepts only a 32-bit integer.
     const perms = typeof entry.perms === 'string' ? permsOf(entry.perms) : entry.perms
     if (typeof perms !== 'number' || perms !== (perms | 0) || entry.scheme === '') return undefined
     acl.push({ perms, scheme: entry.scheme, id: entry.id })

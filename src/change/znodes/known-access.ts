@@ -8,38 +8,43 @@ import { identityText, PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
 import type { Acl } from './model.ts'
 
-/** What follows from the caller's identities, without a request. */
+/**
+ * Derives the access that follows from the caller's identities, without a request. `reportedIdentities` is the server's
+ * reply to whoAmI, or undefined if the server does not support that request.
+ */
 export function knownAccess(
   login: Connection['login'],
-  reported: readonly Identity[] | undefined,
+  reportedIdentities: readonly Identity[] | undefined,
   digestAlgorithm: string | undefined,
 ): Pick<Access, 'identified' | 'names' | 'ownEntry' | 'grants' | 'expand'> {
   const identities = [
-    ...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'),
+    ...(reportedIdentities ?? []).filter(({ scheme }) => scheme !== 'digest'),
     ...digestIdentity(login.auth, digestAlgorithm),
   ]
-  const superuser = identities.some(({ scheme }) => scheme === 'super')
-  const logins = identities.filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super')
-  const authenticated = logins.length > 0 || login.auth != null || login.sasl != null
-  const matches = ({ scheme, id }: Acl): boolean => {
+  const isSuperuser = identities.some(({ scheme }) => scheme === 'super')
+  const loginIdentities = identities.filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super')
+  const isAuthenticated = loginIdentities.length > 0 || login.auth != null || login.sasl != null
+
+  const appliesToCaller = ({ scheme, id }: Acl): boolean => {
     if (scheme === 'world') return true
-    if (scheme === 'auth') return authenticated
-    const isNamed = ({ user }: Identity): boolean => user === id || (scheme === 'ip' && inSubnet(user, id))
+    if (scheme === 'auth') return isAuthenticated
+    const isNamed = ({ user }: Identity): boolean => user === id || (scheme === 'ip' && isInIpv4Subnet(user, id))
     return identities.some((identity) => identity.scheme === scheme && isNamed(identity))
   }
   const grants: Access['grants'] = (acl, perms) => {
-    if (superuser) return true
-    const grantedPerms = acl.reduce((sum, entry) => (matches(entry) ? sum | entry.perms : sum), 0)
+    if (isSuperuser) return true
+    const grantedPerms = acl.reduce((sum, entry) => (appliesToCaller(entry) ? sum | entry.perms : sum), 0)
     return (grantedPerms & perms) === perms
   }
+  // The server stores an `auth` entry as one entry for each identity with which the caller has logged in.
   const expandEntry = (entry: Acl): Acl | Acl[] => {
-    if (entry.scheme !== 'auth' || logins.length === 0) return entry
-    return logins.map(({ scheme, user }) => ({ perms: entry.perms, scheme, id: user }))
+    if (entry.scheme !== 'auth' || loginIdentities.length === 0) return entry
+    return loginIdentities.map(({ scheme, user }) => ({ perms: entry.perms, scheme, id: user }))
   }
-  const ownIdentity = authenticated ? { scheme: 'auth', id: '' } : { scheme: 'world', id: 'anyone' }
+  const ownIdentity = isAuthenticated ? { scheme: 'auth', id: '' } : { scheme: 'world', id: 'anyone' }
 
   return {
-    identified: reported !== undefined,
+    identified: reportedIdentities !== undefined,
     names: identities.map(({ scheme, user }) => identityText({ scheme, id: user })),
     ownEntry: { perms: PERM.all, ...ownIdentity },
     grants,
@@ -47,19 +52,21 @@ export function knownAccess(
   }
 }
 
-/** Servers report a digest login without its hash. */
+/**
+ * Servers report a digest login without the hash that ACLs contain, so this identity is computed from the credentials.
+ */
 function digestIdentity(auth: Connection['login']['auth'], algorithm: string | undefined): readonly Identity[] {
   if (auth?.scheme !== 'digest') return []
-  const [user, ...password] = auth.credentials.split(':')
-  return [{ scheme: 'digest', user: superDigest(user!, password.join(':'), algorithm) }]
+  const [user, ...passwordParts] = auth.credentials.split(':')
+  return [{ scheme: 'digest', user: superDigest(user!, passwordParts.join(':'), algorithm) }]
 }
 
-function inSubnet(address: string, subnet: string): boolean {
+function isInIpv4Subnet(address: string, subnet: string): boolean {
   const [network = '', bits = ''] = subnet.split('/')
   const isIpv4 = isIP(network) === 4 && isIP(address) === 4
   const isPrefixLength = /^\d+$/.test(bits) && Number(bits) <= 32
   if (!isIpv4 || !isPrefixLength) return false
-  const list = new BlockList()
-  list.addSubnet(network, Number(bits))
-  return list.check(address)
+  const subnetMatcher = new BlockList()
+  subnetMatcher.addSubnet(network, Number(bits))
+  return subnetMatcher.check(address)
 }

@@ -18,7 +18,10 @@ const READ_OVERHEAD_BYTES = 16
 /** With this many paths in memory, the uncollected garbage that V8 allows becomes significant. */
 export const MANY_PATHS = 1 << 18
 
-/** A server answers with a marshalling error if a request throws, as it does for a znode whose ACL it has lost. */
+/**
+ * The errors with which a server reports its own failure to read a znode. A marshalling error is among them, because
+ * that is the reply if a request throws, as it does for a znode whose ACL the server has lost.
+ */
 export const FAULTS = [
   'server.marshalling-error',
   'server.system-error',
@@ -26,6 +29,10 @@ export const FAULTS = [
   'server.data-inconsistency',
 ]
 
+/**
+ * Converts a failed read to the state of its znode. A server fault counts as `denied` if the connection has
+ * `keepsFaults` set. All other errors are rethrown.
+ */
 export function znodeFromError({ keepsFaults }: Connection, path: string, error: unknown): LiveZnode {
   if (isCode(error, 'server.no-node')) return { path, state: 'missing' }
   if (isCode(error, 'server.no-auth')) return { path, state: 'denied', unreadable: true }
@@ -34,7 +41,7 @@ export function znodeFromError({ keepsFaults }: Connection, path: string, error:
 }
 
 /** One getACL request returns both the ACL and the stat. */
-function statOf(session: Session, connection: Connection, path: string): Promise<LiveZnode> {
+function readStat(session: Session, connection: Connection, path: string): Promise<LiveZnode> {
   return session.acl(connection.real(path)).then(
     ({ acl, stat }) => ({ path, state: 'found', stat, acl }),
     (error) => znodeFromError(connection, path, error),
@@ -43,7 +50,7 @@ function statOf(session: Session, connection: Connection, path: string): Promise
 
 /** The ACL and stat of each path. */
 export function readStats(connection: Connection, paths: readonly string[]): Promise<LiveZnode[]> {
-  return connection.read((session) => Promise.all(paths.map((path) => statOf(session, connection, path))))
+  return connection.read((session) => Promise.all(paths.map((path) => readStat(session, connection, path))))
 }
 
 /** The value and stat of each path. The caller limits the total size of the values. */
@@ -58,7 +65,8 @@ export function readValues(connection: Connection, paths: readonly string[]): Pr
     requests.at(-1)!.push({ type: 'getData', path })
     bytes += Buffer.byteLength(path) + READ_OVERHEAD_BYTES
   }
-  const znodeOf = (result: ReadResult, index: number): LiveZnode => {
+
+  const znodeFromResult = (result: ReadResult, index: number): LiveZnode => {
     const path = paths[index]!
     if (result.type === 'getData') return { path, state: 'found', stat: result.stat, data: result.data }
     const code = result.type === 'error' ? result.code : 'server.answer'
@@ -66,28 +74,32 @@ export function readValues(connection: Connection, paths: readonly string[]): Pr
     return znodeFromError(connection, path, new ZkopsError(code, `cannot read ${path} (${code})`))
   }
   return connection.read(async (session) =>
-    (await Promise.all(requests.map((ops) => session.multiRead(ops)))).flat().map(znodeOf),
+    (await Promise.all(requests.map((ops) => session.multiRead(ops)))).flat().map(znodeFromResult),
   )
 }
 
 /** Adds the values to znodes that have their ACL and stat. */
 async function addValues(connection: Connection, znodes: readonly LiveZnode[]): Promise<LiveZnode[]> {
   const values = await readValues(connection, pathsOf(znodes.filter(isFound)))
-  let next = 0
+  let valueIndex = 0
   return znodes.map((znode) => {
     if (!isFound(znode)) return znode
-    const { state, stat, fault, data = null } = values[next++]!
+    const { state, stat, fault, data = null } = values[valueIndex++]!
     if (fault !== undefined) return { path: znode.path, state, fault }
     if (state === 'denied') return { ...znode, unreadable: true }
     // A znode that was replaced between the two reads counts as deleted.
     if (stat?.czxid !== znode.stat.czxid) return { path: znode.path, state: 'missing' }
-    // These fields must match the ACL and the child list that were read.
+    // These fields are kept from the earlier stat, because they must match the ACL and the child list that were read
+    // then.
     const { aversion, cversion, numChildren } = znode.stat
     return { ...znode, data, stat: { ...stat, aversion, cversion, numChildren } }
   })
 }
 
-/** Adds the values to a stream in tree order. The descendants of a znode that has been deleted are dropped. */
+/**
+ * Adds the values to a stream in tree order. The descendants of a znode that has been deleted are dropped, unless
+ * `keepOrphans` is set.
+ */
 export async function* withValues(
   connection: Connection,
   znodes: AsyncIterable<LiveZnode> | Iterable<LiveZnode>,
@@ -103,14 +115,15 @@ export async function* withValues(
   }
 }
 
+/** Groups items into batches. A batch ends once it has `WINDOW` items, or their sizes reach `REPLY_BYTES`. */
 export async function* batchesOf<T>(
   items: AsyncIterable<T> | Iterable<T>,
-  size: (item: T) => number = () => 0,
+  bytesOf: (item: T) => number = () => 0,
 ): AsyncGenerator<T[]> {
   let batch: T[] = []
   let bytes = 0
   for await (const item of items) {
-    bytes += size(item)
+    bytes += bytesOf(item)
     batch.push(item)
     if (batch.length < WINDOW && bytes < REPLY_BYTES) continue
     yield batch
@@ -124,19 +137,20 @@ export async function* batchesOf<T>(
 export async function* lookUp<T extends { readonly path: string }>(
   connection: Connection,
   items: AsyncIterable<T> | Iterable<T>,
-  size: (item: T) => number,
+  bytesOf: (item: T) => number,
 ): AsyncGenerator<readonly [T, LiveZnode]> {
   let missingSubtree: string | undefined
-  const isMissing = (path: string) => missingSubtree !== undefined && isWithin(path, missingSubtree)
-  for await (const batch of batchesOf(items, size)) {
+  const isInMissingSubtree = (path: string) => missingSubtree !== undefined && isWithin(path, missingSubtree)
+  for await (const batch of batchesOf(items, bytesOf)) {
     // Tree order puts the paths below a missing znode first, and they need no request.
     let index = 0
-    for (; index < batch.length && isMissing(batch[index]!.path); index++) {
+    for (; index < batch.length && isInMissingSubtree(batch[index]!.path); index++) {
       yield [batch[index]!, { path: batch[index]!.path, state: 'missing' }]
     }
     const stats = await readStats(connection, pathsOf(batch.slice(index)))
+    // `keepOrphans` gives one result for each path, which keeps `index` aligned with the batch.
     for await (const znode of withValues(connection, stats, { keepOrphans: true })) {
-      if (znode.state === 'missing' && !isMissing(znode.path)) missingSubtree = znode.path
+      if (znode.state === 'missing' && !isInMissingSubtree(znode.path)) missingSubtree = znode.path
       yield [batch[index++]!, znode]
     }
   }

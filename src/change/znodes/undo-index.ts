@@ -20,6 +20,7 @@ export interface PathHistory {
   readonly writes: readonly LoggedWrite[]
   /** The writes of later undos to the same path. */
   readonly later: readonly LoggedWrite[]
+  /** The total length of the lines of these writes in the undo files. */
   readonly bytes: number
 }
 
@@ -32,7 +33,7 @@ interface BatchSource {
 const BATCH = 0
 const OFFSET = 1
 const LENGTH = 2
-const FIELDS = 3
+const FIELDS_PER_ENTRY = 3
 const INITIAL_ENTRIES = 1024
 
 /** Reads and validates the files completely before it yields the first path. Throws `input.*`. */
@@ -47,14 +48,15 @@ export async function* pathHistories(
   }
 
   const { paths } = index
-  const order = Array.from(paths.keys()).sort((a, b) => comparePaths(paths[a]!, paths[b]!))
+  // The sort is stable, so within one path the change's own entries stay before the entries of later undos.
+  const sortedEntries = Array.from(paths.keys()).sort((a, b) => comparePaths(paths[a]!, paths[b]!))
   try {
-    let next = 0
-    while (next < order.length) {
-      const history: GrowingHistory = { path: paths[order[next]!]!, writes: [], later: [], bytes: 0 }
-      while (next < order.length && paths[order[next]!] === history.path) {
-        index.readInto(history, order[next]!)
-        next++
+    let cursor = 0
+    while (cursor < sortedEntries.length) {
+      const history: GrowingHistory = { path: paths[sortedEntries[cursor]!]!, writes: [], later: [], bytes: 0 }
+      while (cursor < sortedEntries.length && paths[sortedEntries[cursor]!] === history.path) {
+        index.readInto(history, sortedEntries[cursor]!)
+        cursor++
       }
       if (history.writes.length > 0) yield history
     }
@@ -77,7 +79,7 @@ class UndoIndex {
   private readonly ownFile: string
   private readonly batches: BatchSource[] = []
   private readonly descriptors = new Map<string, number>()
-  private positions = new Float64Array(INITIAL_ENTRIES * FIELDS)
+  private positions = new Float64Array(INITIAL_ENTRIES * FIELDS_PER_ENTRY)
 
   constructor(change: ZnodeJournal) {
     this.change = change
@@ -87,30 +89,34 @@ class UndoIndex {
   addBatch(journal: ZnodeJournal, { entries, zxid }: LoggedBatch): void {
     const { change, paths, batches } = this
     const root = change.data.chroot ?? '/'
-    const batch = batches.length
+    const batchIndex = batches.length
     batches.push({ file: undoFileOf(journal.file), zxid })
     for (const { entry, offset, length } of entries) {
-      const real = prefixChroot(journal.data.chroot, entry.path)
-      if (!isWithin(real, root)) continue
-      if (paths.length * FIELDS === this.positions.length) this.grow()
+      // A later undo may have used another chroot, so its paths are converted to the chroot of the change.
+      const serverPath = prefixChroot(journal.data.chroot, entry.path)
+      if (!isWithin(serverPath, root)) continue
+      if (paths.length * FIELDS_PER_ENTRY === this.positions.length) this.grow()
       if (paths.length === MANY_PATHS) limitHeapGrowth()
-      this.positions.set([batch, offset, length], paths.length * FIELDS)
-      paths.push(journal === change ? entry.path : rebase(real, root, '/'))
+      this.positions.set([batchIndex, offset, length], paths.length * FIELDS_PER_ENTRY)
+      paths.push(journal === change ? entry.path : rebase(serverPath, root, '/'))
     }
   }
 
-  /** Skips an entry of a later undo if the change itself has not written the path. */
-  readInto(history: GrowingHistory, entry: number): void {
+  /**
+   * Reads an entry from its undo file and appends it to `history`. An entry of a later undo is skipped if the change
+   * itself has not written the path.
+   */
+  readInto(history: GrowingHistory, entryIndex: number): void {
     const { positions, batches, descriptors, ownFile } = this
-    const first = entry * FIELDS
-    const { file, zxid } = batches[positions[first + BATCH]!]!
+    const fieldsStart = entryIndex * FIELDS_PER_ENTRY
+    const { file, zxid } = batches[positions[fieldsStart + BATCH]!]!
     if (file !== ownFile && history.writes.length === 0) return
 
     if (!descriptors.has(file)) descriptors.set(file, openSync(file, 'r'))
-    const line = Buffer.allocUnsafe(positions[first + LENGTH]!)
-    readSync(descriptors.get(file)!, line, 0, line.length, positions[first + OFFSET]!)
-    const into = file === ownFile ? history.writes : history.later
-    into.push(Object.assign(JSON.parse(line.toString()) as UndoEntry, { zxid }))
+    const line = Buffer.allocUnsafe(positions[fieldsStart + LENGTH]!)
+    readSync(descriptors.get(file)!, line, 0, line.length, positions[fieldsStart + OFFSET]!)
+    const writeList = file === ownFile ? history.writes : history.later
+    writeList.push(Object.assign(JSON.parse(line.toString()) as UndoEntry, { zxid }))
     history.bytes += line.length
   }
 

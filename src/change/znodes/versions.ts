@@ -53,9 +53,11 @@ interface VersionedZnode {
   readonly use: VersionRequirement
   /** The state before the `set` step. */
   readonly seen: ExpectedState
+  /** The value before the `set` step. */
   readonly current: Uint8Array | null
+  /** The value that the znode is to have. */
   readonly data: Uint8Array | null
-  /** Undefined if the source does not record it. */
+  /** The data version in the source, or undefined if the source does not record it. */
   readonly saved: number | undefined
   /** The highest version that a restored replica has stored. */
   replicas?: number
@@ -66,7 +68,9 @@ export class VersionPlan {
   readonly restored: VersionGap[] = []
   /** Versions that cannot be restored. */
   readonly wrong: Tally<VersionGap> = tally()
+  /** The paths whose wanted version neither the source nor a replica records. */
   readonly unknown: Tally<string> = tally()
+  /** The number of writes that are planned for `restored`. */
   writes = 0
   private readonly pending = new Map<string, VersionedZnode>()
 
@@ -75,7 +79,10 @@ export class VersionPlan {
     this.pending.set(path, versioned)
   }
 
-  /** If the source lacks the version of a ClickHouse table, its replicas still have it. */
+  /**
+   * Notes the table version in a ClickHouse replica's `metadata_version` znode, and ignores all other znodes. That
+   * version is used if the source lacks the version of the table itself.
+   */
   observe(path: string, data: Content['data'] | undefined): void {
     if (this.pending.size === 0 || !data || !REPLICA_VERSION.test(path)) return
     const table = this.pending.get(path.replace(REPLICA_VERSION, '/metadata'))
@@ -91,6 +98,7 @@ export class VersionPlan {
 
   /** Returns the version that the znode will have, and records whether that is the wanted one. */
   private planVersion(path: string, { use, seen, current, data, saved, replicas }: VersionedZnode): number {
+    // This is the version without repeated writes: a changed value is written once in any case.
     const version = seen.version + (sameData(current, data) ? 0 : 1)
     const wanted = saved ?? replicas
     if (wanted === undefined) {
@@ -104,6 +112,7 @@ export class VersionPlan {
       record(this.wrong, { path, use, version, wanted })
       return version
     }
+    // The znode already has the wanted version, or a higher one that the application accepts.
     if (wanted < version || wanted <= seen.version) return version
 
     this.restored.push({ path, use, version, wanted })
@@ -116,39 +125,39 @@ export class VersionPlan {
 function* writesUpTo(finalVersion: number, path: string, { seen, current, data }: VersionedZnode): Generator<Edit> {
   const bytes = Buffer.byteLength(path) + Math.max(current?.length ?? 0, data?.length ?? 0)
   const maxWrites = Math.max(1, Math.min(MULTI_WRITES, Math.floor(MULTI_BYTES / bytes)))
-  for (let from = seen.version; from < finalVersion; from += maxWrites) {
-    const times = Math.min(maxWrites, finalVersion - from)
+  for (let startVersion = seen.version; startVersion < finalVersion; startVersion += maxWrites) {
+    const times = Math.min(maxWrites, finalVersion - startVersion)
     // Only the last edit changes the value, because an undo takes the old value from the last entry.
-    const isInterim = from + times < finalVersion
+    const isInterim = startVersion + times < finalVersion
     const value = dataToBase64(isInterim ? current : data)
-    yield { op: 'set', path, data: value, seen: { ...seen, version: from }, times, isInterim }
+    yield { op: 'set', path, data: value, seen: { ...seen, version: startVersion }, times, isInterim }
   }
 }
 
-/** `skipped`: the paths that are reported as conflicts. */
+/** Reads the raised versions back, except for the `skipped` paths, which are already reported as conflicts. */
 export async function verifyVersions(
   connection: Connection,
   { restored }: VersionPlan,
   skipped: ReadonlySet<string>,
 ): Promise<Check[]> {
-  const correct = tally<string>()
+  const matching = tally<string>()
   const denied = tally<string>()
-  const wrong = tally<string>()
+  const mismatched = tally<string>()
   const toVerify = restored.filter(({ path }) => !skipped.has(path))
   for await (const group of batchesOf(toVerify)) {
     const znodes = await readStats(connection, pathsOf(group))
     for (const [index, { path, state, stat }] of znodes.entries()) {
       const { wanted, use } = group[index]!
       const isCorrect = stat !== undefined && (use.isExact ? stat.version === wanted : stat.version >= wanted)
-      if (isCorrect) record(correct, path)
+      if (isCorrect) record(matching, path)
       else if (state === 'denied') record(denied, path)
-      else record(wrong, path)
+      else record(mismatched, path)
     }
   }
-  const check = tallyCheck('data versions')
+  const checkIfAny = tallyCheck('data versions')
   return [
-    ...check(correct, true, `${plural(correct.count, 'znode')} read back with the saved data version`),
-    ...check(denied, null, `no permission to read back ${tallyText(denied)}`),
-    ...check(wrong, false, `${tallyText(wrong)} does not have the saved data version`),
+    ...checkIfAny(matching, true, `${plural(matching.count, 'znode')} read back with the saved data version`),
+    ...checkIfAny(denied, null, `no permission to read back ${tallyText(denied)}`),
+    ...checkIfAny(mismatched, false, `${tallyText(mismatched)} does not have the saved data version`),
   ]
 }

@@ -1,4 +1,4 @@
-/* Walks a live subtree with pipelined reads. */
+/* Walks a live subtree with pipelined reads. A window is a group of znodes at one depth that are read together. */
 
 import type { Session } from '../../net/client/types.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
@@ -17,11 +17,15 @@ interface ListedZnode {
 
 /** The walk's state at one depth: the known child names, and the znodes that are being read or have been read. */
 interface Level {
+  /** The child lists that have unread names. In each, `next` is the index of the first such name. */
   readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
   /** The paths deferred because the last window reached its limit of children. They precede the paths in `lists`. */
   readonly deferred: string[]
+  /** The window that is being read ahead, or undefined if no path was waiting. */
   reading: Promise<readonly ListedZnode[]> | undefined
+  /** The window that is being visited. */
   ready: readonly ListedZnode[]
+  /** The index in `ready` of the next znode to visit. */
   next: number
 }
 
@@ -36,7 +40,7 @@ const NO_NAMES: readonly string[] = []
 const newLevel = (): Level => ({ lists: [], deferred: [], reading: undefined, ready: [], next: 0 })
 
 /** Returns a function that begins to read the next window of a level, or returns undefined if no path is waiting. */
-function windowReader(connection: Connection, { skip, rate }: WalkOptions): (level: Level) => Level['reading'] {
+function createWindowReader(connection: Connection, { skip, rate }: WalkOptions): (level: Level) => Level['reading'] {
   const windowSize = Math.min(WINDOW, rate?.batchSize ?? WINDOW)
 
   const listChildren = async (session: Session, znode: LiveZnode): Promise<ListedZnode> => {
@@ -47,11 +51,15 @@ function windowReader(connection: Connection, { skip, rate }: WalkOptions): (lev
       const statAtListing = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
       return { znode: { ...znode, stat: statAtListing }, names: namesToVisit.toSorted() }
     } catch (error) {
-      const failed = znodeFromError(connection, znode.path, error)
-      return { znode: failed.unreadable ? { ...znode, unreadable: true } : failed, names: NO_NAMES }
+      const failedZnode = znodeFromError(connection, znode.path, error)
+      // If only the listing is denied, the znode keeps the ACL and stat that were already read.
+      return { znode: failedZnode.unreadable ? { ...znode, unreadable: true } : failedZnode, names: NO_NAMES }
     }
   }
 
+  /**
+   * Reads the stats and then the child lists. Paths beyond the limit of child names are deferred to the next window.
+   */
   const readWindow = async (paths: readonly string[], { deferred }: Level): Promise<readonly ListedZnode[]> => {
     await rate?.take(paths.length)
     const znodes: LiveZnode[] = []
@@ -99,20 +107,21 @@ export async function* walk(
   root: string,
   options: WalkOptions = {},
 ): AsyncGenerator<LiveZnode> {
-  const readAhead = windowReader(connection, options)
+  const readAhead = createWindowReader(connection, options)
   const levels: Level[] = [{ ...newLevel(), deferred: [root] }]
   // The number of unvisited siblings at each depth of the current branch.
-  const remaining = [1]
-  while (remaining.length > 0) {
-    const depth = remaining.length - 1
-    if (remaining[depth] === 0) {
-      remaining.pop()
+  const siblingsLeft = [1]
+  while (siblingsLeft.length > 0) {
+    const depth = siblingsLeft.length - 1
+    if (siblingsLeft[depth] === 0) {
+      siblingsLeft.pop()
       continue
     }
-    remaining[depth]!--
+    siblingsLeft[depth]!--
 
     const level = levels[depth]!
     if (level.next === level.ready.length) {
+      // The window is used up. A sibling remains, so its path is either being read or waiting to be read.
       level.ready = await (level.reading ?? readAhead(level)!)
       level.next = 0
       level.reading = readAhead(level)
@@ -121,6 +130,6 @@ export async function* walk(
     }
     const { znode, names } = level.ready[level.next++]!
     yield znode
-    if (names.length > 0) remaining.push(names.length)
+    if (names.length > 0) siblingsLeft.push(names.length)
   }
 }

@@ -24,13 +24,16 @@ const OPERATION_BYTES = 24
 
 interface Batch {
   readonly edits: readonly Edit[]
-  /** The undo entries of creates, which do not depend on a read. */
+  /**
+   * The undo entries of a batch of creates. Undefined for other operations, whose entries need a read of the znodes.
+   */
   readonly entries: Buffer | undefined
   /** The size limit at the time when the batch was formed. */
   readonly maxBytes: number
 }
 
 export interface BatchOptions {
+  /** Converts the path of an edit to the path on the server, which includes the chroot. */
   readonly real: (path: string) => string
   readonly maxEdits: number
   /** The size limit of a request. It may shrink between batches. */
@@ -38,20 +41,24 @@ export interface BatchOptions {
 }
 
 /** All edits must have the same operation. An edit that exceeds the size limit gets a batch of its own. */
-function* writeBatches(edits: Iterable<Edit>, { real, maxEdits, maxBytes }: BatchOptions): Generator<Batch, undefined> {
+function* splitIntoBatches(
+  edits: Iterable<Edit>,
+  { real, maxEdits, maxBytes }: BatchOptions,
+): Generator<Batch, undefined> {
   let batch: Edit[] = []
   let requestSize = 0
+  // The size of the old values, which are read before the batch is written.
   let replySize = 0
   for (const edit of edits) {
     const acl = 'acl' in edit ? edit.acl : []
     const bytesPerWrite = requestBytes(real(edit.path), 'data' in edit ? dataBytes(edit) : 0, acl) + OPERATION_BYTES
     const size = bytesPerWrite * writeCountOf(edit)
-    // A second edit of the same znode depends on the version that results from the first.
+    // A second edit of the same znode depends on the version that results from the first, so it starts a new batch.
     const isRepeated = edit.path === batch.at(-1)?.path
     const isFull = batch.length >= Math.min(BATCH_EDITS, maxEdits) || replySize > REPLY_BYTES
     const mustStartNew = isFull || isRepeated || requestSize + size > maxBytes()
     if (batch.length > 0 && mustStartNew) {
-      yield batchOf(batch, maxBytes())
+      yield createBatch(batch, maxBytes())
       batch = []
       requestSize = 0
       replySize = 0
@@ -60,10 +67,10 @@ function* writeBatches(edits: Iterable<Edit>, { real, maxEdits, maxBytes }: Batc
     requestSize += size
     replySize += 'seen' in edit ? edit.seen.bytes : 0
   }
-  if (batch.length > 0) yield batchOf(batch, maxBytes())
+  if (batch.length > 0) yield createBatch(batch, maxBytes())
 }
 
-function batchOf(edits: readonly Edit[], maxBytes: number): Batch {
+function createBatch(edits: readonly Edit[], maxBytes: number): Batch {
   const entryOf = (edit: Edit): UndoEntry => undoEntryOf(edit, { path: edit.path, state: 'missing' })
   return { edits, entries: edits[0]!.op === 'create' ? undoLines(edits.map(entryOf)) : undefined, maxBytes }
 }
@@ -99,10 +106,10 @@ export class Writer {
     }
 
     let done = 0
-    for (let next = peek(); next !== undefined; next = peek()) {
+    for (let nextBatch = peek(); nextBatch !== undefined; nextBatch = peek()) {
       lookahead = undefined
       // A batch that was formed before the size limit shrank is split again.
-      const batches = next.maxBytes === this.batchBytes ? [next] : this.batches(next.edits)
+      const batches = nextBatch.maxBytes === this.batchBytes ? [nextBatch] : this.batches(nextBatch.edits)
       for (const batch of batches) {
         await rate.take(batch.edits.length)
         connection.signal.throwIfAborted()
@@ -115,16 +122,18 @@ export class Writer {
 
   private batches(edits: Iterable<Edit>): Generator<Batch, undefined> {
     const { connection, rate } = this.options
-    return writeBatches(edits, { real: connection.real, maxEdits: rate.batchSize, maxBytes: () => this.batchBytes })
+    return splitIntoBatches(edits, { real: connection.real, maxEdits: rate.batchSize, maxBytes: () => this.batchBytes })
   }
 
   private async writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
     const { connection, undo } = this.options
+    // Creates already have their undo entries. All other edits are first compared with the live znodes.
     const { edits, entries } = batch.entries
       ? { edits: batch.edits, entries: batch.entries }
       : await this.filterUnchanged(batch.edits)
     if (edits.length === 0) return
     await undo.begin(entries)
+    // The edits count as written until the reply shows otherwise, because `sendBatch` may throw after it has sent them.
     this.written += edits.length
 
     const { zxid, unapplied, fatal } = await sendBatch(edits, {
@@ -150,9 +159,9 @@ export class Writer {
     for (const [index, edit] of planned.entries()) {
       const live = states[index]!
       if (this.isObsolete(edit, live)) continue
-      const obstacle = conflictReason(edit, live)
-      if (obstacle !== undefined) {
-        this.skip(edit, obstacle)
+      const conflict = conflictReason(edit, live)
+      if (conflict !== undefined) {
+        this.skip(edit, conflict)
       } else {
         edits.push(edit.op === 'delete' ? { ...edit, savedCounter: counterOf(live.stat!) } : edit)
         entries.push(undoEntryOf(edit, live))
@@ -161,7 +170,10 @@ export class Writer {
     return { edits, entries: undoLines(entries) }
   }
 
-  /** The znode to delete is already gone, or another client has created the znode that this change was to create. */
+  /**
+   * Whether the edit is dropped without a new conflict: the znode to delete is already gone, or the edit depends on a
+   * create of this change (its czxid is null) that was skipped.
+   */
   private isObsolete(edit: Edit, live: LiveZnode): boolean {
     if (edit.op === 'delete' && live.state === 'missing') return true
     return edit.op !== 'create' && edit.seen.czxid === null && this.skipped.has(edit.path)

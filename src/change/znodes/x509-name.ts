@@ -7,6 +7,7 @@
  *   hex       = "#" and the DER encoding in lower case
  */
 
+/** The attribute types that Java prints as a keyword, by OID. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],
@@ -43,37 +44,42 @@ export const SUBJECT_COMMAND = 'openssl x509 -noout -subject -nameopt RFC2253,-e
 export function subjectFault(name: string): string | undefined {
   if (!name.includes('=')) return undefined
   if (/^subject\s*=/.test(name)) return 'leave out "subject="'
-  const attributes = attributesOf(name)
+  const attributes = splitAttributes(name)
   const hasSpaces = attributes.some((attribute) => STRAY_SPACE.test(attribute))
   // Removing the spaces may not be enough, so no corrected name is offered.
   if (hasSpaces || name.startsWith('/')) return 'expected RFC 2253 form, such as CN=app,OU=billing,O=Example'
   return attributes.map(attributeFault).find((fault) => fault !== undefined)
 }
 
-/** Whether the name has the usual order of a certificate, which RFC 2253 reverses. Some certificates do have that name. */
+/**
+ * Whether the name ends with its CN, which suggests the order of the certificate instead of the reverse order of RFC
+ * 2253. This is only a suspicion, because some certificates do have such a name.
+ */
 export function looksReversed(name: string): boolean {
-  const attributes = attributesOf(name)
+  const attributes = splitAttributes(name)
   return attributes.at(-1)!.startsWith('CN=') && !attributes[0]!.startsWith('CN=')
 }
 
-const attributesOf = (name: string): readonly string[] => name.split(SEPARATOR)
+const splitAttributes = (name: string): readonly string[] => name.split(SEPARATOR)
 
+/** Returns how to correct an attribute, or undefined if it is written as Java prints it. */
 function attributeFault(attribute: string): string | undefined {
   const [, type, value = ''] = /^([^=]+)=(.*)$/s.exec(attribute) ?? []
   if (type === undefined || value.startsWith('"')) {
     return 'expected TYPE=VALUE without quotes, and "\\" before a comma or plus sign in a value'
   }
   const keyword = KEYWORDS.get(type) ?? [...KEYWORDS.values()].find((candidate) => candidate === type.toUpperCase())
-  if (keyword === undefined) return otherTypeFault(type, value)
+  if (keyword === undefined) return nonKeywordFault(type, value)
   if (value.startsWith('#') && STRING_TAG.test(value)) return `write the value of ${keyword} as text`
-  const canonicalForm = `${keyword}=${HEX.test(value) ? value : escaped(unescaped(value))}`
+  const canonicalForm = `${keyword}=${HEX.test(value) ? value : escapeValue(unescapeValue(value))}`
   return canonicalForm === attribute ? undefined : `write ${attribute} as ${canonicalForm}`
 }
 
-function otherTypeFault(type: string, value: string): string | undefined {
+/** A type without a keyword must be written as OID=#hex. For a short email address, the advice includes that form. */
+function nonKeywordFault(type: string, value: string): string | undefined {
   if (OID.test(type) && HEX.test(value)) return undefined
   if (OID.test(type) && HEX.test(value.toLowerCase())) return `write the value of ${type} in lower case`
-  const text = Buffer.from(unescaped(value))
+  const text = Buffer.from(unescapeValue(value))
   const isEmail = type === EMAIL_OID || EMAIL_KEYWORD.test(type)
   if (!isEmail || text.length > MAX_SHORT_LENGTH) {
     return `write ${type} as OID=#hex in lower case, which openssl prints with -nameopt RFC2253,oid,dump_all`
@@ -82,14 +88,14 @@ function otherTypeFault(type: string, value: string): string | undefined {
   return `write ${type}=${value} as ${EMAIL_OID}=#${encoded.toString('hex')}`
 }
 
-/** A space at the end that is not escaped does not belong to the value. */
-function unescaped(value: string): string {
+/** Resolves the escapes, and drops unescaped spaces at the end, which do not belong to the value. */
+function unescapeValue(value: string): string {
   return value.replace(ESCAPE_OR_TRAILING_SPACE, (_, bytes?: string, character = '') =>
     bytes === undefined ? character : Buffer.from(bytes.replaceAll('\\', ''), 'hex').toString(),
   )
 }
 
-function escaped(text: string): string {
+function escapeValue(text: string): string {
   return text
     .replace(SPECIAL_CHARACTER, '\\$&')
     .replaceAll('\0', '\\00')
