@@ -29,21 +29,25 @@ export abstract class ChangeCommand extends ZkopsCommand {
     execute: Flags.boolean({ summary: 'Apply the plan without asking for confirmation.', helpGroup: 'CHANGE' }),
   }
 
-  /** Shows, confirms and applies the plan. A failed check gives exit code 1. The user must type `confirmation`. */
+  /**
+   * Shows, confirms and applies the plan. A failed check gives exit code 1. At the prompt, the user must type the text
+   * `confirmation`, or answer "yes" if that is null.
+   */
   protected async change(
     change: Change,
     flags: ExecutionFlags,
     confirmation: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
     const result = await this.changeAsPlanned(change, flags, confirmation)
+    // A result without `outcome` is only a plan. A check whose `ok` is null was inconclusive, and is not a failure.
     const hasFailed = 'outcome' in result && result.verified.some(({ ok }) => ok === false)
     if (hasFailed && result.outcome === 'done') process.exitCode = ExitCode.Findings
     return result
   }
 
   /**
-   * Like `change`, for a new snapshot. Its checks describe the input, such as a loss that the user has accepted, so they
-   * do not set the exit code. An output that differs from the plan is an error.
+   * Like `change`, but failed checks do not set the exit code. This suits a new snapshot, whose checks describe the
+   * input, such as a loss that the user has accepted. A snapshot that differs from the plan is an error instead.
    */
   protected async changeAsPlanned(
     change: Change,
@@ -79,7 +83,10 @@ export abstract class ChangeCommand extends ZkopsCommand {
     return result
   }
 
-  /** Like `change`, for one that may lose data. */
+  /**
+   * Like `change`, for a change that may lose data. `typed` is the text with which the user accepts the loss. --execute
+   * skips the prompt, so that text must then be passed with --confirm.
+   */
   protected async changeFiles(
     { typed: confirmation = null, ...change }: Change & { readonly typed?: string | null | undefined },
     flags: LossFlags,
@@ -91,7 +98,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
     return this.change(change, flags, confirmation)
   }
 
-  /** The output around a change to members that may be pods. Each of its plans goes through `changeFiles`. */
+  /** Creates the dialog for a change to members that may be pods. The dialog runs each plan through `changeFiles`. */
   protected podDialog(flags: LossFlags): ReturnType<typeof podDialog> {
     return podDialog(
       (change) => this.changeFiles(change, flags),
@@ -101,9 +108,9 @@ export abstract class ChangeCommand extends ZkopsCommand {
   }
 
   /** Repeats the outcome of a change and its undo command on stderr if stdout is closed. */
-  private repeatIfUnread(text: (style: Style) => string): void {
+  private repeatIfUnread(renderText: (style: Style) => string): void {
     this.output.flush()
-    if (this.isOutputClosed) this.note(text(this.stderrTerminal.style).trimEnd(), 'error')
+    if (this.isOutputClosed) this.note(renderText(this.stderrTerminal.style).trimEnd(), 'error')
   }
 
   private async confirm(confirmation: string | null): Promise<boolean> {
@@ -128,12 +135,12 @@ async function askConfirmation(
   const question =
     expectedText === null ? 'Apply this plan? [y/N] ' : `To apply this plan, type ${printable(expectedText)}: `
   const { createInterface } = await import('node:readline/promises')
-  const terminal = createInterface({ input, output: process.stderr })
+  const prompt = createInterface({ input, output: process.stderr })
   try {
-    const closed = new Promise<string>((resolve) => terminal.once('close', () => resolve('')))
-    const answer = await Promise.race([terminal.question(question, { signal }), closed])
+    const emptyAnswerOnClose = new Promise<string>((resolve) => prompt.once('close', () => resolve('')))
+    const answer = await Promise.race([prompt.question(question, { signal }), emptyAnswerOnClose])
     return expectedText === null ? /^y(es)?$/i.test(answer.trim()) : answer.trim() === expectedText
   } finally {
-    terminal.close()
+    prompt.close()
   }
 }

@@ -14,18 +14,18 @@ export interface OclifError extends Error {
 /** In these topics, every command that only reads has --member, so one that rejects the flag writes files. */
 const FILE_TOPIC = /^(log|snapshot|data|epoch):/
 
-/** The arguments that --member can replace. */
+/** The names of the file arguments that --member can replace. If one is absent, the error has `missing: 'files'`. */
 const FILE_ARGUMENTS = ['A', 'B', 'CONFIGS']
 
 export function parserError(error: OclifError, command: string, helpHint: string): ZkopsError {
-  const hasMemberFlag = error.flags?.some((flag) => /^--member(=|$)/.test(flag))
-  if (hasMemberFlag && FILE_TOPIC.test(command)) {
+  const isMemberFlagRejected = error.flags?.some((flag) => /^--member(=|$)/.test(flag))
+  if (isMemberFlagRejected && FILE_TOPIC.test(command)) {
     return new ZkopsError('usage', `${command.replaceAll(':', ' ')} writes files, so it cannot use --member`, {
       hint: 'To repair a member, use "zkops data repair --member ID". To work on a copy, make one with "zkops backup create --member ID" and "zkops backup restore".',
     })
   }
 
-  const { message, missing } = parserProblem(stripOclifWrapper(error.message))
+  const { message, missing } = summarizeMissingInput(stripOclifWrapper(error.message))
   return new ZkopsError('usage', message, { hint: flagSuggestion(error) ?? helpHint, missing })
 }
 
@@ -38,20 +38,25 @@ export function stripOclifWrapper(message: string): string {
 }
 
 /** Condenses oclif's lines about missing arguments and flags into one sentence. Other messages are unchanged. */
-function parserProblem(message: string): Pick<ZkopsError, 'message' | 'missing'> {
-  const args = /^Missing \d+ required args?:\n(.*?)(?:\n\n|$)/s.exec(message)?.[1]
-  if (args !== undefined) {
-    const names = args.toUpperCase().match(/^\S+/gm)!
+function summarizeMissingInput(message: string): Pick<ZkopsError, 'message' | 'missing'> {
+  const missingArgLines = /^Missing \d+ required args?:\n(.*?)(?:\n\n|$)/s.exec(message)?.[1]
+  if (missingArgLines !== undefined) {
+    const names = missingArgLines.toUpperCase().match(/^\S+/gm)!
     const missing = FILE_ARGUMENTS.includes(names[0]) ? 'files' : 'argument'
     return { message: `missing argument ${names.join(' and ')}`, missing }
   }
 
-  const flags = message.split('\n').map(missingFlagIn)
-  if (flags.includes(undefined)) return { message, missing: message.startsWith('Missing ') ? 'argument' : undefined }
-  return { message: `missing ${flags.sort().join(', ')}`, missing: 'argument' }
+  const missingFlagByLine = message.split('\n').map(missingFlagIn)
+  // If any line reports something other than a missing flag, oclif's wording is kept.
+  if (missingFlagByLine.includes(undefined)) {
+    return { message, missing: message.startsWith('Missing ') ? 'argument' : undefined }
+  }
+  return { message: `missing ${missingFlagByLine.sort().join(', ')}`, missing: 'argument' }
 }
 
-/** The flag, or the choice of flags, that a line of oclif's message reports as missing. */
+/**
+ * The flag, or the choice of flags, that a line of oclif's message reports as missing. Undefined for any other line.
+ */
 function missingFlagIn(line: string): string | undefined {
   const name = /^ *Missing required flag (\S+)$/.exec(line)?.[1]
   if (name !== undefined) return `--${name}`

@@ -7,6 +7,7 @@ import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { inputLines, isInteractive, type LineReader } from './terminal/read-lines.ts'
 
 export interface Interpreter extends Pick<LineReader, 'complete'>, Pick<LineSyntax, 'split'> {
+  /** The current znode, which the prompt and pwd show. */
   path(): string
   cd(path: string | undefined): Promise<void>
   /** Runs any line that is not built in. A failure is thrown, or sets `process.exitCode`. */
@@ -19,23 +20,24 @@ export interface Interpreter extends Pick<LineReader, 'complete'>, Pick<LineSynt
 }
 
 /** Without an answer by then, Tab completes nothing, so that a lost connection does not block the keyboard. */
-const COMPLETION_MS = 2000
+const COMPLETION_TIMEOUT_MS = 2000
 
 /** A command that reads its own commands from a terminal or a pipe. It has cd, pwd, history, redo and exit built in. */
 export abstract class ShellCommand extends StreamCommand {
-  // The manifest generator stops at the first base class that declares no static properties.
+  // The manifest generator stops at the first base class that declares no static properties, so this class declares
+  // one.
   static override enableJsonFlag = false
 
   private runningLine: AbortController | undefined
 
-  /** In a terminal, the first Ctrl-C ends only the running line. */
+  /** In a terminal, the first Ctrl-C ends only the running line. Returns whether the interrupt was handled that way. */
   protected override interruptPart(): boolean {
     if (!isInteractive() || this.runningLine === undefined || this.runningLine.signal.aborted) return false
     this.runningLine.abort(interrupted())
     return true
   }
 
-  /** The exit code of a script is that of its first failed line. */
+  /** Runs lines until the input ends or the user exits. A piped script exits with the code of its first failed line. */
   protected async interpret(interpreter: Interpreter): Promise<void> {
     const history = [...(interpreter.history ?? [])]
     const reader: LineReader = {
@@ -43,10 +45,10 @@ export abstract class ShellCommand extends StreamCommand {
       hasFailed: () => Boolean(process.exitCode),
       prompt: () => `${printable(interpreter.path())}> `,
       complete: (line) =>
-        untilAborted(interpreter.complete(line), AbortSignal.timeout(COMPLETION_MS)).catch(() => [[], '']),
+        untilAborted(interpreter.complete(line), AbortSignal.timeout(COMPLETION_TIMEOUT_MS)).catch(() => [[], '']),
     }
     const remember = (verb: string, line: string): void => {
-      // The arguments of addauth include a password.
+      // The arguments of addauth include a password, so that line is left out of the list for history and redo.
       if (verb !== 'addauth') history.push(line)
       if (isInteractive()) interpreter.remember?.(line)
     }
@@ -62,6 +64,7 @@ export abstract class ShellCommand extends StreamCommand {
       remember(verb, line)
       const exitCode = await this.runLine(interpreter, line, history)
       this.signal.throwIfAborted()
+      // A failed line affects the exit code and the later lines only in a script.
       if (process.stdin.isTTY || exitCode === ExitCode.Ok) continue
       if (scriptExitCode === ExitCode.Ok) scriptExitCode = exitCode
       if (interpreter.essential?.includes(verb)) {
@@ -69,10 +72,11 @@ export abstract class ShellCommand extends StreamCommand {
         break
       }
     }
-    // Without an exit code, an aborted command exits as interrupted.
+    // After an abort, the exit code is cleared, because only a command without one exits as interrupted.
     process.exitCode = this.signal.aborted ? undefined : scriptExitCode
   }
 
+  /** Runs one line and returns its exit code. An expected error is printed, so that the shell can continue. */
   private async runLine(interpreter: Interpreter, line: string, history: readonly string[]): Promise<number> {
     this.runningLine = new AbortController()
     const signal = AbortSignal.any([this.signal, this.runningLine.signal])
@@ -101,6 +105,6 @@ export abstract class ShellCommand extends StreamCommand {
 
 /** Replaces "redo NUMBER" with that line of the history, if there is one. */
 function expandRedo(line: string, history: readonly string[]): string {
-  const number = /^\s*redo\s+(\d+)\s*$/.exec(line)?.[1]
-  return number === undefined ? line : (history[Number(number)] ?? line)
+  const historyIndex = /^\s*redo\s+(\d+)\s*$/.exec(line)?.[1]
+  return historyIndex === undefined ? line : (history[Number(historyIndex)] ?? line)
 }

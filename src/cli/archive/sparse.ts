@@ -13,7 +13,7 @@ interface SparseFile {
 const BLOCK_BYTES = 512
 /** An offset and a length. */
 const NUMBERS_PER_REGION = 2
-/** A number of up to 15 digits is a safe integer. */
+/** Matches a map line, or as much of it as has been read. The limit of 15 digits keeps the number a safe integer. */
 const PARTIAL_MAP_LINE = /^\d{1,15}\n?$/
 const MAX_REGIONS = 1 << 20
 
@@ -29,11 +29,12 @@ export function sparseFile(records: string): SparseFile | undefined {
   return isValid ? { name, size: Number(size) } : undefined
 }
 
-const invalidMap = (name: string): Error => new Error(`the sparse map of ${name} is invalid`)
+const invalidMapError = (name: string): Error => new Error(`the sparse map of ${name} is invalid`)
 
 /** Parses the map, which may span several chunks, and then hands out its regions in order. */
 class SparseMap {
   private readonly fileName: string
+  /** Undefined until the first line of the map has been read. */
   private regionCount: number | undefined
   private readonly numbers: number[] = []
   private nextNumber = 0
@@ -69,7 +70,7 @@ class SparseMap {
   private addCharacter(character: string): void {
     this.partialLine += character
     const hasTooManyRegions = this.regionCount !== undefined && this.regionCount > MAX_REGIONS
-    if (!PARTIAL_MAP_LINE.test(this.partialLine) || hasTooManyRegions) throw invalidMap(this.fileName)
+    if (!PARTIAL_MAP_LINE.test(this.partialLine) || hasTooManyRegions) throw invalidMapError(this.fileName)
     if (character !== '\n') return
 
     const number = Number(this.partialLine)
@@ -83,17 +84,17 @@ class SparseMap {
 export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omit<EntryWriter, 'seek'> {
   const map = new SparseMap(name)
   let regionEnd = 0
-  let bytesLeft = 0
+  let bytesLeftInRegion = 0
 
   /** If the current region is written, moves to the next one that has data. */
-  const advance = (): void => {
-    while (bytesLeft === 0) {
+  const seekToUnwrittenRegion = (): void => {
+    while (bytesLeftInRegion === 0) {
       const region = map.nextRegion()
       if (region === undefined) return
-      if (region.offset < regionEnd) throw invalidMap(name)
-      bytesLeft = region.length
+      if (region.offset < regionEnd) throw invalidMapError(name)
+      bytesLeftInRegion = region.length
       regionEnd = region.offset + region.length
-      if (regionEnd > size) throw invalidMap(name)
+      if (regionEnd > size) throw invalidMapError(name)
       file.seek(region.offset)
     }
   }
@@ -102,17 +103,19 @@ export function sparseWriter(file: EntryWriter, { name, size }: SparseFile): Omi
     write(chunk: Buffer): void {
       let at = map.read(chunk)
       while (at < chunk.length) {
-        advance()
-        if (bytesLeft === 0) throw invalidMap(name)
-        const part = chunk.subarray(at, at + bytesLeft)
+        seekToUnwrittenRegion()
+        if (bytesLeftInRegion === 0) throw invalidMapError(name)
+        const part = chunk.subarray(at, at + bytesLeftInRegion)
         file.write(part)
         at += part.length
-        bytesLeft -= part.length
+        bytesLeftInRegion -= part.length
       }
     },
     close(): void {
-      if (map.isComplete) advance()
-      if (!map.isComplete || bytesLeft > 0) throw invalidMap(name)
+      // Only empty regions may remain. A region that still expects data means that the entry is truncated.
+      if (map.isComplete) seekToUnwrittenRegion()
+      if (!map.isComplete || bytesLeftInRegion > 0) throw invalidMapError(name)
+      // The file may end in a hole, so the position moves to its full size before it is closed.
       file.seek(size)
       file.close()
     },

@@ -7,33 +7,35 @@ import type { Advice } from '../../support/words/table.ts'
 import { argumentsOf, isConnectFlag, isLoginFlag, isTargetFlag, mayBeAddress, type Token, wordsOf } from './tokens.ts'
 
 export interface AdvisedLine {
+  /** The words that name the command. */
   readonly name: readonly string[]
   readonly tokens: readonly Token[]
-  /** Undefined if the advice is about the name. */
+  /** The flag that the advice is about. Undefined if the advice is about the command's name. */
   readonly cause?: Token
 }
 
-/** Includes the preceding space, which is dropped together with an empty value. */
+/** Matches `{key}` with the preceding space, so that the space is dropped together with an empty value. */
 const PLACEHOLDER = /( ?)\{([\w,]*)\}/g
 /** Captures the first host of a connect string, without IPv6 brackets, and its port. */
 const FIRST_SERVER = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/
 const ACCESS_FLAG = /^--(sudo|jaas|client-config|tls-\w+)$/
-const OWN_SWITCH = /^(-y|--(yes|execute|dry-run|json))$/
+const ZKOPS_ONLY_SWITCH = /^(-y|--(yes|execute|dry-run|json))$/
 
-const isConnect = ({ flag = '', value, meaning }: Token): boolean =>
+/** Whether the token passes an address with --connect, -c, or another tool's flag that translates to --connect. */
+const hasConnectAddress = ({ flag = '', value, meaning }: Token): boolean =>
   mayBeAddress(value) && (meaning === '--connect {}' || isConnectFlag(flag))
 
 /** Whether a suggested command needs the token to reach the same servers. */
 function selectsTarget(token: Token): boolean {
   const { flag = '' } = token
-  if (isConnect(token)) return true
+  if (hasConnectAddress(token)) return true
   // Without an address, -c is a switch of zkCli.sh.
   if (isConnectFlag(flag)) return false
   return isTargetFlag(flag) || isLoginFlag(flag) || ACCESS_FLAG.test(flag)
 }
 
 export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError {
-  const values = placeholders(line)
+  const values = placeholderValues(line)
   const command = run.replace(PLACEHOLDER, (_, space: string, key: string) => (values[key] ? space + values[key] : ''))
   const hint = `Run: ${command}`
   const name = line.name.join(' ')
@@ -43,13 +45,16 @@ export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError
   return new ZkopsError('usage.unknown-command', `zkops has no command "${name}": ${why}`, { hint })
 }
 
-/** The text for each `{key}` in the command of an advice. `{}` is the flag's value, and `{,}` its items. */
-function placeholders({ name, tokens, cause }: AdvisedLine): Readonly<Record<string, string>> {
+/**
+ * The shell-quoted text for each `{key}` in the suggested command. `{}` is the value of the rejected flag, `{,}` is
+ * that value split at commas, and `{1}` and `{2}` are the first two arguments.
+ */
+function placeholderValues({ name, tokens, cause }: AdvisedLine): Readonly<Record<string, string>> {
   const args = wordsOf(argumentsOf(tokens))
   const value = cause?.value ?? ''
-  const server = serverOf(tokens)
+  const server = chooseClientAddress(tokens)
   const [, host = server, port = '2181'] = FIRST_SERVER.exec(server) ?? []
-  const zkCliTokens = tokens.filter((token) => !selectsTarget(token) && !OWN_SWITCH.test(token.flag ?? ''))
+  const zkCliTokens = tokens.filter((token) => !selectsTarget(token) && !ZKOPS_ONLY_SWITCH.test(token.flag ?? ''))
   return {
     '': quoted(value),
     ',': call(...value.split(',')),
@@ -57,7 +62,7 @@ function placeholders({ name, tokens, cause }: AdvisedLine): Readonly<Record<str
     2: quoted(args[1] ?? 'VALUE'),
     word: quoted(name.at(-1)!),
     args: call(...args),
-    user: quoted(userOf(cause, args)),
+    user: quoted(extractUserName(cause, args)),
     host: quoted(host),
     port,
     target: call(...wordsOf(tokens.filter(selectsTarget))),
@@ -66,7 +71,7 @@ function placeholders({ name, tokens, cause }: AdvisedLine): Readonly<Record<str
   }
 }
 
-function userOf(cause: Token | undefined, args: readonly string[]): string {
+function extractUserName(cause: Token | undefined, args: readonly string[]): string {
   const credentials = cause?.value ?? args.at(-1) ?? ''
   const user = /^(?:digest:)?([^:]+):/.exec(credentials)?.[1]
   if (user !== undefined) return user
@@ -76,8 +81,8 @@ function userOf(cause: Token | undefined, args: readonly string[]): string {
 }
 
 /** Other tools need a client address. If the line selects its servers in another way, the user must fill that in. */
-function serverOf(tokens: readonly Token[]): string {
-  const connect = tokens.find(isConnect)?.value ?? process.env.ZKOPS_CONNECT
+function chooseClientAddress(tokens: readonly Token[]): string {
+  const connect = tokens.find(hasConnectAddress)?.value ?? process.env.ZKOPS_CONNECT
   if (connect && !isHostAddress(connect)) return connect
   const hasOtherTarget = Boolean(connect || process.env.ZKOPS_ENSEMBLE) || tokens.some(selectsTarget)
   return hasOtherTarget ? 'HOST:2181' : 'localhost:2181'

@@ -8,12 +8,13 @@ import { entriesOf, type Meaning, WORDS } from '../../support/words/table.ts'
 import { isTargetFlag, type KnownFlags, type Token, tokenize, wordsOf } from './tokens.ts'
 import { helpLine, type Translated, translate, type Vocabulary, withFlags } from './translate.ts'
 
-/** Other commands assume that they have the process to themselves. */
+/** The commands that may run in the shell. All others assume that they have the process to themselves. */
 const RUNS_IN_SHELL = /^(znode[: ]|ensemble[: ](status|metrics|connections|sessions|watches)|reconfig:show|help$)/
 const BUILT_IN = ['cd', 'pwd', 'history', 'redo', 'connect', 'addauth', 'whoami', 'config', 'help', 'exit', 'quit']
 
 const isShellCommand = (meaning: Meaning): boolean => typeof meaning === 'string' && RUNS_IN_SHELL.test(meaning)
 
+/** The words that can begin a line: the built-in commands, and the one-word short forms that run in the shell. */
 export const SHELL_VERBS: readonly string[] = [
   ...BUILT_IN,
   ...entriesOf(WORDS)
@@ -42,20 +43,22 @@ export interface ShellState {
   readonly flags: readonly Token[]
 }
 
-/** Throws `usage` and `usage.unknown-command`. */
+/**
+ * Translates the words to a command and adds the flags that it inherits. Throws `usage` and `usage.unknown-command`.
+ */
 export async function shellLine(
   typedWords: readonly string[],
   { cwd, flags }: ShellState,
   vocabulary: Vocabulary,
 ): Promise<Translated> {
-  const match = findCommand(vocabulary.ids, shellSpelling(typedWords))
+  const match = findCommand(vocabulary.ids, normalizeShellWords(typedWords))
   if (match.isHelp) return helpLine(match)
 
-  const target = wordsOf(flags.filter(({ flag }) => isTargetFlag(flag) || flag === '--sudo'))
-  const { id, argv } = await translate(match, vocabulary, { cwd, target })
+  const targetWords = wordsOf(flags.filter(({ flag }) => isTargetFlag(flag) || flag === '--sudo'))
+  const { id, argv } = await translate(match, vocabulary, { cwd, target: targetWords })
   if (!RUNS_IN_SHELL.test(id)) {
     throw new ZkopsError('usage', `${match.name.join(' ')} does not run in the shell`, {
-      hint: `Run: ${call('zkops', ...id.split(':'), ...withFlags(argv, target))}`,
+      hint: `Run: ${call('zkops', ...id.split(':'), ...withFlags(argv, targetWords))}`,
     })
   }
   if (argv.some((word) => word === '-' || word === '--file=-')) {
@@ -66,7 +69,7 @@ export async function shellLine(
 
   const { flags: commandFlags } = await vocabulary.syntaxOf(id)
   const tokens = tokenize(id, commandFlags, argv)
-  const words = id === 'znode:cp' ? tokens.flatMap((token) => withZnodePath(token, cwd)) : wordsOf(tokens)
+  const words = id === 'znode:cp' ? tokens.flatMap((token) => resolveCopyArgument(token, cwd)) : wordsOf(tokens)
   return { id, argv: withFlags(words, wordsOf(inheritedFlags(flags, commandFlags, argv))) }
 }
 
@@ -78,23 +81,26 @@ function inheritedFlags(shellFlags: readonly Token[], commandFlags: KnownFlags, 
   })
   const hasTarget = argv.some((word) => isTargetFlag(word.split('=', 1)[0]))
   if (!hasTarget) return supportedFlags
-  // A pasted command has its own target and login.
+  // A line that selects its own servers, such as a pasted command, must not inherit the shell's target or login.
   return supportedFlags.filter(({ flag }) => flag === '--execute' || flag === '--dry-run')
 }
 
-/** Printed commands, such as an undo, can be pasted with their "zkops". The rest follows zkCli.sh. */
-function shellSpelling(typedWords: readonly string[]): readonly string[] {
+/**
+ * Drops a leading "zkops", so that a printed command such as an undo can be pasted. Also gives "config" and "create -c"
+ * the meanings that they have in zkCli.sh.
+ */
+function normalizeShellWords(typedWords: readonly string[]): readonly string[] {
   const words = typedWords[0] === 'zkops' ? typedWords.slice(1) : typedWords
   if (words.join(' ') === 'config') return ['get', '/zookeeper/config']
   return words[0] === 'create' ? words.map((word) => (word === '-c' ? '--container' : word)) : words
 }
 
 /** Resolves an argument of cp against `cwd`, unless it is absolute or has a prefix such as "file:". */
-function withZnodePath({ flag, words }: Token, cwd: string): readonly string[] {
+function resolveCopyArgument({ flag, words }: Token, cwd: string): readonly string[] {
   const path = words[0]!
   const isRelative = path !== '' && !path.startsWith('/') && !/^[^/]*:/.test(path)
   if (flag !== undefined || !isRelative) return words
-  // join() removes a final "." or "..", so a slash marks the result as a parent.
+  // join() removes a final "." or "..", so a slash is appended to show cp that the path is a parent to copy into.
   const endsInDots = /(^|\/)\.\.?$/.test(path)
   return [posix.join(cwd, endsInDots ? `${path}/` : path)]
 }

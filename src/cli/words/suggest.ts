@@ -7,9 +7,9 @@ import { entriesOf, SYNONYMS, WORDS } from '../../support/words/table.ts'
 import type { Vocabulary } from './translate.ts'
 
 /** From this length on, a word may have two typing errors. */
-const LONG_WORD = 8
-/** A shorter word is too close to too many others to suggest a change for it. */
-const MIN_MISTYPED_CHANGE = 4
+const LONG_WORD_LENGTH = 8
+/** A shorter word resembles too many others, so it is never corrected to a command that makes changes. */
+const MIN_LENGTH_TO_SUGGEST_CHANGE = 4
 /** What people expect from a topic without a command. In zkCli.sh, "config" prints the membership. */
 const USUAL_COMMANDS: Readonly<Record<string, string>> = {
   config: 'reconfig show',
@@ -23,6 +23,8 @@ const USUAL_COMMANDS: Readonly<Record<string, string>> = {
 }
 
 export async function unknownCommand(match: FoundCommand, vocabulary: Vocabulary): Promise<ZkopsError> {
+  // `name` has the words that matched a topic, `leading` the flags before them, and `rest` begins with the unknown
+  // word.
   const { id: topic, name, leading, rest } = match
   const [word] = rest
   const commands = vocabulary.ids
@@ -38,13 +40,16 @@ export async function unknownCommand(match: FoundCommand, vocabulary: Vocabulary
       hint: helpHint + exampleLine,
     })
   }
-  const correction = await correctedLine(match, vocabulary)
+  const correction = await findCorrectedLine(match, vocabulary)
   return new ZkopsError('usage.unknown-command', `zkops has no command "${[...name, word].join(' ')}"`, {
     hint: correction === undefined ? helpHint : `Did you mean: ${call('zkops', ...leading, ...correction)}`,
   })
 }
 
-async function correctedLine(
+/**
+ * Returns the most likely line that names a command, or undefined. A known word is moved, and any other is respelled.
+ */
+async function findCorrectedLine(
   { name, rest }: FoundCommand,
   { ids, syntaxOf }: Vocabulary,
 ): Promise<string[] | undefined> {
@@ -56,12 +61,13 @@ async function correctedLine(
   const isKnown = [...words].some((knownWord) => knownWord.toLowerCase() === word)
   const candidates = isKnown
     ? rearrangements(typedWord, laterWords, commandNames)
-    : misspellings(word, words).map((similarWord) => [...name, similarWord, ...laterWords])
+    : findSimilarWords(word, words).map((similarWord) => [...name, similarWord, ...laterWords])
 
   // A command that only reads is preferred to a change.
-  let firstChange: string[] | undefined
+  let firstChangingLine: string[] | undefined
   for (const line of candidates) {
     const { id, name: matchedName } = findCommand(ids, line)
+    // The word, or its respelling, must become part of the command's name, and not merely an argument.
     const usesWord = isKnown
       ? matchedName.some((part) => part.toLowerCase() === word)
       : matchedName.length > name.length
@@ -69,9 +75,9 @@ async function correctedLine(
     const { flags } = await syntaxOf(id)
     const isChange = 'execute' in flags
     if (!isChange) return line
-    firstChange ??= line
+    firstChangingLine ??= line
   }
-  return isKnown || word.length >= MIN_MISTYPED_CHANGE ? firstChange : undefined
+  return isKnown || word.length >= MIN_LENGTH_TO_SUGGEST_CHANGE ? firstChangingLine : undefined
 }
 
 /** A known word is not a typing error: it is in the wrong position, or is only part of a command's name. */
@@ -89,9 +95,9 @@ function rearrangements(
 }
 
 /** The words that are nearest to `word`, if they are near enough. */
-function misspellings(word: string, words: ReadonlySet<string>): string[] {
-  const within = (errors: number): string[] =>
+function findSimilarWords(word: string, words: ReadonlySet<string>): string[] {
+  const wordsWithin = (errors: number): string[] =>
     [...words].filter((knownWord) => editDistance(word, knownWord.toLowerCase(), errors + 1) <= errors)
-  const nearest = within(1)
-  return nearest.length === 0 && word.length >= LONG_WORD ? within(2) : nearest
+  const nearest = wordsWithin(1)
+  return nearest.length === 0 && word.length >= LONG_WORD_LENGTH ? wordsWithin(2) : nearest
 }

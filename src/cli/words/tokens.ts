@@ -7,18 +7,19 @@ export type KnownFlag = Pick<Command.Flag.Cached, 'type' | 'char' | 'aliases' | 
 export type KnownFlags = Readonly<Record<string, KnownFlag>>
 
 export interface Token {
-  /** As they were typed. */
+  /** The words as they were typed: one, or two for a flag with a separate value. */
   readonly words: readonly string[]
   /** Undefined for an argument. */
   readonly flag?: string
   readonly value?: string | undefined
-  /** Set if the flag is another tool's. */
+  /** What the flag stands for in zkops. Set only if the flag belongs to another tool. */
   readonly meaning?: Meaning
 }
 
 export const wordsOf = (tokens: readonly Token[]): string[] => tokens.flatMap(({ words }) => words)
 export const argumentsOf = (tokens: readonly Token[]): Token[] => tokens.filter(({ flag }) => flag === undefined)
 
+/** Whether the word is not empty, and is neither an absolute path nor a flag. */
 export const mayBeAddress = (word = ''): boolean => /^[^/-]/.test(word)
 
 const TARGET_FLAGS = ['-c', '--connect', '--ensemble', '--config', '--inventory']
@@ -30,6 +31,7 @@ export const isConnectFlag = (flag = ''): boolean => flag === '-c' || flag === '
 export const isLoginFlag = (flag = ''): boolean => /^--(auth-\w+|password-file)$/.test(flag)
 
 export function tokenize(id: string, flags: KnownFlags, argv: readonly string[]): Token[] {
+  // `FLAGS` lists the flags of other tools by command. The entries under '*' apply to every command.
   const foreignFlags = new Map(entriesOf([...FLAGS['*']!, ...(FLAGS[commandName(id)] ?? [])]))
   const tokens: Token[] = []
   let at = 0
@@ -38,14 +40,18 @@ export function tokenize(id: string, flags: KnownFlags, argv: readonly string[])
     if (word === '--') {
       return [...tokens, { words: [word], flag: word }, ...argv.slice(at + 1).map((text) => ({ words: [text] }))]
     }
-    const token = isFlag(word) ? flagToken(word, argv[at + 1], flags, foreignFlags) : { words: [word] }
+    const token = isFlag(word) ? parseFlagToken(word, argv[at + 1], flags, foreignFlags) : { words: [word] }
     tokens.push(token)
     at += token.words.length
   }
   return tokens
 }
 
-function flagToken(
+/**
+ * Decides whether a flag is a switch or an option, which takes a value after "=" or from the next word. The command's
+ * own options take precedence over the flags of other tools. An unknown flag is treated as a switch.
+ */
+function parseFlagToken(
   word: string,
   nextWord: string | undefined,
   flags: KnownFlags,
@@ -54,7 +60,7 @@ function flagToken(
   const [, flag = word, attachedValue] = /^([^=]+)=(.*)$/s.exec(word) ?? []
   const switchToken: Token = { words: [word], flag }
   const optionToken =
-    attachedValue === undefined ? withNextWord(flag, nextWord) : { ...switchToken, value: attachedValue }
+    attachedValue === undefined ? optionWithSeparateValue(flag, nextWord) : { ...switchToken, value: attachedValue }
   const { value } = optionToken
 
   const ownFlag = findFlag(flags, flag)
@@ -63,7 +69,7 @@ function flagToken(
   const isForeignSwitch = foreignFlags.has(flag) && (ownFlag === undefined || flag === '-c')
   if (ownFlag?.type === 'option' && !isForeignSwitch) return optionToken
 
-  // The table has entries for a flag with one particular value, and with any value ("{}").
+  // `foreignFlags` has keys for a flag with one particular value, and for a flag with any value ("{}").
   let meaning = foreignFlags.get(`${flag} ${value}`)
   if (ownFlag === undefined) meaning ??= foreignFlags.get(`${flag} {}`)
   if (meaning !== undefined && value !== undefined) return { ...optionToken, meaning }
@@ -73,7 +79,7 @@ function flagToken(
 /** A switch such as --yes=false is not translated, because the translation would drop its value. */
 const isOn = (attachedValue: string | undefined): boolean => attachedValue === undefined || attachedValue === 'true'
 
-function withNextWord(flag: string, nextWord: string | undefined): Token {
+function optionWithSeparateValue(flag: string, nextWord: string | undefined): Token {
   return { words: nextWord === undefined ? [flag] : [flag, nextWord], flag, value: nextWord }
 }
 
