@@ -19,14 +19,15 @@ export interface RunningValues {
   readonly cwd?: string | undefined
 }
 
-/** Compares only the settings that the member reports. */
+/** Compares the settings that the member reports. In each difference, `a` is from the files and `b` from the server. */
 export function compareRunning(member: Member, running: RunningValues, release: Release): readonly Difference[] {
   const ownEntry = member.ensemble.servers.get(memberId(member) ?? BigInt(running.id ?? UNSET_SERVER_ID))
-  const settingDifferences = [...running.settings].flatMap(([key, raw]): Difference[] => {
-    const reportedValue = runningValue(key, raw)
+  const settingDifferences = [...running.settings].flatMap(([key, rawValue]): Difference[] => {
+    const reportedValue = toConfigForm(key, rawValue)
     if (reportedValue === undefined) return []
-    const configuredSide = configuredValue(key, member, ownEntry, release)
+    const configuredSide = findConfiguredSide(key, member, ownEntry, release)
     if (configuredSide === undefined) return []
+    // A null value means that the key is unset and has no default, so any reported value differs from it.
     if (configuredSide.value !== null && isInEffect(key, configuredSide.value, reportedValue, running.cwd)) return []
     return [{ key, a: configuredSide, b: { value: reportedValue, file: running.name, line: null } }]
   })
@@ -34,7 +35,10 @@ export function compareRunning(member: Member, running: RunningValues, release: 
   return [...settingDifferences, ...membershipDifferences(member, running.membership, running.name)]
 }
 
-/** A server reports a relative directory appended to its working directory. If that is unknown, any will do. */
+/**
+ * Whether the reported value is equivalent to the configured one. A server reports a relative directory appended to its
+ * working directory, so if `cwd` is unknown, only the end of the path is compared.
+ */
 function isInEffect(key: string, configuredText: string, reportedValue: string, cwd: string | undefined): boolean {
   const wantedValue = normalizeSettingValue(key, configuredText)
   const actualValue = normalizeSettingValue(key, reportedValue)
@@ -51,16 +55,16 @@ const isDirectoryKey = (key: string): boolean => key === 'dataDir' || key === 'd
 /** The server reports peerType as the ordinal of its LearnerType. */
 const OBSERVER_ORDINAL = '1'
 
-/** Converts a reported value to its zoo.cfg form. Returns undefined if it has none. */
-function runningValue(key: string, raw: string): string | undefined {
-  if (isDirectoryKey(key)) return raw.replace(/\/version-2\/?$/, '')
-  if (key === 'peerType') return raw === OBSERVER_ORDINAL ? 'observer' : 'participant'
-  const isDisabled = (key === 'secureClientPort' || key === 'clientPort') && !/^[1-9]/.test(raw)
-  return isDisabled ? undefined : raw
+/** Converts a reported value to its zoo.cfg form. Returns undefined for a disabled client port, which has none. */
+function toConfigForm(key: string, rawValue: string): string | undefined {
+  if (isDirectoryKey(key)) return rawValue.replace(/\/version-2\/?$/, '')
+  if (key === 'peerType') return rawValue === OBSERVER_ORDINAL ? 'observer' : 'participant'
+  const isDisabled = (key === 'secureClientPort' || key === 'clientPort') && !/^[1-9]/.test(rawValue)
+  return isDisabled ? undefined : rawValue
 }
 
 /** Returns the configured value or the default, or undefined for a key that is not compared. */
-function configuredValue(
+function findConfiguredSide(
   key: string,
   member: Member,
   ownEntry: ServerLine | undefined,
@@ -74,6 +78,7 @@ function configuredValue(
   return COMPARED_RUNNING_KEYS.includes(key) ? sideOf(meaning, setting) : undefined
 }
 
+/** The value that a `server.N` entry gives a key. Both null and undefined mean that the entry gives none. */
 function valueInEntry(key: string, { addresses, client, role }: ServerLine): string | number | null | undefined {
   if (key === 'quorumPort' || key === 'electionPort') return addresses[0]?.[key]
   if (key === 'clientPort') return client?.port

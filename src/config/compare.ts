@@ -47,16 +47,18 @@ export function compareMembers(a: Member, b: Member, release: Release): readonly
   })
 }
 
-/** The keys and JVM options that can differ. It does not matter which file holds the membership. */
+/** The keys and JVM options to compare. dynamicConfigFile is left out, because only the membership itself matters. */
 export function comparedKeys(members: readonly Member[]): readonly string[] {
   const keys = members.flatMap((member) => [
     ...configuredKeys(member),
     ...(member.dynamic?.settings ?? []).map(({ key }) => key),
   ])
-  const options = members.filter(({ jvm }) => jvm !== null).length > 1 ? JVM_OPTIONS.keys() : []
-  return [...new Set([...keys, ...options])].filter((key) => key !== 'dynamicConfigFile')
+  // JVM options can be compared only if they are known for at least two members.
+  const jvmOptionKeys = members.filter(({ jvm }) => jvm !== null).length > 1 ? JVM_OPTIONS.keys() : []
+  return [...new Set([...keys, ...jvmOptionKeys])].filter((key) => key !== 'dynamicConfigFile')
 }
 
+/** Looks up a key or JVM option, and returns its value both for display (`side`) and for comparison (`meaning`). */
 export function comparedValue(member: Member, key: string, release: Release): ComparedValue {
   const { jvm } = member
   if (jvm !== null && JVM_OPTIONS.has(key)) {
@@ -64,13 +66,14 @@ export function comparedValue(member: Member, key: string, release: Release): Co
     return { side: { value, file: jvm.file, line: null }, meaning: value }
   }
 
-  const setting = dynamicEntry(member, key) ?? settingOf(member, key) ?? otherFlag(member, key)
+  const setting = findDynamicEntry(member, key) ?? settingOf(member, key) ?? findFallbackFlag(member, key)
   const value = setting?.value ?? effectiveOf(member, key, release)
   const shownValue = value ? displaySettingValue(key, value) : value
   const side = sideOf(shownValue, setting)
-  const server = setting === undefined ? undefined : serverOf(key, member.ensemble)
+  const server = setting === undefined ? undefined : findServerEntry(key, member.ensemble)
   if (server !== undefined) return { side, meaning: canonicalServer(server), setting }
 
+  // A session timeout of -1 selects the default, which is derived from tickTime.
   const isUnset = value === null || (value === '-1' && key.endsWith('SessionTimeout'))
   const valueInEffect = isUnset ? (deriveValue(key, member, release)?.value ?? null) : value
   const meaning = valueInEffect ? normalizeSettingValue(key, valueInEffect) : valueInEffect
@@ -78,9 +81,10 @@ export function comparedValue(member: Member, key: string, release: Release): Co
 }
 
 /** Finds the JVM flags that `settingOf` does not consider. */
-function otherFlag({ flags }: Member, key: string): Setting | undefined {
-  // The parser reads multiAddress.enabled itself, but its flag works too.
+function findFallbackFlag({ flags }: Member, key: string): Setting | undefined {
+  // multiAddress.enabled is a key of zoo.cfg, for which `settingOf` ignores flags, but its JVM flag works too.
   if (key === 'multiAddress.enabled') return flags.get(`zookeeper.${key}`)
+  // An unknown key may be the full name of a system property.
   return keySpec(key) ? undefined : flags.get(key)
 }
 
@@ -88,13 +92,14 @@ export function sideOf(value: string | null, setting: Setting | undefined): Side
   return { value, file: setting?.file ?? null, line: setting?.line ?? null }
 }
 
-function dynamicEntry({ dynamic, ensemble }: Member, key: string): Setting | undefined {
+function findDynamicEntry({ dynamic, ensemble }: Member, key: string): Setting | undefined {
   if (dynamic === null || !isEntryKey(key)) return undefined
-  return serverOf(key, ensemble)?.setting ?? dynamic.settings.find((setting) => setting.key === key)
+  return findServerEntry(key, ensemble)?.setting ?? dynamic.settings.find((setting) => setting.key === key)
 }
 
-function serverOf(key: string, { servers }: Ensemble): ServerLine | undefined {
+function findServerEntry(key: string, { servers }: Ensemble): ServerLine | undefined {
   const id = /^server\.([+-]?\d+)$/.exec(key)?.[1]
   const server = id === undefined ? undefined : servers.get(BigInt(id.replace('+', '')))
+  // Keys such as server.1 and server.01 have the same id, so the entry must come from this very key.
   return server?.setting.key === key ? server : undefined
 }

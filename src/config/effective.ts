@@ -33,21 +33,24 @@ export interface EffectiveValue {
 /** Returns the explicit settings in file order, followed by all other keys that the release reads. */
 export function effectiveValues(member: Member, release: Release): readonly EffectiveValue[] {
   const fileSettings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
-  const flags = configuredKeys(member).flatMap((key) => fromFlag(key, member, release) ?? [])
-  const values = [...fileSettings.map((setting) => fromFile(setting, member, release)), ...flags]
-  const explicitKeys = new Set(values.map(({ key }) => key))
+  const flagValues = configuredKeys(member).flatMap((key) => fromFlag(key, member, release) ?? [])
+  const explicitValues = [...fileSettings.map((setting) => fromFile(setting, member, release)), ...flagValues]
+  const explicitKeys = new Set(explicitValues.map(({ key }) => key))
+  // Keys with the place 'member' are the server, group and weight entries, which have no default to show.
   const unsetKeys = KEYS.filter(
-    (spec) => spec.place !== 'member' && !explicitKeys.has(spec.name) && isReadBy(spec, release),
+    (definition) =>
+      definition.place !== 'member' && !explicitKeys.has(definition.name) && isReadBy(definition, release),
   )
-  return [...values, ...unsetKeys.map(({ name }) => fromDefault(name, member, release))]
+  return [...explicitValues, ...unsetKeys.map(({ name }) => fromDefault(name, member, release))]
 }
 
 function fromFile(setting: Setting, member: Member, release: Release): EffectiveValue {
   const { key, value, file, line } = setting
-  const spec = keySpec(key)
+  const definition = keySpec(key)
   const flag = member.flags.get(`zookeeper.${key}`)
-  const reason = whyUnused(spec, release)
-  const overridesFlag = flag !== undefined && spec?.place === 'passed'
+  const unusedReason = whyUnused(definition, release)
+  // The server copies a 'passed' key from zoo.cfg to its system property, which replaces the value of the flag.
+  const overridesFlag = flag !== undefined && definition?.place === 'passed'
   const overrideNote = overridesFlag ? `overrides ${displaySettingValue(key, flag.value)} in ${flag.file}` : null
   return {
     key,
@@ -55,29 +58,29 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
     origin: 'file',
     file,
     line,
-    default: spec === undefined ? null : defaultOf(spec, release),
-    used: reason === null,
-    note: reason ?? overrideNote,
+    default: definition === undefined ? null : defaultOf(definition, release),
+    used: unusedReason === null,
+    note: unusedReason ?? overrideNote,
   }
 }
 
 /** The reason why a key in zoo.cfg has no effect, or null if the release reads it. */
-function whyUnused(spec: KeySpec | undefined, release: Release): string | null {
-  if (spec === undefined) return 'no server reads this key'
-  if (!isReadBy(spec, release)) return `not supported in ${release.name}`
-  return spec.place === 'flag' ? 'works only as a JVM flag' : null
+function whyUnused(definition: KeySpec | undefined, release: Release): string | null {
+  if (definition === undefined) return 'no server reads this key'
+  if (!isReadBy(definition, release)) return `not supported in ${release.name}`
+  return definition.place === 'flag' ? 'works only as a JVM flag' : null
 }
 
 /** Undefined unless the server reads a flag for the key, and the file does not override it. */
 function fromFlag(key: string, member: Member, release: Release): EffectiveValue | undefined {
-  const spec = keySpec(key)
+  const definition = keySpec(key)
   const flag = settingOf(member, key)
-  if (!spec || !flag) return undefined
+  if (!definition || !flag) return undefined
   const isFromFile = flag === member.settings.get(key)
-  if (isFromFile || !isReadBy(spec, release)) return undefined
+  if (isFromFile || !isReadBy(definition, release)) return undefined
 
   const commonFields = { key, value: displaySettingValue(key, flag.value), file: flag.file, line: flag.line }
-  return { ...commonFields, origin: 'flag', default: defaultOf(spec, release), used: true, note: null }
+  return { ...commonFields, origin: 'flag', default: defaultOf(definition, release), used: true, note: null }
 }
 
 function fromDefault(key: string, member: Member, release: Release): EffectiveValue {
@@ -88,6 +91,7 @@ function fromDefault(key: string, member: Member, release: Release): EffectiveVa
   return { ...commonFields, value: derivedValue.value, origin: 'derived', note: derivedValue.from }
 }
 
+/** `from` describes the origin of the value for the user. */
 type DerivedValue = Readonly<Record<'value' | 'from', string>>
 
 /** The value that an unset key takes from other keys, or from the member's server entry. */
@@ -97,11 +101,11 @@ export function deriveValue(
   release: Release,
   ownEntry?: ServerLine,
 ): DerivedValue | undefined {
-  const tick = Number(effectiveOf(member, 'tickTime', release))
+  const tickMs = Number(effectiveOf(member, 'tickTime', release))
   const dataDir = settingOf(member, 'dataDir')?.value
   if (key === 'dataLogDir' && dataDir !== undefined) return { value: dataDir, from: 'dataDir' }
-  if (key === 'minSessionTimeout' && Number.isFinite(tick)) return { value: String(2 * tick), from: '2 ticks' }
-  if (key === 'maxSessionTimeout' && Number.isFinite(tick)) return { value: String(20 * tick), from: '20 ticks' }
+  if (key === 'minSessionTimeout' && Number.isFinite(tickMs)) return { value: String(2 * tickMs), from: '2 ticks' }
+  if (key === 'maxSessionTimeout' && Number.isFinite(tickMs)) return { value: String(20 * tickMs), from: '20 ticks' }
   if (key === 'peerType' && ownEntry !== undefined) return { value: ownEntry.role, from: 'the server entry' }
   if (key === 'clientPort' && ownEntry?.client != null) {
     return { value: String(ownEntry.client.port), from: 'the server entry' }

@@ -1,4 +1,7 @@
-/* Parses the members, groups and weights in a file. Any syntax that some release accepts is accepted. */
+/*
+ * Parses the members, groups and weights in a file, and computes quorums and comparable forms of a membership. Any
+ * syntax that some release accepts is accepted.
+ */
 
 import { attemptUnless } from '../support/errors.ts'
 import { hostPort, unbracketed } from '../support/host-port.ts'
@@ -22,6 +25,7 @@ export interface Ensemble {
   readonly weights: ReadonlyMap<bigint, bigint>
 }
 
+/** Whether the key is a server, group or weight entry of the membership. */
 export const isEntryKey = (key: string): boolean => /^(server\.|group|weight)/.test(key)
 
 export function readEnsemble(settings: Iterable<Setting>): Ensemble {
@@ -34,8 +38,8 @@ export function readEnsemble(settings: Iterable<Setting>): Ensemble {
     if (!isEntryKey(key)) continue
     try {
       const id = parseInt64(key.slice(key.indexOf('.') + 1))
-      if (key.startsWith('server.')) servers.set(id, serverLine(id, setting))
-      else if (key.startsWith('group')) groups.set(id, groupMembers(value))
+      if (key.startsWith('server.')) servers.set(id, parseServerEntry(id, setting))
+      else if (key.startsWith('group')) groups.set(id, parseGroupMembers(value))
       else weights.set(id, parseInt64(value))
     } catch (error) {
       if (!(error instanceof JavaError)) throw error
@@ -45,14 +49,16 @@ export function readEnsemble(settings: Iterable<Setting>): Ensemble {
   return { servers, groups, weights, unreadable }
 }
 
-function groupMembers(value: string): readonly bigint[] {
+function parseGroupMembers(value: string): readonly bigint[] {
   return value.match(/[^:]+/g)?.map((id) => parseInt64(id)) ?? []
 }
 
 const NEWEST = releaseOf(NEWEST_RELEASE_LINE)!
 const OLDEST = releaseOf('3.4')!
 
-function serverLine(id: bigint, setting: Setting): ServerLine {
+/** Parses an entry with the syntax of the newest release, or else of the oldest. Throws `JavaError` if both fail. */
+function parseServerEntry(id: bigint, setting: Setting): ServerLine {
+  // Only the syntax matters here, so every host lookup reports a failure instead of using DNS.
   const context = { lookup: (host: string) => ({ error: host }), multiAddress: true, canonicalize: false }
   const parse = (release: Release) => parseServerLine(id, setting.value, { ...context, release })
   return { ...(attemptUnless(JavaError, () => parse(NEWEST)) ?? parse(OLDEST)), setting }
@@ -63,15 +69,15 @@ export function votersOf({ servers }: Ensemble): readonly ServerLine[] {
 }
 
 export function isQuorum(ensemble: Ensemble, ids: ReadonlySet<bigint>): boolean {
-  return hasQuorum(groupsOf(ensemble), (id) => ids.has(id))
+  return hasQuorum(votingGroupsOf(ensemble), (id) => ids.has(id))
 }
 
 /** Returns how many of `ids` can fail in the worst case without losing quorum. A negative result is the shortfall. */
 export function spareVoters(ensemble: Ensemble, ids: ReadonlySet<bigint>): number {
-  return quorumMargin(groupsOf(ensemble), (id) => ids.has(id))
+  return quorumMargin(votingGroupsOf(ensemble), (id) => ids.has(id))
 }
 
-function groupsOf(ensemble: Ensemble): readonly VotingGroup<bigint>[] {
+function votingGroupsOf(ensemble: Ensemble): readonly VotingGroup<bigint>[] {
   const { groups, weights } = ensemble
   const voters = votersOf(ensemble).map(({ id }) => id)
   return votingGroups({ voters, groups: groups.values(), weights })
@@ -80,9 +86,9 @@ function groupsOf(ensemble: Ensemble): readonly VotingGroup<bigint>[] {
 /** Normalizes an entry for comparison: sorted addresses, an explicit role, and the client address if there is one. */
 export function canonicalServer({ addresses, role, client, secureClient }: Omit<ServerLine, 'setting'>): string {
   const peers = `${addresses.map(peerAddress).sort().join('|')}:${role}`
-  const plain = client === null ? '' : addressText(client)
-  if (secureClient != null) return `${peers};${plain};${addressText(secureClient)}`
-  return client === null ? peers : `${peers};${plain}`
+  const plainAddress = client === null ? '' : addressText(client)
+  if (secureClient != null) return `${peers};${plainAddress};${addressText(secureClient)}`
+  return client === null ? peers : `${peers};${plainAddress}`
 }
 
 /** The servers, groups and weights in a sorted form that is equal for equivalent memberships. */
@@ -90,6 +96,7 @@ export function canonicalEntries({ servers, groups, weights }: Ensemble): readon
   return [
     ...[...servers].map(([id, line]) => `server.${id}=${canonicalServer(line)}`),
     ...[...groups].map(([id, ids]) => `group.${id}=${ids.toSorted().join(':')}`),
+    // A weight of 1 is the default, so it is omitted.
     ...[...weights].flatMap(([id, weight]) => (weight === 1n ? [] : [`weight.${id}=${weight}`])),
   ].sort()
 }
@@ -99,14 +106,14 @@ export function canonicalEntries({ servers, groups, weights }: Ensemble): readon
  * share an address. Entries with a wildcard host are skipped, because a member uses that to refer to itself.
  */
 export function similarity(ensemble: Ensemble, other: Ensemble): number {
-  let sum = 0
+  let score = 0
   for (const [id, { addresses }] of ensemble.servers) {
     const otherAddresses = other.servers.get(id)?.addresses
     if (otherAddresses === undefined || [...addresses, ...otherAddresses].some(({ host }) => isWildcard(host))) continue
     const otherEndpoints = new Set(otherAddresses.map(peerAddress))
-    sum += addresses.some((address) => otherEndpoints.has(peerAddress(address))) ? 1 : -1
+    score += addresses.some((address) => otherEndpoints.has(peerAddress(address))) ? 1 : -1
   }
-  return sum
+  return score
 }
 
 /** Formats `host:quorum:election` for a server entry. */

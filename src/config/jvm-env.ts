@@ -37,7 +37,7 @@ export interface JvmEnv extends JvmFlags {
   readonly java?: string | null | undefined
 }
 
-const VARIABLES = ['SERVER_JVMFLAGS', 'JVMFLAGS', 'ZK_SERVER_HEAP', 'JAVA_OPTS']
+const LAUNCHER_VARIABLES = ['SERVER_JVMFLAGS', 'JVMFLAGS', 'ZK_SERVER_HEAP', 'JAVA_OPTS']
 
 export function parseJvmEnv(file: string, text: string): JvmEnv {
   return parseLauncherEnv([{ file, text }], 'apache')
@@ -45,25 +45,27 @@ export function parseJvmEnv(file: string, text: string): JvmEnv {
 
 /** Evaluates one or more files in the order in which the launcher sources them. */
 export function parseLauncherEnv(sources: readonly ShellFile[], launcher: Launcher): JvmEnv {
-  const shell = new Shell(VARIABLES)
+  const shell = new Shell(LAUNCHER_VARIABLES)
   for (const source of sources) shell.source(source)
   const files = sources.map(({ file }) => file)
   const file = files.at(-1)!
-  const values = commandLine(shell, launcher)
-  const flags = interpretFlags(file, values.flatMap(splitFields))
+  const passedValues = valuesPassedToJvm(shell, launcher)
+  const flags = interpretFlags(file, passedValues.flatMap(splitFields))
+
+  // `prefix` is the known start of an unknown flag. It is empty here, because such a statement may set any flag.
   const unevaluated = [...shell.unknown, ...shell.syntaxErrors].map((diagnostic) => ({ ...diagnostic, prefix: '' }))
   const unknown = [...unevaluated, ...flags.unknown]
   const mayPassAnyFlag = unknown.some(mayBeAnyFlag)
 
   const ignored = [
     ...shell.syntaxErrors.map((error) => ({ ...error, message: `${error.message}: the rest of the file is ignored` })),
-    ...(mayPassAnyFlag ? [] : unusedFlags(shell, values.flat())),
-    ...carriageReturns(flags, file),
+    ...(mayPassAnyFlag ? [] : reportUnusedFlags(shell, passedValues.flat())),
+    ...reportCarriageReturns(flags, file),
   ]
   return { ...flags, launcher, file, files, unknown, ignored, java: selectedJava(shell, launcher) }
 }
 
-function carriageReturns({ properties }: JvmFlags, defaultFile: string): readonly Diagnostic[] {
+function reportCarriageReturns({ properties }: JvmFlags, defaultFile: string): readonly Diagnostic[] {
   return [...properties]
     .filter(([, { value }]) => value.includes('\r'))
     .map(([name, flag]) => ({
@@ -74,6 +76,7 @@ function carriageReturns({ properties }: JvmFlags, defaultFile: string): readonl
     }))
 }
 
+/** Returns undefined if the files do not select a Java executable, and null if its path cannot be evaluated. */
 function selectedJava({ variables }: Shell, launcher: Launcher): JvmEnv['java'] {
   const value = variables.get(launcher === 'apache' ? 'JAVA_HOME' : 'JAVA')
   if (value == null) return undefined
@@ -100,7 +103,8 @@ export function isFlagKnown(env: JvmEnv | null, flag: string): boolean {
 
 /** Returns the shell line that adds flags when it is appended to `env.file`. */
 export function flagAssignment(env: JvmEnv | null, flags: string): string {
-  // If no systemd unit was found, Debian's package may be started by its init script or by zkServer.sh.
+  // Without a systemd unit, Debian's package may be started by its init script or by zkServer.sh, so the variables of
+  // both are set.
   const variables = env?.launcher === 'debian' ? ['JAVA_OPTS', 'SERVER_JVMFLAGS'] : ['SERVER_JVMFLAGS']
   return variables.map((variable) => `${variable}="$${variable} ${flags}"`).join('; ')
 }
@@ -111,13 +115,14 @@ export function flagFileName(env: JvmEnv | null): 'environment' | 'java.env' {
 }
 
 /** Returns the values that reach the JVM, from the lowest precedence to the highest. */
-function commandLine({ variables, exported }: Shell, launcher: Launcher): readonly ShellValue[] {
+function valuesPassedToJvm({ variables, exported }: Shell, launcher: Launcher): readonly ShellValue[] {
   const variable = (name: string): ShellValue => variables.get(name) ?? []
   const exportedVariable = (name: string): ShellValue => (exported.has(name) ? variable(name) : [])
   const autocreate = autocreateFlag(variable('ZOO_DATADIR_AUTOCREATE_DISABLE'))
   const maxHeap = maxHeapFlag(variable('ZK_SERVER_HEAP'))
   const scriptFlags = [autocreate, variable('SERVER_JVMFLAGS'), variable('JVMFLAGS')]
-  // On Debian, the variables of zkServer.sh apply only if that script is used instead of the service.
+  // With the 'debian' launcher, `scriptFlags` apply only if zkServer.sh is used instead of the service, so they are
+  // marked as conditional.
   const passedFlags = {
     apache: [maxHeap, ...scriptFlags],
     debian: [...scriptFlags.map((value) => value.map(conditional)), variable('JAVA_OPTS')],
@@ -145,14 +150,17 @@ function maxHeapFlag(megabytes: ShellValue): ShellValue {
 
 const JVM_FLAG_START = /(?:^|[\s=])-[XD]\w/
 
-function unusedFlags({ assignments, variables }: Shell, passedFlags: ShellValue): readonly Diagnostic[] {
+/** Reports the lines whose -X or -D flags never reach the server. CLIENT_JVMFLAGS and ZOOMAIN are exempt. */
+function reportUnusedFlags({ assignments, variables }: Shell, passedFlags: ShellValue): readonly Diagnostic[] {
   const lineId = ({ file, line }: SourceLine): string => `${file}:${line}`
   const usedLines = new Set([...passedFlags, ...(variables.get('CLIENT_JVMFLAGS') ?? [])].map(lineId))
   return assignments.flatMap(({ name, value, at }) => {
+    // Only flags that are written on this line count, and not those that an expanded variable brings in.
     const hasFlags = value.some((part) => lineId(part) === lineId(at) && JVM_FLAG_START.test(part.text))
     if (!hasFlags || name === 'ZOOMAIN') return []
     if (name === null) return [{ ...at, message: 'the flags on this line are not part of a valid shell assignment' }]
     if (usedLines.has(lineId(at))) return []
+    // If the variable still holds this very value, no later line has replaced it.
     const cause = variables.get(name) === value ? 'the launcher does not pass' : 'a later line reassigns'
     return [{ ...at, message: `the flags on this line do not reach the server: ${cause} ${name}` }]
   })

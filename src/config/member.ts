@@ -34,6 +34,7 @@ export interface Member {
   readonly flags: ReadonlyMap<string, Setting>
   /** The server may have JVM flags that are not in `flags`. */
   readonly hasUnknownFlags?: boolean
+  /** Null if the JVM flags are unknown. */
   readonly jvm: JvmEnv | null
   readonly dynamic: { readonly file: string; readonly settings: readonly Setting[] } | null
   readonly ensemble: Ensemble
@@ -55,17 +56,19 @@ export function settingsOf(file: string, properties: PropertiesFile): readonly S
   }))
 }
 
-/** The keys that a member sets in its file or by flags. Those of flags lose the prefix `zookeeper.`. */
+/** The keys that a member sets in its file or by JVM flags. The prefix `zookeeper.` is removed from flag names. */
 export function configuredKeys({ settings, flags }: Member): readonly string[] {
   return [...new Set([...settings.keys(), ...[...flags.keys()].map((name) => name.replace(/^zookeeper\./, ''))])]
 }
 
 /** Looks up a key in the member's file and JVM flags. The file takes precedence where both work. */
 export function settingOf(member: Member, key: string): Setting | undefined {
+  // A 'flag' key works only as a JVM flag. A 'passed' key also works in the file, because the server passes it on as
+  // the property `zookeeper.KEY`, as it does with every unknown key. All other keys are looked up only in the file.
   const place = keySpec(key)?.place ?? 'passed'
   if (place === 'flag') return member.flags.get(key)
-  const inFile = member.settings.get(key)
-  if (inFile !== undefined || place !== 'passed') return inFile
+  const fileSetting = member.settings.get(key)
+  if (fileSetting !== undefined || place !== 'passed') return fileSetting
 
   const prefixedFlag = member.flags.get(`zookeeper.${key}`)
   if (prefixedFlag !== undefined) return prefixedFlag
@@ -77,12 +80,14 @@ export function settingOf(member: Member, key: string): Setting | undefined {
 export function effectiveOf(member: Member, key: string, release: Release): string | null {
   const setting = settingOf(member, key)
   if (setting !== undefined) return setting.value
-  const spec = keySpec(key)
-  return spec === undefined ? null : defaultOf(spec, release)
+  const definition = keySpec(key)
+  return definition === undefined ? null : defaultOf(definition, release)
 }
 
+/** The effective value as an integer, or null if there is no value or it is not an integer. */
 export function numberOf(member: Member, key: string, release: Release): number | null {
   const value = effectiveOf(member, key, release)
+  // The server reads these keys with Integer.getInteger, which also accepts hexadecimal and octal numbers.
   if (value !== null && key.startsWith('jute.maxbuffer')) return integerProperty(value) ?? null
   return value !== null && /^[+-]?\d+$/.test(value) ? Number(value) : null
 }

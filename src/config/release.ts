@@ -1,3 +1,4 @@
+/* The ZooKeeper releases that zkops knows, and how they are parsed, listed and compared. */
 import { compareVersions, versionOf } from '../support/version.ts'
 
 /** The known release lines, oldest first, with the newest patch release of each. */
@@ -20,7 +21,7 @@ export function newestOf(line: ReleaseLine): string {
   return `${line}.${NEWEST_PATCH[line]}`
 }
 
-/** A release or a release line. A release line has its newest patch number; `releasesIn` lists all its releases. */
+/** A release such as 3.8.4, or a release line such as 3.8. For a line, `patch` is its newest patch number. */
 export interface Release {
   /** The requested version numbers, without a prefix or suffix. */
   readonly name: string
@@ -38,7 +39,7 @@ export function releaseOf(text: string): Release | undefined {
   return line === undefined ? undefined : { name, line, minor, patch: patch ?? NEWEST_PATCH[line] }
 }
 
-/** Earlier patch releases of these release lines are pre-releases or are not modelled. */
+/** The first patch release of the lines that do not start at 0. Earlier ones are pre-releases or are not modelled. */
 const FIRST_PATCH: Readonly<Partial<Record<ReleaseLine, number>>> = { '3.4': 6, '3.5': 5 }
 
 /** Expands a release line to its releases, oldest first. A specific release expands to itself. */
@@ -53,8 +54,8 @@ export function releasesIn(release: Release): readonly Release[] {
 export function releaseRanges(releases: readonly Release[]): string {
   const runs: Release[][] = []
   for (const release of releases) {
-    const last = runs.at(-1)?.at(-1)
-    if (last?.line === release.line && last.patch + 1 === release.patch) runs.at(-1)!.push(release)
+    const previous = runs.at(-1)?.at(-1)
+    if (previous?.line === release.line && previous.patch + 1 === release.patch) runs.at(-1)!.push(release)
     else runs.push([release])
   }
   return runs.map((run) => (run.length === 1 ? run[0]!.name : `${run[0]!.name} to ${run.at(-1)!.name}`)).join(', ')
@@ -82,6 +83,7 @@ export function minimumJava(version: string): number {
  */
 export function isSince(release: Release, since: string): boolean {
   const firstReleases = since.split(' ').map((first) => first.split('.').map(Number) as [number, number, number?])
+  // All known releases have the major version 3, so it is not compared.
   const [, minor, patch = 0] = firstReleases.find(([, firstMinor]) => firstMinor === release.minor) ?? firstReleases[0]!
   return release.minor !== minor ? release.minor > minor : release.patch >= patch
 }
@@ -90,8 +92,8 @@ export function isSince(release: Release, since: string): boolean {
 export function assumedVersions<Peers>(
   reportedVersion: string | null | undefined,
   inventoryVersion: string | null | undefined,
-  ofPeers: () => Peers,
+  getPeerVersions: () => Peers,
 ): readonly string[] | Peers {
   const version = reportedVersion ?? inventoryVersion
-  return version == null ? ofPeers() : [version]
+  return version == null ? getPeerVersions() : [version]
 }

@@ -1,7 +1,8 @@
+/* Edits a Java properties file such as zoo.cfg, and preserves the lines that are not edited. */
 import { formatEntry, type PropertiesFile } from './java/properties.ts'
 import { javaTrim } from './java/values.ts'
 
-const DYNAMIC_FILE = 'dynamicConfigFile'
+const DYNAMIC_FILE_KEY = 'dynamicConfigFile'
 const LF = 0x0a
 const CR = 0x0d
 
@@ -21,24 +22,25 @@ export function rewriteProperties(
   file: PropertiesFile,
   edits: ReadonlyMap<string, string | Renamed | null>,
 ): Uint8Array {
-  const changes = new Map<string, string | Renamed | null>([...trailingContinuation(file), ...edits])
-  const parts: Uint8Array[] = []
+  const changes = new Map<string, string | Renamed | null>([...editsForTrailingBackslash(file), ...edits])
+  const outputChunks: Uint8Array[] = []
   const newline = firstLineEnding(file.bytes)
-  const copyBytes = (from: number, to: number) => parts.push(file.bytes.subarray(from, to))
+  const copyBytes = (from: number, to: number) => outputChunks.push(file.bytes.subarray(from, to))
   const writeEntry = (key: string, value: string | Renamed) => {
     const text = typeof value === 'string' ? formatEntry(key, value) : formatEntry(value.key, value.value)
-    parts.push(Buffer.from(text + newline, 'latin1'))
+    outputChunks.push(Buffer.from(text + newline, 'latin1'))
   }
 
   const lastByKey = new Map(file.entries.map((entry) => [javaTrim(entry.key), entry]))
   const newEntries = [...changes].filter(([key, value]) => value !== null && !lastByKey.has(key)).sort(dynamicFileLast)
   const writeNewKeys = () => {
-    if (newEntries.length > 0 && !endsLine(parts)) parts.push(Buffer.from(newline))
+    if (newEntries.length > 0 && !isAtLineStart(outputChunks)) outputChunks.push(Buffer.from(newline))
     for (const [key, value] of newEntries) writeEntry(key, value!)
   }
   const finalEntry = file.entries.at(-1)
-  const endsWithDynamicFile = finalEntry !== undefined && javaTrim(finalEntry.key) === DYNAMIC_FILE
+  const endsWithDynamicFile = finalEntry !== undefined && javaTrim(finalEntry.key) === DYNAMIC_FILE_KEY
 
+  // Copy the original bytes up to each edited entry, skip that entry, and write its replacement.
   let copiedUpTo = 0
   for (const entry of file.entries) {
     const key = javaTrim(entry.key)
@@ -47,6 +49,7 @@ export function rewriteProperties(
       copiedUpTo = entry.start
       writeNewKeys()
     }
+    // Undefined leaves the entry as it is, and null removes it.
     const value = changes.get(key)
     if (value === undefined) continue
     copyBytes(copiedUpTo, entry.start)
@@ -55,7 +58,7 @@ export function rewriteProperties(
   }
   copyBytes(copiedUpTo, file.bytes.length)
   if (!endsWithDynamicFile) writeNewKeys()
-  return Buffer.concat(parts)
+  return Buffer.concat(outputChunks)
 }
 
 function firstLineEnding(bytes: Uint8Array): string {
@@ -64,19 +67,23 @@ function firstLineEnding(bytes: Uint8Array): string {
 }
 
 function dynamicFileLast([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
-  return Number(a === DYNAMIC_FILE) - Number(b === DYNAMIC_FILE)
+  return Number(a === DYNAMIC_FILE_KEY) - Number(b === DYNAMIC_FILE_KEY)
 }
 
-/** A last line that ends in a continuation backslash would absorb appended entries, so it is rewritten. */
-function trailingContinuation({ bytes, entries }: PropertiesFile): readonly (readonly [string, string])[] {
+/**
+ * A last line that ends in a continuation backslash would absorb appended entries. For such a line, this returns an
+ * edit that writes the same value again without the backslash.
+ */
+function editsForTrailingBackslash({ bytes, entries }: PropertiesFile): readonly (readonly [string, string])[] {
   const last = entries.at(-1)
   if (last?.end !== bytes.length) return []
   const text = Buffer.from(bytes.subarray(last.start)).toString('latin1')
   const trailingBackslashes = /(\\*)(\r\n|\r|\n)?$/.exec(text)![1]!.length
+  // Two backslashes are an escaped backslash, so only an odd number continues the line.
   return trailingBackslashes % 2 === 1 ? [[javaTrim(last.key), last.value]] : []
 }
 
-function endsLine(parts: readonly Uint8Array[]): boolean {
-  const end = parts.findLast((part) => part.length > 0)?.at(-1)
-  return end === undefined || end === LF || end === CR
+function isAtLineStart(outputChunks: readonly Uint8Array[]): boolean {
+  const lastByte = outputChunks.findLast((part) => part.length > 0)?.at(-1)
+  return lastByte === undefined || lastByte === LF || lastByte === CR
 }

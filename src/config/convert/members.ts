@@ -29,23 +29,27 @@ export interface ConvertedMembers {
   readonly assumed: readonly bigint[]
 }
 
+/** Edits the membership in `draft` for the requested layout, and returns the dynamic file if one is needed. */
 export function convertMembers(input: MembersInput, draft: Draft): ConvertedMembers {
   const { member, layout } = input
-  // Only reconfig may change a dynamic file, because servers adopt each other's membership by its version.
+  // Servers adopt each other's membership by its version, so only reconfig may change a dynamic file. An existing one
+  // is therefore left as it is, unless the membership moves to zoo.cfg.
   if (member.dynamic !== null && layout !== 'static') return { dynamic: null, assumed: [] }
-  const lines = linesOf(member)
-  const { values, assumed } = addClientAddresses(input, draft)
-  const convertedValue = (setting: Setting) => values.get(setting.key) ?? setting.value
-  if (layout === 'dynamic') return { dynamic: moveToDynamicFile(input, lines, convertedValue, draft), assumed }
-  if (member.dynamic !== null) moveToStaticFile(member, lines, convertedValue, draft)
-  else for (const [key, value] of values) draft.zooCfg.set(key, value)
+
+  const entries = membershipSettings(member)
+  const { values: completedEntries, assumed } = addClientAddresses(input, draft)
+  const convertedValue = (setting: Setting) => completedEntries.get(setting.key) ?? setting.value
+
+  if (layout === 'dynamic') return { dynamic: moveToDynamicFile(input, entries, convertedValue, draft), assumed }
+  if (member.dynamic !== null) moveToStaticFile(member, entries, convertedValue, draft)
+  else for (const [key, value] of completedEntries) draft.zooCfg.set(key, value)
   return { dynamic: null, assumed }
 }
 
 const DYNAMIC_NAME = 'zoo.cfg.dynamic'
 const CLIENT_ADDRESS_REASON = 'since 3.5, the client address is part of the server entry'
 
-function linesOf({ settings, dynamic }: Member): readonly Setting[] {
+function membershipSettings({ settings, dynamic }: Member): readonly Setting[] {
   return [...settings.values(), ...(dynamic?.settings ?? [])].filter(({ key }) => isEntryKey(key))
 }
 
@@ -54,11 +58,11 @@ type ConvertValue = (setting: Setting) => string
 /** Moves the membership out of zoo.cfg and returns the contents of the dynamic file. */
 function moveToDynamicFile(
   { dynamicFile }: MembersInput,
-  lines: readonly Setting[],
+  entries: readonly Setting[],
   convertedValue: ConvertValue,
   draft: Draft,
 ): string {
-  for (const setting of lines) {
+  for (const setting of entries) {
     const { key, value } = setting
     draft.zooCfg.set(key, null)
     const newValue = convertedValue(setting)
@@ -68,18 +72,18 @@ function moveToDynamicFile(
   }
   const why = 'the membership file, which servers rewrite when the membership changes'
   setKey(draft, { key: 'dynamicConfigFile', before: null, after: dynamicFile, why })
-  return lines.map((setting) => `${formatEntry(setting.key, convertedValue(setting))}\n`).join('')
+  return entries.map((setting) => `${formatEntry(setting.key, convertedValue(setting))}\n`).join('')
 }
 
 function moveToStaticFile(
   { settings }: Member,
-  lines: readonly Setting[],
+  entries: readonly Setting[],
   convertedValue: ConvertValue,
   draft: Draft,
 ): void {
   const before = settings.get('dynamicConfigFile')!.value
   setKey(draft, { key: 'dynamicConfigFile', before, after: null, why: 'the membership moves to zoo.cfg' })
-  for (const setting of lines) {
+  for (const setting of entries) {
     const { key, value } = setting
     setKey(draft, {
       key,
@@ -90,26 +94,30 @@ function moveToStaticFile(
   }
 }
 
-/** Adds a client address to the server entries that have none. */
+/**
+ * Adds a client address to the server entries that have none, and returns their new values by key. The port comes from
+ * that server's own configuration, or else is assumed to equal this member's. Also records the changes in `draft`, and
+ * removes the client keys that the member's own entry replaces.
+ */
 function addClientAddresses(
   { member, others, release, layout }: MembersInput,
   draft: Draft,
 ): { readonly values: ReadonlyMap<string, string>; readonly assumed: readonly bigint[] } {
-  const values = new Map<string, string>()
+  const completedEntries = new Map<string, string>()
   const assumed: bigint[] = []
   // 3.4 cannot parse client addresses in server entries.
-  if (release.minor === 4) return { values, assumed }
+  if (release.minor === 4) return { values: completedEntries, assumed }
 
   const serversWithoutClient = [...member.ensemble.servers.values()].filter(({ client }) => client === null)
   for (const server of serversWithoutClient) {
-    const serverConfig = others.find((other) => memberId(other) === server.id)
-    const port = (serverConfig ?? member).settings.get('clientPort')?.value
+    const ownerConfig = others.find((other) => memberId(other) === server.id)
+    const port = (ownerConfig ?? member).settings.get('clientPort')?.value
     if (port === undefined || !/^[1-9]\d*$/.test(port)) continue
-    if (serverConfig === undefined) assumed.push(server.id)
-    const client = clientAddress(serverConfig?.settings.get('clientPortAddress')?.value, port)
+    if (ownerConfig === undefined) assumed.push(server.id)
+    const client = clientAddress(ownerConfig?.settings.get('clientPortAddress')?.value, port)
     const { key, value: before } = server.setting
     const after = `${before};${client}`
-    values.set(key, after)
+    completedEntries.set(key, after)
     // An entry that moves is reported only once, as part of the move.
     if (layout !== 'dynamic' && member.dynamic === null) {
       recordChange(draft, { key, before, after, why: CLIENT_ADDRESS_REASON })
@@ -117,15 +125,15 @@ function addClientAddresses(
   }
 
   const ownId = memberId(member)
-  if (ownId !== null && values.has(`server.${ownId}`)) dropClientKeys(member, draft)
-  return { values, assumed }
+  if (ownId !== null && completedEntries.has(`server.${ownId}`)) dropClientKeys(member, draft)
+  return { values: completedEntries, assumed }
 }
 
 function clientAddress(host: string | undefined, port: string): string {
   return host === undefined || hostKind(host) === 'wildcard' ? port : `${bracketed(host)}:${port}`
 }
 
-/** Once the member's own entry has the client address, a second setting could only conflict with it. */
+/** Removes the client keys. Once the member's own entry has the client address, they could only conflict with it. */
 function dropClientKeys({ settings }: Member, draft: Draft): void {
   for (const key of ['clientPort', 'clientPortAddress']) {
     const before = settings.get(key)?.value

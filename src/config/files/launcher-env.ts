@@ -13,11 +13,16 @@ type ReadFile = (file: string) => readonly ShellFile[]
 const UNIT_FILE = '/etc/systemd/system/zookeeper.service'
 const DEBIAN_SCRIPT_START = new RegExp(`^ExecStart=${DEBIAN_HOME}/bin/zkServer\\.sh `, 'm')
 
-/** Returns null if there is no environment file. The JVM flags are then unknown, not empty. */
+/**
+ * Evaluates the environment files for one of three launchers: Debian's zkServer.sh under systemd, Apache's zkServer.sh,
+ * or Debian's init script. Returns null if there is no such file. The JVM flags are then unknown, not empty.
+ */
 export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile): JvmEnv | null {
   const apacheFiles = ['zookeeper-env.sh', 'java.env'].flatMap((name) => read(join(confDir, name)))
-  const debianFiles = read(join(confDir, 'environment')).filter(assigns('ZOOMAIN|ZOOCFG|ZOOCFGDIR|JAVA_OPTS'))
+  // A file named "environment" counts as Debian's only if it assigns one of the package's variables.
+  const debianFiles = read(join(confDir, 'environment')).filter(assignsAnyOf('ZOOMAIN|ZOOCFG|ZOOCFGDIR|JAVA_OPTS'))
   if (apacheFiles.length + debianFiles.length === 0) return null
+
   // If confDir is in a copy of another host's /etc, read the systemd unit from that copy.
   const { root, installedDir } = splitAtEtc(resolve(confDir))
   const unitText = read(root + UNIT_FILE)[0]?.text ?? ''
@@ -31,13 +36,17 @@ export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile)
     const sourcedFiles = [...preloadedFiles, ...debianFiles]
     // parseLauncherEnv needs at least one file, even if all of them are then reported as unread.
     const env = parseLauncherEnv(sourcedFiles.length > 0 ? sourcedFiles : apacheFiles, 'debian-script')
-    return withUnread(env, unreadFiles, `${root + UNIT_FILE} runs Debian's zkServer.sh, which does not read this file`)
+    return withIgnoredFiles(
+      env,
+      unreadFiles,
+      `${root + UNIT_FILE} runs Debian's zkServer.sh, which does not read this file`,
+    )
   }
   if (debianFiles.length === 0) return parseLauncherEnv(apacheFiles, 'apache')
 
-  const defaults = read(join(confDir, '../../default/zookeeper')).filter(assigns('JAVA_OPTS'))
-  const env = parseLauncherEnv([...debianFiles, ...defaults], 'debian')
-  return withUnread(env, apacheFiles, `Debian's launcher reads ${debianFiles[0]!.file} instead of this file`)
+  const etcDefaultFiles = read(join(confDir, '../../default/zookeeper')).filter(assignsAnyOf('JAVA_OPTS'))
+  const env = parseLauncherEnv([...debianFiles, ...etcDefaultFiles], 'debian')
+  return withIgnoredFiles(env, apacheFiles, `Debian's launcher reads ${debianFiles[0]!.file} instead of this file`)
 }
 
 /** Splits `/backup/etc/zookeeper` into the root of the copy, `/backup`, and the path on the original host. */
@@ -55,16 +64,18 @@ function unitSets(unitText: string, name: string, value: string): boolean {
     .some((line) => line.replace(/[="\s]/g, ' ').includes(` ${name} ${value}`))
 }
 
-function withUnread(env: JvmEnv, unreadFiles: readonly ShellFile[], message: string): JvmEnv {
-  // A statement that could not be evaluated may source the other files.
+/** Reports the files that the launcher does not read, with `message` as the reason. */
+function withIgnoredFiles(env: JvmEnv, unreadFiles: readonly ShellFile[], message: string): JvmEnv {
+  // A statement that could not be evaluated may source these files, so they are then not reported.
   if (env.unknown.some(mayBeAnyFlag)) return env
   return { ...env, ignored: [...env.ignored, ...unreadFiles.map(({ file }) => ({ file, line: 1, message }))] }
 }
 
-function assigns(names: string): (source: ShellFile) => boolean {
-  return ({ text }) => new RegExp(`^[ \\t]*(?:export +)?(?:${names})=`, 'm').test(text ?? '')
+function assignsAnyOf(namesPattern: string): (source: ShellFile) => boolean {
+  return ({ text }) => new RegExp(`^[ \\t]*(?:export +)?(?:${namesPattern})=`, 'm').test(text ?? '')
 }
 
+/** Returns an empty list if no file is visible at the path. A file that exists but is unreadable has a null text. */
 function readShellFile(file: string): readonly ShellFile[] {
   const bytes = readBytes(file)
   if (bytes === 'missing' || bytes === 'hidden' || bytes === 'directory') return []

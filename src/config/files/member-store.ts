@@ -29,20 +29,24 @@ export function readLocalStore(member: Member, { name, role, location }: Configu
   const passwordPath = settingOf(member, `${name}.passwordPath`)?.value
   const passwordBytes = passwordPath ? readBytes(passwordPath, LIMITS.password) : undefined
   if (isProblem(passwordBytes)) return unread('password-file', `the file named by ${name}.passwordPath`, passwordBytes)
-  // The server removes one line feed, and keeps a carriage return.
+  // The password file takes precedence. Like the server, this removes one final line feed and keeps a carriage return.
   const password = passwordBytes?.toString().replace(/\n$/, '') ?? settingOf(member, `${name}.password`)?.value ?? ''
   return examineStore(bytes, role, password)
 }
 
-/** The server's user may be able to read a file that zkops cannot. */
-export function unread(state: 'missing' | 'password-file', file: string, problem: string): StoreEvidence {
-  const why = `cannot open ${file} (${problem})`
+/**
+ * The evidence for a file that cannot be opened. Unless the file is missing or a directory, the server's user may still
+ * be able to read it, so `gap` marks the check as incomplete.
+ */
+export function unread(state: 'missing' | 'password-file', fileDescription: string, problem: string): StoreEvidence {
+  const why = `cannot open ${fileDescription} (${problem})`
   return { outcome: { state, why }, gap: problem === 'missing' || problem === 'directory' ? undefined : why }
 }
 
 export function examineStore(bytes: Buffer, role: ConfiguredStore['role'], password: string): StoreEvidence {
   const kind = storeKind(bytes)
   if (kind !== 'PEM') return examineContents(bytes, kind, role, password)
+  // The server ignores PEM blocks whose Base64 text has spaces, so they are left out and reported.
   const readableBlocks = Buffer.from(withoutPaddedBlocks(bytes.toString('latin1')), 'latin1')
   return {
     ...examineContents(readableBlocks, kind, role, password),
@@ -54,6 +58,7 @@ export function examineStore(bytes: Buffer, role: ConfiguredStore['role'], passw
 const PEM_KEY_START = /-----BEGIN (\w*) ?PRIVATE KEY-----\s+(.{0,24})/
 const NOT_PRINTABLE_ASCII = /[^ -~]/
 
+/** Opens a store. For a key store, also checks that the password unlocks the key, and that it fits the certificate. */
 function examineContents(
   bytes: Buffer,
   kind: StoreKind | null,
@@ -68,13 +73,14 @@ function examineContents(
   if (role === 'trustStore' || outcome.state !== 'opened' || outcome.keyCount === 0) return { outcome, kind, gap }
 
   const pemKey = keyMatch ? { label: keyMatch[1]!, header: keyMatch[2]!, hasPassword: password !== '' } : undefined
-  // Of a PEM file, only the certificates have been read so far.
+  // Only the certificates of a PEM file have been read so far, so the file is now opened with the password.
   const storeWithKey = kind === 'PEM' ? openStore(bytes, password) : outcome
   if (storeWithKey.state !== 'opened') return { outcome: storeWithKey, kind, pemKey }
-  const key = attempt((): StoreEvidence['key'] => {
+  // The status stays undefined if the check throws, as it does for an unsupported cipher.
+  const keyStatus = attempt((): StoreEvidence['key'] => {
     const [firstKey] = privateKeys(storeWithKey, bytes, password, [password])
     if (firstKey === undefined) return 'locked'
     return outcome.own[0]?.checkPrivateKey(firstKey) ? 'matches' : 'differs'
   })
-  return { outcome, kind, pemKey, key, gap }
+  return { outcome, kind, pemKey, key: keyStatus, gap }
 }

@@ -16,15 +16,19 @@ const CONFIG_NAMES = ['zoo.cfg', 'zookeeper.properties', 'zookeeper.conf']
 /** A configuration file and its display name. */
 export interface ConfigLocation {
   readonly file: string
-  /** A name relative to the given path, so that the members of two ensembles can be matched. */
+  /**
+   * The name relative to the given path, by which the members of two ensembles are matched. Empty for a sole result.
+   */
   readonly name: string
 }
 
 /** Returns every configuration file under a directory, or the path itself if it is a file or contains none. */
 export function configsAt(inputPath: string): readonly ConfigLocation[] {
   if (inputPath === '-' || !isDirectory(inputPath)) return [{ file: inputPath, name: '' }]
-  // An inaccessible directory may contain a zoo.cfg, and the attempt to read it reports the cause.
+  // "DIR/." cannot be examined without permission to enter DIR. Such a directory may contain a zoo.cfg, so that path is
+  // returned, and the attempt to read it reports the cause.
   if (!isDirectory(`${inputPath}/.`)) return [{ file: join(inputPath, 'zoo.cfg'), name: '' }]
+
   const candidateFiles = [...walkConfigFiles(inputPath, '', MAX_DEPTH)]
   const preferredName = CONFIG_NAMES.find((name) => candidateFiles.some((file) => basename(file) === name))
   const configFiles = candidateFiles.filter((file) => basename(file) === preferredName)
@@ -34,18 +38,18 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
   return configFiles.map((name) => ({ file: join(inputPath, name), name }))
 }
 
-function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {
+function* walkConfigFiles(root: string, directory: string, remainingDepth: number): Generator<string> {
   // A directory that cannot be listed is treated as empty.
   const entries = attempt(() => readdirSync(join(root, directory), { withFileTypes: true })) ?? []
   for (const entry of entries) {
     if (CONFIG_NAMES.includes(entry.name) && !entry.isDirectory()) yield join(directory, entry.name)
   }
-  if (depth === 0) return
+  if (remainingDepth === 0) return
   for (const entry of entries) {
     // A mounted ConfigMap keeps a second copy of its files in a directory whose name starts with "..".
     if (entry.name.startsWith('..')) continue
     // Symbolic links to directories are not followed, because they could form a cycle.
-    if (entry.isDirectory()) yield* walkConfigFiles(root, join(directory, entry.name), depth - 1)
+    if (entry.isDirectory()) yield* walkConfigFiles(root, join(directory, entry.name), remainingDepth - 1)
   }
 }
 
@@ -63,13 +67,13 @@ const PROBLEM_MESSAGES = {
 
 /** Loads a single configuration. Throws `input.missing` or `input.unreadable` if it cannot be read. */
 export function readMember(path: string): LoadedMember {
-  const [first, ...others] = configsAt(path)
-  if (others.length > 0) {
-    throw new ZkopsError('usage', `${path} contains ${others.length + 1} configurations: expected one`, {
-      hint: `Pass one of them, for example ${first!.file}.`,
+  const [firstConfig, ...otherConfigs] = configsAt(path)
+  if (otherConfigs.length > 0) {
+    throw new ZkopsError('usage', `${path} contains ${otherConfigs.length + 1} configurations: expected one`, {
+      hint: `Pass one of them, for example ${firstConfig!.file}.`,
     })
   }
-  return requireReadable(loadMember(first!.file))
+  return requireReadable(loadMember(firstConfig!.file))
 }
 
 /** Throws `input.*` unless the file can be read and parsed. */
@@ -77,6 +81,7 @@ export function readConfig(file: string, contents?: Uint8Array): Member {
   return requireReadable(loadMember(file, contents)).member
 }
 
+/** Returns its argument, or throws `input.*` if the file could not be read or parsed. */
 export function requireReadable(loaded: LoadedMember): LoadedMember {
   const { problem, member } = loaded
   if (problem !== null) {

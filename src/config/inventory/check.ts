@@ -17,13 +17,14 @@ export interface InventoryProblem {
   readonly finding: Finding
 }
 
+/** A YAML mapping whose fields may have any type, because these checks also run on an invalid inventory. */
 type Raw = Readonly<Record<string, unknown>>
 
-/** `problems` is the result of the schema validation. */
+/** Converts the problems from the schema validation to findings, and adds those that the schema cannot express. */
 export function inventoryProblems(
   file: string,
-  value: unknown,
-  problems: readonly SchemaProblem[],
+  inventory: unknown,
+  schemaProblems: readonly SchemaProblem[],
   lineOf: (path: YamlPath) => number,
 ): readonly InventoryProblem[] {
   const createProblem = (
@@ -46,22 +47,22 @@ export function inventoryProblems(
     return createProblem(code, path, `${message}; did you mean ${suggestedField}?`, { didYouMean: suggestedField })
   }
   return [
-    ...problems.map(fromSchemaProblem),
-    ...[...semanticProblems(value)].map((problem) => createProblem(...problem)),
+    ...schemaProblems.map(fromSchemaProblem),
+    ...[...semanticProblems(inventory)].map((problem) => createProblem(...problem)),
   ]
 }
 
 type SemanticProblem = readonly [code: InventoryCode, path: YamlPath, message: string]
 
 /** Reports only problems that the schema does not cover. */
-function* semanticProblems(value: unknown): Generator<SemanticProblem> {
-  const { ensembles, default: defaultName } = recordOf(value)
-  const ensemblesByName = recordOf(ensembles)
+function* semanticProblems(inventory: unknown): Generator<SemanticProblem> {
+  const { ensembles, default: defaultName } = recordOrEmpty(inventory)
+  const ensemblesByName = recordOrEmpty(ensembles)
   if (typeof defaultName === 'string' && !Object.hasOwn(ensemblesByName, defaultName)) {
     yield ['inventory.wrong-value', ['default'], `unknown ensemble ${defaultName}`]
   }
   for (const [name, ensemble] of Object.entries(ensemblesByName)) {
-    yield* ensembleProblems(['ensembles', name], recordOf(ensemble))
+    yield* ensembleProblems(['ensembles', name], recordOrEmpty(ensemble))
   }
 }
 
@@ -73,21 +74,23 @@ function* ensembleProblems(path: YamlPath, ensemble: Raw): Generator<SemanticPro
   if (typeof connect === 'string' && failsToParse(() => parseConnect(connect))) {
     yield ['inventory.wrong-value', [...path, 'connect'], 'expected host:port,…']
   }
-  if (typeof timeout === 'string' && isTooLong(timeout)) {
+  if (typeof timeout === 'string' && exceedsMaxWait(timeout)) {
     yield ['inventory.wrong-value', [...path, 'timeout'], `a timeout cannot exceed ${MAX_WAIT_DAYS} days`]
   }
   if (via === 'exec' && servers === undefined) yield ['inventory.missing-field', path, '"via: exec" requires servers']
   if (Array.isArray(servers)) yield* serverProblems([...path, 'servers'], servers, ensemble)
 }
 
-function isTooLong(timeout: string): boolean {
+/** The schema reports a timeout of the wrong form, so only a well-formed one is checked here. */
+function exceedsMaxWait(timeout: string): boolean {
   return /^[\d.]+(ms|s|m)$/.test(timeout) && (durationMs(timeout) ?? Infinity) > MAX_WAIT_MS
 }
 
+/** The third parameter is the ensemble, whose `via` and `exec` apply to each server that does not set its own. */
 function* serverProblems(path: YamlPath, servers: readonly unknown[], { via, exec }: Raw): Generator<SemanticProblem> {
   const seenIds = new Set<unknown>()
   for (const [i, server] of servers.entries()) {
-    const { id, addresses, ...serverFields } = recordOf(server)
+    const { id, addresses, ...serverFields } = recordOrEmpty(server)
     if ((serverFields.via ?? via) === 'exec' && (serverFields.exec ?? exec) === undefined) {
       yield ['inventory.missing-field', [...path, i], '"via: exec" requires exec']
     }
@@ -99,21 +102,21 @@ function* serverProblems(path: YamlPath, servers: readonly unknown[], { via, exe
 
 function* addressProblems(path: YamlPath, addresses: readonly unknown[]): Generator<SemanticProblem> {
   for (const [i, address] of addresses.entries()) {
-    if (typeof address !== 'string' || isAddressPair(address)) continue
+    if (typeof address !== 'string' || isPeerAddress(address)) continue
     yield ['inventory.wrong-value', [...path, i], 'expected host:quorumPort:electionPort']
   }
 }
 
-function isAddressPair(text: string): boolean {
-  const [, host, quorum] = /^(.*):(\d+):\d+$/.exec(text) ?? []
-  return host !== undefined && !failsToParse(() => parseAddress(`${host}:${quorum}`))
+function isPeerAddress(text: string): boolean {
+  const [, host, quorumPort] = /^(.*):(\d+):\d+$/.exec(text) ?? []
+  return host !== undefined && !failsToParse(() => parseAddress(`${host}:${quorumPort}`))
 }
 
 function failsToParse(parse: () => unknown): boolean {
   return attemptUnless(ZkopsError, parse) === undefined
 }
 
-function recordOf(value: unknown): Raw {
+function recordOrEmpty(value: unknown): Raw {
   return isRecord(value) ? value : {}
 }
 

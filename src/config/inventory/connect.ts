@@ -33,10 +33,10 @@ export function parseConnect(input: string): Connect {
       hint: 'Pass --auth-user, and the password in ZKOPS_PASSWORD or --password-file.',
     })
   }
-  if (scheme !== undefined && !/^(zk|zookeeper)$/i.test(scheme)) throw invalidAddress(input)
+  if (scheme !== undefined && !/^(zk|zookeeper)$/i.test(scheme)) throw invalidAddressError(input)
 
-  const slash = text.indexOf('/')
-  const chroot = slash === -1 ? '' : text.slice(slash).replace(TRAILING_SLASHES, '')
+  const chrootStart = text.indexOf('/')
+  const chroot = chrootStart === -1 ? '' : text.slice(chrootStart).replace(TRAILING_SLASHES, '')
   if (HOST_INSIDE_CHROOT.test(chroot)) {
     throw new ZkopsError('usage', `invalid connect string "${input}": the chroot must come once, after the last host`, {
       hint: 'For example --connect zk1:2181,zk2:2181/kafka.',
@@ -45,7 +45,7 @@ export function parseConnect(input: string): Connect {
   }
   if (chroot !== '') checkPath(chroot)
 
-  const hosts = (slash === -1 ? text : text.slice(0, slash)).trimEnd().replace(/,$/, '')
+  const hosts = (chrootStart === -1 ? text : text.slice(0, chrootStart)).trimEnd().replace(/,$/, '')
   const addresses = hosts.split(',').map((address) => parseAddress(address.trim()))
   return { addresses, chroot: chroot === '' ? null : chroot }
 }
@@ -58,10 +58,10 @@ export function parseAddress(text: string): Address {
   const isValidHost = host !== undefined && !host.startsWith('-')
   const isValidPort = port >= 1 && port <= 65_535
   if (isValidHost && isValidPort) return { host, port }
-  throw invalidAddress(text)
+  throw invalidAddressError(text)
 }
 
-function invalidAddress(text: string): ZkopsError {
+function invalidAddressError(text: string): ZkopsError {
   return new ZkopsError('usage', `invalid address "${text}": expected host:port`, {
     hint: 'For example --connect zk1:2181,zk2:2181; IPv6 addresses in brackets. Or name one member: ssh://HOST, docker://NAME, podman://NAME or kubectl://POD.',
     hasExample: true,

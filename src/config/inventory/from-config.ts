@@ -13,8 +13,9 @@ import { clientAddresses, NO_TARGET_SETTINGS, type TargetBase, type TargetServer
 export interface MemberDefaults {
   /** Applies to members whose entries have no client address. */
   readonly clientPort: number | null
+  /** The TLS client port, or null if none is configured. */
   readonly secure: number | null
-  /** Undefined if the port is unknown. */
+  /** The AdminServer port. Null if the AdminServer is disabled, and undefined if the port is unknown. */
   readonly admin: number | null | undefined
   readonly dataDir: string | null
   readonly dataLogDir: string | null
@@ -36,18 +37,21 @@ export const NO_DEFAULTS: MemberDefaults = {
 
 const firstHost = ({ addresses }: ServerLine): string => addresses[0]?.host ?? ''
 
-/** Assumes that all members have the same directories and ports, except for members that share a host. */
+/**
+ * Converts the server entries to targets. Other members are assumed to have the directories and ports in `defaults`,
+ * unless they share a host, where these must differ. The client host applies only to the member that configures it.
+ */
 export function serversOf(ensemble: Ensemble, defaults: MemberDefaults): readonly TargetServer[] {
-  const lines = [...ensemble.servers.values()]
-  const hosts = lines.map(firstHost)
-  return lines.map((line, i) => {
-    if (line.id === defaults.ownId) return targetServer(line, ensemble, defaults)
+  const entries = [...ensemble.servers.values()]
+  const hosts = entries.map(firstHost)
+  return entries.map((line, i) => {
+    if (line.id === defaults.ownId) return toTargetServer(line, ensemble, defaults)
     const sharesHost = hosts.filter((host) => host === hosts[i]).length > 1
-    return targetServer(line, ensemble, sharesHost ? NO_DEFAULTS : { ...defaults, clientHost: null })
+    return toTargetServer(line, ensemble, sharesHost ? NO_DEFAULTS : { ...defaults, clientHost: null })
   })
 }
 
-function targetServer(line: ServerLine, { groups, weights }: Ensemble, defaults: MemberDefaults): TargetServer {
+function toTargetServer(line: ServerLine, { groups, weights }: Ensemble, defaults: MemberDefaults): TargetServer {
   const { id, addresses, role, client, secureClient } = line
   const [mainAddress, ...otherAddresses] = addresses
   const host = firstHost(line)
@@ -74,11 +78,13 @@ function targetServer(line: ServerLine, { groups, weights }: Ensemble, defaults:
 
 export function memberDefaults(member: Member): MemberDefaults {
   const isAdminDisabled = settingOf(member, 'admin.enableServer')?.value.toLowerCase() === 'false'
-  const hasPlainPort = portOf(member, 'clientPort') !== null || settingOf(member, 'clientPortAddress') !== undefined
+  const hasPlainPort =
+    configuredPort(member, 'clientPort') !== null || settingOf(member, 'clientPortAddress') !== undefined
   return {
-    clientPort: portOf(member, 'clientPort'),
-    secure: portOf(member, 'secureClientPort'),
-    admin: isAdminDisabled ? null : (portOf(member, 'admin.serverPort') ?? undefined),
+    clientPort: configuredPort(member, 'clientPort'),
+    secure: configuredPort(member, 'secureClientPort'),
+    // Null would mean a disabled AdminServer, so a port that is not configured becomes undefined (unknown).
+    admin: isAdminDisabled ? null : (configuredPort(member, 'admin.serverPort') ?? undefined),
     dataDir: settingOf(member, 'dataDir')?.value ?? null,
     dataLogDir: settingOf(member, 'dataLogDir')?.value ?? null,
     clientHost: settingOf(member, hasPlainPort ? 'clientPortAddress' : 'secureClientPortAddress')?.value ?? null,
@@ -86,7 +92,7 @@ export function memberDefaults(member: Member): MemberDefaults {
   }
 }
 
-/** Throws `usage` if the file specifies no client address. */
+/** Builds the servers and client addresses of a target from a zoo.cfg. Throws `usage` if it has no client address. */
 export function baseOfConfig(member: Member): TargetBase {
   const defaults = memberDefaults(member)
   const servers = serversOf(member.ensemble, defaults)
@@ -98,7 +104,8 @@ export function baseOfConfig(member: Member): TargetBase {
     isStandalone ? standaloneAddress(member, secure) : clientAddresses(servers, secure)
   const connect = addressesOf({ secure: false })
   const tlsAddresses = addressesOf({ secure: true })
-  // A standalone server without a TLS port is contacted on its plaintext port, even if TLS is enabled.
+  // A standalone server without a TLS port is contacted on its plaintext port, even if TLS is enabled. Undefined
+  // selects that fallback, whereas an empty list would leave no address.
   const secureConnect = isStandalone && tlsAddresses.length === 0 ? undefined : tlsAddresses
   if (connect.length === 0 && tlsAddresses.length === 0) {
     throw new ZkopsError('usage', `${member.file} specifies no client port`, {
@@ -106,20 +113,29 @@ export function baseOfConfig(member: Member): TargetBase {
     })
   }
   const source = { kind: 'config', file: member.file } as const
-  const guessed = new Set(withoutClientAddress.map(({ id }) => Number(id)))
-  return { ensemble: null, source, servers, guessed, connect, secureConnect, chroot: null, ...NO_TARGET_SETTINGS }
+  const idsWithGuessedPort = new Set(withoutClientAddress.map(({ id }) => Number(id)))
+  return {
+    ensemble: null,
+    source,
+    servers,
+    guessed: idsWithGuessedPort,
+    connect,
+    secureConnect,
+    chroot: null,
+    ...NO_TARGET_SETTINGS,
+  }
 }
 
 /** Returns the client address of a standalone server, or an empty list if none is configured. */
 export function standaloneAddress(member: Member, secure: boolean = false): readonly Address[] {
   const key = secure ? 'secureClientPort' : 'clientPort'
-  const port = portOf(member, key)
+  const port = configuredPort(member, key)
   if (port === null) return []
   const host = settingOf(member, `${key}Address`)?.value ?? '0.0.0.0'
   return [{ host: hostKind(host) === 'wildcard' ? 'localhost' : host, port }]
 }
 
-function portOf(member: Member, key: string): number | null {
+function configuredPort(member: Member, key: string): number | null {
   const value = settingOf(member, key)?.value ?? ''
   return /^\d+$/.test(value) && Number(value) > 0 && Number(value) <= MAX_PORT ? Number(value) : null
 }

@@ -39,20 +39,26 @@ export interface SchemaProblem {
 /** Returns the problems in document order. */
 export function schemaProblems(document: unknown): readonly SchemaProblem[] {
   if (validate(document)) return []
+
   const mistypedPaths = new Set(
     validate.errors!.filter((error) => error.keyword === 'type').map((error) => error.instancePath),
   )
   const errors = validate.errors!.filter(({ keyword, schemaPath, instancePath }) => {
     // propertyNames repeats the error of its subschema, and check.ts reports "servers or connect" (anyOf).
     if (keyword === 'propertyNames' || schemaPath.includes('/anyOf')) return false
+    // For a value of the wrong type, only the type error is reported.
     return keyword === 'type' || !mistypedPaths.has(instancePath)
   })
+
   const positions = new Map<unknown, Map<string, number>>()
   const problems = errors.map(({ keyword, instancePath, parentSchema, params, propertyName }) => {
-    const key = propertyName ?? params.additionalProperty
-    const names = key === undefined ? segments(instancePath) : [...segments(instancePath), key]
+    // Ajv reports an invalid or unknown key at its parent mapping, so the key is appended to the path.
+    const offendingKey = propertyName ?? params.additionalProperty
+    const names =
+      offendingKey === undefined ? splitPointer(instancePath) : [...splitPointer(instancePath), offendingKey]
     const { path, order, value } = locate(document, names, positions)
-    const problem = describe(keyword, parentSchema, propertyName ?? value, params.missingProperty ?? key)
+    // If `propertyName` is set, the key itself is the invalid value.
+    const problem = describeError(keyword, parentSchema, propertyName ?? value, params.missingProperty ?? offendingKey)
     return { order, problem: { ...problem, path } }
   })
   return problems.sort(inDocumentOrder).map(({ problem }) => problem)
@@ -64,7 +70,7 @@ function inDocumentOrder(a: { readonly order: string }, b: { readonly order: str
 }
 
 /** Splits and unescapes a JSON Pointer (RFC 6901). */
-function segments(pointer: string): readonly string[] {
+function splitPointer(pointer: string): readonly string[] {
   const parts = pointer.split('/').slice(1)
   return parts.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
 }
@@ -86,16 +92,17 @@ function locate(document: unknown, names: readonly string[], positions: Map<unkn
   return { path, order, value }
 }
 
-function describe(keyword: string, schema: FileSchema, value: unknown, field = ''): Omit<SchemaProblem, 'path'> {
+/** `keyword` is the schema keyword that has failed. `field` is the name of the missing or unknown field, if any. */
+function describeError(keyword: string, schema: FileSchema, value: unknown, field = ''): Omit<SchemaProblem, 'path'> {
   if (keyword === 'required') return { kind: 'missing', message: `${field} is missing` }
   if (keyword !== 'additionalProperties') {
-    return { kind: 'wrong', message: wrongValue(keyword, schema, formatValue(value)) }
+    return { kind: 'wrong', message: wrongValueMessage(keyword, schema, formatValue(value)) }
   }
   const suggestion = didYouMean(field, Object.keys(schema.properties ?? {}))
   return { kind: 'unknown', message: 'unknown field', suggestedField: suggestion }
 }
 
-function wrongValue(keyword: string, schema: FileSchema, actualText: string): string {
+function wrongValueMessage(keyword: string, schema: FileSchema, actualText: string): string {
   const { type = [], minimum, maximum, examples } = schema
   const types = [type].flat().map((name) => TYPE_LABELS[name])
   if (keyword === 'type' || keyword === 'enum') {

@@ -33,26 +33,29 @@ export interface YamlError {
 }
 
 export function readYaml(source: string): YamlText | YamlError {
+  // A carriage return without a line feed also counts as a line break.
   const text = source.replace(/\r(?!\n)/g, '\n')
   if (isTooDeep(text)) return { error: 'the document is nested too deeply', line: null }
-  const lines = new LineCounter()
-  const lineAt = (offset: number) => lines.linePos(offset).line
+
+  const lineCounter = new LineCounter()
+  const lineAt = (offset: number) => lineCounter.linePos(offset).line
   const document = parseDocument(text, {
-    lineCounter: lines,
+    lineCounter,
     merge: true,
     prettyErrors: false,
     logLevel: 'error',
-    // The library's duplicate check takes quadratic time.
+    // The library's duplicate check takes quadratic time, so `findDuplicateKeyOffset` replaces it.
     uniqueKeys: false,
   })
   const [error] = document.errors
-  if (error !== undefined) return pasteError(text) ?? { error: firstLine(error), line: lineAt(error.pos[0]) }
-  const duplicateOffset = duplicateKeyOffset(document)
+  if (error !== undefined) return findPasteError(text) ?? { error: firstLine(error), line: lineAt(error.pos[0]) }
+  const duplicateOffset = findDuplicateKeyOffset(document)
   if (duplicateOffset !== undefined) return { error: 'Map keys must be unique', line: lineAt(duplicateOffset) }
+
   keepReleasesAsText(document)
   try {
     const value: unknown = document.toJS({ maxAliasCount: MAX_ALIASES })
-    return { document, value, lineOf: (path) => lineAt(offsetOf(document, path)) }
+    return { document, value, lineOf: (path) => lineAt(findPathOffset(document, path)) }
   } catch (thrown) {
     // Causes: too many aliases, an unresolved alias, or a merge key (<<) whose value is not a mapping.
     return { error: firstLine(thrown as Error), line: null }
@@ -60,9 +63,10 @@ export function readYaml(source: string): YamlText | YamlError {
 }
 
 /** Detects artifacts of pasting from a web page, which the parser's error message does not identify. */
-function pasteError(text: string): YamlError | undefined {
+function findPasteError(text: string): YamlError | undefined {
   for (const [i, line] of text.split('\n').entries()) {
     if (line.startsWith('```')) return { error: 'a Markdown code fence is not YAML; remove it', line: i + 1 }
+    // A non-breaking space is allowed in a comment or a quoted string, so the search ends at "#" or a quote.
     if (/^[^#"']*\u00a0/.test(line)) {
       return { error: 'a non-breaking space (U+00A0) must be replaced with a space', line: i + 1 }
     }
@@ -70,7 +74,7 @@ function pasteError(text: string): YamlError | undefined {
   return undefined
 }
 
-/** YAML reads `zookeeper: 3.10` as the number 3.1, and 4.0 as 4. */
+/** YAML reads `zookeeper: 3.10` as the number 3.1, and 4.0 as 4, so such values are replaced with their source text. */
 function keepReleasesAsText(document: Document): void {
   visit(document, {
     Pair(_, { key, value }) {
@@ -90,8 +94,8 @@ function isTooDeep(text: string): boolean {
   return false
 }
 
-/** Returns the offset of a duplicate key. */
-function duplicateKeyOffset(document: Document): number | undefined {
+/** Returns the offset of a duplicate key, or undefined if there is none. The merge key (<<) may be repeated. */
+function findDuplicateKeyOffset(document: Document): number | undefined {
   let duplicateOffset: number | undefined
   visit(document, {
     Map(_, { items }) {
@@ -99,7 +103,7 @@ function duplicateKeyOffset(document: Document): number | undefined {
       for (const { key } of items) {
         const name = isScalar(key) ? key.value : key
         if (seenKeys.has(name) && name !== '<<') {
-          duplicateOffset = startOf(key)
+          duplicateOffset = nodeStartOffset(key)
           return visit.BREAK
         }
         seenKeys.add(name)
@@ -114,19 +118,20 @@ function firstLine({ message }: Error): string {
   return message.split('\n', 1)[0]!
 }
 
-function offsetOf(document: Document, path: YamlPath): number {
+/** The offset in the text of the field at `path`, or of its nearest ancestor that is present. */
+function findPathOffset(document: Document, path: YamlPath): number {
   let node: unknown = document.contents
-  let offset = startOf(node) ?? 0
+  let offset = nodeStartOffset(node) ?? 0
   for (const step of path) {
     if (isAlias(node)) node = node.resolve(document)
     if (isMap(node)) {
       const pair = node.items.find(({ key }) => isScalar(key) && String(key.value) === String(step))
       if (pair === undefined) break
-      offset = startOf(pair.key) ?? offset
+      offset = nodeStartOffset(pair.key) ?? offset
       node = pair.value
     } else if (isSeq(node)) {
       node = node.items[Number(step)]
-      offset = startOf(node) ?? offset
+      offset = nodeStartOffset(node) ?? offset
     } else {
       break
     }
@@ -134,6 +139,6 @@ function offsetOf(document: Document, path: YamlPath): number {
   return offset
 }
 
-function startOf(node: unknown): number | undefined {
+function nodeStartOffset(node: unknown): number | undefined {
   return (node as Node | null | undefined)?.range?.[0]
 }

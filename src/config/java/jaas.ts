@@ -76,6 +76,7 @@ function readModule(tokens: Tokens): JaasModule {
   return { className, options, line }
 }
 
+/** A stream of tokens with one token of lookahead, `next`. */
 class Tokens {
   private readonly source: Iterator<Token, Token>
   next: Token
@@ -87,16 +88,18 @@ class Tokens {
     this.next = this.source.next().value
   }
 
+  /** Consumes the next token if it has this kind, and returns whether it has. The end token is never consumed. */
   skip(kind: Token['kind']): boolean {
     if (this.next.kind !== kind) return false
     if (kind !== 'end') this.next = this.source.next().value
     return true
   }
 
-  expect(what: string, ...kinds: readonly Token['kind'][]): Token {
+  /** Consumes and returns a token of one of the kinds. Otherwise throws an error that says what was expected. */
+  expect(description: string, ...kinds: readonly Token['kind'][]): Token {
     const token = this.next
     if (kinds.some((kind) => this.skip(kind))) return token
-    throw new JaasSyntaxError(`expected ${what}${token.kind === 'end' ? ', but the file ends' : ''}`, token.line)
+    throw new JaasSyntaxError(`expected ${description}${token.kind === 'end' ? ', but the file ends' : ''}`, token.line)
   }
 }
 
@@ -120,17 +123,17 @@ function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   let line = 1
   for (let at = 0; at < text.length; ) {
     pattern.lastIndex = at
-    const [matched, blank, comment, punctuation, quote] = pattern.exec(text)!
+    const [matched, blankOrLineComment, blockCommentStart, punctuation, quote] = pattern.exec(text)!
     if (isStrict && !STRICT_TOKEN.test(matched)) {
       throw new JaasSyntaxError('expected a word, a value in double quotes or a Java comment', line)
     }
     let end = at + matched.length
-    if (comment !== undefined) {
-      end = commentEnd(text, end, line)
+    if (blockCommentStart !== undefined) {
+      end = findCommentEnd(text, end, line)
     } else if (quote !== undefined) {
-      end = stringEnd(text, at, line)
+      end = findStringEnd(text, at, line)
       yield { kind: 'string', text: unescapeString(text.slice(at + 1, end - 1)), line }
-    } else if (blank === undefined) {
+    } else if (blankOrLineComment === undefined) {
       yield { kind: (punctuation ?? 'word') as Token['kind'], text: matched, line }
     }
     line += countNewlines(text, at, end)
@@ -147,13 +150,14 @@ function countNewlines(text: string, start: number, end: number): number {
   return count
 }
 
-function commentEnd(text: string, start: number, line: number): number {
+function findCommentEnd(text: string, start: number, line: number): number {
   const close = text.indexOf('*/', start)
   if (close === -1) throw new JaasSyntaxError('the comment is not closed', line)
   return close + '*/'.length
 }
 
-function stringEnd(text: string, start: number, line: number): number {
+/** Returns the index after the closing quote. `start` is the index of the opening quote. */
+function findStringEnd(text: string, start: number, line: number): number {
   for (let at = start + 1; at < text.length && text[at] !== '\n'; at++) {
     if (text[at] === text[start]) return at + 1
     if (text[at] === '\\') at++

@@ -52,7 +52,7 @@ export interface JoinerInputs {
 export interface JoinerFile {
   readonly name: 'zoo.cfg' | 'zoo.cfg.dynamic' | 'myid' | (typeof COMPANION_NAMES)[number]
   readonly bytes: Uint8Array
-  /** It has values that other users could not read on the member. */
+  /** The file has values that other users could not read on the existing member. */
   readonly isPrivate?: boolean
 }
 
@@ -74,14 +74,17 @@ export function joinerFiles(joiner: Joiner, inputs: JoinerInputs): readonly Join
   const membershipText = entries.map(({ key, value }) => `${formatEntry(key, value)}\n`).join('')
   const isStatic = layout === 'static'
   return [
-    { name: 'zoo.cfg', bytes: zooCfg(joiner, inputs, isStatic ? entries : []) },
+    { name: 'zoo.cfg', bytes: buildZooCfg(joiner, inputs, isStatic ? entries : []) },
     ...(isStatic ? [] : [{ name: DYNAMIC_NAME, bytes: Buffer.from(membershipText, 'latin1') } as const]),
     { name: 'myid', bytes: Buffer.from(`${joiner.id}\n`) },
-    ...companionFiles(inputs),
+    ...buildCompanionFiles(inputs),
   ]
 }
 
-/** Server entries come from `ensemble`, where wildcard hosts may have been resolved. */
+/**
+ * A member's server, group and weight entries in file order. Server entries are taken from `ensemble`, where wildcard
+ * hosts may have been resolved.
+ */
 export function membershipLines({ settings, dynamic, ensemble }: Member): readonly Setting[] {
   const entries = new Map([...ensemble.servers.values()].map(({ setting }) => [setting.key, setting]))
   return [...settings.values(), ...(dynamic?.settings ?? [])]
@@ -90,24 +93,25 @@ export function membershipLines({ settings, dynamic, ensemble }: Member): readon
 }
 
 /** Copies the base's zoo.cfg except for per-member settings, keeping comments and order. */
-function zooCfg({ line }: Joiner, inputs: JoinerInputs, staticEntries: readonly KeyValue[]): Uint8Array {
+function buildZooCfg({ line }: Joiner, inputs: JoinerInputs, staticEntries: readonly KeyValue[]): Uint8Array {
   const { base, hasOtherLauncher } = inputs
   const edits = new Map<string, string | null>([
     ...reboundSettings(base, line),
     ...membershipEdits(line, inputs, staticEntries),
     ...pathAndPortEdits(line, inputs),
   ])
-  if (hasOtherLauncher && mayVoteEmpty(inputs)) edits.set('db.autocreate', 'false')
+  if (hasOtherLauncher && needsAutocreateOff(inputs)) edits.set('db.autocreate', 'false')
   return rewriteProperties(base.properties, edits)
 }
 
 /** A null value removes the key. */
 type Edit = readonly [key: string, value: string | null]
 
-/** The server entry specifies the client address and the role. */
+/** The keys that are not copied: the old membership, and the client address and role, which the new entry specifies. */
 const isPerMemberKey = (key: string): boolean =>
   ['clientPort', 'clientPortAddress', 'peerType'].includes(key) || isEntryKey(key)
 
+/** Replaces the membership of the base. `staticEntries` is empty if the membership goes into the dynamic file. */
 function* membershipEdits(
   line: ServerLine,
   { base, paths, release }: JoinerInputs,
@@ -119,7 +123,7 @@ function* membershipEdits(
   if (line.role === 'observer') yield ['peerType', 'observer']
   yield ['dynamicConfigFile', staticEntries.length === 0 ? `${paths.confDir}/${DYNAMIC_NAME}` : null]
 
-  // 3.4 cannot parse client addresses in server entries.
+  // 3.4 cannot parse client addresses in server entries, so they are cut off, and the joiner's own is set by its keys.
   for (const { key, value } of staticEntries) yield [key, release.minor === 4 ? value.split(';', 1)[0]! : value]
   if (release.minor === 4 && line.client !== null) {
     const { host, port } = line.client
@@ -141,13 +145,15 @@ function* pathAndPortEdits(line: ServerLine, { base, paths, release }: JoinerInp
   if (isAdminOptIn(release) && settingOf(base, 'admin.enableServer') === undefined) yield ['admin.enableServer', 'true']
 }
 
-function mayVoteEmpty({ base, release }: JoinerInputs): boolean {
+/** Whether the release has db.autocreate, and the copied JVM flags do not already set it to false. */
+function needsAutocreateOff({ base, release }: JoinerInputs): boolean {
   return base.flags.get(AUTOCREATE)?.value !== 'false' && isSince(release, keySpec('db.autocreate')!.since)
 }
 
-function companionFiles(inputs: JoinerInputs): readonly JoinerFile[] {
+/** Copies the launcher and logging files, and appends the db.autocreate=false flag to one of them if it is needed. */
+function buildCompanionFiles(inputs: JoinerInputs): readonly JoinerFile[] {
   const { base, companions, hasOtherLauncher } = inputs
-  if (hasOtherLauncher || !mayVoteEmpty(inputs)) return companions
+  if (hasOtherLauncher || !needsAutocreateOff(inputs)) return companions
   const name = flagFileName(base.jvm)
   const oldBytes = companions.find((file) => file.name === name)?.bytes ?? new Uint8Array()
   const separator = oldBytes.length === 0 || oldBytes.at(-1) === LINE_FEED ? '' : '\n'

@@ -9,12 +9,14 @@ export interface SourceLine {
 export interface Fragment extends SourceLine {
   /** For an opaque fragment, this is the expression that could not be evaluated. */
   readonly text: string
+  /** `literal` text is certain, `conditional` text is known but may be absent, and `opaque` text is unknown. */
   readonly kind: 'literal' | 'conditional' | 'opaque'
 }
 
 export type ShellValue = readonly Fragment[]
 
 export interface Scope {
+  /** The line that is being evaluated. */
   readonly at: SourceLine
   /** Returns null for an unset variable, and undefined for one that may come from the environment. */
   get(name: string): ShellValue | null | undefined
@@ -26,11 +28,13 @@ export function literalText(value: ShellValue): string | undefined {
   return value.every(({ kind }) => kind === 'literal') ? value.map(({ text }) => text).join('') : undefined
 }
 
+/** Marks a literal fragment as one that may be absent. */
 export function conditional(fragment: Fragment): Fragment {
   return fragment.kind === 'literal' ? { ...fragment, kind: 'conditional' } : fragment
 }
 
 export function expand(word: Word, scope: Scope): ShellValue {
+  // A word without `parts` is plain text.
   const value: ShellValue = word.parts?.flatMap((part) => expandPart(part, scope)) ?? [
     { ...scope.at, kind: 'literal', text: word.value },
   ]
@@ -44,6 +48,7 @@ function expandPart(part: WordPart, scope: Scope): ShellValue {
   if (part.type === 'ParameterExpansion') return expandParameter(part, scope) ?? opaqueValue
   if (part.type !== 'SimpleExpansion') return opaqueValue
   const value = scope.get(part.text.slice('$'.length))
+  // An unset variable (null) expands to nothing. One that may come from the environment (undefined) is opaque.
   if (isUnset(value)) return []
   return value ?? opaqueValue
 }
@@ -57,6 +62,7 @@ function expandParameter(part: ParameterExpansionPart, scope: Scope): ShellValue
   const value = scope.get(parameter)
   if (operation === undefined) return isUnset(value) ? [] : value
   if (operation.type !== 'Default') return undefined
+  // The operators depend on whether the variable has a value, which is undecidable if all its fragments are uncertain.
   const mayBeEmpty = value != null && value.length > 0 && value.every(({ kind }) => kind !== 'literal')
   if (mayBeEmpty) return undefined
   return applyDefault(parameter, value, operation, scope)
@@ -69,6 +75,7 @@ function applyDefault(
   { operator, operand }: { readonly operator: string; readonly operand: Word },
   scope: Scope,
 ): ShellValue | undefined {
+  // A variable that may come from the environment (undefined) is treated as unset, like null.
   const isSet = value != null && (value.length > 0 || !operator.startsWith(':'))
   if (operator.endsWith('+')) return isSet ? expand(operand, scope) : []
   if (isSet) return value
@@ -78,10 +85,12 @@ function applyDefault(
   return fallback
 }
 
+/** One word of a command line, after field splitting. */
 export interface Field extends SourceLine {
   readonly text: string
   /** The start of the text, up to the first opaque fragment. */
   readonly prefix: string
+  /** Whether all fragments of the field are literal. */
   readonly certain: boolean
 }
 
@@ -95,13 +104,13 @@ export function splitFields(value: ShellValue): readonly Field[] {
       if (text !== '') fields.at(-1)!.push({ ...fragment, text })
     }
   }
-  return fields.filter((parts) => parts.length > 0).map(fieldOf)
+  return fields.filter((parts) => parts.length > 0).map(joinIntoField)
 }
 
-function fieldOf(parts: ShellValue): Field {
-  const strings = parts.map(({ text }) => text)
+function joinIntoField(parts: ShellValue): Field {
+  const texts = parts.map(({ text }) => text)
   const firstOpaqueIndex = parts.findIndex(({ kind }) => kind === 'opaque')
   const { file, line } = parts[0]!
-  const prefix = (firstOpaqueIndex === -1 ? strings : strings.slice(0, firstOpaqueIndex)).join('')
-  return { file, line, text: strings.join(''), prefix, certain: parts.every(({ kind }) => kind === 'literal') }
+  const prefix = (firstOpaqueIndex === -1 ? texts : texts.slice(0, firstOpaqueIndex)).join('')
+  return { file, line, text: texts.join(''), prefix, certain: parts.every(({ kind }) => kind === 'literal') }
 }

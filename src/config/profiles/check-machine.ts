@@ -7,8 +7,8 @@ import { isLogDeviceSmall, logSpaceOf, SPACE_HEADROOM, type SpaceInputs } from '
 import type { MemberPaths, ValueInputs } from './values.ts'
 
 /** Round-trip times up to this are negligible. */
-const NEAR_MS = 10
-const SMALL_PROFILE_BYTES = 4 * 2 ** 30
+const NEGLIGIBLE_ROUND_TRIP_MS = 10
+const SMALL_PROFILE_RAM_BYTES = 4 * 2 ** 30
 /** The kernel reserves some of the nominal memory. */
 const USABLE_RAM_SHARE = 0.9
 
@@ -21,6 +21,10 @@ function diskDetection(isDedicated: boolean | null | undefined): DiskDetection {
   return isDedicated ? 'dedicated' : 'shared'
 }
 
+/**
+ * The findings of "config generate" about the hardware. `isLogDiskDedicated` is the result of --detect: undefined if
+ * that has not run, and null if it was inconclusive.
+ */
 export function generateFindings(
   inputs: ValueInputs,
   paths: MemberPaths,
@@ -49,6 +53,7 @@ function areNested(a: string, b: string): boolean {
   return `${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`)
 }
 
+/** Reports a log device that is shared, slow or of unknown type (null), if the profile has a requirement for it. */
 function* deviceFindings(
   inputs: SpaceInputs,
   { dataDir, logDir }: MemberPaths,
@@ -59,7 +64,7 @@ function* deviceFindings(
   if (logDir === null || wantedDevice === 'any' || wantedDevice === 'none') return
 
   const evidence = { dataDir, dataLogDir: logDir, device: logDevice, wanted: wantedDevice }
-  // A nested directory can be a mount point, but only --detect checks for that.
+  // Nested directories are assumed to share a device, unless --detect has run and has not found them on one disk.
   const mayBeMountPoint = detection === 'dedicated' || detection === 'inconclusive'
   if (logDevice === 'shared' || (areNested(dataDir, logDir) && !mayBeMountPoint)) {
     const message = `${logDir} shares its device, but the profile requires a dedicated one`
@@ -82,6 +87,7 @@ function* deviceFindings(
 function* heapFindings({ profile, facts, members }: ValueInputs): Generator<Finding> {
   const membersPerHost = Math.max(...members.map(({ hostMembers }) => hostMembers))
   const { wantedBytes, liveBytes, value: heapBytes } = heapSize(profile, memberFacts(facts, membersPerHost))
+  // `wantedBytes` is null if the heap is large enough.
   if (wantedBytes !== null) {
     const message = `the data takes about ${mib(liveBytes)} in memory and needs a heap of ${mib(wantedBytes)}, but the memory and profile allow ${mib(heapBytes)}`
     yield finding('generate.heap-short', liveBytes > heapBytes ? 'error' : 'warning', message, {
@@ -92,20 +98,21 @@ function* heapFindings({ profile, facts, members }: ValueInputs): Generator<Find
 
 function* machineFindings({ profile, facts }: ValueInputs): Generator<Finding> {
   const { ramBytes, cores } = facts
-  // "small" is the smallest production profile, so no smaller one can be suggested.
-  const advice =
-    profile.ramBytes > SMALL_PROFILE_BYTES
+  // The default remedy suggests a smaller profile. No production profile is smaller than "small", so it is replaced
+  // there.
+  const remedyOverride =
+    profile.ramBytes > SMALL_PROFILE_RAM_BYTES
       ? {}
       : { remedy: 'Use a larger machine for production. For tests, the files work as they are.' }
   if (ramBytes !== null && ramBytes < USABLE_RAM_SHARE * profile.ramBytes) {
     const message = `the machine has ${mib(ramBytes)} of memory, but the profile requires ${mib(profile.ramBytes)}`
     const evidence = { ramBytes, wantedBytes: profile.ramBytes }
-    yield finding('generate.small-machine', 'warning', message, { evidence, ...advice })
+    yield finding('generate.small-machine', 'warning', message, { evidence, ...remedyOverride })
   }
   if (cores !== null && cores < profile.cores) {
     const message = `the profile requires ${profile.cores} cores, but the machine has ${cores}`
     const evidence = { cores, wanted: profile.cores }
-    yield finding('generate.small-machine', 'warning', message, { evidence, ...advice })
+    yield finding('generate.small-machine', 'warning', message, { evidence, ...remedyOverride })
   }
 }
 
@@ -113,8 +120,10 @@ function* latencyFindings({ profile, facts }: ValueInputs): Generator<Finding> {
   const { roundTripMs } = facts
   // A profile that sets this key is designed for links between sites.
   const isForMultipleSites = profile.settings['leader.maxTimeToWaitForEpoch'] !== undefined
-  if (roundTripMs !== null && roundTripMs > NEAR_MS && !isForMultipleSites) {
+  if (roundTripMs !== null && roundTripMs > NEGLIGIBLE_ROUND_TRIP_MS && !isForMultipleSites) {
     const message = `every write waits for a round trip of ${roundTripMs} ms to the nearest majority`
-    yield finding('generate.far-apart', 'warning', message, { evidence: { roundTripMs, nearMs: NEAR_MS } })
+    yield finding('generate.far-apart', 'warning', message, {
+      evidence: { roundTripMs, nearMs: NEGLIGIBLE_ROUND_TRIP_MS },
+    })
   }
 }

@@ -49,7 +49,7 @@ export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone'
   readonly line: ServerLine
   /** The value of the server entry, with an explicit role and any client port. */
   readonly value: string
-  /** That value as it was specified. */
+  /** The value of the server entry as the user specified it, without the added defaults. */
   readonly given: string
   /** The 0-based index among the members on the same host, or null if the member is the only one. */
   readonly onHost: number | null
@@ -61,14 +61,16 @@ const HOST_NAME_OR_IP = /^(?:\w[\w.-]*|[\da-f]*:[\da-f:.]+(?:%[\w.-]+)?)$/i
 
 /** A member whose `ID=HOST…` has been split but not yet validated. */
 interface GivenMember {
+  /** The whole `ID=HOST…`, for error messages. */
   readonly text: string
   readonly id: string
+  /** The part after the equals sign. */
   readonly value: string
   readonly host: string
   readonly options: Omit<MemberSpec, 'server'>
 }
 
-/** Throws `usage` for an entry that no server accepts. */
+/** Validates the members, adds the defaults and sorts them by id. Throws `usage` for an invalid entry or membership. */
 export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[] {
   const givenMembers = servers.map(splitMember)
   const members = givenMembers.map((member) => completeMember(member, givenMembers))
@@ -83,33 +85,33 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
 
 function splitMember({ server: text, ...options }: MemberSpec): GivenMember {
   const match = /^(\d+)=(.+)$/s.exec(text.trim())
-  if (match === null) throw invalidServer(text, 'expected ID=HOST')
+  if (match === null) throw invalidServerError(text, 'expected ID=HOST')
   const value = match[2]!.trim()
-  return { text, id: match[1]!, value, host: hostOf(value), options }
+  return { text, id: match[1]!, value, host: parseFirstHost(value), options }
 }
 
 function completeMember(member: GivenMember, members: readonly GivenMember[]): NewMember {
-  const neighbours = members.filter(({ host }) => host === member.host)
-  const portOffset = neighbours.indexOf(member)
+  const membersOnHost = members.filter(({ host }) => host === member.host)
+  const portOffset = membersOnHost.indexOf(member)
   const value = fullLine(member.value, portOffset)
   const line = parseEntry(member, value)
   checkHosts(member, line)
 
-  const hostMembers = neighbours.length
+  const hostMembers = membersOnHost.length
   const onHost = hostMembers > 1 ? portOffset : null
   return { id: BigInt(member.id), line, value, given: member.value, onHost, hostMembers, ...member.options }
 }
 
 function parseEntry({ id, text }: GivenMember, value: string): ServerLine {
   const line = readEnsemble([{ key: `server.${id}`, value, file: '--server', line: 0 }]).servers.get(BigInt(id))
-  if (line === undefined) throw invalidServer(text, 'ZooKeeper cannot parse this entry')
+  if (line === undefined) throw invalidServerError(text, 'ZooKeeper cannot parse this entry')
   if (line.addresses.length === 0 || line.addresses.some(({ electionPort }) => electionPort === null)) {
-    throw invalidServer(text, 'both the quorum port and the election port are required')
+    throw invalidServerError(text, 'both the quorum port and the election port are required')
   }
   return line
 }
 
-/** Hosts are inserted into YAML and shell text without escaping. */
+/** Rejects anything but a host name or IP address, because hosts are inserted into YAML and shell text unescaped. */
 function checkHosts({ id, options }: GivenMember, line: ServerLine): void {
   const invalidHost = [...line.addresses, line.client, line.secureClient, options.secure]
     .flatMap((address) => address?.host ?? [])
@@ -120,13 +122,14 @@ function checkHosts({ id, options }: GivenMember, line: ServerLine): void {
   throw new ZkopsError('usage', message, { hint })
 }
 
-/** Returns a canonical form of the membership that does not depend on the input order. */
+/** Returns a canonical text of the membership. `newMembers` sorts by id, so the order of the flags has no effect. */
 export function membership(members: readonly NewMember[]): string {
   return members.map(({ id, line }) => `${id}=${canonicalServer(line)}`).join(' ')
 }
 
 /** Adds the default ports, role and client address. An empty client address stays omitted. */
 export function fullLine(value: string, portOffset: number = 0): string {
+  // An entry has the form PEER[|PEER…][;CLIENT[;TLS_CLIENT]].
   const [peers, ...clients] = value.split(';')
   const defaultPorts = `${DEFAULT_PORTS.quorum + portOffset}:${DEFAULT_PORTS.election + portOffset}`
   const completePeers = peers!.split('|').map((peer) => {
@@ -141,11 +144,11 @@ export function fullLine(value: string, portOffset: number = 0): string {
 /** Empties the plaintext client address. A TLS address, which 3.10 allows after it, is kept. */
 export const withoutPlainPort = (entry: string): string => entry.replace(/;[^;]*|$/, ';')
 
-function hostOf(value: string): string {
+function parseFirstHost(value: string): string {
   return (/^(\[[^\]]*\]|[^:;|]*)/.exec(value)?.[0] ?? '').toLowerCase()
 }
 
-function invalidServer(text: string, reason: string): ZkopsError {
+function invalidServerError(text: string, reason: string): ZkopsError {
   return new ZkopsError('usage', `invalid --server "${text}": ${reason}`, {
     hint: "For example --server '1=zk1:2888:3888:participant;2181'.",
   })

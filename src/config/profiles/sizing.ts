@@ -16,6 +16,7 @@ import type { SizingFacts } from './facts.ts'
 import type { Profile } from './profile.ts'
 
 export const MIB = 2 ** 20
+/** Memory sizes are rounded to these steps. The small one is for direct memory, and for a heap below one large step. */
 const HEAP_STEP = 256 * MIB
 const SMALL_STEP = 16 * MIB
 export const MIN_RAM = 256 * MIB
@@ -84,18 +85,21 @@ export function directMemory({ directBytes, ramBytes }: Profile, facts: SizingFa
   return directBytes === null ? null : Math.min(directBytes, roundDown((ram - jvmOverhead(ram)) / 2, SMALL_STEP))
 }
 
+/** Sizes the heap from the data, or from the memory if the data size is unknown (null), and explains the result. */
 export function heapSize(profile: Profile, facts: SizingFacts): HeapSize {
   const { ramBytes, dataBytes } = facts
   const ram = ramBytes ?? profile.ramBytes
   // The heap exceeds the default cap only if the data size is known, or the profile is designed for a larger heap.
   const defaultCap = dataBytes === null ? Math.max(MAX_DEFAULT_HEAP, profile.heap.share * profile.ramBytes) : Infinity
-  const maximum = Math.min(availableHeap(profile, facts), Math.max(profile.heap.mostBytes, HEAP_STEP), defaultCap)
-  const demand = dataBytes === null ? demandFromMemory(profile, ram, maximum) : demandFromData({ ...facts, dataBytes })
-  const value = Math.min(demand.heapBytes, maximum)
+  const maxHeapBytes = Math.min(availableHeap(profile, facts), Math.max(profile.heap.mostBytes, HEAP_STEP), defaultCap)
+  const demand =
+    dataBytes === null ? demandFromMemory(profile, ram, maxHeapBytes) : demandFromData({ ...facts, dataBytes })
+  const value = Math.min(demand.heapBytes, maxHeapBytes)
 
-  const isLimited = value < profile.heap.share * ram || demand.heapBytes > maximum
-  const limitScope = maximum === defaultCap ? 'without --data-size' : 'here'
-  const limitNote = isLimited ? `; at most ${mib(maximum)} ${limitScope}` : ''
+  // The explanation names the maximum if the heap is below the profile's share of the memory, or below the demand.
+  const isLimited = value < profile.heap.share * ram || demand.heapBytes > maxHeapBytes
+  const limitScope = maxHeapBytes === defaultCap ? 'without --data-size' : 'here'
+  const limitNote = isLimited ? `; at most ${mib(maxHeapBytes)} ${limitScope}` : ''
 
   const startBytes = Math.min(profile.heap.startBytes ?? value, value)
   return {
@@ -119,7 +123,7 @@ function demandFromMemory({ heap }: Profile, ramBytes: number, maxHeapBytes: num
 }
 
 function demandFromData(load: Load): HeapDemand {
-  const liveBytes = liveBytesOf(load)
+  const liveBytes = estimateLiveBytes(load)
   const heapBytes = Math.max(roundUp(HEAP_HEADROOM * liveBytes, HEAP_STEP), MIN_DATA_HEAP)
   const rule = `twice the in-memory size of ${loadText(load)} (${mib(liveBytes)}), at least 1024 MiB`
   return { heapBytes, liveBytes, rule }
@@ -140,12 +144,13 @@ function capacityText(heapBytes: number): string {
   return `enough for about ${znodes} znodes of ${BYTES_PER_ZNODE} B`
 }
 
+/** Facts in which the data size is known. */
 type Load = SizingFacts & { readonly dataBytes: number }
 
-function liveBytesOf(load: Load): number {
+function estimateLiveBytes(load: Load): number {
   const { dataBytes, ephemerals, watches, sessions } = load
-  const tree = dataBytes + ZNODE_OVERHEAD * znodesOf(load) + EPHEMERAL_OVERHEAD * (ephemerals ?? 0)
-  return tree + WATCH_BYTES * (watches ?? 0) + Math.max(BASE_LIVE_BYTES, SESSION_BYTES * (sessions ?? 0))
+  const treeBytes = dataBytes + ZNODE_OVERHEAD * estimateZnodeCount(load) + EPHEMERAL_OVERHEAD * (ephemerals ?? 0)
+  return treeBytes + WATCH_BYTES * (watches ?? 0) + Math.max(BASE_LIVE_BYTES, SESSION_BYTES * (sessions ?? 0))
 }
 
 function loadText({ dataBytes, znodes, watches, sessions, from }: Load): string {
@@ -159,35 +164,36 @@ function loadText({ dataBytes, znodes, watches, sessions, from }: Load): string 
 /** Returns three times the ticks that an empty member needs to fetch, write and load a full snapshot. */
 export function initLimit(profile: Profile, tickTime: number, facts: SizingFacts): SizedValue {
   const { dataBytes } = facts
-  const minimum = profile.initLimitAtLeast
+  const minTicks = profile.initLimitAtLeast
   if (dataBytes === null) {
-    const seconds = (minimum * tickTime) / 1000
+    // The data size is unknown, so the profile's minimum applies, and the explanation says how much data it covers.
+    const seconds = (minTicks * tickTime) / 1000
     const secondsPerByte = syncSeconds({ ...facts, dataBytes: 1, znodes: null })
     const bytes = seconds / INIT_HEADROOM / secondsPerByte
-    return { value: minimum, why: `${seconds} s: three times the sync time of a ${mib(bytes)} tree over 1 Gb/s` }
+    return { value: minTicks, why: `${seconds} s: three times the sync time of a ${mib(bytes)} tree over 1 Gb/s` }
   }
   const seconds = syncSeconds({ ...facts, dataBytes })
   const ticks = Math.ceil((INIT_HEADROOM * seconds * 1000) / tickTime)
-  const why = `three times the ${seconds.toFixed(1)} s needed to sync ${mib(dataBytes)} over 1 Gb/s, at least ${minimum}`
-  return { value: Math.max(minimum, ticks), why }
+  const why = `three times the ${seconds.toFixed(1)} s needed to sync ${mib(dataBytes)} over 1 Gb/s, at least ${minTicks}`
+  return { value: Math.max(minTicks, ticks), why }
 }
 
 /** The time to transfer a snapshot, write it to disk and load it. */
 function syncSeconds(load: Load): number {
-  const snapshot = snapshotBytes(load)
-  return snapshot / NET_BYTES_PER_S + snapshot / DISK_BYTES_PER_S + znodesOf(load) / ZNODES_PER_S
+  const snapshotSize = snapshotBytes(load)
+  return snapshotSize / NET_BYTES_PER_S + snapshotSize / DISK_BYTES_PER_S + estimateZnodeCount(load) / ZNODES_PER_S
 }
 
 export function snapshotBytes(load: Load): number {
-  return load.dataBytes + SNAPSHOT_OVERHEAD * znodesOf(load)
+  return load.dataBytes + SNAPSHOT_OVERHEAD * estimateZnodeCount(load)
 }
 
 /** Returns how many items of jute.maxbuffer bytes fit in a quarter of the heap, or undefined if the default fits. */
 export function heapBoundLimit(heapBytes: number, defaultValue: number): SizedValue | undefined {
-  const maximum = Math.floor(heapBytes / 4 / DEFAULT_JUTE_MAXBUFFER)
-  if (maximum >= defaultValue) return undefined
+  const maxItems = Math.floor(heapBytes / 4 / DEFAULT_JUTE_MAXBUFFER)
+  if (maxItems >= defaultValue) return undefined
   return {
-    value: maximum,
+    value: maxItems,
     why: `this value times jute.maxbuffer is a quarter of the heap; the default is ${defaultValue}`,
   }
 }
@@ -232,11 +238,12 @@ export function openFiles(profile: Profile, { sessions }: SizingFacts): number {
   return Math.max(profile.openFiles, SESSION_HEADROOM * (sessions ?? 0) + SPARE_FILE_DESCRIPTORS)
 }
 
+/** Formats a size in MiB, or in KiB if it is below 10 MiB. */
 export function mib(bytes: number): string {
   return bytes < 10 * MIB ? `${Math.round(bytes / 1024)} KiB` : `${Math.round(bytes / MIB)} MiB`
 }
 
-function znodesOf({ dataBytes, znodes }: Load): number {
+function estimateZnodeCount({ dataBytes, znodes }: Load): number {
   return znodes ?? dataBytes / BYTES_PER_ZNODE
 }
 

@@ -11,29 +11,33 @@ import { lintFinding } from './rule.ts'
 export function absentSecurity(member: Member, release: Release): readonly Finding[] {
   const isEnabled = (key: string): boolean => isReadBy(keySpec(key)!, release) && isOn(member, key, release)
   const needsCertificate = (key: string): boolean => effectiveOf(member, key, release)?.toLowerCase() === 'need'
-  const listens = (kind: 'client' | 'secureClient'): boolean =>
+  // A port is set by clientPort or secureClientPort, where 0 disables it, or by the member's own server entry.
+  const hasPort = (kind: 'client' | 'secureClient'): boolean =>
     Boolean(numberOf(member, `${kind}Port`, release)) || ownEntries(member).some((entry) => entry[kind] != null)
 
   const hasPeers = isEnsembleMember(member) || isMembershipUnknown(member)
-  const hasClientTls = release.minor > 4 && (listens('secureClient') || isEnabled('client.portUnification'))
-  const certifiesPeers =
+  // Release 3.4 has no client TLS.
+  const hasClientTls = release.minor > 4 && (hasPort('secureClient') || isEnabled('client.portUnification'))
+
+  // Peer certificates do not count with port unification, nor client certificates beside a plaintext client port.
+  const requiresPeerCertificates =
     isEnabled('sslQuorum') && !isEnabled('portUnification') && needsCertificate('ssl.quorum.clientAuth')
-  const certifiesClients = hasClientTls && !listens('client') && needsCertificate('ssl.clientAuth')
-  const checksPeers = certifiesPeers || isEnabled('quorum.auth.serverRequireSasl')
-  const checksClients =
-    certifiesClients || isEnabled('sessionRequireClientSASLAuth') || isEnabled('enforce.auth.enabled')
+  const requiresClientCertificates = hasClientTls && !hasPort('client') && needsCertificate('ssl.clientAuth')
+  const authenticatesPeers = requiresPeerCertificates || isEnabled('quorum.auth.serverRequireSasl')
+  const authenticatesClients =
+    requiresClientCertificates || isEnabled('sessionRequireClientSASLAuth') || isEnabled('enforce.auth.enabled')
 
   const gaps: { readonly key: string; readonly message: string }[] = []
   if (hasPeers && !isEnabled('sslQuorum')) {
     gaps.push({ key: 'sslQuorum', message: 'no quorum TLS: traffic between servers is not encrypted' })
   }
-  if (hasPeers && !checksPeers) {
+  if (hasPeers && !authenticatesPeers) {
     gaps.push({ key: 'quorum.auth.serverRequireSasl', message: 'no quorum authentication: any host can act as a peer' })
   }
   if (!hasClientTls) {
     gaps.push({ key: 'secureClientPort', message: 'no client TLS: data and passwords of clients are not encrypted' })
   }
-  if (!checksClients) {
+  if (!authenticatesClients) {
     gaps.push({
       key: 'sessionRequireClientSASLAuth',
       message: 'no client authentication is required: only ACLs limit access',

@@ -40,10 +40,12 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
         config,
         release,
         jaas: facts.jaas?.get(jaasPath(config) ?? ''),
+        // If several members name the same path, the file on this machine may be a peer's and not this member's.
         mayBeOfPeer: members.some((peer) => peer !== config && jaasPath(peer) === jaasPath(config)),
       })
       const peers = members.filter((peer) => peer !== member)
       for (const verdict of judgeLogins(loginEvidence(member), peers.map(loginEvidence))) {
+        // The answer says whether a login can succeed. An uncertain one is reported only if it comes with a remedy.
         if (verdict.answer === 'yes' || (verdict.answer === 'unknown' && verdict.remedy === undefined)) continue
         yield {
           message: verdict.why,
@@ -80,6 +82,7 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
       const plainPort = settingOf(member, 'clientPort')
       const tlsPort = settingOf(member, 'secureClientPort')
       if (release.minor < 5 || plainPort === undefined || tlsPort === undefined) return
+      // A value of 0 disables a port.
       if (plainPort.value !== '0' && tlsPort.value !== '0') {
         yield {
           setting: plainPort,
@@ -116,6 +119,7 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
       const hasPlainPort =
         settingOf(member, 'clientPort') !== undefined ||
         [...member.ensemble.servers.values()].some(({ client }) => client !== null)
+      // If no client port is found at all, plaintext is assumed.
       if (setting !== undefined && (hasPlainPort || !hasTlsPort)) {
         yield { setting, message: 'superDigest is set and clients connect without TLS' }
       }

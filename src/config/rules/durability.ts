@@ -7,9 +7,10 @@ import { flagRemedy } from './flag-remedy.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
 /** Reports a switch that is known not to be false. `precondition` starts the remedy. */
-function* unlessFalse(member: Member, key: string, effect: string, precondition: string) {
+function* reportUnlessFalse(member: Member, key: string, effect: string, precondition: string) {
   const setting = settingOf(member, key)
   if (setting?.value.toLowerCase() === 'false') return
+  // If the JVM flags are not fully known, one of them may set the switch, so nothing is reported.
   if (setting === undefined && !isFlagKnown(member.jvm, `-Dzookeeper.${key}=`)) return
   const fix = setting === undefined ? flagRemedy(member, `-Dzookeeper.${key}=false`) : 'Change the value to false.'
   yield { setting, key, message: `${key} is not false: ${effect}`, remedy: `${precondition} ${fix}` }
@@ -33,7 +34,7 @@ export const DURABILITY_RULES: readonly Rule[] = [
     *check(member, { release }) {
       if (release.minor < 6 || !isEnsembleMember(member)) return
       const effect = 'a member that lost its data still votes, with an empty database'
-      yield* unlessFalse(member, 'db.autocreate', effect, 'Wait until the ensemble has started once.')
+      yield* reportUnlessFalse(member, 'db.autocreate', effect, 'Wait until the ensemble has started once.')
     },
   }),
   memberRule({
@@ -48,13 +49,14 @@ export const DURABILITY_RULES: readonly Rule[] = [
     *check(member, { release }) {
       if (release.minor < 5) return
       const effect = 'the server starts empty if its disk is not mounted'
-      const [issue] = unlessFalse(
+      const [issue] = reportUnlessFalse(
         member,
         'datadir.autocreate',
         effect,
         'Create version-2 in dataDir and dataLogDir first.',
       )
-      // The risk is low in an ensemble, whose members do not start without the myid file in dataDir.
+      // The risk is low in an ensemble, whose members do not start without the myid file in dataDir. For a standalone
+      // server, undefined keeps the level of the rule.
       if (issue !== undefined) yield { ...issue, level: isEnsembleMember(member) ? 'LOW' : undefined }
     },
   }),
@@ -91,9 +93,9 @@ export const DURABILITY_RULES: readonly Rule[] = [
     source: "Administrator's Guide: dataLogDir, a dedicated transaction log device",
     *check(member, { facts }) {
       const path = member.settings.get('dataLogDir')?.value ?? member.settings.get('dataDir')?.value ?? ''
-      const kind = facts.directories.get(path)?.fileSystem
-      if (kind != null && NETWORK_KINDS.test(kind)) {
-        yield { key: 'dataLogDir', message: `${path} is on ${kind}`, evidence: { fileSystem: kind } }
+      const fileSystem = facts.directories.get(path)?.fileSystem
+      if (fileSystem != null && NETWORK_KINDS.test(fileSystem)) {
+        yield { key: 'dataLogDir', message: `${path} is on ${fileSystem}`, evidence: { fileSystem } }
       }
     },
   }),
@@ -111,6 +113,7 @@ export const DURABILITY_RULES: readonly Rule[] = [
         const path = member.settings.get(key)?.value ?? ''
         const options = facts.directories.get(path)?.mountOptions ?? []
         const unsafeOptions = options.filter((option) => /^(nobarrier|barrier=0|data=writeback)$/.test(option))
+        // Disabled barriers keep the level of the rule (undefined), and data=writeback alone is reported as LOW.
         const level = unsafeOptions.some((option) => option.includes('barrier')) ? undefined : 'LOW'
         if (unsafeOptions.length > 0) {
           yield {
