@@ -11,17 +11,18 @@ const MAX_NAMED_LOGS = 2
 const STALE_PID_REMEDY =
   'Start the server with zkops data repair, which removes that file. "zkServer.sh stop" would kill the other program.'
 
+/** A `dark` member's host does not answer at all. An `unreachable` member runs, but its client port is silent. */
 export function absences({ members }: Present, hosts: readonly CollectedMember[]): readonly DiagnosisFinding[] {
   const membersThatAre = (wanted: PresentMember['condition']) => members.filter(({ condition }) => condition === wanted)
   return [
-    ...membersThatAre('down').flatMap((member) => missingProcess(member, hosts)),
-    ...membersThatAre('suspended').map(suspendedProcess),
-    ...unreachableHosts(membersThatAre('dark'), members.length),
-    ...membersThatAre('unreachable').map((member) => silentClientPort(member, hosts)),
+    ...membersThatAre('down').flatMap((member) => missingProcessFindings(member, hosts)),
+    ...membersThatAre('suspended').map(suspendedFinding),
+    ...darkHostFindings(membersThatAre('dark'), members.length),
+    ...membersThatAre('unreachable').map((member) => silentPortFinding(member, hosts)),
   ].map((finding) => ({ ...finding, source: 'host' }))
 }
 
-function missingProcess({ id, host }: PresentMember, hosts: readonly CollectedMember[]): readonly Finding[] {
+function missingProcessFindings({ id, host }: PresentMember, hosts: readonly CollectedMember[]): readonly Finding[] {
   const hostState = hosts.find((member) => member.id === id)
   if (hostState?.process !== 'absent') return []
 
@@ -36,20 +37,21 @@ function missingProcess({ id, host }: PresentMember, hosts: readonly CollectedMe
   return [collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })]
 }
 
-function suspendedProcess({ id, host }: PresentMember): Finding {
+function suspendedFinding({ id, host }: PresentMember): Finding {
   const message = `the process of server ${id} on ${host} is suspended`
   const remedy = 'Resume it with "kill -CONT PID".'
   return collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })
 }
 
-function silentClientPort({ id, host }: PresentMember, hosts: readonly CollectedMember[]): Finding {
+function silentPortFinding({ id, host }: PresentMember, hosts: readonly CollectedMember[]): Finding {
   const message = `server ${id} is running, but its client port on ${host} does not answer this machine`
-  // If the member answered in another way, this machine may intentionally have access to the AdminServer only.
+  // A member that answered on another port is only a warning, because this machine may intentionally have access to the
+  // AdminServer alone.
   const severity = hosts.some((member) => member.id === id && !member.answered) ? 'error' : 'warning'
   return collectFinding('diagnose.client-port', severity, message, { member: String(id) })
 }
 
-/** If nothing explains why a server is not running, the finding says where no cause was found. */
+/** Appends the logs and files that were searched to a "not running" finding for which no cause was found. */
 export function withSearchedPlaces(finding: Draft, hosts: readonly CollectedMember[]): Draft {
   const { code, consequenceOf, member, message } = finding
   const host = hosts.find(({ id, process }) => String(id) === member && process === 'absent')
@@ -74,14 +76,17 @@ function searchedPlaces({ logs, files, directories = [] }: CollectedMember): rea
   ]
 }
 
-function unreachableHosts(unreachable: readonly PresentMember[], total: number): readonly Finding[] {
-  if (unreachable.length < total || total < 2) {
-    return unreachable.map(({ id, host }) => {
+/**
+ * Reports each silent host. If all of several hosts are silent, one finding suspects this machine's network instead.
+ */
+function darkHostFindings(darkMembers: readonly PresentMember[], memberCount: number): readonly Finding[] {
+  if (darkMembers.length < memberCount || memberCount < 2) {
+    return darkMembers.map(({ id, host }) => {
       const message = `${host}, the host of server ${id}, answers neither exec nor on the client port`
       return collectFinding('diagnose.host-dark', 'error', message, { member: String(id) })
     })
   }
-  const message = `none of ${listText(unreachable.map(({ host }) => host))} answers exec or on the client port`
+  const message = `none of ${listText(darkMembers.map(({ host }) => host))} answers exec or on the client port`
   const remedy =
     'Check the network of this machine first, or run the command on another one. The ensemble may be healthy.'
   return [collectFinding('diagnose.host-dark', 'error', message, { remedy })]

@@ -22,30 +22,38 @@ export interface Parts {
 
 export function compose(parts: Parts): readonly Draft[] {
   const { logs, hosts, directories, lint, configs, health, notes, present } = parts
+  // `confirmWithDoctor` adds the doctor's findings that it merges into a logged fault, so that they appear only once.
   const mergedFindings = new Set<Finding>()
   const fromLogs = logs.map((log) => {
     const examined = directories.find(({ member }) => member === log.member)
     return examined === undefined ? log : { ...log, finding: confirmWithDoctor(log, examined, mergedFindings) }
   })
-  const next = ['zkops config lint', ...configs.map(quoted)].join(' ')
+  const lintCommand = ['zkops config lint', ...configs.map(quoted)].join(' ')
   const others: readonly Draft[] = [
     ...hosts,
     ...directories.flatMap((examined) => doctorFindings(examined, mergedFindings)),
-    ...lint.map((finding): Draft => ({ ...finding, source: 'lint', next })),
+    ...lint.map((finding): Draft => ({ ...finding, source: 'lint', next: lintCommand })),
     ...health.map(healthFinding),
     ...notes,
   ]
   return orderDiagnosisFindings(fromLogs, others, present)
 }
 
-/** The health check warns about these layouts and about its state file, but they explain no fault. */
-const ADVICE: ReadonlySet<string> = new Set(['health.even-voters', 'health.domain-majority', 'health.state-ignored'])
+/** These warnings about the ensemble's layout and the state file explain no fault, so they are lowered to info. */
+const ADVISORY_CODES: ReadonlySet<string> = new Set([
+  'health.even-voters',
+  'health.domain-majority',
+  'health.state-ignored',
+])
 
 function healthFinding(finding: Finding): Draft {
-  return { ...finding, source: 'health', severity: ADVICE.has(finding.code) ? 'info' : finding.severity }
+  return { ...finding, source: 'health', severity: ADVISORY_CODES.has(finding.code) ? 'info' : finding.severity }
 }
 
-/** Takes the code of a logged fault from the doctor's matching finding, and adds that one to `mergedFindings`. */
+/**
+ * Compares a logged data fault with the doctor's findings. A matching finding supplies the code and the remedy, and is
+ * added to `mergedFindings`. Without a match, the fault keeps its code and refers to the doctor's command.
+ */
 function confirmWithDoctor(
   { finding, stopsStart }: LogFinding,
   { result, directory, command }: ExaminedDirectory,
@@ -53,11 +61,13 @@ function confirmWithDoctor(
 ): Draft {
   if (finding.recovered || !isDataFault(finding.code)) return finding
   const { inquiry: _inquiry, ...withoutInquiry } = finding
-  const { reason, outcome } = result.prediction
+  const { reason: predictedCode, outcome } = result.prediction
   const codes = [finding.code, ...(finding.alternatives ?? [])]
-  const isUnknown = finding.code === 'diagnose.start-failed'
-  const candidates = result.findings.filter(({ code }) => codes.includes(code) || (isUnknown && code === reason))
-  const confirmation = candidates.find(({ code }) => code === reason) ?? candidates[0]
+  const isCauseUnknown = finding.code === 'diagnose.start-failed'
+  const candidates = result.findings.filter(
+    ({ code }) => codes.includes(code) || (isCauseUnknown && code === predictedCode),
+  )
+  const confirmation = candidates.find(({ code }) => code === predictedCode) ?? candidates[0]
   if (confirmation === undefined) {
     const isFixed = outcome === 'serves' && stopsStart
     return {
@@ -77,26 +87,31 @@ function confirmWithDoctor(
   }
 }
 
+/** The doctor's findings that were not merged into a logged fault. The reason for its prediction comes first. */
 function doctorFindings(
   { result, isHealthy, server, command }: ExaminedDirectory,
   mergedFindings: ReadonlySet<Finding>,
 ): readonly Draft[] {
-  const { reason } = result.prediction
+  const { reason: predictedCode } = result.prediction
   const findings = result.findings.filter((finding) => !mergedFindings.has(finding))
-  // The doctor can exit with 1 on findings that are only informational, such as an unknown release.
+  // The doctor can exit with 1 on findings that are only informational, such as an unknown release. They are then
+  // raised to warnings.
   const isDoubtful = !isHealthy && result.findings.every(({ severity }) => severity === 'info')
   return findings
-    .sort((a, b) => Number(b.code === reason) - Number(a.code === reason))
+    .sort((a, b) => Number(b.code === predictedCode) - Number(a.code === predictedCode))
     .map((finding) => ({
       ...(server === null ? {} : { member: String(server) }),
       ...finding,
       severity: isDoubtful ? 'warning' : finding.severity,
       source: 'doctor',
-      next: finding.code === reason || forbidsStop(finding) ? (repairCommand(result) ?? command) : command,
+      next: finding.code === predictedCode || forbidsStop(finding) ? (repairCommand(result) ?? command) : command,
     }))
 }
 
-/** The command of the remedy with the least data loss. It shows its plan and prompts before changing anything. */
+/**
+ * Returns the first remedy, which loses the least data, if it is a zkops command. Such a command shows its plan and
+ * prompts before changing anything.
+ */
 function repairCommand({ remedies }: ExaminedDirectory['result']): string | undefined {
   return remedies[0]?.command.startsWith('zkops ') ? remedies[0].command : undefined
 }

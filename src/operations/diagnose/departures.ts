@@ -9,6 +9,7 @@ import { ELECTION_MS, RESTART_MS } from './waits.ts'
 const REMEDY =
   'Check that the server is running, and run zkops diagnose on its log. A stopped or killed server logs nothing.'
 
+/** Reports the peers that had been away for longer than a restart takes when the logs end. */
 export function departedMembers(history: History): readonly Problem[] {
   const { members, departures, end } = history
   const finalDepartures = departures.filter(
@@ -40,18 +41,22 @@ function departureProblem(reports: readonly MemberEvent[], { members, end }: His
   return { code: shown.code!, variant: 'left', severity, message, remedy: REMEDY, events, shown, peer, suspect }
 }
 
-/** Every rotated file shows again that its server is serving. That is a transition only after another state. */
+/**
+ * Returns a member's changes of state. Each rotated log shows again that the server is serving, so a `serving` state is
+ * dropped unless it follows a different state.
+ */
 function transitionsOf({ states }: Member): readonly MemberEvent[] {
   return states.filter(({ kind }, i) => kind !== 'serving' || (i > 0 && states[i - 1]!.kind !== 'serving'))
 }
 
 /** Whether the peer showed no later sign of life. If an election followed, `missingPeers` reports it instead. */
-function isFinalDeparture({ member, peer, time }: MemberEvent, members: readonly Member[]): boolean {
-  const state = transitionsOf(member).at(-1)
-  const keptServing = state === undefined || (state.kind === 'serving' && state.time < time)
+function isFinalDeparture({ member: reporter, peer, time }: MemberEvent, members: readonly Member[]): boolean {
+  const lastTransition = transitionsOf(reporter).at(-1)
+  const keptServing = lastTransition === undefined || (lastTransition.kind === 'serving' && lastTransition.time < time)
   if (!keptServing) return false
   return members.every(({ id, votes, lastTime, states }) => {
     if (id === peer) return lastTime < time + ELECTION_MS && states.every((peerState) => peerState.time <= time)
+    // `votes` holds the time of each peer's last vote. If the peer never voted, the comparison is false.
     const hasLaterVote = votes.get(peer!)! >= time
     return !hasLaterVote
   })

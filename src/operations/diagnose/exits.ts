@@ -25,16 +25,19 @@ const EXIT_REMEDIES = {
 }
 
 /** Finds the error that caused a process to exit. */
-function lastErrorOf({ member, run, time, line }: MemberEvent): MemberEvent | undefined {
+function findErrorBeforeExit({ member, run, time, line }: MemberEvent): MemberEvent | undefined {
   const isJustBefore = (event: MemberEvent): boolean => {
+    // A log without timestamps has NaN times, so the distance is then measured in lines.
     if (!Number.isNaN(time)) return event.until <= time && time - event.until <= LAST_ERROR_WINDOW.ms
     return event.run.stream === run.stream && event.lastLine < line && line - event.lastLine <= LAST_ERROR_WINDOW.lines
   }
+  // The REMAINDER event only counts errors that were not kept, so it cannot be quoted as the cause.
   return member.events.findLast(
     (event) => event.kind === 'unknown-error' && event.subject !== REMAINDER && isJustBefore(event),
   )
 }
 
+/** Groups each member's exits by reason, and reports one problem per incident. */
 export function exits({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, states }) => {
     const exitEvents = states.filter(({ kind }) => kind === 'exited')
@@ -45,11 +48,12 @@ export function exits({ members }: History): readonly Problem[] {
   })
 }
 
+/** Describes the last of the exits. Advice for a recognized message takes precedence over the exit code's text. */
 function exitProblem(memberName: string, events: readonly MemberEvent[]): Problem {
   const exit = events.at(-1)!
   const { advice, value: exitCode } = exit
   const recovery = restartAfter(exit)
-  const lastError = lastErrorOf(exit)
+  const lastError = findErrorBeforeExit(exit)
   const reason = EXIT_REASONS[exitCode]
   const exitText = reason === undefined ? `exited with code ${exitCode}` : `exited with code ${exitCode}: ${reason}`
   const generalRemedy = lastError === undefined && reason === undefined ? EXIT_REMEDIES.silent : EXIT_REMEDIES.explained

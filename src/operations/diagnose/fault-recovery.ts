@@ -6,9 +6,11 @@ import { restartAfter, servingAfter, statesAfter } from './later-states.ts'
 import { type Recovery, recoveredAt } from './problem.ts'
 import { QUIET_MS } from './recency.ts'
 
+/** Returns undefined if the log shows no recovery. The kind of fault determines what counts as one (`endsWith`). */
 export function recoveryAfter(event: MemberEvent): Recovery | undefined {
   const { endsWith } = FAULTS[event.kind]!
-  // A member that kept its role had nothing to recover from.
+  // If a serving member kept its role for QUIET_MS after a recurring fault, its next change of state is unrelated, and
+  // is not a recovery. Without a later state, the default of 0 makes the comparison false.
   if (recurs(event) && (statesAfter(event)[0]?.time ?? 0) - event.until > QUIET_MS && wasServing(event)) {
     return undefined
   }
@@ -18,7 +20,7 @@ export function recoveryAfter(event: MemberEvent): Recovery | undefined {
       return restartAfter(event)
     case 'service':
     case 'rejoin':
-      return restartAfter(event) ?? survival(event, endsWith)
+      return restartAfter(event) ?? recoveryWithoutRestart(event, endsWith)
     case 'resync': {
       const sync = event.member.events.find(({ kind, order }) => kind === 'syncing' && order > event.order)
       return sync === undefined ? undefined : servingAfter(sync)
@@ -33,16 +35,21 @@ export function recoveryAfter(event: MemberEvent): Recovery | undefined {
 }
 
 /** A member rejoins even on a full disk, so only service that lasts shows that the fault is over. */
-function survival(event: MemberEvent, endsWith: 'service' | 'rejoin'): Recovery | undefined {
-  // A skipped snapshot stays damaged, and the start that skips it joins anyway.
+function recoveryWithoutRestart(event: MemberEvent, endsWith: 'service' | 'rejoin'): Recovery | undefined {
+  // A server joins even after skipping a damaged snapshot, so service does not show that damaged data was repaired.
   if (event.kind === 'data-error' && event.code !== 'data.not-writable') return undefined
   const { member, kind, order, until } = event
-  const later = statesAfter(event)
+  const laterStates = statesAfter(event)
   const relapse = member.events.find((other) => other.kind === kind && other.order > order)
-  const end = relapse?.time ?? member.lastTime
-  const lasts = (from: number, next: MemberEvent | undefined): boolean =>
-    Math.min(next?.time ?? end, end) - from > QUIET_MS
-  if (endsWith === 'service' && wasServing(event) && lasts(until, later[0])) return recoveredAt('last logged', until)
-  const rejoined = later.find((state, i) => i > 0 && state.kind === 'serving' && lasts(state.time, later[i + 1]))
+  const faultFreeUntil = relapse?.time ?? member.lastTime
+  const lastsLongEnough = (from: number, nextState: MemberEvent | undefined): boolean =>
+    Math.min(nextState?.time ?? faultFreeUntil, faultFreeUntil) - from > QUIET_MS
+  if (endsWith === 'service' && wasServing(event) && lastsLongEnough(until, laterStates[0])) {
+    return recoveredAt('last logged', until)
+  }
+  // The member has rejoined only if it passed through another state first, so index 0 does not count.
+  const rejoined = laterStates.find(
+    (state, i) => i > 0 && state.kind === 'serving' && lastsLongEnough(state.time, laterStates[i + 1]),
+  )
   return rejoined && recoveredAt('serving again', rejoined.time)
 }

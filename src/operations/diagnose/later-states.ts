@@ -11,11 +11,16 @@ export function statesAfter({ member, order, until }: MemberEvent): readonly Mem
   return member.states.filter((state) => state.order > order && mayBeAtLeast(state.time, until))
 }
 
-/** A member can fail right after it joins, and a 3.4 follower counts as serving as soon as it starts to sync. */
+/**
+ * Whether a `serving` state lasted. `next` is the state after it, or undefined at the end of the log. A member can fail
+ * right after it joins, and a 3.4 follower counts as serving as soon as it starts to sync, so a very short service does
+ * not count.
+ */
 export function keepsRole(serving: MemberEvent, next: MemberEvent | undefined): boolean {
   if (next !== undefined) return !(next.kind === 'looking' && next.time - serving.time < SHORT_SERVICE_MS)
   const { states, lastTime } = serving.member
-  // The previous service, if the states end with: serving, looking, a role, serving.
+  // A flapping member's states end with: serving, looking, a role, serving. Its last service counts only if the log
+  // continues for long enough.
   const previousService = states.at(-4)
   const isFlapping = previousService?.kind === 'serving' && serving.time - previousService.time < SHORT_SERVICE_MS
   return !isFlapping || lastTime - serving.time >= SHORT_SERVICE_MS
@@ -28,12 +33,16 @@ export function nextLastingService(event: MemberEvent): MemberEvent | undefined 
   )
 }
 
-/** Describes when the member next finished loading its data. */
+/**
+ * Describes when the member served again after a restart. After a failed start, loading the data is enough. Returns
+ * undefined if the log shows neither.
+ */
 export function restartAfter(event: MemberEvent): Recovery | undefined {
   const laterStates = statesAfter(event)
   const startIndex = laterStates.findIndex(({ kind }) => kind === 'start')
   const hasRestarted = startIndex !== -1
-  // A process may retry after a failed start. But what follows the failure of a second instance is from the first one.
+  // A process may retry after a failed start, so it can recover without a restart. This excludes a second instance,
+  // because the states after its failure were logged by the first instance.
   const mayContinue = event.kind === 'start-failed' && !isSecondInstance(event)
   if (!hasRestarted && !mayContinue) return undefined
 
@@ -42,12 +51,14 @@ export function restartAfter(event: MemberEvent): Recovery | undefined {
   if (serving !== undefined) return recoveredAt('restarted and serving', serving.time)
   if (event.kind !== 'start-failed') return undefined
 
-  const last = runStates.at(-1)
-  // A standalone server of 3.4 logs nothing when it is ready.
-  const isSilent = last?.kind === 'start' && last.run.isStandalone && last.run.version?.startsWith('3.4.')
-  // A new process loads its data before it logs LOOKING, but a running one does so afterwards.
+  const lastState = runStates.at(-1)
+  // A standalone server of 3.4 logs nothing when it is ready, so a start that no failure follows counts as ready.
+  const startsSilently =
+    lastState?.kind === 'start' && lastState.run.isStandalone && lastState.run.version?.startsWith('3.4.')
+  // A new process loads its data before it logs LOOKING, but a running one does so afterwards. LOOKING therefore shows
+  // that the data was loaded only after a restart.
   const hasLoaded = ({ kind }: MemberEvent): boolean => (kind === 'looking' ? hasRestarted : !isStartOrExit(kind))
-  const readyState = isSilent ? last : runStates.find(hasLoaded)
+  const readyState = startsSilently ? lastState : runStates.find(hasLoaded)
   return readyState && recoveredAt('started without an error', readyState.time)
 }
 
@@ -59,6 +70,6 @@ export function servingAfter(event: MemberEvent): Recovery | undefined {
 
 /** The latest recovery among the members of these events, if all have recovered. */
 export function recoveryOfAll(events: readonly MemberEvent[], recoveryAfter = servingAfter): Recovery | undefined {
-  const ends = lastOfEachMember(events).map(recoveryAfter)
-  return ends.includes(undefined) ? undefined : ends.sort((a, b) => a!.time - b!.time).at(-1)
+  const recoveries = lastOfEachMember(events).map(recoveryAfter)
+  return recoveries.includes(undefined) ? undefined : recoveries.sort((a, b) => a!.time - b!.time).at(-1)
 }

@@ -21,7 +21,7 @@ export interface LiveCheck extends HealthResult {
   readonly members: readonly (MemberHealth & ObservedState)[]
 }
 
-/** `usesExec` allows the checks that run a command on the members. */
+/** Runs a read-only health check, and adds how each connection failed. `usesExec` allows commands on the members. */
 export async function checkLive(
   live: LiveTarget,
   { usesExec }: { readonly usesExec: boolean },
@@ -31,15 +31,16 @@ export async function checkLive(
     import('../health/check.ts'),
     import('../health/rules/index.ts'),
   ])
-  // Restarts, elections and stalls since a check of any age are not present faults, and the logs have their times.
+  // Some rules report restarts, elections and stalls since the previous check, however old that is. They are skipped,
+  // because such events are not present faults, and the logs show when they happened.
   const skip = RULES.filter(({ event, expectedInMaintenance }) => event && expectedInMaintenance).map(
     ({ code }) => code,
   )
-  const rules = { only: [], skip, warn: [], critical: [] }
+  const ruleOptions = { only: [], skip, warn: [], critical: [] }
   const observed: ObservedMember[] = []
   const health = await checkHealth({
     ...live,
-    ...rules,
+    ...ruleOptions,
     state: live.state,
     readOnly: true,
     omitsDiagnose: true,
@@ -53,7 +54,7 @@ export async function checkLive(
   const members = health.members.map((member, i): LiveCheck['members'][number] => ({
     ...member,
     isClientPortClosed: health.findings.some((finding) => isUnreachablePort(finding, member)),
-    failure: member.platform?.state === 'down' ? 'refused' : failureOf(observed[i]!),
+    failure: member.platform?.state === 'down' ? 'refused' : connectionFailure(observed[i]!),
   }))
   return { ...health, members }
 }
@@ -63,27 +64,28 @@ function isUnreachablePort({ code, evidence = {} }: Finding, { host, clientPort 
   return code === 'health.client-port' && evidence.fault === 'unreachable' && isOwnPort
 }
 
-function failureOf({ answer, failures }: ObservedMember): ObservedState['failure'] {
-  const last = failures.at(-1)
-  if (answer !== null || last === undefined) return undefined
-  return last.relayFailed ? 'relay' : last.connectFault
+/** Why the last attempt to reach a member failed. Undefined if the member answered. */
+function connectionFailure({ answer, failures }: ObservedMember): ObservedState['failure'] {
+  const lastFailure = failures.at(-1)
+  if (answer !== null || lastFailure === undefined) return undefined
+  return lastFailure.relayFailed ? 'relay' : lastFailure.connectFault
 }
 
-/** Undefined if a collection would add little. `loggedServers` is the number of servers whose logs were passed. */
+/** Suggests --collect if the cause is unknown, or if it could add the logs of further servers. */
 export async function collectHint(
   live: LiveOptions | undefined,
   cause: DiagnosisFinding | undefined,
-  loggedServers: number,
+  loggedServerCount: number,
 ): Promise<string | undefined> {
   const isCauseUnknown = cause === undefined || isSymptom(cause) || SEEN_FROM_OUTSIDE.test(cause.code)
   if (live !== undefined) {
     const { servers, flags } = (await findTarget(live)).target
-    if (servers.some(({ exec }) => exec !== null) && (isCauseUnknown || loggedServers < servers.length)) {
+    if (servers.some(({ exec }) => exec !== null) && (isCauseUnknown || loggedServerCount < servers.length)) {
       return `To add the logs and the state of every member's host, run: zkops diagnose${flags} --collect`
     }
   }
   if (!isCauseUnknown) return undefined
-  const byHand =
-    loggedServers === 0 && cause !== undefined ? 'To find the cause, pass the server logs as arguments. ' : ''
-  return `${byHand}With exec in zkops.yaml, --collect adds the logs and the state of every member's host (zkops help collect).`
+  const passLogsHint =
+    loggedServerCount === 0 && cause !== undefined ? 'To find the cause, pass the server logs as arguments. ' : ''
+  return `${passLogsHint}With exec in zkops.yaml, --collect adds the logs and the state of every member's host (zkops help collect).`
 }

@@ -59,7 +59,7 @@ export function occurrences(events: readonly MemberEvent[]): number {
   return events.reduce((sum, { count }) => sum + count, 0)
 }
 
-/** Returns NaN if the events have no timestamps. */
+/** The time of the latest occurrence of any of the events, or NaN if they have no timestamps. */
 export function lastTime(events: readonly MemberEvent[]): number {
   let latest = Number.NaN
   for (const { until } of events) {
@@ -77,6 +77,7 @@ export function recoveredAt(description: string, time: number): Recovery {
   return { text: `${description}${atTime(time)}`, time }
 }
 
+/** Formats a duration in a unit that suits its length, from milliseconds to days. */
 export function secondsText(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`
   if (ms >= 2 * DAY_MS) return `${Math.round(ms / DAY_MS)} days`
@@ -84,7 +85,7 @@ export function secondsText(ms: number): string {
   return ms < 120_000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.round(ms / 60_000)} min`
 }
 
-/** `server 1`, `servers 1 and 2`. */
+/** Names the members that logged the events, as in `server 1` or `servers 1 and 2`. */
 export function namesOf(events: readonly Pick<MemberEvent, 'member'>[]): string {
   const members = [...new Set(events.map(({ member }) => member))].sort((a, b) => (a.id ?? 0) - (b.id ?? 0))
   if (members.length === 1) return members[0]!.name
@@ -98,12 +99,16 @@ export function listText(items: readonly string[], conjunction = 'and'): string 
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
 }
 
-/** Whether the last start in a log failed on a port. If the member serves anyway, an earlier process of it has the port. */
+/**
+ * Whether `event` is the failure of the member's last start on a port that is in use. This suggests that an earlier
+ * process of the same server still has the port.
+ */
 export function isSecondInstance(event: MemberEvent): boolean {
   const lastStart = event.member.states.findLast(({ kind }) => kind === 'start')
   return event.kind === 'start-failed' && event.code === 'diagnose.port-in-use' && lastStart?.run === event.run
 }
 
+/** Rewords a failed start as a warning, for a member whose first process is known to be serving. */
 export function asSecondInstance(problem: Problem): Problem {
   return {
     ...problem,

@@ -1,4 +1,4 @@
-/* Describes each server from its log and its data directory. */
+/* Describes the servers and clients of a diagnosis from their logs and data directories. */
 
 import { SWAPS_DIRECTORIES } from '../../config/patch-releases.ts'
 import type { Fact } from '../../datadir/resolve/fact.ts'
@@ -7,17 +7,18 @@ import type { Member } from '../../serverlog/members.ts'
 import type { ExaminedDirectory } from './directories.ts'
 import { type DiagnosedClient, type DiagnosedServer, isoOrNull } from './result.ts'
 
-const ROLE = /leading|following|observing/
+const ROLE_STATE = /leading|following|observing/
 
+/** Lists the servers that have a log, followed by those of which only a data directory was examined. */
 export function describeServers(
   members: readonly Member[],
   examined: readonly ExaminedDirectory[],
 ): readonly DiagnosedServer[] {
-  const directoryOf = (member: Member): ExaminedDirectory | undefined =>
+  const findDirectory = (member: Member): ExaminedDirectory | undefined =>
     examined.find((directory) => directory.member === member)
   return [
-    ...members.map((member) => serverOf(member, directoryOf(member))),
-    ...examined.filter(({ member }) => member === undefined).map((directory) => serverOf({}, directory)),
+    ...members.map((member) => describeServer(member, findDirectory(member))),
+    ...examined.filter(({ member }) => member === undefined).map((directory) => describeServer({}, directory)),
   ]
 }
 
@@ -26,10 +27,11 @@ export function describeClient({ name, events, files }: Member): DiagnosedClient
   return { name, addresses: [...new Set(addresses)], files }
 }
 
-/** What the log does not show is taken from the data directory. */
-function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefined): DiagnosedServer {
+/** What the log does not show is taken from the data directory. `member` is empty for a server without a log. */
+function describeServer(member: Partial<Member>, examined: ExaminedDirectory | undefined): DiagnosedServer {
   const { id = examined?.server ?? null, version, role, states = [], lastTime = Number.NaN, files = [] } = member
-  // In an ensemble, this release uses each of the two directories in place of the other.
+  // In an ensemble, the release SWAPS_DIRECTORIES uses dataDir and dataLogDir in place of each other, so the logged
+  // values are swapped to show the actual use.
   const isSwapped = version === SWAPS_DIRECTORIES && role === 'quorum' && member.dataLogDir !== undefined
   const dataDir = isSwapped ? member.dataLogDir : member.dataDir
   const dataLogDir = isSwapped ? member.dataDir : member.dataLogDir
@@ -51,7 +53,7 @@ function serverOf(member: Partial<Member>, examined: ExaminedDirectory | undefin
   }
 }
 
-/** For a member that serves in a role, the role is the more informative state. */
+/** Returns the last state. If that is `serving` and follows a role, the role is returned, because it says more. */
 function lastState(states: Member['states']): string | undefined {
-  return states.findLast(({ kind }, i) => kind !== 'serving' || !ROLE.test(states[i - 1]?.kind ?? ''))?.kind
+  return states.findLast(({ kind }, i) => kind !== 'serving' || !ROLE_STATE.test(states[i - 1]?.kind ?? ''))?.kind
 }

@@ -10,7 +10,7 @@ import { asSecondInstance, isSecondInstance, type Problem } from './problem.ts'
 import { incidentsOf } from './recency.ts'
 import { rootCauseText } from './unexplained.ts'
 
-const RESYNC =
+const RESYNC_REMEDY =
   'If the other members have a quorum, resync this one with zkops data repair --remedy data.resync, which first checks that nothing is lost. Otherwise, if its logs begin with the first transaction, run zkops data seed.'
 
 export const START_FAILURES: Readonly<Record<string, string>> = {
@@ -46,24 +46,25 @@ export const START_FAILURES: Readonly<Record<string, string>> = {
   'log.unknown-type': 'a transaction log has a record of an unknown type',
 }
 
+/** Groups each member's failed starts by code, and reports each incident. `groupBy` omits the undefined key. */
 export function startFailures({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, states }) =>
-    [...groupBy(states, (event) => (event.kind === 'start-failed' ? codeOf(event) : undefined)).values()]
-      .flatMap((all) => incidentsOf(all, restartAfter))
-      .map((events) => startFailure(name, events)),
+    [...groupBy(states, (event) => (event.kind === 'start-failed' ? failureCode(event) : undefined)).values()]
+      .flatMap((failures) => incidentsOf(failures, restartAfter))
+      .map((events) => incidentProblem(name, events)),
   )
 }
 
-function startFailure(name: string, events: readonly MemberEvent[]): Problem {
+function incidentProblem(name: string, events: readonly MemberEvent[]): Problem {
   const shown = events.at(-1)!
-  const code = codeOf(shown)
-  const later = statesAfter(shown)
+  const code = failureCode(shown)
+  const laterStates = statesAfter(shown)
   const recovery = restartAfter(shown)
-  const hasLaterFailure = later.some(({ kind }) => kind === 'start-failed')
+  const hasLaterFailure = laterStates.some(({ kind }) => kind === 'start-failed')
 
   const advicePhrase = adviceText(shown)
-  const reason = advicePhrase === undefined ? `: ${reasonOf(code, shown)}` : ` because it ${advicePhrase}`
-  const message = `${name} failed to start${reason}${recovery === undefined ? sequelText(later) : ''}`
+  const reason = advicePhrase === undefined ? `: ${reasonText(code, shown)}` : ` because it ${advicePhrase}`
+  const message = `${name} failed to start${reason}${recovery === undefined ? laterOutcomeText(laterStates) : ''}`
   const problem: Problem = {
     code,
     severity: recovery === undefined && !hasLaterFailure ? 'error' : 'warning',
@@ -72,26 +73,29 @@ function startFailure(name: string, events: readonly MemberEvent[]): Problem {
     shown,
     recovery,
     stopsStart: true,
-    remedy: code === 'data.no-snapshot' && shown.member.role === 'quorum' ? RESYNC : undefined,
+    remedy: code === 'data.no-snapshot' && shown.member.role === 'quorum' ? RESYNC_REMEDY : undefined,
   }
 
-  const isServing = later.some(({ kind }) => kind === 'serving')
+  const isServing = laterStates.some(({ kind }) => kind === 'serving')
   return isServing && isSecondInstance(shown) ? asSecondInstance(problem) : problem
 }
 
-function sequelText(later: readonly MemberEvent[]): string {
-  if (later.some(({ kind }) => kind === 'start-failed')) return '; a later start failed for another reason'
-  if (later.some(({ kind }) => kind === 'start')) return '; the log ends during the next start'
-  return later.length > 0 ? '; the process is running, and tries again in every election' : ''
+function laterOutcomeText(laterStates: readonly MemberEvent[]): string {
+  if (laterStates.some(({ kind }) => kind === 'start-failed')) return '; a later start failed for another reason'
+  if (laterStates.some(({ kind }) => kind === 'start')) return '; the log ends during the next start'
+  return laterStates.length > 0 ? '; the process is running, and tries again in every election' : ''
 }
 
-/** Releases that delete an empty newest log fail on an empty one only if it is older, which is rare. */
-function codeOf({ code, member }: MemberEvent): string {
+/**
+ * An empty log and a truncated header cause the same message. Releases that delete an empty newest log rarely fail on
+ * an empty one, so for them the failure is attributed to a truncated header.
+ */
+function failureCode({ code, member }: MemberEvent): string {
   const release = nearestRelease(member.version ?? '')
   return code === 'log.empty' && release && hasBehavior(release, 'deletesEmptyLog') ? 'log.header-short' : code!
 }
 
-function reasonOf(code: string, { text }: MemberEvent): string {
+function reasonText(code: string, { text }: MemberEvent): string {
   const reason = START_FAILURES[code]
   if (reason === undefined) return rootCauseText(text)
   return code === 'data.config' && rootCauseText(text) !== text ? `${reason} (${rootCauseText(text)})` : reason

@@ -93,39 +93,41 @@ export async function findDivergence(
   const { overview } = await assessEnsemble(foundTarget, { signal })
 
   const path = request?.path === undefined ? '/' : prefixChroot(target.chroot, request.path)
+  // Without a request, a small tree is read completely, and a large one only at its top.
   const depth = request === undefined ? 'small-trees' : { ...request, path }
   const comparison = await compareMembers(overview.members, { target, depth, auth, signal })
   const { evidence, trees, verdict } = comparison
+  // A complete comparison that found no znode means that the path is wrong, not that the members agree.
   if (trees?.znodes === 0 && trees.evidence.complete && trees.evidence.members.length > 1) {
     throw new ZkopsError('input.no-znode', `cannot compare ${path}: no member has replicated data at that path`, {
       hint: 'Check --path.',
     })
   }
 
-  const isAllRead = trees?.evidence.complete === true && trees.evidence.members.length === evidence.length
+  const wereAllTreesRead = trees?.evidence.complete === true && trees.evidence.members.length === evidence.length
   return {
     ensemble: targetName(target),
     at: overview.at.toISOString(),
     verdict: verdict.verdict === 'different' ? 'diverged' : verdict.verdict,
     zxid: verdict.zxid,
-    aclsCompared: verdict.verdict === 'same' ? verdict.examined.acls : isAllRead,
+    aclsCompared: verdict.verdict === 'same' ? verdict.examined.acls : wereAllTreesRead,
     compared: countCommonZxids(evidence),
     firstDifference: verdict.verdict === 'different' ? firstDigestDifference(evidence) : null,
-    trees: trees === null ? null : treesOf(trees),
-    members: overview.members.map((member, i) => memberOf(member, evidence[i]!)),
+    trees: trees === null ? null : summarizeTrees(trees),
+    members: overview.members.map((member, i) => summarizeMember(member, evidence[i]!)),
     findings: dataFindings(comparison, target),
   }
 }
 
-/** Counts the zxids for which at least two members have comparable digests. */
+/** Counts the zxids for which at least two members of the same release line have a digest. */
 function countCommonZxids(evidence: readonly MemberEvidence[]): number {
-  const digestKeys = evidence.flatMap(({ line, digests }) =>
-    [...(digests?.keys() ?? [])].map((zxid) => `${line} ${zxid}`),
+  const digestKeys = evidence.flatMap(({ line: releaseLine, digests }) =>
+    [...(digests?.keys() ?? [])].map((zxid) => `${releaseLine} ${zxid}`),
   )
   return [...groupBy(digestKeys, (key) => key).values()].filter(({ length }) => length > 1).length
 }
 
-function treesOf({ path, evidence, znodes, differing, unreadable }: TreeComparison): ComparedTrees {
+function summarizeTrees({ path, evidence, znodes, differing, unreadable }: TreeComparison): ComparedTrees {
   const { members, complete } = evidence
   return {
     path,
@@ -138,7 +140,7 @@ function treesOf({ path, evidence, znodes, differing, unreadable }: TreeComparis
   }
 }
 
-function memberOf(member: ObservedMember, { digests }: MemberEvidence): DivergenceMember {
+function summarizeMember(member: ObservedMember, { digests }: MemberEvidence): DivergenceMember {
   const { answer } = member
   const zxids = [...(digests?.keys() ?? [])].sort(ascending)
   return {

@@ -40,16 +40,18 @@ export type Preflight = TlsVerdict
 
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const { target, members, judged, restarts, leaving, signal } = request
+  // A leaving member is left out of the TLS check, unless the change restarts servers or depends on its start.
   const tlsPeers = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
   const restartedMembers = members.filter(({ id }) => restarts.some((restart) => restart.id === id))
   const memberAnswers = members
     .filter(({ id }) => judged.includes(id))
     .flatMap((member) => judgeMember(member, members, target))
 
-  // The comparison opens sessions, which can end a server whose directory was deleted.
+  // The comparison opens sessions, which can end a server whose directory was deleted. It is therefore skipped if a
+  // running server may have the only copy of the data.
   const comparesData = !memberAnswers.some((outcome) => outcome.answer === 'no' && outcome.stop?.isOnlyCopy)
-  const [evidence, dataAnswers, stores, logins] = await Promise.all([
-    observeQuorumTls(tlsPeers.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
+  const [tlsEvidence, dataAnswers, storeAnswers, loginAnswers] = await Promise.all([
+    observeQuorumTls(tlsPeers.map(toTlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
     comparesData ? checkDataConsistency(request) : [],
     Promise.all(restartedMembers.map((member) => checkClientStores(member, target, signal))),
     checkLogins(
@@ -59,30 +61,32 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
     ),
   ])
 
-  const tls = judgeQuorumTls(evidence, restarts)
-  const timeouts: Answer[] = []
-  for (const { id, port, disk } of evidence) {
+  const tlsVerdict = judgeQuorumTls(tlsEvidence, restarts)
+  // A quorum store whose check timed out is a fault, which is tolerated only if no election port was probed.
+  const timeoutAnswers: Answer[] = []
+  for (const { id, port, disk } of tlsEvidence) {
     if (!judged.includes(id)) continue
     const timeout = timeoutOf(id, disk?.stores ?? [], 'quorum-tls')
     if (timeout !== undefined) {
-      timeouts.push({ ...timeout, tolerated: port === null, question: 'quorum-tls', server: id })
+      timeoutAnswers.push({ ...timeout, tolerated: port === null, question: 'quorum-tls', server: id })
     }
   }
-  const securityAnswers = [...stores, logins, tls.answers, timeouts]
+  const securityAnswers = [...storeAnswers, loginAnswers, tlsVerdict.answers, timeoutAnswers]
     .flat()
     .map((outcome) => forEnsemble(outcome, target.flags))
-  return { ...tls, answers: [memberAnswers, securityAnswers, dataAnswers].flat() }
+  return { ...tlsVerdict, answers: [memberAnswers, securityAnswers, dataAnswers].flat() }
 }
 
-function tlsMember(member: PreflightMember): TlsMember {
+function toTlsMember(member: PreflightMember): TlsMember {
   const { id, votes, answer, observed, expected, executor, entry, release } = member
   const next = nextStartFor(member)
   const nextStart = isUnknownStart(next) ? null : next
   // The address comes from the first list that has the member, or else from its entry after the change.
-  const lists = [answer?.membership, nextStart?.list, expected]
-  const lines = [...lists.map((list) => list?.servers.get(BigInt(id))), entry]
+  const memberships = [answer?.membership, nextStart?.list, expected]
+  const lines = [...memberships.map((list) => list?.servers.get(BigInt(id))), entry]
   const [address] = lines.flatMap((line) => line?.addresses ?? [])
   const commonFields = { id, votes, executor, entry, release, config: nextStart?.config ?? null }
+  // There is nothing to probe if the member does not respond, or if its election port is unknown.
   if (answer === null || address?.electionPort == null) return { ...commonFields, election: null }
   const host = hostKind(address.host) === 'wildcard' ? observed.address.host : address.host
   return { ...commonFields, election: { host, port: address.electionPort } }
@@ -91,6 +95,8 @@ function tlsMember(member: PreflightMember): TlsMember {
 async function checkDataConsistency(request: PreflightRequest): Promise<readonly Answer[]> {
   const { members } = request
   const baseFields = { question: 'data', server: null } as const
+  // The comparison opens a session, which is a write. On a 3.4 ensemble without transactions, that can leave a log
+  // without a snapshot, which 3.5 rejects.
   if (mustAvoidWrites(members)) {
     return [{ ...baseFields, ...unknown('3.4 has no transaction in this epoch to compare at') }]
   }

@@ -18,7 +18,10 @@ export interface BackupFacts {
   readonly problem: string | null
 }
 
-/** A newer transaction may have been stored after the members were queried, or may not have reached a follower. */
+/**
+ * A backup may be briefly ahead of the members: its last transaction may have been stored after they were queried, or
+ * may not have reached a follower. A rollback is therefore reported only once that transaction is this old.
+ */
 const SETTLED_MS = 60_000
 
 /** Throws only `usage` and the signal's abort reason: an unreachable repository must not hide the ensemble's status. */
@@ -31,6 +34,7 @@ export async function backupFacts(
   const { readBackupStatus } = await import('./backup-reader.ts')
   const deadline = AbortSignal.timeout(timeoutMs)
   const readSignal = AbortSignal.any([signal, deadline])
+  // `reading` is null if the caller or the deadline aborted the read.
   const reading = await readBackupStatus(settings, readSignal).catch((error) =>
     readSignal.aborted ? null : Promise.reject(error),
   )
@@ -40,6 +44,7 @@ export async function backupFacts(
   if (deadline.aborted) return { repo, latest: null, problem: `${repo} did not answer within ${timeoutMs} ms` }
   const { code, message, hint } = reading!.failure!
   if (code === 'usage') throw new ZkopsError(code, message, { hint })
+  // A repository that does not exist means that there is no backup, not that reading failed.
   return { repo, latest: null, problem: code === 'input.no-repository' ? null : message }
 }
 
@@ -55,16 +60,18 @@ export interface BackupAge {
 export function backupAgeOf(latest: BackupStatus, { at, members }: Pick<Overview, 'at' | 'members'>): BackupAge {
   const zxids = members.flatMap(({ answer }) => answer?.zxid ?? [])
   const highestZxid = zxids.reduce(maxOf, 0n)
-  // Until the first transaction of an epoch, only the followers report the last zxid of the previous epoch.
-  const lastTransaction = zxids.filter((zxid) => counterOf(zxid) > 0n).reduce(maxOf, 0n)
-  const hasNoTransaction = lastTransaction === 0n
-  const isCurrent = hasNoTransaction || latest.zxid === lastTransaction || latest.zxid === highestZxid
+  // A zxid with the counter 0 marks a new epoch and is no transaction, so it is ignored. Until the first transaction of
+  // that epoch, only the followers report the last zxid of the previous one.
+  const lastTxnZxid = zxids.filter((zxid) => counterOf(zxid) > 0n).reduce(maxOf, 0n)
+  const hasNoTransaction = lastTxnZxid === 0n
+  const isCurrent = hasNoTransaction || latest.zxid === lastTxnZxid || latest.zxid === highestZxid
+  // A backup that is not current is as old as its data. If that time is unknown, 0 makes it count as very old.
   const dataTimeMs = latest.servedMs ?? latest.timeMs ?? 0
-  const sinceMs = isCurrent ? latest.confirmedMs : Math.min(latest.confirmedMs, dataTimeMs)
+  const ageStartMs = isCurrent ? latest.confirmedMs : Math.min(latest.confirmedMs, dataTimeMs)
   const isSettled = latest.timeMs !== null && latest.timeMs < at.getTime() - SETTLED_MS
   return {
-    ms: Math.max(0, at.getTime() - sinceMs),
-    ensembleZxid: isCurrent ? undefined : lastTransaction,
+    ms: Math.max(0, at.getTime() - ageStartMs),
+    ensembleZxid: isCurrent ? undefined : lastTxnZxid,
     rolledBackZxid: zxids.length > 0 && highestZxid < latest.zxid && isSettled ? highestZxid : undefined,
   }
 }
@@ -76,9 +83,17 @@ export function backupMetrics(
   { warn, critical }: Limits,
 ): readonly HealthMetric[] {
   if (facts?.latest == null) return []
-  const inMs = (hours: number | null): number | null => (hours === null ? null : Math.round(hours * HOUR_MS))
+  const hoursToMs = (hours: number | null): number | null => (hours === null ? null : Math.round(hours * HOUR_MS))
   const value = backupAgeOf(facts.latest, overview).ms
   return [
-    { name: 'backup_age', member: null, host: null, value, unit: 'ms', warn: inMs(warn), critical: inMs(critical) },
+    {
+      name: 'backup_age',
+      member: null,
+      host: null,
+      value,
+      unit: 'ms',
+      warn: hoursToMs(warn),
+      critical: hoursToMs(critical),
+    },
   ]
 }

@@ -11,22 +11,27 @@ import type { LocalFacts } from './local.ts'
 import { type Limits, metric, type Rule } from './rule.ts'
 import type { HealthView } from './view.ts'
 
+/** The reasons that concern access to a member's host rather than the server's responses. */
 const HOST_REASONS: readonly Reason[] = ['host', 'exec', 'off']
 
+/** Returns the gap in a rule's data, or undefined if nothing is missing. */
 type Need = Rule['needs']
 type HasData = (member: ObservedMember, view: HealthView, limits: Limits) => boolean
 type Why = Reason | ((member: ObservedMember) => Reason)
 
+/** Requires data about the ensemble as a whole. */
 export const ensembleNeed =
   (reason: Reason, hasData: (view: HealthView) => boolean): Need =>
   (view) =>
     hasData(view) ? undefined : { reason }
 
+/** Requires data from every member. `why` gives the reason for the gap. */
 export const memberNeed =
   (why: Why, hasData: HasData): Need =>
   (view, limits) => {
     const membersWithoutData = view.members.filter((member) => !hasData(member, view, limits))
     if (membersWithoutData.length === 0) return undefined
+    // A gap that affects all members names none.
     const members = membersWithoutData.length === view.members.length ? undefined : membersWithoutData
     const responsiveMember = membersWithoutData.find((member) => !isUnresponsive(member))
     const reason = typeof why === 'string' ? why : why(responsiveMember ?? membersWithoutData[0]!)
@@ -43,15 +48,17 @@ export const allOf =
     return gaps.find(({ reason }) => reason !== 'silent') ?? gaps[0]
   }
 
-/** A standalone server cannot have the faults of an ensemble. */
+/** Applies the needs only to an ensemble, because a standalone server cannot have the faults of one. */
 export const inEnsemble =
   (...needs: readonly Need[]): Need =>
   (view, limits) =>
     view.isEnsemble ? allOf(...needs)(view, limits) : undefined
 
+/** Requires these metrics from every member. */
 export const reports = (...names: readonly string[]): Need =>
   memberNeed(whyUnreported, (member) => names.every((name) => metric(member, name) !== null))
 
+/** Like `reports`, for metrics that only the AdminServer provides. */
 export const adminReports = (...names: readonly string[]): Need =>
   memberNeed(whyNotFromAdmin, (member) => names.every((name) => metric(member, name) !== null))
 
@@ -72,6 +79,7 @@ export const earlierSample = allOf(
   memberNeed('history', (member, view) => member.answer !== null && view.lastSample(member) !== null),
 )
 
+/** Requires a counter and its value from an earlier run. */
 export const counterGrowth = (name: string): Need =>
   allOf(
     reports(name),
@@ -86,6 +94,7 @@ export const hostSurvey = allOf(
   memberNeed('host', (member, { local }) => local.has(memberKey(member))),
 )
 
+/** Requires a survey of each member's host whose facts satisfy `hasData`. */
 export const onHost = (hasData: (facts: LocalFacts) => boolean): Need =>
   allOf(
     hostSurvey,
@@ -95,16 +104,18 @@ export const onHost = (hasData: (facts: LocalFacts) => boolean): Need =>
     }),
   )
 
-export const timed = (timer: Timer, otherwise: HasData = () => false): Need =>
+/** Requires a latency from each member's `timer`, or else the data that the rule uses in its place. */
+export const timed = (timer: Timer, hasFallbackData: HasData = () => false): Need =>
   memberNeed(
     whyUnreported,
     (member, view, limits) =>
       !['unreported', 'unsampled'].includes(latencyOf(member, view, timer, limits).kind) ||
-      otherwise(member, view, limits),
+      hasFallbackData(member, view, limits),
   )
 
 export const noNeed: Need = () => undefined
 export const responses = memberNeed('silent', ({ answer }) => answer !== null)
+/** The state `serving` means that a member serves in an unknown role. */
 export const knownRoles = memberNeed(whyUnreported, (member) => !['unknown', 'serving'].includes(stateOf(member)))
 export const knownZxids = memberNeed(whyUnreported, ({ answer }) => answer?.zxid != null)
 export const knownIds = inEnsemble(memberNeed(whyUnreported, ({ answer }) => answer?.id != null))

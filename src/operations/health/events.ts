@@ -17,6 +17,7 @@ export const HOLD_MS = 5 * 60_000
 export interface Events {
   /** The findings of earlier runs to report again. */
   readonly held: readonly Finding[]
+  /** The events to write to the state file. */
   readonly stored: readonly StoredEvent[]
 }
 
@@ -26,34 +27,38 @@ interface EventOptions {
   readonly silence: Silence | null
 }
 
+/** Decides which earlier events to repeat, and which events to store. `before` is the state of the previous run. */
 export function eventsOf(
   { at, before }: Pick<HealthView, 'at' | 'before'>,
   findings: readonly Finding[],
   { rules, holdMs, silence }: EventOptions,
 ): Events {
-  const ruleOf = (code: string): Rule | undefined => rules.find((rule) => rule.code === code)
+  const findRule = (code: string): Rule | undefined => rules.find((rule) => rule.code === code)
   const newEvents = findings
-    .filter(({ code, severity }) => severity !== 'info' && ruleOf(code)?.event)
+    .filter(({ code, severity }) => severity !== 'info' && findRule(code)?.event)
     .map(
       ({ evidence, ...finding }): StoredEvent => ({
         ...finding,
-        ...(ruleOf(finding.code)?.lasts && { evidence }),
+        // Evidence is stored only for rules that later use it to check whether the effect lasts.
+        ...(findRule(finding.code)?.lasts && { evidence }),
         at: at.toISOString(),
       }),
     )
 
-  const isWithin = (event: StoredEvent, ms: number): boolean => at.getTime() - Date.parse(event.at) < ms
+  const isYoungerThan = (event: StoredEvent, ms: number): boolean => at.getTime() - Date.parse(event.at) < ms
   const hasRecurred = ({ code, member, severity }: StoredEvent): boolean =>
     newEvents.some((event) => event.code === code && event.member === member && event.severity === severity)
+  // An event stays stored for at least a day, unless a new occurrence replaces it.
   const earlierEvents = (before?.events ?? []).filter(
-    (event) => isWithin(event, Math.max(holdMs, DAY_MS)) && !hasRecurred(event),
+    (event) => isYoungerThan(event, Math.max(holdMs, DAY_MS)) && !hasRecurred(event),
   )
   const heldEvents = earlierEvents.filter((event) => {
-    const rule = ruleOf(event.code)
-    if (rule === undefined || !isWithin(event, holdMs)) return false
+    const rule = findRule(event.code)
+    if (rule === undefined || !isYoungerThan(event, holdMs)) return false
+    // During a maintenance window (`silence`), the events that maintenance explains are not repeated.
     return silence === null || !rule.expectedInMaintenance
   })
-  return { held: heldEvents.map(heldFinding), stored: [...earlierEvents, ...newEvents] }
+  return { held: heldEvents.map(toRepeatedFinding), stored: [...earlierEvents, ...newEvents] }
 }
 
 /** The stored events whose effect has not been undone, unless this run has found them again. */
@@ -65,9 +70,9 @@ export function lastingEvents(
   const events = (view.before?.events ?? [])
     .filter(({ code }) => !findings.some((finding) => finding.code === code && finding.severity !== 'info'))
     .filter(({ code, evidence }) => evidence && rules.find((rule) => rule.code === code)?.lasts?.(evidence, view))
-  return distinctBy(events, ({ code, severity }) => code + severity).map(heldFinding)
+  return distinctBy(events, ({ code, severity }) => code + severity).map(toRepeatedFinding)
 }
 
-function heldFinding({ at, ...finding }: StoredEvent): Finding {
+function toRepeatedFinding({ at, ...finding }: StoredEvent): Finding {
   return { ...finding, message: `at ${at}: ${finding.message}`, evidence: { detectedAt: at } }
 }

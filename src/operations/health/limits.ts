@@ -1,4 +1,4 @@
-/* Rule thresholds. The inventory overrides the defaults, and the command line overrides both. */
+/* The selection of rules, and their thresholds. The inventory overrides the defaults, and flags override both. */
 
 import type { Threshold } from '../../config/inventory/inventory.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
@@ -20,7 +20,7 @@ export type LimitsOf = (rule: Rule) => Limits
 /** The prefix of the inventory thresholds that belong to `health canary`. */
 export const CANARY_THRESHOLDS = 'canary-'
 
-/** Throws `usage` as readLimits does. */
+/** Returns a lookup of the effective thresholds of each health rule. Throws `usage` as readLimits does. */
 export function limitsFrom(inventory: Readonly<Record<string, Threshold>>, flags: LimitFlags): LimitsOf {
   const defaults = RULES.flatMap((rule) =>
     rule.limits === undefined ? [] : [[ruleName(rule.code), rule.limits] as const],
@@ -30,17 +30,18 @@ export function limitsFrom(inventory: Readonly<Record<string, Threshold>>, flags
   return (rule) => limits.get(ruleName(rule.code)) ?? NO_LIMITS
 }
 
-/** Throws `usage` for an unknown threshold name or an invalid value. */
+/** Applies the inventory and then the flags to `defaults`. Throws `usage` for an unknown name or an invalid value. */
 export function readLimits(
   defaults: ReadonlyMap<string, Limits & { readonly unit?: Unit }>,
   inventory: readonly (readonly [string, Threshold])[],
   flags: LimitFlags,
 ): ReadonlyMap<string, Limits> {
   const limits = new Map(defaults)
-  const override = (key: string, part: 'warn' | 'critical', value: number | string | null) => {
+  const override = (key: string, level: 'warn' | 'critical', value: number | string | null) => {
     const currentLimits = limits.get(key)
-    if (currentLimits === undefined) throw unknownLimit(key, [...limits.keys()])
-    const limit = { [part]: numberFrom(key, value, currentLimits.unit ?? '') }
+    if (currentLimits === undefined) throw unknownThresholdError(key, [...limits.keys()])
+    const limit = { [level]: parseThreshold(key, value, currentLimits.unit ?? '') }
+    // The value is also recorded in `given`, which holds only the thresholds that the user has set.
     limits.set(key, { ...currentLimits, ...limit, given: { ...NO_LIMITS, ...currentLimits.given, ...limit } })
   }
 
@@ -48,13 +49,13 @@ export function readLimits(
     if (warn !== undefined) override(key, 'warn', warn)
     if (critical !== undefined) override(key, 'critical', critical)
   }
-  for (const part of ['warn', 'critical'] as const) {
-    for (const text of flags[part]) {
-      const equals = text.indexOf('=')
-      if (equals < 1) {
+  for (const level of ['warn', 'critical'] as const) {
+    for (const text of flags[level]) {
+      const equalsIndex = text.indexOf('=')
+      if (equalsIndex < 1) {
         throw new ZkopsError('usage', `invalid threshold "${text}": expected NAME=VALUE, such as avg-latency=80ms`)
       }
-      override(text.slice(0, equals), part, text.slice(equals + 1))
+      override(text.slice(0, equalsIndex), level, text.slice(equalsIndex + 1))
     }
   }
   return limits
@@ -65,14 +66,15 @@ const UNIT_MS: Readonly<Partial<Record<Unit, number>>> = { h: HOUR_MS, d: DAY_MS
 
 const NO_LIMITS: Limits = { warn: null, critical: null }
 
-function unknownLimit(key: string, names: readonly string[]): ZkopsError {
+function unknownThresholdError(key: string, names: readonly string[]): ZkopsError {
   const nearest = didYouMean(key, names)
   return new ZkopsError('usage', `unknown threshold "${key}"`, {
     hint: nearest === undefined ? `Use one of: ${names.join(', ')}.` : `Did you mean ${nearest}?`,
   })
 }
 
-function numberFrom(key: string, value: number | string | null, unit: Unit): number | null {
+/** Converts a number, percentage or duration to the rule's unit. Returns null for a disabled threshold. */
+function parseThreshold(key: string, value: number | string | null, unit: Unit): number | null {
   if (value === null || value === 'off') return null
   if (typeof value === 'number') return value
   const digits = /^(\d+(?:\.\d+)?)%?$/.exec(value)?.[1]
@@ -90,18 +92,20 @@ const MANDATORY_RULES: readonly Rule[] = [noAnswer, noQuorum, tlsMismatch]
 
 /** The rules selected by --only and --skip. Throws `usage` for an unknown rule name. */
 export function chosenRules(only: readonly string[], skip: readonly string[]): readonly Rule[] {
-  const names = new Map(RULES.flatMap((rule) => [[ruleName(rule.code), rule] as const, [rule.code, rule] as const]))
-  const ruleNamed = (name: string) => {
-    const rule = names.get(name)
+  const rulesByName = new Map(
+    RULES.flatMap((rule) => [[ruleName(rule.code), rule] as const, [rule.code, rule] as const]),
+  )
+  const requireRule = (name: string) => {
+    const rule = rulesByName.get(name)
     if (rule !== undefined) return rule
-    const nearest = didYouMean(name, [...names.keys()])
+    const nearest = didYouMean(name, [...rulesByName.keys()])
     throw new ZkopsError('usage', `unknown health rule "${name}"`, {
       hint: nearest === undefined ? 'Run "zkops explain" to list all codes.' : `Did you mean ${nearest}?`,
     })
   }
 
-  const selectedRules = new Set(only.map(ruleNamed))
-  const skippedRules = new Set(skip.map(ruleNamed))
+  const selectedRules = new Set(only.map(requireRule))
+  const skippedRules = new Set(skip.map(requireRule))
   const isChosen = (rule: Rule): boolean =>
     (selectedRules.size === 0 || selectedRules.has(rule)) && !skippedRules.has(rule)
   return RULES.filter((rule) => MANDATORY_RULES.includes(rule) || isChosen(rule))

@@ -69,12 +69,14 @@ interface LimitRuleDefinition extends RuleDefinition {
   readonly limits: Limits & { readonly unit: Unit }
   /** A single high value is noise: the severity is one level lower until it has lasted three runs or five minutes. */
   readonly sustained?: boolean
+  /** Returns null if the member has no such value, which raises no issue. */
   value(member: ObservedMember, view: HealthView): number | null
   message(value: string): string
 }
 
 const DEFAULTS = { expectedInMaintenance: true, perMember: false, event: false, storedMetrics: [], counts: [] }
 
+/** Creates a rule with the default settings, and gathers its texts into the explanation. */
 export function rule(definition: RuleDefinition & Pick<Rule, 'check'>): Rule {
   const { summary, cause, evidence, remedy, source, ...settings } = definition
   return {
@@ -100,15 +102,17 @@ export function memberRule(definition: MemberRuleDefinition): Rule {
 export function limitRule({ sustained, value: measure, message, ...definition }: LimitRuleDefinition): Rule {
   function* check(member: ObservedMember, view: HealthView, limits: Limits): Iterable<Issue> {
     const value = measure(member, view)
-    const reached = value === null ? null : severityOf(value, limits)
-    if (value === null || reached === null) return
-    const severity = sustained && !isSustained(view, definition.code, member) ? lowerSeverity(reached) : reached
+    const fullSeverity = value === null ? null : severityOf(value, limits)
+    if (value === null || fullSeverity === null) return
+    const severity =
+      sustained && !isSustained(view, definition.code, member) ? lowerSeverity(fullSeverity) : fullSeverity
     const evidence = { value, warn: limits.warn, critical: limits.critical }
     yield { severity, message: message(`${rounded(value)}${unitText(definition.limits.unit)}`), evidence }
   }
   return memberRule({ ...definition, check })
 }
 
+/** The severity of the highest threshold that `value` reaches, or null if it reaches none. */
 export function severityOf(value: number, { warn, critical }: Limits): 'error' | 'warning' | null {
   if (critical !== null && value >= critical) return 'error'
   return warn !== null && value >= warn ? 'warning' : null
@@ -117,6 +121,7 @@ export function severityOf(value: number, { warn, critical }: Limits): 'error' |
 const SUSTAINED_RUNS = 3
 const SUSTAINED_MS = 5 * 60_000
 
+/** Whether a rule has been breached for enough runs or time, by `member` or else by the ensemble. */
 export function isSustained(view: HealthView, code: string, member?: ObservedMember): boolean {
   const { runs, forMs } = view.breach(code, member === undefined ? null : memberKey(member))
   return runs >= SUSTAINED_RUNS || forMs >= SUSTAINED_MS

@@ -40,13 +40,14 @@ interface Sample extends Pick<ObservedTarget, 'name' | 'tookMs'> {
 }
 
 /** The rules whose measurements may open a session. */
-const OPENS_SESSION: ReadonlySet<string> = new Set([
+const SESSION_RULE_CODES: ReadonlySet<string> = new Set([
   'health.update-latency',
   'health.no-session',
   'health.znodes-differ',
   'health.digest-mismatches',
 ])
 
+/** Observes the members, collects the details that the applicable rules need, and measures latency and progress. */
 export async function takeSample({
   found: foundTarget,
   rules,
@@ -56,6 +57,7 @@ export async function takeSample({
   stateless,
 }: SampleRequest): Promise<Sample> {
   const { target } = foundTarget
+  // `local` is true with --local, false with --no-local, and otherwise undefined, which allows host checks by exec.
   const { local, signal } = options
   const observed = await observeConfirmed(foundTarget, {
     ...options,
@@ -69,10 +71,12 @@ export async function takeSample({
         : (allMembers) => writeHazard(allMembers, target, { includeLocal: local === true, signal }),
   })
 
+  // Opening a session is a write, so the rules that do so are dropped if a write would endanger a member.
   const mayWrite = observed.writeHazard === undefined
   const appliedRules = applicableRules(rules, observed.overview).filter(
-    ({ code }) => mayWrite || !OPENS_SESSION.has(code),
+    ({ code }) => mayWrite || !SESSION_RULE_CODES.has(code),
   )
+  // The client ports are spared only if --skip names their rule, not if --only merely omits it.
   const sparesClientPorts = !chosenRules([], options.skip).includes(clientPort)
   const { overview, details } = await collectDetails(observed.overview, target, {
     ...options,
@@ -92,7 +96,7 @@ export async function takeSample({
   return { name: observed.name, tookMs: observed.tookMs, view: { ...view, measured, progress } }
 }
 
-const RACE_MS = 1000
+const LEADER_RECHECK_DELAY_MS = 1000
 
 /** A replaced leader may briefly still claim its role, so two leaders count only if a second sample confirms them. */
 async function observeConfirmed(foundTarget: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
@@ -102,11 +106,14 @@ async function observeConfirmed(foundTarget: FoundTarget, options: AssessOptions
 
   const leaders = firstSample.overview.members.filter((member) => stateOf(member) === 'leading')
   if (leaders.length < 2) return firstSample
-  await sleep(RACE_MS, undefined, { signal })
+  await sleep(LEADER_RECHECK_DELAY_MS, undefined, { signal })
   return assessEnsemble(foundTarget, options)
 }
 
-/** With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference. */
+/**
+ * With leaderServes=no, the leader replies like a server in an election. If the selected server replies that way, all
+ * members are queried to find out whether it is the leader.
+ */
 async function confirmRole(
   serverSample: ObservedTarget,
   server: number,
@@ -124,7 +131,10 @@ async function confirmRole(
   return leadsWithoutClients ? restrictToServer(ensembleSample, server) : serverSample
 }
 
-/** A member that does not report its id may be the requested one. Throws `usage` if there is no such member. */
+/**
+ * Keeps only the member with the id `server`. If there is none and the membership is unknown, the members without an id
+ * are kept, because one of them may be that server. Throws `usage` if no member remains.
+ */
 function restrictToServer(observed: ObservedTarget, server: number): ObservedTarget {
   const { members: allMembers, membership } = observed.overview
   const membersWithId = allMembers.filter((member) => idOf(member) === server)

@@ -14,20 +14,22 @@ export function hostNotes(servers: readonly NewServer[]): readonly string[] {
   })
 }
 
+/** Describes how the server is started, and what happens to the files, data and server that the host already has. */
 function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewHost): readonly string[] {
   const { origin, destinations, user } = installer
-  const replaced = [...host.existing]
+  const replacedPaths = [...host.existing]
     .filter(([path, checksum]) => checksum !== sha256(bytesOf(installer, destinations.get(path)!)))
     .map(([path]) => path)
     .filter((path) => !host.keptFiles.includes(path))
-  // The scripts that earlier releases ejected do not call this function.
+  // An install.sh that an earlier release ejected does not call `back_up`, so copies of the replaced files are promised
+  // only if the script contains that call.
   const keepsCopies = Buffer.from(bytesOf(installer, 'install.sh')).includes('back_up "$file"')
-  const copies = keepsCopies ? `; copies stay in ${BACKUP_DIRECTORY}` : ''
-  const starter = unit === null ? 'is started in the same way' : `gets the unit ${unit}`
+  const copiesText = keepsCopies ? `; copies stay in ${BACKUP_DIRECTORY}` : ''
+  const startText = unit === null ? 'is started in the same way' : `gets the unit ${unit}`
 
   const notes: string[] = []
-  if (origin?.isByHand) notes.push(`server ${origin.id} has no unit; ${name} ${starter}, with its user and JVM flags`)
-  if (replaced.length > 0) notes.push(`replaces ${replaced.join(', ')} on ${name}${copies}`)
+  if (origin?.isByHand) notes.push(`server ${origin.id} has no unit; ${name} ${startText}, with its user and JVM flags`)
+  if (replacedPaths.length > 0) notes.push(`replaces ${replacedPaths.join(', ')} on ${name}${copiesText}`)
   notes.push(
     ...host.keptFiles.map((path) => `keeps the existing ${path} on ${name}, in place of the member's`),
     ...host.closedDirectories.map((path) => `makes ${user} the owner of ${path} on ${name}; its group stays`),
@@ -37,6 +39,7 @@ function effectNotes({ installer, needs: { name, unit } }: NewServer, host: NewH
   return notes
 }
 
+/** Returns one note for everything that was checked on the host, and one for each thing that was not. */
 function checkNotes({ needs }: NewServer, { java, releases, configs, servicesProblem }: NewHost): readonly string[] {
   const { name } = needs
   const checked: string[] = []

@@ -17,11 +17,11 @@ import { type Replacement, replaceData } from './replace-data.ts'
 
 const KIND = 'data undo'
 
-const idsOf = ({ files }: MemberSite): string[] =>
+const ensembleBundleIds = ({ files }: MemberSite): string[] =>
   [...files.manifests.keys()].map((path) => basename(path)).filter(isEnsembleBundle)
 
-function newestRestore(sites: readonly MemberSite[]): string | undefined {
-  const restores = sites.flatMap(idsOf).filter((id) => id.endsWith('-restore'))
+function newestRestoreId(sites: readonly MemberSite[]): string | undefined {
+  const restores = sites.flatMap(ensembleBundleIds).filter((id) => id.endsWith('-restore'))
   return restores.sort().at(-1)
 }
 
@@ -55,22 +55,24 @@ export async function planEnsembleUndo(args: readonly string[], options: Install
   const members = await openAllMembers(work, acceptLoss)
   const { sites } = members
   const earlierJob = await unfinishedJob(target)
-  const interrupted = interruptedBundle(earlierJob)
-  const newest = earlierJob?.kind === 'backup restore' ? undefined : newestRestore(sites)
-  const defaultId = isEnsembleBundle(interrupted ?? '') ? interrupted : newest
+  const interruptedId = interruptedBundle(earlierJob)
+  // The default is the bundle of an interrupted job, or else of the newest restore. While a restore is unfinished, an
+  // older one is never the default.
+  const newestId = earlierJob?.kind === 'backup restore' ? undefined : newestRestoreId(sites)
+  const defaultId = isEnsembleBundle(interruptedId ?? '') ? interruptedId : newestId
   const id = args[0] ?? defaultId
   const base = { ensemble: target.ensemble, bundle: id ?? null }
   if (members.refused !== null) return refusedChange(emptyPlan(KIND, base), members.refused, findings)
   if (id === undefined) return idleChange(emptyPlan(KIND, base), findings)
 
-  // A member that an interrupted restore has not reached still has its original files.
-  const sitesWithoutBundle = sites.filter((site) => !idsOf(site).includes(id) && id !== interrupted)
+  // A member that an interrupted restore has not reached still has its original files, so it needs no bundle.
+  const sitesWithoutBundle = sites.filter((site) => !ensembleBundleIds(site).includes(id) && id !== interruptedId)
   const hadData = await onEach(sites, (site) => holdsOnAll([site], id, hadDataCondition(id), options.signal))
-  const voters = sites
+  const votersWithData = sites
     .filter(({ executor }, i) => hadData[i] && executor.role !== 'observer')
     .map(({ executor }) => BigInt(executor.id))
-  const isMajority = voters.length > sites.length / 2
-  const hasQuorum = members.membership === null ? isMajority : isQuorum(members.membership, new Set(voters))
+  const isMajority = votersWithData.length > sites.length / 2
+  const hasQuorum = members.membership === null ? isMajority : isQuorum(members.membership, new Set(votersWithData))
 
   // Clients and membership versions have seen the epochs of the restored ensemble, so the old files get the highest.
   const epoch = highestEpoch(sites)
@@ -89,9 +91,11 @@ export async function planEnsembleUndo(args: readonly string[], options: Install
       sitesWithoutBundle.length === 0
         ? null
         : refusal('undo-bundle', `the undo bundle ${id} is missing on ${sitesName(sitesWithoutBundle)}`),
+    // `put` and `finish` are shell commands that run on each member.
     put: () => [`revert ${id}`, `put_back ${id} "$data/${MARKER_NAME}"`, `raise_epoch ${epoch}`, 'mark_placed'],
     finish: [`on_disks remove_bundle ${id}`],
-    // Members without data could outvote those that have it.
+    // Members without data could outvote those that have it, so they are not started. If the members with data are no
+    // quorum, none is started.
     idle: sites.filter((_, i) => !hadData[i] || !hasQuorum),
   }
   return replaceData(members, replacement, work)

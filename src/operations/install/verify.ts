@@ -14,16 +14,23 @@ import { checkOf, launchCheck, sameDataCheck } from '../member/verify.ts'
 import { envOf } from '../roll/env.ts'
 import { type Installation, proveMember } from './proof.ts'
 
-/** install.sh gives the files to a user other than root. The flags are compared with those of the other servers. */
-const NEW_SERVER: Launch = { user: 'unprivileged' }
+/**
+ * How a new server is expected to run. install.sh gives the files to a user other than root, so the process must be
+ * unprivileged. No JVM flags are listed, because they are compared with those of the other servers.
+ */
+const NEW_SERVER_LAUNCH: Launch = { user: 'unprivileged' }
 
+/** Observes the ensemble, and builds the environment that the checks of a rolling restart need. */
 export async function restartEnv({ target, ...work }: ServerWork): Promise<RestartEnv> {
-  const found = { target, findings: [] }
-  const observer = await observerOf(found, work.signal)
-  return envOf({ ...work, found, observer, members: [], accept: [], exec: undefined, to: undefined })
+  const foundTarget = { target, findings: [] }
+  const observer = await observerOf(foundTarget, work.signal)
+  return envOf({ ...work, found: foundTarget, observer, members: [], accept: [], exec: undefined, to: undefined })
 }
 
-/** `installation` is undefined for servers that were given no data. */
+/**
+ * Checks that all members serve under one leader and, if so, their epoch, data, client ports and launch settings.
+ * `installation` is undefined for servers that were given no data.
+ */
 export async function verifyInstalled(
   sites: readonly Site[],
   installation: Installation | undefined,
@@ -45,15 +52,16 @@ export async function verifyInstalled(
 
   const epoch = epochOf(leader!.answer!.zxid ?? 0n)
   const baseline = { ports: { [work.target.tls === null ? 'plain' : 'tls']: true } }
+  // Null skips the check of the epoch: the server is standalone, or no epoch was installed.
   const acceptedEpoch = leader!.state === 'standalone' ? null : (installation?.tree.acceptedEpoch ?? null)
-  const proofs = await onEach(servingMembers, async (member) => {
+  const dataChecks = await onEach(servingMembers, async (member) => {
     const site = sites.find(({ executor }) => executor.id === member.id)!
     return installation === undefined ? [] : proveMember(site, member, installation, env, work)
   })
-  const launchOf = (id: number): Launch | undefined =>
-    installation === undefined ? NEW_SERVER : installation.launches?.[id]
+  const expectedLaunch = (id: number): Launch | undefined =>
+    installation === undefined ? NEW_SERVER_LAUNCH : installation.launches?.[id]
   const comparisons = await onEach(servingMembers, (member) =>
-    compareWith({ ...baseline, launch: launchOf(member.id) }, member, view, env),
+    compareWith({ ...baseline, launch: expectedLaunch(member.id) }, member, view, env),
   )
 
   const checks: Check[] = [servingCheck]
@@ -62,7 +70,7 @@ export async function verifyInstalled(
   }
   for (const [i, { name }] of servingMembers.entries()) {
     checks.push(
-      ...proofs[i]!,
+      ...dataChecks[i]!,
       ...checkOf(`the client ports of ${name} work`, comparisons[i]!.ports),
       ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, comparisons[i]![aspect.name], name, [])),
     )

@@ -59,39 +59,49 @@ export async function* dumpLogs(options: DumpLogOptions): AsyncGenerator<DumpBat
   }
   if (options.limit !== undefined && options.limit <= 0) return
   const parts = read({ passUnknown: true, passFlawed: options.passFlawed ?? false })
-  const { track, noMatch } = coverageTracker(options.filter, snapshots)
-  let isEmpty = true
+  const { track, noMatch: noMatchFindings } = coverageTracker(options.filter, snapshots)
+  // If no record matches, the end of the last log gets the findings that explain the empty result.
+  let hasNoMatch = true
   for await (const part of selectRecords(track(parts), logs.at(-1), options)) {
-    isEmpty &&= part.kind !== 'records'
-    if (part.kind === 'records') yield* withDecoder(part, options)
-    else if (isEmpty && part.log === logs.at(-1)) yield { ...part, findings: [...part.findings, ...noMatch()] }
-    else yield part
+    hasNoMatch &&= part.kind !== 'records'
+    if (part.kind === 'records') {
+      yield* withDecoder(part, options)
+    } else if (hasNoMatch && part.log === logs.at(-1)) {
+      yield { ...part, findings: [...part.findings, ...noMatchFindings()] }
+    } else {
+      yield part
+    }
   }
 }
 
-/** Applies the filter and the limit to `parts`. A torn tail is normal only in the log `last`. */
+/**
+ * Applies the filter and the limit to `parts`, and reports bad checksums and unknown types at the end of each log. A
+ * torn tail is normal only in `lastLog`.
+ */
 export async function* selectRecords(
   parts: AsyncIterable<LogBatch | LogDone>,
-  last: LogFile | undefined,
+  lastLog: LogFile | undefined,
   { filter, limit }: Pick<DumpLogOptions, 'filter' | 'limit'>,
 ): AsyncGenerator<LogBatch | DumpEnd> {
   const select = recordSelector(filter)
   let remainingRecords = limit ?? Number.POSITIVE_INFINITY
   const unknownTypes = new Set<number>()
-  let flaws: Finding[] = []
+  let checksumFindings: Finding[] = []
   for await (const part of parts) {
     if (part.kind === 'end') {
       const { log, end, findings } = part
-      const recordFindings = [...flaws, ...unknownTypeFindings(log, unknownTypes)]
-      const readable = recordFindings.length === 0 && isReadable(part, log === last)
+      const recordFindings = [...checksumFindings, ...unknownTypeFindings(log, unknownTypes)]
+      const readable = recordFindings.length === 0 && isReadable(part, log === lastLog)
       yield { kind: 'end', log, end, findings: [...findings, ...recordFindings], readable }
       unknownTypes.clear()
-      flaws = []
+      checksumFindings = []
       continue
     }
-    if (part.count === 1) noteUnknown(part, unknownTypes)
+    // A record of an unknown type always comes in a batch of its own, so larger batches need no check.
+    if (part.count === 1) collectUnknownType(part, unknownTypes)
+    // A flawed record with a correct end marker has a bad checksum. A bad end marker ends the log instead.
     const hasBadChecksum = part.flaw?.endMark === false
-    if (hasBadChecksum && flaws.length < MAX_FLAWS) flaws.push(flawFinding(part))
+    if (hasBadChecksum && checksumFindings.length < MAX_CHECKSUM_FINDINGS) checksumFindings.push(flawFinding(part))
     const count = select(part, remainingRecords)
     remainingRecords -= count
     if (count > 0) yield { ...part, count }
@@ -104,12 +114,12 @@ export function recordSelector(filter: TxnFilter): (batch: LogBatch, maxRows: nu
   if (Object.values(filter).every((condition) => condition === undefined)) {
     return ({ count }, maxRows) => Math.min(count, maxRows)
   }
-  const passes = recordFilter(filter)
+  const matchesFilter = recordFilter(filter)
   return (batch, maxRows) => {
     const { table } = batch
     let kept = 0
     for (let i = 0; i < batch.count && kept < maxRows; i++) {
-      if (!passes(batch, i)) continue
+      if (!matchesFilter(batch, i)) continue
       copyRow(table, i, kept)
       kept++
     }
@@ -137,8 +147,8 @@ export async function* withDecoder(
   }
 }
 
-/** Records of unknown types come in batches of one. */
-function noteUnknown({ view, table }: LogBatch, unknownTypes: Set<number>): void {
+/** Adds the type of the batch's first record to `unknownTypes` if no release defines it. */
+function collectUnknownType({ view, table }: LogBatch, unknownTypes: Set<number>): void {
   const type = view.getInt32(recordIndex(table, 0) + FIELD.type)
   if (!isRecordType(type)) unknownTypes.add(type)
 }
@@ -151,7 +161,7 @@ function unknownTypeFindings({ file }: LogFile, types: ReadonlySet<number>): Fin
   })
 }
 
-const MAX_FLAWS = 20
+const MAX_CHECKSUM_FINDINGS = 20
 
 function flawFinding(batch: LogBatch): Finding {
   return checksumFinding({
@@ -172,12 +182,13 @@ export function dumpFilter(selection: DumpSelection): TxnFilter {
   const { fromZxid, toZxid, since, until, path, type, session, errors, minBytes } = selection
   const range = { fromZxid, toZxid, sinceMs: since?.getTime(), untilMs: until?.getTime() }
   const glob = path === undefined ? undefined : pathGlob(path)
-  const types = type === undefined ? undefined : new Set(type.map(opCode))
+  const types = type === undefined ? undefined : new Set(type.map(parseOpCode))
+  // A filter's unset conditions are undefined, so `errors: false` is converted.
   return { ...range, path: glob, types, session, errors: errors || undefined, minBytes }
 }
 
 /** Returns null for "unknown", which in a filter matches every type that no release defines. */
-function opCode(name: string): number | null {
+function parseOpCode(name: string): number | null {
   if (name.toLowerCase() === 'unknown') return null
   const entry = Object.entries(OP).find(([op]) => op.toLowerCase() === name.toLowerCase())
   if (entry !== undefined) return entry[1]

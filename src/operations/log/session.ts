@@ -67,13 +67,14 @@ const MAX_LISTED = 10_000
 export async function* logSession(
   options: LogSessionOptions,
 ): AsyncGenerator<DumpBatch | HistoryLogEnd | SessionSummary> {
-  const id = BigInt.asIntN(64, options.session)
+  const signedId = BigInt.asIntN(64, options.session)
   const { limit = Number.POSITIVE_INFINITY } = options
   const isInWindow = inWindow(options.window)
-  let records = 0
-  const tracker = trackSession(id)
-  // The window is not passed, because records after it also count.
+  let recordsInWindow = 0
+  const tracker = createSessionTracker(signedId)
+  // The summary also counts records outside the window, so the logs are read in full.
   const history = readLogHistory(options)
+  // The generator returns the range that it has read, which `for await` would discard.
   let next = await history.next()
   for (; !next.done; next = await history.next()) {
     if (next.value.kind === 'end') {
@@ -81,27 +82,30 @@ export async function* logSession(
       continue
     }
     const batch = next.value
-    const ownRecords = selectSessionRows(batch, id, tracker, isInWindow)
-    const count = Math.min(ownRecords, Math.max(0, limit - records))
-    records += ownRecords
+    const selectedCount = selectSessionRows(batch, signedId, tracker, isInWindow)
+    const count = Math.min(selectedCount, Math.max(0, limit - recordsInWindow))
+    recordsInWindow += selectedCount
     if (count > 0) yield { ...batch, count }
   }
-  yield tracker.result(next.value, Math.max(0, records - limit))
+  yield tracker.result(next.value, Math.max(0, recordsInWindow - limit))
 }
 
-type SessionTracker = ReturnType<typeof trackSession>
+type SessionTracker = ReturnType<typeof createSessionTracker>
 
-/** Moves the session's rows that are inside the window to the front of the table, and returns their count. */
+/**
+ * Passes the session's records, and possible deletions of its ephemeral znodes, to `tracker`. Moves the session's rows
+ * that are inside the window to the front of the table, and returns their count.
+ */
 function selectSessionRows(
   batch: LogBatch,
-  id: bigint,
+  signedId: bigint,
   tracker: SessionTracker,
   isInWindow: (zxid: bigint, timeMs: bigint) => boolean,
 ): number {
   const { view, table } = batch
   // Comparing the halves of the id avoids a bigint per record.
-  const idHigh = Number(id >> 32n)
-  const idLow = Number(BigInt.asUintN(32, id))
+  const idHigh = Number(signedId >> 32n)
+  const idLow = Number(BigInt.asUintN(32, signedId))
   let kept = 0
   for (let row = 0; row < batch.count; row++) {
     const at = recordIndex(table, row)
@@ -122,13 +126,13 @@ function mayDeleteEphemeral({ bytes, view, table }: LogBatch, row: number, { eph
   if (ephemerals.size === 0) return false
   const at = recordIndex(table, row)
   const type = view.getInt32(at + FIELD.type)
-  if (!DELETES.has(type)) return false
+  if (!DELETING_TYPES.has(type)) return false
   return mayDelete(bytes, view, type, at + FIELD.body, at + RECORD_HEAD_BYTES + payloadLength(table, row), ephemerals)
 }
 
-const DELETES: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
+const DELETING_TYPES: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
 
-function trackSession(session: bigint) {
+function createSessionTracker(session: bigint) {
   const ephemerals = trackEphemerals(session, MAX_LISTED)
   const countsByType = new Map<number, number>()
   let created: SessionSummary['created'] = null
@@ -139,7 +143,7 @@ function trackSession(session: bigint) {
   let errors = 0
   let lacksEphemeralList = false
 
-  const countOwn = ({ header, body }: Txn, location: RecordLocation) => {
+  const recordOwnTxn = ({ header, body }: Txn, location: RecordLocation) => {
     const { zxid, timeMs, cxid, type } = header
     txns++
     countsByType.set(type, (countsByType.get(type) ?? 0) + 1)
@@ -149,6 +153,7 @@ function trackSession(session: bigint) {
     if (body.kind === 'createSession') created = { zxid, timeMs, ...location, timeoutMs: body.timeoutMs }
     if (body.kind === 'closeSession') {
       ended = { zxid, timeMs, ...location, cxid, how: sessionEnd(cxid) }
+      // The ephemeral znodes are fully known only if closeSession lists them, or if the logs have the session's start.
       lacksEphemeralList = body.paths === null && created === null
     }
   }
@@ -158,7 +163,7 @@ function trackSession(session: bigint) {
     ephemerals: ephemerals.living,
     apply(txn: Txn, location: RecordLocation, isOwn: boolean): void {
       ephemerals.apply(txn)
-      if (isOwn) countOwn(txn, location)
+      if (isOwn) recordOwnTxn(txn, location)
     },
     result(range: HistoryRange, recordsOmitted: number): SessionSummary {
       const { ephemerals: listed, omitted } = ephemerals.result()

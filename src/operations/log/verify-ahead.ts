@@ -40,8 +40,8 @@ interface Setup {
 
 const LAYOUT = { FIRST_FREE, TABLE_AT, TABLE_ROWS, CHUNK_BYTES, ZXID: FIELD.zxid }
 
-/** Finds the run that starts at the first record of a range. It runs in the worker, so it must be self-contained. */
-function runFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun {
+/** Returns a function that finds the run at the start of a range. It runs in the worker, so it is self-contained. */
+function createRunFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun {
   const { FIRST_FREE, TABLE_AT, TABLE_ROWS, CHUNK_BYTES, ZXID } = layout
   const { readSync } = process.getBuiltinModule('node:fs')
   const { Instance } = Reflect.get(globalThis, 'WebAssembly')
@@ -62,13 +62,15 @@ function runFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun
   }
 
   /** Counts the leading rows that have consecutive zxids and start within the first `bytes` of the chunk. */
-  const regularRows = (count: number, bytes: number): number => {
+  const countRegularRows = (count: number, bytes: number): number => {
+    // `oddStep` returns the first row whose zxid does not follow the previous one, or `count` if there is none.
     let rows = count === 0 ? 0 : kernel.oddStep(TABLE_AT, 1, count)
     while (rows > 0 && recordAt(rows - 1) - FIRST_FREE >= bytes) rows--
     return rows
   }
 
   return ({ fd, from, to }) => {
+    // The offsets stay at -1, which is an empty run, until regular records are found.
     const run = { firstOffset: -1, lastOffset: -1, lastZxid: 0n }
     // Each chunk starts with the last record of the previous one, so that every step between zxids is compared.
     for (let offset = from; ; offset = run.lastOffset) {
@@ -77,7 +79,7 @@ function runFinder({ module, limit, layout }: Setup): (range: Range) => CleanRun
       const count = isFirstChunk
         ? frameFromFirstRecord(end)
         : kernel.frame(FIRST_FREE, end, limit, TABLE_AT, TABLE_ROWS)
-      const regularCount = regularRows(count, to - offset)
+      const regularCount = countRegularRows(count, to - offset)
       // With fewer than two records, the next chunk would not start any further on.
       if (regularCount < 2) return run
       if (isFirstChunk) run.firstOffset = offset + recordAt(0) - FIRST_FREE
@@ -103,7 +105,7 @@ export class VerifyAhead {
     limit: number,
     { leastBytes = MIN_INPUT_BYTES, rangeBytes = RANGE_BYTES } = {},
   ): VerifyAhead | undefined {
-    const sizes = logs.map(({ file }) => plainSize(file))
+    const sizes = logs.map(({ file }) => seekableSize(file))
     if (sizes.reduce((sum, size) => sum + size, 0) < leastBytes || coreCount() < 2) return undefined
     const module = compile(WASM_BASE64)
     return module === undefined
@@ -113,12 +115,15 @@ export class VerifyAhead {
 
   private constructor(logs: readonly LogFile[], sizes: readonly number[], rangeBytes: number, setup: Setup) {
     this.#logs = logs
-    this.#thread = Thread.start(runFinder, setup)
-    // The main thread reports the same error when it reaches that offset.
+    this.#thread = Thread.start(createRunFinder, setup)
+    // Errors of the worker are ignored, because the main thread reports the same error when it reaches that offset.
     this.done = this.#work(sizes, rangeBytes).catch(() => {})
   }
 
-  /** Returns the run that starts in this batch and extends past its last record, if any. */
+  /**
+   * Records the main thread's position, and discards the runs that it has reached. Returns the run that starts in this
+   * batch and extends past its last record, if any.
+   */
   runAfter({ log, table, count, base }: LogBatch): CleanRun | undefined {
     const offset = base + recordIndex(table, count - 1)
     this.#reader = { log: this.#logs.indexOf(log, this.#reader.log), offset }
@@ -141,6 +146,7 @@ export class VerifyAhead {
     return logIndex === reader.log ? offset < reader.offset : logIndex < reader.log
   }
 
+  /** Passes ranges to the worker, from the end of the last log backwards, until they meet the main thread. */
   async #work(sizes: readonly number[], rangeBytes: number): Promise<void> {
     if (!(await this.#thread.started)) return
     for (let index = sizes.length - 1; index >= this.#reader.log; index--) {
@@ -163,7 +169,7 @@ export class VerifyAhead {
 }
 
 /** Returns 0 for input that does not allow random access. */
-function plainSize(file: string): number {
+function seekableSize(file: string): number {
   const stat = file === '-' || /\.(gz|snappy)$/.test(file) ? undefined : statOf(file)
   return stat?.isFile() ? stat.size : 0
 }

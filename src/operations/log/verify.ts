@@ -74,9 +74,11 @@ export async function verifyLogs(
   const order = orderCheck(snapshots)
   let tally = emptyTally()
 
-  const ahead = await startAhead(logs, oldPayloadLimit(options.juteMaxbuffer))
-  const skip = (batch: LogBatch): number | undefined => {
-    const run = ahead?.runAfter(batch)
+  // For large inputs, a second thread verifies runs of records from the end, so that this one can skip them.
+  const backgroundVerifier = await startAhead(logs, oldPayloadLimit(options.juteMaxbuffer))
+  /** Accounts for a verified run after `batch`, and returns the offset at which to resume. Undefined skips nothing. */
+  const skipVerifiedRun = (batch: LogBatch): number | undefined => {
+    const run = backgroundVerifier?.runAfter(batch)
     if (run === undefined) return undefined
     // Reading resumes at the last record of the run. The zxids before it are consecutive, so they give the count.
     tally.records += Number(run.lastZxid - 1n - zxidAt(batch, batch.count - 1))
@@ -85,12 +87,12 @@ export async function verifyLogs(
   }
 
   try {
-    for await (const part of read({ skip })) {
+    for await (const part of read({ skip: skipVerifiedRun })) {
       if (part.kind === 'records') {
         tally.firstZxid ??= zxidAt(part, 0)
         tally.records += part.count
         order.batch(part)
-        tally.longRecordFinding ??= longRecord(part, oldPayloadLimit(options.juteMaxbuffer))
+        tally.longRecordFinding ??= findLongRecord(part, oldPayloadLimit(options.juteMaxbuffer))
         continue
       }
       files.push(toVerifiedLog(part, tally))
@@ -101,7 +103,7 @@ export async function verifyLogs(
       tally = emptyTally()
     }
   } finally {
-    await ahead?.close()
+    await backgroundVerifier?.close()
   }
 
   findings.push(...purgedLogFindings(logs))
@@ -124,7 +126,7 @@ function verdictOf(files: readonly VerifiedLog[], findings: readonly Finding[]):
 }
 
 /** Finds a record whose length newer releases accept and older ones reject. */
-function longRecord(batch: LogBatch, limit: number): Finding | undefined {
+function findLongRecord(batch: LogBatch, limit: number): Finding | undefined {
   const { table, count, base, log } = batch
   const lastRow = count - 1
   const batchBytes = recordIndex(table, lastRow) + payloadLength(table, lastRow) - recordIndex(table, 0)

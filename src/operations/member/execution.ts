@@ -92,11 +92,13 @@ export class MemberExecution {
       const view = await startMember(env.member, await env.observer.poll(), [], this.work)
       return await verifyMember(request.id, rehearsed, { view, baseline }, env)
     } catch (error) {
+      // This call rethrows unexpected errors. An ordinary failure becomes a failed check.
       nullOnFailure(error)
       return [{ check: SERVES, ok: false, detail: (error as Error).message }]
     }
   }
 
+  /** Checks the start against the present state of the ensemble, and updates `election` to match that state. */
   private async startRefusal(view: RollView, rehearsed: RehearsedJob): Promise<Refusal | null> {
     const { env } = this.draft
     const quorumRefusal = rehearsed.needsQuorum ? forgetfulStartRefusal(view, env.member) : null
@@ -119,13 +121,15 @@ export class MemberExecution {
   /** Rehearses the change again on the files of the stopped server, unless the first rehearsal still applies. */
   private async replan(fingerprint: string): Promise<RehearsedJob> {
     const { job, request, env, copy, now: circumstances, rehearsal, rehearsedMs } = this.draft
-    const isCurrent = !job.beforePut && !circumstances.responds && fingerprint === copy.files.fingerprint
+    // A server that was running may have written since the rehearsal, and a job with `beforePut` needs a new copy.
+    const areFilesUnchanged = !job.beforePut && !circumstances.responds && fingerprint === copy.files.fingerprint
+    // `typed` is the text that the user types to accept a loss, so it is set only if there is one.
     const discardsData = rehearsal.reliesOnOthers || rehearsal.typed != null
     const hasStaleProof = discardsData && Date.now() - rehearsedMs > PROOF_LIFETIME_MS
-    if (isCurrent && !hasStaleProof) return rehearsal
+    if (areFilesUnchanged && !hasStaleProof) return rehearsal
 
     request.progress.step(`checking the files of ${env.member.name} again`)
-    // The old files return to the first copy, so that the unchanged ones are not fetched during the stop.
+    // The rehearsal is undone in the first copy, so that unchanged files need not be fetched while the server is down.
     const { swap } = rehearsal.edits
     const bundle = (await listBundles(copy.location.directory)).find(({ id }) => id === swap?.bundle.id)
     if (swap?.kind === 'create') await undoSwap(bundle!)
@@ -137,6 +141,7 @@ export class MemberExecution {
     return secondRehearsal
   }
 
+  /** Returns the checks after the change, and records the start. `running` is undefined if the member stays stopped. */
   private async verify(
     rehearsed: RehearsedJob,
     running: { readonly view: RollView; readonly baseline: Baseline } | undefined,
@@ -152,6 +157,7 @@ export class MemberExecution {
     ]
   }
 
+  /** Checks the winner of the election that the member took part in, unless the user has accepted older data. */
   private leaderChecks({ leaders: [leader] }: RollView): readonly Check[] {
     const acceptsOlderData = this.draft.request.accept.includes(OLDER_DATA)
     if (this.election === undefined || leader === undefined || acceptsOlderData) return []

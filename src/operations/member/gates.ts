@@ -21,6 +21,7 @@ export interface Gates {
   readonly outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[]
 }
 
+/** Checks the safety of the change, the hold of a pod, and the joining of the ensemble. A refusal skips the rest. */
 export async function checkGates(draft: MemberDraft): Promise<Gates> {
   const { request, env, rehearsal, situation, course, movesPod } = draft
   const { id, hold } = request
@@ -28,12 +29,14 @@ export async function checkGates(draft: MemberDraft): Promise<Gates> {
   const safetyObjection = await safetyRefusal(draft)
 
   const checksPod = movesPod && safetyObjection === null
-  const verbs = (['stop', 'start'] as const).filter((verb) => checksPod && course[verb] !== undefined)
-  const holdOutlook = await podOutlook(verbs, [id], podWorkOf(env))
+  // The list is empty if the pod is not to be checked.
+  const podActions = (['stop', 'start'] as const).filter((verb) => checksPod && course[verb] !== undefined)
+  const holdOutlook = await podOutlook(podActions, [id], podWorkOf(env))
   const objection = checksPod ? holdRefusal(`the pod of ${member.name}`, hold, holdOutlook.refused) : safetyObjection
 
-  const joins = objection === null && (course.verifies || id === request.keeper)
-  const join = joins ? await joinOutlook(view, rehearsal, env) : NO_START
+  // The join is checked if this change verifies the started member, or if all others will receive its data (`keeper`).
+  const checksJoin = objection === null && (course.verifies || id === request.keeper)
+  const join = checksJoin ? await joinOutlook(view, rehearsal, env) : NO_START
   return { refused: objection ?? join.refused, outlooks: [holdOutlook, join] }
 }
 
@@ -53,13 +56,14 @@ async function safetyRefusal({
     ? await memberStopRefusal(view, rehearsal, env)
     : await idleRefusal(kind, rehearsal, env)
   if (serverRefusal !== null) return serverRefusal
-  if (rehearsal.refused !== null) return withRouteFlags(rehearsal.refused, request)
+  if (rehearsal.refused !== null) return withUserFlags(rehearsal.refused, request)
 
   if (hasChanges) {
     const filesRefusal = editRefusal(rehearsal.edits) ?? (await inputRefusal(rehearsal.edits, request.signal))
     if (filesRefusal !== null) return filesRefusal
   }
 
+  // The start of a pod is checked with its hold, in `checkGates`.
   const startsOnHost = course.start !== undefined && !movesPod
   const situationRefusal = courseRefusal(situation)
   if (situationRefusal !== null) return situationRefusal
@@ -67,7 +71,7 @@ async function safetyRefusal({
 }
 
 /** The refusal of a loss ends with the command that accepts it, which must keep the user's other choices. */
-function withRouteFlags(refused: Refusal, { starts, hold, accept }: MemberRequest): Refusal {
+function withUserFlags(refused: Refusal, { starts, hold, accept }: MemberRequest): Refusal {
   if (refused.code !== 'refused.loss') return refused
   let { why } = refused
   if (!starts) why += ' --no-start'

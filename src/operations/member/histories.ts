@@ -34,20 +34,22 @@ export function planHistoryRepair(userOptions: UserOptions, request: MemberReque
   return planOnMember(setAsideJob(userOptions, request), { ...request, starts: false })
 }
 
+/** Creates the job that exports a member's tree to a new file in the current directory, and then empties the member. */
 function setAsideJob(userOptions: UserOptions, request: MemberRequest): MemberJob {
   const { id, live, progress } = request
-  let output = resolve(`saved-${id}.jsonl`)
-  for (let n = 2; existsSync(output); n++) output = resolve(`saved-${id}-${n}.jsonl`)
+  let exportFile = resolve(`saved-${id}.jsonl`)
+  for (let n = 2; existsSync(exportFile); n++) exportFile = resolve(`saved-${id}-${n}.jsonl`)
   const job = finishingFirst('data repair', { ...userOptions, remedy: SET_ASIDE }, async (_, options) => {
     const { plan, ...change } = await repair({ ...options, live: undefined, acceptLoss: true })
     const steps = [
-      { n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${output}, unless it is empty`) },
+      { n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${exportFile}, unless it is empty`) },
       ...plan.steps,
     ]
     const loses = { ...LOSES_NOTHING, uncounted: `writes that only server ${id} has, until you import them` }
     const notes = [
-      `to review those writes afterwards, run: zkops znode import ${quoted(output)}${targetFlags(live)} --dry-run`,
+      `to review those writes afterwards, run: zkops znode import ${quoted(exportFile)}${targetFlags(live)} --dry-run`,
     ]
+    // The export happens in `beforePut`, so there is nothing to apply if the repair itself has no steps.
     const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : change.apply
     return { ...change, plan: { ...plan, steps, loses, notes }, findings: [], typed: null, apply }
   })
@@ -61,21 +63,28 @@ function setAsideJob(userOptions: UserOptions, request: MemberRequest): MemberJo
       }
       const { snapshots: location, logs } = member.location
       const input = { ...work, kind: 'directory', location, logs: [logs], replayed: true } as const
-      await exportOffline(input, `server ${id}`, { path: '/', output, write() {}, showSecrets: true, progress })
-      return output
+      await exportOffline(input, `server ${id}`, {
+        path: '/',
+        output: exportFile,
+        write() {},
+        showSecrets: true,
+        progress,
+      })
+      return exportFile
     },
   }
 }
 
 /**
- * The member with the data stops first and starts first, so that no other member syncs from it with its old files, and
- * every quorum includes it. Each part is a change of its own, and the same command repeats them after an interruption.
+ * Plans to empty all members except the requested one, the keeper, so that they sync from it. The keeper stops first
+ * and starts first, so that no other member syncs from it while still having its own old files, and every quorum
+ * includes it. Each stop and start is a change of its own, and the same command repeats them after an interruption.
  */
 async function planResyncOthers(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
   const { id: keeper, live, accept } = request
   const { servers, flags } = (await findTarget(live)).target
   const otherIds = servers.map(({ id }) => id).filter((id) => id !== keeper)
-  const ids = [keeper, ...otherIds]
+  const idsKeeperFirst = [keeper, ...otherIds]
   const base = { remedy: RESYNC_OTHERS, member: keeper }
   const draft = { kind: 'data repair', base, loses: LOSES_NOTHING, undo: 'The files are kept in zkops-undo.' }
   const keeperPlan = makePlan({ ...draft, steps: [reversibleStep('keep', `server ${keeper}`, 'its files')] })
@@ -97,12 +106,12 @@ async function planResyncOthers(userOptions: UserOptions, request: MemberRequest
   const planStart = (id: number): Promise<JobChange> =>
     planOnMember(repairJob({ ...userOptions, remedy: undefined, acceptLoss: false }), { ...request, id, keeper })
 
-  const stops: JobChange[] = []
-  for (const id of ids) stops.push(await planStop(id))
+  const stopChanges: JobChange[] = []
+  for (const id of idsKeeperFirst) stopChanges.push(await planStop(id))
   const lostPaths = [...new Set(otherIds.flatMap((id) => znodesByMember.get(id) ?? []))]
-  const idsToStart = request.starts ? ids : []
+  const idsToStart = request.starts ? idsKeeperFirst : []
   const steps = [
-    ...stops.flatMap(({ plan }) => plan.steps.map(({ n: _, ...step }) => step)),
+    ...stopChanges.flatMap(({ plan }) => plan.steps.map(({ n: _, ...step }) => step)),
     ...idsToStart.map((id) => ({
       action: 'start',
       target: `server ${id}`,
@@ -112,10 +121,11 @@ async function planResyncOthers(userOptions: UserOptions, request: MemberRequest
   ]
   const plan = makePlan({ ...draft, steps, loses: { ...draft.loses, znodes: lostPaths.slice(0, MAX_LOSS_ZNODES) } })
   const refused =
-    stops.find((stop) => stop.refused !== null)?.refused ??
+    stopChanges.find((stop) => stop.refused !== null)?.refused ??
     keeperRefusal({
       keeper,
       kept: znodesByMember.get(keeper) ?? [],
+      // With --accept-loss, the znodes of the other members are no reason to refuse.
       lost: userOptions.acceptLoss ? [] : lostPaths,
       accept,
       flags,
@@ -124,13 +134,16 @@ async function planResyncOthers(userOptions: UserOptions, request: MemberRequest
 
   // Each part changes what the next one finds, so all but the first are planned again.
   const parts = [
-    ...ids.map((id, i) => deferredPart(async () => (i === 0 ? stops[0]! : planStop(id)), stops[i]!.plan.steps.length)),
+    ...idsKeeperFirst.map((id, i) =>
+      deferredPart(async () => (i === 0 ? stopChanges[0]! : planStop(id)), stopChanges[i]!.plan.steps.length),
+    ),
     ...idsToStart.map((id) => deferredPart(() => planStart(id), 1)),
   ]
   const apply = async (): Promise<Applied> => {
     const { applied } = await applyParts(parts, 'Start no member. Fix the cause, and run the same command again.')
     return { ...applied, journal: null, undo: null }
   }
+  // If znodes are lost, the user must confirm by typing the keeper's name.
   return { plan, refused, findings: [], typed: lostPaths.length === 0 ? null : `server.${keeper}`, apply }
 }
 

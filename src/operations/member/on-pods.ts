@@ -35,29 +35,30 @@ export interface PodDialog {
 /** Plans the change, and passes it to `use`. */
 type Planner = (use: PodDialog['change']) => Promise<Result>
 
-/** Throws what `plan` throws, `usage` for --hold without a StatefulSet, `refused.*` and `stopped.*`. */
+/** Throws what `planAndApply` throws, `usage` for --hold without a StatefulSet, `refused.*` and `stopped.*`. */
 export async function changeOnPods(
   kind: string,
   request: PodRequest,
   dialog: PodDialog,
-  plan: Planner,
+  planAndApply: Planner,
 ): Promise<Result> {
   const { id, hold, starts = true } = request
-  // The planner reports a wrong target itself, and may need no access to the StatefulSet.
+  // Without --hold, failed lookups are ignored: the planner reports a wrong target itself, and may need no access to
+  // the StatefulSet. `nullOnFailure` returns null for an ordinary failure, and rethrows any other error.
   const ignoreUnlessHolding = (error: unknown) => (hold ? Promise.reject(error) : nullOnFailure(error))
   const target = (await findTarget(request.live).catch(ignoreUnlessHolding))?.target
   const ids = target?.servers.map((server) => server.id).filter((serverId) => id === undefined || serverId === id) ?? []
-  if (target === undefined || ids.length === 0) return plan(dialog.change)
+  if (target === undefined || ids.length === 0) return planAndApply(dialog.change)
   const work: HoldWork = { ...request, kind, target, ids, hold, starts }
-  const sets = (await memberSets(ids, work).catch(ignoreUnlessHolding)) ?? []
-  if (sets.length === 0 && !hold) return plan(dialog.change)
-  if (sets.length === 0) {
+  const statefulSets = (await memberSets(ids, work).catch(ignoreUnlessHolding)) ?? []
+  if (statefulSets.length === 0 && !hold) return planAndApply(dialog.change)
+  if (statefulSets.length === 0) {
     throw new ZkopsError('usage', '--hold requires a member that is a pod of a StatefulSet', {
       hint: 'Omit --hold, or check the namespace and context in exec.',
     })
   }
 
-  const result = await holdAndChange(sets, work, dialog, plan).catch(async (error) => {
+  const result = await changeWithHoldIfNeeded(statefulSets, work, dialog, planAndApply).catch(async (error) => {
     nullOnFailure(error)
     await showManualSteps({ lacksHold: false }, work, dialog)
     throw error
@@ -66,33 +67,40 @@ export async function changeOnPods(
   return { ...result, plan: withNotes(result.plan, await showManualSteps({ lacksHold }, work, dialog)) }
 }
 
-async function holdAndChange(
-  sets: readonly MemberSet[],
+async function changeWithHoldIfNeeded(
+  statefulSets: readonly MemberSet[],
   work: HoldWork,
   dialog: PodDialog,
-  plan: Planner,
+  planAndApply: Planner,
 ): Promise<Result> {
-  const firstHold = await planFirstHold(sets, work)
-  if (firstHold !== undefined) return afterHold(firstHold, work, dialog, plan)
+  const firstHold = await planFirstHold(statefulSets, work)
+  if (firstHold !== undefined) return holdThenChange(firstHold, work, dialog, planAndApply)
   let isPlanned = false
   try {
-    return await plan((change) => {
+    return await planAndApply((change) => {
       isPlanned = true
       return dialog.change(change)
     })
   } catch (error) {
     if (isPlanned || !isKind(error, 'server')) throw error
-    // The first crash of a loop may come while the files are read.
+    // A pod may begin to crash in a loop while its files are read, so the need for a hold is checked once more.
     const lateHold = await planFirstHold(await memberSets(work.ids, work), work)
     if (lateHold === undefined) throw error
-    return afterHold(lateHold, work, dialog, plan)
+    return holdThenChange(lateHold, work, dialog, planAndApply)
   }
 }
 
-async function afterHold(firstHold: Change, work: HoldWork, dialog: PodDialog, plan: Planner): Promise<Result> {
+/** Applies the hold, runs the change, and releases the pods that the change has not taken over, even if it fails. */
+async function holdThenChange(
+  firstHold: Change,
+  work: HoldWork,
+  dialog: PodDialog,
+  planAndApply: Planner,
+): Promise<Result> {
   const holdResult = await dialog.change(firstHold)
+  // A result without `outcome` is a plan that was not applied.
   if (!('outcome' in holdResult) || holdResult.outcome !== 'done') return holdResult
-  const result = await plan(dialog.change).catch(async (error) => {
+  const result = await planAndApply(dialog.change).catch(async (error) => {
     nullOnFailure(error)
     await releaseUnchanged(work, { verifies: false }).catch(nullOnFailure)
     throw error
@@ -124,11 +132,14 @@ async function showManualSteps(
   }
   for (const set of (await memberSets(work.ids, work).catch(nullOnFailure)) ?? []) {
     const pods = podsOf(set, work.ids)
-    const hold = podNamesOf(pods)
-    if (lacksHold) await show(set, { hold }, `To hold ${podsText(hold)} by hand, run this, and repeat the command:`)
+    const podNames = podNamesOf(pods)
+    if (lacksHold) {
+      await show(set, { hold: podNames }, `To hold ${podsText(podNames)} by hand, run this, and repeat the command:`)
+    }
+    // The release is shown only if a hold is recorded for one of the pods, or if the pod template sleeps.
     if (!pods.some(({ isRecorded }) => isRecorded) && !set.templateSleeps) continue
     const title = `StatefulSet ${set.name} is on hold. To end that by hand, with no check of the data, run:`
-    await show(set, { release: hold }, title)
+    await show(set, { release: podNames }, title)
   }
   return notes
 }

@@ -55,29 +55,32 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   return (await prepareMember(job, request)).change([])
 }
 
-/** Throws like `planOnMember`. */
+/**
+ * Copies the member's files, rehearses the job on the copy, and checks whether the member may be stopped and started.
+ * If there is no leader, it also observes the election. Throws like `planOnMember`.
+ */
 export async function prepareMember(job: MemberJob, request: MemberRequest): Promise<PreparedMember> {
   const { id, signal } = request
   const { copy, env } = await observeForChange(request)
-  const { found, member, observer } = env
+  const { found: foundTarget, member, observer } = env
   const { executor, dataDir } = copy.host
   const view = observer.first
   const memberRefusal = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
   if (memberRefusal !== null) {
-    const rejection = refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), memberRefusal)
-    return { starting: undefined, change: () => rejection }
+    const refusedJob = refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), memberRefusal)
+    return { starting: undefined, change: () => refusedJob }
   }
 
   const versions = await knownVersions(copy, env)
   const circumstances = {
-    target: found.target,
+    target: foundTarget.target,
     responds: member.answer !== null,
     othersServe: othersServe(view, id),
     versions,
   }
   const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, circumstances)
   const rehearsedMs = Date.now()
-  const { situation, movesPod } = await situationOf(job.kind, rehearsal, request, env)
+  const { situation, movesPod } = await observeSituation(job.kind, rehearsal, request, env)
   const course = courseOf(situation)
   const draft: MemberDraft = {
     job,
@@ -99,11 +102,11 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   const election = joinsElection ? await observeElection(view, rehearsal, env) : undefined
   if (isPossible && course.stop !== undefined) await requireReachableAfterStop(executor, copy.survey, signal)
 
-  const interruptionNotes = member.ready ? [] : await interruptedJobNotes(found.target)
+  const interruptionNotes = member.ready ? [] : await interruptedJobNotes(foundTarget.target)
 
   const execution = new MemberExecution(draft, election)
   const change: PreparedMember['change'] = (earlier) =>
-    changeOf({ ...draft, gates, interruptionNotes }, execution, earlier)
+    buildChange({ ...draft, gates, interruptionNotes }, execution, earlier)
   if (election === undefined) return { starting: undefined, change }
   const starting = {
     id,
@@ -118,7 +121,7 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
 }
 
 /** Determines what stops and starts the server: a service of its host, or the hold of its pod. */
-async function situationOf(
+async function observeSituation(
   kind: string,
   rehearsal: RehearsedJob,
   { id, hold, starts, signal }: MemberRequest,
@@ -128,7 +131,7 @@ async function situationOf(
   const { executor, dataDir, dataLogDir } = rehearsal.copy.host
   const pod = await podHold({ ...executor, dataDir, dataLogDir }, signal)
   const supervisor = env.actions.supervisor(actionMember(member))
-  // Without --hold, the plan of a change that needs it has the same steps, and is refused.
+  // A change that needs a hold is planned with one even without --hold, so that its refusal shows the same steps.
   const needsHold = changesFiles(rehearsal) && !pod?.isHeld
   const movesPod = pod !== undefined && (hold === true || needsHold)
   const hostService = pod === undefined ? serviceOf(supervisor) : undefined
@@ -143,20 +146,21 @@ interface CheckedDraft extends MemberDraft {
   readonly interruptionNotes: readonly string[]
 }
 
-function changeOf(
+/** Builds the plan, assuming that the `earlier` members start first. The change is refused, idle or ready to apply. */
+function buildChange(
   { env, rehearsal, situation, course, gates, interruptionNotes }: CheckedDraft,
   execution: MemberExecution,
   earlier: readonly StartedMember[],
 ): JobChange {
   const { kind, member } = situation
   const { election, work } = execution
-  const isJudged = election !== undefined && needsStart(situation)
-  const startOrder = isJudged ? electionOutlook(withStarted(election, earlier), rehearsal, env) : NO_START
+  const checksStartOrder = election !== undefined && needsStart(situation)
+  const startOrder = checksStartOrder ? electionOutlook(withStarted(election, earlier), rehearsal, env) : NO_START
   const plan = withNotes(
     memberPlan(kind, member, rehearsal, work.steps, [course, ...gates.outlooks, startOrder]),
     interruptionNotes,
   )
-  const findings = [...env.found.findings, ...rehearsal.findings.map(withoutManualStart(rehearsal))]
+  const findings = [...env.found.findings, ...rehearsal.findings.map(resyncFindingAdjuster(rehearsal))]
 
   const refused = gates.refused ?? startOrder.refused ?? releaseRefusal(situation)
   if (refused !== null) {
@@ -167,8 +171,11 @@ function changeOf(
   return { plan, refused: null, findings, typed: rehearsal.typed, awaitsRelease: awaitsRelease(situation), apply }
 }
 
-/** A resync that is proven to lose nothing needs no warning here, because the start has its own gate. */
-function withoutManualStart({ typed }: RehearsedJob): (finding: Finding) => Finding {
+/**
+ * The start has its own gate here, so the remedy about a manual start is removed from the `data.resync` finding. The
+ * finding is a warning only if the user must accept a loss (`typed`), and is otherwise a note.
+ */
+function resyncFindingAdjuster({ typed }: RehearsedJob): (finding: Finding) => Finding {
   return (finding) => {
     if (finding.code !== 'data.resync') return finding
     const { remedy: _, ...rest } = finding

@@ -69,10 +69,11 @@ export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
   readonly isResumed: boolean
   /** The server would start without data, and is not the first member of a new ensemble. */
   readonly isEmpty: boolean
-  /** It has the epoch of an election, so it is a member that has lost its logs rather than an emptied one. */
+  /** The member's currentEpoch is above 0. If it has no data, it has therefore lost its logs, and was not emptied. */
   readonly hasVoted: boolean
-  /** Undefined for a member that does not respond, unless the planner has simulated that start. */
+  /** The simulated start on the old files. Undefined if the member does not respond and the planner simulated none. */
   readonly before: Outlook | undefined
+  /** The simulated start on the new files. For a refused change, it is the last simulation, if any. */
   readonly after: Outlook | undefined
 }
 
@@ -84,7 +85,7 @@ export interface Circumstances {
   readonly versions: readonly string[]
 }
 
-async function repairOptionsOf(
+async function resolveRepairOptions(
   job: MemberJob,
   location: MemberLocation,
   { live, signal, progress }: MemberRequest,
@@ -113,8 +114,10 @@ export async function rehearse(
   const { location } = member
   const { directory } = location
   await fetchDataFiles(location)
-  const simulator = new StartSimulator(location, await repairOptionsOf(job, location, request, circumstances))
+  const simulator = new StartSimulator(location, await resolveRepairOptions(job, location, request, circumstances))
 
+  // If an earlier run of this command has already replaced the files, and they start cleanly or the command is an undo,
+  // no further change to them is planned.
   const bundles = await listBundles(directory)
   const isInterrupted = (await unfinishedBundles(directory)).length > 0
   const command = `${job.kind} ${job.choice ?? ''}`
@@ -127,6 +130,7 @@ export async function rehearse(
 
   let journal: string | null = null
   if (change.refused === null && change.plan.steps.length > 0) {
+    // The files of the copy are about to change, so the cached simulation is discarded.
     simulator.latest = undefined
     journal = (await apply()).journal
   }
@@ -134,8 +138,9 @@ export async function rehearse(
   if (edits.directories.length > 0) await simulator.simulateWithNewDirectories()
   const after = change.refused === null ? await simulator.outlook() : simulator.latest
 
-  const { isEmpty, mayHaveDiscarded, hasVoted } = await remainingData(location, after, edits, circumstances)
-  const isUnconfirmed = request.keeper === undefined && change.typed == null
+  const { isEmpty, mayHaveDiscarded, hasVoted } = await inspectRemainingData(location, after, edits, circumstances)
+  // The user consents to a loss by choosing a keeper, or by typing a confirmation.
+  const lacksConsentToLoss = request.keeper === undefined && change.typed == null
   return {
     ...change,
     copy: member,
@@ -149,8 +154,8 @@ export async function rehearse(
     after,
     startsBefore: startsCleanly(before),
     startsAfter: startsCleanly(after),
-    reliesOnOthers: isUnconfirmed && (isEmpty || mayHaveDiscarded),
-    needsQuorum: isUnconfirmed && isEmpty && !hasVoted,
+    reliesOnOthers: lacksConsentToLoss && (isEmpty || mayHaveDiscarded),
+    needsQuorum: lacksConsentToLoss && isEmpty && !hasVoted,
   }
 }
 
@@ -159,7 +164,7 @@ interface RemainingData extends Pick<RehearsedJob, 'isEmpty' | 'hasVoted'> {
   readonly mayHaveDiscarded: boolean
 }
 
-async function remainingData(
+async function inspectRemainingData(
   { directory, layout }: MemberLocation,
   after: Outlook | undefined,
   edits: Rehearsal['edits'],
@@ -167,8 +172,10 @@ async function remainingData(
 ): Promise<RemainingData> {
   // A server without data has the zxid 0, or -1 with db.autocreate=false.
   const loadsNoData = after?.lastZxid != null && BigInt.asIntN(64, after.lastZxid) <= 0n
+  // The file `initialize` marks a member of a new ensemble, which is meant to start without data.
   const isEmpty = loadsNoData && !existsSync(join(layout.dataLogDir.value, 'initialize'))
-  // Without a quorum to prove it and without consent, a new change has discarded no transaction.
+  // Without consent, a new change (a swap of the kind `create`) discards transactions only if a serving quorum is shown
+  // to have them. Its quarantined logs therefore count only while the others serve.
   const mayHaveDiscarded =
     (circumstances.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
   const hasVoted = existsSync(directory) && ((await readMemberFiles(directory)).currentEpoch ?? 0n) > 0n

@@ -1,3 +1,5 @@
+/* Looks up the explanations of finding and error codes for `zkops explain`. */
+
 import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { FindingCatalogue, FindingExplanation } from '../../support/finding.ts'
@@ -9,7 +11,7 @@ export interface Explanation extends FindingExplanation {
   readonly alternatives?: readonly string[]
 }
 
-/** Loads only the catalogues for the areas of `codes`, or all of them. */
+/** Merges the catalogues for the areas of `codes`, or all catalogues. An area is the part before the first dot. */
 async function loadCatalogue(codes?: readonly string[]): Promise<FindingCatalogue> {
   const neededAreas = codes?.map((code) => code.split('.', 1)[0]!)
   const loaders = CATALOGUES.filter(([areas]) => neededAreas?.some((area) => areas.includes(area)) ?? true)
@@ -24,7 +26,10 @@ export async function listExplanations(codes?: readonly string[]): Promise<reado
     .sort((a, b) => (a.code < b.code ? -1 : 1))
 }
 
-/** An online change that fails after it has begun reports the error `KIND.NAME` as `stopped.NAME`. */
+/**
+ * An online change that fails after it has begun reports the error `KIND.NAME` as `stopped.NAME`, so such a code is
+ * explained with the entry of the original error. Returns undefined if there is none.
+ */
 async function explainStopped(code: string): Promise<Explanation | undefined> {
   for (const kind of ['server', 'environment', 'refused']) {
     const originalCode = code.replace('stopped', kind)
@@ -48,6 +53,7 @@ export async function explainCodeOrMessage(text: string): Promise<Explanation> {
   const { codeOfMessage } = await import('./message.ts')
   const match = await codeOfMessage(text)
   if (match === undefined) {
+    // A single word may be a mistyped code, for which `explain` suggests the nearest one.
     const isOneWord = !/\s/.test(text.trim())
     if (isOneWord) return explain(text.trim())
     throw new ZkopsError('usage.unknown-code', 'no code is known for this message', {

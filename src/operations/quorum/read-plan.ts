@@ -28,7 +28,9 @@ export interface ParsedPlan extends QuorumPlan {
   readonly open: boolean
 }
 
+/** A `ParsedPlan` while it is being read. */
 interface PlanParts {
+  /** The initial membership. Undefined until the first one has been read. */
   now?: ParsedMembership
   readonly memberships: ParsedMembership[]
   readonly steps: Step[]
@@ -74,9 +76,9 @@ function toPlan(parts: PlanParts, source: string): ParsedPlan {
   return { ...rest, from, emptyReturns: false }
 }
 
-/** `isExplicit` means that the plan itself names the method. */
+/** The first membership is the initial one, and each later one adds a step. `isExplicit`: the plan names the method. */
 function addMembership(parts: PlanParts, list: string, method: Method, { isExplicit = false } = {}): void {
-  const membership = parseMembership(entriesOf(list))
+  const membership = parseMembership(splitEntries(list))
   parts.memberships.push(membership)
   if (parts.now === undefined) {
     parts.now = membership
@@ -90,19 +92,19 @@ const COMMENT = /(^|\s)#.*/s
 /** Matches any line, because both parts are optional. */
 const KEYWORD_AND_LIST = /^(?:([a-z-]+)(?:\s+|$))?(.*)$/s
 
-function addLine(parts: PlanParts, line: string, number: number, method: Method): void {
+function addLine(parts: PlanParts, line: string, lineNumber: number, method: Method): void {
   const text = line.replace(COMMENT, '').trim()
   if (text === '') return
   const [, keyword, list = ''] = KEYWORD_AND_LIST.exec(text)!
   try {
-    addKeyword(parts, keyword, list, method)
+    addStatement(parts, keyword, list, method)
   } catch (error) {
     if (!(error instanceof ZkopsError)) throw error
-    throw new ZkopsError('usage', `line ${number}: ${error.message}`, { hint: error.hint })
+    throw new ZkopsError('usage', `line ${lineNumber}: ${error.message}`, { hint: error.hint })
   }
 }
 
-function addKeyword(parts: PlanParts, keyword: string | undefined, list: string, method: Method): void {
+function addStatement(parts: PlanParts, keyword: string | undefined, list: string, method: Method): void {
   switch (keyword) {
     case undefined:
       return addMembership(parts, list, method)
@@ -133,12 +135,13 @@ function addKeyword(parts: PlanParts, keyword: string | undefined, list: string,
   }
 }
 
-function entriesOf(list: string): readonly string[] {
+function splitEntries(list: string): readonly string[] {
   return unescapeEntry(list).match(/[^\s,]+/g) ?? []
 }
 
+/** Parses server ids that are separated by commas or spaces. */
 export function idsOf(list: string): number[] {
-  return entriesOf(list).map(parseServerId)
+  return splitEntries(list).map(parseServerId)
 }
 
 function addJson(parts: PlanParts, text: string, method: Method): void {
@@ -149,7 +152,7 @@ function addJson(parts: PlanParts, text: string, method: Method): void {
     throw new ZkopsError('usage', `invalid JSON: ${(error as Error).message}`)
   }
   if (Array.isArray(json)) {
-    for (const list of json) addMembership(parts, listText(list), method)
+    for (const list of json) addMembership(parts, joinJsonList(list), method)
     return
   }
   addSavedPlan(parts, json as PlanDocument)
@@ -175,11 +178,11 @@ function addSavedPlan(parts: PlanParts, document: PlanDocument): void {
       hint: 'Save a plan with zkops reconfig … -o FILE, or write one: zkops help quorum.',
     })
   }
-  for (const list of memberships) addMembership(parts, listText(list), 'reconfig', { isExplicit: true })
-  for (const keyword of ['down', 'behind'] as const) parts[keyword].push(...idsOf(listText(base?.[keyword] ?? [])))
+  for (const list of memberships) addMembership(parts, joinJsonList(list), 'reconfig', { isExplicit: true })
+  for (const keyword of ['down', 'behind'] as const) parts[keyword].push(...idsOf(joinJsonList(base?.[keyword] ?? [])))
 }
 
-function listText(list: unknown): string {
+function joinJsonList(list: unknown): string {
   const entries = Array.isArray(list) ? list : [list]
   if (entries.every((entry) => typeof entry === 'string' || typeof entry === 'number')) return entries.join(',')
   throw new ZkopsError('usage', 'invalid membership: expected a list of ids or server.N entries')

@@ -86,24 +86,26 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
     failures: options.failures,
     emptyReturns: options.emptyReturns,
   }
-  refuseUnknown(plan)
-  const names = memberNames(plan.memberships)
+  requireKnownIds(plan)
+  const nameOf = memberNames(plan.memberships)
   const verdict = checkPlan(plan)
   const describeVerdict = ({ safe, counterexample }: Verdict) => ({
     safe,
-    counterexample: counterexample === null ? null : counterexampleText(counterexample, names),
+    counterexample: counterexample === null ? null : counterexampleText(counterexample, nameOf),
   })
   const checkWithMethod = (method: Method) =>
     checkPlan({ ...plan, steps: plan.steps.map((step) => ('to' in step ? { ...step, kind: method } : step)) })
+  // An `open` plan has memberships without a method, so it is checked with both methods.
   const methods = plan.open
     ? { files: describeVerdict(checkWithMethod('files')), reconfig: describeVerdict(checkWithMethod('reconfig')) }
     : null
   return {
     ...describeVerdict(verdict),
-    example: verdict.counterexample === null ? null : exampleOf(verdict.counterexample),
+    example: verdict.counterexample === null ? null : toResultExample(verdict.counterexample),
     failures: verdict.failures,
-    names: Object.fromEntries(serverIds(plan.memberships).map((id) => [String(id), names(id)])),
-    steps: verdict.outcomes.map((outcome, i) => stepOf(outcome, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
+    names: Object.fromEntries(serverIds(plan.memberships).map((id) => [String(id), nameOf(id)])),
+    // The first outcome is the initial state, so outcome i belongs to step i - 1.
+    steps: verdict.outcomes.map((outcome, i) => toDiagramRow(outcome, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
     method: plan.open ? options.method : null,
     methods,
     instead: verdict.counterexample?.kind === 'two-leaders' ? stepwiseAlternative(plan) : null,
@@ -125,8 +127,8 @@ async function loadPlan({ plan, servers, method }: SimulateOptions): Promise<Par
   return planOfLists(servers, method)
 }
 
-/** A mistyped id would make a plan look safer than it is. */
-function refuseUnknown({ memberships, steps, down, behind, empty }: ParsedPlan): void {
+/** Throws `usage` for an id that is in no membership, because a mistyped id would make a plan look safer than it is. */
+function requireKnownIds({ memberships, steps, down, behind, empty }: ParsedPlan): void {
   const memberIds = serverIds(memberships)
   const namedIds = [...down, ...behind, ...empty, ...steps.flatMap((step) => ('ids' in step ? step.ids : []))]
   const unknownId = namedIds.find((id) => !memberIds.includes(id))
@@ -136,11 +138,15 @@ function refuseUnknown({ memberships, steps, down, behind, empty }: ParsedPlan):
   })
 }
 
-function exampleOf({ kind, step, phase, lost, away, quorums }: Counterexample): SimulateResult['example'] {
+function toResultExample({ kind, step, phase, lost, away, quorums }: Counterexample): SimulateResult['example'] {
   return { kind, step, phase, lost, away, quorums }
 }
 
-function stepOf({ step, membership, down, survives }: StepOutcome, action: SimulatedStep['action'], plan: ParsedPlan) {
+function toDiagramRow(
+  { step, membership, down, survives }: StepOutcome,
+  action: SimulatedStep['action'],
+  plan: ParsedPlan,
+) {
   const servers = serverIds(plan.memberships).map((id) => ({
     id,
     role: membership.servers.get(id) ?? null,
@@ -149,13 +155,13 @@ function stepOf({ step, membership, down, survives }: StepOutcome, action: Simul
   return { n: step, action, servers, needed: neededText(membership), survives }
 }
 
-/** The same change with one server at a time, or null if that is unsafe too. */
+/** The same change with one server at a time. Returns null if that is unsafe too, or if the plan uses groups. */
 function stepwiseAlternative(plan: ParsedPlan): readonly string[] | null {
   if (plan.memberships.some(({ groups }) => groups.size > 0)) return null
-  const last = plan.memberships.at(-1)!
-  const path = oneByOne(plan.from, last).map((servers) => ({ ...plan.from, servers }))
-  if (!checkPlan({ ...plan, steps: path.map((to) => ({ kind: 'files', to })) }).safe) return null
-  return [plan.from, ...path].map(({ servers }) =>
+  const finalMembership = plan.memberships.at(-1)!
+  const stepwiseMemberships = oneByOne(plan.from, finalMembership).map((servers) => ({ ...plan.from, servers }))
+  if (!checkPlan({ ...plan, steps: stepwiseMemberships.map((to) => ({ kind: 'files', to })) }).safe) return null
+  return [plan.from, ...stepwiseMemberships].map(({ servers }) =>
     [...servers].map(([id, role]) => (role === 'observer' ? `${id}:observer` : id)).join(','),
   )
 }

@@ -47,6 +47,7 @@ export interface ReconfigWork<Base extends PlanBase = PlanBase> {
   readonly undoAdds?: boolean
   readonly requests: readonly ReconfigStep[]
   readonly committed: CommittedConfig
+  /** The ensemble as it was observed for the plan. */
   readonly seen: EnsembleObservation
   /** The accepted risks, which the journal records for a resume. */
   readonly accept: readonly Acceptable[]
@@ -65,9 +66,10 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
   const plan = planOf(work)
   const steps = stepsOf(work)
   const storedRequests = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
-  const data = { accept, steps: storedRequests, stop: stops.length > 0, install: work.joining?.record }
+  const journalData = { accept, steps: storedRequests, stop: stops.length > 0, install: work.joining?.record }
   const settledSteps = resumed === null ? [] : settledNumbers(resumed.journal, resumed.done)
-  const done = settledSteps.filter((n) => !steps.some((repeated) => repeated.n === n))
+  // A step that the interrupted run settled does not count as done if this run repeats it.
+  const doneNumbers = settledSteps.filter((n) => !steps.some((step) => step.n === n))
   const change: OnlineChange<ReconfigJournal> = {
     head: {
       kind: 'reconfig',
@@ -75,9 +77,10 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
       flags: portableFlags(seen.target.flags),
       hasUndoCommand: true,
       plan,
-      data,
+      data: journalData,
     },
-    resumed: resumed === null ? null : { journal: resumed.journal, done, changed: settledSteps.length > 0 },
+    resumed:
+      resumed === null ? null : { journal: resumed.journal, done: doneNumbers, changed: settledSteps.length > 0 },
     signal,
     withLock: (run) =>
       seen.sessions.with(async (session) => {
@@ -92,7 +95,7 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
   return runChange(change, (run) => runSteps(work, steps, run))
 }
 
-const NO_LOCK: Check = {
+const NO_LOCK_CHECK: Check = {
   check: 'PRE9 lock in the ensemble',
   ok: null,
   detail: `${LOCK_PATH} cannot be created, so only the local lock was held: changes from other hosts were not blocked`,
@@ -115,18 +118,19 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
     down: new Set(seen.overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),
   })
 
-  const done = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
+  const doneNumbers = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
   const {
     open: stopsLeft,
-    verified,
+    verified: stopChecks,
     stopped,
-  } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done, signal })
-  const lockChecks = lock.session === null ? [NO_LOCK] : []
-  const checks = [...lockChecks, ...postChecks, ...verified]
+  } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done: doneNumbers, signal })
+  const lockChecks = lock.session === null ? [NO_LOCK_CHECK] : []
+  const checks = [...lockChecks, ...postChecks, ...stopChecks]
   const result = { verified: checks, journal: journal.file, undo: work.draft.undo }
-  const records = ofKind(steps, 'record')
-  if (stopped !== undefined) return { stepsDone: steps.length - stopsLeft - records.length, ...result, stopped }
-  await runPhases(records, work, run)
+  const recordSteps = ofKind(steps, 'record')
+  // `stopped` means that the change halted while stopping the removed servers, so the journal stays open.
+  if (stopped !== undefined) return { stepsDone: steps.length - stopsLeft - recordSteps.length, ...result, stopped }
+  await runPhases(recordSteps, work, run)
   await journal.end('done', `version ${hex64(committed.version)}`)
   return { stepsDone: steps.length, ...result }
 }
@@ -136,7 +140,7 @@ async function runPhases(steps: readonly StepOf<'install' | 'record'>[], work: R
   const halt = await run.steps(
     steps.map(({ phase, n }) => ({ ...changeStepOf(phase, n, work.joining!.progress), unlocked: true })),
   )
-  if (halt !== null) throw stoppedError(halt.error, doneBefore(steps[halt.index]!), work)
+  if (halt !== null) throw stoppedError(halt.error, stepsDoneText(steps[halt.index]!), work)
 }
 
 /** Returns the last configuration and the servers that joined. Throws `stopped.*` if a request fails. */
@@ -168,27 +172,33 @@ async function runRequests(
       }
     },
   })
+  // `halt` is null if all steps succeeded, and otherwise describes the failure.
   const halt = await run.steps(steps.map(changeStep))
   if (halt === null) return { committed, joined }
 
   const cutOff = isKind(halt.error, 'server') && isCutOff(await observe())
   const error = cutOff ? cutOffError() : halt.error
   if (!['refused', 'server'].includes(errorKind(error.code))) throw error
+  // `halt.step` is set if the step had begun. After a server error, its request may or may not have been committed.
   const isUndecided = isKind(error, 'server') && halt.step !== undefined
-  const state = isUndecided ? `the outcome of step ${halt.step} is unknown` : doneBefore(steps[halt.index]!)
-  throw stoppedError(error, state, work)
+  const progressText = isUndecided ? `the outcome of step ${halt.step} is unknown` : stepsDoneText(steps[halt.index]!)
+  throw stoppedError(error, progressText, work)
 }
 
-function doneBefore({ n }: MembershipStep): string {
-  const done = Math.max(0, n - 1)
-  return `${done} ${done === 1 ? 'step was' : 'steps were'} already done`
+function stepsDoneText({ n }: MembershipStep): string {
+  const doneCount = Math.max(0, n - 1)
+  return `${doneCount} ${doneCount === 1 ? 'step was' : 'steps were'} already done`
 }
 
-/** Converts an error that left the change in `state` into `stopped.*`. */
-function stoppedError(error: ZkopsError, state: string, { seen }: ReconfigWork): ZkopsError {
+/** Converts the error `KIND.NAME` into `stopped.NAME`, and adds the progress and the commands to resume or abort. */
+function stoppedError(error: ZkopsError, progressText: string, { seen }: ReconfigWork): ZkopsError {
   const { code, message, hint } = error
   const { flags } = seen.target
-  const next = `To continue, run "zkops reconfig resume${flags}". To abort, run "zkops reconfig abort${flags}".`
-  const details = { hint: hint === undefined ? next : `${hint} ${next}`, cause: error }
-  return new ZkopsError(`stopped${code.slice(errorKind(code).length)}` as ErrorCode, `${message}; ${state}`, details)
+  const resumeHint = `To continue, run "zkops reconfig resume${flags}". To abort, run "zkops reconfig abort${flags}".`
+  const details = { hint: hint === undefined ? resumeHint : `${hint} ${resumeHint}`, cause: error }
+  return new ZkopsError(
+    `stopped${code.slice(errorKind(code).length)}` as ErrorCode,
+    `${message}; ${progressText}`,
+    details,
+  )
 }

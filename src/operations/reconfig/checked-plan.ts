@@ -42,6 +42,7 @@ export async function planAndCheck(
   signal: AbortSignal,
   installing?: Joining,
 ): Promise<CheckedPlan> {
+  // With --install, the installation supplies its own observation and change, which replace those passed in.
   const { seen = observed, wanted = requested } = installing ?? {}
   const stateWithoutJoiners = await currentStateOf(seen, committed, [])
   const observedJoiners = await observeJoiners(joinerLines(wanted, stateWithoutJoiners), seen, signal)
@@ -50,15 +51,17 @@ export async function planAndCheck(
   )
   const currentState = await currentStateOf(seen, committed, joiners)
   const plan = planReconfig(wanted, currentState, new Set(accept))
+  // The path lists the membership after each request.
   const path = plan.requests.map(({ to }) => to)
   // A refused plan has no path, so its checks use the membership that was asked for.
   const finalMembership = path.at(-1) ?? pathsOf(wanted, currentState)[0]?.at(-1) ?? committed.membership
-  const leaving = new Set([...committed.membership.servers.keys()].filter((id) => !finalMembership.servers.has(id)))
+  const leavingIds = new Set([...committed.membership.servers.keys()].filter((id) => !finalMembership.servers.has(id)))
 
-  const change = { committed, path, leaving, joiners }
+  const change = { committed, path, leaving: leavingIds, joiners }
   const checks = await runChecks(seen, change, { wanted, currentState }, { accept, strict }, signal)
 
-  // A change in progress elsewhere also fails other checks, so only unsaved data is reported before the lock holder.
+  // A change in progress elsewhere also fails other checks, so its lock is reported before them. Only the risk of
+  // losing unsaved data (`refused.forgetful`) ranks higher.
   const refused =
     firstRefusalIn(checks, ['refused.forgetful']) ??
     firstRefusalIn(checks, ['refused.locked']) ??
@@ -67,8 +70,8 @@ export async function planAndCheck(
     installing?.refused ??
     firstRefusalIn(checks)
   const findings = [...checks.flatMap(warningOf), ...seen.findings, ...(installing?.findings ?? [])]
-  const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))
-  return { plan, prechecks: checks, refused, findings, leaving: withSuccessors(removed, installing) }
+  const removedMembers = seen.overview.members.filter((member) => leavingIds.has(idOf(member)!))
+  return { plan, prechecks: checks, refused, findings, leaving: withSuccessors(removedMembers, installing) }
 }
 
 /** Returns the checks in the order in which they are shown. */
@@ -80,7 +83,7 @@ async function runChecks(
   signal: AbortSignal,
 ): Promise<readonly PreCheck[]> {
   const { committed, path, joiners } = change
-  const [checksByJoiner, network, preflight] = await Promise.all([
+  const [checksByJoiner, networkChecks, preflight] = await Promise.all([
     Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, currentState))),
     pathChecks(seen, change, accept, signal),
     preflightChecks(
@@ -95,11 +98,13 @@ async function runChecks(
     movedChecks(id, line, currentState),
   )
   const serverChecks = [...checksByJoiner.flat(), ...moveChecks].map((check) => applyStrict(check, strict))
+  // --strict does not apply to a risk that the user has accepted.
   const hostChecks = preflight.map((check) => (check.code === 'reconfig.accepted' ? check : applyStrict(check, strict)))
-  const disk = hostChecks.find(({ check }) => check === 'PRE7')
+  // PRE7, the disk check, runs on the hosts but is shown among the checks of the ensemble.
+  const diskCheck = hostChecks.find(({ check }) => check === 'PRE7')
   const options = { degraded: accept.includes('degraded'), mixed: accept.includes('mixed'), strict }
-  const ensembleChecks = prechecks(seen, { ...change, disk }, options)
-  return [...ensembleChecks, ...serverChecks, ...network, ...hostChecks.filter((check) => check !== disk)]
+  const ensembleChecks = prechecks(seen, { ...change, disk: diskCheck }, options)
+  return [...ensembleChecks, ...serverChecks, ...networkChecks, ...hostChecks.filter((check) => check !== diskCheck)]
 }
 
 /** The plan installs this joiner, so the response of a server at its address is ignored. */
@@ -115,6 +120,7 @@ const PERMANENT_REFUSALS = [
   'refused.joiner-differs',
 ]
 
+/** Returns the refusal of the first failed check. With `codes`, only checks with one of those codes count. */
 export function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]): Refusal | null {
   const failedCheck = checks.find(({ result, code }) => result === 'refused' && (codes?.includes(code!) ?? true))
   return failedCheck === undefined

@@ -13,24 +13,26 @@ interface MissingPath {
   readonly command: string
 }
 
+/** Lists the deleted directories and the myid file, parents first, each with the shell command that creates it. */
 export function missingPaths(member: RunningMember): readonly MissingPath[] {
-  const { id, survey, used } = member
+  const { id, survey, used: usedDirectories } = member
   const directories = missingStores(member).flatMap(({ path, status, store }) => [
     ...(status === 'missing' ? [{ path, command: `mkdir -p -m 750 ${quoted(path)}` }] : []),
     { path: store.path, command: `mkdir ${quoted(store.path)}` },
   ])
   const myid = survey?.files.myid
-  // Only a member that the user or the server has named gets an id.
-  const isNamed = member.observed.address.id !== null || member.answer?.id === id
-  const lacksMyid = used !== undefined && myid?.status === 'missing'
-  if (!lacksMyid || !isInQuorum(member) || !isNamed) return directories
+  // The id is written to myid, so it must come from the user or from the server's own response.
+  const isIdConfirmed = member.observed.address.id !== null || member.answer?.id === id
+  // `usedDirectories` is undefined if the directories of the server cannot be seen.
+  const lacksMyid = usedDirectories !== undefined && myid?.status === 'missing'
+  if (!lacksMyid || !isInQuorum(member) || !isIdConfirmed) return directories
   return [...directories, { path: myid.path, command: `echo ${id} >${quoted(myid.path)}` }]
 }
 
-/** Only root and the server's user can create a directory that the server may write to. */
+/** Only root and the server's user can create a directory that the server may write to, so others are refused. */
 export function creationRefusal(member: RunningMember, callerUid: number): Refusal | undefined {
-  const uid = member.survey?.process?.uid
-  if (uid !== undefined && (callerUid === uid || callerUid === 0)) return undefined
+  const serverUid = member.survey?.process?.uid
+  if (serverUid !== undefined && (callerUid === serverUid || callerUid === 0)) return undefined
   const commands = missingPaths(member).map(({ command }) => command)
   return refusal(
     'other-user',
@@ -44,8 +46,12 @@ export async function callerUidOn(member: RunningMember, signal: AbortSignal): P
 
 /** Creates the deleted directories and myid again, and overwrites nothing. Throws `stopped.command`. */
 export async function createMissing(member: RunningMember, signal: AbortSignal): Promise<void> {
-  const uid = member.survey!.process!.uid!
-  const commands = missingPaths(member).flatMap(({ path, command }) => [command, `chown -h ${uid} ${quoted(path)}`])
+  const serverUid = member.survey!.process!.uid!
+  const commands = missingPaths(member).flatMap(({ path, command }) => [
+    command,
+    `chown -h ${serverUid} ${quoted(path)}`,
+  ])
+  // `set -C` makes the redirection fail if myid exists by now.
   const { exitCode, problem } = await hostOf(member, signal).run(`(umask 022 && set -C && ${commands.join(' && ')})`)
   if (exitCode === 0) return
   throw new ZkopsError('stopped.command', `cannot create the directories of server ${member.id}: ${problem}`)

@@ -52,7 +52,7 @@ export interface CollectedBundle {
 
 const SURVEY_TIMEOUT_MS = 30_000
 const LOGS_TIMEOUT_MS = 120_000
-const LOG_BYTES = 16 << 20
+const MAX_LOG_BYTES = 16 << 20
 
 /** Throws `usage`, `refused.target-exists`. */
 export async function collectBundle({
@@ -69,7 +69,7 @@ export async function collectBundle({
   }
   if (save !== undefined) checkArchivePath(save)
   const { target } = await findTarget(live)
-  const ensemble = collectableName(target)
+  const ensemble = requireCollectableEnsemble(target)
 
   ensureWatchdog()
   const { directory } = await temporaryDirectory('zkops-bundle-')
@@ -87,20 +87,20 @@ export async function collectBundle({
 
   const timeoutMs = live.timeoutMs ?? LOGS_TIMEOUT_MS
   const writer = bundleWriter(directory, surveys.flatMap(secretsOf))
-  const request = { writer, sinceMs: since, logBytes: LOG_BYTES, timeoutMs, signal }
+  const request = { writer, sinceMs: since, logBytes: MAX_LOG_BYTES, timeoutMs, signal }
   let doneCount = 0
   const members = await Promise.all(
     surveyedMembers.map(async (surveyedMember, i) => {
       const member = await collectMember(surveyedMember, request)
       progress.update(++doneCount)
-      const checkResult = checkedMember(surveyedMember.server, health)
+      const checkResult = findInHealthCheck(surveyedMember.server, health)
       return { ...member, ...livenessOf(member.process, checkResult), clockOffsetMs: offsets[i] ?? null }
     }),
   )
 
-  const observed = surveyedMembers.map(({ server }) => observedState(server, health))
-  const ids = surveyedMembers.flatMap(({ server, problem }) => (problem === undefined ? [server.id] : []))
-  const zxids = await lastZxids({ live, observed, ids, timeoutMs, signal, progress })
+  const observedStates = surveyedMembers.map(({ server }) => observedState(server, health))
+  const surveyedIds = surveyedMembers.flatMap(({ server, problem }) => (problem === undefined ? [server.id] : []))
+  const zxids = await lastZxids({ live, observed: observedStates, ids: surveyedIds, timeoutMs, signal, progress })
   const manifest: Manifest = {
     zkopsBundle: BUNDLE_VERSION,
     ensemble,
@@ -112,7 +112,7 @@ export async function collectBundle({
       status: health.status,
       findings: health.findings,
       hasQuorum: health.hasQuorum,
-      members: observed,
+      members: observedStates,
     },
   }
 
@@ -122,7 +122,7 @@ export async function collectBundle({
   return { directory, target }
 }
 
-/** A command that was pointed at one host knows the peers, but does not try to reach theirs. */
+/** Surveys a member. If the target is a single host, peers without access are marked as being on another host. */
 async function surveyIfReached(server: TargetServer, target: Target, limits: Limits): Promise<SurveyedMember> {
   if (target.source.kind === 'host' && !canCollect(server)) {
     return { server, survey: undefined, problem: ON_ANOTHER_HOST, hasAccess: false }
@@ -130,7 +130,10 @@ async function surveyIfReached(server: TargetServer, target: Target, limits: Lim
   return surveyMember(server, limits)
 }
 
-/** A stopped container cannot be surveyed, but its platform shows that there is no process. */
+/**
+ * Combines the survey with the health check. A stopped container cannot be surveyed, so its process counts as absent if
+ * both the check and the platform report it as down.
+ */
 function livenessOf(
   surveyedProcess: CollectedMember['process'],
   checkResult: LiveCheck['members'][number] | undefined,
@@ -140,7 +143,8 @@ function livenessOf(
   return { process, platform, answered: state !== 'down' && state !== 'unknown' }
 }
 
-function collectableName({ ensemble, servers }: Target): string {
+/** Returns the ensemble's name. Throws `usage` if it has none, or if no member can be collected from. */
+function requireCollectableEnsemble({ ensemble, servers }: Target): string {
   if (ensemble !== null && servers.some(canCollect)) return ensemble
   const requirement = servers.length === 0 ? 'lists its servers' : 'sets exec'
   throw new ZkopsError('usage', `--collect requires an ensemble in zkops.yaml that ${requirement}`, {
@@ -148,7 +152,7 @@ function collectableName({ ensemble, servers }: Target): string {
   })
 }
 
-function checkedMember(server: TargetServer, { members }: LiveCheck): LiveCheck['members'][number] | undefined {
+function findInHealthCheck(server: TargetServer, { members }: LiveCheck): LiveCheck['members'][number] | undefined {
   const atAddress = members.find(
     ({ host, clientPort }) => host === server.clientHost && clientPort === server.ports.client,
   )
@@ -162,10 +166,11 @@ function observedState(server: TargetServer, health: LiveCheck): ObservedState {
     failure,
     outsider,
     emptyTree,
-  } = checkedMember(server, health) ?? {}
+  } = findInHealthCheck(server, health) ?? {}
   return { id: server.id, host: server.host, state, isClientPortClosed, failure, outsider, emptyTree }
 }
 
+/** Throws unless `file` is a new .tar.gz or .tgz file in a writable directory. */
 function checkArchivePath(file: string): void {
   if (!/\.(?:tar\.gz|tgz)$/i.test(file)) {
     throw new ZkopsError('usage', `invalid --save "${file}": expected a file name that ends in .tar.gz or .tgz`)

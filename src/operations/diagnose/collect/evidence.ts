@@ -15,6 +15,7 @@ import type { CollectedMember, Collection } from './result.ts'
 
 /** The digits of a file's zxid, without the last eight, which are the counter. */
 const EPOCH_IN_FILE_NAME = /(?<=\b(?:log|snapshot)\.)[\da-f]+(?=[\da-f]{8}\b)/g
+/** Matches the name of a log or snapshot whose zxid is not 0. */
 const FILE_WITH_TRANSACTIONS = /\b(?:log|snapshot)\.[1-9a-f]/
 /** The program in a log source such as "kubectl logs". */
 const CONTAINER_TOOL = /^[\w-]+(?= logs\b)/
@@ -38,7 +39,7 @@ export interface BundleEvidence {
 export function openBundles(directories: readonly string[]): BundleEvidence {
   const bundles = directories.map(readBundle).sort((a, b) => Date.parse(a.collectedAt) - Date.parse(b.collectedAt))
   const latestBundle = bundles.at(-1)!
-  const present = presentIn(latestBundle)
+  const present = liveStateAtCollection(latestBundle)
   return {
     collections: bundles.map(({ ensemble, collectedAt, since, members }) => ({
       ensemble,
@@ -46,7 +47,7 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
       since,
       members: members.map(({ problemCauses: _causes, ...member }) => member),
     })),
-    origins: new Map(bundles.flatMap(originsOf)),
+    origins: new Map(bundles.flatMap(logOrigins)),
     notes: (logs) => bundles.flatMap((bundle) => collectionNotes(bundle, new Set(logs.map(({ file }) => file)))),
     health: { ensemble: latestBundle.ensemble, ...latestBundle.health },
     lint: (members) => lintBundle(latestBundle, members),
@@ -57,11 +58,13 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
 }
 
 function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
+  // Unless all data directories were listed, the listing is left empty, and `hasData` is undefined (unknown).
   const listing = member.directories?.every(({ status }) => status === 'present') ? listingOf(bundle, member) : ''
   const epochs: readonly string[] = listing.match(EPOCH_IN_FILE_NAME) ?? []
   return {
     ...member,
     container: member.logs.map(({ source }) => CONTAINER_TOOL.exec(source)?.[0]).find((tool) => tool !== undefined),
+    // NaN if currentEpoch was not collected or contains no number.
     epoch: Number.parseInt(contentOf(bundle, member, 'currentEpoch') ?? '', 10),
     dataEpoch: epochs.reduce((highest, hex) => Math.max(highest, Number.parseInt(hex, 16)), 0),
     lastZxid: member.lastZxid === undefined ? undefined : BigInt(member.lastZxid),
@@ -69,12 +72,13 @@ function hostFacts(bundle: Bundle, member: CollectedMember): HostFacts {
   }
 }
 
-/** Bundles of earlier releases record only whether each member answered. */
-function presentIn({ collectedAt, health, members }: Bundle): LiveState {
+/** Bundles of earlier releases lack `health.members`, so the states are then inferred from which members answered. */
+function liveStateAtCollection({ collectedAt, health, members }: Bundle): LiveState {
   const hasFinding = (id: number): boolean =>
     health.findings.some(({ member, severity }) => member === String(id) && severity !== 'info')
   const inferredStates = members.map(({ id, host, answered }): ObservedState => {
     if (!answered) return { id, host, state: 'down' }
+    // A member that answered is assumed to serve. If the check found a fault, its state is left undefined (unknown).
     const isDoubtful = health.status === 'critical' || hasFinding(id)
     return { id, host, state: isDoubtful ? undefined : 'serving' }
   })
@@ -84,19 +88,21 @@ function presentIn({ collectedAt, health, members }: Bundle): LiveState {
   )
 }
 
-function originsOf(bundle: Bundle): (readonly [string, LogOrigin])[] {
+/** Pairs the path of each log with the id of its server and the data needed to interpret its timestamps. */
+function logOrigins(bundle: Bundle): (readonly [string, LogOrigin])[] {
   const { directory, members, collectedAt } = bundle
   const year = new Date(collectedAt).getUTCFullYear()
   const myids = members.map((member) => myidOf(bundle, member))
   return members.flatMap(({ id: inventoryId, hostname, clockOffsetMs, logs }, i) =>
     logs.map(({ file, source, timeZone }) => {
       // Peers identify a member by its myid, unless another member has the same id.
-      const isUnique = myids[i] !== null && myids.filter((myid) => myid === myids[i]).length === 1
-      const ownId = isUnique ? Number(myids[i]) : inventoryId
-      const readers = members.filter(
+      const hasUniqueMyid = myids[i] !== null && myids.filter((myid) => myid === myids[i]).length === 1
+      const ownId = hasUniqueMyid ? Number(myids[i]) : inventoryId
+      const membersWithThisLog = members.filter(
         (other) => other.hostname === hostname && other.logs.some((log) => log.source === source),
       )
-      const isSharedLog = hostname !== null && readers.length > 1
+      // A log that was collected for several members of one host cannot be attributed to one of them, so it has no id.
+      const isSharedLog = hostname !== null && membersWithThisLog.length > 1
       const id = isSharedLog ? undefined : ownId
       return [join(directory, file), { id, timeZone, clockOffsetMs: clockOffsetMs ?? 0, year }] as const
     }),

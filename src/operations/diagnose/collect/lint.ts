@@ -29,16 +29,19 @@ export interface BundleLint {
 /** Every name resolves to this address, which RFC 5737 reserves for documentation. */
 const ANY_HOST = { address: '192.0.2.1' }
 
-/** `servers` are those in the logs. Findings that cannot explain an outage are downgraded to info. */
-export function lintBundle(bundle: Bundle, servers: readonly Pick<Facts, 'version'>[]): BundleLint {
-  const loggedReleases = new Set(servers.flatMap(({ version = '' }) => nearestRelease(version)?.name ?? []))
+/**
+ * Lints for the release that the logs agree on, or else for the bundle's. Findings that cannot explain an outage are
+ * downgraded to info.
+ */
+export function lintBundle(bundle: Bundle, loggedServers: readonly Pick<Facts, 'version'>[]): BundleLint {
+  const loggedReleases = new Set(loggedServers.flatMap(({ version = '' }) => nearestRelease(version)?.name ?? []))
   const version = loggedReleases.size === 1 ? [...loggedReleases][0] : bundle.zookeeper
   const release = nearestRelease(version ?? '') ?? releaseOf(DEFAULT_RELEASE_LINE)!
   const judgedMembers = bundle.members.flatMap((collected) => judgeMember(bundle, collected, release))
   const verdicts = new Map(judgedMembers.map(({ member, verdict }) => [member, verdict]))
   const findings = ruleFindings(verdicts, release)
     .filter(({ key }) => !isSecretKey(key ?? ''))
-    .map((finding) => memberDraft(finding, ownerOf(finding, judgedMembers)))
+    .map((finding) => memberDraft(finding, findOwner(finding, judgedMembers)))
   const entryCounts = new Map(
     judgedMembers.map(({ collected, member }) => [collected.id, member.ensemble.servers.size]),
   )
@@ -52,7 +55,7 @@ interface JudgedMember {
 }
 
 /** The member whose directory has the file of a finding. Other findings are attributed to the first member. */
-function ownerOf({ file }: Finding, members: readonly JudgedMember[]): CollectedMember {
+function findOwner({ file }: Finding, members: readonly JudgedMember[]): CollectedMember {
   const owner = members.find(({ member }) => file?.startsWith(join(member.file, '../'))) ?? members[0]!
   return owner.collected
 }
@@ -66,33 +69,37 @@ function memberDraft(finding: Finding, { id, files, process }: CollectedMember):
   return mayBeCause || finding.code === 'config.server-lists-differ' ? draft : { ...draft, severity: 'info' }
 }
 
+/** Loads the copies of a member's files and predicts its start. Returns nothing if its configuration was not read. */
 function judgeMember({ directory }: Bundle, collected: CollectedMember, release: Release): readonly JudgedMember[] {
   const statusOf = (wanted: MemberFile): string | undefined =>
     collected.files.find(({ kind }) => kind === wanted)?.status
   const pathOfCopy = (kind: MemberFile): string => join(directory, copyOf(collected.id, kind))
   const bytes = readBytes(pathOfCopy('config'))
+  // `readBytes` returns a string with the reason if it cannot read the copy.
   if (statusOf('config') !== 'read' || typeof bytes === 'string') return []
 
   const settings = keysOf(bytes)
   const dynamicFile = settings.get('dynamicConfigFile')
-  const isKnown = (kind: MemberFile): boolean => statusOf(kind) === 'read' || statusOf(kind) === 'missing'
-  if (dynamicFile !== undefined && !isKnown('dynamic')) return []
+  const wasChecked = (kind: MemberFile): boolean => statusOf(kind) === 'read' || statusOf(kind) === 'missing'
+  if (dynamicFile !== undefined && !wasChecked('dynamic')) return []
 
-  const copies = new Map([[`${settings.get('dataDir')}/myid`, pathOfCopy('myid')]])
-  if (dynamicFile !== undefined) copies.set(dynamicFile, pathOfCopy('dynamic'))
-  // The manifest stores each argument intact, whereas a shell would split a java.env argument that contains spaces.
+  const copiesByOriginalPath = new Map([[`${settings.get('dataDir')}/myid`, pathOfCopy('myid')]])
+  if (dynamicFile !== undefined) copiesByOriginalPath.set(dynamicFile, pathOfCopy('dynamic'))
+  // A shell would split a java.env argument that contains spaces, so the flags are taken from the manifest, which
+  // stores each argument intact.
   const javaEnv = join(directory, memberDirectory(collected.id), 'java.env')
   const jvm = collected.jvmFlags.length === 0 ? undefined : parseJvmFlags(javaEnv, collected.jvmFlags)
-  const loaded = loadMember(pathOfCopy('config'), undefined, copies, jvm)
+  const loaded = loadMember(pathOfCopy('config'), undefined, copiesByOriginalPath, jvm)
 
-  const hasMyid = isKnown('myid')
+  // Permissions, host names and an unreadable myid cannot be checked here, so they are assumed to be right.
+  const wasMyidChecked = wasChecked('myid')
   const view = {
     ...loaded.view,
     writable: () => true,
     lookup: () => ANY_HOST,
-    myid: hasMyid ? loaded.view.myid : () => ({ line: String(collected.id) }),
+    myid: wasMyidChecked ? loaded.view.myid : () => ({ line: String(collected.id) }),
   }
-  const myid = hasMyid ? loaded.member.myid : ({ state: 'missing', unchecked: true } as const)
+  const myid = wasMyidChecked ? loaded.member.myid : ({ state: 'missing', unchecked: true } as const)
   return [
     {
       collected,

@@ -22,18 +22,18 @@ const CONSOLE_MESSAGES = [
   /\S+ ?: .* org\.apache\.zookeeper\.server\.\S*Main\b/,
   /Starting zookeeper \.\.\. /,
 ]
-const CONSOLE = new RegExp(`^(?:${CONSOLE_MESSAGES.map(({ source }) => source).join('|')})`)
+const CONSOLE_MESSAGE = new RegExp(`^(?:${CONSOLE_MESSAGES.map(({ source }) => source).join('|')})`)
 const SERVER_UNIT = /zookeeper|\bzk[\w@.-]*\.service/i
 const SUPERVISOR = / systemd$/
 
-/** Only the presence of a timestamp matters here. */
+/** The parser needs a year for timestamps that lack one. Any year will do, because the times are not used here. */
 const anyYear = (): number => 2000
 
 function isOwnRecord(line: LogLine): boolean {
   const { text, isStamped } = line
   const isRecord = isStamped || levelOf(text) !== undefined || isFrame(text)
   const isServerRecord = isRecord && (isServerText(text) || QUIET_SERVER.test(text))
-  return isServerRecord || isBanner(line) || CONSOLE.test(text)
+  return isServerRecord || isBanner(line) || CONSOLE_MESSAGE.test(text)
 }
 
 /**
@@ -46,10 +46,12 @@ export function ownRecords(log: string, serverPrograms: Set<string> = new Set())
   let program = ''
   const programOfLine = lines.map((rawLine) => {
     const line = parseLine(rawLine, anyYear)
+    // A line without a program tag belongs to the program of the previous line.
     if (line.tag !== '') program = withoutPid(line.tag)
     if (!serverPrograms.has(program) && isOwnRecord(line)) serverPrograms.add(program)
     return program
   })
+  // The messages of systemd about the server's unit are kept too.
   const isKept = (line: string, i: number): boolean =>
     serverPrograms.has(programOfLine[i]!) || (SUPERVISOR.test(programOfLine[i]!) && SERVER_UNIT.test(line))
   return lines.filter(isKept).join('\n')
@@ -67,12 +69,14 @@ export function unrecognizedLogs(
       .split('\n')
       .some((rawLine) => {
         const line = parseLine(rawLine, anyYear)
+        // `clock` is NaN for a line without a timestamp.
         return !Number.isNaN(line.clock) || isBanner(line)
       })
-  const withoutRecords = logs.filter(({ file }) => !hasRecord(join(directory, file)))
-  // If the server has a separate log, a file with redirected output often contains only JVM notices.
-  return withoutRecords
-    .filter(({ source }) => !source.startsWith('/') || withoutRecords.length === logs.length)
+  const logsWithoutRecords = logs.filter(({ file }) => !hasRecord(join(directory, file)))
+  // A source is either an absolute path or a command. A file with redirected output often contains only JVM notices, so
+  // files are reported only if none of the member's logs has a record.
+  return logsWithoutRecords
+    .filter(({ source }) => !source.startsWith('/') || logsWithoutRecords.length === logs.length)
     .map(({ source }) => ({
       kind: 'no-record',
       message: `no log record was recognized in ${source.startsWith('/') ? '' : 'the output of '}${source}`,

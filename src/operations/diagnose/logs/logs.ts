@@ -34,7 +34,7 @@ const MANY_LINES = 10_000
 export async function streamLogs(options: LogsOptions): Promise<void> {
   const members = await surveyMembers(options)
   const secrets = members.flatMap(secretsOf)
-  const reporterFor =
+  const problemReporter =
     (id: number) =>
     (text: string): void =>
       options.onProblem(`server ${id}: ${redactLog(text, secrets)}`)
@@ -42,14 +42,17 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
   const logs = new Map<number, MemberLog>()
   for (const member of members) {
     const { server, survey, problem, hasAccess } = member
-    // The platform has the log of a container that does not run.
+    // A stopped container has no survey, but its log can still be read from the platform.
     const isReadable = hasAccess && (survey !== undefined || containerOf(server) !== undefined)
-    if (isReadable) logs.set(server.id, memberLog(member, { ...options, secrets, onProblem: reporterFor(server.id) }))
-    else reporterFor(server.id)(problem?.message ?? 'the host was not reached')
+    if (isReadable) {
+      logs.set(server.id, memberLog(member, { ...options, secrets, onProblem: problemReporter(server.id) }))
+    } else {
+      problemReporter(server.id)(problem?.message ?? 'the host was not reached')
+    }
   }
   if (logs.size === 0) throw new ZkopsError('server.refused', 'cannot reach the host of any member')
 
-  const print = linePrinter(options)
+  const print = createLinePrinter(options)
   await print(mergeByTime([...logs.values()].map((log) => log.past())))
   if (!options.follow && [...logs.values()].every(({ sourceNames }) => sourceNames.size === 0)) {
     throw new ZkopsError('input.unreadable', 'no readable server log was found', {
@@ -57,35 +60,36 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     })
   }
   for (const [id, { sourceNames }] of logs) {
-    if (sourceNames.size === 0) reporterFor(id)('no log was found')
+    if (sourceNames.size === 0) problemReporter(id)('no log was found')
     else options.onSources(id, [...sourceNames])
   }
   if (!options.follow) return
 
   // Each member is polled on its own, so that a host that hangs does not hold back the others.
-  const follow = async (log: MemberLog): Promise<never> => {
+  const followLog = async (log: MemberLog): Promise<never> => {
     for (;;) {
       await sleep(POLL_MS, undefined, { signal: options.signal })
       await print(log.added())
     }
   }
-  await Promise.all([...logs.values()].map(follow))
+  await Promise.all([...logs.values()].map(followLog))
 }
 
 /** The returned function passes lines on, and limits the growth of the heap once there have been many. */
-function linePrinter(options: LogsOptions): (batches: Batches) => Promise<void> {
-  let count = 0
+function createLinePrinter(options: LogsOptions): (batches: Batches) => Promise<void> {
+  let lineCount = 0
   return async (batches) => {
     for await (const lines of batches) {
-      if (count < MANY_LINES) {
-        count += lines.length
-        if (count >= MANY_LINES) limitHeapGrowth()
+      if (lineCount < MANY_LINES) {
+        lineCount += lines.length
+        if (lineCount >= MANY_LINES) limitHeapGrowth()
       }
       options.onLines(lines)
     }
   }
 }
 
+/** Selects the requested members and surveys their hosts. Throws `usage` for an unknown id or without host access. */
 async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readonly SurveyedMember[]> {
   const { servers, source, connect } = await findServers(live)
   const unknownId = ids.find((id) => !servers.some((server) => server.id === id))
@@ -96,7 +100,7 @@ async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readon
     )
   }
 
-  // On a member, the peers are known but not reached.
+  // If the target is one member's host, the default is that member and those of its peers that have `exec`.
   const defaultServers =
     source.kind === 'host' && source.ownId !== undefined
       ? servers.filter(({ id, exec }) => id === source.ownId || exec !== null)

@@ -76,7 +76,7 @@ export async function ensembleConnections(
   const ensemble = await queryEnsemble(options, signal)
   refuseKeeper(ensemble.members)
   const reports = await ensemble.all(readConnections)
-  const limits = new Map(reports.map(({ member }) => [memberKey(member), limitOf(member)]))
+  const limits = new Map(reports.map(({ member }) => [memberKey(member), parseConnectionLimit(member)]))
   const memberConnections = flattenConnections(reports)
   const clients = clientsOf(memberConnections, limits)
   return {
@@ -84,40 +84,48 @@ export async function ensembleConnections(
     at: ensemble.overview.at.toISOString(),
     connections: memberConnections.length,
     clientCount: clients.length,
-    members: reports.map(memberOf),
+    members: reports.map(summarizeMember),
     clients: clients.slice(0, options.top),
     omittedClients: Math.max(0, clients.length - options.top),
     findings: [
-      ...clients.flatMap(nearLimit).slice(0, MAX_FINDINGS),
+      ...clients.flatMap(nearLimitFindings).slice(0, MAX_FINDINGS),
       ...unreportedFindings('connections', reports),
       ...ensemble.findings,
     ],
   }
 }
 
-function limitOf({ answer }: MemberConnections['member']): number | null {
+/** Returns maxClientCnxns, where 0 means no limit, or null if the member does not report it. */
+function parseConnectionLimit({ answer }: MemberConnections['member']): number | null {
   const limit = answer?.settings.get('maxClientCnxns') ?? ''
   return /^\d{1,9}$/.test(limit) ? Number(limit) : null
 }
 
-function memberOf({ member, via, connections }: MemberConnections): ConnectionsMember {
-  const limit = limitOf(member)
-  const secure = via === null ? null : connections.filter((connection) => connection.secure).length
-  return { ...clientMember(member, via), connections: via === null ? null : connections.length, secure, limit }
+/** `via` is null if the member did not list its connections. The counts are then unknown rather than 0. */
+function summarizeMember({ member, via, connections }: MemberConnections): ConnectionsMember {
+  const limit = parseConnectionLimit(member)
+  const tlsCount = via === null ? null : connections.filter((connection) => connection.secure).length
+  return {
+    ...clientMember(member, via),
+    connections: via === null ? null : connections.length,
+    secure: tlsCount,
+    limit,
+  }
 }
 
+/** The maxClientCnxns of each member, by its key. */
 type Limits = ReadonlyMap<string, number | null>
 
 /** Groups connections by address, sorted by number of connections, descending. */
 export function clientsOf(memberConnections: readonly MemberConnection[], limits: Limits): readonly Client[] {
   const byAddress = groupBy(memberConnections, ({ connection }) => connection.address)
   return [...byAddress]
-    .map(([address, clientConnections]) => clientOf(address, clientConnections, limits))
+    .map(([address, clientConnections]) => summarizeClient(address, clientConnections, limits))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
 }
 
-function clientOf(address: string, clientConnections: readonly MemberConnection[], limits: Limits): Client {
-  const ids = clientConnections.flatMap(({ connection }) => connection.session ?? [])
+function summarizeClient(address: string, clientConnections: readonly MemberConnection[], limits: Limits): Client {
+  const sessionIds = clientConnections.flatMap(({ connection }) => connection.session ?? [])
   const sum = (select: (connection: MemberConnection['connection']) => number) =>
     clientConnections.reduce((total, { connection }) => total + select(connection), 0)
   const times = clientConnections.flatMap(({ connection }) => connection.establishedAt?.getTime() ?? [])
@@ -125,8 +133,8 @@ function clientOf(address: string, clientConnections: readonly MemberConnection[
   return {
     address,
     connections: clientConnections.length,
-    sessions: new Set(ids).size,
-    withoutSession: clientConnections.length - ids.length,
+    sessions: new Set(sessionIds).size,
+    withoutSession: clientConnections.length - sessionIds.length,
     queued: sum(({ queued }) => queued),
     received: sum(({ received }) => received),
     sent: sum(({ sent }) => sent),
@@ -153,7 +161,7 @@ const MAX_FINDINGS = 20
 const WARN_PERCENT = 80
 const ERROR_PERCENT = 95
 
-function nearLimit({ address, at }: Client): readonly Finding[] {
+function nearLimitFindings({ address, at }: Client): readonly Finding[] {
   return at.flatMap(({ member, secure, connections, limitPercent }): readonly Finding[] => {
     if (limitPercent === null || limitPercent < WARN_PERCENT) return []
     const severity = limitPercent >= ERROR_PERCENT ? 'error' : 'warning'

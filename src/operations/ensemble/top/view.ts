@@ -1,4 +1,5 @@
-/* The display state of `ensemble top`, and the keys that change it. */
+/* The display state of `ensemble top`, the keys that change it, and the rows that it selects. */
+
 import type { TopClient } from '../../../ensemble/clients/clients.ts'
 import type { TopMember } from './watch.ts'
 
@@ -13,6 +14,7 @@ export interface TopView {
   /** The filter is being typed. */
   readonly typing: boolean
   readonly paused: boolean
+  /** The list of clients is shown. */
   readonly clients: boolean
   readonly help: boolean
   /** The scroll offset, in lines. */
@@ -25,20 +27,22 @@ export function initialView(options: Pick<TopView, 'sort' | 'filter' | 'clients'
 }
 
 export interface Viewport {
-  /** The number of lines per page. `hiddenLines` is the maximum scroll offset. */
+  /** The number of lines per page. */
   readonly page: number
+  /** The number of lines that do not fit on the screen, which is the maximum scroll offset. */
   readonly hiddenLines: number
 }
 
-const MAX_FILTER = 40
+const MAX_FILTER_LENGTH = 40
 const KEY_ALIASES: Readonly<Record<string, string>> = { ' ': 'p', '?': 'h', j: 'down', k: 'up' }
 
 /** `key` is a character or the name of a special key. */
 export function handleKey(view: TopView, key: string, { page, hiddenLines }: Viewport): TopView {
   if (view.typing) return handleFilterKey(view, key)
   const scrollTo = (scroll: number) => ({ scroll: Math.max(0, Math.min(hiddenLines, scroll)) })
-  const changes: Readonly<Record<string, Partial<TopView>>> = {
+  const changesByKey: Readonly<Record<string, Partial<TopView>>> = {
     q: { quit: true },
+    // Escape closes the help if it is open, and otherwise clears the filter.
     escape: { help: false, filter: view.help ? view.filter : '' },
     s: { sort: TOP_SORTS[(TOP_SORTS.indexOf(view.sort) + 1) % TOP_SORTS.length]! },
     r: { reversed: !view.reversed },
@@ -53,7 +57,7 @@ export function handleKey(view: TopView, key: string, { page, hiddenLines }: Vie
     home: scrollTo(0),
     end: scrollTo(hiddenLines),
   }
-  const change = changes[KEY_ALIASES[key] ?? key]
+  const change = changesByKey[KEY_ALIASES[key] ?? key]
   return change === undefined ? view : { ...view, ...change }
 }
 
@@ -62,19 +66,20 @@ function handleFilterKey(view: TopView, key: string): TopView {
   if (key === 'escape') return { ...view, typing: false, filter: '' }
   if (key === 'backspace') return { ...view, filter: view.filter.slice(0, -1) }
   // Host names and addresses contain only printable ASCII characters.
-  if (!/^[\x20-\x7e]$/.test(key) || view.filter.length >= MAX_FILTER) return view
+  if (!/^[\x20-\x7e]$/.test(key) || view.filter.length >= MAX_FILTER_LENGTH) return view
   return { ...view, filter: view.filter + key }
 }
 
-/** Ids are sorted in ascending order, and all other columns in descending order. */
+/** Filters and sorts the members. Sorting by id keeps the given order, and all other columns are descending. */
 export function visibleMembers(
   members: readonly TopMember[],
   { sort, reversed, filter }: TopView,
 ): readonly TopMember[] {
-  const wanted = members.filter(({ id, host, clientPort, state, version }) =>
+  const matchingMembers = members.filter(({ id, host, clientPort, state, version }) =>
     matches(`${id ?? ''} ${host}:${clientPort ?? ''} ${state} ${version ?? ''}`, filter),
   )
-  const sorted = sort === 'id' ? wanted : [...wanted].sort((a, b) => sortValue(b, sort) - sortValue(a, sort))
+  const sorted =
+    sort === 'id' ? matchingMembers : [...matchingMembers].sort((a, b) => sortValue(b, sort) - sortValue(a, sort))
   return reversed ? [...sorted].reverse() : sorted
 }
 
@@ -92,5 +97,6 @@ function sortValue(member: TopMember, sort: Exclude<TopSort, 'id'>): number {
     clients: member.connections,
     lag: member.lag,
   }
+  // An unreported value ranks below every reported one.
   return sortValues[sort] ?? -1
 }

@@ -70,13 +70,13 @@ export async function* watchTop(options: TopOptions, signal: AbortSignal): Async
   let ratesByMember: ReadonlyMap<string, MemberRates> = new Map()
   let previousReports: readonly MemberConnections[] = []
   let history = NO_HISTORY
-  for await (const sample of pollEnsemble({ ...options, query: poller.query }, signal)) {
+  for await (const observation of pollEnsemble({ ...options, query: poller.query }, signal)) {
     const now = performance.now()
-    ratesByMember = updateRates(ratesByMember, sample, poller)
-    const connectionLists = options.wantsClients() ? await queryConnections(sample, options, poller, signal) : null
+    ratesByMember = computeRates(ratesByMember, observation, poller)
+    const connectionLists = options.wantsClients() ? await queryConnections(observation, options, poller, signal) : null
     const clients = connectionLists === null ? null : clientsOf(previousReports, connectionLists.reports)
     previousReports = connectionLists?.reports ?? []
-    const top = topSample(sample, ratesByMember, now, clients, connectionLists?.unlistedMembers ?? [])
+    const top = buildTopSample(observation, ratesByMember, now, clients, connectionLists?.unlistedMembers ?? [])
     history = appendSample(history, top)
     yield { sample: top, history, everyMs: options.everyMs }
   }
@@ -87,16 +87,16 @@ interface MemberRates {
   readonly rates: Rates
 }
 
-function updateRates(
-  before: ReadonlyMap<string, MemberRates>,
-  sample: ObservedTarget,
+function computeRates(
+  previousRates: ReadonlyMap<string, MemberRates>,
+  observation: ObservedTarget,
   poller: CachingPoller,
 ): Map<string, MemberRates> {
   const newRates = new Map<string, MemberRates>()
-  for (const member of sample.overview.members) {
+  for (const member of observation.overview.members) {
     const { answer } = member
     if (answer === null) continue
-    const previous = before.get(memberKey(member))
+    const previous = previousRates.get(memberKey(member))
     const response = { answer, atMs: poller.answeredAt(answer) ?? performance.now() }
     const rates = previous === undefined ? NO_RATES : ratesBetween(previous.response, response)
     // The poller repeats the last response of a slow member, which then keeps its rates.
@@ -106,14 +106,14 @@ function updateRates(
   return newRates
 }
 
-function topSample(
-  sample: ObservedTarget,
+function buildTopSample(
+  observation: ObservedTarget,
   ratesByMember: ReadonlyMap<string, MemberRates>,
   now: number,
   clients: readonly TopClient[] | null,
   unlistedMembers: TopSample['clientsMissing'],
 ): TopSample {
-  const { overview } = sample
+  const { overview } = observation
   const memberRates = overview.members.map((member) => ratesByMember.get(memberKey(member)))
   const rates = memberRates.map((entry) => entry?.rates ?? NO_RATES)
   const members = overview.members.map((member, i): TopMember => {
@@ -123,17 +123,17 @@ function topSample(
       ...memberStatus(member, overview),
       requestsPerS,
       writesPerS,
-      recentLatencyMs: meanOf([timed]),
+      recentLatencyMs: meanLatencyMs([timed]),
       ageMs: answeredAtMs === undefined ? null : Math.max(0, Math.round(now - answeredAtMs)),
     }
   })
   return {
-    ...statusOf(sample),
+    ...statusOf(observation),
     members,
     requestsPerS: combineMembers(members, 'requestsPerS', add),
     // Every member applies the same transactions, so use the maximum instead of the sum.
     writesPerS: combineMembers(members, 'writesPerS', Math.max),
-    latencyMs: meanOf(rates.map(({ timed }) => timed)),
+    latencyMs: meanLatencyMs(rates.map(({ timed }) => timed)),
     connections: combineMembers(members, 'connections', add),
     clients: clients?.slice(0, MAX_CLIENTS) ?? null,
     clientsLeftOut: Math.max(0, (clients?.length ?? 0) - MAX_CLIENTS),
@@ -153,23 +153,24 @@ function combineMembers(
   return values.length === 0 ? null : values.reduce((a, b) => combine(a, b))
 }
 
-function meanOf(timings: readonly Rates['timed'][]): number | null {
+/** The mean over all requests in `timings`, or null if no request was timed. */
+function meanLatencyMs(timings: readonly Rates['timed'][]): number | null {
   const count = timings.reduce((sum, timed) => sum + (timed?.count ?? 0), 0)
   return count === 0 ? null : timings.reduce((sum, timed) => sum + (timed?.totalMs ?? 0), 0) / count
 }
 
 /** Queries only the members that responded in this sample, so that a hung member is not queried repeatedly. */
 async function queryConnections(
-  sample: ObservedTarget,
+  observation: ObservedTarget,
   { maxConnections }: TopOptions,
   poller: CachingPoller,
   signal: AbortSignal,
 ) {
-  const options: ObserveOptions = { ...(await accessOf(sample.target)), timeoutMs: SHORT_WAIT_MS, signal }
+  const options: ObserveOptions = { ...(await accessOf(observation.target)), timeoutMs: SHORT_WAIT_MS, signal }
   const reports: MemberConnections[] = []
   const unlistedMembers: TopSample['clientsMissing'][number][] = []
   await Promise.all(
-    sample.overview.members.map(async (observed) => {
+    observation.overview.members.map(async (observed) => {
       const member = memberKey(observed)
       if ((observed.answer?.metrics.get('num_alive_connections') ?? 0) > maxConnections) {
         unlistedMembers.push({ member, why: 'too-many' })
@@ -179,6 +180,7 @@ async function queryConnections(
       const reply = isFresh ? await readConnections(observed, options) : { via: null, connections: [] }
       // A connection without a session is still connecting, or is only sending a four-letter command.
       const connections = reply.connections.filter(({ session }) => session !== null)
+      // `via` is null if the member was not queried, or did not list its connections.
       if (reply.via === null) unlistedMembers.push({ member, why: 'not-told' })
       else reports.push({ member, atMs: performance.now(), connections })
     }),

@@ -27,22 +27,23 @@ export function canaryParent(members: readonly ObservedMember[], path: string): 
 /** An unknown release is treated as an old one, because an unsupported request might hang. */
 function supportsContainers({ answer }: ObservedMember): boolean {
   if (isKeeper({ answer })) return false
+  // Only the members that respond decide whether a container is used.
   if (answer === null) return true
   const release = nearestRelease(answer.version ?? '')
   return release !== undefined && release.minor >= 5
 }
 
-/** A concurrent run may create the parent, or delete it while it is empty. */
-const TRIES = 5
+/** A concurrent run may delete the empty parent before the child exists, so the creation is retried. */
+const MAX_CREATE_ATTEMPTS = 5
 
 /** Creates an ephemeral child, and recreates the parent if another run has deleted it. Throws `server.*`. */
 export async function createCanary(session: Session, parent: CanaryParent, path: string, data: Buffer): Promise<void> {
-  for (let tries = 1; ; tries++) {
+  for (let attempt = 1; ; attempt++) {
     try {
       await session.create(path, data, 'ephemeral')
       return
     } catch (error) {
-      if (!isCode(error, 'server.no-node') || tries === TRIES) throw error
+      if (!isCode(error, 'server.no-node') || attempt === MAX_CREATE_ATTEMPTS) throw error
       const mode = parent.container ? 'container' : 'persistent'
       await session.create(parent.path, PARENT_MARK, mode).catch(ignoreCodes('server.node-exists'))
     }
@@ -52,7 +53,7 @@ export async function createCanary(session: Session, parent: CanaryParent, path:
 /** `left`: the parent still has children. `not-ours`: it has no marker, or access is denied. */
 export type ParentCleanup = 'gone' | 'left' | 'not-ours'
 
-/** Throws `server.*`. */
+/** Deletes the parent if it has the marker and no children. Throws `server.*`. */
 export async function removeParent(session: Session, { path }: CanaryParent): Promise<ParentCleanup> {
   try {
     await session.sync(path)
@@ -79,7 +80,7 @@ export async function removeLeftOvers(session: Session, { path }: CanaryParent):
     if (stat === null || stat.numChildren > MAX_CHILDREN) return 0
     const { names } = await session.children(path)
     const removed = await Promise.all(
-      names.filter(isCanaryName).map((name) => removeDead(session, childPath(path, name))),
+      names.filter(isCanaryName).map((name) => removeIfDead(session, childPath(path, name))),
     )
     return removed.filter(Boolean).length
   } catch (error) {
@@ -88,7 +89,7 @@ export async function removeLeftOvers(session: Session, { path }: CanaryParent):
   }
 }
 
-async function removeDead(session: Session, path: string): Promise<boolean> {
+async function removeIfDead(session: Session, path: string): Promise<boolean> {
   try {
     const { data, stat } = await session.read(path)
     if (!isFromDeadCanary(data)) return false

@@ -90,9 +90,11 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const client = await chooseClient({ ...access, isRelayed }, 'native')
 
   const parent = canaryParent(overview.members, prefixChroot(target.chroot, options.parent))
-  const count = options.performance ?? 1
-  const plan = { parent, count, timeoutMs, isOver: () => signal.aborted }
-  const outcome = await withTrials(testedMembers(overview), { ...access, client }, (trials) => runTrials(trials, plan))
+  const roundCount = options.performance ?? 1
+  const plan = { parent, count: roundCount, timeoutMs, isOver: () => signal.aborted }
+  const outcome = await withTrials(testedMembers(overview), { ...access, client }, (trials) =>
+    runTrialsAndCleanUp(trials, plan),
+  )
   if (signal.aborted) throw interrupted()
 
   const results = await Promise.all(outcome.results.map((trial) => withRouteFault(trial, outcome.results)))
@@ -102,7 +104,7 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
     ...members.flatMap((member, i) => slowFindings(member, memberKey(results[i]!.member), limits)),
     ...cleanupFindings(options.parent, outcome.removedCount, outcome.parentCleanup),
     ...coverageFindings(observed),
-    // These concern local files, not the ensemble.
+    // The findings of the target concern local files, not the ensemble, so they are lowered to info.
     ...foundTarget.findings.map((finding) => ({ ...finding, severity: 'info' }) as const),
   ]
   const status = statusOf(members, findings)
@@ -115,14 +117,17 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
     verdict: options.performance === undefined ? null : verdict,
     client,
     parent: options.parent,
-    rounds: count,
+    rounds: roundCount,
     members,
     findings: withRemedies(findings, target, liveRemedyOf),
-    metrics: members.flatMap((member) => metricsOf(member, limits)),
+    metrics: members.flatMap((member) => latencyMetrics(member, limits)),
   }
 }
 
-/** Closes every session, even if opening another one threw. */
+/**
+ * Opens a trial, which is the test of one member, on each member and runs `work`. A trial's `held` is its session, or
+ * null if none could be opened. Closes every session, even if opening another one threw.
+ */
 async function withTrials<T>(
   members: readonly ObservedMember[],
   access: TrialOptions,
@@ -150,8 +155,8 @@ const RUN_ID_BYTES = 6
 /** Trying more members would take too long. */
 const MAX_CLEANUP_ATTEMPTS = 2
 
-async function runTrials(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>): Promise<Outcome> {
-  const connectedTrials = trials.filter(({ held }) => held !== null)
+async function runTrialsAndCleanUp(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>): Promise<Outcome> {
+  const connectedTrials = trials.filter(({ held: openSession }) => openSession !== null)
   if (connectedTrials.length === 0) {
     return { results: trials.map(withoutRounds), removedCount: 0, parentCleanup: 'gone' }
   }
@@ -169,12 +174,13 @@ async function runTrials(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>
   return { results, removedCount, parentCleanup: await cleanUpParent(results, plan.parent) }
 }
 
+/** Removes the parent, preferably through a member that passed its trial. Returns `unknown` if every attempt fails. */
 async function cleanUpParent(trials: readonly Trial[], parent: TrialPlan['parent']): Promise<Outcome['parentCleanup']> {
   const successfulFirst = trials
-    .filter(({ held }) => held !== null)
+    .filter(({ held: openSession }) => openSession !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
-  for (const { held } of successfulFirst.slice(0, MAX_CLEANUP_ATTEMPTS)) {
-    const cleanup = await removeParent(held!.session, parent).catch(nullOnFailure)
+  for (const { held: openSession } of successfulFirst.slice(0, MAX_CLEANUP_ATTEMPTS)) {
+    const cleanup = await removeParent(openSession!.session, parent).catch(nullOnFailure)
     if (cleanup !== null) return cleanup
   }
   return 'unknown'
@@ -182,7 +188,7 @@ async function cleanUpParent(trials: readonly Trial[], parent: TrialPlan['parent
 
 const withoutRounds = (trial: Trial): TrialResult => ({ ...trial, reader: null, rounds: [] })
 
-function metricsOf(member: CanaryMember, limits: ReadonlyMap<string, Limits>): readonly HealthMetric[] {
+function latencyMetrics(member: CanaryMember, limits: ReadonlyMap<string, Limits>): readonly HealthMetric[] {
   return timesOf(member).map(([name, value]) => {
     const { warn, critical } = limits.get(name)!
     const host = hostText(member.host, member.clientPort)

@@ -62,7 +62,10 @@ export function finding({ code, severity, message, member, file, evidence, remed
   return certsFinding(code, severity, message, remedy ? { ...details, remedy: `${remedy}.` } : details)
 }
 
-/** The finding for a problem of `judgeChain`. */
+/**
+ * Converts a problem of `judgeChain` to a finding. A certain failure is an error. An unknown answer has a remedy only
+ * if a failure is likely, and is then a warning. Otherwise the chain counts as not checked.
+ */
 export function chainFinding(
   { answer, remedy }: Problem,
   message: string,
@@ -78,23 +81,40 @@ export const CALLER = 'client certificate of zkops'
 
 export const isQuorum = ({ kind }: Pick<FoundChain, 'kind'>): boolean => kind === 'quorum' || kind === 'election'
 
-export function allChains({ ports, members, given, caller }: CertificateCheckInput): readonly FoundChain[] {
+/** Collects the chains from the probed ports, the members' key stores, the file arguments and zkops's own identity. */
+export function allChains({
+  ports,
+  members,
+  given: givenStores,
+  caller,
+}: CertificateCheckInput): readonly FoundChain[] {
   const hasClientKeys = members.some(({ stores }) => stores.some(({ name }) => name.endsWith('client.keyStore')))
   const portChains = ports.map(({ member, kind, host, port, served }): FoundChain => {
+    // Without a separate client key store, a member also presents its quorum certificate when it connects to a peer.
     const sides: Side[] = isQuorum({ kind }) && !hasClientKeys ? ['server', 'client'] : ['server']
     const chain = served.state === 'tls' ? served.chain : []
     const dialedName = kind === 'client' ? (caller.servername ?? host) : host
-    const name = kind === 'admin' ? null : dialedName
-    return { member, where: `${kind} port ${host}:${port}`, file: null, kind, sides, chain, host: name, voter: true }
+    const nameToVerify = kind === 'admin' ? null : dialedName
+    return {
+      member,
+      where: `${kind} port ${host}:${port}`,
+      file: null,
+      kind,
+      sides,
+      chain,
+      host: nameToVerify,
+      voter: true,
+    }
   })
   const storeChains = members.flatMap(({ id, config, stores }) => {
+    // A member without an id is looked up as -1, so that it matches no entry.
     const isVoter = config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'
     return chainsInStores(stores, id, ownHost(config), isVoter)
   })
 
   const withoutMember = { member: null, kind: 'client', host: null, voter: false } as const
   // A file that no configuration names is presented on no side.
-  const argumentChains = given.map(({ file, outcome }): FoundChain => {
+  const argumentChains = givenStores.map(({ file, outcome }): FoundChain => {
     const chain = outcome.state === 'opened' ? outcome.certificates : []
     return { ...withoutMember, where: file, file, sides: [], chain }
   })
@@ -108,6 +128,7 @@ export function allChains({ ports, members, given, caller }: CertificateCheckInp
   return [...portChains, ...storeChains, ...argumentChains, callerChain].filter(({ chain }) => chain.length > 0)
 }
 
+/** Returns the chain of each key store that could be opened. */
 export function chainsInStores(
   stores: readonly MemberStore[],
   member: number | null,
@@ -120,6 +141,7 @@ export function chainsInStores(
     const kind = prefix === 'ssl.' ? 'client' : quorumKind
     const file = location.value
     const { own: chain, sent } = outcome
+    // `certificates` is null if it is unknown what the store presents, so the chain is then assigned to no side.
     return { member, where: file, file, kind, sides: certificates ? sides : [], chain, sent, host, voter }
   })
 }

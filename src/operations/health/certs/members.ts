@@ -19,10 +19,14 @@ import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { localReadAccess } from '../../config/server-view.ts'
 import { configsOf, type MemberFiles, type UnreadMember } from './sources.ts'
 
+/** A member's configuration, and the means to read the stores that it names. */
 interface Source {
   readonly config: Member
   readonly access: ReadAccess
-  /** Undefined unless the configuration comes from a survey, and null if that ran on this machine. */
+  /**
+   * The host on which the member was surveyed. Null means a survey of this machine. Undefined means that there was no
+   * survey, because the configuration was read directly from a local file.
+   */
   readonly host?: MemberHost | null
 }
 
@@ -44,19 +48,20 @@ export async function readMembers(
   }))
   const hasLocalSource = ({ id }: TargetServer): boolean =>
     localSources.some(({ config }) => memberId(config) === BigInt(id))
-  const isUnreadLocal = (server: TargetServer): boolean =>
+  const isLocalWithoutSource = (server: TargetServer): boolean =>
     foundTarget!.target.source.kind === 'inventory' && isLocalHost(server.host) && !hasLocalSource(server)
-  const isSurveyed = (server: TargetServer): boolean => server.exec !== null || isUnreadLocal(server)
-  const servers = foundTarget?.target.servers.filter(isSurveyed) ?? []
-  const surveyResults = await Promise.all(servers.map((server) => surveyedSource(server, signal)))
+  const needsSurvey = (server: TargetServer): boolean => server.exec !== null || isLocalWithoutSource(server)
+  const servers = foundTarget?.target.servers.filter(needsSurvey) ?? []
+  const surveyResults = await Promise.all(servers.map((server) => surveySource(server, signal)))
   const sources: readonly Source[] = [...localSources, ...surveyResults.flatMap(({ source }) => source ?? [])]
 
+  // The members are queried for their release only if there are stores to check.
   const hasStores = sources.some(({ config }) => configuredStores(config).length > 0)
   const observation = foundTarget && hasStores ? await observeFound(foundTarget, { signal }).catch(nullOnFailure) : null
   const reportedVersion = observation?.overview.members.find(({ answer }) => answer?.version)?.answer?.version
   const release = nearestRelease(reportedVersion ?? foundTarget?.target.zookeeper ?? '')
 
-  const members = sources.map(async ({ config, access, host }): Promise<MemberFiles> => {
+  const pendingMembers = sources.map(async ({ config, access, host }): Promise<MemberFiles> => {
     const stores =
       host === undefined
         ? storesOf(config, release, access)
@@ -65,22 +70,30 @@ export async function readMembers(
     const id = memberId(config)
     return { id: id === null ? null : Number(id), config, isLocal: host === undefined, stores, peers }
   })
-  return { members: await Promise.all(members), unread: surveyResults.flatMap(({ unread }) => unread ?? []), release }
+  return {
+    members: await Promise.all(pendingMembers),
+    unread: surveyResults.flatMap(({ unread }) => unread ?? []),
+    release,
+  }
 }
 
-async function surveyedSource(
+/**
+ * Finds the configuration of a server's next start. `unread` says what could not be checked. Both fields are set if
+ * only the permissions of the stores are unknown, and neither if the server is skipped.
+ */
+async function surveySource(
   server: TargetServer,
   signal: AbortSignal,
 ): Promise<{ readonly source?: Source; readonly unread?: UnreadMember }> {
   const { id, exec, ports } = server
   const survey = surveyOrFailure(await surveyHost(server, { signal, port: ports.client ?? ports.secure }))
-  // A local address may be a forwarded port.
+  // A local address may be a forwarded port, so the server is skipped if no process of it was found here.
   if (exec === null && survey?.process === undefined) return {}
-  const next = nextStartFor({ id, survey })
-  if (isUnknownStart(next)) return { unread: { id, subject: 'stores', why: next } }
-  const source = { config: next.config, access: readAccessOf(next.survey), host: remoteHost(server, signal) }
-  const isUndecided = configuredStores(next.config).some(
+  const nextStart = nextStartFor({ id, survey })
+  if (isUnknownStart(nextStart)) return { unread: { id, subject: 'stores', why: nextStart } }
+  const source = { config: nextStart.config, access: readAccessOf(nextStart.survey), host: remoteHost(server, signal) }
+  const arePermissionsUnknown = configuredStores(nextStart.config).some(
     ({ location }) => source.access(location.value)?.answer === 'unknown',
   )
-  return isUndecided ? { source, unread: { id, subject: 'permissions', why: SETUP_GAPS.noUser } } : { source }
+  return arePermissionsUnknown ? { source, unread: { id, subject: 'permissions', why: SETUP_GAPS.noUser } } : { source }
 }

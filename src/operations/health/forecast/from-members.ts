@@ -31,25 +31,25 @@ export interface MemberInputs extends ForecastInputs {
   readonly flags: string
 }
 
-const INTERVAL_MS = 10_000
+const DEFAULT_INTERVAL_MS = 10_000
 
-/** Throws `usage.*`, `input.*`. */
+/** Returns the inputs of the possible forecasts as `given`, and the others as `unseen`. Throws `usage.*`, `input.*`. */
 export async function fromMembers(options: MembersOptions): Promise<MemberInputs> {
   const { intervalMs, signal } = options
   const foundTarget = await findTarget(options)
-  const history = intervalMs === undefined ? await historyOf(foundTarget, options.state) : []
+  const history = intervalMs === undefined ? await readHistory(foundTarget, options.state) : []
   const kind = history.length > 0 ? 'state' : 'samples'
   const points = [...history]
   if (kind === 'samples') {
     const firstSample = await observeFound(foundTarget, { signal })
     points.push(trendPoint(firstSample.overview))
-    await sleep(intervalMs ?? INTERVAL_MS, undefined, { signal })
+    await sleep(intervalMs ?? DEFAULT_INTERVAL_MS, undefined, { signal })
   }
   const { overview } = await observeFound(foundTarget, { signal })
   points.push(trendPoint(overview))
 
   const hasAnswer = overview.members.some(({ answer }) => answer !== null)
-  const tree = treeForecasts(overview, points)
+  const treeInputs = treeForecasts(overview, points)
   const times = points.map(({ at }) => Date.parse(at))
   return {
     ensemble: targetName(foundTarget.target),
@@ -57,11 +57,11 @@ export async function fromMembers(options: MembersOptions): Promise<MemberInputs
     flags: foundTarget.target.flags,
     given: [
       ...zxidInputs(overview, points),
-      ...tree.given,
+      ...treeInputs.given,
       ...(await certificateInputs(foundTarget, overview, signal)),
     ],
     unseen: [
-      ...tree.unseen,
+      ...treeInputs.unseen,
       { what: 'sequence', why: 'servers do not report these counters: pass a data directory instead' },
       { what: 'disk', why: 'servers do not report disk usage: pass the data directory on a member' },
     ],
@@ -70,7 +70,7 @@ export async function fromMembers(options: MembersOptions): Promise<MemberInputs
 }
 
 /** The history in the target's state file: the hourly samples and the previous run. */
-async function historyOf({ target }: FoundTarget, stateFlag: string | undefined): Promise<readonly TrendPoint[]> {
+async function readHistory({ target }: FoundTarget, stateFlag: string | undefined): Promise<readonly TrendPoint[]> {
   const file = stateFileFor(target, stateFlag)
   if (file === undefined) return []
   const { state, problem, unsupported } = await readOwnState(file, target)
@@ -79,10 +79,11 @@ async function historyOf({ target }: FoundTarget, stateFlag: string | undefined)
     throw new ZkopsError('input.malformed', problem!, { file, hint })
   }
   if (state === null) return []
+  // A sample without a time of its own is from the previous run. Samples of older runs are left out.
   const lastRunSamples = Object.entries(state.members).filter(([, { at = state.at }]) => at === state.at)
   const members = Object.fromEntries(lastRunSamples.map(([id, { metrics }]) => [id, metrics]))
   const trend = state.trend ?? []
-  // If the clock was set back, the time of the previous run is in the future.
+  // If the clock was set back, the time of the previous run is in the future, so that run is left out.
   const isInFuture = Date.parse(state.at) > Date.now()
   const isInTrend = trend.at(-1)?.at === state.at
   return isInTrend || isInFuture ? trend : [...trend, { at: state.at, members }]
@@ -99,7 +100,7 @@ function zxidInputs({ leader, members }: Overview, points: readonly TrendPoint[]
     )
     return zxids.length === 0 ? [] : [{ atMs: Date.parse(at), zxid: zxids.reduce(maxOf) }]
   })
-  // A decrease of the epoch starts a different history: the ensemble was restored or recreated.
+  // A decrease of the epoch means that the ensemble was restored or recreated, so the samples before it are dropped.
   const historyStart = zxidTimes.findLastIndex(
     ({ zxid: current }, i) => i > 0 && epochOf(current) < epochOf(zxidTimes[i - 1]!.zxid),
   )

@@ -7,6 +7,10 @@ import { HEAP_SHARE, snapshotBytes, syncMs, type TreeSize, treeHeapBytes } from 
 import { type ForecastInput, type SkippedForecast, syncForecastInput } from './forecast.ts'
 import { type Trend, trendOf } from './trend.ts'
 
+/**
+ * Returns the inputs of the possible forecasts as `given`, and the reasons for skipping the others as `unseen`. The
+ * size of the tree comes from the leader, or else from the first member that responds.
+ */
 export function treeForecasts(overview: Overview, points: readonly TrendPoint[]) {
   const { leader, members, membership } = overview
   const inputs: ForecastInput[] = []
@@ -15,20 +19,22 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   const size = referenceMember === null ? null : sizeOf(Object.fromEntries(referenceMember.answer!.metrics))
   if (referenceMember === null || size === null) {
     for (const what of ['init-limit', 'heap'] as const) {
-      skippedForecasts.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES}` })
+      skippedForecasts.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES_HINT}` })
     }
     return { given: inputs, unseen: skippedForecasts }
   }
 
-  const trend = (select: (size: TreeSize) => number) => trendOfSizes(points, memberKey(referenceMember), select)
+  const referenceTrend = (select: (size: TreeSize) => number) =>
+    trendOfSizes(points, memberKey(referenceMember), select)
   const settings = referenceMember.answer!.settings
   const initLimitMs = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
-  const syncTimeOf = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
+  const estimateSyncMs = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
   // Without followers, no server has to sync a snapshot, so initLimit does not apply.
   const hasFollowers = !isStandalone(overview) && membership?.servers.size !== 1
+  // The limit is NaN if either setting is not reported.
   const isLimitReported = initLimitMs > 0
   if (hasFollowers && isLimitReported) {
-    inputs.push(syncForecastInput(syncTimeOf(size), initLimitMs, trend(syncTimeOf)))
+    inputs.push(syncForecastInput(estimateSyncMs(size), initLimitMs, referenceTrend(estimateSyncMs)))
   } else if (hasFollowers) {
     skippedForecasts.push({
       what: 'init-limit',
@@ -36,10 +42,15 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
     })
   }
 
-  const membersWithHeap = members.filter((member) => heapOf(member) > 0)
-  const heapInput = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
+  const membersWithHeap = members.filter((member) => maxHeapBytes(member) > 0)
+  const heapInput = {
+    what: 'heap',
+    value: treeHeapBytes(size),
+    unit: 'B',
+    trend: referenceTrend(treeHeapBytes),
+  } as const
   for (const member of membersWithHeap) {
-    inputs.push({ ...heapInput, member: memberKey(member), limit: heapOf(member) * HEAP_SHARE })
+    inputs.push({ ...heapInput, member: memberKey(member), limit: maxHeapBytes(member) * HEAP_SHARE })
   }
   if (membersWithHeap.length === 0) {
     skippedForecasts.push({
@@ -50,9 +61,11 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   return { given: inputs, unseen: skippedForecasts }
 }
 
-const ENABLE_QUERIES = 'add mntr and conf to 4lw.commands.whitelist or enable the AdminServer (admin.enableServer=true)'
+const ENABLE_QUERIES_HINT =
+  'add mntr and conf to 4lw.commands.whitelist or enable the AdminServer (admin.enableServer=true)'
 
-const heapOf = ({ answer }: ObservedMember): number => answer?.metrics.get('heap_max') ?? 0
+/** Returns 0 if the member does not report its heap size. */
+const maxHeapBytes = ({ answer }: ObservedMember): number => answer?.metrics.get('heap_max') ?? 0
 
 function trendOfSizes(points: readonly TrendPoint[], member: string, select: (size: TreeSize) => number): Trend | null {
   return trendOf(
@@ -63,8 +76,9 @@ function trendOfSizes(points: readonly TrendPoint[], member: string, select: (si
   )
 }
 
-export function sizeOf(numbers: Readonly<Record<string, number>>): TreeSize | null {
-  const { approximate_data_size: dataBytes, znode_count: znodes } = numbers
+/** Reads the size of the tree from a member's metrics. Returns null if the data size or znode count is missing. */
+export function sizeOf(metrics: Readonly<Record<string, number>>): TreeSize | null {
+  const { approximate_data_size: dataBytes, znode_count: znodes } = metrics
   if (dataBytes === undefined || znodes === undefined) return null
-  return { dataBytes, znodes, ephemerals: numbers.ephemerals_count ?? 0, watches: numbers.watch_count ?? 0 }
+  return { dataBytes, znodes, ephemerals: metrics.ephemerals_count ?? 0, watches: metrics.watch_count ?? 0 }
 }

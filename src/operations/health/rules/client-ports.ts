@@ -40,7 +40,7 @@ const REMEDIES: Readonly<Record<PortFault, string>> = {
   mismatch: `${tlsMismatch.explanation.remedy} If they are right, check the server's certificate and ssl.trustStore.`,
 }
 
-const PRIVATE_PLAIN_PORT = ' If only the plaintext port is closed on purpose, set ports.client to null there.'
+const CLOSED_PLAIN_PORT_HINT = ' If only the plaintext port is closed on purpose, set ports.client to null there.'
 
 export const clientPort: Rule = rule({
   code: 'health.client-port',
@@ -53,6 +53,7 @@ export const clientPort: Rule = rule({
   source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
   needs: memberNeed('port', (member, { clientPorts }) => {
     const ports = clientPorts?.get(memberKey(member)) ?? []
+    // A member without probed ports counts as checked only if it accepts no clients by design.
     return ports.length === 0
       ? member.answer?.refusesClients === true
       : ports.every(({ answer }) => answer !== 'unknown')
@@ -71,6 +72,7 @@ export const clientPort: Rule = rule({
   },
 })
 
+/** Returns undefined if no threshold is reached. `portCount` is the number of this member's client ports. */
 function portIssue(
   outcome: Extract<PortAnswer, { answer: 'no' }>,
   portCount: number,
@@ -80,22 +82,25 @@ function portIssue(
   const { kind, host, port, fault, why } = outcome
   const percent = failingPercent(view, kind)
   // A failed handshake affects every client, wherever the monitor runs, so it counts like a failure on all members.
-  const reached = severityOf(fault === 'handshake' ? 100 : percent, limits)
-  if (reached === null) return undefined
+  const fullSeverity = severityOf(fault === 'handshake' ? 100 : percent, limits)
+  if (fullSeverity === null) return undefined
 
-  const isEverywhere = percent === 100 && fault !== 'mismatch' && !view.expected.singleMember
+  const failsOnAllMembers = percent === 100 && fault !== 'mismatch' && !view.expected.singleMember
   const clients = `${kind === 'tls' ? 'TLS' : 'plaintext'} clients`
   return {
-    // A mismatch may be the monitor's own fault.
-    severity: fault === 'mismatch' ? 'warning' : reached,
-    message: isEverywhere && view.members.length > 1 ? `${why}; no member accepts ${clients} from here` : why,
+    // A mismatch may be caused by the monitor's own TLS settings, so it is never more than a warning.
+    severity: fault === 'mismatch' ? 'warning' : fullSeverity,
+    message: failsOnAllMembers && view.members.length > 1 ? `${why}; no member accepts ${clients} from here` : why,
     evidence: { kind, host, port, fault, percent },
-    remedy: REMEDIES[fault] + (kind === 'plain' && portCount > 1 ? PRIVATE_PLAIN_PORT : ''),
-    expectedInMaintenance: !isEverywhere,
+    remedy: REMEDIES[fault] + (kind === 'plain' && portCount > 1 ? CLOSED_PLAIN_PORT_HINT : ''),
+    expectedInMaintenance: !failsOnAllMembers,
   }
 }
 
-/** Members that serve no clients do not count. One whose state is unknown may accept them. */
+/**
+ * The percentage of members on which this kind of port fails. Members without such a port are left out, except those in
+ * an unknown state, which may accept clients and so count as not failing.
+ */
 function failingPercent({ members, clientPorts }: HealthView, kind: ClientPortKind): number {
   const answers = members.flatMap((member) => {
     const port = clientPorts?.get(memberKey(member))?.find((candidate) => candidate.kind === kind)

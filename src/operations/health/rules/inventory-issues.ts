@@ -8,30 +8,35 @@ export function* inventoryIssues(view: HealthView): Iterable<Issue> {
   const expectedServers = expected.servers
   if (expectedServers === null || membership === null) return
 
+  // The voting view omits observers, so only participants can be found missing from it.
   const listsObservers = membership.from !== 'voting-view'
   const comparableServers = expectedServers.filter(({ role }) => listsObservers || role === 'participant')
-  const runningServers = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
-  const unexpectedIds = idsMissingFrom(runningServers, expectedServers)
-  const missingIds = idsMissingFrom(comparableServers, runningServers)
-  const wrongRoles = runningServers.filter(({ id, role }) =>
+  const actualServers = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
+  const unexpectedIds = idsMissingFrom(actualServers, expectedServers)
+  const nonMemberIds = idsMissingFrom(comparableServers, actualServers)
+  const serversWithWrongRole = actualServers.filter(({ id, role }) =>
     expectedServers.some((server) => server.id === id && server.role !== role),
   )
-  const joiningIds = missingIds.filter((id) =>
+  // An expected server outside the membership is joining if it follows the leader, and is otherwise absent.
+  const joiningIds = nonMemberIds.filter((id) =>
     members.some((member) => idOf(member) === id && stateOf(member) === 'following'),
   )
-  const absentIds = missingIds.filter((id) => !joiningIds.includes(id))
+  const absentIds = nonMemberIds.filter((id) => !joiningIds.includes(id))
 
   const differences: string[] = []
   if (unexpectedIds.length > 0) differences.push(`${unexpectedIds.join(', ')} not expected`)
   if (absentIds.length > 0) differences.push(`${absentIds.join(', ')} missing`)
   differences.push(...joiningIds.map((id) => `server ${id} is running, but has not been added or was removed`))
-  if (wrongRoles.length > 0) differences.push(wrongRoles.map(({ id, role }) => `${id} is ${role}`).join(', '))
+  if (serversWithWrongRole.length > 0) {
+    differences.push(serversWithWrongRole.map(({ id, role }) => `${id} is ${role}`).join(', '))
+  }
   if (differences.length === 0) return
 
-  const evidence = { unknown: unexpectedIds, missing: missingIds, roles: wrongRoles.map(({ id }) => id) }
-  // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
+  const evidence = { unknown: unexpectedIds, missing: nonMemberIds, roles: serversWithWrongRole.map(({ id }) => id) }
+  // A dynamic configuration has a version other than 0, and changes only on request. An absent server that does not
+  // respond was therefore removed or not yet added, which is only a note.
   const isDynamic = Boolean(membership.version)
-  const hasOnlyAbsences = unexpectedIds.length + joiningIds.length + wrongRoles.length === 0
+  const hasOnlyAbsences = unexpectedIds.length + joiningIds.length + serversWithWrongRole.length === 0
   const responds = (id: number): boolean => members.some((member) => member.answer !== null && idOf(member) === id)
   if (isDynamic && hasOnlyAbsences && !absentIds.some(responds)) {
     const message = `listed, but not a member: ${absentIds.map((id) => `server ${id}`).join(', ')}`

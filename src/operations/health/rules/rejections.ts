@@ -9,22 +9,29 @@ import type { HealthView } from '../view.ts'
 const MINUTE_MS = 60_000
 const REJECTIONS_PER_MINUTE = 3
 
-const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
-const COUNTERS = [...BY_HANDSHAKE, 'ensemble_auth_fail', 'tls_handshake_exceeded']
-const PLAINTEXT_CONNECTIONS = ['non_mtls_local_conn_count', 'non_mtls_remote_conn_count']
+/** The counters that a failed TLS handshake increases. */
+const HANDSHAKE_COUNTERS = ['auth_failed_count', 'unsuccessful_handshake']
+const AUTH_FAILURE_COUNTERS = [...HANDSHAKE_COUNTERS, 'ensemble_auth_fail', 'tls_handshake_exceeded']
+const PLAINTEXT_COUNTERS = ['non_mtls_local_conn_count', 'non_mtls_remote_conn_count']
 const FAILED_LOGINS_PER_MINUTE = 10
 
-/** Probes and certificate checks leave a few handshakes unfinished, whereas a rejected client retries at once. */
+/**
+ * Estimates how many failed handshakes since the previous run came from probes. Probes and certificate checks leave
+ * only a few handshakes unfinished, whereas a rejected client retries at once, so at a low rate all count as probes.
+ */
 function probeCount(member: ObservedMember, view: HealthView): number {
-  const lacksCertificate = view.clientPorts?.get(memberKey(member))?.some(({ probe }) => probe.outcome === 'presented')
+  const monitorLacksCertificate = view.clientPorts
+    ?.get(memberKey(member))
+    ?.some(({ probe }) => probe.outcome === 'presented')
   // Release 3.6 counts a failed handshake only as a failed authentication.
-  const isMerged = lacksCertificate && metric(member, 'unsuccessful_handshake') === null
-  const counter = isMerged ? 'auth_failed_count' : 'unsuccessful_handshake'
-  const failed = view.delta(member, counter) ?? 0
-  if ((view.within(member, counter, MINUTE_MS) ?? 0) <= FAILED_LOGINS_PER_MINUTE) return failed
-  // Other runs of zkops can be frequent too, but each also queries the plaintext port.
-  const plaintext = PLAINTEXT_CONNECTIONS.reduce((sum, name) => sum + (view.delta(member, name) ?? 0), 0)
-  return lacksCertificate && failed <= plaintext ? failed : 0
+  const usesAuthCounter = monitorLacksCertificate && metric(member, 'unsuccessful_handshake') === null
+  const counter = usesAuthCounter ? 'auth_failed_count' : 'unsuccessful_handshake'
+  const failedHandshakes = view.delta(member, counter) ?? 0
+  if ((view.within(member, counter, MINUTE_MS) ?? 0) <= FAILED_LOGINS_PER_MINUTE) return failedHandshakes
+  // Frequent runs of zkops without a client certificate cause a high rate too. Each also queries the plaintext port, so
+  // the failures still count as probes if there were at least as many plaintext connections.
+  const plaintextConnections = PLAINTEXT_COUNTERS.reduce((sum, name) => sum + (view.delta(member, name) ?? 0), 0)
+  return monitorLacksCertificate && failedHandshakes <= plaintextConnections ? failedHandshakes : 0
 }
 
 export const REJECTION_RULES: readonly Rule[] = [
@@ -68,16 +75,22 @@ export const REJECTION_RULES: readonly Rule[] = [
     remedy: 'Find the client address in the server log, and check for expired certificates.',
     source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
     needs: counterGrowth('ensemble_auth_fail'),
-    storedMetrics: [...COUNTERS, ...PLAINTEXT_CONNECTIONS],
+    storedMetrics: [...AUTH_FAILURE_COUNTERS, ...PLAINTEXT_COUNTERS],
     event: true,
     continues: true,
     *check(member, view) {
       const probes = probeCount(member, view)
-      const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? probes : 0)
-      const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
+      const growthWithoutProbes = (name: string) =>
+        (view.delta(member, name) ?? 0) - (HANDSHAKE_COUNTERS.includes(name) ? probes : 0)
+      const increases = AUTH_FAILURE_COUNTERS.map((name) => [name, growthWithoutProbes(name)] as const).filter(
+        ([, increase]) => increase > 0,
+      )
       if (increases.length === 0) return
-      const times = increases.reduce((sum, [, by]) => sum + by, 0)
-      const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, MINUTE_MS) ?? 0), 0)
+      const times = increases.reduce((sum, [, increase]) => sum + increase, 0)
+      const perMinute = AUTH_FAILURE_COUNTERS.reduce(
+        (sum, name) => sum + (view.within(member, name, MINUTE_MS) ?? 0),
+        0,
+      )
       const message = `authentication failed ${times === 1 ? 'once' : `${times} times`} ${view.since(member)}`
       const evidence = { ...Object.fromEntries(increases), perMinute: rounded(perMinute) }
       yield { severity: perMinute > FAILED_LOGINS_PER_MINUTE ? 'error' : 'warning', message, evidence }

@@ -7,19 +7,20 @@ import { spreadOf } from '../data.ts'
 import { type Issue, isSustained, lowerSeverity, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-/** Finds differing counts, or a divergence that health.digest-mismatches misses because no member counts mismatches. */
-function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
-  const differences = data?.findings.filter(({ severity }) => severity === 'error') ?? []
+/** Returns the difference that the comparison of the members' data has confirmed, preferring one in the counts. */
+function confirmedDivergence({ data: comparison, members }: HealthView): Omit<Issue, 'severity'> | undefined {
+  const differences = comparison?.findings.filter(({ severity }) => severity === 'error') ?? []
   const [firstDifference] = differences
-  const divergent = differences.flatMap(({ member }) => member ?? [])
+  const divergentMembers = differences.flatMap(({ member }) => member ?? [])
   const countDifference = differences.find(({ code }) => code === 'divergence.counts')
   if (countDifference === undefined) {
+    // If any member counts digest mismatches, health.digest-mismatches reports the difference instead of this rule.
     if (firstDifference === undefined || members.some((member) => metric(member, 'digest_mismatches_count'))) {
       return undefined
     }
     return {
       message: firstDifference.message,
-      evidence: { divergent, zxid: firstDifference.zxid, ...firstDifference.evidence },
+      evidence: { divergent: divergentMembers, zxid: firstDifference.zxid, ...firstDifference.evidence },
     }
   }
   const znodeCounts = (countDifference.evidence!.counts as readonly { readonly znodes: number }[]).map(
@@ -27,7 +28,13 @@ function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severi
   )
   const min = Math.min(...znodeCounts)
   const max = Math.max(...znodeCounts)
-  const evidence = { divergent, least: min, most: max, percent: ((max - min) * 100) / max, ...countDifference.evidence }
+  const evidence = {
+    divergent: divergentMembers,
+    least: min,
+    most: max,
+    percent: ((max - min) * 100) / max,
+    ...countDifference.evidence,
+  }
   return { message: countDifference.message, evidence }
 }
 
@@ -90,13 +97,14 @@ export const REPLICATION_RULES: readonly Rule[] = [
       const { leader, members } = view
       if (leader === null) return
       const learners = metric(leader, 'learners')
-      const followers = metric(leader, 'synced_followers')
-      if (learners === null || followers === null) return
+      const syncedFollowers = metric(leader, 'synced_followers')
+      if (learners === null || syncedFollowers === null) return
       // 3.4 and 3.5 count observers as learners but do not report how many are synced. Any member that was not queried
       // may be a synced observer.
       const possibleObservers = members.filter((member) => ['observing', 'unknown'].includes(stateOf(member))).length
+      // The learners plus the leader may outnumber the known members.
       const unlistedLearners = Math.max(0, learners + 1 - members.length)
-      const synced = followers + (metric(leader, 'synced_observers') ?? possibleObservers + unlistedLearners)
+      const synced = syncedFollowers + (metric(leader, 'synced_observers') ?? possibleObservers + unlistedLearners)
       if (learners <= synced) return
       const { forMs } = view.breach('health.learners-stuck', null)
       const message = `${learners - synced} of ${learners} learners of ${memberName(leader)} are not synced`

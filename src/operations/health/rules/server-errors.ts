@@ -7,44 +7,52 @@ import { counterGrowth, inEnsemble, reports } from '../coverage.ts'
 import { type Issue, memberRule, metric, type Rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-/** Healthy followers of a diverged leader count mismatches too, so if the comparison names members, only those are reported. */
+/**
+ * Reports a difference that the comparison of the data has found. Healthy followers of a diverged leader count
+ * mismatches too, so if the comparison names members, only those are reported, whichever member did the counting.
+ * Otherwise each member whose own counter is above 0 is reported.
+ */
 function confirmedMismatch(
   member: ObservedMember,
   differences: readonly Finding[],
   view: HealthView,
 ): Issue | undefined {
   const key = memberKey(member)
-  const isNamed = differences.some((finding) => finding.member !== undefined)
-  const difference = isNamed ? differences.find((finding) => finding.member === key) : differences[0]
-  const witnesses = isNamed ? view.members : [member]
-  const isCounted = witnesses.some((witness) => metric(witness, 'digest_mismatches_count'))
-  if (difference === undefined || !isCounted) return undefined
+  const namesMembers = differences.some((finding) => finding.member !== undefined)
+  const difference = namesMembers ? differences.find((finding) => finding.member === key) : differences[0]
+  const membersToCheck = namesMembers ? view.members : [member]
+  const hasCountedMismatches = membersToCheck.some((witness) => metric(witness, 'digest_mismatches_count'))
+  if (difference === undefined || !hasCountedMismatches) return undefined
 
   const { message, zxid, evidence } = difference
-  return { severity: 'error', message, evidence: { zxid, ...evidence, divergent: isNamed ? [key] : [] } }
+  return { severity: 'error', message, evidence: { zxid, ...evidence, divergent: namesMembers ? [key] : [] } }
 }
 
 /** The member has counted mismatches that no comparison confirms. */
-function countedMismatch(member: ObservedMember, view: HealthView): Issue | undefined {
-  // Different releases may compute different digests.
+function unconfirmedMismatch(member: ObservedMember, view: HealthView): Issue | undefined {
+  // Different releases may compute different digests, so their mismatches are only a note.
   const mixedReleases = new Set(view.members.flatMap(({ answer }) => answer?.version ?? [])).size > 1
   const times = view.delta(member, 'digest_mismatches_count') ?? 0
   if (times > 0) {
     const digests = times === 1 ? 'a digest' : `${times} digests`
     const message = `${digests} did not match ${view.since(member)}`
-    const isEqual = view.data?.verdict === 'same'
+    const haveSameZnodes = view.data?.verdict === 'same'
     return {
-      severity: mixedReleases || isEqual ? 'info' : 'error',
-      message: isEqual ? `${message}, but the members now have the same znodes` : message,
+      severity: mixedReleases || haveSameZnodes ? 'info' : 'error',
+      message: haveSameZnodes ? `${message}, but the members now have the same znodes` : message,
       evidence: { times, mixedReleases },
     }
   }
 
-  const earlier = view.data?.findings.find(
+  const earlierMismatches = view.data?.findings.find(
     (finding) => finding.member === memberKey(member) && finding.code === 'divergence.mismatches',
   )
-  if (earlier === undefined) return undefined
-  return { severity: mixedReleases ? 'info' : 'warning', message: earlier.message, evidence: { ...earlier.evidence } }
+  if (earlierMismatches === undefined) return undefined
+  return {
+    severity: mixedReleases ? 'info' : 'warning',
+    message: earlierMismatches.message,
+    evidence: { ...earlierMismatches.evidence },
+  }
 }
 
 export const SERVER_ERROR_RULES: readonly Rule[] = [
@@ -65,7 +73,7 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     *check(member, view) {
       const differences = view.data?.findings.filter(({ severity }) => severity === 'error') ?? []
       const issue =
-        differences.length > 0 ? confirmedMismatch(member, differences, view) : countedMismatch(member, view)
+        differences.length > 0 ? confirmedMismatch(member, differences, view) : unconfirmedMismatch(member, view)
       if (issue !== undefined) yield issue
     },
   }),
@@ -84,10 +92,11 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     *check(member, view) {
       const times = metric(member, 'unrecoverable_error_count') ?? 0
       if (times <= 0) return
-      const recent = view.delta(member, 'unrecoverable_error_count') ?? 0
-      const when = recent > 0 ? view.since(member) : 'since the server started'
-      const message = `${recent || times} of the server threads died with an error ${when}`
-      yield { severity: recent > 0 ? 'error' : 'info', message, evidence: { times } }
+      const newErrors = view.delta(member, 'unrecoverable_error_count') ?? 0
+      // The message counts the new errors or, if there are none, all errors since the start.
+      const when = newErrors > 0 ? view.since(member) : 'since the server started'
+      const message = `${newErrors || times} of the server threads died with an error ${when}`
+      yield { severity: newErrors > 0 ? 'error' : 'info', message, evidence: { times } }
     },
   }),
 ]

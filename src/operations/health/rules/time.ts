@@ -5,7 +5,8 @@ import type { CertificateValidity } from '../certs/validity.ts'
 import { adminReports, ensembleNeed, inEnsemble } from '../coverage.ts'
 import { type Limits, metric, namesOf, type Rule, rounded, rule, severityOf } from '../rule.ts'
 
-function invalidityOf({ fromMs, toMs }: CertificateValidity, now: number): string | undefined {
+/** Says why a certificate is not valid at `now`. Returns undefined if it is valid. */
+function invalidityText({ fromMs, toMs }: CertificateValidity, now: number): string | undefined {
   if (fromMs > now) return `is not valid before ${new Date(fromMs).toISOString()}`
   return toMs < now ? `expired on ${new Date(toMs).toISOString()}` : undefined
 }
@@ -32,7 +33,7 @@ export const TIME_RULES: readonly Rule[] = [
       for (const certificate of certificates) {
         const { member: id, where, subject, toMs, isCaller } = certificate
         const daysLeft = (toMs - at.getTime()) / DAY_MS
-        const invalidity = invalidityOf(certificate, at.getTime())
+        const invalidity = invalidityText(certificate, at.getTime())
         const severity = invalidity === undefined ? expirySeverity(daysLeft, limits) : 'error'
         if (severity === null) continue
 
@@ -40,6 +41,7 @@ export const TIME_RULES: readonly Rule[] = [
         yield {
           severity,
           message: `the certificate of ${subject} ${description} (${where})`,
+          // `isCaller` marks the client certificate of zkops itself, which belongs to no member.
           member: isCaller ? undefined : members.find(({ address }) => address.id === id),
           ...(isCaller && { remedy: 'Renew the certificate: monitoring and rolls cannot connect without it.' }),
           evidence: { where, subject, validTo: new Date(toMs).toISOString(), daysLeft: rounded(daysLeft) },
@@ -66,6 +68,8 @@ export const TIME_RULES: readonly Rule[] = [
         return low === null || high === null ? [] : [{ member, low, high }]
       })
       if (clocks.length < 2) return
+      // Each clock's offset is known only to be between `low` and `high`. The distance from the lowest upper bound to
+      // the highest lower bound is certain. It is not positive if all the intervals overlap.
       const ahead = clocks.reduce((a, b) => (b.low > a.low ? b : a))
       const behind = clocks.reduce((a, b) => (b.high < a.high ? b : a))
       const offsetMs = ahead.low - behind.high

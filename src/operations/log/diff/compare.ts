@@ -112,10 +112,10 @@ export async function compareLogs(
       different: different?.records ?? 0,
       otherForm: Object.values(forms).reduce((sum, { records }) => sum + records, 0),
     },
-    firstDifference: firstDifference(a, b, summary),
+    firstDifference: findFirstDifference(a, b, summary),
     only,
     onlyOmitted,
-    wouldWin: winner(a, b),
+    wouldWin: sideWithHigherZxid(a, b),
     sides: [a, b].map(({ where, logs, records, firstZxid, lastZxid, tail, repeated }) => ({
       where,
       logs,
@@ -129,6 +129,7 @@ export async function compareLogs(
   }
 }
 
+/** `different` is null if no zxid has two transactions. `kinds` classifies the runs that only one side has. */
 function verdictOf({ different, kinds }: DiffSummary, isDamaged: boolean): CompareLogsResult['verdict'] {
   if (different !== null || kinds.has('branch')) return 'diverged'
   if (kinds.has('hole')) return 'hole'
@@ -136,9 +137,9 @@ function verdictOf({ different, kinds }: DiffSummary, isDamaged: boolean): Compa
 }
 
 /** Finds the lowest zxid that has two different transactions, or is in a gap or branch. */
-function firstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary): FirstDifference | null {
-  const missing = only.find(({ kind }) => kind === 'branch' || kind === 'hole')
-  if (firstDifferent !== null && (missing === undefined || firstDifferent.zxid < missing.fromZxid)) {
+function findFirstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary): FirstDifference | null {
+  const missingRun = only.find(({ kind }) => kind === 'branch' || kind === 'hole')
+  if (firstDifferent !== null && (missingRun === undefined || firstDifferent.zxid < missingRun.fromZxid)) {
     const { a: inA, b: inB, ...difference } = firstDifferent
     return {
       ...difference,
@@ -148,18 +149,18 @@ function firstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary
       ],
     }
   }
-  if (missing === undefined) return null
-  const { fromZxid, path, at, where } = missing
-  const lacking = where === a.where ? b.where : a.where
-  return { zxid: fromZxid, path, field: 'missing', how: `missing from ${lacking}`, sides: [{ where, ...at }] }
+  if (missingRun === undefined) return null
+  const { fromZxid, path, at, where } = missingRun
+  const lackingSide = where === a.where ? b.where : a.where
+  return { zxid: fromZxid, path, field: 'missing', how: `missing from ${lackingSide}`, sides: [{ where, ...at }] }
 }
 
-/** Based on the logs alone. A real election compares the epoch files first. */
-function winner(a: Side, b: Side): string | null {
-  const left = a.highestZxid
-  const right = b.highestZxid
-  if (left === right) return null
-  if (left === null) return b.where
-  if (right === null) return a.where
-  return left > right ? a.where : b.where
+/** Returns null for a tie. This only approximates an election, which compares the epoch files first. */
+function sideWithHigherZxid(a: Side, b: Side): string | null {
+  const highestA = a.highestZxid
+  const highestB = b.highestZxid
+  if (highestA === highestB) return null
+  if (highestA === null) return b.where
+  if (highestB === null) return a.where
+  return highestA > highestB ? a.where : b.where
 }

@@ -1,3 +1,5 @@
+/* Pairs the records of two members' logs by zxid. */
+
 import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
 import { RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { compareTxns, type TxnComparison } from '../../../formats/txnlog/same-txn.ts'
@@ -26,55 +28,56 @@ export async function pairLogs(a: Side, b: Side, sink: PairSink): Promise<void> 
     const hasB = b.hasNext || (await b.fill())
     if (!hasA && !hasB) return
 
-    const rows = hasA && hasB ? sameRows(a, b, stride) : 0
+    const rows = hasA && hasB ? countIdenticalRows(a, b, stride) : 0
     if (rows > 0) {
-      sink.same(rows, spanOf(a, rows))
+      sink.same(rows, spanBytes(a, rows))
       a.pass(rows)
       b.pass(rows)
       stride = rows * 2
     } else {
-      passDifference(a, b, sink)
+      consumeDifference(a, b, sink)
       stride = 1
     }
   }
 }
 
 /** Reports and consumes the next records, which are not identical. At most one side has ended. */
-function passDifference(a: Side, b: Side, sink: PairSink): void {
-  const left = a.nextZxid
-  const right = b.nextZxid
-  if (left === right) {
+function consumeDifference(a: Side, b: Side, sink: PairSink): void {
+  // The zxid of a side that has ended is null, so all remaining records are on the other side only.
+  const zxidA = a.nextZxid
+  const zxidB = b.nextZxid
+  if (zxidA === zxidB) {
     sink.other(compareTxns(a.payload(), b.payload()))
     a.pass(1)
     b.pass(1)
-  } else if (right === null || (left !== null && left < right)) {
-    const rows = a.rowsBelow(right)
+  } else if (zxidB === null || (zxidA !== null && zxidA < zxidB)) {
+    const rows = a.rowsBelow(zxidB)
     sink.only(a, rows)
     a.pass(rows)
   } else {
-    const rows = b.rowsBelow(left)
+    const rows = b.rowsBelow(zxidA)
     sink.only(b, rows)
     b.pass(rows)
   }
 }
 
 /** The size in bytes of the next `rows` records, which are contiguous. */
-function spanOf({ batch, row }: Side, rows: number): number {
+function spanBytes({ batch, row }: Side, rows: number): number {
   const { table } = batch!
   const last = row + rows - 1
   return recordIndex(table, last) + payloadLength(table, last) + RECORD_OVERHEAD - recordIndex(table, row)
 }
 
-/** Returns a number of leading records, up to `maxRows`, that are identical on both sides. */
-function sameRows(a: Side, b: Side, maxRows: number): number {
+/** Halves the count, from at most `maxRows`, until that many records are identical. More may follow them. */
+function countIdenticalRows(a: Side, b: Side, maxRows: number): number {
   let rows = Math.min(a.batch!.count - a.row, b.batch!.count - b.row, maxRows)
-  while (rows > 0 && !isSame(a, b, rows)) rows >>= 1
+  while (rows > 0 && !haveSameBytes(a, b, rows)) rows >>= 1
   return rows
 }
 
-function isSame(a: Side, b: Side, rows: number): boolean {
-  const span = spanOf(a, rows)
-  if (span !== spanOf(b, rows)) return false
+function haveSameBytes(a: Side, b: Side, rows: number): boolean {
+  const span = spanBytes(a, rows)
+  if (span !== spanBytes(b, rows)) return false
   const startA = recordIndex(a.batch!.table, a.row)
   const startB = recordIndex(b.batch!.table, b.row)
   return (

@@ -1,3 +1,5 @@
+/* A cursor over the records of one member's logs, for `log diff`. */
+
 import { listLogs, versionDirectoryIn } from '../../../datadir/data-files.ts'
 import {
   type LogBatch,
@@ -44,16 +46,18 @@ export interface RecordAt {
 export class Side {
   /** The path as specified. */
   readonly where: string
+  /** The number of log files. */
   readonly logs: number
   /** The zxids of this side's snapshots. */
   private readonly snapshots: readonly bigint[]
-  /** See `ComparedInput`. It is below every zxid if the trees are not known to be equal anywhere. */
+  /** A zxid at which both sides are known to have the same tree, or -1 if there is none. */
   readonly sameAt: bigint
   private readonly parts: AsyncGenerator<LogBatch | LogDone>
   private readonly order: ReturnType<typeof orderCheck>
   /** The current batch. Rows from `row` on are not yet consumed. */
   batch: LogBatch | undefined
   row = 0
+  /** The number of consumed records. */
   records = 0
   firstZxid: bigint | null = null
   /** The zxid of the last consumed record, and the highest one so far. */
@@ -75,10 +79,14 @@ export class Side {
   }
 
   /** Throws `input.*`. */
-  static async open({ where, data, opened, sameAt = -1n }: ComparedInput, options: ReadOptions): Promise<Side> {
+  static async open(
+    { where, data: snapshotDirectory, opened, sameAt = -1n }: ComparedInput,
+    options: ReadOptions,
+  ): Promise<Side> {
     const input = await openInput({ ...options, fallback: undefined, opened, logPaths: [where] }, 'logs')
     const logReader = await openLogs(input)
-    const separateSnapshots = data === undefined ? [] : (await listLogs(await versionDirectoryIn(data))).snapshots
+    const separateSnapshots =
+      snapshotDirectory === undefined ? [] : (await listLogs(await versionDirectoryIn(snapshotDirectory))).snapshots
     const side = new Side(where, logReader, [...logReader.snapshots, ...separateSnapshots], sameAt)
     side.findings.push(...input.findings)
     return side
@@ -108,7 +116,7 @@ export class Side {
       }
       if (next.value.kind === 'end') {
         this.tail = next.value.tail
-        // The comparison reports the gaps, because that requires the other side's records.
+        // Gap findings are dropped here. The comparison reports gaps itself, using the other side's records.
         this.findings.push(...this.order.endOfFile().filter(({ code }) => !GAP_CODES.has(code)), ...next.value.findings)
         continue
       }
@@ -159,6 +167,7 @@ export class Side {
     return bytes.subarray(at, at + payloadLength(table, row))
   }
 
+  /** Returns the location of the record that is `ahead` records after the current one. */
   at(ahead = 0): RecordAt {
     const { log, table, base } = this.batch!
     const row = this.row + ahead
@@ -172,7 +181,8 @@ export class Side {
   /** Finds a snapshot received between `after` and the next logged zxid, `before`, which is null if the logs end. */
   syncSnapshot(after: bigint, before: bigint | null): bigint | undefined {
     if (before === null) return this.snapshots.find((zxid) => zxid > after)
-    // Older snapshots suggest a lost log instead of a sync, but are ignored if the trees are known to be equal.
+    // Older snapshots suggest a lost log instead of a sync. If the trees are known to be equal at or after the newest
+    // snapshot, only that one is passed on, so that the older ones do not count.
     const newestSnapshot = this.snapshots.filter((zxid) => zxid < before).reduce(maxOf, -1n)
     return syncSnapshot(newestSnapshot <= this.sameAt ? [newestSnapshot] : this.snapshots, after, before)
   }

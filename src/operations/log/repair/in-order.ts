@@ -25,14 +25,14 @@ export interface OrderedLogs {
 
 /** Throws `input.*`. */
 export async function orderLogs(allLogs: readonly SalvagedLog[], options: ReadOptions): Promise<OrderedLogs> {
-  const salvaged: SalvagedLog[] = []
+  const keptLogs: SalvagedLog[] = []
   const findings: Finding[] = []
   let skippedAny = false
   for (const candidate of [...allLogs].sort(byFirstZxid)) {
     const { log } = candidate.survey
-    const overlappingLogs = salvaged.filter((other) => overlaps(other, candidate))
+    const overlappingLogs = keptLogs.filter((other) => overlaps(other, candidate))
     if (overlappingLogs.length === 0) {
-      salvaged.push(candidate)
+      keptLogs.push(candidate)
       continue
     }
     for (const other of overlappingLogs) {
@@ -40,25 +40,29 @@ export async function orderLogs(allLogs: readonly SalvagedLog[], options: ReadOp
       if (refused !== undefined) return { salvaged: allLogs, skippedAny, findings, refused }
     }
     const isCovered = overlappingLogs.some((other) => lastZxidOf(other) >= lastZxidOf(candidate))
+    // `stray` is false for a log with a regular name. A stray one, such as log.5.bak, is skipped even if it overlaps
+    // only partly.
     if (!isCovered && log.stray === false) {
       return { salvaged: allLogs, skippedAny, findings, refused: overlapRefusal(overlappingLogs[0]!, candidate) }
     }
     skippedAny ||= log.stray === false
     findings.push(skippedLogFinding(overlappingLogs[0]!, candidate))
   }
-  return { salvaged, skippedAny, findings, refused: undefined }
+  return { salvaged: keptLogs, skippedAny, findings, refused: undefined }
 }
 
+/** `chain` holds the salvaged runs of records. A log without any has -1 as its first and last zxid. */
 const firstZxidOf = ({ chain }: SalvagedLog): bigint => chain[0]?.firstZxid ?? -1n
 const lastZxidOf = ({ chain }: SalvagedLog): bigint => chain.at(-1)?.lastZxid ?? -1n
 
+/** On a tie, a log with a regular name comes before a stray one, and then the log with more records comes first. */
 function byFirstZxid(a: SalvagedLog, b: SalvagedLog): number {
   if (firstZxidOf(a) !== firstZxidOf(b)) return firstZxidOf(a) < firstZxidOf(b) ? -1 : 1
-  const strays = Number(a.survey.log.stray !== false) - Number(b.survey.log.stray !== false)
-  return strays === 0 ? recordsOf(b) - recordsOf(a) : strays
+  const strayOrder = Number(a.survey.log.stray !== false) - Number(b.survey.log.stray !== false)
+  return strayOrder === 0 ? countRecords(b) - countRecords(a) : strayOrder
 }
 
-function recordsOf({ chain }: SalvagedLog): number {
+function countRecords({ chain }: SalvagedLog): number {
   return chain.reduce((sum, { records }) => sum + records, 0)
 }
 
@@ -74,17 +78,17 @@ async function divergenceRefusal(a: string, b: string, options: ReadOptions): Pr
   return refusal('diverged', why, { zxid, files: [a, b] })
 }
 
-function overlapRefusal(before: SalvagedLog, later: SalvagedLog): Refusal {
-  const a = before.survey.log.file
+function overlapRefusal(earlier: SalvagedLog, later: SalvagedLog): Refusal {
+  const a = earlier.survey.log.file
   const b = later.survey.log.file
-  const why = `${b} starts at ${hex64(firstZxidOf(later))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`
+  const why = `${b} starts at ${hex64(firstZxidOf(later))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(earlier))}: salvage them separately`
   return refusal('overlap', why, { files: [a, b] })
 }
 
-function skippedLogFinding(before: SalvagedLog, skipped: SalvagedLog): Finding {
+function skippedLogFinding(earlier: SalvagedLog, skipped: SalvagedLog): Finding {
   const { file } = skipped.survey.log
-  const message = `zxids ${hex64(firstZxidOf(skipped))} to ${hex64(lastZxidOf(skipped))} overlap ${before.survey.log.file}: this log is skipped`
+  const message = `zxids ${hex64(firstZxidOf(skipped))} to ${hex64(lastZxidOf(skipped))} overlap ${earlier.survey.log.file}: this log is skipped`
   const remedy = `None needed. If the other log has lost transactions, try this one: zkops log patch with --from ${file}.`
-  const evidence = { other: before.survey.log.file, records: recordsOf(skipped) }
+  const evidence = { other: earlier.survey.log.file, records: countRecords(skipped) }
   return makeFinding('log.overlap', 'warning', message, { file, zxid: firstZxidOf(skipped), evidence, remedy })
 }

@@ -45,37 +45,41 @@ async function findPeerMatches(
   gaps: readonly LocatedGap[],
   options: ReadOptions,
 ): Promise<Map<LocatedGap, PeerMatch>> {
-  const matchers: ReturnType<typeof gapMatcher>[] = []
+  const matchers: ReturnType<typeof createGapMatcher>[] = []
   for (const gap of gaps) {
-    const left = await payloadAt(gap.left, options.signal)
-    matchers.push(gapMatcher(peer, gap, left, await payloadAt(gap.right, options.signal)))
+    const leftPayload = await payloadAt(gap.left, options.signal)
+    matchers.push(createGapMatcher(peer, gap, leftPayload, await payloadAt(gap.right, options.signal)))
   }
   const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
   for await (const part of read()) {
     if (part.kind !== 'records') continue
-    const first = zxidAt(part, 0)
-    const last = zxidAt(part, part.count - 1)
+    const firstZxid = zxidAt(part, 0)
+    const lastZxid = zxidAt(part, part.count - 1)
     for (const [i, { after, before }] of gaps.entries()) {
-      if (last >= after && first <= before) matchers[i]!.scanBatch(part)
+      if (lastZxid >= after && firstZxid <= before) matchers[i]!.scanBatch(part)
     }
   }
   return new Map(gaps.map((gap, i) => [gap, matchers[i]!.offer()]))
 }
 
-/** Follows a peer's records through one gap. */
-function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) {
+/**
+ * Follows a peer's records through the gap, which begins after the zxid `gap.after` and ends before `gap.before`. The
+ * payloads are the local records with those two zxids. `offer` returns the result once all batches are scanned.
+ */
+function createGapMatcher(peer: string, gap: LocatedGap, leftPayload: Buffer, rightPayload: Buffer) {
   const pieces: RangePiece[] = []
   let records = 0
+  // Undefined until the peer's record with the zxid `gap.after` has been seen.
   let previousZxid: bigint | undefined
   let firstZxid = gap.before
   let outcome: PeerMatch | undefined
   const noMatch = (why: string): NoMatch => ({ kind: 'none', peer, why })
 
   /** Takes a record in or next to the gap. Returns undefined while the outcome is open. */
-  function follow(batch: LogBatch, row: number, zxid: bigint): PeerMatch | undefined {
+  function consumeRecord(batch: LogBatch, row: number, zxid: bigint): PeerMatch | undefined {
     if (zxid === gap.after) {
       previousZxid = zxid
-      return borderMismatch(peer, batch, row, left)
+      return borderMismatch(peer, batch, row, leftPayload)
     }
     if (previousZxid === undefined) {
       return noMatch(`the logs do not contain ${hex64(gap.after)}, the record before the gap`)
@@ -85,7 +89,7 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
     }
     if (zxid === gap.before) {
       const fill: GapFill = { kind: 'fill', peer, pieces, records, firstZxid, lastZxid: previousZxid }
-      return borderMismatch(peer, batch, row, right) ?? fill
+      return borderMismatch(peer, batch, row, rightPayload) ?? fill
     }
 
     addRecord(pieces, batch, row)
@@ -99,7 +103,7 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
     scanBatch(batch: LogBatch) {
       for (let row = 0; row < batch.count && outcome === undefined; row++) {
         const zxid = zxidAt(batch, row)
-        if (zxid >= gap.after && zxid <= gap.before) outcome = follow(batch, row, zxid)
+        if (zxid >= gap.after && zxid <= gap.before) outcome = consumeRecord(batch, row, zxid)
       }
     },
     offer: (): PeerMatch => outcome ?? noMatch(`the logs do not cover ${hex64(gap.after)} to ${hex64(gap.before)}`),
@@ -112,7 +116,8 @@ function borderMismatch(peer: string, batch: LogBatch, row: number, payload: Buf
   const zxid = zxidAt(batch, row)
   const at = recordIndex(batch.table, row) + RECORD_HEAD_BYTES
   const sameHeader = payload.subarray(0, TXN_HEADER_BYTES).equals(batch.bytes.subarray(at, at + TXN_HEADER_BYTES))
-  // Members may encode a failed multi differently, because its operations can lose their types.
+  // Members may encode a failed multi differently, because its operations can lose their types. Such a difference
+  // therefore does not count as a divergence.
   if (sameHeader && payload.readInt32BE(TXN_TYPE_AT) === OP.multi) {
     const why = `multi ${hex64(zxid)} is the same request encoded differently, as can happen when a multi fails, so the match cannot be verified`
     return { kind: 'none', peer, why }

@@ -25,8 +25,8 @@ export interface RangePiece {
 export function addRecord(pieces: RangePiece[], { table, base, log }: LogBatch, i: number): void {
   const from = recordIndex(table, i) + base
   const to = from + payloadLength(table, i) + RECORD_OVERHEAD
-  const last = pieces.at(-1)
-  if (last?.file === log.file && last.to === from) last.to = to
+  const lastPiece = pieces.at(-1)
+  if (lastPiece?.file === log.file && lastPiece.to === from) lastPiece.to = to
   else pieces.push({ kind: 'range', file: log.file, from, to })
 }
 
@@ -76,7 +76,7 @@ export async function matchPeerRecords(
 ): Promise<PeerFill | undefined> {
   const reader = await openRanges(damagedRange.file, options.signal)
   try {
-    const matcher = damagedRecordMatcher(peer, damagedRange, reader)
+    const matcher = createRecordMatcher(peer, damagedRange, reader)
     const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
     for await (const part of read()) {
       if (part.kind !== 'records' || zxidAt(part, part.count - 1) < damagedRange.after) continue
@@ -89,25 +89,28 @@ export async function matchPeerRecords(
 }
 
 /** Follows a peer's records through a damaged range, which `reader` reads. */
-function damagedRecordMatcher(peer: string, damagedRange: DamagedRange, reader: RangeReader) {
-  const { after, last } = damagedRange
-  const fromZxid = last === null ? after + 1n : after
+function createRecordMatcher(peer: string, damagedRange: DamagedRange, reader: RangeReader) {
+  const { after, last: lastIntactPayload } = damagedRange
+  // If an intact record precedes the damage, matching starts there, to verify that the peer has the same history.
+  const fromZxid = lastIntactPayload === null ? after + 1n : after
   const pieces: RangePiece[] = []
   let records = 0
-  let to = damagedRange.from
-  /** Undefined until the peer's copy of `last` has been compared. */
-  let previousZxid = last === null ? after : undefined
+  /** The offset in the damaged log at which the next record is expected. */
+  let matchedEnd = damagedRange.from
+  /** Undefined until the peer's copy of the last intact record has been compared. */
+  let previousZxid = lastIntactPayload === null ? after : undefined
   let firstZxid = after
 
+  /** Returns whether the peer's record is the expected one, and collects it if it replaces a damaged record. */
   async function matchRecord(batch: LogBatch, row: number, zxid: bigint): Promise<boolean> {
-    if (previousZxid === undefined) return zxid === after && isSamePayload(batch, row, last!)
+    if (previousZxid === undefined) return zxid === after && isSamePayload(batch, row, lastIntactPayload!)
     const follows = zxid > previousZxid && gapBetween(previousZxid, zxid) === undefined
-    if (!follows || !(await hasHead(reader, batch, row, to, damagedRange.to))) return false
+    if (!follows || !(await hasSameHead(reader, batch, row, matchedEnd, damagedRange.to))) return false
 
     addRecord(pieces, batch, row)
     if (records === 0) firstZxid = zxid
     records++
-    to += recordBytes(batch, row)
+    matchedEnd += recordBytes(batch, row)
     return true
   }
 
@@ -123,14 +126,20 @@ function damagedRecordMatcher(peer: string, damagedRange: DamagedRange, reader: 
       return true
     },
     fill(): PeerFill | undefined {
-      return records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previousZxid!, to }
+      return records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previousZxid!, to: matchedEnd }
     },
   }
 }
 
 /** Whether the damaged log has the checksum and length of row `i` at offset `at`. */
-async function hasHead(reader: RangeReader, part: LogBatch, i: number, at: number, to: number): Promise<boolean> {
-  if (at + RECORD_HEAD_BYTES > to) return false
+async function hasSameHead(
+  reader: RangeReader,
+  part: LogBatch,
+  i: number,
+  at: number,
+  rangeEnd: number,
+): Promise<boolean> {
+  if (at + RECORD_HEAD_BYTES > rangeEnd) return false
   const from = recordIndex(part.table, i)
   return (await bytesAt(reader, at, RECORD_HEAD_BYTES)).equals(part.bytes.subarray(from, from + RECORD_HEAD_BYTES))
 }

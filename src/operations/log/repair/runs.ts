@@ -30,6 +30,7 @@ export interface RecordLocation {
   readonly payloadBytes: number
 }
 
+/** Adjacent records with consecutive zxids, between the file offsets `from` and `to` (exclusive). */
 export interface Run {
   readonly from: number
   readonly to: number
@@ -59,7 +60,7 @@ export async function surveyFile(
   try {
     startReading(progress, log.file, source)
     const { read, broken } = decompressedBytes(source, progress)
-    const runs = runBuilder(log.file)
+    const runs = createRunBuilder(log.file)
     const damages: Damage[] = []
     const parts = surveyLog(kernel, read, payloadLimit(juteMaxbuffer))
     for (;;) {
@@ -90,7 +91,8 @@ function tooManyRunsError(file: string): ZkopsError {
 
 type OpenRun = { -readonly [K in keyof Run]: Run[K] } & { repairs: FramingRepair[] }
 
-function runBuilder(file: string) {
+/** `add` extends the open run, or starts a new one at a zxid gap. `cut` closes it, and `end` returns all runs. */
+function createRunBuilder(file: string) {
   const runs: Run[] = []
   let openRun: OpenRun | undefined
   /** The last zxid as two halves, to avoid allocating a BigInt per record. */
@@ -119,8 +121,8 @@ function runBuilder(file: string) {
         const nextCounter = view.getUint32(at + FIELD.zxid + INT_BYTES)
         // A zxid may be logged twice, so the same counter also continues the run.
         const continuesEpoch = nextEpoch === epoch && (nextCounter === counter + 1 || nextCounter === counter)
-        const follows = continuesEpoch || (nextEpoch > epoch && nextCounter === 1)
-        if (openRun === undefined || !follows) {
+        const continuesRun = continuesEpoch || (nextEpoch > epoch && nextCounter === 1)
+        if (openRun === undefined || !continuesRun) {
           setLastRecord(part, i, (BigInt(epoch) << 32n) | BigInt(counter))
           startRun({ offset: at + base, payloadBytes: payloadLength(table, i) }, zxidAt(part, i))
         }
@@ -130,6 +132,7 @@ function runBuilder(file: string) {
         counter = nextCounter
       }
       setLastRecord(part, count, zxidAt(part, count - 1))
+      // A repaired record comes alone. The run ends after the bytes that the file actually stores for it.
       if (part.kind === 'mended') {
         const { offset, storedBytes, head, payloadBytes, wrong } = part
         openRun!.to = offset + storedBytes
@@ -179,6 +182,7 @@ export async function* readRun(
   run: Run,
   { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
 ): AsyncGenerator<RecordBatch> {
+  // The scan starts at the run and never reads the file's header, so it is given a standard one.
   const header = readLogHeader(writeLogHeader())
   const source = await openSource(file, signal)
   try {

@@ -33,37 +33,45 @@ function headerFindings({ log: { file }, header }: Survey, chain: readonly Run[]
 
 function repairFindings({ log: { file } }: Survey, chain: readonly Run[]): Finding[] {
   return chain.flatMap(({ repairs }) =>
-    repairs.map(({ offset, zxid, wrong }) => {
-      const message = `the record matches its checksum; its ${FRAMING_FIELDS[wrong]} is repaired`
-      return makeFinding('log.mended', 'info', message, { file, offset, zxid, evidence: { wrong } })
+    repairs.map(({ offset, zxid, wrong: damagedField }) => {
+      const message = `the record matches its checksum; its ${FRAMING_FIELDS[damagedField]} is repaired`
+      return makeFinding('log.mended', 'info', message, { file, offset, zxid, evidence: { wrong: damagedField } })
     }),
   )
 }
 
 const FRAMING_FIELDS = { 'checksum-field': 'checksum field', length: 'length field', 'end-mark': 'end marker' } as const
 
-function quarantineFinding({ log: { file } }: Survey, { from, to, zero }: SalvagedLog['rejected'][number]): Finding {
-  const message = zero
+function quarantineFinding(
+  { log: { file } }: Survey,
+  { from, to, zero: isAllZeros }: SalvagedLog['rejected'][number],
+): Finding {
+  const message = isAllZeros
     ? `bytes ${from} to ${to} contain zeros instead of records`
     : `bytes ${from} to ${to} are invalid or misplaced records; they are saved in quarantine/`
-  return makeFinding('log.quarantined', 'warning', message, { file, offset: from, evidence: { from, to, zero } })
+  return makeFinding('log.quarantined', 'warning', message, {
+    file,
+    offset: from,
+    evidence: { from, to, zero: isAllZeros },
+  })
 }
 
-function lostGapMessage({ after, before, txns }: ZxidGap): string {
-  if (txns === null) {
+/** The gap is between the zxids `after` and `before`. The count is null if the end of an epoch is missing. */
+function lostGapMessage({ after, before, txns: lostCount }: ZxidGap): string {
+  if (lostCount === null) {
     return `the transactions between ${hex64(after)} and ${hex64(before)} are unknown: the end of an epoch is missing`
   }
-  if (txns === 1n) return `1 transaction is lost, ${hex64(after + 1n)}`
-  return `${txns} transactions are lost, ${hex64(after + 1n)} to ${hex64(before - 1n)}`
+  if (lostCount === 1n) return `1 transaction is lost, ${hex64(after + 1n)}`
+  return `${lostCount} transactions are lost, ${hex64(after + 1n)} to ${hex64(before - 1n)}`
 }
 
-export function lostGapFinding({ after, before, txns, right }: Omit<LocatedGap, 'left'>): Finding {
-  const message = lostGapMessage({ after, before, txns })
+export function lostGapFinding({ after, before, txns: lostCount, right }: Omit<LocatedGap, 'left'>): Finding {
+  const message = lostGapMessage({ after, before, txns: lostCount })
   return makeFinding('log.lost', 'error', message, {
     file: right.file,
     offset: right.record.offset,
     zxid: before,
-    evidence: { after, before, txns: txns === null ? null : Number(txns) },
+    evidence: { after, before, txns: lostCount === null ? null : Number(lostCount) },
     remedy:
       "Copy them from another member's logs, if possible: zkops log patch. A server that starts from logs with a gap serves wrong data.",
   })
@@ -84,12 +92,14 @@ export function draftsOf(
   const fillsByNextRecord = new Map(
     [...fills].map(([{ right }, fill]) => [`${right.file}:${right.record.offset}`, fill]),
   )
+  // Each output log is a list of parts, which are salvaged runs or the records that fill a gap.
   const logs: Fill[][] = []
   for (const { survey, chain } of salvaged) {
     const { file } = survey.log
     const parts: Fill[] = []
     for (const run of chain) {
       const fill = fillsByNextRecord.get(`${file}:${run.from}`)
+      // A gap before the first run of a log is between two logs.
       if (fill !== undefined && parts.length === 0) logs.push([fill])
       else if (fill !== undefined) parts.push(fill)
       parts.push({ ...run, pieces: piecesOf(file, run) })
@@ -107,13 +117,14 @@ export function draftsOf(
   }))
 }
 
+/** Builds one file in quarantine/ for each rejected range of bytes, except for ranges of zeros. */
 export function quarantineDrafts(salvaged: readonly SalvagedLog[]): FileDraft[] {
   const drafts: FileDraft[] = []
   const names = new Set<string>()
   for (const { survey, rejected } of salvaged) {
     const { file } = survey.log
-    for (const { from, to, zero } of rejected) {
-      if (zero) continue
+    for (const { from, to, zero: isAllZeros } of rejected) {
+      if (isAllZeros) continue
       const baseName = `${file === '-' ? 'stdin' : basename(file)}.bytes-${from}-${to}`
       // Logs from different directories may have the same name.
       let name = baseName
@@ -127,14 +138,14 @@ export function quarantineDrafts(salvaged: readonly SalvagedLog[]): FileDraft[] 
 
 export function stepsOf(
   logs: readonly LogDraft[],
-  others: readonly FileDraft[],
+  quarantined: readonly FileDraft[],
   output: string,
 ): Omit<PlanStep, 'n'>[] {
   return [
     ...logs.map(({ name, records, firstZxid, lastZxid }) =>
       reversibleStep('write', join(output, name), `${records} records, ${hex64(firstZxid)} to ${hex64(lastZxid)}`),
     ),
-    ...others.map((draft) =>
+    ...quarantined.map((draft) =>
       reversibleStep('quarantine', join(output, draft.name), `${draftBytes(draft)} B of invalid or misplaced records`),
     ),
   ]

@@ -53,7 +53,7 @@ const PEAK_SLOTS = 1024
 const MAX_BUCKETS = 4096
 export const MAX_SHOWN = 60
 /** Bucket widths in seconds. Each is a divisor of the next. */
-const WIDTHS = [1, 10, 60, 600, 3600, 21_600, 86_400]
+const STORED_WIDTHS = [1, 10, 60, 600, 3600, 21_600, 86_400]
 /** Widths to show, in seconds. */
 const DISPLAY_WIDTHS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400]
 /** The largest timestamp that a Date can represent. */
@@ -74,10 +74,11 @@ interface Counts {
 
 export function rateMeter(): RateMeter {
   let widthIndex = 0
+  // The key of a bucket is its start time in seconds, divided by the current width.
   let buckets = new Map<number, Counts>()
   let untimedTxns = 0
-  const seconds = peakMeter(1)
-  const minutes = peakMeter(60)
+  const secondPeaks = peakMeter(1)
+  const minutePeaks = peakMeter(60)
   // The second that is being counted. No time falls into NaN, so the first record starts a new one.
   let currentSecond = Number.NaN
   let txns = 0
@@ -92,15 +93,15 @@ export function rateMeter(): RateMeter {
       bucket.bytes += counts.bytes
     }
   }
-  const endSecond = () => {
+  const flushSecond = () => {
     if (txns === 0) return
-    seconds.add(currentSecond, txns)
-    minutes.add(Math.floor(currentSecond / 60), txns)
-    addToBucket(buckets, Math.floor(currentSecond / widthOf(widthIndex)), { txns, bytes })
+    secondPeaks.add(currentSecond, txns)
+    minutePeaks.add(Math.floor(currentSecond / 60), txns)
+    addToBucket(buckets, Math.floor(currentSecond / storedWidthAt(widthIndex)), { txns, bytes })
     txns = 0
     bytes = 0
     while (buckets.size > MAX_BUCKETS) {
-      const factor = widthOf(widthIndex + 1) / widthOf(widthIndex)
+      const factor = storedWidthAt(widthIndex + 1) / storedWidthAt(widthIndex)
       const wider = new Map<number, Counts>()
       for (const [key, counts] of buckets) addToBucket(wider, Math.floor(key / factor), counts)
       buckets = wider
@@ -121,7 +122,7 @@ export function rateMeter(): RateMeter {
             untimedTxns++
             continue
           }
-          endSecond()
+          flushSecond()
           currentSecond = Math.floor(ms / 1000)
           secondStartMs = currentSecond * 1000
         }
@@ -130,20 +131,20 @@ export function rateMeter(): RateMeter {
       }
     },
     result() {
-      endSecond()
-      const { mean, ...rest } = series(buckets, widthOf(widthIndex), untimedTxns)
-      return { mean, peakSecond: seconds.peak(), peakMinute: minutes.peak(), ...rest }
+      flushSecond()
+      const { mean, ...rest } = buildSeries(buckets, storedWidthAt(widthIndex), untimedTxns)
+      return { mean, peakSecond: secondPeaks.peak(), peakMinute: minutePeaks.peak(), ...rest }
     },
   }
 }
 
-function widthOf(widthIndex: number): number {
-  if (widthIndex < WIDTHS.length) return WIDTHS[widthIndex]!
+function storedWidthAt(widthIndex: number): number {
+  if (widthIndex < STORED_WIDTHS.length) return STORED_WIDTHS[widthIndex]!
   // Beyond one day, each width is ten times the previous one.
-  return DAY_SECONDS * 10 ** (widthIndex - WIDTHS.length + 1)
+  return DAY_SECONDS * 10 ** (widthIndex - STORED_WIDTHS.length + 1)
 }
 
-/** Exact unless the clock goes back by more than PEAK_SLOTS units. */
+/** Finds the busiest unit of time. The result is exact unless the clock goes back by more than PEAK_SLOTS units. */
 function peakMeter(unitSeconds: number): { add(unit: number, txns: number): void; peak(): Peak | null } {
   const units = new Float64Array(PEAK_SLOTS).fill(Number.NaN)
   const counts = new Float64Array(PEAK_SLOTS)
@@ -164,7 +165,8 @@ function peakMeter(unitSeconds: number): { add(unit: number, txns: number): void
   }
 }
 
-function series(
+/** Merges the stored buckets of `width` seconds, without outliers, into at most MAX_SHOWN contiguous ones. */
+function buildSeries(
   buckets: ReadonlyMap<number, Counts>,
   width: number,
   untimedTxns: number,
@@ -175,23 +177,23 @@ function series(
   const keptBuckets = withoutOutliers(sortedBuckets, totalTxns)
   const [firstKey] = keptBuckets[0]!
   const [lastKey] = keptBuckets.at(-1)!
-  const first = firstKey * width
-  const end = (lastKey + 1) * width
-  const displayWidth = widthFor(first, end, width)
-  const start = Math.floor(first / displayWidth)
-  const shownBuckets = Array.from({ length: Math.ceil(end / displayWidth) - start }, (_, i) => ({
-    time: secondText((start + i) * displayWidth),
+  const fromSecond = firstKey * width
+  const toSecond = (lastKey + 1) * width
+  const displayWidth = chooseDisplayWidth(fromSecond, toSecond, width)
+  const firstShownKey = Math.floor(fromSecond / displayWidth)
+  const shownBuckets = Array.from({ length: Math.ceil(toSecond / displayWidth) - firstShownKey }, (_, i) => ({
+    time: secondText((firstShownKey + i) * displayWidth),
     txns: 0,
     bytes: 0,
   }))
   let displayedTxns = 0
   for (const [key, { txns, bytes }] of keptBuckets) {
-    const bucket = shownBuckets[Math.floor((key * width) / displayWidth) - start]!
+    const bucket = shownBuckets[Math.floor((key * width) / displayWidth) - firstShownKey]!
     bucket.txns += txns
     bucket.bytes += bytes
     displayedTxns += txns
   }
-  const mean = Math.round((displayedTxns / (end - first)) * 1000) / 1000
+  const mean = Math.round((displayedTxns / (toSecond - fromSecond)) * 1000) / 1000
   const outside = untimedTxns + totalTxns - displayedTxns
   return { mean, bucketSeconds: displayWidth, buckets: shownBuckets, outside }
 }
@@ -201,13 +203,14 @@ function withoutOutliers(
   sortedBuckets: readonly (readonly [number, Counts])[],
   totalTxns: number,
 ): readonly (readonly [number, Counts])[] {
-  const low = quantile(sortedBuckets, totalTxns * LOW_QUANTILE)
-  const high = quantile(sortedBuckets, totalTxns * HIGH_QUANTILE)
+  const low = keyAtRank(sortedBuckets, totalTxns * LOW_QUANTILE)
+  const high = keyAtRank(sortedBuckets, totalTxns * HIGH_QUANTILE)
   const margin = Math.max(high - low, MAX_SHOWN)
   return sortedBuckets.filter(([key]) => key >= low - margin && key <= high + margin)
 }
 
-function quantile(sortedBuckets: readonly (readonly [number, Counts])[], rank: number): number {
+/** Returns the key of the bucket in which the running total of transactions reaches `rank`. */
+function keyAtRank(sortedBuckets: readonly (readonly [number, Counts])[], rank: number): number {
   let sum = 0
   for (const [key, { txns }] of sortedBuckets) {
     sum += txns
@@ -217,9 +220,9 @@ function quantile(sortedBuckets: readonly (readonly [number, Counts])[], rank: n
 }
 
 /** The smallest display width that is a multiple of `width` and needs at most MAX_SHOWN buckets. */
-function widthFor(first: number, end: number, width: number): number {
+function chooseDisplayWidth(fromSecond: number, toSecond: number, width: number): number {
   const fits = (candidate: number) =>
-    candidate % width === 0 && Math.ceil(end / candidate) - Math.floor(first / candidate) <= MAX_SHOWN
+    candidate % width === 0 && Math.ceil(toSecond / candidate) - Math.floor(fromSecond / candidate) <= MAX_SHOWN
   const standardWidth = DISPLAY_WIDTHS.find(fits)
   if (standardWidth !== undefined) return standardWidth
   let displayWidth = Math.max(DAY_SECONDS, width)

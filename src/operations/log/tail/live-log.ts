@@ -47,12 +47,14 @@ export class LiveLog {
   /** The longest payload in bytes. */
   private readonly limit: number
   private file: GrowingFile
+  /** Undefined until a complete, valid header has been read. */
   private header: LogHeader | undefined
+  /** Why the last search for records stopped. */
   private stop: StopKind = STOP.needMore
   /** The offset after the last complete record. */
   offset = 0
   lastZxid: bigint | null = null
-  /** The offset and first bytes of the last record. */
+  /** The offset and first bytes of the last record, to detect a rewritten file. Undefined until a record is read. */
   private mark: { readonly at: number; readonly bytes: Uint8Array } | undefined
 
   /** Throws `input.missing` or `input.unreadable`. */
@@ -83,7 +85,10 @@ export class LiveLog {
     }
   }
 
-  /** Reads up to `bytes` after the last complete record into the kernel's memory, and returns their count. */
+  /**
+   * Reads up to `bytes` after the last complete record into the kernel's memory, whose free space begins at FIRST_FREE.
+   * Returns the number of bytes read.
+   */
   private readAhead(bytes: number): number {
     const { kernel } = this.options
     if (!kernel.reserve(FIRST_FREE + bytes)) {
@@ -100,12 +105,14 @@ export class LiveLog {
     this.stop = kernel.stopKind()
     if (rows > 0 || this.stop !== STOP.unknownType) return { rows, end }
 
-    // The record is intact, and a newer server could read it.
+    // The kernel stopped at a record of an unknown type. It is intact, and a newer server could read it, so it is
+    // entered into the table here, as a batch of one.
     const length = new DataView(kernel.bytes().buffer).getUint32(end + FIELD.length)
     kernel.table().set([end, length])
     return { rows: 1, end: end + length + RECORD_OVERHEAD }
   }
 
+  /** Returns the framed records as a batch, and advances the position past them. */
   private consume(count: number, end: number): LogBatch {
     const { kernel } = this.options
     const batch = batchOf({ kernel, base: this.offset - FIRST_FREE }, this.header!, count)
@@ -132,7 +139,7 @@ export class LiveLog {
     return this.stop !== STOP.needMore && this.stop !== STOP.zeroLength
   }
 
-  /** Switches to a replacement file with the same name. It counts as `same` if it has the last record read. */
+  /** Checks whether the file still has the last record that was read. A replaced file is reopened first. */
   refreshState(): FileState {
     const pathState = this.file.named()
     if (pathState === 'removed') return 'removed'
@@ -141,6 +148,7 @@ export class LiveLog {
       this.file.close()
       this.file = replacement
     }
+    // No record has been read yet, so a replaced or truncated file is simply read again from its start.
     if (this.mark === undefined) {
       if (pathState === 'replaced' || this.file.size() < this.offset) {
         this.header = undefined
