@@ -1,4 +1,4 @@
-/* Lint rules about what a client can do without a login. */
+/* Lint rules about what a client can do without a login, and about monitoring endpoints that are switched off. */
 
 import { listItems } from '../keys/meaning.ts'
 import { isOn, settingOf } from '../member.ts'
@@ -6,7 +6,7 @@ import { isSince } from '../release.ts'
 import { adminAddress, adminSettings, hostKind, isAdminOptIn } from '../topology.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
-/** Any client can stall a server by listing all its watches. */
+/** These whitelist entries let any client list all watches, which can stall the server. */
 const EXPENSIVE_COMMANDS = new Set(['*', 'wchc', 'wchp'])
 const RISKY_COMMANDS = new Set([...EXPENSIVE_COMMANDS, 'cons', 'dump', 'stat', 'crst', 'srst', 'stmk', 'envi'])
 
@@ -35,6 +35,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     source: 'JettyAdminServer; Commands',
     *check(member, { release }) {
       const address = adminAddress(member, release)
+      // The address is null if the AdminServer is disabled.
       if (address === null || hostKind(address) === 'loopback') return
       if (isOn(member, 'admin.forceHttps', release) && isOn(member, 'admin.needClientAuth', release)) return
       yield {
@@ -57,6 +58,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     source: 'CVE-2025-58457; Commands.RestoreCommand',
     *check(member, { release }) {
       const address = adminAddress(member, release)
+      // The snapshot and restore commands exist since 3.9, and are enabled by default.
       if (release.minor < 9 || address === null || hostKind(address) === 'loopback') return
       const commands = ['restore', 'snapshot'].filter(
         (name) => settingOf(member, `admin.${name}.enabled`)?.value.toLowerCase() !== 'false',
@@ -100,13 +102,14 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     source: 'FourLetterCommands',
     *check(member) {
       const setting = settingOf(member, '4lw.commands.whitelist')
-      const words = listItems(setting?.value)
-      const riskyCommands = words.filter((word) => RISKY_COMMANDS.has(word))
+      const whitelist = listItems(setting?.value)
+      const riskyCommands = whitelist.filter((word) => RISKY_COMMANDS.has(word))
       if (riskyCommands.length === 0) return
       const isExpensive = riskyCommands.some((word) => EXPENSIVE_COMMANDS.has(word))
       const effect = isExpensive ? ': any client can stall the server by listing all watches' : ''
       yield {
         setting,
+        // An undefined level keeps the level of the rule.
         level: isExpensive ? undefined : 'LOW',
         message: `the whitelist includes ${riskyCommands.join(', ')}${effect}`,
         evidence: { words: riskyCommands },
@@ -124,9 +127,10 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     source: 'FourLetterCommands',
     *check(member, { release }) {
       const setting = settingOf(member, '4lw.commands.whitelist')
+      // Older releases have no whitelist, and the default whitelist of 3.4 includes mntr.
       if (!isSince(release, '3.4.10 3.5.3') || (setting === undefined && release.minor === 4)) return
-      const words = listItems(setting?.value)
-      if (words.includes('*') || words.includes('mntr') || adminAddress(member, release) !== null) return
+      const whitelist = listItems(setting?.value)
+      if (whitelist.includes('*') || whitelist.includes('mntr') || adminAddress(member, release) !== null) return
       const isOffByDefault = isAdminOptIn(release) && settingOf(member, 'admin.enableServer') === undefined
       const adminNote = isOffByDefault ? `, and the AdminServer of ${release.name} is off by default` : ''
       yield {
@@ -151,6 +155,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
       const usesPrometheus = settingOf(member, 'metricsProvider.className')?.value.endsWith('PrometheusMetricsProvider')
       if (release.minor < 6 || !usesPrometheus) return
       const setting = settingOf(member, 'metricsProvider.httpHost')
+      // Releases before 3.8 ignore httpHost, and always listen on every address.
       const host = release.minor < 8 ? '0.0.0.0' : (setting?.value ?? '0.0.0.0')
       if (hostKind(host) === 'wildcard') {
         yield { setting, key: 'metricsProvider.httpHost', message: 'the Prometheus endpoint listens on every address' }

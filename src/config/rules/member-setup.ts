@@ -22,6 +22,8 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
       const { settings, ensemble } = member
       if (release.minor < 5 || settings.has('clientPort') || settings.has('secureClientPort')) return
       if (isMembershipUnknown(member) || !settings.has('dataDir')) return
+
+      // A standalone server has no server entry that could supply the port.
       if (ensemble.servers.size === 0) {
         yield {
           key: 'clientPort',
@@ -30,6 +32,8 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
         }
         return
       }
+
+      // If the member's id is unknown, any entry may be its own, so all of them must lack a client address.
       const entries = ownEntries(member)
       if (entries.length === 0 || entries.some((entry) => entry.client !== null || entry.secureClient != null)) return
       const subject = entries.length === 1 ? `server.${entries[0]!.id} has no` : 'no server entry has a'
@@ -83,6 +87,7 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
       if (setting === undefined && release.minor >= 5) return
       const peerType = setting?.value.toLowerCase() ?? 'participant'
       const entries = ownEntries(member)
+      // If the member's id is unknown, any entry may be its own, so one with the same role is enough.
       if (entries.length === 0 || entries.some(({ role }) => role === peerType)) return
       const { id, role } = entries[0]!
       const contradiction = entries.length === 1 ? `server.${id} is ${role}` : 'no server entry has that role'

@@ -10,10 +10,11 @@ import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
 const MIN_SUGGESTED_HEAP_MIB = 1024
 export const DEFAULT_SWAPPINESS = 60
 
+/** The value of -Xms in MiB, or 0 if none is known. */
 const startHeapMib = ({ startHeapBytes }: JvmEnv): number => Math.ceil((startHeapBytes ?? 0) / MIB)
 
 /** Describes the heap that a server gets without -Xmx. */
-function defaultHeap(jvm: JvmEnv, release: Release): Pick<MemberIssue, 'message' | 'level'> {
+function describeDefaultHeap(jvm: JvmEnv, release: Release): Pick<MemberIssue, 'message' | 'level'> {
   const hasLauncherDefault = jvm.launcher === 'apache' && release.minor >= 5
   if (!hasLauncherDefault) return { message: '-Xmx is not set: Java defaults to a quarter of the memory' }
 
@@ -41,14 +42,14 @@ export const MEMORY_RULES: readonly Rule[] = [
     source: 'deployment guide',
     *check(member, { facts }) {
       const { jvm } = member
-      const ram = facts.host?.ramBytes
-      if (jvm?.heapBytes == null || ram === undefined) return
-      const totalBytes = jvm.heapBytes + (jvm.directBytes ?? 0) + jvmOverhead(ram)
-      if (jvm.heapBytes <= MAX_HEAP_SHARE * ram && totalBytes <= ram) return
+      const ramBytes = facts.host?.ramBytes
+      if (jvm?.heapBytes == null || ramBytes === undefined) return
+      const totalBytes = jvm.heapBytes + (jvm.directBytes ?? 0) + jvmOverhead(ramBytes)
+      if (jvm.heapBytes <= MAX_HEAP_SHARE * ramBytes && totalBytes <= ramBytes) return
       yield {
         key: '-Xmx',
-        message: `-Xmx is ${jvm.heapBytes} of ${ram} bytes of memory`,
-        evidence: { heapBytes: jvm.heapBytes, ramBytes: ram },
+        message: `-Xmx is ${jvm.heapBytes} of ${ramBytes} bytes of memory`,
+        evidence: { heapBytes: jvm.heapBytes, ramBytes: ramBytes },
       }
     },
   }),
@@ -63,13 +64,15 @@ export const MEMORY_RULES: readonly Rule[] = [
     source: 'zkEnv.sh',
     *check(member, { release }) {
       const { jvm } = member
+      // The heap is not checked if the launcher environment is unknown, or has errors that keep Java from starting.
       if (jvm === null || jvm.fatal.length > 0) return
+      // A null size can also mean unknown, so it counts as unset only if the files fully determine the flag.
       if (jvm.heapBytes !== null || !isFlagKnown(jvm, '-Xmx')) return
-      const size = `${Math.max(startHeapMib(jvm), MIN_SUGGESTED_HEAP_MIB)}m`
+      const suggestedSize = `${Math.max(startHeapMib(jvm), MIN_SUGGESTED_HEAP_MIB)}m`
       yield {
         key: '-Xmx',
-        ...defaultHeap(jvm, release),
-        remedy: `Choose a heap size, for example ${size}. ${flagRemedy(member, `-Xms${size} -Xmx${size}`)}`,
+        ...describeDefaultHeap(jvm, release),
+        remedy: `Choose a heap size, for example ${suggestedSize}. ${flagRemedy(member, `-Xms${suggestedSize} -Xmx${suggestedSize}`)}`,
       }
     },
   }),
@@ -104,6 +107,7 @@ export const MEMORY_RULES: readonly Rule[] = [
     remedy: 'Set -XX:MaxDirectMemorySize, e.g. 512m.',
     source: 'java.nio.Bits; Netty',
     *check(member) {
+      // A null size counts as unset only if the files fully determine the flag.
       if (member.jvm?.directBytes === null && isFlagKnown(member.jvm, '-XX:MaxDirectMemorySize=') && isNetty(member)) {
         yield {
           key: '-XX:MaxDirectMemorySize',
@@ -124,6 +128,7 @@ export const MEMORY_RULES: readonly Rule[] = [
     source: "Administrator's Guide: do not swap",
     *check({ members, facts }) {
       const host = facts.host
+      // Swap is a property of the host, so it is reported once, for the first member.
       const member = members[0]
       if (host === null || member === undefined) return
       if (host.swapBytes === 0 || (host.swappiness ?? DEFAULT_SWAPPINESS) <= 1) return

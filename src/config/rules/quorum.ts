@@ -8,7 +8,7 @@ import { findMismatches } from './mismatches.ts'
 import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 
 /** config.blocking-group skips larger ensembles, because it simulates every failure. */
-const MAX_VOTERS = 255
+const MAX_SIMULATED_VOTERS = 255
 
 export const QUORUM_RULES: readonly Rule[] = [
   memberRule({
@@ -36,6 +36,7 @@ export const QUORUM_RULES: readonly Rule[] = [
       } else {
         yield {
           ...issue,
+          // Two voters are one removal away from the limit, so they keep the level of the rule (undefined).
           level: voterCount === 2 ? undefined : 'LOW',
           message: 'standaloneEnabled is not false: reconfig cannot shrink the ensemble to one voter',
         }
@@ -65,6 +66,7 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig; ZOOKEEPER-2014',
     *check(member, { release }) {
       if (release.minor < 5 || !isEnsembleMember(member) || isOn(member, 'reconfigEnabled', release)) return
+      // A server appends the hexadecimal configuration version to the name of each dynamic file that it writes.
       const wasReconfigured = /\.dynamic\.[0-9a-f]+$/.test(member.settings.get('dynamicConfigFile')?.value ?? '')
       const message = wasReconfigured
         ? 'the dynamic file was written by a reconfiguration, but reconfigEnabled is off'
@@ -123,13 +125,15 @@ export const QUORUM_RULES: readonly Rule[] = [
     *check(member) {
       const { groups } = member.ensemble
       const groupedIds = new Set([...groups.values()].flat())
-      if (groups.size === 0 || groupedIds.size > MAX_VOTERS) return
-      const without = (lost: readonly bigint[]) => new Set([...groupedIds].filter((id) => !lost.includes(id)))
+      if (groups.size === 0 || groupedIds.size > MAX_SIMULATED_VOTERS) return
+
+      // A group or a server is blocking if the remaining servers cannot form a quorum.
+      const survivorsWithout = (lost: readonly bigint[]) => new Set([...groupedIds].filter((id) => !lost.includes(id)))
       const blockingGroups = [...groups]
-        .filter(([, ids]) => !isQuorum(member.ensemble, without(ids)))
+        .filter(([, ids]) => !isQuorum(member.ensemble, survivorsWithout(ids)))
         .map(([id]) => `group.${id}`)
       const blockingServers = [...groupedIds]
-        .filter((id) => !isQuorum(member.ensemble, without([id])))
+        .filter((id) => !isQuorum(member.ensemble, survivorsWithout([id])))
         .map((id) => `server.${id}`)
       const blockingKeys = [...blockingGroups, ...blockingServers]
       if (blockingKeys.length > 0) {
@@ -151,8 +155,8 @@ export const QUORUM_RULES: readonly Rule[] = [
     source: 'QuorumOracleMaj',
     *check({ members, release }) {
       if (!isSince(release, '3.8.0')) return
-      const withOracle = members.filter(({ settings }) => settings.has('oraclePath'))
-      for (const member of withOracle) {
+      const membersWithOracle = members.filter(({ settings }) => settings.has('oraclePath'))
+      for (const member of membersWithOracle) {
         const setting = member.settings.get('oraclePath')!
         const voterCount = votersOf(member.ensemble).length
         if (voterCount !== 2) {
@@ -163,15 +167,16 @@ export const QUORUM_RULES: readonly Rule[] = [
             evidence: { voters: voterCount },
           }
         }
-        const other = withOracle.find(
+
+        const peerWithSameOracle = membersWithOracle.find(
           (peer) => peer !== member && peer.settings.get('oraclePath')!.value === setting.value,
         )
-        if (other !== undefined) {
+        if (peerWithSameOracle !== undefined) {
           yield {
             member,
             setting,
-            message: `${other.file} names the same oracle ${setting.value}: if the file is shared, both may lead at once`,
-            evidence: { other: other.file },
+            message: `${peerWithSameOracle.file} names the same oracle ${setting.value}: if the file is shared, both may lead at once`,
+            evidence: { other: peerWithSameOracle.file },
           }
         }
       }

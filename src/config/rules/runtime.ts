@@ -16,7 +16,7 @@ const MIN_OPEN_FILES = 4096
 const CACHE_KEYS = ['maxResponseCacheSize', 'maxGetChildrenResponseCacheSize']
 
 /** The switches that the server compares literally, and the effect of any other value. */
-const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; readonly effect: string }>> = {
+const LITERAL_SWITCHES: Readonly<Record<string, { readonly words: readonly string[]; readonly effect: string }>> = {
   leaderServes: { words: ['yes', 'no'], effect: 'the leader serves clients' },
   forceSync: { words: ['yes', 'no'], effect: 'writes are synced' },
   skipACL: { words: ['yes', 'no'], effect: 'ACLs are checked' },
@@ -39,11 +39,13 @@ export const RUNTIME_RULES: readonly Rule[] = [
       const maxRecordBytes = numberOf(member, 'jute.maxbuffer', release)
       const throttlesLargeRequests = (numberOf(member, 'largeRequestThreshold', release) ?? 0) > 0
       if (heapBytes == null || maxRecordBytes === null || throttlesLargeRequests) return
-      const isRaised = (key: string): boolean =>
+
+      const isAboveDefault = (key: string): boolean =>
         (numberOf(member, key, release) ?? 0) > Number(defaultOf(keySpec(key)!, release))
       const cacheKeys = release.minor < 6 ? [] : CACHE_KEYS
+      // Each key limits a number of records in memory. Only the first key that allows too many is reported.
       for (const key of ['globalOutstandingLimit', ...cacheKeys]) {
-        if (!isRaised(key) && !isRaised('jute.maxbuffer')) continue
+        if (!isAboveDefault(key) && !isAboveDefault('jute.maxbuffer')) continue
         const count = numberOf(member, key, release)
         if (count === null || count * maxRecordBytes <= heapBytes * MAX_BUFFERED_HEAP_SHARE) continue
         yield {
@@ -104,6 +106,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
         count === 0
           ? 'maxClientCnxns=0: one address can use up all connections'
           : `only ${count} connections are allowed per address`
+      // A count of 0 disables the limit. A limit that is too low keeps the level of the rule (undefined).
       const level = count === 0 ? 'LOW' : undefined
       yield { setting: member.settings.get('maxClientCnxns'), level, message, evidence: { count } }
     },
@@ -119,6 +122,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     source: 'zkops help health; zkops help diagnose',
     *check({ members, facts }) {
       const limit = facts.host?.openFiles
+      // The limit is a property of the host, so it is reported once, for the first member.
       const member = members[0]
       if (limit == null || limit >= MIN_OPEN_FILES || member === undefined) return
       yield { member, key: 'nofile', message: `the open file limit is ${limit}`, evidence: { limit } }
@@ -171,9 +175,9 @@ export const RUNTIME_RULES: readonly Rule[] = [
     source: 'Leader',
     *check(member) {
       const setting = settingOf(member, 'leaderServes')
-      const voters = votersOf(member.ensemble).length
-      if (setting?.value === 'no' && voters > 0 && voters <= 3) {
-        yield { setting, message: `leaderServes=no with ${voters} voters`, evidence: { voters } }
+      const voterCount = votersOf(member.ensemble).length
+      if (setting?.value === 'no' && voterCount > 0 && voterCount <= 3) {
+        yield { setting, message: `leaderServes=no with ${voterCount} voters`, evidence: { voters: voterCount } }
       }
     },
   }),
@@ -188,9 +192,10 @@ export const RUNTIME_RULES: readonly Rule[] = [
     remedy: 'Use yes, no, true or false, as the key requires.',
     source: 'Leader, FileTxnLog, ZooKeeperServer, AdminServerFactory',
     *check(member, { release }) {
-      for (const [key, { words, effect }] of Object.entries(LITERALS)) {
+      for (const [key, { words, effect }] of Object.entries(LITERAL_SWITCHES)) {
         const setting = settingOf(member, key)
         if (setting === undefined || words.includes(setting.value)) continue
+        // Since 3.10, the AdminServer is off by default, so the effect in the table does not apply.
         if (key === 'admin.enableServer' && isAdminOptIn(release)) continue
         yield {
           setting,

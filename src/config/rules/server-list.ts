@@ -8,7 +8,7 @@ import { advertisedHosts, hostKind, isEnsembleMember } from '../topology.ts'
 import { outliers } from './mismatches.ts'
 import { ensembleRule, filesRule, type Issue, memberRule, type Rule } from './rule.ts'
 
-/** myid is in dataDir, so it usually disappears with the data. */
+/** The remedy for a missing myid. The file is in dataDir, so its absence usually means that the data is gone too. */
 export const MISSING_MYID =
   'Check that the disk of dataDir is mounted. If the data is lost, see: zkops help replace-a-dead-disk. Otherwise write the id of this host, and no other, to dataDir/myid.'
 
@@ -17,6 +17,7 @@ function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemb
   const servers = new Map(member.ensemble.servers)
   for (const [id, server] of servers) {
     const host = hosts.get(id)
+    // A null id is unknown, so any entry may be the member's own.
     const mayBeOwnEntry = memberId(member) === null || memberId(member) === id
     if (host === undefined || !mayBeOwnEntry) continue
     const addresses = server.addresses.map((address) =>
@@ -27,16 +28,16 @@ function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemb
   return { ...member.ensemble, servers }
 }
 
-/** Client addresses are omitted, because they may differ between the members' files. */
-const linesOf = (ensemble: Ensemble): readonly string[] =>
+/** Returns the entries without their client addresses, which may differ between the members' files. */
+const comparableEntries = (ensemble: Ensemble): readonly string[] =>
   canonicalEntries(ensemble).map((entry) => entry.split(';')[0]!)
 
 /** The maximum number of differences that are listed individually. */
 const MAX_DIFFERENCES = 20
 
-function differencesOf(majorityList: Ensemble, ownList: Ensemble): readonly string[] {
-  const majorityEntries = new Set(linesOf(majorityList))
-  const ownEntries = new Set(linesOf(ownList))
+function listDifferences(majorityList: Ensemble, ownList: Ensemble): readonly string[] {
+  const majorityEntries = new Set(comparableEntries(majorityList))
+  const ownEntries = new Set(comparableEntries(ownList))
   const differences = [
     ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
     ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
@@ -69,10 +70,11 @@ function myidIssue(member: Member, message: string, evidence: Readonly<Record<st
   return { member, key: 'myid', message, evidence }
 }
 
-function* invalidMyid(member: Member): Generator<Issue> {
+function* invalidMyidIssues(member: Member): Generator<Issue> {
   const { myid, ensemble } = member
   const ids = [...ensemble.servers.keys()].map(String)
   if (myid.state === 'missing') {
+    // The file may exist on a host that could not be inspected, so its absence here is not reported.
     if (myid.unchecked) return
     yield { ...myidIssue(member, 'the myid file is missing', { ids }), remedy: MISSING_MYID }
   } else if (myid.state === 'bad') {
@@ -83,7 +85,7 @@ function* invalidMyid(member: Member): Generator<Issue> {
   }
 }
 
-function* duplicateMyids(members: readonly Member[]): Generator<Issue> {
+function* duplicateMyidIssues(members: readonly Member[]): Generator<Issue> {
   for (const [id, [owner, ...duplicates]] of groupBy(members, (member) => memberId(member)?.toString())) {
     for (const member of duplicates) {
       yield myidIssue(member, `the id ${id} is already used by ${owner!.file}`, {
@@ -108,8 +110,8 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig.setupMyId, QuorumPeer.start',
     *check({ members }) {
       const ensembleMembers = members.filter(isEnsembleMember)
-      for (const member of ensembleMembers) yield* invalidMyid(member)
-      yield* duplicateMyids(ensembleMembers)
+      for (const member of ensembleMembers) yield* invalidMyidIssues(member)
+      yield* duplicateMyidIssues(ensembleMembers)
     },
   }),
   memberRule({
@@ -128,7 +130,7 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
         if (id < 1n || id > maxId) {
           yield {
             setting,
-            // The session ids of server 0 do not collide with those of any other server.
+            // The session ids of server 0 collide with no others, so it is LOW. Other ids keep the level of the rule.
             level: id === 0n ? 'LOW' : undefined,
             message: `the id ${id} is outside 1 to ${maxId}`,
             evidence: { id: String(id), last: Number(maxId) },
@@ -150,12 +152,12 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     source: 'zkops help quorum; zkops help preflight',
     *check({ members }) {
       const hosts = advertisedHosts(members)
-      // A dynamic file that could not be read is reported by another finding.
+      // An unreadable dynamic file has no settings. Another finding reports it, so its member is skipped here.
       const readableMembers = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
-      const listText = (member: Member): string => linesOf(withOwnHost(member, hosts)).join('\n')
+      const listText = (member: Member): string => comparableEntries(withOwnHost(member, hosts)).join('\n')
       for (const [member, majorityMember] of outliers(readableMembers, listText)) {
         const maySplitBrain = haveDisjointQuorums(majorityMember.ensemble, member.ensemble)
-        const differences = differencesOf(withOwnHost(majorityMember, hosts), withOwnHost(member, hosts))
+        const differences = listDifferences(withOwnHost(majorityMember, hosts), withOwnHost(member, hosts))
         const message = `the server list differs from that of ${majorityMember.file}: ${differences.join('; ')}`
         const riskNote = maySplitBrain ? '; two leaders at once are possible' : ''
         yield {
@@ -208,14 +210,14 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     remedy: 'Use the same form on every member. Prefer host names if DNS is reliable.',
     source: 'QuorumPeer.processReconfig; ZOOKEEPER-4708',
     *check({ members }) {
-      const forms = new Map<bigint, { host: string; member: Member }>()
+      const firstHostById = new Map<bigint, { host: string; member: Member }>()
       for (const member of members) {
         for (const { id, addresses, setting } of member.ensemble.servers.values()) {
           const host = addresses[0]?.host ?? ''
           if (hostKind(host) === 'wildcard') continue
-          const first = forms.get(id)
+          const first = firstHostById.get(id)
           if (first === undefined) {
-            forms.set(id, { host, member })
+            firstHostById.set(id, { host, member })
           } else if (isHostName(first.host) !== isHostName(host)) {
             const message = `server.${id} is ${host} here and ${first.host} in ${first.member.file}`
             yield { member, setting, message, evidence: { id: String(id), hosts: [first.host, host] } }

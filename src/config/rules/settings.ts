@@ -23,8 +23,9 @@ const CHECKED_BY_OTHER_RULES = new Set([
 /** The entries that FourLetterCommands knows. It ignores all others. */
 const WHITELIST_ENTRY = /^(\*|conf|cons|crst|dirs|dump|envi|gtmk|hash|isro|mntr|ruok|srst|srvr|stat|stmk|wch[cps])$/
 
-function problemWith(spec: KeySpec, value: string): MemberIssue | undefined {
-  const { name, type } = spec
+/** Checks a value against the type and range of its key. Returns undefined if the value is acceptable. */
+function findValueProblem(definition: KeySpec, value: string): MemberIssue | undefined {
+  const { name, type } = definition
   if (name === '4lw.commands.whitelist') return whitelistProblem(name, value)
   if (/ssl\.(quorum\.)?(protocol|enabledProtocols)$/.test(name)) return protocolProblem(name, value)
   if (type === 'boolean') {
@@ -36,15 +37,15 @@ function problemWith(spec: KeySpec, value: string): MemberIssue | undefined {
     const message = `${name}=${value} is not a 32-bit number of bytes, so the server uses the default`
     return { message, evidence: { value }, level: 'HIGH' }
   }
-  return ['int', 'long', 'port', 'decimal'].includes(type) ? numberProblem(spec, value) : undefined
+  return ['int', 'long', 'port', 'decimal'].includes(type) ? numberProblem(definition, value) : undefined
 }
 
 function whitelistProblem(name: string, value: string): MemberIssue | undefined {
-  const entries = listItems(value).filter((entry) => !WHITELIST_ENTRY.test(entry))
-  if (entries.length === 0) return undefined
-  const message = `${name} has entries that are not commands and allow nothing: '${entries.join("', '")}'`
+  const unknownEntries = listItems(value).filter((entry) => !WHITELIST_ENTRY.test(entry))
+  if (unknownEntries.length === 0) return undefined
+  const message = `${name} has entries that are not commands and allow nothing: '${unknownEntries.join("', '")}'`
   const remedy = 'List lower-case commands with commas and without quotes, such as srvr,mntr,ruok,conf.'
-  return { message, remedy, evidence: { value, entries } }
+  return { message, remedy, evidence: { value, entries: unknownEntries } }
 }
 
 function protocolProblem(name: string, value: string): MemberIssue | undefined {
@@ -56,7 +57,7 @@ function protocolProblem(name: string, value: string): MemberIssue | undefined {
 
 function numberProblem({ name, place, min, max }: KeySpec, value: string): MemberIssue | undefined {
   if (!/^[+-]?\d+(\.\d+)?$/.test(value)) {
-    // The parser already rejects the file if one of its own keys is not a number.
+    // The server's parser reads `own` keys itself and rejects the file, so the value is not reported a second time.
     if (place === 'own') return undefined
     return { message: `${name}=${value} is not a number`, evidence: { value }, level: 'HIGH' }
   }
@@ -83,9 +84,11 @@ export const SETTING_RULES: readonly Rule[] = [
     source: 'the sources of all releases',
     *check(member, { release }) {
       for (const setting of member.settings.values()) {
-        const spec = keySpec(setting.key)
-        if (spec === undefined || spec.place === 'member' || isReadBy(spec, release)) continue
-        const { since, until } = spec
+        const definition = keySpec(setting.key)
+        // The place `member` marks the server, group and weight entries, which this rule does not cover.
+        if (definition === undefined || definition.place === 'member' || isReadBy(definition, release)) continue
+        // `since` lists the first release of each release line that reads the key, separated by spaces.
+        const { since, until } = definition
         const availability = isSince(release, since)
           ? `was removed after ${until}`
           : `was added in ${since.split(' ').join(' or ')}`
@@ -135,10 +138,10 @@ export const SETTING_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig; the classes that read the properties',
     *check(member) {
       for (const key of configuredKeys(member)) {
-        const spec = keySpec(key)
+        const definition = keySpec(key)
         const setting = settingOf(member, key)
-        if (spec === undefined || setting === undefined || spec.place === 'member') continue
-        const problem = problemWith(spec, setting.value)
+        if (definition === undefined || setting === undefined || definition.place === 'member') continue
+        const problem = findValueProblem(definition, setting.value)
         if (problem !== undefined) yield { setting, ...problem }
       }
     },

@@ -14,8 +14,9 @@ export function isDedicated(dataDevice: Device, logDevice: Device): boolean | nu
   return !logDevice.disks.some((disk) => dataDevice.disks.includes(disk))
 }
 
-/** Sharing a disk costs little unless the disk has to seek. */
-const levelOn = (logFacts: DirectoryFacts | undefined): Level => (logFacts?.rotational === true ? 'HIGH' : 'LOW')
+/** Sharing a disk costs little unless the disk has to seek, so only a known spinning disk is HIGH. */
+const sharedDiskLevel = (logFacts: DirectoryFacts | undefined): Level =>
+  logFacts?.rotational === true ? 'HIGH' : 'LOW'
 
 export const STORAGE_RULES: readonly Rule[] = [
   memberRule({
@@ -37,18 +38,20 @@ export const STORAGE_RULES: readonly Rule[] = [
         yield {
           setting: logDir ?? dataDir,
           key: 'dataLogDir',
-          level: levelOn(facts.directories.get(dataDir.value)),
+          level: sharedDiskLevel(facts.directories.get(dataDir.value)),
           message: `transaction logs and snapshots share ${dataDir.value}`,
           evidence: { dataDir: dataDir.value, dataLogDir: logDir?.value ?? null },
         }
         return
       }
+
+      // Separate directories are reported only if they are known to share a disk, and not if the disks are unknown.
       const dataFacts = facts.directories.get(dataDir.value)
       const logFacts = facts.directories.get(logDir.value)
       if (dataFacts === undefined || logFacts === undefined || isDedicated(dataFacts, logFacts) !== false) return
       yield {
         setting: logDir,
-        level: levelOn(logFacts),
+        level: sharedDiskLevel(logFacts),
         message: `${logDir.value} and ${dataDir.value} are on the same ${dataFacts.device === logFacts.device ? 'file system' : 'disk'}`,
         evidence: { device: logFacts.device, disks: logFacts.disks, rotational: logFacts.rotational },
       }
@@ -67,9 +70,12 @@ export const STORAGE_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const key = 'autopurge.purgeInterval'
       const value = effectiveOf(member, key, release)!
+      // 3.10 converts the interval to milliseconds in a 32-bit integer. Older releases use the number of hours.
       const interval = release.minor >= 10 ? purgeIntervalOf(value) : undefined
       const hours = interval === undefined ? numberOf(member, key, release) : interval.effectiveMs / HOUR_MS
       if (hours === null || hours > 0) return
+
+      // The effective interval is not positive here, so a positive value in the file must have overflowed.
       const overflows = interval !== undefined && interval.writtenMs > 0
       const problem = overflows ? `${key}=${value} overflows in ${release.name}` : `${key} is ${hours}`
       yield {
@@ -114,20 +120,20 @@ export const STORAGE_RULES: readonly Rule[] = [
       const dataDir = member.settings.get('dataDir')
       const logDir = member.settings.get('dataLogDir')
       if (dataDir === undefined || logDir === undefined || logDir.value === dataDir.value) return
-      const logs = facts.directories.get(dataDir.value)?.logs ?? 0
-      const snapshots = facts.directories.get(logDir.value)?.snapshots ?? 0
-      if (logs > 0) {
+      const misplacedLogCount = facts.directories.get(dataDir.value)?.logs ?? 0
+      const misplacedSnapshotCount = facts.directories.get(logDir.value)?.snapshots ?? 0
+      if (misplacedLogCount > 0) {
         yield {
           setting: logDir,
-          message: `${logs} logs are in ${dataDir.value}, but dataLogDir is ${logDir.value}`,
-          evidence: { logs },
+          message: `${misplacedLogCount} logs are in ${dataDir.value}, but dataLogDir is ${logDir.value}`,
+          evidence: { logs: misplacedLogCount },
         }
       }
-      if (snapshots > 0) {
+      if (misplacedSnapshotCount > 0) {
         yield {
           setting: logDir,
-          message: `${snapshots} snapshots are in ${logDir.value}, which is the log directory`,
-          evidence: { snapshots },
+          message: `${misplacedSnapshotCount} snapshots are in ${logDir.value}, which is the log directory`,
+          evidence: { snapshots: misplacedSnapshotCount },
         }
       }
     },

@@ -14,13 +14,14 @@ const MIN_SESSION_TICKS = 2
 /** A session timeout below this was probably meant in seconds. */
 const MIN_PLAUSIBLE_SESSION_MS = 1000
 
+/** The estimate of a sync assumes a link of 1 Gb/s, and derives the number of znodes from an assumed average size. */
 const NETWORK_PAYLOAD_BYTES_PER_S = 110e6
 const SNAPSHOT_BYTES_PER_ZNODE = 336
 
 /** Estimates the time to send, write and load a snapshot. */
-function snapshotSyncMs(bytes: number): number {
-  const znodes = bytes / SNAPSHOT_BYTES_PER_ZNODE
-  const seconds = bytes / NETWORK_PAYLOAD_BYTES_PER_S + bytes / DISK_BYTES_PER_S + znodes / ZNODES_PER_S
+function estimateSyncMs(snapshotBytes: number): number {
+  const znodes = snapshotBytes / SNAPSHOT_BYTES_PER_ZNODE
+  const seconds = snapshotBytes / NETWORK_PAYLOAD_BYTES_PER_S + snapshotBytes / DISK_BYTES_PER_S + znodes / ZNODES_PER_S
   return Math.round(seconds * 1000)
 }
 
@@ -59,16 +60,16 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     source: "Learner.syncWithLeader; Administrator's Guide: initLimit, connectToLearnerMasterLimit",
     *check(member, { release, facts }) {
       if (!isEnsembleMember(member)) return
-      const bytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes
+      const snapshotBytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes
       const tickMs = numberOf(member, 'tickTime', release)
       const initLimit = numberOf(member, 'initLimit', release)
-      if (bytes == null || tickMs === null || initLimit === null) return
-      const syncMs = snapshotSyncMs(bytes)
+      if (snapshotBytes == null || tickMs === null || initLimit === null) return
+      const syncMs = estimateSyncMs(snapshotBytes)
       if (tickMs * initLimit >= INIT_HEADROOM * syncMs) return
       yield {
         setting: member.settings.get('initLimit'),
         message: `initLimit allows ${tickMs * initLimit} ms, and syncing a follower takes about ${syncMs} ms`,
-        evidence: { snapshotBytes: bytes, syncMs, limitMs: tickMs * initLimit },
+        evidence: { snapshotBytes: snapshotBytes, syncMs, limitMs: tickMs * initLimit },
       }
     },
   }),
@@ -147,6 +148,7 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const tickMs = numberOf(member, 'tickTime', release)
       if (tickMs === null) return
+      // A timeout of -1 selects the server's default, so negative values are not reported.
       const minMs = numberOf(member, 'minSessionTimeout', release)
       const maxMs = numberOf(member, 'maxSessionTimeout', release)
       if (maxMs !== null && maxMs >= 0 && maxMs < Math.min(MIN_SESSION_TICKS * tickMs, MIN_PLAUSIBLE_SESSION_MS)) {

@@ -31,18 +31,19 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     remedy: 'Set fsync.warningthresholdms to 1000 or less.',
     source: 'FileTxnLog',
     *check(member, { release }) {
-      const threshold = numberOf(member, 'fsync.warningthresholdms', release)
+      const thresholdMs = numberOf(member, 'fsync.warningthresholdms', release)
       const setting = settingOf(member, 'fsync.warningthresholdms')
-      if (threshold === null || setting === undefined) return
+      if (thresholdMs === null || setting === undefined) return
       const tickMs = numberOf(member, 'tickTime', release)
       const syncLimit = numberOf(member, 'syncLimit', release)
+      // If the sync timeout is unknown, infinity leaves only the fixed maximum to compare with.
       const halfSyncLimitMs =
         tickMs === null || syncLimit === null ? Number.POSITIVE_INFINITY : (tickMs * syncLimit) / 2
-      if (threshold > MAX_FSYNC_THRESHOLD_MS || threshold >= halfSyncLimitMs) {
+      if (thresholdMs > MAX_FSYNC_THRESHOLD_MS || thresholdMs >= halfSyncLimitMs) {
         yield {
           setting,
-          message: `only fsyncs of ${threshold} ms or more are logged`,
-          evidence: { thresholdMs: threshold },
+          message: `only fsyncs of ${thresholdMs} ms or more are logged`,
+          evidence: { thresholdMs: thresholdMs },
         }
       }
     },
@@ -57,15 +58,15 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     remedy: 'Set txnLogSizeLimitInKb to a multiple of preAllocSize, at least twice its value.',
     source: 'FileTxnLog; configuration parameters',
     *check(member, { release }) {
-      const limit = numberOf(member, 'txnLogSizeLimitInKb', release)
+      const limitKb = numberOf(member, 'txnLogSizeLimitInKb', release)
       const preAllocKb = numberOf(member, 'preAllocSize', release)
-      if (release.minor < 6 || limit === null || preAllocKb === null) return
-      const isDisabled = limit <= 0
-      if (isDisabled || limit >= 2 * preAllocKb) return
+      if (release.minor < 6 || limitKb === null || preAllocKb === null) return
+      const isDisabled = limitKb <= 0
+      if (isDisabled || limitKb >= 2 * preAllocKb) return
       yield {
         setting: settingOf(member, 'txnLogSizeLimitInKb'),
-        message: `txnLogSizeLimitInKb=${limit} is less than twice preAllocSize=${preAllocKb}`,
-        evidence: { limitKb: limit, preAllocKb },
+        message: `txnLogSizeLimitInKb=${limitKb} is less than twice preAllocSize=${preAllocKb}`,
+        evidence: { limitKb: limitKb, preAllocKb },
       }
     },
   }),
@@ -82,10 +83,10 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     *check(member, { release }) {
       const setting = settingOf(member, 'preAllocSize')
       const preAllocKb = numberOf(member, 'preAllocSize', release)
-      const count = numberOf(member, 'snapCount', release)
+      const snapCount = numberOf(member, 'snapCount', release)
       if (setting === undefined || preAllocKb === null || preAllocKb <= 0) return
       // At an assumed 1 KB per transaction, the number of transactions is also the size of a log in KB.
-      const expectedKb = count ?? DEFAULT_SNAP_COUNT
+      const expectedKb = snapCount ?? DEFAULT_SNAP_COUNT
       if (preAllocKb < MIN_PRE_ALLOC_KIB) {
         yield {
           setting,
@@ -95,7 +96,7 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       } else if (preAllocKb > Math.max(DEFAULT_PRE_ALLOC_KIB, expectedKb)) {
         yield {
           setting,
-          message: `preAllocSize=${preAllocKb} KB is more than a log of ${count} transactions of 1 KB`,
+          message: `preAllocSize=${preAllocKb} KB is more than a log of ${snapCount} transactions of 1 KB`,
           evidence: { kb: preAllocKb, expectedKb },
         }
       }
@@ -113,21 +114,21 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     source: 'SyncRequestProcessor',
     *check(member, { release, facts }) {
       const setting = settingOf(member, 'snapCount')
-      const count = numberOf(member, 'snapCount', release)
-      if (setting === undefined || count === null) return
+      const snapCount = numberOf(member, 'snapCount', release)
+      if (setting === undefined || snapCount === null) return
       const isOnSpinningDisk =
         facts.directories.get(member.settings.get('dataLogDir')?.value ?? '')?.rotational === true
-      if (count < MIN_SNAP_COUNT) {
+      if (snapCount < MIN_SNAP_COUNT) {
         yield {
           setting,
-          message: `snapCount=${count}: a snapshot every ${Math.floor(count / 2)} to ${count} writes`,
-          evidence: { count },
+          message: `snapCount=${snapCount}: a snapshot every ${Math.floor(snapCount / 2)} to ${snapCount} writes`,
+          evidence: { count: snapCount },
         }
-      } else if (count > MAX_SNAP_COUNT_ON_HDD && isOnSpinningDisk) {
+      } else if (snapCount > MAX_SNAP_COUNT_ON_HDD && isOnSpinningDisk) {
         yield {
           setting,
-          message: `snapCount=${count} on a spinning disk: startup replays up to ${count} writes`,
-          evidence: { count },
+          message: `snapCount=${snapCount} on a spinning disk: startup replays up to ${snapCount} writes`,
+          evidence: { count: snapCount },
         }
       }
     },
@@ -151,14 +152,16 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
         MIN_RETAINED_SNAPSHOTS,
         numberOf(member, 'autopurge.snapRetainCount', release) ?? 0,
       )
+
       // Allow for two more files of each kind before the next purge.
       const fileCount = retainedSnapshots + 2
-      const needs = [
+      const neededBytesByDirectory = [
         // The extra byte keeps the requirement above zero if there is no snapshot yet.
         [dataDir, fileCount * (snapshotBytes + 1)],
         [logDir, fileCount * logBytes],
       ] as const
-      for (const [directory, neededBytes] of needs) {
+
+      for (const [directory, neededBytes] of neededBytesByDirectory) {
         const freeBytes = facts.directories.get(directory ?? '')?.freeBytes
         if (freeBytes == null || freeBytes >= neededBytes) continue
         yield {

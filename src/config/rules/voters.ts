@@ -12,11 +12,15 @@ const MAX_RECOMMENDED_VOTERS = 7
 
 const isMinority = (count: number, total: number): boolean => count < total / 2
 
-/** A host is a failure domain too. Loopback addresses mark a test ensemble, and groups have their own quorum rule. */
-function* sharedHosts({ ensemble }: Member): Iterable<MemberIssue> {
+/**
+ * Reports each host that runs at least half of the voters. Ensembles with groups are skipped, because their quorum is
+ * not a simple majority.
+ */
+function* sharedHostIssues({ ensemble }: Member): Iterable<MemberIssue> {
   const voters = votersOf(ensemble)
   if (voters.length < 3 || ensemble.groups.size > 0) return
   for (const [host, hostVoters] of groupBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
+    // A loopback address marks a test ensemble, and a wildcard names no machine, so only other hosts count.
     if (hostKind(host) !== 'other' || isMinority(hostVoters.length, voters.length)) continue
     yield {
       // The second entry is the first that repeats the host.
@@ -117,14 +121,16 @@ export const VOTER_RULES: readonly Rule[] = [
     remedy: 'Spread the voters over three domains.',
     source: 'deployment guide',
     *check(member, { facts }) {
-      yield* sharedHosts(member)
+      yield* sharedHostIssues(member)
+
       if (facts.zones.size === 0) return
-      const domains = domainsOf(member, facts)
-      const byDomain = groupBy(domains.keys(), (id) => domains.get(id))
-      for (const [domain, domainVoters] of byDomain) {
-        if (byDomain.size <= 2 || isMinority(domainVoters.length, domains.size)) continue
+      const domainByVoter = domainsOf(member, facts)
+      const votersByDomain = groupBy(domainByVoter.keys(), (id) => domainByVoter.get(id))
+      for (const [domain, domainVoters] of votersByDomain) {
+        // This check needs three domains or more. config.two-domains reports voters that are in exactly two.
+        if (votersByDomain.size <= 2 || isMinority(domainVoters.length, domainByVoter.size)) continue
         yield {
-          message: `${domain} contains ${domainVoters.length} of ${domains.size} voters: losing it breaks the quorum`,
+          message: `${domain} contains ${domainVoters.length} of ${domainByVoter.size} voters: losing it breaks the quorum`,
           evidence: { domain, voters: domainVoters.map(String) },
         }
       }

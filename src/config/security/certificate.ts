@@ -48,7 +48,7 @@ export const oneLine = (name: string | undefined): string => (name ?? '').replac
 
 const detailsCache = new WeakMap<X509Certificate, CertificateDetails | undefined>()
 
-/** Undefined if an extension is malformed. */
+/** Parses the extensions of a certificate, and caches the result. Returns undefined if one is malformed. */
 export function detailsOf(certificate: X509Certificate): CertificateDetails | undefined {
   return getOrInsert(detailsCache, certificate, () => attempt(() => readDetails(certificate.raw)))
 }
@@ -64,7 +64,7 @@ function alternativeNames(
     )
 }
 
-/** Java takes the last one if there are several. */
+/** Returns the common name of the subject. If there are several, the last one counts, as in Java. */
 export const commonName = ({ subject }: X509Certificate): string | undefined =>
   (subject ?? '').match(/(?<=^CN=).+$/gm)?.at(-1)
 
@@ -75,6 +75,7 @@ export function namesOf(certificate: X509Certificate): readonly string[] {
   return names.length > 0 || fallbackName === undefined ? names : [fallbackName]
 }
 
+/** Parses a host as an IP address. Returns undefined for a host name. */
 export const addressOf = (host: string): string | undefined => ipv4(host) ?? ipv6(unbracketed(host))
 
 /**
@@ -94,9 +95,12 @@ export function addressesIn(certificate: X509Certificate, asHttps: boolean): rea
 export function matchesHost(certificate: X509Certificate, host: string, asHttps = true): boolean {
   const address = addressOf(host)
   if (address !== undefined) return addressesIn(certificate, asHttps).includes(address)
+
   // Wildcards are compared here, because checkHost, unlike Java, ignores one that is followed by a single label.
   const wildcardName = host.replace(/^[^.]+(?=\.)/, '*')
   if (namesOf(certificate).includes(wildcardName)) return true
+
+  // This option tells checkHost whether it may fall back to the common name.
   const subject = asHttps || alternativeNames(certificate).length === 0 ? 'default' : 'never'
   return certificate.checkHost(host, { subject }) !== undefined
 }
@@ -107,29 +111,36 @@ export function mistypedText(certificate: X509Certificate): string {
   return name === undefined ? '' : ` (it has DNS:${name} instead of IP:${name})`
 }
 
-const ANY_USE = '2.5.29.37.0'
-const USES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const
+const ANY_EXTENDED_USAGE_OID = '2.5.29.37.0'
+const EXTENDED_USAGE_OIDS = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const
 
-export type Side = keyof typeof USES
+export type Side = keyof typeof EXTENDED_USAGE_OIDS
 
-const DIGITAL_SIGNATURE = 0x80
-const NETSCAPE_TYPES = { client: 0x80, server: 0x40 } as const
+const DIGITAL_SIGNATURE_BIT = 0x80
+const NETSCAPE_TYPE_BITS = { client: 0x80, server: 0x40 } as const
 
-/** A certificate without usages is valid for both sides. */
+/**
+ * Names the first usage that the certificate lacks for this side of a connection, or returns undefined if it lacks
+ * none. An extension that is absent restricts nothing.
+ */
 export function missingUsage(certificate: X509Certificate, side: Side): string | undefined {
   // Node's keyUsage is the extended key usage.
   const extendedUsages = certificate.keyUsage
-  if (extendedUsages !== undefined && !extendedUsages.includes(USES[side]) && !extendedUsages.includes(ANY_USE)) {
+  if (
+    extendedUsages !== undefined &&
+    !extendedUsages.includes(EXTENDED_USAGE_OIDS[side]) &&
+    !extendedUsages.includes(ANY_EXTENDED_USAGE_OID)
+  ) {
     return `${side}Auth`
   }
   const { keyUsage, nsCertType } = detailsOf(certificate) ?? {}
-  if (keyUsage !== undefined && (keyUsage & DIGITAL_SIGNATURE) === 0) return 'digitalSignature'
-  return nsCertType !== undefined && (nsCertType & NETSCAPE_TYPES[side]) === 0 ? `nsCertType=${side}` : undefined
+  if (keyUsage !== undefined && (keyUsage & DIGITAL_SIGNATURE_BIT) === 0) return 'digitalSignature'
+  return nsCertType !== undefined && (nsCertType & NETSCAPE_TYPE_BITS[side]) === 0 ? `nsCertType=${side}` : undefined
 }
 
 const canonicalName = (name: string | undefined): string => (name ?? '').toLowerCase().replace(/ +/g, ' ')
 
-/** Compares only the names. */
+/** Whether the certificate names `issuer` as its issuer. The signature is not verified. */
 export const namesIssuer = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
   canonicalName(certificate.issuer) === canonicalName(issuer.subject)
 
@@ -145,6 +156,7 @@ export function issuerChain([first, ...rest]: readonly X509Certificate[]): reado
   for (;;) {
     const last = chain.at(-1)!
     const candidates = rest.filter((issuer) => !chain.includes(issuer) && last.checkIssued(issuer))
+    // Several certificates may match as the issuer, so one whose key verifies the signature is preferred.
     const next = candidates.find((issuer) => isSignedBy(last, issuer)) ?? candidates[0]
     if (next === undefined) return chain
     chain.push(next)

@@ -3,14 +3,17 @@ import type { X509Certificate } from 'node:crypto'
 import type { GeneralName, NameConstraints } from '../../formats/keystore/extensions.ts'
 import { addressOf, commonName, detailsOf } from './certificate.ts'
 
-const textOf = ({ bytes }: GeneralName): string => Buffer.from(bytes).toString('latin1').toLowerCase()
+const lowerCaseText = ({ bytes }: GeneralName): string => Buffer.from(bytes).toString('latin1').toLowerCase()
 
-/** Java versions disagree about a domain that is empty or starts with a dot. */
+/**
+ * Whether the effect of a constraint can be predicted. A domain that is empty or starts with a dot is excluded, because
+ * Java versions disagree about it.
+ */
 const isModelled = (name: GeneralName): boolean =>
-  name.type === 'IP' || (name.type === 'DNS' && /^\w/.test(textOf(name)))
+  name.type === 'IP' || (name.type === 'DNS' && /^\w/.test(lowerCaseText(name)))
 
 function isWithin(name: GeneralName, subtree: GeneralName): boolean {
-  if (name.type === 'DNS') return `.${textOf(name)}`.endsWith(`.${textOf(subtree)}`)
+  if (name.type === 'DNS') return `.${lowerCaseText(name)}`.endsWith(`.${lowerCaseText(subtree)}`)
   // An IP subtree is a network address followed by its mask.
   const mask = subtree.bytes.subarray(name.bytes.length)
   return name.bytes.every((byte, i) => (byte & mask[i]!) === subtree.bytes[i])
@@ -29,25 +32,30 @@ function isAllowed(name: GeneralName, { permitted, excluded }: NameConstraints):
   return !isTypeRestricted || permitted.some(contains)
 }
 
-/** Only constraints on DNS names and IP addresses are modelled. */
+/** Returns `unknown` if Java's decision cannot be predicted, as for constraints on anything but DNS names and IPs. */
 export function meetsConstraints(certificate: X509Certificate, constraints: NameConstraints): 'yes' | 'no' | 'unknown' {
   const subtrees = [...constraints.permitted, ...constraints.excluded]
   if (!subtrees.every(isModelled)) return 'unknown'
-  const names = detailsOf(certificate)?.names ?? []
+  const alternativeNames = detailsOf(certificate)?.names ?? []
   // Java 17 throws an exception when it compares an address with a range of the other family.
-  if (subtrees.some((subtree) => names.some((name) => mixesIpFamilies(name, subtree)))) return 'unknown'
-  if (!names.every((name) => isAllowed(name, constraints))) return 'no'
-  return judgeCommonName(commonName(certificate) ?? '', names, constraints)
+  if (subtrees.some((subtree) => alternativeNames.some((name) => mixesIpFamilies(name, subtree)))) return 'unknown'
+  if (!alternativeNames.every((name) => isAllowed(name, constraints))) return 'no'
+  return judgeCommonName(commonName(certificate) ?? '', alternativeNames, constraints)
 }
 
-/** If the common name looks like a host, Java may use it in place of a missing alternative name. */
+/**
+ * Java may check a common name that looks like a host in place of a missing alternative name of the same type. That is
+ * not certain, so a common name that could violate the constraints gives `unknown`, and never `no`.
+ */
 function judgeCommonName(
   subjectName: string,
-  names: readonly GeneralName[],
+  alternativeNames: readonly GeneralName[],
   constraints: NameConstraints,
 ): 'yes' | 'unknown' {
-  if (addressOf(subjectName) !== undefined) return names.some(({ type }) => type === 'IP') ? 'yes' : 'unknown'
+  if (addressOf(subjectName) !== undefined) {
+    return alternativeNames.some(({ type }) => type === 'IP') ? 'yes' : 'unknown'
+  }
   const looksLikeHost = /^[\w*.-]+$/.test(subjectName)
-  if (!looksLikeHost || names.some(({ type }) => type === 'DNS')) return 'yes'
+  if (!looksLikeHost || alternativeNames.some(({ type }) => type === 'DNS')) return 'yes'
   return isAllowed({ type: 'DNS', bytes: Buffer.from(subjectName) }, constraints) ? 'yes' : 'unknown'
 }

@@ -15,30 +15,34 @@ export interface QuorumService {
   readonly id: bigint | null
 }
 
-/** A match is still unknown, because only a login tests the keytabs and the KDC. Realms follow from krb5.conf. */
+/**
+ * Fails if the learner would request a principal other than the server's. Otherwise the result is undecided, because
+ * only a login tests the keytabs and the KDC. Realms are not compared, because they follow from krb5.conf.
+ */
 export function judgeQuorumPrincipal(learner: Member, release: Release, { principal, id }: QuorumService): Problem {
   const needsLoginTest = undecided('login', 'only a login can test Kerberos between members')
   if (principal === undefined || isResolvedAtRunTime(principal)) return needsLoginTest
-  const [service, host] = partsOf(principal)
+  const [service, host] = splitServiceAndHost(principal)
   const subject = id === null || id === memberId(learner) ? 'the server principal' : `the principal of server ${id}`
   const mismatch = (request: string, remedy: string): Problem =>
     fails('login', `members cannot log in: ${subject} is ${principal}, but ${request}`, remedy)
   if (host === undefined) return mismatch('it must name a host', 'Use a principal of the form SERVICE/HOST@REALM')
 
-  const setting = effectiveOf(learner, SERVICE_PRINCIPAL, release) ?? ''
-  const [wantedService, wantedHost = ''] = partsOf(setting)
-  // The pattern is not replaced if a realm follows it.
-  const isPerHost = setting === `${wantedService}/${HOST_PATTERN}`
-  const acceptsHost = isPerHost || namesHost(wantedHost, host)
+  const wantedPrincipal = effectiveOf(learner, SERVICE_PRINCIPAL, release) ?? ''
+  const [wantedService, wantedHost = ''] = splitServiceAndHost(wantedPrincipal)
+  // ZooKeeper does not replace _HOST if a realm follows it, so the whole setting is compared.
+  const isPerHost = wantedPrincipal === `${wantedService}/${HOST_PATTERN}`
+  const acceptsHost = isPerHost || mayReferToHost(wantedHost, host)
   if (wantedService !== service || !acceptsHost) {
     const verb = settingOf(learner, SERVICE_PRINCIPAL) === undefined ? 'defaults to' : 'is'
     const remedy = `Set ${SERVICE_PRINCIPAL}=${service}/${HOST_PATTERN} on all members, without a realm`
-    return mismatch(`${SERVICE_PRINCIPAL} ${verb} ${setting}`, remedy)
+    return mismatch(`${SERVICE_PRINCIPAL} ${verb} ${wantedPrincipal}`, remedy)
   }
   if (!isPerHost || isOn(learner, 'kerberos.canonicalizeHostNames', release)) return needsLoginTest
 
+  // Without canonicalization, _HOST stands for the host in the server's entry, so that host must match the principal.
   const hosts = entryHosts(learner, id)
-  const mayMatch = hosts.some((entryHost) => hostKind(entryHost) === 'wildcard' || namesHost(entryHost, host))
+  const mayMatch = hosts.some((entryHost) => hostKind(entryHost) === 'wildcard' || mayReferToHost(entryHost, host))
   if (mayMatch || hosts.length === 0) return needsLoginTest
   return mismatch(
     `${HOST_PATTERN} in ${SERVICE_PRINCIPAL} stands for ${hosts.join(' or ')}`,
@@ -55,9 +59,10 @@ function entryHosts({ ensemble }: Member, id: bigint | null): readonly string[] 
   return [...new Set(entries.flatMap(({ addresses }) => addresses.map(({ host }) => host)))]
 }
 
-const partsOf = (principal: string): readonly (string | undefined)[] => principal.split('@', 1)[0]!.split('/')
+const splitServiceAndHost = (principal: string): readonly (string | undefined)[] =>
+  principal.split('@', 1)[0]!.split('/')
 
-/** Java may extend a requested name to its fully qualified form. */
-function namesHost(requestedHost: string, host: string): boolean {
+/** Java may extend a requested name to its fully qualified form, so the leading labels of `host` also match. */
+function mayReferToHost(requestedHost: string, host: string): boolean {
   return `${host}.`.toLowerCase().startsWith(`${requestedHost.toLowerCase().replace(/\.$/, '')}.`)
 }

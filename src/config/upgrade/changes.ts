@@ -8,20 +8,22 @@ import { upgradeFinding } from './findings.ts'
 import { type LookUp, settingChanges } from './settings.ts'
 
 /**
- * For a release line, returns the changes of all its releases, and errors that affect only some of them as warnings.
- * A change that depends on the member's settings has a `key`.
+ * Lists the changes between two releases. If `to` is a release line, the changes of all its releases are listed, and an
+ * error that affects only some of them becomes a warning. A change that depends on the member's settings has a `key`.
  */
 export function changesBetween(from: Release, to: Release, lookUp: LookUp = () => undefined): readonly Finding[] {
   const targets = releasesIn(to)
   const targetFindings = targets.flatMap((target) =>
     [...knownProblems(from, target), ...settingChanges(from, target, lookUp)].map((finding) => ({ target, finding })),
   )
+
+  // The messages still contain the placeholder `{to}`, so the same change in several releases forms one group.
   return [...groupBy(targetFindings, ({ finding }) => finding.message).values()].map((occurrences) => {
     const { finding } = occurrences[0]!
     const affectsAll = occurrences.length === targets.length
-    const name = affectsAll ? to.name : releaseRanges(occurrences.map(({ target }) => target))
+    const affectedReleases = affectsAll ? to.name : releaseRanges(occurrences.map(({ target }) => target))
     const severity = finding.severity === 'error' && !affectsAll ? 'warning' : finding.severity
-    return { ...finding, severity, message: finding.message.replace('{to}', name) }
+    return { ...finding, severity, message: finding.message.replace('{to}', affectedReleases) }
   })
 }
 
@@ -34,7 +36,7 @@ function* knownProblems(from: Release, to: Release): Generator<Finding> {
 }
 
 /** Whether exactly one of the two releases is 3.`minor` or later. */
-function crosses(from: Release, to: Release, minor: number): boolean {
+function crossesReleaseLine(from: Release, to: Release, minor: number): boolean {
   return Math.min(from.minor, to.minor) < minor && Math.max(from.minor, to.minor) >= minor
 }
 
@@ -50,45 +52,45 @@ function* unsupportedPath(from: Release, to: Release): Generator<Finding> {
 }
 
 function* knownBugs(to: Release): Generator<Finding> {
-  const bug = (message: string): Finding => upgradeFinding('roll.upgrade-bug', 'warning', message)
+  const bugWarning = (message: string): Finding => upgradeFinding('roll.upgrade-bug', 'warning', message)
   if (to.name === LOSES_DATA) {
     const message = `${to.name} can lose data in a snapshot that is written during transactions (ZOOKEEPER-4925): use 3.9.4 or later`
     yield upgradeFinding('roll.upgrade-release', 'error', message)
   }
   if (!hasBehavior(to, 'syncsDiffSafely')) {
-    yield bug('{to} can lose transactions when a member syncs by DIFF (ZOOKEEPER-4785: fixed in 3.8.5, 3.9.2)')
+    yield bugWarning('{to} can lose transactions when a member syncs by DIFF (ZOOKEEPER-4785: fixed in 3.8.5, 3.9.2)')
   }
   if (!isSince(to, '3.5.10 3.6.3')) {
-    yield bug('in {to}, members can diverge after an interrupted sync (ZOOKEEPER-3642: fixed in 3.5.10, 3.6.3)')
+    yield bugWarning('in {to}, members can diverge after an interrupted sync (ZOOKEEPER-3642: fixed in 3.5.10, 3.6.3)')
   }
   if (!isSince(to, '3.5.7')) {
-    yield bug('{to} can lose data if the transaction log disk is full (ZOOKEEPER-3701: fixed in 3.5.7, 3.6.0)')
+    yield bugWarning('{to} can lose data if the transaction log disk is full (ZOOKEEPER-3701: fixed in 3.5.7, 3.6.0)')
   }
 }
 
 function* behaviorChanges(from: Release, to: Release): Generator<Finding> {
-  const changes = (behavior: Behavior): boolean => hasBehavior(from, behavior) !== hasBehavior(to, behavior)
-  if (changes('requiresSnapshot') && hasBehavior(to, 'requiresSnapshot')) {
+  const differsIn = (behavior: Behavior): boolean => hasBehavior(from, behavior) !== hasBehavior(to, behavior)
+  if (differsIn('requiresSnapshot') && hasBehavior(to, 'requiresSnapshot')) {
     const message = `since 3.5, a member with logs but no snapshot does not start ("No snapshot found, but there are log entries"): a ${from.line} member with few transactions has no snapshot`
     yield upgradeFinding('roll.upgrade-no-snapshot', 'warning', message)
   }
-  if (changes('appliesMultiCreate2')) {
+  if (differsIn('appliesMultiCreate2')) {
     const message = hasBehavior(to, 'appliesMultiCreate2')
       ? `a leader that runs {to} accepts create2 inside a multi, which ${from.name} members apply only partially (ZOOKEEPER-4026). The leader is upgraded last. Restart a failed member with ${from.name} only while the leader still runs the old release`
       : `{to} applies only part of a multi that contains a create2, which ${from.name} accepts (ZOOKEEPER-4026). After the downgrade, compare the data with a backup`
     yield upgradeFinding('roll.upgrade-multi', 'warning', message)
   }
-  if (crosses(from, to, 6)) {
+  if (crossesReleaseLine(from, to, 6)) {
     yield upgradeFinding('roll.upgrade-digests', 'info', 'mixed releases can report false digest mismatches')
   }
-  if (changes('refusesGaps')) {
+  if (differsIn('refusesGaps')) {
     const effect = hasBehavior(to, 'refusesGaps') ? 'does not start on' : 'ignores'
     yield upgradeFinding('roll.upgrade-gaps', 'info', `unlike ${from.name}, {to} ${effect} a gap in the logs`)
   }
 }
 
 function* releaseLineChanges(from: Release, to: Release): Generator<Finding> {
-  if (crosses(from, to, 8)) {
+  if (crossesReleaseLine(from, to, 8)) {
     const library = to.minor < 8 ? 'log4j' : 'logback'
     const file = to.minor < 8 ? 'logback.xml' : 'log4j.properties'
     yield upgradeFinding('roll.upgrade-logging', 'info', `{to} logs with ${library}: a custom ${file} has no effect`)

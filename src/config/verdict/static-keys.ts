@@ -20,8 +20,10 @@ const SPECIAL_KINDS: Readonly<Record<string, Kind>> = {
 /** Returns how a release parses a key, or undefined if the key becomes a system property or defines membership. */
 export function consumedAs(key: string, release: Release): Kind | undefined {
   if (key.startsWith('metricsProvider.')) return release.minor >= 6 ? 'text' : undefined
-  const spec = keySpec(key)
-  return spec?.place === 'own' && isSince(release, spec.since) ? (SPECIAL_KINDS[key] ?? spec.type) : undefined
+  const definition = keySpec(key)
+  return definition?.place === 'own' && isSince(release, definition.since)
+    ? (SPECIAL_KINDS[key] ?? definition.type)
+    : undefined
 }
 
 /** Parses a value as its kind, or throws the exception that the server's parser throws. */
@@ -59,13 +61,18 @@ export const EARLY_STRICT: Readonly<Record<string, string>> = {
   reconfigEnabled: 'reconfigEnabled flag',
 }
 
+/**
+ * Since 3.7, every boolean must be true or false. Before that, only the keys in EARLY_STRICT are checked, and the other
+ * keys read any value but true as false.
+ */
 function readBoolean(key: string, value: string, release: Release): boolean {
-  const strictLabel = release.minor < 7 ? EARLY_STRICT[key] : undefined
-  if (release.minor < 7 && strictLabel === undefined) return isTrue(value)
-  // The old check uses toLowerCase, which matches fewer strings than equalsIgnoreCase.
-  const matchesKeyword = strictLabel === undefined ? equalsIgnoreCase : (a: string, b: string) => a.toLowerCase() === b
+  const earlyStrictLabel = release.minor < 7 ? EARLY_STRICT[key] : undefined
+  if (release.minor < 7 && earlyStrictLabel === undefined) return isTrue(value)
+  // The check before 3.7 uses toLowerCase, which matches fewer strings than the later equalsIgnoreCase.
+  const matchesKeyword =
+    earlyStrictLabel === undefined ? equalsIgnoreCase : (a: string, b: string) => a.toLowerCase() === b
   if (matchesKeyword(value, 'true')) return true
   if (matchesKeyword(value, 'false')) return false
-  const label = strictLabel ?? key
+  const label = earlyStrictLabel ?? key
   throw configError(`Invalid option ${value} for ${label}. Choose 'true' or 'false.'`)
 }

@@ -49,8 +49,8 @@ export interface Verdict {
 
 export function predictVerdict(path: string, view: ServerView, release: Release): Verdict {
   try {
-    const { values } = parse(path, view, release)
-    // The provider starts directly after the parser, and its failure also ends the process.
+    const { values } = parseLikeServer(path, view, release)
+    // The metrics provider starts right after the parser and its failure ends the process, so it counts as a rejection.
     if (lacksPrometheusPort((key) => values.get(key)?.toString(), release)) {
       return { accepted: false, serverError: NO_PROMETHEUS_PORT }
     }
@@ -61,10 +61,13 @@ export function predictVerdict(path: string, view: ServerView, release: Release)
   }
 }
 
-function parse(path: string, view: ServerView, release: Release): StaticSettings {
+/** Checks the static keys, and then the membership. Throws the JavaError at which the server would stop. */
+function parseLikeServer(path: string, view: ServerView, release: Release): StaticSettings {
   const file = view.properties(path)
   if (file === 'missing' || file === 'hidden') throw illegalArgument(`${javaPath(path)} file is missing`)
-  const pairs = pairsOf(requireLoaded(file, path))
+  const pairs = pairsInJavaOrder(requireLoaded(file, path))
+
+  // 3.4 has no dynamic file, and collects its membership while it reads the other keys.
   const oldMembership = release.minor === 4 ? new OldMembership() : undefined
   const staticSettings = checkStaticKeys(readStaticKeys(pairs, view, release, oldMembership), view, release)
   if (oldMembership !== undefined) {
@@ -82,15 +85,17 @@ function parse(path: string, view: ServerView, release: Release): StaticSettings
     return staticSettings
   }
 
-  setupQuorumConfig(dynamicPairs(dynamicFile, view), 'dynamic', staticSettings, view, release)
+  setupQuorumConfig(readDynamicPairs(dynamicFile, view), 'dynamic', staticSettings, view, release)
+
+  // The server also parses the pending membership of an unfinished reconfiguration, if that file can be read.
   const nextFile = view.properties(`${path}.dynamic.next`)
   if (isProblem(nextFile)) return staticSettings
-  const nextPairs = pairsOf(requireLoaded(nextFile, path))
+  const nextPairs = pairsInJavaOrder(requireLoaded(nextFile, path))
   readVerifier(nextPairs, isHierarchical(nextPairs), lineContext(staticSettings, view, release))
   return staticSettings
 }
 
-const PROBLEMS: Readonly<Record<Problem, string>> = {
+const PROBLEM_MESSAGES: Readonly<Record<Problem, string>> = {
   missing: 'No such file or directory',
   hidden: 'Permission denied',
   directory: 'Is a directory',
@@ -100,7 +105,7 @@ const PROBLEMS: Readonly<Record<Problem, string>> = {
 
 function requireLoaded(file: PropertiesFile | Problem, path: string): PropertiesFile {
   if (isProblem(file)) {
-    throw new JavaError('FileNotFoundException', `${javaPath(path)} (${PROBLEMS[file]})`)
+    throw new JavaError('FileNotFoundException', `${javaPath(path)} (${PROBLEM_MESSAGES[file]})`)
   }
   if (file.error !== null) throw illegalArgument(file.error.message)
   return file
@@ -109,18 +114,18 @@ function requireLoaded(file: PropertiesFile | Problem, path: string): Properties
 const PAIRS_CACHE = new WeakMap<PropertiesFile, Pairs>()
 
 /** Returns the entries in Java's iteration order. The result is cached, because it is the same for every release. */
-function pairsOf(file: PropertiesFile): Pairs {
+function pairsInJavaOrder(file: PropertiesFile): Pairs {
   return getOrInsert(PAIRS_CACHE, file, () => {
     const entries = lastEntries(file)
     return propertiesOrder(entries.keys()).map((key) => [key, entries.get(key)!.value] as const)
   })
 }
 
-function dynamicPairs(path: string, view: ServerView): Pairs {
+function readDynamicPairs(path: string, view: ServerView): Pairs {
   const file = requireLoaded(view.properties(path), path)
   const entries = lastEntries(file)
   if (entries.has('version')) throw configError("dynamic file shouldn't have version inside")
-  const pairs = pairsOf(file)
+  const pairs = pairsInJavaOrder(file)
   const version = versionOfName(path)
   return version === null ? pairs : [...pairs, ['version', version]]
 }
@@ -142,7 +147,10 @@ function lineContext({ properties }: StaticSettings, view: ServerView, release: 
   }
 }
 
-/** setupQuorumPeerConfig. Returns whether the server is an ensemble member. */
+/**
+ * Checks the membership, myid and the server's own client addresses, as QuorumPeerConfig.setupQuorumPeerConfig does.
+ * Returns whether the server is an ensemble member.
+ */
 function setupQuorumConfig(
   pairs: Pairs,
   sourceFile: 'static' | 'dynamic',
@@ -159,12 +167,13 @@ function setupQuorumConfig(
     oraclePath: values.has('oraclePath'),
   })
 
-  const id = serverId(textValue(values, 'dataDir')!, view)
+  const id = readServerId(textValue(values, 'dataDir')!, view)
   const ownEntry = id === UNSET_SERVER_ID ? undefined : membership.servers.get(id)
   for (const [kind, address, entryAddress] of [
     ['client', staticSettings.clientAddress, ownEntry?.client],
     ['secure client', staticSettings.secureAddress, ownEntry?.secureClient],
   ] as const) {
+    // An address can conflict only if both zoo.cfg and the server's own entry specify it.
     if (entryAddress == null || address === null) continue
     checkOwnClientAddress(kind, id, address, socketAddress(entryAddress.host, entryAddress.port, view.lookup))
   }
@@ -177,7 +186,7 @@ function setupQuorumConfig(
   return isDistributed
 }
 
-function serverId(dataDir: string, view: ServerView): bigint {
+function readServerId(dataDir: string, view: ServerView): bigint {
   const myid = view.myid(dataDir)
   // Anything that is not a file counts as missing.
   const isAbsent = myid === 'missing' || myid === 'hidden' || myid === 'directory'
