@@ -51,7 +51,7 @@ export function accessOf(files: readonly string[]): Access {
   const statOf = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false })
   const commonMode = (paths: readonly string[], mode: number): number =>
     paths.reduce((bits, path) => bits & (statOf(path)?.mode ?? 0), mode)
-  // Servers write world-readable files and rely on the mode of dataDir.
+  // Servers write world-readable files and rely on the mode of dataDir, so that mode counts as well.
   const directories = [...new Set(sources.map((file) => dirname(file)))].flatMap((dirPath) => [
     dirPath,
     rootOf(dirPath),
@@ -59,7 +59,10 @@ export function accessOf(files: readonly string[]): Access {
   return { file: commonMode(sources, 0o666) | 0o600, directory: commonMode(directories, 0o777) | 0o700 }
 }
 
-/** Returns the owner that new files in an existing output get: root writes for the user whose directory it is. */
+/**
+ * When root writes into another user's directory, the new files must belong to that user. Returns that owner, or
+ * undefined if the files need no change of owner.
+ */
 export function inheritedOwner(directory: string): Pick<Stats, 'uid' | 'gid'> | undefined {
   if (process.geteuid?.() !== 0) return undefined
   const stats = statSync(directory, { throwIfNoEntry: false })
@@ -96,10 +99,11 @@ class StagedDirectory implements NewDirectory {
     this.temporary = newStagingPath(target)
     this.createdDirectories = new Set([this.temporary])
 
+    // The staging directory is inside a target that exists, and beside one that does not.
     const targetExists = dirname(this.temporary) === target
     this.owner = targetExists ? inheritedOwner(target) : undefined
     // An existing directory keeps its mode, so the files themselves must exclude those who cannot enter the sources.
-    this.fileModeMask = targetExists && access !== undefined ? maskOfSearchers(access.directory) : 0o777
+    this.fileModeMask = targetExists && access !== undefined ? searchBitsToMask(access.directory) : 0o777
   }
 
   write(name: string, fill: FillFile, mode = this.access?.file ?? 0o666): Promise<void> {
@@ -144,7 +148,10 @@ class StagedDirectory implements NewDirectory {
     }
   }
 
-  /** A recursive mkdir would recreate a staging directory that another process has discarded, without its files. */
+  /**
+   * Creates a directory and its parents one at a time. A recursive mkdir would recreate a staging directory that
+   * another process has discarded, without its files.
+   */
   private async createDirectory(path: string): Promise<void> {
     if (this.createdDirectories.has(path)) return
     await this.createDirectory(dirname(path))
@@ -159,7 +166,7 @@ class StagedDirectory implements NewDirectory {
 }
 
 /** Widens each search bit of a directory's mode to rwx: 0o750 becomes 0o770. */
-function maskOfSearchers(directoryMode: number): number {
+function searchBitsToMask(directoryMode: number): number {
   return (directoryMode & 0o111) * 0o7
 }
 
@@ -171,21 +178,21 @@ async function createStaging(staging: string, target: string, access: Access | u
   await mkdir(staging, access?.directory)
 }
 
-/** Closes the handle only if writing fails. */
+/** Writes the content and confirms its length. After a success, the handle stays open for the caller to sync. */
 async function fillFile(
   handle: FileHandle,
   file: string,
   fill: FillFile,
   syncs: ReturnType<typeof backgroundSyncs>,
 ): Promise<void> {
-  let length = 0
+  let writtenBytes = 0
   try {
     await fill(async (bytes) => {
       writeFully(handle.fd, bytes)
       syncs.wrote(bytes.length)
-      length += bytes.length
+      writtenBytes += bytes.length
     })
-    await confirmWritten(file, length)
+    await confirmWritten(file, writtenBytes)
   } catch (error) {
     // Closing waits for a sync that is in progress.
     await handle.close()
@@ -219,7 +226,10 @@ export async function fillDirectory<T>(
   }
 }
 
-/** Returns false if the target has got other content in the meantime. */
+/**
+ * Moves the staged files into an existing target, or else renames the staging directory to the target. Returns false if
+ * the target has received other content in the meantime.
+ */
 async function publish(staging: string, target: string): Promise<boolean> {
   if (dirname(staging) === target) {
     if (foreignEntries(target, [staging, ...abandonedStaging(target)]).length > 0) return false
@@ -241,6 +251,7 @@ async function withOutputErrors<T>(file: string, work: () => Promise<T>): Promis
     return await work()
   } catch (error) {
     const code = systemErrorCode(error) ?? ''
+    // Only input errors and errno codes such as ENOSPC are converted.
     if (!isKind(error, 'input') && !/^E[A-Z]+$/.test(code)) throw error
     const message = isKind(error, 'input') ? error.message : `cannot write ${file}: ${writeFailure(code)}`
     throw new ZkopsError('stopped.output', message, {

@@ -45,16 +45,18 @@ export async function openSalvage(
   const { sizeBytes } = source
   const losses: Damages = { breaks: [], damages: [] }
   const commonFields = { ...losses, sizeBytes }
-  const hasMagic = source.compression !== 'none'
+  const hasCompressionMagic = source.compression !== 'none'
   const hasPlainName = namedCompression === null || namedCompression === 'none'
-  if (!hasMagic && (hasPlainName || (await isSnapshot(source.read)))) {
+  // The file is uncompressed if it has no compression magic, and either its name or the snapshot magic confirms that.
+  if (!hasCompressionMagic && (hasPlainName || (await readsSnapshotMagic(source.read)))) {
     // The check may have consumed the first bytes, so the file is opened again.
     await source.close()
     return { ...(await openSource(file, signal)), ...commonFields }
   }
 
-  const compression = hasMagic ? source.compression : namedCompression!
-  if (hasMagic && compression === 'gzip') {
+  // A file without the magic gets here only if its name implies a compression.
+  const compression = hasCompressionMagic ? source.compression : namedCompression!
+  if (hasCompressionMagic && compression === 'gzip') {
     const read = readUntilDamage(source.read, losses, sizeBytes ?? 0)
     return { ...commonFields, compression, read, close: () => source.close() }
   }
@@ -70,13 +72,14 @@ export async function openSalvage(
   return { ...commonFields, compression, read, close: () => compressedSource.close() }
 }
 
-async function isSnapshot(read: Read): Promise<boolean> {
-  const first = new Uint8Array(4)
-  await readFully(read, first)
-  return new DataView(first.buffer).getInt32(0) === SNAPSHOT_MAGIC
+async function readsSnapshotMagic(read: Read): Promise<boolean> {
+  const magic = new Uint8Array(4)
+  await readFully(read, magic)
+  return new DataView(magic.buffer).getInt32(0) === SNAPSHOT_MAGIC
 }
 
-function readUntilDamage(read: Read, { damages }: Damages, size: number): Read {
+/** Wraps `read` so that a decompression error is added to `damages`, and then looks like the end of the file. */
+function readUntilDamage(read: Read, { damages }: Damages, fileBytes: number): Read {
   return async (into) => {
     if (damages.length > 0) return 0
     try {
@@ -84,8 +87,8 @@ function readUntilDamage(read: Read, { damages }: Damages, size: number): Read {
     } catch (error) {
       const cause = decompressionFailure(error)
       if (cause === undefined) throw error
-      const at = cause instanceof FormatError ? Math.min(cause.offset, size) : size
-      damages.push({ from: at, to: size, why: cause.message })
+      const at = cause instanceof FormatError ? Math.min(cause.offset, fileBytes) : fileBytes
+      damages.push({ from: at, to: fileBytes, why: cause.message })
       return 0
     }
   }
@@ -97,19 +100,20 @@ function decompressionFailure(error: unknown): Error | undefined {
   return error instanceof FormatError ? error : undefined
 }
 
+/** Yields the intact blocks, and adds each damaged range to `breaks` and `damages`. */
 async function* decompressSnappy(
   pieces: AsyncGenerator<Uint8Array>,
   { breaks, damages }: Damages,
 ): AsyncGenerator<Uint8Array> {
   const salvage = snappySalvage(SNAPSHOT_START)
-  let offset = 0
+  let decompressedOffset = 0
   const emitParts = function* (parts: ReturnType<typeof salvage.end>): Generator<Uint8Array> {
     for (const part of parts) {
       if (part.kind === 'lost') {
-        breaks.push(offset)
+        breaks.push(decompressedOffset)
         damages.push({ from: part.from, to: part.to, why: 'the compressed blocks are damaged' })
       } else {
-        offset += part.bytes.length
+        decompressedOffset += part.bytes.length
         yield part.bytes
       }
     }

@@ -1,4 +1,7 @@
-/* Inspects local processes and the owners of listening ports, which needs /proc. installation/ lists the servers. */
+/*
+ * Inspects local processes and the owners of listening ports through /proc. The list of a host's ZooKeeper servers
+ * comes from the modules in installation/.
+ */
 import { readdir, readlink } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { findOpenFile, processIds } from '../io/open-files.ts'
@@ -44,6 +47,7 @@ export async function openResources(
 ): Promise<{ readonly files: readonly string[]; readonly ports: readonly number[] }> {
   const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => [])
   const files = await Promise.all(descriptors.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')))
+  // The table covers the whole network namespace, so only the sockets that this process has open are kept.
   const processSockets = (await socketTable(`/proc/${pid}`))?.filter(({ inode }) => files.includes(`socket:[${inode}]`))
   return { files, ports: processSockets?.map(({ port }) => port) ?? [] }
 }
@@ -54,17 +58,17 @@ export function isServerMain(argument: string): boolean {
 
 /** Finds the local server that listens on a port; undefined if there is none or it is not visible. */
 export async function serverListening(port: number): Promise<ProcessIdentity | undefined> {
-  const socket = (await listeningSockets()).get(port)
-  const pid = socket === undefined ? undefined : socketOwnerPid(socket)
+  const socketInode = (await listeningSockets()).get(port)
+  const pid = socketInode === undefined ? undefined : socketOwnerPid(socketInode)
   return pid !== undefined && (await serverCommand(pid)) !== undefined ? processIdentity(pid) : undefined
 }
 
 /** Finds the process that owns the socket with this inode. */
-export function socketOwnerPid(socket: string): number | undefined {
-  return findOpenFile(({ file }) => file === `socket:[${socket}]`).found?.pid
+export function socketOwnerPid(socketInode: string): number | undefined {
+  return findOpenFile(({ file }) => file === `socket:[${socketInode}]`).found?.pid
 }
 
-const LISTEN = '0A'
+const TCP_STATE_LISTEN = '0A'
 
 /** Maps each listening port to the inode of its socket. */
 export async function listeningSockets(): Promise<ReadonlyMap<number, string>> {
@@ -83,9 +87,10 @@ export interface Socket {
 export async function socketTable(proc = '/proc'): Promise<readonly Socket[] | undefined> {
   const tables = await Promise.all([`${proc}/net/tcp`, `${proc}/net/tcp6`].map(textOrEmpty))
   if (tables.join('') === '') return undefined
-  const rows = tables.flatMap((table) => table.trim().split('\n').slice(1))
-  const fields = rows.map((row) => row.trim().split(/\s+/))
-  return fields.filter((row) => row[SOCKET_COLUMN.state] === LISTEN).map(parseSocket)
+  // The first line of each table holds the column headings.
+  const lines = tables.flatMap((table) => table.trim().split('\n').slice(1))
+  const rows = lines.map((row) => row.trim().split(/\s+/))
+  return rows.filter((row) => row[SOCKET_COLUMN.state] === TCP_STATE_LISTEN).map(parseSocket)
 }
 
 /** The columns of /proc/net/tcp. */

@@ -18,7 +18,7 @@ export interface Obstacle {
 /** Returns why the directory cannot be created, or undefined if it can. Throws `input.unreadable`. */
 export async function obstacle(directory: string): Promise<Obstacle | undefined> {
   const path = await resolveRealPath(directory)
-  const entries = await entriesOf(path)
+  const entries = await readEntries(path)
   if (entries === 'file') return { code: 'refused.target-exists', why: `${directory} already exists` }
   const [foreignEntry] = foreignEntries(path)
   if (foreignEntry !== undefined) {
@@ -30,15 +30,15 @@ export async function obstacle(directory: string): Promise<Obstacle | undefined>
   if (server !== undefined) {
     return { code: 'refused.running-server', why: `a running server is using ${directory}: ${server.why}` }
   }
-  return ancestorObstacle(directory, path)
+  return findAncestorObstacle(directory, path)
 }
 
 /** Checks each ancestor of the real path `path`, nearest first. `directory` is the target as the messages name it. */
-async function ancestorObstacle(directory: string, path: string): Promise<Obstacle | undefined> {
+async function findAncestorObstacle(directory: string, path: string): Promise<Obstacle | undefined> {
   const ancestor = dirname(path)
-  const siblings = await entriesOf(ancestor)
+  const siblings = await readEntries(ancestor)
   if (siblings === 'file') return { code: 'refused.target-exists', why: `${ancestor} is not a directory` }
-  if (isServerDirectory(ancestor, basename(path), siblings ?? [])) {
+  if (wouldServerRead(ancestor, basename(path), siblings ?? [])) {
     const why = `${directory} would be inside ${ancestor}, which contains a server's data files`
     return { code: 'refused.server-directory', why }
   }
@@ -48,15 +48,18 @@ async function ancestorObstacle(directory: string, path: string): Promise<Obstac
     return { code: 'refused.running-server', why }
   }
   if (ancestor === dirname(ancestor)) return undefined
-  return ancestorObstacle(directory, ancestor)
+  return findAncestorObstacle(directory, ancestor)
 }
 
+/** A directory is checked for a running server only if it contains one of these names. */
 const SERVER_ENTRIES: ReadonlySet<string> = new Set(['version-2', 'myid', 'zookeeper_server.pid'])
 
-/** True inside a version-2, for a data file name among other data files, and for a data directory's `version-2`. */
-function isServerDirectory(directory: string, name: string, entries: readonly string[]): boolean {
+/** Whether a server could take a new entry `name` in `directory` for its own data. `entries` are the present ones. */
+function wouldServerRead(directory: string, name: string, entries: readonly string[]): boolean {
   if (basename(directory) === 'version-2') return true
+  // The entry would be named like a data file, and be among other data files.
   if (entries.some((entry) => entry !== name && isServerFileName(entry)) && isServerFileName(name)) return true
+  // The entry would become the version-2 of a server's dataDir.
   return name === 'version-2' && entries.some((entry) => entry === 'myid' || entry === 'zookeeper_server.pid')
 }
 
@@ -74,8 +77,8 @@ export async function resolveRealPath(directory: string): Promise<string> {
   }
 }
 
-/** Returns 'file' if something other than a directory has this path, and undefined if nothing has. */
-async function entriesOf(path: string): Promise<readonly string[] | 'file' | undefined> {
+/** Lists a directory. Returns 'file' if the path is anything but a directory, and undefined if it does not exist. */
+async function readEntries(path: string): Promise<readonly string[] | 'file' | undefined> {
   try {
     if (!(await stat(path)).isDirectory()) return 'file'
     return await readdir(path)

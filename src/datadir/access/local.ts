@@ -49,22 +49,23 @@ export interface LocalAccess {
 
 const GROUP_WRITE = 0o020
 const ACL_MARK_COLUMN = 'drwxrwxrwx'.length
+/** Stands in for the ancestors of a copy, whose permissions do not apply to the server. */
 const OPEN_DIRECTORY: Inode = { uid: 0, gid: 0, mode: 0o755, hasAcl: false }
 /** The magic numbers of SquashFS, ISO 9660 and EROFS. An image has no free space, whatever disk it was copied from. */
 const IMAGE_TYPES: ReadonlySet<number> = new Set([0x73717368, 0x9660, 0xe0f5e1e2])
 
-/** Throws `usage` for an unknown user. */
+/** Determines the server's user, and that user's access to both directories. Throws `usage` for an unknown user. */
 export function localAccess(options: LocalOptions): LocalAccess {
   const { snapshots, logs } = options
-  const directories = [...new Set([snapshots, logs].map(rootOf))]
-  const { pid, ...evidence } = localUserEvidence(directories[0]!, options.user)
-  const user = serverUserOf({ ...evidence, directories, inodeOf })
+  const roots = [...new Set([snapshots, logs].map(rootOf))]
+  const { pid, ...evidence } = localUserEvidence(roots[0]!, options.user)
+  const user = serverUserOf({ ...evidence, directories: roots, inodeOf })
 
   const sidecarPaths = [snapshots, logs]
     .map(nearestExisting)
-    .filter((path) => isReadOnly(path) && isCallersMount(path, pid))
-  const isSidecarMount = (path: string): boolean => sidecarPaths.length > 0 && isCallersMount(path, pid)
-  const view = serverView(options, directories, isSidecarMount)
+    .filter((path) => isReadOnly(path) && isReadOnlyForCallerOnly(path, pid))
+  const isSidecarMount = (path: string): boolean => sidecarPaths.length > 0 && isReadOnlyForCallerOnly(path, pid)
+  const view = serverView(options, roots, isSidecarMount)
   const permission = (path: string, rights: number): Permission => permissionOf(user, view, path, rights, inodeOf(path))
 
   const describe = (path: string): DataDirectory => describeDirectory(path, { user, permission }, sidecarPaths)
@@ -74,7 +75,7 @@ export function localAccess(options: LocalOptions): LocalAccess {
 }
 
 /** Whether a mount is read-only for zkops alone. A sidecar has its own read-only mounts of the server's volumes. */
-function isCallersMount(path: string, serverPid: number | undefined): boolean {
+function isReadOnlyForCallerOnly(path: string, serverPid: number | undefined): boolean {
   if (!isReadOnlyView(path)) return false
   return serverPid === undefined || !mountOf(path, serverPid)?.options.startsWith('ro')
 }
@@ -109,15 +110,15 @@ function describeDirectory(
   sidecarPaths: readonly string[],
 ): DataDirectory {
   const existingPath = nearestExisting(path)
-  // Below a directory that zkops may not enter, the path may exist unseen.
+  // A path may exist unseen below a directory that zkops may not enter, so it does not count as missing there.
   const isMissing = existingPath !== path && isGranted(existingPath, SEARCH) !== false
   const names = isMissing ? [] : listDirectory(path).names
   const writable = permission(isMissing ? existingPath : path, WRITE | SEARCH)
   return {
     path: rootOf(path),
     store: isMissing ? { path, isMissing, writable } : { path, writable, listable: permission(path, READ) },
-    dataFiles: names?.map((name) => dataFile(path, name, permission)),
-    disk: diskOf(existingPath, user),
+    dataFiles: names?.map((name) => lazyDataFile(path, name, permission)),
+    disk: readDiskSpace(existingPath, user),
     isReadOnlyView: sidecarPaths.includes(existingPath),
   }
 }
@@ -133,14 +134,15 @@ export async function judgeLocalStart(
   const isNewestUnwritable = (directory: DataDirectory, kind: 'log' | 'snapshot'): boolean =>
     filesOf(directory, kind)[0]?.file.writable.answer === 'no'
   if (!isNewestUnwritable(snapshots, 'snapshot') && !isNewestUnwritable(logs, 'log')) return judgeStart(evidence)
+
   const location = { directory: snapshots.path, snapshots: snapshots.store.path, logs: logs.store.path }
   const options = { depth: 'quick', juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress } as const
   const reach = await reachOf(location, options).catch(ignoreKinds('input'))
   return judgeStart({ ...evidence, lastZxid: reach?.lastZxid })
 }
 
-/** A directory can have many thousands of files, and only a few are examined. */
-function dataFile(directory: string, name: string, permission: LocalAccess['permission']): DataFile {
+/** A directory can have many thousands of files and only a few are examined, so the properties are read on demand. */
+function lazyDataFile(directory: string, name: string, permission: LocalAccess['permission']): DataFile {
   const path = join(directory, name)
   return {
     name,
@@ -165,8 +167,8 @@ function inodeOf(path: string): Inode | undefined {
 }
 
 /**
- * Asks ls, because Node cannot read ACLs. Not every ls marks them, so the answer is unknown if the directory is
- * group-writable, which is how an ACL that grants write access shows in the mode.
+ * Runs ls to detect an ACL, because Node cannot read ACLs. An ACL that grants write access makes a directory look
+ * group-writable, and not every ls marks ACLs, so the answer for such a directory is undefined (unknown).
  */
 function hasAcl(path: string): boolean | undefined {
   const stat = statOf(path)
@@ -185,7 +187,8 @@ export function isGranted(path: string, rights: number): boolean | undefined {
   }
 }
 
-function diskOf(path: string, user: Pick<ServerUser, 'uid'> | undefined): DiskSpace | undefined {
+/** Returns undefined if the file system cannot be queried, reports no size, or is an image. */
+function readDiskSpace(path: string, user: Pick<ServerUser, 'uid'> | undefined): DiskSpace | undefined {
   try {
     const figures = fileSystemOf(path)
     const { type, blocks, freeBytes, files, ffree } = figures

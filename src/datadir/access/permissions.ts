@@ -70,7 +70,7 @@ export interface FileSystemView {
   isGranted(path: string, rights: number): boolean | undefined
 }
 
-/** Checks `rights` on a path, and the right to search each of its ancestors. `inode` replaces that of the view. */
+/** Checks `rights` on a path, and the right to search each ancestor. Pass `inode` to override the view's inode. */
 export function permissionOf(
   user: Credentials | undefined,
   view: FileSystemView,
@@ -79,23 +79,24 @@ export function permissionOf(
   inode: Inode | undefined = view.inodeOf(path),
 ): Permission {
   if (user === undefined) return UNKNOWN
-  const mount = rights & WRITE ? view.readOnlyMountOf(path) : undefined
-  if (mount !== undefined) return { answer: 'no', why: `${mount} is mounted read-only for the server` }
-  const bestAnswer = user.doubt === undefined ? ALLOWED : UNKNOWN
+  const readOnlyMount = rights & WRITE ? view.readOnlyMountOf(path) : undefined
+  if (readOnlyMount !== undefined) return { answer: 'no', why: `${readOnlyMount} is mounted read-only for the server` }
+  const answerIfAllowed = user.doubt === undefined ? ALLOWED : UNKNOWN
   const isGranted = kernelAnswer(user, view, path, rights)
-  if (isGranted) return bestAnswer
+  if (isGranted) return answerIfAllowed
 
-  const steps = ancestorsOf(path).map((ancestor) => searchPermission(user, view, ancestor))
-  steps.push(permissionByMode(user, view, 'it', path, inode, rights))
-  const denial = steps.find(({ answer }) => answer === 'no')
+  // The kernel has denied access (false) or has no answer (undefined). The modes explain the denial, or decide alone.
+  const permissionsAlongPath = ancestorsOf(path).map((ancestor) => searchPermission(user, view, ancestor))
+  permissionsAlongPath.push(permissionByMode(user, view, 'it', path, inode, rights))
+  const denial = permissionsAlongPath.find(({ answer }) => answer === 'no')
   if (denial !== undefined) return denial
   if (isGranted === undefined || inode === undefined) {
-    return steps.every((step) => step === ALLOWED) ? bestAnswer : UNKNOWN
+    return permissionsAlongPath.every((step) => step === ALLOWED) ? answerIfAllowed : UNKNOWN
   }
 
   // The kernel has denied access for a reason that the modes do not show.
   const why = `the kernel denies uid ${user.uid} access; check its groups, getfacl and lsattr`
-  return { ...denialOf(user, 'it', path, inode, rights), why, whyWithPath: why }
+  return { ...createDenial(user, 'it', path, inode, rights), why, whyWithPath: why }
 }
 
 /** Lists the ancestors from the top down, without the root directory. */
@@ -109,14 +110,19 @@ function searchPermission(user: Credentials, view: FileSystemView, directory: st
   return permissionByMode(user, view, directory, directory, view.inodeOf(directory), SEARCH)
 }
 
-/** The caller's answer holds for a server with the same uid, unless their capabilities or groups explain it. */
+/**
+ * Asks the kernel about the caller's access, which also applies to a server with the same uid. Returns undefined if the
+ * answer does not carry over to the server.
+ */
 function kernelAnswer(user: Credentials, view: FileSystemView, path: string, rights: number): boolean | undefined {
   const { caller } = view
   if (caller?.uid !== user.uid) return undefined
   const answer = view.isGranted(path, rights)
   const isPrivileged = (user.overrides & rights) === rights
+  // A server may run as root without root's capabilities, and then the caller's answer does not apply.
   if (user.uid === 0) return isPrivileged ? answer : undefined
   const hasMoreGroups = user.hasAllGroups && user.groups.some((gid) => !caller.groups.includes(gid))
+  // A denial does not apply to a server that has capabilities or groups which the caller lacks.
   return answer === false && (isPrivileged || hasMoreGroups) ? undefined : answer
 }
 
@@ -134,23 +140,25 @@ function permissionByMode(
   const ownerMay = modeGrants(mode, 'owner', rights)
   const groupMay = modeGrants(mode, 'group', rights)
   const othersMay = modeGrants(mode, 'others', rights)
-  const deny = (): Denial => denialOf(user, subject, path, inode, rights)
+  const deny = (): Denial => createDenial(user, subject, path, inode, rights)
   const allowIf = (isAllowed: boolean): Permission => (isAllowed ? ALLOWED : deny())
 
   if ((user.overrides & rights) === rights) return ALLOWED
   if (user.uid === uid) return allowIf(ownerMay)
-  // The group bits of a file with an ACL are its mask, which limits every entry.
+  // The group bits of a file with an ACL are a mask that limits every entry, so no ACL can lift this denial.
   if (!groupMay && !othersMay) return deny()
   if (hasAcl) return UNKNOWN
   if (user.groups.includes(gid)) return allowIf(groupMay)
   if (othersMay) return ALLOWED
-  // The user may be in the file's group unnoticed. Membership of the group root would show on the user's own files.
+  // If the user's groups are not all known, they may include the file's group. The group root is the exception, because
+  // that membership would show on the user's own files.
   if (!user.hasAllGroups && gid !== 0) return UNKNOWN
+  // Only an ACL could still grant access, so a denial requires that the file is known to have none.
   const isWithoutAcl = (hasAcl ?? view.hasAcl?.(path)) === false
   return isWithoutAcl ? deny() : UNKNOWN
 }
 
-function denialOf(user: Credentials, subject: string, path: string, inode: Inode, rights: number): Denial {
+function createDenial(user: Credentials, subject: string, path: string, inode: Inode, rights: number): Denial {
   const { uid, mode } = inode
   const owner = inode.user ?? (uid === 0 ? 'root' : `uid ${uid}`)
   const facts = `belongs to ${owner} with mode ${mode.toString(8)}, and the server runs as ${user.name ?? `uid ${user.uid}`}`

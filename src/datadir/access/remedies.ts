@@ -25,7 +25,10 @@ export function accessCommands(obstacles: readonly Obstacle[], user: ServerUser,
   return accessFixes(obstacles, user, roots).map(({ command }) => command)
 }
 
-/** Returns the commands for root, in order. `roots` are dataDir and dataLogDir. They change no file's content. */
+/**
+ * Returns the commands that remove the obstacles, in order. The commands change no file's content. `roots` are dataDir
+ * and dataLogDir.
+ */
 export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, roots: readonly string[]): AccessFix[] {
   const owner = quoted(user.name ?? String(user.uid))
   const fixes = obstacles.flatMap(({ code, path, denial }): PathFix[] => {
@@ -40,8 +43,11 @@ export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, ro
     if (isAboveDataDir && code === 'data.missing') {
       return [{ command: `install -d -o ${owner}`, path: posix.dirname(path), needsRoot: true }]
     }
+    // A file that already belongs to the server's user needs no new owner.
     return ownerFixes(blocker, blocker.uid === user.uid ? undefined : owner)
   })
+
+  // Fixes with the same command are joined into one command line with several paths.
   const prefix = user.commandPrefix === undefined ? [] : [user.commandPrefix]
   return [...groupBy(fixes, ({ command }) => command)].map(([command, commandFixes]) => ({
     command: [...prefix, command, ...new Set(commandFixes.map(({ path }) => quoted(path)))].join(' '),
@@ -49,17 +55,21 @@ export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, ro
   }))
 }
 
-/** Only version-2 is changed recursively. The final slash makes that work if it is a symbolic link. */
-function ownerFixes({ path, mode, rights }: Blocker, owner: string | undefined): PathFix[] {
+/**
+ * Gives the blocker to `newOwner`, if there is one, and adds the rights that its owner lacks. Only version-2 is changed
+ * recursively, with a final slash in case it is a symbolic link.
+ */
+function ownerFixes({ path, mode, rights }: Blocker, newOwner: string | undefined): PathFix[] {
   const isRecursive = posix.basename(path) === 'version-2'
   const flag = isRecursive ? ' -R' : ''
   const target = isRecursive ? `${path}/` : path
   const fixes: PathFix[] = []
-  if (owner !== undefined) fixes.push({ command: `chown${flag} ${owner}`, path: target, needsRoot: true })
+  if (newOwner !== undefined) fixes.push({ command: `chown${flag} ${newOwner}`, path: target, needsRoot: true })
   if (!modeGrants(mode, 'owner', rights)) fixes.push({ command: `chmod${flag} u+rwX`, path: target, needsRoot: false })
   return fixes
 }
 
+/** Lists the server's user as an unknown fact if there is doubt about it, and otherwise returns nothing. */
 export function unknownUser(user: Credentials | undefined): readonly Unknown[] {
   const hint = RESOLVER_FINDINGS['data.user-unknown'].remedy
   return user?.doubt === undefined ? [] : [{ fact: 'user', why: user.doubt, flag: '--user', hint }]
@@ -72,9 +82,10 @@ export function readOnlyFinding(file: string, severity: Finding['severity']): Fi
 
 /** Reports what a verdict has assumed about the server's user and mounts. */
 export function assumptionFindings(user: Credentials | undefined, directories: readonly DataDirectory[]): Finding[] {
-  const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
-  const mounts = view === undefined ? [] : [readOnlyFinding(view.store.path, 'warning')]
-  return [...unknownUser(user).map((fact) => unknownFinding(fact)), ...mounts]
+  const readOnlyDirectory = directories.find(({ isReadOnlyView }) => isReadOnlyView)
+  const mountFindings =
+    readOnlyDirectory === undefined ? [] : [readOnlyFinding(readOnlyDirectory.store.path, 'warning')]
+  return [...unknownUser(user).map((fact) => unknownFinding(fact)), ...mountFindings]
 }
 
 /** One finding for each kind of obstacle. `subject` names the server. */
@@ -83,12 +94,18 @@ export function obstacleFindings(
   subject: string,
   remedyOf: (group: readonly Obstacle[]) => string | undefined,
 ): readonly Finding[] {
+  // A lack of space is reported for each path. All other obstacles are grouped by their code.
   const groups = groupBy(obstacles, ({ code, path, space }) => (space === undefined ? code : path))
   return [...groups.values()].map((group) => {
     const firstFailure = group.find(({ effect }) => effect !== 'risk')
     const { code, path: file, problem, space: evidence } = firstFailure ?? group[0]!
-    const more = group.length === 1 ? '' : ` (and ${group.length - 1} more)`
+    const countSuffix = group.length === 1 ? '' : ` (and ${group.length - 1} more)`
     const details = { file, evidence, remedy: remedyOf(group) }
-    return dataFinding(code, firstFailure === undefined ? 'warning' : 'error', `${subject} ${problem}${more}`, details)
+    return dataFinding(
+      code,
+      firstFailure === undefined ? 'warning' : 'error',
+      `${subject} ${problem}${countSuffix}`,
+      details,
+    )
   })
 }

@@ -36,7 +36,7 @@ const NO_MATCH: AuditInfo = { user: null, ip: null, match: 'none', ambiguous: fa
 const EPHEMERAL_END = 'ephemeralZNodeDeletionOnSessionCloseOrExpire'
 const MAX_ACTORS_PER_SESSION = 16
 /** The names of the operations that have their own audit line. */
-const OPERATIONS: Readonly<Record<number, string>> = {
+const AUDIT_OPERATION_NAMES: Readonly<Record<number, string>> = {
   [OP.create]: 'create',
   [OP.create2]: 'create',
   [OP.createContainer]: 'create',
@@ -48,25 +48,31 @@ const OPERATIONS: Readonly<Record<number, string>> = {
   [OP.reconfig]: 'reconfig',
 }
 
-/** Throws `input.missing`, `input.unreadable`, and `input.no-audit` for a file without any audit line. */
+/**
+ * Indexes the audit logs, and returns a function that looks up a change in them. Throws `input.missing`,
+ * `input.unreadable`, and `input.no-audit` for a file without any audit line.
+ */
 export async function readAudit(
   files: readonly string[],
   isWatched: (znode: string) => boolean,
   signal: AbortSignal,
 ): Promise<AuditJoin> {
-  const operations = new Map<string, Actor[]>()
-  const sessions = new Map<bigint, Actor[]>()
+  const actorsByOperation = new Map<string, Actor[]>()
+  const actorsBySession = new Map<bigint, Actor[]>()
   const indexRecord = (record: AuditRecord): void => {
-    // This line names the server's own user, not the client.
+    // The removal of an ephemeral znode is logged with the server's own user, so it does not identify the client.
     if (record.operation === EPHEMERAL_END) return
     const { user, ip, timeMs, znode } = record
-    const sessionActors = getOrInsert(sessions, record.session, () => [])
-    if (sessionActors.length < MAX_ACTORS_PER_SESSION && sessionActors.every((actor) => differs(actor, record))) {
+    const sessionActors = getOrInsert(actorsBySession, record.session, () => [])
+    if (
+      sessionActors.length < MAX_ACTORS_PER_SESSION &&
+      sessionActors.every((actor) => isDifferentActor(actor, record))
+    ) {
       sessionActors.push({ user, ip, timeMs })
     }
     if (record.success && znode !== null && isWatched(znode)) {
-      const lines = getOrInsert(operations, keyOf(record.session, record.operation, znode), () => [])
-      addToRun(lines, { user, ip, timeMs })
+      const actors = getOrInsert(actorsByOperation, operationKey(record.session, record.operation, znode), () => [])
+      addToRun(actors, { user, ip, timeMs })
     }
   }
 
@@ -75,10 +81,11 @@ export async function readAudit(
   return (event) => {
     // Session 0 marks a change made by the server.
     if (event.session === 0n) return NO_MATCH
-    const operation = OPERATIONS[event.type]
-    const lines = operation === undefined ? undefined : operations.get(keyOf(event.session, operation, event.path))
-    if (lines !== undefined) return nearestActor(lines, event, 'operation')
-    const sessionActors = sessions.get(event.session)
+    const operation = AUDIT_OPERATION_NAMES[event.type]
+    const actors =
+      operation === undefined ? undefined : actorsByOperation.get(operationKey(event.session, operation, event.path))
+    if (actors !== undefined) return nearestActor(actors, event, 'operation')
+    const sessionActors = actorsBySession.get(event.session)
     return sessionActors === undefined ? NO_MATCH : nearestActor(sessionActors, event, 'session')
   }
 }
@@ -98,35 +105,38 @@ async function forEachRecord(file: string, signal: AbortSignal, visit: (record: 
   })
 }
 
-/** Keeps only the first and the last of consecutive lines with the same user and address. */
-function addToRun(lines: Actor[], actor: Actor): void {
-  const secondLast = lines.at(-2)
-  const last = lines.at(-1)
-  if (secondLast !== undefined && !differs(secondLast, actor) && !differs(last!, actor)) lines[lines.length - 1] = actor
-  else lines.push(actor)
+/** Appends an actor. Of consecutive actors with the same user and address, only the first and the last are kept. */
+function addToRun(actors: Actor[], actor: Actor): void {
+  const secondLast = actors.at(-2)
+  const last = actors.at(-1)
+  if (secondLast !== undefined && !isDifferentActor(secondLast, actor) && !isDifferentActor(last!, actor)) {
+    actors[actors.length - 1] = actor
+  } else {
+    actors.push(actor)
+  }
 }
 
-function nearestActor(lines: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation' | 'session'): AuditInfo {
+function nearestActor(actors: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation' | 'session'): AuditInfo {
   const distance = (actor: Actor) =>
     actor.timeMs === null ? Number.POSITIVE_INFINITY : clockDistance(actor.timeMs, Number(timeMs))
-  let nearest = lines[0]!
-  for (const actor of lines) if (distance(actor) < distance(nearest)) nearest = actor
+  let nearest = actors[0]!
+  for (const actor of actors) if (distance(actor) < distance(nearest)) nearest = actor
   const { user, ip } = nearest
-  return { user, ip, match, ambiguous: lines.some((actor) => differs(actor, nearest)) }
+  return { user, ip, match, ambiguous: actors.some((actor) => isDifferentActor(actor, nearest)) }
 }
 
 const QUARTER_HOUR_MS = 15 * 60_000
 
-/** The distance between two times, ignoring any time zone offset. */
+/** Time zone offsets are multiples of 15 minutes, so the distance between two times is measured modulo that. */
 function clockDistance(a: number, b: number): number {
   const remainderMs = Math.abs(a - b) % QUARTER_HOUR_MS
   return Math.min(remainderMs, QUARTER_HOUR_MS - remainderMs)
 }
 
-function keyOf(session: bigint, operation: string, znode: string): string {
+function operationKey(session: bigint, operation: string, znode: string): string {
   return `${hex64(session)} ${operation} ${znode}`
 }
 
-function differs(a: Pick<Actor, 'user' | 'ip'>, b: Pick<Actor, 'user' | 'ip'>): boolean {
+function isDifferentActor(a: Pick<Actor, 'user' | 'ip'>, b: Pick<Actor, 'user' | 'ip'>): boolean {
   return a.user !== b.user || a.ip !== b.ip
 }

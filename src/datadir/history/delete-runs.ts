@@ -28,6 +28,7 @@ export interface SubtreeDeletion {
   readonly earlier: DeleteRun | undefined
 }
 
+/** Whether a client requested the change, as opposed to a cleanup by the server. */
 export const isByClient = ({ cause }: ZnodeEvent): boolean => cause === 'explicit' || cause === 'multi'
 
 /** Follows the changes to the subtree at `root`, which `add` must receive in zxid order. */
@@ -35,6 +36,7 @@ export class DeleteRuns {
   /** The last deletion of the root so far. */
   last: SubtreeDeletion | undefined
   private readonly root: string
+  /** The open run of each session. */
   private readonly bySession = new Map<bigint, DeleteRun>()
   /** The creation zxids of the persistent znodes that were created while a run was open. */
   private readonly creationZxids = new Map<string, bigint>()
@@ -68,16 +70,24 @@ export class DeleteRuns {
 
   private addDelete({ session, path, zxid, kind, timeMs }: ZnodeEvent): void {
     const lastMs = Number(timeMs)
-    const next: DeleteRun = { firstZxid: zxid, firstMs: lastMs, lastMs, count: 1, isEphemeral: kind === 'ephemeral' }
+    const singleDelete: DeleteRun = {
+      firstZxid: zxid,
+      firstMs: lastMs,
+      lastMs,
+      count: 1,
+      isEphemeral: kind === 'ephemeral',
+    }
     let run = this.bySession.get(session)
-    // This znode was created after the run began, so no single point in time has every znode that the run deleted.
+    // If the znode was created after the run began, no single point in time has every znode that the run deleted, so a
+    // new run starts here. A znode without a recorded creation is older than every open run, and counts as zxid 0.
     if (run !== undefined && (this.creationZxids.get(path) ?? 0n) > run.firstZxid) {
       if (!run.isEphemeral) this.refilledRun = mergeRuns(this.refilledRun, run)
       run = undefined
     }
-    this.bySession.set(session, mergeRuns(run, next))
+    this.bySession.set(session, mergeRuns(run, singleDelete))
   }
 
+  /** Records the deletion of the root in `last`, and discards the open runs. */
   private finish(event: ZnodeEvent): void {
     const timeMs = Number(event.timeMs)
     const sessionRun = isByClient(event) ? this.bySession.get(event.session) : undefined
@@ -94,7 +104,7 @@ export class DeleteRuns {
   /** Walks back from the start of the deletion through the other runs, until a pause separates them. */
   private earliestPrecedingRun(event: ZnodeEvent, run: DeleteRun | undefined): DeleteRun | undefined {
     const startZxid = run?.firstZxid ?? event.zxid
-    // A server deletes a container only at the next check after its last child is gone.
+    // A server deletes an empty container only at its next check, so the search starts that much earlier.
     const cleanupDelayMs = isByClient(event) ? 0 : CONTAINER_CHECK_MS
     let startMs = run?.firstMs ?? Number(event.timeMs) - cleanupDelayMs
 

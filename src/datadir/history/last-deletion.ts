@@ -43,9 +43,11 @@ export async function lastDeletion(path: string, logs: ReadLogsOptions): Promise
     if (part.kind === 'done') findings.push(...part.findings.filter(({ code }) => code === 'story.unlisted-ephemerals'))
   }
   if (runs.last === undefined) return { deletion: undefined, findings }
+
+  // `run` is undefined if a single transaction deleted the znode. `earlier` holds other deletes shortly before.
   const { event, run, earlier } = runs.last
   const zxid = run?.firstZxid ?? event.zxid
-  const { ancestor, lastMs } = await enclosingDelete(runs.last, logs)
+  const { ancestor, lastMs } = await findEnclosingDelete(runs.last, logs)
   const firstMs = (earlier ?? run)?.firstMs ?? Number(event.timeMs)
   const action = run === undefined ? 'deletes' : 'starts the recursive delete of'
   const text = `just before ${hex64(zxid)}, which ${action} ${path}`
@@ -54,6 +56,7 @@ export async function lastDeletion(path: string, logs: ReadLogsOptions): Promise
   return { deletion: { zxid, text, period }, findings: [...findings, ...runFindings(runs.last, ancestor)] }
 }
 
+/** Explains which deletes the point in time precedes, and warns of znodes that were already gone by then. */
 function runFindings({ event, run, earlier }: SubtreeDeletion, ancestor: string | undefined): Finding[] {
   const { path } = event
   const findings: Finding[] = []
@@ -85,7 +88,7 @@ interface EnclosingDelete {
 }
 
 /** Checks whether the deletion is a part of a larger one. Only the deletes of one session are decoded. */
-async function enclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOptions): Promise<EnclosingDelete> {
+async function findEnclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOptions): Promise<EnclosingDelete> {
   const startZxid = run?.firstZxid ?? event.zxid
   const ancestors = ancestorsBelowRoot(event.path)
   if (ancestors.length === 0 || !isByClient(event)) return { ancestor: undefined, lastMs: Number(event.timeMs) }
@@ -95,19 +98,20 @@ async function enclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOp
   const isIncomplete = (path: string): boolean => incompleteAncestors.has(path)
   let ancestor: string | undefined
   let lastMs = 0
-  for await (const { zxid, timeMs, paths } of deletesOf(event.session, ancestors.at(-1)!, logs)) {
+  for await (const { zxid, timeMs, paths } of readSessionDeletes(event.session, ancestors.at(-1)!, logs)) {
     const followsPause = timeMs - lastMs > MAX_PAUSE_MS
     // A pause separates recursive deletes: neither the deletes after it nor those before it are part of this one.
     if (followsPause && zxid > event.zxid) break
     if (followsPause && zxid <= startZxid) incompleteAncestors.clear()
     lastMs = timeMs
+    // Earlier deletes make ancestors incomplete. A later delete of such an ancestor reveals the larger deletion.
     if (zxid < startZxid) markIncomplete(incompleteAncestors, ancestors, paths)
     else ancestor = paths.findLast(isIncomplete) ?? ancestor
   }
   return { ancestor, lastMs }
 }
 
-/** Nearest first. */
+/** Lists the ancestors of a znode other than `/`, nearest first. */
 function ancestorsBelowRoot(znode: string): readonly string[] {
   const ancestors: string[] = []
   for (let path = parentPath(znode); path !== '/'; path = parentPath(path)) ancestors.push(path)
@@ -133,7 +137,7 @@ interface DeleteTxn {
 }
 
 /** Yields the transactions in which the session deletes znodes of the subtree at `root`. */
-async function* deletesOf(session: bigint, root: string, logs: ReadLogsOptions): AsyncGenerator<DeleteTxn> {
+async function* readSessionDeletes(session: bigint, root: string, logs: ReadLogsOptions): AsyncGenerator<DeleteTxn> {
   for await (const part of readLogHistory(logs)) {
     if (part.kind === 'end') continue
     const { view, table, count } = part
@@ -150,6 +154,7 @@ async function* deletesOf(session: bigint, root: string, logs: ReadLogsOptions):
 
 function deletedPaths({ body }: Txn): string[] {
   const bodies = body.kind === 'multi' ? (body.ops ?? []).map((op) => op.body) : [body]
+  // A multi with a failed operation has no effect, so it deletes nothing.
   if (bodies.some(({ kind }) => kind === 'error')) return []
   return bodies.flatMap((operation) =>
     operation.kind === 'delete' && operation.path !== null ? [textOf(operation.path)] : [],

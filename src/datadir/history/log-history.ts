@@ -72,11 +72,12 @@ export async function* logHistory(
 ): AsyncGenerator<HistoryEvents | HistoryLogEnd | HistoryDone> {
   const { path, recursive, window } = options
   checkStoredPath(path)
-  const prefix = childPath(path, '')
-  const isWatched = (znode: string): boolean => znode === path || (recursive && znode.startsWith(prefix))
+  const descendantPrefix = childPath(path, '')
+  const isWatched = (znode: string): boolean => znode === path || (recursive && znode.startsWith(descendantPrefix))
   const scan = new HistoryScan(options, isWatched, await loadAudit(options, isWatched))
-  const decoder = await loadDecoder(options)
+  const decoderField = await loadDecoder(options)
 
+  // The generator returns the zxid range of the logs, which `for await` would discard, so it is iterated by hand.
   const history = readLogHistory(options, window)
   let next = await history.next()
   for (; !next.done; next = await history.next()) {
@@ -84,7 +85,7 @@ export async function* logHistory(
     if (part.kind === 'end') {
       yield part
     } else {
-      for (const events of scan.eventsIn(part)) yield { kind: 'events', events, ...decoder }
+      for (const events of scan.eventsIn(part)) yield { kind: 'events', events, ...decoderField }
     }
   }
   yield scan.finish(next.value)
@@ -143,6 +144,7 @@ class HistoryScan {
       }
     }
     if (events.length > 0) yield events
+    // A gap after the last watched row still invalidates the states for the next batch.
     if (pendingGapRows.length > 0) this.znodes.recordGap()
   }
 
@@ -171,6 +173,7 @@ class HistoryScan {
   }
 }
 
+/** Reports why the history may mislead: deletions that are not listed, discarded changes, and evicted values. */
 function completenessFindings(path: string, unlistedSessions: number, znodes: WatchedZnodes): Finding[] {
   const findings: Finding[] = []
   if (unlistedSessions > 0) {

@@ -53,11 +53,13 @@ export async function* readLogHistory(
   let highestZxid: bigint | null = null
   let highestZxidFile = ''
   let repeatedRecords = 0
+  /** Returns the findings about gaps and repeated records since the last call, and resets them. */
   const takeFindings = (file: string): Finding[] => {
     const repeatFindings = repeatedRecords === 0 ? [] : [repeatedFinding(file, repeatedRecords)]
     repeatedRecords = 0
     return [...order.endOfFile().flatMap(gapWarning), ...repeatFindings]
   }
+
   for await (const part of read()) {
     const { file } = part.log
     if (part.kind === 'end') {
@@ -69,6 +71,8 @@ export async function* readLogHistory(
       yield { kind: 'end', findings: takeFindings(file), readable: true }
       break
     }
+
+    // Skip the leading records whose zxids were already read.
     const isSameLog = file === highestZxidFile
     const skippedRows = highestZxid === null ? 0 : firstNewRow(part, highestZxid, isSameLog)
     repeatedRecords += skippedRows
@@ -76,6 +80,8 @@ export async function* readLogHistory(
     // Move the remaining rows to the front, because the output writer counts rows from there.
     part.table.copyWithin(0, WORDS_PER_RECORD * skippedRows, WORDS_PER_RECORD * part.count)
     const batch = { ...part, count: part.count - skippedRows }
+
+    // The check appends to `order.gaps`, so the new entries are the gaps of this batch.
     const earlierGapCount = order.gaps.length
     order.batch(batch)
     const gapRows = rowsAfterGaps(order.gaps.slice(earlierGapCount), batch)
@@ -91,6 +97,7 @@ export async function* readLogHistory(
 function rowsAfterGaps(gaps: readonly Gap[], batch: LogBatch): readonly number[] {
   const gapRows: number[] = []
   let row = 0
+  // A gap comes just before the zxid `before`, so that is the zxid of the row to find.
   for (const { before, expectedNormal } of gaps) {
     while (zxidAt(batch, row) !== before) row++
     if (!expectedNormal) gapRows.push(row)
@@ -99,6 +106,7 @@ function rowsAfterGaps(gaps: readonly Gap[], batch: LogBatch): readonly number[]
   return gapRows
 }
 
+/** Creates a predicate for the transactions within the window. */
 export function inWindow({ fromZxid, toZxid, since, until }: HistoryWindow): (zxid: bigint, timeMs: bigint) => boolean {
   return (zxid, timeMs) => {
     if (fromZxid !== undefined && zxid < fromZxid) return false
@@ -123,7 +131,10 @@ export function omittedFinding(omitted: number, what: string): Finding[] {
   return [makeFinding('story.omitted', 'warning', message, { evidence: { omitted }, remedy })]
 }
 
-/** A zxid may occur twice in one log: a request that could not be written gets an error record with the same zxid. */
+/**
+ * Returns the first row that has not been read yet, or the row count if there is none. Within one log, a repeat of the
+ * highest zxid counts as new, because a request that could not be written gets an error record with the same zxid.
+ */
 function firstNewRow(batch: LogBatch, highestZxid: bigint, isSameLog: boolean): number {
   const lowestNewZxid = isSameLog ? highestZxid : highestZxid + 1n
   let row = 0

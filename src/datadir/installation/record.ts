@@ -65,14 +65,16 @@ export interface HostInstallations {
   readonly problem: string | undefined
 }
 
+/** The NAME of the lines that describe the host itself, and not a service. */
 export const HOST = 'host'
 
 export class InstallationRecord {
+  /** The values of each "NAME KEY" pair, in the order of their lines. */
   readonly #facts = new Map<string, string[]>()
 
   constructor(text: string) {
-    for (const [, subject, value] of text.matchAll(/^(\S+ \w+) (.*)/gm)) {
-      this.#facts.set(subject!, [...(this.#facts.get(subject!) ?? []), value!])
+    for (const [, nameAndKey, value] of text.matchAll(/^(\S+ \w+) (.*)/gm)) {
+      this.#facts.set(nameAndKey!, [...(this.#facts.get(nameAndKey!) ?? []), value!])
     }
   }
 
@@ -80,26 +82,28 @@ export class InstallationRecord {
     return this.#facts.get(`${name} ${key}`) ?? []
   }
 
-  /** The last value counts. */
+  /** Returns the last value of a key, or undefined if that value is missing or empty. */
   get(name: string, key: string): string | undefined {
     return this.all(name, key).at(-1) || undefined
   }
 
+  /** Lists the units and init scripts, which are the names that have a `runs` line. */
   serviceNames(): readonly string[] {
-    return [...this.#facts.keys()].flatMap((subject) => /^(\S+) runs$/.exec(subject)?.[1] ?? [])
+    return [...this.#facts.keys()].flatMap((nameAndKey) => /^(\S+) runs$/.exec(nameAndKey)?.[1] ?? [])
   }
 }
 
-const wordsOf = (text: string | undefined): readonly string[] => text?.split(' ').filter(Boolean) ?? []
+const splitWords = (text: string | undefined): readonly string[] => text?.split(' ').filter(Boolean) ?? []
 
+/** The record names an init script by its absolute path, and a unit by its name. */
 export const isInitScript = (name: string): boolean => name.startsWith('/')
 
 export function unitOf(record: InstallationRecord, name: string, serverPid: number | undefined): Unit {
   const fact = (key: string): string | undefined => record.get(name, key)
   return {
     name,
-    files: [...record.all(name, 'FragmentPath'), ...wordsOf(fact('DropInPaths'))],
-    command: wordsOf(fact('ExecStart')),
+    files: [...record.all(name, 'FragmentPath'), ...splitWords(fact('DropInPaths'))],
+    command: splitWords(fact('ExecStart')),
     environmentFiles: record.all(name, 'EnvironmentFiles'),
     user: fact('User'),
     activeState: fact('ActiveState') ?? 'unknown',
@@ -111,9 +115,11 @@ export function unitOf(record: InstallationRecord, name: string, serverPid: numb
 
 export function serviceOf(record: InstallationRecord, name: string): Service {
   const fact = (key: string): string | undefined => record.get(name, key)
-  const [uid, ...groups] = wordsOf(fact('account')).map(Number)
+  const [uid, ...groups] = splitWords(fact('account')).map(Number)
   return {
     name,
+    // A generated unit has its origin in SourcePath. A plain init script has neither property, and its name is its
+    // path.
     file: fact('SourcePath') ?? fact('FragmentPath') ?? name,
     isDedicated: fact('runs') === 'yes',
     config: fact('config'),

@@ -11,6 +11,7 @@ import { isLiveLogName, makeLogName } from '../names.ts'
 
 /** Reports a log whose name differs from its first zxid. */
 export function nameFindings({ file, nameZxid, stray }: LogFile, firstZxid: bigint | null): Finding[] {
+  // `stray` is false for a regular log, and otherwise the kind of copy. `strayFindings` reports the copies.
   const isComparable = nameZxid !== undefined && firstZxid !== null && stray === false
   if (!isComparable || nameZxid === firstZxid) return []
   const message = `the file name says ${hex64(nameZxid)}, but the first record is ${hex64(firstZxid)}: servers order logs by name`
@@ -32,12 +33,14 @@ export function strayFindings(logs: readonly LogFile[]): Finding[] {
   return logs.flatMap((log) => {
     const { file, nameZxid, stray } = log
     const directory = directoryOf(file)
+    // A copy matters only where a server may read it: beside regular logs, or in a version-2 directory.
     if (stray === false || !(liveDirectories.has(directory) || basename(directory) === 'version-2')) return []
     const isOnlyCopy = !logs.some((other) => other.stray === false && other.nameZxid === nameZxid)
     return [strayFinding(log, isOnlyCopy)]
   })
 }
 
+/** `isOnlyCopy` means that no regular log has the same zxid in its name. */
 function strayFinding({ file, nameZxid, stray }: LogFile, isOnlyCopy: boolean): Finding {
   const servers = stray === 'copy' ? SERVERS['stray-copy'] : SERVERS['stray-copy.compressed']
   const serverBehavior =

@@ -32,7 +32,10 @@ interface Coverage {
 }
 
 /** Reads the logs only if the input is ambiguous. Throws `usage.ambiguous-id` and `input.*`. */
-async function resolvePointInTime(pointInTime: PointInTime, source: PointInTimeSource): Promise<ResolvedPointInTime> {
+async function disambiguateFromFiles(
+  pointInTime: PointInTime,
+  source: PointInTimeSource,
+): Promise<ResolvedPointInTime> {
   const { zxid, beforeZxid, localMs, hexReading } = pointInTime
   if (localMs === undefined && hexReading === undefined) return { pointInTime }
   const candidateZxids = [zxid, beforeZxid, hexReading].filter((candidate) => candidate !== undefined)
@@ -46,12 +49,15 @@ async function resolvePointInTime(pointInTime: PointInTime, source: PointInTimeS
 
 /** Resolves an ambiguous value of --at, for files and for backups. Throws `usage.ambiguous-id`. */
 export function disambiguate(requestedPoint: PointInTime, { exists, spans }: Coverage): ResolvedPointInTime {
+  // The parser attaches the other possible readings of the input: as a local time, a hexadecimal zxid or a Unix time.
   const { localMs, hexReading, unixMs, ...pointInTime } = requestedPoint
   const { timeMs } = pointInTime
-  const spanOf = (ms: number): LogSpan | undefined => spans.find((span) => coversTime(span, ms))
+  const findSpanCovering = (ms: number): LogSpan | undefined => spans.find((span) => coversTime(span, ms))
+
+  // A time without a zone was read as UTC into `timeMs`. It is refused if the logs cover only its local reading.
   if (localMs !== undefined) {
-    const span = spanOf(localMs)
-    const coversOnlyLocalTime = span !== undefined && spanOf(timeMs!) === undefined
+    const span = findSpanCovering(localMs)
+    const coversOnlyLocalTime = span !== undefined && findSpanCovering(timeMs!) === undefined
     if (!coversOnlyLocalTime) return { pointInTime }
     return { pointInTime, refusal: zoneRefusal(timeMs!, localMs, span) }
   }
@@ -60,7 +66,7 @@ export function disambiguate(requestedPoint: PointInTime, { exists, spans }: Cov
   const decimalZxid = pointInTime.zxid ?? pointInTime.beforeZxid
   if (decimalZxid === undefined) {
     // The input was read as an age.
-    if (exists(hexReading)) checkAge(timeMs!, hexReading, spans)
+    if (exists(hexReading)) reportAmbiguousAge(timeMs!, hexReading, spans)
     return { pointInTime }
   }
 
@@ -69,7 +75,7 @@ export function disambiguate(requestedPoint: PointInTime, { exists, spans }: Cov
     checkAmbiguousId({ value: decimalZxid, hexReading }, 'zxid', exists)
     return { pointInTime }
   }
-  if (spanOf(unixMs) !== undefined) {
+  if (findSpanCovering(unixMs) !== undefined) {
     warn(`${decimalZxid} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
     return { pointInTime: { timeMs: unixMs } }
   }
@@ -77,8 +83,11 @@ export function disambiguate(requestedPoint: PointInTime, { exists, spans }: Cov
   return { pointInTime }
 }
 
-/** Input such as `4d` is an age, but may have been copied from the name snapshot.4d. */
-function checkAge(timeMs: number, zxid: bigint, spans: readonly LogSpan[]): void {
+/**
+ * Input such as `4d` is an age, but may have been copied from the name snapshot.4d. Throws if the age is before all
+ * logs, and otherwise warns.
+ */
+function reportAmbiguousAge(timeMs: number, zxid: bigint, spans: readonly LogSpan[]): void {
   const input = zxid.toString(16)
   const hint = `Pass ${hex64(zxid)} for the zxid, or ${input.slice(0, -1)}days for the age.`
   if (spans.length > 0 && spans.every(({ firstMs }) => timeMs < firstMs)) {
@@ -116,13 +125,13 @@ export async function findPointInTime(
   requestedPoint: PointInTime,
   source: PointInTimeSource,
 ): Promise<FoundPointInTime> {
-  const { pointInTime, ...verdict } = await resolvePointInTime(requestedPoint, source)
-  return { ...(await restorePoint(pointInTime, source)), ...verdict }
+  const { pointInTime, ...refusalField } = await disambiguateFromFiles(requestedPoint, source)
+  return { ...(await toRestorePoint(pointInTime, source)), ...refusalField }
 }
 
-async function restorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Promise<FoundPointInTime> {
+async function toRestorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Promise<FoundPointInTime> {
   const { zxid, timeMs, beforeZxid, beforeDelete } = pointInTime
-  if (beforeDelete !== undefined) return beforeDeletion(deletionPaths(pointInTime), logs)
+  if (beforeDelete !== undefined) return findPointBeforeDeletion(deletionPaths(pointInTime), logs)
   if (beforeZxid !== undefined) {
     return { until: pointBefore(beforeZxid), text: `just before ${hex64(beforeZxid)}`, findings: [] }
   }
@@ -137,7 +146,11 @@ function pointBefore(zxid: bigint): RestorePoint {
   return { zxid: BigInt.asIntN(64, zxid) - 1n }
 }
 
-async function beforeDeletion(paths: readonly string[], logs: ReadLogsOptions): Promise<FoundPointInTime> {
+/**
+ * `paths` are the readings of one path with and without the chroot. There is at least one, and the first that the logs
+ * delete is used.
+ */
+async function findPointBeforeDeletion(paths: readonly string[], logs: ReadLogsOptions): Promise<FoundPointInTime> {
   if (logs.logPaths.length === 0) {
     throw new ZkopsError('input.no-logs', 'cannot search for the deletion: no transaction logs found', {
       hint: 'Pass the log directory with --log-dir, or pass the zoo.cfg instead of the data directory.',

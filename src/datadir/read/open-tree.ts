@@ -61,12 +61,15 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
       })
     }
     await spoolStdin([inputPath], signal)
-    return openFile(inputPath, options)
+    return openLoneSnapshot(inputPath, options)
   }
+
+  // `until` is undefined if the point in time is a deletion that the logs do not contain.
   const { until, text, findings, refusal } = await findPointInTime(at, { ...options, logPaths: logs })
   if (until === undefined) {
     throw new ZkopsError('input.not-deleted', `the logs in ${logs[0]} contain no point in time ${text}`)
   }
+
   const restored = await restoreVerified({ ...options, snapshots: [inputPath], until })
   const { tree, snapshot, proof, sources } = restored
   const usedLogs = restored.used.map(({ file }) => file)
@@ -90,13 +93,17 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
       ...skippedSnapshots(restored),
       ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, usedLogs[0]),
       ...restored.findings,
+      // The point in time can fall into a gap only if the replay stopped before the end of the logs.
       ...(restored.stopped ? gapAtPoint(until, restored) : []),
       ...digestMismatchFindings(proof, sources),
     ],
   }
 }
 
-/** For commands that only read. If the default limit is too low for a record, a second pass accepts any size. */
+/**
+ * Opens the tree for a command that only reads. If a record exceeds the default jute.maxbuffer, the tree is opened
+ * again with a limit that accepts any size.
+ */
 export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
   if (options.juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) return openTree(options)
   const unlimitedOptions = { ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER }
@@ -114,7 +121,7 @@ export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
 }
 
 /** Loads a single snapshot without replaying logs. */
-async function openFile(inputPath: string, options: OpenTreeOptions): Promise<OpenTree> {
+async function openLoneSnapshot(inputPath: string, options: OpenTreeOptions): Promise<OpenTree> {
   const { juteMaxbuffer, signal, progress } = options
   const snapshot = snapshotFile(inputPath)
   const tree = createTree({ limit: payloadLimit(juteMaxbuffer) })
@@ -122,7 +129,9 @@ async function openFile(inputPath: string, options: OpenTreeOptions): Promise<Op
   const loaded = (await loadFocus(tree, snapshot, options)) ?? (await loadFile(tree, inputPath, signal))
   progress.finish()
   if (loaded instanceof Error) throw damagedSnapshot(inputPath, loaded.message, loaded.offset)
+
   const { nameZxid } = (await findSnapshots(inputPath))[0]!
+  // No transaction is applied. The empty replay only checks the tree against the snapshot's own digest.
   const replay = startReplay(tree, nameZxid ?? loaded.digest?.zxid ?? 0n, loaded.digest).proof()
   return {
     tree,

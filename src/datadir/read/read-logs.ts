@@ -1,3 +1,4 @@
+/* Reads transaction logs as batches of records, including a log that a server is still writing. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { CHUNK_BYTES, type Kernel } from '../../formats/kernel/kernel.ts'
@@ -81,7 +82,7 @@ export interface OpenLogs extends FoundLogs {
 
 /** The maximum number of times to read the end of a log that is still being written. */
 const MAX_READ_ATTEMPTS = 8
-const PAUSE_MS = 25
+const REREAD_PAUSE_MS = 25
 const MIN_CHUNK_BYTES = 1 << 16
 
 /** Finds the logs, which are read in constant memory. Throws `input.*` if a path is missing or has no logs. */
@@ -120,34 +121,36 @@ export async function* readLog(
   pass: PassOptions,
   { juteMaxbuffer, signal, progress }: ReadOptions,
 ): AsyncGenerator<LogBatch | LogDone> {
+  // A deferred file is a placeholder for a file on another machine, and is read as its content arrives.
   const source = deferredFiles.get(log.file)?.arriving() ?? (await openSource(log.file, signal))
   const input = new LogInput(log, source, progress)
   try {
     startReading(progress, log.file, source)
     const scanOptions = input.scanOptions(pass, juteMaxbuffer)
     let lastZxid: bigint | null = null
-    let from: ScanPosition | undefined
+    let resumeAt: ScanPosition | undefined
     let hasWriterClosed = false
     for (let attempt = 1; ; attempt++) {
-      let records = 0
-      const batches = scanLog(kernel, input.bytes.read, { ...scanOptions, from })
+      let recordCount = 0
+      const batches = scanLog(kernel, input.bytes.read, { ...scanOptions, from: resumeAt })
       let next = await batches.next()
       for (; !next.done; next = await batches.next()) {
         lastZxid = zxidAt(next.value, next.value.count - 1)
-        records += next.value.count
+        recordCount += next.value.count
         yield { kind: 'records', log, ...next.value }
       }
 
       const end = next.value
-      const done = { kind: 'end', log, end, lastZxid } as const
-      const wasRecordCompleted = attempt > 1 && records > 0
+      const endFields = { kind: 'end', log, end, lastZxid } as const
+      // A further attempt starts at the partial record, so any record that it reads shows that the write has finished.
+      const wasRecordCompleted = attempt > 1 && recordCount > 0
       if (wasRecordCompleted) {
-        yield { ...done, tail: 'padding', findings: [] }
+        yield { ...endFields, tail: 'padding', findings: [] }
         return
       }
-      const problem = input.bytes.broken()
-      if (problem !== null) {
-        yield { ...done, tail: 'damaged', findings: [decompressionFinding(log.file, problem, end)] }
+      const decompressionProblem = input.bytes.broken()
+      if (decompressionProblem !== null) {
+        yield { ...endFields, tail: 'damaged', findings: [decompressionFinding(log.file, decompressionProblem, end)] }
         return
       }
 
@@ -157,15 +160,16 @@ export async function* readLog(
       const mayStillGrow = mayBeIncomplete && !hasWriterClosed && (await isRecentlyModified(log.file))
       if (!mayStillGrow) {
         const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
-        yield { ...done, tail, findings }
+        yield { ...endFields, tail, findings }
         return
       }
 
-      // The writer may have finished since this read, so read once more even if the file is closed.
+      // The writer may have finished since this read, so a closed file is read once more, without a pause. If it is
+      // unknown whether the file is open (undefined), the writer is assumed to be active.
       hasWriterClosed = isOpenElsewhere(log.file) === false
-      if (!hasWriterClosed) await sleep(PAUSE_MS, undefined, { signal })
-      if (end.kind === 'records') from = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
-      await input.reopenAt(from?.offset ?? 0, signal)
+      if (!hasWriterClosed) await sleep(REREAD_PAUSE_MS, undefined, { signal })
+      if (end.kind === 'records') resumeAt = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
+      await input.reopenAt(resumeAt?.offset ?? 0, signal)
     }
   } finally {
     await input.close()

@@ -10,6 +10,7 @@ import { treeFinding } from './tree-findings.ts'
 
 /** Reports each damaged snapshot separately, and all snapshots that are too new in a single finding. */
 export function skippedSnapshots({ rejected }: { readonly rejected: readonly Rejected[] }): readonly Finding[] {
+  // A rejected snapshot that is not damaged was rejected for being too new.
   const newerSnapshots = rejected.filter(({ damaged }) => !damaged)
   if (newerSnapshots.length < 2) return rejected.map(skippedSnapshotFinding)
   const message = `${newerSnapshots.length} snapshots are newer than the requested point in time, so an older snapshot is used`
@@ -32,17 +33,20 @@ function skippedSnapshotFinding({ file, reason, offset, damaged }: Rejected): Fi
 
 /** Reports transactions that are missing between the snapshot and the first replayed one. */
 export function gapAfterSnapshot(
-  snapshot: bigint | null,
+  snapshotZxid: bigint | null,
   { fromZxid }: ReplayProof,
-  log: string | undefined,
+  firstLogFile: string | undefined,
 ): Finding[] {
-  if (fromZxid === null || follows(snapshot, fromZxid)) return []
-  const message = `the logs continue at ${hex64(fromZxid)}: the transactions between ${hex64(snapshot ?? 0n)} and that zxid are missing`
+  if (fromZxid === null || follows(snapshotZxid, fromZxid)) return []
+  const message = `the logs continue at ${hex64(fromZxid)}: the transactions between ${hex64(snapshotZxid ?? 0n)} and that zxid are missing`
   const remedy = 'Find the log that contains these transactions, or use another snapshot.'
-  return [treeFinding('tree.hole', 'error', message, { file: log, zxid: fromZxid, remedy })]
+  return [treeFinding('tree.hole', 'error', message, { file: firstLogFile, zxid: fromZxid, remedy })]
 }
 
-/** Reports a point in time that falls into a gap in the logs, as after a SNAP sync. */
+/**
+ * Reports a point in time that falls into a gap in the logs, as after a SNAP sync. The replay must have stopped before
+ * the end of the logs, so that `nextZxid` is set.
+ */
 export function gapAtPoint({ zxid }: RestorePoint, { proof: { toZxid }, nextZxid, logs }: Restored): Finding[] {
   if (zxid === toZxid || follows(toZxid, nextZxid!)) return []
   const message = `transactions between ${hex64(toZxid)} and ${hex64(nextZxid!)} are missing: this is the tree at ${hex64(toZxid)}, not at the requested point`
@@ -64,12 +68,15 @@ export function digestMismatchFindings(
         file: sources[source]!,
         offset,
         zxid,
+        // ZooKeeper stores the root znode under the empty path.
         path: path === '' ? '/' : (path ?? undefined),
         evidence: { expected, actual, suspected, matchesAgainAt },
         remedy,
       }),
     ]
   }
+
+  // No transaction has a mismatch, but the snapshot has a digest of its own.
   if (snapshotDigest !== 'wrong') return []
   const message = 'the tree differs from the one that the snapshot was taken of: the digest does not match'
   const remedy = "Use an older snapshot and the logs that follow it, or another member's files."

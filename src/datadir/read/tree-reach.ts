@@ -1,4 +1,7 @@
-/* Applies `reachesPoint` to a restored tree, and derives what reading and writing commands report. */
+/*
+ * Decides whether a restored tree reaches the requested point in time. If it may not, this gives the findings for
+ * commands that read the tree, and the refusal and loss for those that write it.
+ */
 import { counterOf } from '../../formats/zxid.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Loss, type Refusal, refusal } from '../../support/change.ts'
@@ -35,26 +38,28 @@ export function treeTimeMs({ proof, snapshot }: Restored): number | null {
 export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint, input: ReachInput): TreeReach {
   const { kind, logs, logDir, layout, point } = input
   const loses = { uncounted: `transactions after ${hex64(zxid)} that are not in these files` }
-  // A repository was judged when its files were fetched.
+  // A backup repository was checked when its files were fetched. `behind` says why it may not reach the point.
   if (point?.behind !== undefined) {
     return { answer: 'unknown', why: point.behind, timeMs: point.timeMs, findings: [], loses }
   }
 
   const hasNoLogs = logs?.length === 0 && (kind === 'directory' || logDir !== undefined)
-  const isRestored = layout !== undefined && logDir === undefined && isFreshRestore(layout)
-  const logDirRefusal = isRestored
+  // A directory that was just restored has no logs yet, so neither missing logs nor an unknown dataLogDir count.
+  const isFreshlyRestoredDir = layout !== undefined && logDir === undefined && isFreshRestore(layout)
+  const logDirRefusal = isFreshlyRestoredDir
     ? undefined
     : unknownRefusal(layout?.unknowns.filter(({ fact }) => fact === 'dataLogDir'))
   const reach = reachesPoint(until, {
     zxid,
     timeMs: treeTimeMs(restored),
     continues: restored.stopped,
-    laterZxid: laterSnapshotZxid(restored, zxid),
-    lacksLogs: (hasNoLogs && !isRestored) || logDirRefusal !== undefined,
+    laterZxid: findLaterSnapshotZxid(restored, zxid),
+    lacksLogs: (hasNoLogs && !isFreshlyRestoredDir) || logDirRefusal !== undefined,
   })
 
   const findings = hasNoLogs ? [noLogsFinding(input, zxid)] : []
   if (reach.answer === 'yes') return { ...reach, findings }
+
   const { timeMs } = until
   const hasRequestedPoint = until.zxid !== undefined || timeMs !== undefined
   const isAlreadyReported = hasNoLogs && !hasRequestedPoint
@@ -62,22 +67,26 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
     const message = `${reach.why}: this is the tree at ${hex64(zxid)}`
     findings.push(treeFinding('tree.short', 'warning', message, { zxid }))
   }
-  const refused = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : logDirRefusal
-  return { ...reach, timeMs, findings, refusal: refused, loses }
+  // A tree that certainly ends too early is refused. In case of doubt, only an unknown dataLogDir refuses it.
+  const writeRefusal = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : logDirRefusal
+  return { ...reach, timeMs, findings, refusal: writeRefusal, loses }
 }
 
 /** Finds a rejected snapshot that proves transactions after `zxid`. One from the start of an epoch proves none. */
-function laterSnapshotZxid({ rejected }: Restored, zxid: bigint): bigint | undefined {
+function findLaterSnapshotZxid({ rejected }: Restored, zxid: bigint): bigint | undefined {
   const nameZxids = rejected.map(({ file }) => snapshotFile(file).nameZxid).filter((nameZxid) => nameZxid !== null)
   return nameZxids.find((nameZxid) => nameZxid > zxid && counterOf(nameZxid) > 0n)
 }
 
-/** Missing logs are normal for an archived or built snapshot. With a separate log directory, the tree is outdated. */
-function noLogsFinding({ location, logDir }: ReachInput, reached: bigint): Finding {
+/**
+ * Missing logs are normal for an archived or built snapshot, so they are only noted. An empty separate log directory
+ * suggests an outdated tree, so it gets a warning.
+ */
+function noLogsFinding({ location, logDir }: ReachInput, reachedZxid: bigint): Finding {
   const where = logDir === undefined ? 'next to the snapshots' : 'in the configured directory'
-  const message = `no logs found ${where}: this is the tree at ${hex64(reached)}, without any later transactions`
+  const message = `no logs found ${where}: this is the tree at ${hex64(reachedZxid)}, without any later transactions`
   return treeFinding('tree.no-logs', logDir === undefined ? 'info' : 'warning', message, {
     file: logDir ?? location!,
-    zxid: reached,
+    zxid: reachedZxid,
   })
 }

@@ -22,25 +22,25 @@ const SEPARATE_SNAPSHOTS_HINT =
  * Reports transactions that are missing between two records, or at the beginning of an epoch. One of the `snapshots` at
  * or above the last missing zxid covers the gap, as after a SNAP sync.
  */
-function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly bigint[]): OrderFinding {
-  const isBridged = snapshots.some((snapshot) => snapshot >= before - 1n)
-  const epoch = epochOf(before)
-  const isNewEpoch = epoch > epochOf(after)
-  const what = isNewEpoch
-    ? `epoch ${epoch} starts at ${hex64(before)}: the transactions between ${hex64(after)} and that zxid are missing`
-    : `transactions between ${hex64(after)} and ${hex64(before)} are missing`
+function missingTxnsFinding(previousZxid: bigint, nextZxid: bigint, snapshots: readonly bigint[]): OrderFinding {
+  const isBridged = snapshots.some((snapshot) => snapshot >= nextZxid - 1n)
+  const epoch = epochOf(nextZxid)
+  const isNewEpoch = epoch > epochOf(previousZxid)
+  const message = isNewEpoch
+    ? `epoch ${epoch} starts at ${hex64(nextZxid)}: the transactions between ${hex64(previousZxid)} and that zxid are missing`
+    : `transactions between ${hex64(previousZxid)} and ${hex64(nextZxid)} are missing`
   const code = isNewEpoch ? 'log.epoch-step' : 'log.gap'
   if (isBridged) {
-    return makeFinding(code, 'info', `${what}; a snapshot covers them`, {
+    return makeFinding(code, 'info', `${message}; a snapshot covers them`, {
       evidence: { servers: SERVERS['gap.bridged'] },
     })
   }
 
-  const afterSnapshot = snapshots.some((snapshot) => snapshot >= after)
-  const withinEpoch = afterSnapshot ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
-  const servers = isNewEpoch ? SERVERS['epoch-step'] : withinEpoch
+  const hasSnapshotAtGap = snapshots.some((snapshot) => snapshot >= previousZxid)
+  const serversWithinEpoch = hasSnapshotAtGap ? SERVERS['gap.behind-snapshot'] : SERVERS.gap
+  const servers = isNewEpoch ? SERVERS['epoch-step'] : serversWithinEpoch
   const hint = snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''
-  return makeFinding(code, 'error', what, { evidence: { servers }, remedy: `${hint}${MISSING_LOG_REMEDY}` })
+  return makeFinding(code, 'error', message, { evidence: { servers }, remedy: `${hint}${MISSING_LOG_REMEDY}` })
 }
 
 /** Turns a gap into the warning of a command that searches the logs. Returns nothing for any other finding. */
@@ -75,7 +75,7 @@ function duplicateFinding(zxid: bigint): OrderFinding {
   return makeFinding('log.duplicate', 'info', message, { evidence: { servers: SERVERS.replayed } })
 }
 
-function outOfOrder(previousZxid: bigint, zxid: bigint): OrderFinding {
+function outOfOrderFinding(previousZxid: bigint, zxid: bigint): OrderFinding {
   const epochs =
     epochOf(zxid) < epochOf(previousZxid) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(previousZxid)}` : ''
   const message = `${hex64(zxid)} comes after ${hex64(previousZxid)}${epochs}: servers apply it anyway`
@@ -94,7 +94,7 @@ export interface Gap {
 /** Further gaps are only counted. */
 const MAX_GAPS = 100_000
 /** Further findings in a file are only counted, in the last finding. */
-const MAX_PER_FILE = 20
+const MAX_FINDINGS_PER_FILE = 20
 
 interface LoggedZxid {
   readonly zxid: bigint
@@ -112,16 +112,17 @@ export function orderCheck(snapshots: readonly bigint[]) {
   /** The highest zxid seen before the zxids decreased. */
   let highestZxid: bigint | undefined
 
-  const step = (predecessor: LoggedZxid, zxid: bigint, batch: LogBatch, i: number): void => {
-    const finding = zxid > predecessor.zxid ? stepForward(predecessor, zxid) : stepBack(predecessor, zxid, batch)
+  const reportIrregularStep = (predecessor: LoggedZxid, zxid: bigint, batch: LogBatch, i: number): void => {
+    const finding =
+      zxid > predecessor.zxid ? recordStepForward(predecessor, zxid) : recordStepBack(predecessor, zxid, batch)
     if (finding === undefined) return
-    const at = { file: batch.log.file, offset: recordOffset(batch, i), zxid }
+    const location = { file: batch.log.file, offset: recordOffset(batch, i), zxid }
     const evidence = { previous: predecessor.zxid, previousFile: predecessor.file, ...finding.evidence }
-    if (fileFindings.length < MAX_PER_FILE) fileFindings.push({ ...finding, ...at, evidence })
+    if (fileFindings.length < MAX_FINDINGS_PER_FILE) fileFindings.push({ ...finding, ...location, evidence })
     else suppressedCount++
   }
 
-  const stepForward = (predecessor: LoggedZxid, zxid: bigint): OrderFinding | undefined => {
+  const recordStepForward = (predecessor: LoggedZxid, zxid: bigint): OrderFinding | undefined => {
     const expectedNormal = beginsEpoch(predecessor.zxid, zxid)
     // After a decrease, only zxids above the highest one so far are new.
     const reachedZxid = highestZxid !== undefined && highestZxid > predecessor.zxid ? highestZxid : predecessor.zxid
@@ -132,7 +133,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
     return expectedNormal ? undefined : missingTxnsFinding(reachedZxid, zxid, snapshots)
   }
 
-  const stepBack = (predecessor: LoggedZxid, zxid: bigint, { log }: LogBatch): OrderFinding | undefined => {
+  const recordStepBack = (predecessor: LoggedZxid, zxid: bigint, { log }: LogBatch): OrderFinding | undefined => {
     if (highestZxid === undefined || predecessor.zxid > highestZxid) highestZxid = predecessor.zxid
     if (dirname(predecessor.file) !== dirname(log.file)) {
       // Report this once, because it would apply to every log of a second member.
@@ -141,7 +142,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
       return isFirst ? overlapAcrossDirectories(predecessor.zxid, zxid) : undefined
     }
     if (predecessor.file !== log.file) return overlapFinding(predecessor.zxid, zxid, log.stray !== false)
-    return zxid === predecessor.zxid ? duplicateFinding(zxid) : outOfOrder(predecessor.zxid, zxid)
+    return zxid === predecessor.zxid ? duplicateFinding(zxid) : outOfOrderFinding(predecessor.zxid, zxid)
   }
 
   return {
@@ -150,11 +151,13 @@ export function orderCheck(snapshots: readonly bigint[]) {
     batch(batch: LogBatch) {
       const { kernel, count, log } = batch
       const first = zxidAt(batch, 0)
+      // The kernel finds irregular steps only within a batch, so the step from the previous batch is checked here. A
+      // counter that wraps around to 0 is irregular too.
       if (previous !== undefined && (first !== previous.zxid + 1n || counterOf(first) === 0n)) {
-        step(previous, first, batch, 0)
+        reportIrregularStep(previous, first, batch, 0)
       }
       for (let i = kernel.firstIrregularStep(1, count); i < count; i = kernel.firstIrregularStep(i + 1, count)) {
-        step({ zxid: zxidAt(batch, i - 1), file: log.file }, zxidAt(batch, i), batch, i)
+        reportIrregularStep({ zxid: zxidAt(batch, i - 1), file: log.file }, zxidAt(batch, i), batch, i)
       }
       previous = { zxid: zxidAt(batch, count - 1), file: log.file }
     },
@@ -162,6 +165,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
     skipTo(zxid: bigint) {
       previous = { zxid, file: previous!.file }
     },
+    /** Returns the findings since the last call, and resets them. */
     endOfFile(): Finding[] {
       const lastFinding = fileFindings.at(-1)
       if (lastFinding !== undefined && suppressedCount > 0) {

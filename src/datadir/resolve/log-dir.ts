@@ -8,34 +8,44 @@ import { isSeparateLogDir } from './pairs.ts'
 import { isSamePath, storeAt } from './stores.ts'
 import { isUnusedRestore } from './unused-restore.ts'
 
-/** `isExplicit` is true if the user passed the configuration, and false if it was found nearby. */
+/**
+ * Returns the dataLogDir with the evidence for it. If it is unknown, the dataDir is the assumed value. `isExplicit` is
+ * true if the user passed the configuration, and false if it was found nearby.
+ */
 export function locateLogDir(located: Located, config: ConfiguredPaths | undefined, isExplicit: boolean): Fact<string> {
-  if (config === undefined) return logDirFromFiles(located)
-  const { data, log } = located
+  if (config === undefined) return inferLogDirFromFiles(located)
+  const { data: dataStore, log: nearbyLogStore } = located
   const makeFact = isExplicit ? given : inferred
   if (config.dataLogDir === undefined || config.dataLogDir === config.dataDir) {
     const source = `${config.file} sets no separate dataLogDir`
     // A configuration found nearby may be an unused sample. Only actual logs contradict it; a directory name does not.
-    const hasLogsElsewhere = data.snapshots.length > 0 && log !== undefined && isSeparateLogDir(log)
-    if (!isExplicit && hasLogsElsewhere) return unknown(data.root, `${source}, but only ${log.root} has logs`)
-    return makeFact(data.root, source)
+    const hasLogsElsewhere =
+      dataStore.snapshots.length > 0 && nearbyLogStore !== undefined && isSeparateLogDir(nearbyLogStore)
+    if (!isExplicit && hasLogsElsewhere) {
+      return unknown(dataStore.root, `${source}, but only ${nearbyLogStore.root} has logs`)
+    }
+    return makeFact(dataStore.root, source)
   }
-  if (isSamePath(config.dataDir, data.root)) return makeFact(config.dataLogDir, config.file)
-  return relocatedLogDir(located, config, config.dataLogDir, isExplicit) ?? logDirFromFiles(located)
+  if (isSamePath(config.dataDir, dataStore.root)) return makeFact(config.dataLogDir, config.file)
+  return relocatedLogDir(located, config, config.dataLogDir, isExplicit) ?? inferLogDirFromFiles(located)
 }
 
-/** Finds the configured dataLogDir when the dataDir is no longer at its configured path. */
+/**
+ * Finds the configured dataLogDir when the dataDir is no longer at its configured path. Returns undefined if logs were
+ * found in or near the dataDir instead, so that the caller decides from those.
+ */
 function relocatedLogDir(
-  { data, log }: Located,
+  { data: dataStore, log: nearbyLogStore }: Located,
   config: ConfiguredPaths,
   configuredLogDir: string,
   isExplicit: boolean,
 ): Fact<string> | undefined {
-  const relocatedStore = storeAt(relocate(configuredLogDir, config.dataDir, data.root))
-  if (!isExplicit && isUnusedRestore(data, relocatedStore)) {
-    return inferred(data.root, 'dataDir was restored and has no logs yet')
+  const relocatedStore = storeAt(relocate(configuredLogDir, config.dataDir, dataStore.root))
+  if (!isExplicit && isUnusedRestore(dataStore, relocatedStore)) {
+    return inferred(dataStore.root, 'dataDir was restored and has no logs yet')
   }
 
+  // A log directory has a version-2 without snapshots. A directory that cannot be read may also be one.
   const mayBeLogDir =
     (relocatedStore.isVersioned || relocatedStore.error !== undefined) && relocatedStore.snapshots.length === 0
   // For a copy next to the original, relocation yields the original's log directory, which must not be used.
@@ -43,24 +53,29 @@ function relocatedLogDir(
     return inferred(relocatedStore.root, `dataLogDir=${configuredLogDir} in ${config.file}, relocated like dataDir`)
   }
 
-  if (log !== undefined || data.logs.length > 0) return undefined
+  if (nearbyLogStore !== undefined || dataStore.logs.length > 0) return undefined
   if (isExplicit && existsSync(configuredLogDir)) return given(configuredLogDir, config.file)
-  return unknown(data.root, `${config.file} sets dataLogDir=${configuredLogDir}, which was not found with ${data.root}`)
+  return unknown(
+    dataStore.root,
+    `${config.file} sets dataLogDir=${configuredLogDir}, which was not found with ${dataStore.root}`,
+  )
 }
 
-function logDirFromFiles({ data, log, candidates }: Located): Fact<string> {
-  if (log !== undefined) {
-    const owningConfig = configReferencing(log.root, 'dataLogDir') ?? configReferencing(log.root, 'dataDir')
-    return owningConfig === undefined || isSamePath(owningConfig.dataDir, data.root)
-      ? inferred(log.root, `the matching log directory near ${data.root}`)
-      : unknown(data.root, `${log.root} belongs to the server of ${owningConfig.file}`)
+function inferLogDirFromFiles({ data: dataStore, log: nearbyLogStore, candidates }: Located): Fact<string> {
+  if (nearbyLogStore !== undefined) {
+    // A nearby log directory is used unless a configuration assigns it to a server with another dataDir.
+    const owningConfig =
+      configReferencing(nearbyLogStore.root, 'dataLogDir') ?? configReferencing(nearbyLogStore.root, 'dataDir')
+    return owningConfig === undefined || isSamePath(owningConfig.dataDir, dataStore.root)
+      ? inferred(nearbyLogStore.root, `the matching log directory near ${dataStore.root}`)
+      : unknown(dataStore.root, `${nearbyLogStore.root} belongs to the server of ${owningConfig.file}`)
   }
-  if (data.logs.length > 0) {
+  if (dataStore.logs.length > 0) {
     return candidates.length === 0
-      ? inferred(data.root, 'dataDir contains transaction logs')
-      : unknown(data.root, `both ${data.root} and ${candidates[0]!.root} contain data files`)
+      ? inferred(dataStore.root, 'dataDir contains transaction logs')
+      : unknown(dataStore.root, `both ${dataStore.root} and ${candidates[0]!.root} contain data files`)
   }
-  return data.snapshots.length > 0
-    ? unknown(data.root, `${data.root} contains snapshots but no transaction logs`)
-    : inferred(data.root, 'no separate log directory was found')
+  return dataStore.snapshots.length > 0
+    ? unknown(dataStore.root, `${dataStore.root} contains snapshots but no transaction logs`)
+    : inferred(dataStore.root, 'no separate log directory was found')
 }

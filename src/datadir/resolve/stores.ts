@@ -16,7 +16,9 @@ export interface Store {
   readonly isVersioned: boolean
   /** The entries of `path`. */
   readonly names: readonly string[]
+  /** The zxids in the names of the snapshots. */
   readonly snapshots: readonly bigint[]
+  /** The zxids in the names of the logs. */
   readonly logs: readonly bigint[]
   readonly hasEpochs: boolean
   readonly hasMyid: boolean
@@ -40,17 +42,17 @@ const VIRTUAL_FILE_SYSTEMS: ReadonlySet<string> = new Set(['/proc', '/sys', '/de
 /** Accepts a directory or its version-2. `names` is empty for a missing or unreadable directory. */
 export function storeAt(directory: string): Store {
   const versionPath = join(directory, VERSION_DIR)
-  const isParent = existsSync(versionPath)
-  const isVersionDir = !isParent && basename(resolve(directory)) === VERSION_DIR
+  const containsVersionDir = existsSync(versionPath)
+  const isVersionDir = !containsVersionDir && basename(resolve(directory)) === VERSION_DIR
   const root = isVersionDir ? join(directory, '..') : directory
-  const path = isParent ? versionPath : directory
+  const path = containsVersionDir ? versionPath : directory
   const { entries, error } = listEntries(path)
   const names = entries.map(({ name }) => name)
   const zxids = (kind: 'log' | 'snapshot'): bigint[] => names.flatMap((name) => zxidFromName(name, kind) ?? [])
   return {
     root,
     path,
-    isVersioned: isParent || isVersionDir,
+    isVersioned: containsVersionDir || isVersionDir,
     names,
     snapshots: zxids('snapshot'),
     logs: zxids('log'),
@@ -64,7 +66,10 @@ export function hasData({ snapshots, logs, hasEpochs }: Store): boolean {
   return snapshots.length > 0 || logs.length > 0 || hasEpochs
 }
 
-/** A restore or recovery writes one snapshot and no logs. A server that has run keeps its older snapshots. */
+/**
+ * Whether the directory has exactly one snapshot and no logs, as a restore or recovery leaves it. A server that has run
+ * keeps its older snapshots, and snapshot.0 is what a new server writes.
+ */
 export function looksRestored({ snapshots, logs }: Store): boolean {
   return logs.length === 0 && snapshots.length === 1 && snapshots[0] !== 0n
 }
@@ -72,11 +77,11 @@ export function looksRestored({ snapshots, logs }: Store): boolean {
 /** Searches breadth-first. Symbolic links are not followed: in a mounted volume they point into this machine. */
 export function storesBelow(directory: string): Search {
   const stores: Store[] = []
-  let level: readonly string[] = [directory]
+  let directoriesAtDepth: readonly string[] = [directory]
   for (let depth = 0; depth < MAX_DEPTH; depth++) {
-    level = level.flatMap((parent) => subdirectories(parent))
-    if (stores.length + level.length > MAX_DIRECTORIES) return { stores, isComplete: false }
-    stores.push(...level.map(storeAt))
+    directoriesAtDepth = directoriesAtDepth.flatMap((parent) => subdirectories(parent))
+    if (stores.length + directoriesAtDepth.length > MAX_DIRECTORIES) return { stores, isComplete: false }
+    stores.push(...directoriesAtDepth.map(storeAt))
   }
   return { stores, isComplete: true }
 }
@@ -114,10 +119,12 @@ export function isSamePath(a: string, b: string): boolean {
   return canonical(a) === canonical(b)
 }
 
+/** Resolves symbolic links. If that fails, the path is only made absolute. */
 export function canonical(path: string): string {
   return attempt(() => realpathSync.native(path)) ?? resolve(path)
 }
 
+/** A missing directory counts as empty. Only one that cannot be read has an `error`. */
 function listEntries(directory: string): { readonly entries: readonly Dirent[]; readonly error?: ZkopsError } {
   try {
     // Appending the dot also checks the permission to enter the directory.
@@ -127,10 +134,11 @@ function listEntries(directory: string): { readonly entries: readonly Dirent[]; 
     if (!isCode(error, 'input.unreadable')) return { entries: [] }
     if (systemErrorCode(cause) !== 'EACCES') return { entries: [], error }
     // If the directory itself is hidden, the nearest visible ancestor is the one that denies access.
-    const file = statOf(directory) === undefined ? ancestors(directory, MAX_ANCESTORS).find(statOf)! : directory
-    const hint = `Run the command as the owner of the directory (uid ${statOf(file)?.uid}), or as root.`
-    const message = `${file} cannot be opened: permission denied`
-    return { entries: [], error: new ZkopsError('input.unreadable', message, { file, hint }) }
+    const blockingDirectory =
+      statOf(directory) === undefined ? ancestors(directory, MAX_ANCESTORS).find(statOf)! : directory
+    const hint = `Run the command as the owner of the directory (uid ${statOf(blockingDirectory)?.uid}), or as root.`
+    const message = `${blockingDirectory} cannot be opened: permission denied`
+    return { entries: [], error: new ZkopsError('input.unreadable', message, { file: blockingDirectory, hint }) }
   }
 }
 

@@ -69,14 +69,17 @@ interface NodeScan {
   longest: number
 }
 
-/** Throws `input.*` if the snapshot cannot be opened or read. */
+/**
+ * Reads the whole snapshot, derives the server's verdict, and collects the state that the server loads before it fails.
+ * Throws `input.*` if the snapshot cannot be opened or read.
+ */
 export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOptions): Promise<JudgedSnapshot> {
   const { settings, signal, progress } = options
   const readOptions = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
   const checks = new NodeChecks()
   const leak = emptyLeak()
   const scan: NodeScan = { ephemerals: [], invalidOwnerNode: undefined, oversizedAt: undefined, longest: 0 }
-  let done: SnapshotDone | undefined
+  let endPart: SnapshotDone | undefined
   for await (const part of readSnapshot(snapshot, readOptions)) {
     if (part.kind === 'sessions') {
       checks.setSessions(part.sessions)
@@ -85,16 +88,17 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
       checks.batch(part)
       scanNodes(scan, part, settings)
     } else if (part.kind === 'end') {
-      done = part
+      endPart = part
     }
   }
 
   const { invalidOwnerNode, oversizedAt, longest } = scan
-  const { end, compression, inputEnd } = done!
-  // The file is compressed, but its last bytes pass the check for an uncompressed snapshot.
+  const { end, compression, inputEnd } = endPart!
+  // A server takes the compression from the file name, so it reads this compressed file as an uncompressed one.
   if (snapshot.namedForm === 'none' && compression !== 'none') {
     return { ...READ_AS_PLAIN, leak: emptyLeak(), nodes: 0 }
   }
+
   const orphans = await trueOrphans(checks.strays, snapshot, readOptions)
   const facts = {
     end,
@@ -108,16 +112,18 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     reads: { digest: settings.digests, lastZxid: settings.lastZxidBlock, checksumTerminator: settings.longNames },
   }
   const verdict = serverVerdict(facts)
+  // Judging again without the oversized znode shows whether a higher jute.maxbuffer would be enough.
   const failsOnlyOnSize = oversizedAt !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts
   const requiredLength = failsOnlyOnSize ? longest : undefined
 
-  const failsAt = firstFailureOffset(end, oversizedAt, orphans[0]?.offset)
-  if (verdict.how !== 'skips' && invalidOwnerNode !== undefined && invalidOwnerNode.offset < failsAt) {
+  const failureOffset = firstFailureOffset(end, oversizedAt, orphans[0]?.offset)
+  // An invalid owner aborts the start, but only if the server reads the file and gets as far as that znode.
+  if (verdict.how !== 'skips' && invalidOwnerNode !== undefined && invalidOwnerNode.offset < failureOffset) {
     const why = `Invalid ephemeralOwner. [${BigInt.asUintN(64, invalidOwnerNode.owner).toString(16)}]`
     const exception = `java.lang.IllegalArgumentException: ${why}`
     return { accepts: false, how: 'refuses', why, exception, leak, nodes: end.nodes }
   }
-  leakEphemerals(leak, scan.ephemerals, failsAt)
+  leakEphemerals(leak, scan.ephemerals, failureOffset)
   return { ...verdict, leak, nodes: end.nodes, requiredLength }
 }
 
@@ -150,9 +156,9 @@ function leakSessions(leak: Leak, sessions: SessionTable): void {
   for (let i = 0; i < sessions.count; i++) leak.sessions.set(sessions.id(i), sessions.timeoutMs(i))
 }
 
-function leakEphemerals(leak: Leak, ephemerals: readonly OwnedZnode[], failsAt: number): void {
+function leakEphemerals(leak: Leak, ephemerals: readonly OwnedZnode[], failureOffset: number): void {
   for (const { offset, owner, path } of ephemerals) {
-    if (offset >= failsAt) break
+    if (offset >= failureOffset) break
     leak.paths.set(owner, (leak.paths.get(owner) ?? new Set()).add(path))
   }
 }
@@ -181,6 +187,7 @@ export function isInvalid(owner: bigint, { extendedTypes }: LoaderSettings): boo
   return highestByte === EXTENDED_TYPE_MARK && nodeKind(owner) !== 'ttl'
 }
 
+/** Container and TTL znodes are marked by special owners. A server without these types takes them for session ids. */
 function isEphemeral(owner: bigint, { extendedTypes, newTypes }: LoaderSettings): boolean {
   const kind = nodeKind(owner)
   if (kind === 'container') return !newTypes

@@ -42,17 +42,20 @@ export interface Oversized {
   readonly longest: number
 }
 
-/** Searches all logs, but only if the simulated start found data above the limit. */
+/**
+ * Searches all logs for records above the limit. Returns null, without a search, if the simulated start met no
+ * oversized data. A length of 0 stands for a file in which it met none.
+ */
 export async function findOversized(
   { picked, replayed, logs }: Pick<Start, 'picked' | 'replayed' | 'logs'>,
   options: JudgeOptions,
 ): Promise<Oversized | null> {
-  const inSnapshots = (picked?.unloaded ?? []).map(({ requiredLength }) => requiredLength ?? 0)
-  let longest = Math.max(oversizedLength(replayed?.logs.at(-1)?.end), ...inSnapshots)
+  const snapshotLengths = (picked?.unloaded ?? []).map(({ requiredLength }) => requiredLength ?? 0)
+  let longest = Math.max(oversizedLength(replayed?.logs.at(-1)?.end), ...snapshotLengths)
   if (longest === 0) return null
   const records: OversizedRecord[] = []
   for (const log of logs) {
-    for (const record of await findOversizedRecords(log, longest, options)) {
+    for (const record of await scanLogForOversized(log, longest, options)) {
       if (records.length < MAX_LISTED) records.push(record)
       longest = Math.max(longest, record.bytes)
     }
@@ -65,30 +68,34 @@ function oversizedLength(end: LogEnd | null | undefined): number {
   return end?.kind === 'records' && end.rest.oversized ? end.rest.head!.length : 0
 }
 
-/** The limit is raised only for a record with a valid checksum, so that a corrupt length allocates nothing. */
-async function findOversizedRecords(
+/**
+ * Lists the records above the server's limit, by reading the log with the higher `readLimit`. If a record exceeds that
+ * too, the log is read again with a raised limit. Only a record with a valid checksum raises it, so that a corrupt
+ * length allocates nothing.
+ */
+async function scanLogForOversized(
   log: NamedLog,
-  limit: number,
+  readLimit: number,
   options: JudgeOptions,
 ): Promise<readonly OversizedRecord[]> {
   const { settings, signal } = options
   const records: OversizedRecord[] = []
-  const batches = batchesOf(log, { settings: { ...settings, limit }, signal })
+  const batches = batchesOf(log, { settings: { ...settings, limit: readLimit }, signal })
   let next = await batches.next()
   for (; !next.done; next = await batches.next()) {
     const batch = next.value
     for (let row = 0; row < batch.count; row++) {
-      if (payloadLength(batch.table, row) > settings.limit) records.push(describe(batch, row, log.file))
+      if (payloadLength(batch.table, row) > settings.limit) records.push(describeRecord(batch, row, log.file))
     }
   }
   const blockingLength = oversizedLength(next.value)
   if (blockingLength === 0) return records
   // Doubling the limit keeps the number of passes low.
-  const raisedLimit = Math.max(blockingLength, Math.min(2 * limit, MAX_SAFE_BYTES))
-  return findOversizedRecords(log, raisedLimit, options)
+  const raisedLimit = Math.max(blockingLength, Math.min(2 * readLimit, MAX_SAFE_BYTES))
+  return scanLogForOversized(log, raisedLimit, options)
 }
 
-function describe(batch: RecordBatch, row: number, file: string): OversizedRecord {
+function describeRecord(batch: RecordBatch, row: number, file: string): OversizedRecord {
   const { header, body } = txnAt(batch, row)
   const path = mainPath(body)
   return {
@@ -118,8 +125,8 @@ export function oversizedFindings(oversized: Oversized | null, { limit }: Loader
 
 /** The JVM flag that lowers the property that causes the overflow. */
 export function overflowFlag(properties: ReadonlyMap<string, string>): string {
-  const extra = integerProperty(properties.get(EXTRA_SIZE)) ?? 0
-  return `-D${extra > MAX_SAFE_BYTES ? EXTRA_SIZE : MAXBUFFER}=${MAX_SAFE_BYTES}`
+  const extraSizeBytes = integerProperty(properties.get(EXTRA_SIZE)) ?? 0
+  return `-D${extraSizeBytes > MAX_SAFE_BYTES ? EXTRA_SIZE : MAXBUFFER}=${MAX_SAFE_BYTES}`
 }
 
 /** Reports limit properties that the server ignores, or that make it reject all data. */

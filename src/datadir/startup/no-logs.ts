@@ -12,8 +12,11 @@ import type { Loss } from './loss.ts'
 import type { Start } from './predict.ts'
 import type { ServerPaths } from './server-paths.ts'
 
-/** The files do not show whether a single snapshot is a deliberate step back, which older logs would undo. */
-const IF_BUILT =
+/**
+ * A single snapshot may be a deliberate step back, which old logs would undo. The files do not show whether it is, so
+ * the remedy covers that case too.
+ */
+const BUILT_SNAPSHOT_ADVICE =
   'If the snapshot was built or restored, start with an empty dataLogDir: the server would replay old logs.'
 
 export interface MissingLogs {
@@ -28,15 +31,15 @@ export async function missingLogs(
   serverPaths: ServerPaths,
   wereQuarantined: () => Promise<boolean>,
 ): Promise<MissingLogs> {
-  const { path: file, state } = listings.logs
+  const { path: file, state: logDirState } = listings.logs
   const zxid = picked?.snapshot?.nameZxid
   const startsFromSnapshotAlone = refusal === null && logs.length === 0 && zxid !== undefined && zxid >= 0n
   if (!startsFromSnapshotAlone) return { findings: [], losses: [] }
 
-  // A new server has no log until its first transaction, which normally comes before a second election.
-  const elections = epochs?.outcome === 'serves' ? epochs.current : 0n
-  const isNew = zxid === 0n && state === 'there' && elections <= 1n
-  if (isNew) return { findings: [], losses: [] }
+  // A new server has no log until its first transaction, which normally comes before a second election (epoch 2).
+  const currentEpoch = epochs?.outcome === 'serves' ? epochs.current : 0n
+  const isNewServer = zxid === 0n && logDirState === 'there' && currentEpoch <= 1n
+  if (isNewServer) return { findings: [], losses: [] }
 
   if (isUnusedRestore(storeAt(serverPaths.dataDir))) {
     const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
@@ -44,21 +47,26 @@ export async function missingLogs(
     return { findings: [{ ...dataFinding('data.no-logs', 'info', message, { file, zxid }), remedy }], losses: [] }
   }
 
-  // Without a snapshot sync, the snapshot zxid advances only through logged transactions.
-  const hasAdvanced = snapshotFilesIn(listings.snapshots).some(({ nameZxid }) => nameZxid < zxid)
-  const isLost = hasAdvanced && !mayHaveSynced(serverPaths) && !(await wereQuarantined())
+  // Only logged transactions or a snapshot sync advance the zxid. Without a sync, an older snapshot proves that there
+  // were logs.
+  const hasOlderSnapshot = snapshotFilesIn(listings.snapshots).some(({ nameZxid }) => nameZxid < zxid)
+  const areLogsLost = hasOlderSnapshot && !mayHaveSynced(serverPaths) && !(await wereQuarantined())
   // A server creates version-2 in its dataLogDir, so a missing one suggests a disk that is not mounted.
-  const severity = isLost || state !== 'there' ? 'error' : 'warning'
-  const restoreNote = hasAdvanced ? '' : '. That is expected for a snapshot that was built or restored'
+  const severity = areLogsLost || logDirState !== 'there' ? 'error' : 'warning'
+  const restoreNote = hasOlderSnapshot ? '' : '. That is expected for a snapshot that was built or restored'
   const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}${restoreNote}`
 
   const why = `the server has logged transactions, but no log is left: any write after ${hex64(zxid)} is lost`
   const unknownExtent = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
   const lostLogsRemedy = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : DATA_FINDINGS['data.no-logs'].remedy
-  const remedy = hasAdvanced ? lostLogsRemedy : `${IF_BUILT} For a server's own snapshot: ${lostLogsRemedy}`
+  const remedy = hasOlderSnapshot
+    ? lostLogsRemedy
+    : `${BUILT_SNAPSHOT_ADVICE} For a server's own snapshot: ${lostLogsRemedy}`
   return {
     findings: [dataFinding('data.no-logs', severity, message, { file, zxid, remedy })],
-    losses: isLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknownExtent, silent: true, why }] : [],
+    // A loss is claimed only if nothing about the server's layout is unknown, such as its dataLogDir.
+    losses:
+      areLogsLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknownExtent, silent: true, why }] : [],
   }
 }
 
@@ -68,7 +76,7 @@ function memberRemedy({ dataDir, logs }: ServerPaths): string {
   return `This is normal after a snapshot sync without later writes. Otherwise mount the log disk, or set dataLogDir. If the logs are lost, resync the member: ${resync}`
 }
 
-/** Only a follower or observer receives snapshots, and it writes its epoch files when it does. */
+/** Whether the server may have received a snapshot from a leader. That needs other members, and leaves epoch files. */
 function mayHaveSynced({ role, config, snapshots }: ServerPaths): boolean {
   return role === 'quorum' && config?.member.ensemble.servers.size !== 1 && storeAt(snapshots).hasEpochs
 }

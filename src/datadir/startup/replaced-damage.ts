@@ -25,17 +25,23 @@ export interface ChainOptions extends Pick<ReadLogsOptions, 'juteMaxbuffer' | 's
   readonly isInSnapshot?: (zxid: bigint) => boolean
 }
 
+/** The kinds of damage at which a server stops reading a log without an error. */
 const SILENT_STOPS: ReadonlySet<StopKind> = new Set([STOP.needMore, STOP.zeroLength, STOP.badEndMark, STOP.shortBody])
 
-/** Replaced damage has the effect of a torn tail, so it becomes one, with a warning. `logs` are in zxid order. */
+/**
+ * If newer files replace the damaged part of a log, reports the damage as a torn tail and lowers its findings to
+ * warnings. Otherwise returns the result unchanged. `logs` are in zxid order.
+ */
 export async function judgedInChain<T extends Omit<LogDone, 'kind'>>(
-  done: T,
+  finishedLog: T,
   logs: readonly LogFile[],
   options: ChainOptions,
 ): Promise<T> {
-  const isDamaged = done.findings.some(({ code, severity }) => severity === 'error' && code !== 'log.compression')
-  if (!isDamaged || !(await isReplaced(done, logs, options))) return done
-  const findings = done.findings.map(
+  const isDamaged = finishedLog.findings.some(
+    ({ code, severity }) => severity === 'error' && code !== 'log.compression',
+  )
+  if (!isDamaged || !(await isReplaced(finishedLog, logs, options))) return finishedLog
+  const findings = finishedLog.findings.map(
     (finding): Finding => ({
       ...finding,
       severity: 'warning',
@@ -44,23 +50,28 @@ export async function judgedInChain<T extends Omit<LogDone, 'kind'>>(
       remedy: 'Check the disk. The log needs no repair, and a later purge deletes it.',
     }),
   )
-  return { ...done, tail: 'torn', findings }
+  return { ...finishedLog, tail: 'torn', findings }
 }
 
+/** Whether a snapshot or the later logs contain the transactions that a server skips because of the damage. */
 export async function isReplaced(
   { log, end, lastZxid }: Ending,
   logs: readonly LogFile[],
   options: ChainOptions,
 ): Promise<boolean> {
   if (end.kind !== 'records' || !SILENT_STOPS.has(end.stop)) return false
+
+  // This is null if no intact record follows the damage.
   const skippedRecords = intactRecordsAfter(end)
   if (skippedRecords !== null && options.isInSnapshot?.(skippedRecords.last)) return true
+
+  // The next log must begin directly after the last readable record.
   const laterLogs = logs.slice(logs.indexOf(log) + 1).filter(({ stray }) => !stray)
   if (lastZxid === null || laterLogs[0]?.nameZxid !== lastZxid + 1n) return false
-  // Without an intact record to compare, only a leader's epoch shows that the zxid was not assigned again.
+  // Epoch 0 indicates a standalone server, which assigns zxids again. Without a record to compare, nothing is proven.
   if (skippedRecords === null && epochOf(lastZxid) === 0n) return false
   if (skippedRecords === null) return continuesAfter(lastZxid, laterLogs, options)
-  const header = await headerOf(log.file, skippedRecords)
+  const header = await readFirstTxnHeader(log.file, skippedRecords)
   return repeatsRecords({ ...skippedRecords, header }, lastZxid, laterLogs, options)
 }
 
@@ -78,27 +89,32 @@ async function continuesAfter(lastZxid: bigint, logs: readonly LogFile[], option
 
 /** Whether `logs` run without a gap from `lastZxid` through the skipped records, the first of which has `header`. */
 async function repeatsRecords(
-  { first, last, header }: IntactRecords & { readonly header: Buffer },
+  { first: firstSkippedZxid, last: lastSkippedZxid, header }: IntactRecords & { readonly header: Buffer },
   lastZxid: bigint,
   logs: readonly LogFile[],
   options: ChainOptions,
 ): Promise<boolean> {
-  let previous = lastZxid
-  let isSame = false
+  let previousZxid = lastZxid
+  let hasSameHeader = false
   for await (const batch of recordBatches(logs, options)) {
     for (let row = 0; row < batch.count; row++) {
       const zxid = zxidAt(batch, row)
-      if (!follows(previous, zxid)) return false
+      if (!follows(previousZxid, zxid)) return false
       const at = recordIndex(batch.table, row)
-      if (zxid === first) isSame = header.equals(batch.bytes.subarray(at + FIELD.session, at + FIELD.body))
-      if (zxid >= last) return isSame && zxid === last
-      previous = zxid
+      if (zxid === firstSkippedZxid) {
+        hasSameHeader = header.equals(batch.bytes.subarray(at + FIELD.session, at + FIELD.body))
+      }
+      if (zxid >= lastSkippedZxid) return hasSameHeader && zxid === lastSkippedZxid
+      previousZxid = zxid
     }
   }
   return false
 }
 
-/** The session, request number, time and type identify a transaction. A leader may send it without its digest. */
-async function headerOf(file: string, { offset }: IntactRecords): Promise<Buffer> {
+/**
+ * Reads the header of the first intact record, which identifies the transaction. Whole records cannot be compared,
+ * because a leader may send a transaction again without its digest.
+ */
+async function readFirstTxnHeader(file: string, { offset }: IntactRecords): Promise<Buffer> {
   return readAndClose(await openQuietly(file), FIELD.body - FIELD.session, offset + FIELD.session)
 }

@@ -54,19 +54,23 @@ export interface LoaderSettings {
 
 /** `properties`: Java system properties by full name. */
 export function loaderSettings(release: Release, role: Role, properties: ReadonlyMap<string, string>): LoaderSettings {
-  const since = (first: string) => isSince(release, first)
+  const isAtLeast = (first: string) => isSince(release, first)
   const booleanProperty = (name: string, defaultValue: boolean) => {
     const value = properties.get(`zookeeper.${name}`)
     return value === undefined ? defaultValue : isTrue(value)
   }
+
   const extraSize = properties.get('zookeeper.jute.maxbuffer.extrasize')
   const { maxbuffer, limit, overflows } = juteLimit(release, properties.get('jute.maxbuffer'), extraSize)
+  // Readers allow twice this value, so half of the server's limit makes them accept a larger extra size too.
   const juteMaxbuffer = limit > payloadLimit(maxbuffer) ? Math.ceil(limit / 2) : maxbuffer
+
   const trustsEmptySnapshot = hasBehavior(release, 'readsTrustEmpty') && booleanProperty('snapshot.trust.empty', false)
-  const replays = hasBehavior(release, 'trustEmptyReplays')
-  const closeLists = since('3.6.0') && booleanProperty('closeSessionTxn.enabled', true)
+  // With snapshot.trust.empty, 3.5.6 ignores the logs (ZOOKEEPER-3644), while later releases replay them.
+  const trustEmptyReplaysLogs = hasBehavior(release, 'trustEmptyReplays')
+  const closeLists = isAtLeast('3.6.0') && booleanProperty('closeSessionTxn.enabled', true)
   const rules = rulesOf(`3.${release.minor}.${release.patch}`)
-  const digests = since('3.6.0') && booleanProperty('digest.enabled', true)
+  const digests = isAtLeast('3.6.0') && booleanProperty('digest.enabled', true)
   return {
     release,
     role,
@@ -76,20 +80,22 @@ export function loaderSettings(release: Release, role: Role, properties: Readonl
     checksMixed: hasBehavior(release, 'checksMixed'),
     rules: closeLists ? rules : rules & ~RULE.closeList,
     closeLists,
-    extendedTypes: since('3.5.3') && booleanProperty('extendedTypesEnabled', false),
+    extendedTypes: isAtLeast('3.5.3') && booleanProperty('extendedTypesEnabled', false),
     digests,
-    lastZxidBlock: since('3.9.0') && booleanProperty('serializeLastProcessedZxid.enabled', true),
-    longNames: since('3.6.0'),
-    trustEmpty: !hasBehavior(release, 'requiresSnapshot') || (trustsEmptySnapshot && replays),
-    ignoresLogs: trustsEmptySnapshot && !replays,
-    createsDatabase: !since('3.6.0') || booleanProperty('db.autocreate', true),
-    createsDirectories: !since('3.5.0') || booleanProperty('datadir.autocreate', true),
+    lastZxidBlock: isAtLeast('3.9.0') && booleanProperty('serializeLastProcessedZxid.enabled', true),
+    longNames: isAtLeast('3.6.0'),
+    trustEmpty: !hasBehavior(release, 'requiresSnapshot') || (trustsEmptySnapshot && trustEmptyReplaysLogs),
+    ignoresLogs: trustsEmptySnapshot && !trustEmptyReplaysLogs,
+    createsDatabase: !isAtLeast('3.6.0') || booleanProperty('db.autocreate', true),
+    createsDirectories: !isAtLeast('3.5.0') || booleanProperty('datadir.autocreate', true),
     deletesEmptyLog: hasBehavior(release, 'deletesEmptyLog'),
     refusesGaps: hasBehavior(release, 'refusesGaps'),
     looksUpAcls: hasBehavior(release, 'looksUpAcls'),
     ignoresRootQuota: hasBehavior(release, 'ignoresRootQuota'),
-    newTypes: since('3.5.1'),
-    snapshotEnding: since('3.6.0') ? compressionSuffix(properties.get('zookeeper.snapshot.compression.method')) : '',
+    newTypes: isAtLeast('3.5.1'),
+    snapshotEnding: isAtLeast('3.6.0')
+      ? compressionSuffix(properties.get('zookeeper.snapshot.compression.method'))
+      : '',
   }
 }
 
@@ -109,7 +115,7 @@ export function needsSnapshot(logs: readonly unknown[], { trustEmpty, ignoresLog
   return logs.length > 0 && !trustEmpty && !ignoresLogs
 }
 
-/** SnapStream.StreamMode.fromString. */
+/** As in SnapStream.StreamMode.fromString, an unknown method means no compression. */
 function compressionSuffix(method: string | undefined): string {
   return method === 'gz' || method === 'snappy' ? `.${method}` : ''
 }

@@ -1,3 +1,4 @@
+/* Reports the writes that a starting server reads from its logs, but that are missing from the resulting tree. */
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { recordOffset } from '../../formats/txnlog/scan.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
@@ -19,6 +20,7 @@ export async function unappliedLosses(
 ): Promise<readonly Loss[]> {
   const { replayed, picked } = start
   if (replayed === null) return []
+  // `repeated` counts the records whose zxid is not above all earlier ones.
   const isUnordered = replayed.repeated > 0
   // After a gap, failed transactions are a consequence of the loss that is already reported.
   const hasNewFailures = replayed.hasUnexplainedFailures && knownLosses.length === 0
@@ -32,27 +34,30 @@ export async function unappliedLosses(
       }
     }
   }
+
   const snapshotZxid = picked?.snapshot?.nameZxid ?? 0n
-  const isKnown = ({ zxid }: LostWrite): boolean =>
+  const isAlreadyReported = ({ zxid }: LostWrite): boolean =>
     knownLosses.some(({ firstZxid, lastZxid }) => firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!)
+  // The snapshot already contains the writes up to its zxid, so only a replay out of order can lose those.
   const lostWrites = audit
     .lost(snapshotZxid)
-    .filter((write) => (isUnordered || write.zxid > snapshotZxid) && !isKnown(write))
+    .filter((write) => (isUnordered || write.zxid > snapshotZxid) && !isAlreadyReported(write))
   return joinIntoRanges(
     lostWrites,
     isUnordered ? 'the records are replayed out of order' : 'a znode or its parent is missing',
   )
 }
 
-/** Joins consecutive zxids. The last range absorbs everything beyond the limit. */
+/** Joins consecutive zxids of one file into ranges. Once there are MAX_RANGES, the last one absorbs all the rest. */
 function joinIntoRanges(writes: readonly LostWrite[], cause: string): readonly Loss[] {
   const losses: Loss[] = []
   for (const { path, zxid, file, offset } of writes) {
-    const last = losses.at(-1)
-    if (last?.lastZxid === zxid) continue
-    const isConsecutive = last?.file === file && last.lastZxid === zxid - 1n
-    if (last !== undefined && (isConsecutive || losses.length === MAX_RANGES)) {
-      losses[losses.length - 1] = { ...last, lastZxid: zxid, records: last.records! + 1 }
+    const lastRange = losses.at(-1)
+    // The writes of a multi share one zxid, and count as one record.
+    if (lastRange?.lastZxid === zxid) continue
+    const isConsecutive = lastRange?.file === file && lastRange.lastZxid === zxid - 1n
+    if (lastRange !== undefined && (isConsecutive || losses.length === MAX_RANGES)) {
+      losses[losses.length - 1] = { ...lastRange, lastZxid: zxid, records: lastRange.records! + 1 }
     } else {
       const why = `${cause}, so these transactions do not take effect`
       losses.push({ file, offset, bytes: null, records: 1, firstZxid: zxid, lastZxid: zxid, silent: true, why, path })

@@ -31,6 +31,9 @@ export async function unreadLogLosses(
   const snapshotZxid = picked?.snapshot?.nameZxid ?? 0n
   const openedFiles = new Set((replayed?.logs ?? []).map(({ log }) => log.file))
   const losses: Loss[] = []
+
+  // The candidates are the logs under any name that some release accepts, the logs in the snapshot directory, and other
+  // files that have the content of a log.
   const namedLogs = logsIn(listings.logs, true)
   const logNames = new Set(namedLogs.map(({ file }) => basename(file)))
   const otherNames = (listings.logs.names ?? []).filter((name) => !logNames.has(name))
@@ -52,9 +55,10 @@ export async function unreadLogLosses(
 
   for (const log of [...namedLogs, ...misplacedLogs, ...unnamedLogs]) {
     if (openedFiles.has(log.file)) continue
+    // The last zxid is a cheap way to skip a log that the snapshot covers. If it is unavailable, the log is scanned.
     const ends = await logEnds(log.file, options.settings.limit).catch(() => undefined)
     if (ends !== undefined && (ends.lastZxid ?? 0n) <= snapshotZxid) continue
-    const lostRecords = await recordsAbove(log, (zxid) => maxOf(snapshotZxid, reachedIn(zxid)), options)
+    const lostRecords = await findUnreachedRecords(log, (zxid) => maxOf(snapshotZxid, reachedIn(zxid)), options)
     if (lostRecords === null) continue
     losses.push({ file: log.file, ...lostRecords, silent: true, why: whyUnread(log, ends) })
   }
@@ -79,21 +83,22 @@ export function isLog({ file }: LogFile): boolean {
 export async function lastIntactZxid(log: LogFile, options: UnreadLogOptions): Promise<bigint | null> {
   const ends = await logEnds(log.file, options.settings.limit).catch(() => undefined)
   if (ends !== undefined) return ends.lastZxid
-  const records = await recordsAbove(log, () => 0n, options)
+  const records = await findUnreachedRecords(log, () => 0n, options)
   return records?.lastZxid ?? null
 }
 
 type UnreadLogOptions = Pick<JudgeOptions, 'settings' | 'signal'>
 
-async function recordsAbove(
+/** Returns the extent of the records above the zxid reached in their epoch, or null if the log has none. */
+async function findUnreachedRecords(
   log: LogFile,
   reachedIn: ReachedIn,
   options: UnreadLogOptions,
 ): Promise<Pick<Loss, 'offset' | 'bytes' | 'records' | 'firstZxid' | 'lastZxid'> | null> {
-  let first: { readonly zxid: bigint; readonly offset: number } | undefined
-  let last = 0n
-  let end = 0
-  let records: number | null = 0
+  let firstRecord: { readonly zxid: bigint; readonly offset: number } | undefined
+  let lastZxid = 0n
+  let endOffset = 0
+  let recordCount: number | null = 0
   const batches = batchesOf(log, options)
   let next = await batches.next()
   for (; !next.done; next = await batches.next()) {
@@ -102,23 +107,32 @@ async function recordsAbove(
       const zxid = zxidAt(batch, i)
       if (zxid <= reachedIn(zxid)) continue
       const offset = recordOffset(batch, i)
-      first ??= { zxid, offset }
-      last = zxid
-      end = offset + RECORD_OVERHEAD + payloadLength(batch.table, i)
-      records++
+      firstRecord ??= { zxid, offset }
+      lastZxid = zxid
+      endOffset = offset + RECORD_OVERHEAD + payloadLength(batch.table, i)
+      recordCount++
     }
   }
+
+  // The scan stops at the first damage, so the intact records after that point are added here.
   const intactRecords = next.value === null ? null : intactRecordsAfter(next.value)
   if (intactRecords !== null && intactRecords.last > reachedIn(intactRecords.last)) {
     const firstUnreachedZxid = reachedIn(intactRecords.last) + 1n
     // The count is unknown if the start already reached some of these records.
-    records = first === undefined && intactRecords.first < firstUnreachedZxid ? null : records + intactRecords.records
-    first ??= { zxid: maxOf(intactRecords.first, firstUnreachedZxid), offset: intactRecords.offset }
-    last = intactRecords.last
-    end = intactRecords.end
+    recordCount =
+      firstRecord === undefined && intactRecords.first < firstUnreachedZxid ? null : recordCount + intactRecords.records
+    firstRecord ??= { zxid: maxOf(intactRecords.first, firstUnreachedZxid), offset: intactRecords.offset }
+    lastZxid = intactRecords.last
+    endOffset = intactRecords.end
   }
-  if (first === undefined) return null
-  return { offset: first.offset, bytes: end - first.offset, records, firstZxid: first.zxid, lastZxid: last }
+  if (firstRecord === undefined) return null
+  return {
+    offset: firstRecord.offset,
+    bytes: endOffset - firstRecord.offset,
+    records: recordCount,
+    firstZxid: firstRecord.zxid,
+    lastZxid: lastZxid,
+  }
 }
 
 /** Yields the records of a log, as far as it decompresses, and returns its end. Null if it cannot be opened. */

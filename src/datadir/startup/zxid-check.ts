@@ -36,7 +36,13 @@ interface RecordLocation {
 }
 
 const MAX_GAPS = 1000
-const NEW_TYPES: readonly number[] = [OP.create2, OP.reconfig, OP.createContainer, OP.deleteContainer, OP.createTTL]
+const TYPES_SINCE_3_5: readonly number[] = [
+  OP.create2,
+  OP.reconfig,
+  OP.createContainer,
+  OP.deleteContainer,
+  OP.createTTL,
+]
 
 /** Compares consecutive zxids in replay order. */
 export class ZxidCheck {
@@ -51,13 +57,16 @@ export class ZxidCheck {
   /** The highest counter of each epoch except the last. */
   private readonly epochEnds = new Map<number, number>()
 
-  constructor(start: bigint, settings: LoaderSettings) {
+  constructor(startZxid: bigint, settings: LoaderSettings) {
     this.settings = settings
-    this.epoch = Number(start >> 32n)
-    this.counter = Number(start & 0xffffffffn)
+    this.epoch = Number(startZxid >> 32n)
+    this.counter = Number(startZxid & 0xffffffffn)
   }
 
-  /** Checks a batch from `row` on. The caller applies the rows [row, end). */
+  /**
+   * Checks a batch from `row` on. The caller applies the rows [row, end). If the server would refuse a record, `end` is
+   * its row and `refusal` says why.
+   */
   batch(batch: RecordBatch, row: number, log: NamedLog): { end: number; refusal: Refusal | null } {
     const { view, table, count } = batch
     const { settings } = this
@@ -101,24 +110,27 @@ export class ZxidCheck {
     if (this.gaps.length > 0) this.removeFromGaps(zxidAt(batch, row))
     if (epoch === this.epoch) return
 
-    const end = this.epochEnds.get(epoch)
-    // A misordered log continues an older epoch, but not from where that epoch ended.
-    if (end !== undefined && counter > end + 1) this.addGap(zxidFrom(epoch, end + 1), locationOf(batch, row, log))
-    this.epochEnds.set(epoch, Math.max(end ?? 0, counter))
+    const highestCounter = this.epochEnds.get(epoch)
+    // A misordered log may continue an older epoch. If it skips counters of that epoch, they form a gap.
+    if (highestCounter !== undefined && counter > highestCounter + 1) {
+      this.addGap(zxidFrom(epoch, highestCounter + 1), locationOf(batch, row, log))
+    }
+    this.epochEnds.set(epoch, Math.max(highestCounter ?? 0, counter))
   }
 
   /** Handles a record that begins a new epoch, or follows a gap in the current one. */
-  private jump(epoch: number, counter: number, at: RecordLocation): Refusal | null {
+  private jump(epoch: number, counter: number, location: RecordLocation): Refusal | null {
     if (epoch === this.epoch) {
-      const before = zxidFrom(epoch, this.counter)
+      const previousZxid = zxidFrom(epoch, this.counter)
+      // A server refuses only a gap between two replayed records, and not one directly after the snapshot.
       if (this.settings.refusesGaps && this.hasReplayed) {
-        const { zxid } = at
-        const message = `java.lang.IllegalStateException: Committed proposal cached out of order: ${hex64(zxid)} is not the next proposal of ${hex64(before)}`
-        return { code: 'log.gap', message, ...at, after: before }
+        const { zxid } = location
+        const message = `java.lang.IllegalStateException: Committed proposal cached out of order: ${hex64(zxid)} is not the next proposal of ${hex64(previousZxid)}`
+        return { code: 'log.gap', message, ...location, after: previousZxid }
       }
-      this.addGap(before + 1n, at)
+      this.addGap(previousZxid + 1n, location)
     } else {
-      if (counter > 1) this.addGap(zxidFrom(epoch, 1), at)
+      if (counter > 1) this.addGap(zxidFrom(epoch, 1), location)
       this.epochEnds.set(this.epoch, this.counter)
     }
     this.epoch = epoch
@@ -126,7 +138,7 @@ export class ZxidCheck {
     return null
   }
 
-  /** The gap ends just before the given record. */
+  /** Records a gap from the zxid `first` to just before the given record. Beyond MAX_GAPS, gaps are only counted. */
   private addGap(first: bigint, { file, offset, zxid }: RecordLocation): void {
     if (this.gaps.length < MAX_GAPS) {
       this.gaps.push({ first, last: zxid - 1n, file, offset, atStart: !this.hasReplayed })
@@ -135,16 +147,17 @@ export class ZxidCheck {
     }
   }
 
+  /** Splits the gap that contains `zxid` into the parts before and after it, and drops a part that is empty. */
   private removeFromGaps(zxid: bigint): void {
     const { gaps } = this
-    const at = gaps.findIndex(({ first, last }) => first <= zxid && zxid <= last)
-    if (at === -1) return
-    const { first, last, ...rest } = gaps[at]!
+    const gapIndex = gaps.findIndex(({ first, last }) => first <= zxid && zxid <= last)
+    if (gapIndex === -1) return
+    const { first, last, ...rest } = gaps[gapIndex]!
     const remaining = [
       { first, last: zxid - 1n, ...rest },
       { first: zxid + 1n, last, ...rest },
     ]
-    gaps.splice(at, 1, ...remaining.filter((gap) => gap.first <= gap.last))
+    gaps.splice(gapIndex, 1, ...remaining.filter((gap) => gap.first <= gap.last))
   }
 }
 
@@ -158,7 +171,9 @@ function locationOf(batch: RecordBatch, row: number, { file }: NamedLog): Record
 
 /** Counts the rows before the first transaction type that 3.4 does not support. */
 function countSupportedRows({ view, table, count }: RecordBatch): number {
-  for (let i = 0; i < count; i++) if (NEW_TYPES.includes(view.getInt32(recordIndex(table, i) + FIELD.type))) return i
+  for (let i = 0; i < count; i++) {
+    if (TYPES_SINCE_3_5.includes(view.getInt32(recordIndex(table, i) + FIELD.type))) return i
+  }
   return count
 }
 

@@ -1,3 +1,4 @@
+/* Writes the znodes of a tree in the format of a snapshot, in pieces and with bounded memory. */
 import { setImmediate } from 'node:timers/promises'
 import { INT_BYTES, LONG_BYTES } from '../../formats/jute/sizes.ts'
 import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
@@ -19,8 +20,9 @@ export const NODE_OVERHEAD_BYTES = 2 * INT_BYTES + AFTER_DATA_BYTES
 interface Layout {
   /** The offset in the batch after each piece. */
   readonly ends: readonly number[]
-  /** The first row that did not fit, and its size. */
+  /** The index in `rows` at which the next batch starts. */
   readonly next: number
+  /** The size of the node at `next` if it did not fit into the remaining space, and otherwise 0. */
   readonly nextBytes: number
 }
 
@@ -39,24 +41,26 @@ export async function* nodePieces(
   aclOf: (row: number) => bigint = kernel.aclId,
   batchBytes = BATCH_BYTES,
 ): AsyncGenerator<Uint8Array> {
-  const { isParallel, sizeBytes, batchCount } = batchingOf(kernel, rows.length, sources, batchBytes)
+  const { isParallel, sizeBytes, batchCount } = chooseBatching(kernel, rows.length, sources, batchBytes)
   const thread = isParallel ? startValueThread() : undefined
   const idleBatches = Array.from({ length: batchCount }, () => new ValueBatch(sizeBytes))
   const pendingBatches: { batch: ValueBatch; ends: readonly number[]; filled: Promise<void> }[] = []
   const isPlainBySource = new Map<number, boolean>()
-  let from = 0
+  let startIndex = 0
   let neededBytes = 0
   try {
-    while (from < rows.length || pendingBatches.length > 0) {
-      while (from < rows.length && idleBatches.length > 0) {
+    while (startIndex < rows.length || pendingBatches.length > 0) {
+      // Lay out every idle batch, and start to read its values.
+      while (startIndex < rows.length && idleBatches.length > 0) {
         let batch = idleBatches.pop()!
+        // A node that is larger than a whole batch gets a batch of its own size.
         if (neededBytes > batch.sizeBytes) batch = new ValueBatch(neededBytes)
-        const { ends, next, nextBytes } = layOut(kernel, rows, from, batch, aclOf)
-        from = next
+        const { ends, next, nextBytes } = layOut(kernel, rows, startIndex, batch, aclOf)
+        startIndex = next
         neededBytes = nextBytes
         const filled = batch.fill(
           sources,
-          await plainSourcesOf(batch, sources, isPlainBySource, signal),
+          await detectPlainSources(batch, sources, isPlainBySource, signal),
           signal,
           thread,
         )
@@ -64,12 +68,14 @@ export async function* nodePieces(
         filled.catch(() => {})
         pendingBatches.push({ batch, ends, filled })
       }
+
+      // Yield the oldest batch once its values are read, and then reuse its memory.
       const { batch, ends, filled } = pendingBatches.shift()!
       await filled
       // Let the event loop deliver a pending signal.
       await setImmediate()
       if (signal.aborted) throw interrupted()
-      yield* piecesOf(batch, ends)
+      yield* splitIntoPieces(batch, ends)
       idleBatches.push(batch)
     }
   } finally {
@@ -78,7 +84,7 @@ export async function* nodePieces(
   }
 }
 
-function piecesOf({ memory }: ValueBatch, ends: readonly number[]): Uint8Array[] {
+function splitIntoPieces({ memory }: ValueBatch, ends: readonly number[]): Uint8Array[] {
   const starts = [0, ...ends]
   return ends.map((end, i) => memory.subarray(starts[i], end))
 }
@@ -89,7 +95,12 @@ interface Batching {
   readonly batchCount: number
 }
 
-function batchingOf(kernel: TreeKernel, rowCount: number, sources: readonly string[], batchBytes: number): Batching {
+function chooseBatching(
+  kernel: TreeKernel,
+  rowCount: number,
+  sources: readonly string[],
+  batchBytes: number,
+): Batching {
   const counts = kernel.counts()
   // A small tree needs only a small batch. A UTF-16 unit takes at most three bytes.
   const upperBoundBytes = counts.valueBytes + 3 * counts.pathUnits + counts.nodes * NODE_OVERHEAD_BYTES
@@ -103,30 +114,30 @@ function batchingOf(kernel: TreeKernel, rowCount: number, sources: readonly stri
 }
 
 /** Whether each source of the batch is uncompressed. `cache` keeps the answers for later batches. */
-async function plainSourcesOf(
+async function detectPlainSources(
   batch: ValueBatch,
   sources: readonly string[],
   cache: Map<number, boolean>,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<number, boolean>> {
-  const used = [...batch.usedSources()].sort((a, b) => a - b)
-  for (const source of used) {
+  const usedSources = [...batch.usedSources()].sort((a, b) => a - b)
+  for (const source of usedSources) {
     if (!cache.has(source)) cache.set(source, await isUncompressed(sources[source]!, signal))
   }
-  return new Map(used.map((source) => [source, cache.get(source)!]))
+  return new Map(usedSources.map((source) => [source, cache.get(source)!]))
 }
 
-/** Writes the rows from index `from` on into the batch, as many as fit, without their values. */
+/** Writes the rows from `startIndex` on into the batch, as many as fit, without their values. */
 function layOut(
   kernel: TreeKernel,
   rows: ArrayLike<number>,
-  from: number,
+  startIndex: number,
   batch: ValueBatch,
   aclOf: (row: number) => bigint,
 ): Layout {
   const view = new DataView(batch.memory.buffer, 0, batch.sizeBytes)
   const ends: number[] = []
-  let next = from
+  let next = startIndex
   let nextBytes = 0
   let at = 0
   let pieceAt = 0
@@ -136,17 +147,17 @@ function layOut(
     const valueLocation = kernel.value(row)
     // A node is: path length, path, value length (-1 for null), value, ACL reference, stat.
     const valueAt = at + 2 * INT_BYTES + pathBytes
-    const restAt = valueAt + Math.max(0, valueLocation.length)
-    if (restAt + AFTER_DATA_BYTES > batch.sizeBytes) {
-      nextBytes = restAt + AFTER_DATA_BYTES - at
+    const aclAt = valueAt + Math.max(0, valueLocation.length)
+    if (aclAt + AFTER_DATA_BYTES > batch.sizeBytes) {
+      nextBytes = aclAt + AFTER_DATA_BYTES - at
       break
     }
     view.setInt32(at, pathBytes)
     view.setInt32(valueAt - INT_BYTES, valueLocation.length)
     batch.request(valueLocation, valueAt)
-    view.setBigInt64(restAt, aclOf(row))
-    kernel.copyStat(row, view, restAt + LONG_BYTES)
-    at = restAt + AFTER_DATA_BYTES
+    view.setBigInt64(aclAt, aclOf(row))
+    kernel.copyStat(row, view, aclAt + LONG_BYTES)
+    at = aclAt + AFTER_DATA_BYTES
     if (at - pieceAt >= PIECE_BYTES) {
       ends.push(at)
       pieceAt = at

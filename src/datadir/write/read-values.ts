@@ -26,7 +26,7 @@ export const WINDOW_BYTES = 64 << 10
 /** The maximum number of values per job. An index must fit in the low 20 bits of a sort key. */
 export const MAX_VALUES = 1 << 18
 
-/** This also runs in a worker thread, so it refers to nothing else in this file. */
+/** Creates the function that runs a job. It also runs in a worker thread, so it uses no other value of this file. */
 export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult {
   const { closeSync, openSync, readSync } = process.getBuiltinModule('node:fs')
   /** If two values are further apart than this, a separate read is faster than reading the bytes between them. */
@@ -38,23 +38,25 @@ export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult
   const OFFSETS_PER_LOW_WORD = 2 ** (32 - INDEX_BITS)
 
   /** For each source, the sort keys `offset << 20 | index` of its values, in little-endian halves. */
-  function keysOf({ count, sources, offsets }: ValueJob): Map<number, Uint32Array> {
-    // A counting sort: measure the keys of each source, give each source a section, and fill it from its end.
-    const ends: number[] = []
-    for (let i = 0; i < count; i++) ends[sources[i]!] = (ends[sources[i]!] ?? 0) + KEY_WORDS
+  function sortKeysBySource({ count, sources, offsets }: ValueJob): Map<number, Uint32Array> {
+    // This is a counting sort by source. Each cursor first counts the words that the keys of its source need.
+    const sectionCursors: number[] = []
+    for (let i = 0; i < count; i++) sectionCursors[sources[i]!] = (sectionCursors[sources[i]!] ?? 0) + KEY_WORDS
 
+    // Give each source a section of one array, and move its cursor to the end of that section.
     const allKeys = new Uint32Array(KEY_WORDS * count)
     const keys = new Map<number, Uint32Array>()
     let end = 0
-    ends.forEach((words, source) => {
-      keys.set(source, allKeys.subarray(end, end + words))
-      end += words
-      ends[source] = end
+    sectionCursors.forEach((wordCount, source) => {
+      keys.set(source, allKeys.subarray(end, end + wordCount))
+      end += wordCount
+      sectionCursors[source] = end
     })
 
+    // Fill each section backwards. The low word has the index and the lowest offset bits, and the high word the rest.
     for (let i = count - 1; i >= 0; i--) {
-      const at = ends[sources[i]!]! - KEY_WORDS
-      ends[sources[i]!] = at
+      const at = sectionCursors[sources[i]!]! - KEY_WORDS
+      sectionCursors[sources[i]!] = at
       allKeys[at] = (offsets[i]! << INDEX_BITS) | i
       allKeys[at + 1] = Math.floor(offsets[i]! / OFFSETS_PER_LOW_WORD)
     }
@@ -63,42 +65,49 @@ export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult
 
   /** Returns the offset of the first value that the file does not contain. */
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loops run for every value, and a helper would have to allocate an object for each read.
-  function readFile(fd: number, keys: Uint32Array, { memory, offsets, lengths, starts }: ValueJob): number | undefined {
+  function copyValuesFromFile(
+    fd: number,
+    keys: Uint32Array,
+    { memory, offsets, lengths, starts }: ValueJob,
+  ): number | undefined {
     // Sorting this view orders `keys` by file offset.
     new BigUint64Array(keys.buffer, keys.byteOffset, keys.length / KEY_WORDS).sort()
     const windowAt = memory.length - windowBytes
-    for (let key = 0, next = KEY_WORDS; key < keys.length; next = key + KEY_WORDS) {
-      const first = keys[key]! & INDEX_MASK
-      const start = offsets[first]!
-      let bytes = lengths[first]!
+    // Each pass serves the keys in [keyAt, groupEnd) with one read. The last inner loop advances `keyAt`.
+    for (let keyAt = 0, groupEnd = KEY_WORDS; keyAt < keys.length; groupEnd = keyAt + KEY_WORDS) {
+      const firstIndex = keys[keyAt]! & INDEX_MASK
+      const readOffset = offsets[firstIndex]!
+      let spanBytes = lengths[firstIndex]!
       // Extend the read over the following values while they are near and fit into the window.
-      for (; next < keys.length && bytes <= windowBytes; next += KEY_WORDS) {
-        const index = keys[next]! & INDEX_MASK
-        const from = offsets[index]! - start
-        if (from + lengths[index]! > windowBytes || from - bytes > MAX_SKIPPED_BYTES) break
-        bytes = Math.max(bytes, from + lengths[index]!)
+      for (; groupEnd < keys.length && spanBytes <= windowBytes; groupEnd += KEY_WORDS) {
+        const index = keys[groupEnd]! & INDEX_MASK
+        const offsetInSpan = offsets[index]! - readOffset
+        if (offsetInSpan + lengths[index]! > windowBytes || offsetInSpan - spanBytes > MAX_SKIPPED_BYTES) break
+        spanBytes = Math.max(spanBytes, offsetInSpan + lengths[index]!)
       }
       // A single value is read straight to its destination.
-      const isAlone = next === key + KEY_WORDS
-      const count = readSync(fd, memory, isAlone ? starts[first]! : windowAt, bytes, start)
-      for (; key < next; key += KEY_WORDS) {
-        const index = keys[key]! & INDEX_MASK
-        const from = offsets[index]! - start
-        if (from + lengths[index]! > count) return offsets[index]
-        if (!isAlone) memory.copyWithin(starts[index]!, windowAt + from, windowAt + from + lengths[index]!)
+      const isAlone = groupEnd === keyAt + KEY_WORDS
+      const bytesRead = readSync(fd, memory, isAlone ? starts[firstIndex]! : windowAt, spanBytes, readOffset)
+      for (; keyAt < groupEnd; keyAt += KEY_WORDS) {
+        const index = keys[keyAt]! & INDEX_MASK
+        const offsetInSpan = offsets[index]! - readOffset
+        if (offsetInSpan + lengths[index]! > bytesRead) return offsets[index]
+        if (!isAlone) {
+          memory.copyWithin(starts[index]!, windowAt + offsetInSpan, windowAt + offsetInSpan + lengths[index]!)
+        }
       }
     }
     return undefined
   }
 
   return (job) => {
-    for (const [source, keys] of keysOf(job)) {
+    for (const [source, keys] of sortKeysBySource(job)) {
       const file = job.files.get(source)
       if (file === undefined) continue
       let fd: number | undefined
       try {
         fd = openSync(file, 'r')
-        const offset = readFile(fd, keys, job)
+        const offset = copyValuesFromFile(fd, keys, job)
         if (offset !== undefined) return { ...job, failure: { source, offset } }
       } catch (error) {
         return { ...job, failure: { source, error } }

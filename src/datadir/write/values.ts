@@ -22,14 +22,15 @@ export class ValueBatch {
   #count = 0
 
   constructor(sizeBytes: number) {
-    const values = Math.min(MAX_VALUES, Math.ceil(sizeBytes / AFTER_DATA_BYTES))
+    // Every node takes at least AFTER_DATA_BYTES of the buffer, which limits the number of values.
+    const valueCapacity = Math.min(MAX_VALUES, Math.ceil(sizeBytes / AFTER_DATA_BYTES))
     this.sizeBytes = sizeBytes
     this.#arrays = {
       memory: new Uint8Array(sizeBytes + WINDOW_BYTES),
-      sources: new Uint32Array(values),
-      offsets: new Float64Array(values),
-      lengths: new Int32Array(values),
-      starts: new Uint32Array(values),
+      sources: new Uint32Array(valueCapacity),
+      offsets: new Float64Array(valueCapacity),
+      lengths: new Int32Array(valueCapacity),
+      starts: new Uint32Array(valueCapacity),
     }
   }
 
@@ -42,6 +43,7 @@ export class ValueBatch {
     return this.#count === MAX_VALUES
   }
 
+  /** Queues a value, which `fill` copies to offset `at`. Empty and null values (length -1) need no read. */
   request({ length, source, offset }: ValueLocation, at: number): void {
     if (length <= 0) return
     const { sources, offsets, lengths, starts } = this.#arrays
@@ -61,35 +63,41 @@ export class ValueBatch {
   }
 
   /**
-   * Reads the values requested since the last call into the buffer, using the thread unless it is busy. `isPlain` says
-   * which of the used sources are uncompressed. Throws `input.*` or `stopped.input-changed`.
+   * Reads the values requested since the last call into the buffer. Uncompressed sources are read first, in the thread
+   * unless it is busy, and then the compressed ones. Throws `input.*` or `stopped.input-changed`.
    */
   async fill(
-    names: readonly string[],
-    isPlain: ReadonlyMap<number, boolean>,
+    sourceFiles: readonly string[],
+    isPlainBySource: ReadonlyMap<number, boolean>,
     signal: AbortSignal,
     thread?: ValueThread,
   ): Promise<void> {
-    const files = new Map<number, string>()
-    for (const [source, plain] of isPlain) {
-      if (plain) files.set(source, resolveStdinPath(names[source]!))
+    const plainFiles = new Map<number, string>()
+    for (const [source, isPlain] of isPlainBySource) {
+      if (isPlain) plainFiles.set(source, resolveStdinPath(sourceFiles[source]!))
     }
 
-    let job: ValueResult = { ...this.#arrays, count: this.#count, files }
+    let job: ValueResult = { ...this.#arrays, count: this.#count, files: plainFiles }
     const usesThread = thread !== undefined && thread.load < JOBS_PER_THREAD
     if (usesThread) job = await thread.run(job)
-    // An error loses its code when it is cloned from the worker, so the read is repeated on this thread.
-    const { failure: _, ...freshJob } = job
-    if (!usesThread || job.failure !== undefined) job = readValues(freshJob)
+    // The job runs here if the worker was not used. A job that failed in the worker is also repeated here, because an
+    // error loses its code when it is cloned.
+    const { failure: _, ...jobWithoutFailure } = job
+    if (!usesThread || job.failure !== undefined) job = readValues(jobWithoutFailure)
     // The transfer to the thread detaches the original arrays, so the returned ones replace them.
-    this.#arrays = freshJob
+    this.#arrays = jobWithoutFailure
     this.#count = 0
 
     if (job.failure !== undefined) {
+      // A failure has an offset if the file ended too early, and otherwise an error.
       const { source, offset, error } = job.failure
-      throw offset === undefined ? fileError(error, names[source]!) : inputChangedError(names[source]!, offset)
+      throw offset === undefined
+        ? fileError(error, sourceFiles[source]!)
+        : inputChangedError(sourceFiles[source]!, offset)
     }
-    for (const [source, plain] of isPlain) if (!plain) await readCompressed(job, source, names[source]!, signal)
+    for (const [source, isPlain] of isPlainBySource) {
+      if (!isPlain) await readCompressed(job, source, sourceFiles[source]!, signal)
+    }
   }
 }
 
@@ -107,10 +115,10 @@ async function readCompressed(job: ValueJob, source: number, file: string, signa
   const ranges = await openRanges(file, signal)
   try {
     for (const index of indices.sort((a, b) => offsets[a]! - offsets[b]!)) {
-      let to = starts[index]!
+      let writeAt = starts[index]!
       await ranges.copy(offsets[index]!, offsets[index]! + lengths[index]!, async (bytes) => {
-        memory.set(bytes, to)
-        to += bytes.length
+        memory.set(bytes, writeAt)
+        writeAt += bytes.length
       })
     }
   } finally {
