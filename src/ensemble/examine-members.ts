@@ -16,8 +16,10 @@ export async function examineMembers(
   access: ObserveOptions,
   { polling, triesPlainPort }: AssessOptions,
 ): Promise<readonly ObservedMember[]> {
-  const distinctMembers = polling ? members : await identifyDuplicates(await dropAliases(members, access), access)
-  const markedMembers = await markTlsProblems(distinctMembers, access)
+  const identifiedMembers = polling
+    ? members
+    : await identifyDuplicates(await discardAliasAnswers(members, access), access)
+  const markedMembers = await markTlsProblems(identifiedMembers, access)
   if (!triesPlainPort) return markedMembers
   return Promise.all(markedMembers.map((member) => orAtPlainPort(member, target, access)))
 }
@@ -25,8 +27,11 @@ export async function examineMembers(
 /** `trySession` returns the id of the server that accepted the session, or else the kind of failure. */
 export const isServerId = (result: number | string): result is number => typeof result === 'number'
 
-/** Guessed client ports may all belong to one server. If all report the same role, session ids identify them. */
-async function dropAliases(
+/**
+ * Guessed client ports may all lead to one server, which shows as every member reporting the same role. A session then
+ * reveals which server answers, and an answer from the wrong server is replaced by a failure.
+ */
+async function discardAliasAnswers(
   members: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
@@ -36,10 +41,12 @@ async function dropAliases(
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer } = member
+      // An id of null means that the member has answered, but without its id.
       const mayBeAlias = address.guessed && answer?.id === null && !isKeeper(member)
       if (!mayBeAlias) return member
 
       const id = await trySession(address, options)
+      // A session id holds only the lowest byte of the server id, so the expected id is reduced to match.
       if (!isServerId(id) || address.id === null || id === address.id % SESSION_SERVER_IDS) return member
       const message = `${addressKey(address)} answers as server ${id}`
       return { address, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
@@ -52,7 +59,7 @@ async function identifyDuplicates(
   members: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
-  const isSameServer = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
+  const sharesEndpoint = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
     a !== b &&
     b.answer !== null &&
     (a.address.clientPort ?? a.address.securePort) === (b.address.clientPort ?? b.address.securePort) &&
@@ -60,11 +67,12 @@ async function identifyDuplicates(
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer } = member
+      // Skip a member that has not answered (undefined) or has reported its id.
       if (answer?.id !== null) return member
       const fitsSessionId = address.id !== null && address.id < SESSION_SERVER_IDS
       if (!fitsSessionId || isKeeper(member) || !isInQuorum(member)) return member
 
-      const matches = await Promise.all(members.map((other) => isSameServer(member, other)))
+      const matches = await Promise.all(members.map((other) => sharesEndpoint(member, other)))
       if (!matches.includes(true)) return member
       const id = await trySession(address, options)
       return isServerId(id) ? { ...member, answer: { ...answer, id } } : member
@@ -86,10 +94,11 @@ export function markTlsProblems(
       const { address, answer, failures } = member
       const endpoint = clientEndpoint({ address, tls: options.tls })
       const { code = '', stalled = false } = failures.at(-1) ?? {}
-      // Some TLS servers wait for more input after a plaintext four-letter command.
+      // Some TLS servers wait for more input after a plaintext command, so a stalled plaintext query may indicate TLS.
       const mayAwaitHandshake = stalled && allSilent && endpoint?.tls === null
       const mayBeTlsFault = ['server.tls', 'server.answer'].includes(code) || mayAwaitHandshake
       if (answer !== null || endpoint === null || !mayBeTlsFault) return member
+
       const { diagnoseTls } = await import('../net/tls-diagnosis.ts')
       const timeoutMs = options.timeoutMs / TLS_TIMEOUT_DIVISOR
       const problem = await diagnoseTls({ host: address.host, ...endpoint }, { ...options, timeoutMs })

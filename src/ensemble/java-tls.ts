@@ -35,7 +35,7 @@ function readStore(store: StoreFile, role: Role): TlsMaterial {
   const hash = sha256(bytes)
   const cachedStore = storeCache.get(store)
   if (cachedStore?.hash === hash) return cachedStore.material
-  const material = role === 'key' ? identityIn(store, bytes) : trustedIn(store, bytes)
+  const material = role === 'key' ? openKeyStore(store, bytes) : openTrustStore(store, bytes)
   storeCache.set(store, { hash, material })
   return material
 }
@@ -54,47 +54,53 @@ function readBytes({ file, source }: StoreFile, role: Role): Buffer {
 function withPassword<T extends { readonly state: string }>(store: StoreFile, open: (password: string) => T): T {
   const password = store.password() ?? ''
   const result = open(password)
+  // The state `password` means that the store has rejected the password.
   return result.state === 'password' && password !== password.trim() ? open(password.trim()) : result
 }
 
-function identityIn(store: StoreFile, bytes: Buffer): TlsMaterial {
+function openKeyStore(store: StoreFile, bytes: Buffer): TlsMaterial {
   const identity = withPassword(store, (password) => openKey(bytes, password, store.keyPassword()))
-  if (identity.state !== 'opened') throw unusable(store, 'key', identity)
-  return { cert: pemOf(identity.chain), key: identity.key.export({ format: 'pem', type: 'pkcs8' }) }
+  if (identity.state !== 'opened') throw unusableStoreError(store, 'key', identity)
+  return { cert: toPem(identity.chain), key: identity.key.export({ format: 'pem', type: 'pkcs8' }) }
 }
 
-function trustedIn(store: StoreFile, bytes: Buffer): TlsMaterial {
-  // The password of a JKS store protects only its integrity and its private keys.
+function openTrustStore(store: StoreFile, bytes: Buffer): TlsMaterial {
+  // The password of a JKS store protects only its integrity and private keys, so certificates can be read without it.
   const skipsIntegrityCheck = isJks(bytes) && store.password() === null
   const result = withPassword(store, (password) => openStore(bytes, password, skipsIntegrityCheck))
-  if (result.state !== 'opened') throw unusable(store, 'trust', result)
-  // Java ignores the certificates of a PKCS12 store that openssl wrote, but the intent is clear.
+  if (result.state !== 'opened') throw unusableStoreError(store, 'trust', result)
+  // Java ignores the certificates in a PKCS12 store that openssl wrote. They are meant to be trusted, so all are used.
   const certificates = result.kind === 'JKS' ? result.trusted : result.certificates
-  if (certificates.length === 0) throw unusable(store, 'trust', { state: 'empty', why: 'it contains no certificate' })
+  if (certificates.length === 0) {
+    throw unusableStoreError(store, 'trust', { state: 'empty', why: 'it contains no certificate' })
+  }
   // Java accepts any certificate in the store as a trust anchor, not only a root.
-  return { ca: pemOf(certificates), allowPartialTrustChain: true }
+  return { ca: toPem(certificates), allowPartialTrustChain: true }
 }
 
-const pemOf = (certificates: readonly X509Certificate[]): string => certificates.map(String).join('')
+const toPem = (certificates: readonly X509Certificate[]): string => certificates.map(String).join('')
 
-function unusable(
+function unusableStoreError(
   store: StoreFile,
   role: Role,
   { state, why, hint }: { readonly state: string; readonly why: string; readonly hint?: string },
 ): ZkopsError {
   const { file, source } = store
-  const key = `zookeeper.ssl.${role}Store`
+  const propertyPrefix = `zookeeper.ssl.${role}Store`
   const lacksPassword = store.password() === null
-  const error = (why: string, hint: string): ZkopsError =>
+  const storeError = (why: string, hint: string): ZkopsError =>
     new ZkopsError('input.tls', `cannot use the ${role} store ${file}: ${why}`, { file, hint })
   if (state === 'password') {
-    return error(
+    return storeError(
       lacksPassword ? 'it needs a password' : 'the password is incorrect',
-      `Set ${key}.password in ${source}.`,
+      `Set ${propertyPrefix}.password in ${source}.`,
     )
   }
-  if (state === 'key-password') return error(why, `Set zookeeper.ssl.key.password in ${source}.`)
-  return error(why, hint === undefined ? `Check ${key}.location in ${source}.` : `${hint} ${quoted(file)}`)
+  if (state === 'key-password') return storeError(why, `Set zookeeper.ssl.key.password in ${source}.`)
+  return storeError(
+    why,
+    hint === undefined ? `Check ${propertyPrefix}.location in ${source}.` : `${hint} ${quoted(file)}`,
+  )
 }
 
 const PARTS_OMITTED_BY_OPENSSL = /^TLS_(RSA_)?|WITH_|CBC_|(?<=POLY1305)_SHA256/g
@@ -105,6 +111,7 @@ function opensslName(suite: string): string {
   return suite.replace(PARTS_OMITTED_BY_OPENSSL, '').replace('AES_', 'AES').replaceAll('_', '-')
 }
 
+/** Returns the supported suites as an OpenSSL cipher list, or undefined for Node's default if none are configured. */
 function opensslCiphers(suites: readonly string[]): string | undefined {
   if (suites.length === 0) return undefined
   const names = suites.map(opensslName)

@@ -28,12 +28,15 @@ export interface MemberHost {
 }
 
 /** Exit codes of `readScript`. */
-const MISSING = 3
-const TOO_LARGE = 4
+const EXIT_MISSING = 3
+const EXIT_TOO_LARGE = 4
 
+/** Whether the host is a loopback address or one of this machine's own names. No name is resolved. */
 export const isLocalHost = (host: string): boolean => /^127(\.\d+){3}$/.test(host) || ownNames().has(host)
 
-/** Also recognizes a name that resolves only to this machine, such as an alias or its fully qualified name. */
+/**
+ * Like `isLocalHost`, but also resolves the name, to recognize an alias or the fully qualified name of this machine.
+ */
 export async function isThisMachine(host: string): Promise<boolean> {
   if (isLocalHost(host)) return true
   const addresses = await addressesOf(host).catch(() => [])
@@ -50,14 +53,16 @@ export function memberHost(exec: string | null, values: CommandValues, signal: A
     if (failure.code !== 'server.timeout') throw failure
     throw new ZkopsError('stopped.command', failure.message, { cause: failure })
   }
+
   const read: MemberHost['read'] = async (file) => {
     const { exitCode, stdout } = await run(readScript(file))
-    if (exitCode === TOO_LARGE) throw tooLarge(file, LIMITS.configuration)
-    if (exitCode !== 0) return exitCode === MISSING ? 'missing' : 'denied'
+    if (exitCode === EXIT_TOO_LARGE) throw tooLarge(file, LIMITS.configuration)
+    if (exitCode !== 0) return exitCode === EXIT_MISSING ? 'missing' : 'denied'
 
+    // The first line is the size of the file, which reveals output that was cut short or added to.
     const contentStart = stdout.indexOf('\n') + 1
-    const size = Number(stdout.toString('latin1', 0, contentStart))
-    if (size === stdout.length - contentStart) return stdout.subarray(contentStart)
+    const announcedBytes = Number(stdout.toString('latin1', 0, contentStart))
+    if (announcedBytes === stdout.length - contentStart) return stdout.subarray(contentStart)
     throw new ZkopsError('refused.executor', `${file} of server ${values.id} changed while it was read`, {
       hint: 'Retry. If this happens again, remove whatever filters or adds to the output of exec.',
     })
@@ -65,33 +70,36 @@ export function memberHost(exec: string | null, values: CommandValues, signal: A
   return { run, read, probeInput: () => probeInput({ ...values, exec }, signal) }
 }
 
-/** Prints the size and then the content. A file is only missing if its nearest existing ancestor can be searched. */
+/**
+ * Builds a script that prints the size of a file and then its content. A file that cannot be seen counts as missing
+ * only if its nearest existing ancestor can be searched. Otherwise the script exits with 1, which means denied.
+ */
 const readScript = (file: string): string => `f=${quoted(file)}
 if [ ! -f "$f" ]; then
   until f=$(dirname -- "$f"); [ -d "$f" ] || [ "\${#f}" -le 1 ]; do :; done
-  [ -x "$f" ] && exit ${MISSING}
+  [ -x "$f" ] && exit ${EXIT_MISSING}
   exit 1
 fi
 size=$(wc -c < "$f") || exit 1
-[ $size -le ${LIMITS.configuration.bytes} ] || exit ${TOO_LARGE}
+[ $size -le ${LIMITS.configuration.bytes} ] || exit ${EXIT_TOO_LARGE}
 echo $size && cat -- "$f"`
 
 type Directories = Pick<CommandValues, 'dataDir' | 'dataLogDir'>
 
-/** The absolute data directories in a member's zoo.cfg. */
+/** Reads the data directories from a member's zoo.cfg. Each is null if it is unset, relative or cannot be read. */
 export async function configuredDirectories(host: MemberHost, config: string | null): Promise<Directories> {
-  const bytes = config === null ? 'missing' : await host.read(config)
-  const entries = typeof bytes === 'string' ? undefined : lastEntries(parseProperties(bytes))
-  const directory = (key: string) => {
+  const bytesOrProblem = config === null ? 'missing' : await host.read(config)
+  const entries = typeof bytesOrProblem === 'string' ? undefined : lastEntries(parseProperties(bytesOrProblem))
+  const absolutePathAt = (key: string) => {
     const value = entries?.get(key)?.value.trim() ?? ''
     return isAbsolute(value) ? value : null
   }
-  return { dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
+  return { dataDir: absolutePathAt('dataDir'), dataLogDir: absolutePathAt('dataLogDir') }
 }
 
 /** Returns undefined if the file cannot be read or does not contain a number. */
 export async function readMyId(host: MemberHost, dataDir: string): Promise<number | undefined> {
-  const bytes = await host.read(`${dataDir}/myid`)
-  const id = typeof bytes === 'string' ? undefined : /^\s*\+?(\d+)(\s|$)/.exec(bytes.toString())?.[1]
+  const bytesOrProblem = await host.read(`${dataDir}/myid`)
+  const id = typeof bytesOrProblem === 'string' ? undefined : /^\s*\+?(\d+)(\s|$)/.exec(bytesOrProblem.toString())?.[1]
   return id === undefined ? undefined : Number(id)
 }

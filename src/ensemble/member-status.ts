@@ -93,16 +93,19 @@ export function memberStatus(member: ObservedMember, overview: Overview): Member
 }
 
 /**
- * A follower may appear to be ahead, because it is not queried at the same instant as the leader. Until the first
- * transaction of an epoch, it reports the last zxid of the previous epoch.
+ * The number of transactions by which a member is behind the leader, or null if either zxid is unknown. The two are not
+ * queried at the same instant, so a member may appear to be ahead, which counts as 0.
  */
 export function lagOf({ answer }: ObservedMember, { leader }: Overview): number | null {
   const memberZxid = answer?.zxid ?? null
   const leaderZxid = leader?.answer?.zxid ?? null
   if (memberZxid === null || leaderZxid === null) return null
+  // Epochs are not compared for ClickHouse Keeper: its zxids are always subtracted.
   if (isKeeper({ answer }) || epochOf(memberZxid) === epochOf(leaderZxid)) {
     return Math.max(0, Number(leaderZxid - memberZxid))
   }
+  // Until its first transaction of a new epoch, a member reports the last zxid of the previous one. It then lacks
+  // exactly the transactions of the leader's epoch.
   return epochOf(memberZxid) < epochOf(leaderZxid) ? Number(counterOf(leaderZxid)) : 0
 }
 

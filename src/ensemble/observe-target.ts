@@ -41,27 +41,41 @@ export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'disco
   readonly signal: AbortSignal
 }
 
+/** Queries one selected server, or the members of an earlier sample, or else all members that can be discovered. */
 export async function observeFound(foundTarget: FoundTarget, request: FoundOptions): Promise<ObservedTarget> {
-  const { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal } = request
+  const {
+    server: selectedId,
+    knownMembers,
+    query,
+    known: earlierSample,
+    observers,
+    thorough,
+    login,
+    ownLists,
+    keeper,
+    access,
+    signal,
+  } = request
   const { target } = foundTarget
-  const addresses = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
+  const addresses = earlierSample?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
   const idAt = (address: MemberAddress) => address.id ?? knownMembers?.[addressKey(address)]?.id
+  // An address with `peerHost` is a loopback address that several members share, so it cannot select one server.
   const selectedAddress = addresses.find(
-    (address) => server !== undefined && address.peerHost === undefined && idAt(address) === server,
+    (address) => selectedId !== undefined && address.peerHost === undefined && idAt(address) === selectedId,
   )
 
   const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
-  const discover = selectedAddress === undefined && known === undefined
-  const sessions = { thorough, login, writeHazard: request.writeHazard }
+  const discover = selectedAddress === undefined && earlierSample === undefined
+  const sessionOptions = { thorough, login, writeHazard: request.writeHazard }
   const observed = await observeEnsemble(selectedAddress === undefined ? addresses : [selectedAddress], {
     ...options,
-    ...sessions,
+    ...sessionOptions,
     discover,
   })
 
   // A voting view omits observers, so the membership of an earlier sample is preferred to it.
   const fullMembership = observed.membership?.from === 'voting-view' ? null : observed.membership
-  const membership = fullMembership ?? known?.membership ?? observed.membership
+  const membership = fullMembership ?? earlierSample?.membership ?? observed.membership
   const overview = overviewOf({ ...observed, membership })
   return {
     ...foundTarget,
@@ -82,22 +96,25 @@ export const nameOfTarget = async (options: LiveOptions): Promise<string> =>
 
 /** The specified members and their ports. A connect string provides only the client addresses. */
 export function memberAddressesOf(target: Target): readonly MemberAddress[] {
-  const secure = target.tls !== null
+  const usesTls = target.tls !== null
   if (target.servers.length === 0) {
-    return distinctBy(target.connect, hostPort).map(({ host, port }) => seedAddress(host, port, secure))
+    return distinctBy(target.connect, hostPort).map(({ host, port }) => seedAddress(host, port, usesTls))
   }
-  const addresses = target.servers.map(({ clientHost, ports }) => ({ host: clientHost, port: ports.client }))
-  // If all inventory entries are on one host, a duplicate address is a mistake, which health.wrong-id reports.
-  const mayShare = target.source.kind === 'config' || new Set(target.servers.map(({ host }) => host)).size > 1
+  const clientAddresses = target.servers.map(({ clientHost, ports }) => ({ host: clientHost, port: ports.client }))
+  // Members on different hosts may each bind the same loopback address, and `peerHost` then tells them apart. If all
+  // inventory entries are on one host, a duplicate address is a mistake instead, which health.wrong-id reports.
+  const mayShareLoopback = target.source.kind === 'config' || new Set(target.servers.map(({ host }) => host)).size > 1
   return target.servers.map(({ id, clientHost: host, host: peerHost, ports, role }, i) => ({
-    ...(mayShare && isSharedLoopback(addresses[i]!, addresses) ? { peerHost } : {}),
+    ...(mayShareLoopback && isSharedLoopback(clientAddresses[i]!, clientAddresses) ? { peerHost } : {}),
     id,
     host,
     role,
-    clientPort: secure && ports.secure !== null ? null : ports.client,
+    // The TLS port is queried only if there is no plaintext port, so a target with TLS settings omits the latter.
+    clientPort: usesTls && ports.secure !== null ? null : ports.client,
     securePort: ports.secure,
     quorumPort: ports.quorum,
     guessed: target.guessed?.has(id) === true,
+    // The port is null if the AdminServer is disabled, and undefined if it was not specified.
     admin: ports.admin === null ? null : { host, port: ports.admin ?? GUESSED_ADMIN_PORT },
   }))
 }

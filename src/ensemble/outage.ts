@@ -24,17 +24,19 @@ export const RECOVER_HINT = 'If a majority is lost for good, use the recover com
 const ALL_RUNNING_HINT =
   'Every known voter is running. Read their logs with "zkops diagnose", and check the paths between them with "zkops health network".'
 
+/** Whether the last attempt did not reach the member's host, so that the state of its server is unknown. */
 export const isUnreached = ({ answer, failures }: Pick<ObservedMember, 'answer' | 'failures'>): boolean =>
   answer === null && failures.at(-1)?.unreached === true
 
 /** Returns the voters that cannot be reached, if they could be part of a quorum that is not visible from here. */
 export function unreachedVoters({ members, membership }: Observed): readonly ObservedMember[] {
-  const voting = votingMembers(members, membership)
-  const possiblyServing = voting.filter((member) => isUnreached(member) || isServingVoter(member))
+  const voters = votingMembers(members, membership)
+  const possiblyServing = voters.filter((member) => isUnreached(member) || isServingVoter(member))
   const ids = possiblyServing.flatMap((member) => idOf(member) ?? [])
+  // The exact quorum rule needs the membership and every id. Without them, a simple majority is assumed.
   const mayFormQuorum =
     membership === null || ids.length < possiblyServing.length
-      ? possiblyServing.length * 2 > voting.length
+      ? possiblyServing.length * 2 > voters.length
       : isQuorum(membership, new Set(ids.map(BigInt)))
   return mayFormQuorum ? possiblyServing.filter(isUnreached) : []
 }
@@ -68,29 +70,30 @@ export function cutOffError(): ZkopsError {
 export function noQuorumHint(observed: Observed): string {
   if (isCutOff(observed)) return cutOffHint(observed)
   const unreached = unreachedVoters(observed)
-  const voting = votingMembers(observed.members, observed.membership)
-  if (voting.length > 1 && voting.every(({ answer }) => answer !== null)) return ALL_RUNNING_HINT
-  const keepData = `Do not wipe a data directory to make a server start. ${RECOVER_HINT}`
-  const remedy = platformRemedy(unreached.length > 0 ? unreached : voting)
-  if (remedy !== undefined) return `${keepData} ${remedy}`
-  const start =
+  const voters = votingMembers(observed.members, observed.membership)
+  if (voters.length > 1 && voters.every(({ answer }) => answer !== null)) return ALL_RUNNING_HINT
+
+  const keepDataAdvice = `Do not wipe a data directory to make a server start. ${RECOVER_HINT}`
+  const remedy = platformRemedy(unreached.length > 0 ? unreached : voters)
+  if (remedy !== undefined) return `${keepDataAdvice} ${remedy}`
+  const startAdvice =
     unreached.length === 0
       ? 'Start the voters that are down'
       : `Check ${unreached.map(memberName).join(' and ')} from another host first. Start only voters that are really down`
-  return `${start}, beginning with those that ran most recently. ${keepData}`
+  return `${startAdvice}, beginning with those that ran most recently. ${keepDataAdvice}`
 }
 
-/** The error of a command that needs a response from some member. */
+/** The error of a command that needs a response from some member. `flags` is appended to the suggested command. */
 export function noAnswerError(name: string, observed: Observed, flags: string): ZkopsError {
   const failure = observed.members.flatMap(({ failures }) => failures.at(-1) ?? [])[0]
   const why = failure?.message
-  const details = `For the error of each member, run: zkops ensemble status${flags}`
+  const statusHint = `For the error of each member, run: zkops ensemble status${flags}`
   const remedy = platformRemedy(observed.members)
   if (isCutOff(observed)) {
     const message = `${name}: ${CUT_OFF} (${why})`
-    return new ZkopsError('server.refused', message, { hint: remedy ?? `${CUT_OFF_HINT} ${details}` })
+    return new ZkopsError('server.refused', message, { hint: remedy ?? `${CUT_OFF_HINT} ${statusHint}` })
   }
   return new ZkopsError('server.refused', `no member of ${name} responds${why === undefined ? '' : `: ${why}`}`, {
-    hint: remedy ?? failure?.hint ?? `Check the client ports. ${details}`,
+    hint: remedy ?? failure?.hint ?? `Check the client ports. ${statusHint}`,
   })
 }

@@ -32,7 +32,7 @@ export interface Probe {
   readonly chain?: readonly X509Certificate[]
 }
 
-/** Throws `interrupted`. */
+/** Sends srvr, and classifies the reply or the failure. Throws `interrupted`. */
 export async function probeCommand({ host, port, tls }: Endpoint, options: ExchangeOptions): Promise<Probe> {
   try {
     const reply = await fourLetterCommand(host, port, 'srvr', { ...options, tls })
@@ -40,14 +40,14 @@ export async function probeCommand({ host, port, tls }: Endpoint, options: Excha
     return { outcome: isZooKeeper(reply) ? 'answered' : 'foreign' }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return commandFailure(error, options)
+    return classifyCommandFailure(error, options)
   }
 }
 
-function commandFailure(error: ZkopsError, options: ExchangeOptions): Probe {
+function classifyCommandFailure(error: ZkopsError, options: ExchangeOptions): Probe {
   if (error.code === 'server.tls') return { outcome: 'mismatch', detail: error.message }
   if (error.code !== 'server.timeout') {
-    return connectFailure(error.message, error instanceof RelayError ? error : error.cause)
+    return classifyConnectFailure(error.message, error instanceof RelayError ? error : error.cause)
   }
   const awaited = error instanceof StalledError ? 'reply' : 'connection'
   return { outcome: 'silent', detail: `no ${awaited} within ${options.timeoutMs} ms` }
@@ -64,22 +64,32 @@ export interface TlsProbeOptions extends ExchangeOptions {
 export async function probeTls(endpoint: Endpoint, options: TlsProbeOptions): Promise<Probe> {
   const { isVerified, isCertificateOptional } = options
   const isAnonymous = endpoint.tls?.cert === undefined
+  // If the server asks for a client certificate that it requires and zkops lacks, the handshake cannot succeed.
   const closeIfAsked = isAnonymous && !isVerified && !isCertificateOptional
   const served = await servedChain(endpoint, { ...options, command: 'srvr', closeIfAsked })
   if (served.state !== 'tls') {
-    return served.state === 'plain' ? { outcome: 'closed' } : connectFailure(served.why, served.cause)
+    return served.state === 'plain' ? { outcome: 'closed' } : classifyConnectFailure(served.why, served.cause)
   }
+
   const { chain, replied } = served
   if (isVerified) return { outcome: 'answered', chain }
   if (isAnonymous && !replied) return { outcome: 'presented', chain }
   if (endpoint.tls == null) return { outcome: 'answered', chain }
-  const verified = await probeCommand(endpoint, options)
-  // With TLS 1.3, a server may close the connection of a rejected client before its alert arrives.
-  return { ...verified, outcome: verified.outcome === 'closed' && !replied ? 'mismatch' : verified.outcome, chain }
+
+  // Fetching the chain did not verify it, so the command is sent again with the endpoint's TLS settings.
+  const commandProbe = await probeCommand(endpoint, options)
+  // With TLS 1.3, a server may close the connection of a rejected client before its alert arrives. If neither attempt
+  // got a reply, a closed connection therefore counts as a certificate mismatch.
+  return {
+    ...commandProbe,
+    outcome: commandProbe.outcome === 'closed' && !replied ? 'mismatch' : commandProbe.outcome,
+    chain,
+  }
 }
 
-function connectFailure(detail: string, cause: unknown): Probe {
+function classifyConnectFailure(detail: string, cause: unknown): Probe {
   const code = systemErrorCode(cause) ?? ''
+  // A failed relay, a failed name lookup or a lack of file descriptors says nothing about the port.
   if (cause instanceof RelayError || /^(ENOTFOUND|EAI_|EMFILE)/.test(code)) return { outcome: 'untested', detail }
   return code === 'ECONNREFUSED' ? { outcome: 'refused' } : { outcome: 'silent', detail }
 }

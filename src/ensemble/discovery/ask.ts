@@ -13,16 +13,23 @@ import { type FoundServer, type HostReport, parseReport } from './report.ts'
 /** Longer than the time limits of systemctl and of the launchers in installation.sh. */
 const INSTALLATIONS_TIMEOUT_MS = 60_000
 
-/** The values of the switches of discover.sh, whose header describes its arguments. */
+/**
+ * discover.sh takes two switches and a path: whether to list stopped servers, whether to resolve the members' names,
+ * and a further configuration file. These are the values of the switches.
+ */
 const ON = 'yes'
 const OFF = ''
 
+/** Creates an executor for a host whose server is not known yet, so the id and the paths are placeholders. */
 export function executorOf({ exec, host, pod }: Way): Executor {
   return { id: 0, host, pod: pod ?? null, exec, zone: null, dataDir: null, dataLogDir: null, config: null }
 }
 
-/** Lists the running servers, and the stopped ones too unless `isEnough`. Returns the failure of `exec`. */
-async function ask(
+/**
+ * Lists the running servers first. A second, slower run adds the stopped ones if `isEnough` rejects that report, or if
+ * the search is thorough. A failure of `exec` is returned, and not thrown.
+ */
+async function listServers(
   way: Way,
   search: Search,
   isEnough: (report: HostReport) => boolean,
@@ -30,23 +37,28 @@ async function ask(
 ): Promise<HostReport | ZkopsError> {
   const executor = executorOf(way)
   if (containerOf(executor) !== undefined) return askContainer(executor, way.name, search)
-  const run = async (library: string, listsStopped: string, timeoutMs: number): Promise<HostReport | ZkopsError> => {
+  const runDiscovery = async (
+    library: string,
+    listsStopped: string,
+    timeoutMs: number,
+  ): Promise<HostReport | ZkopsError> => {
     const options = { name: way.name, signal: search.signal, timeoutMs, args: [listsStopped, ON, config] }
-    return reportOf(await runScript(executor, `${library}\n${packagedScript('discover')}`, options))
+    return parseScriptResult(await runScript(executor, `${library}\n${packagedScript('discover')}`, options))
   }
-  const runningReport = await run(packagedScript('processes'), OFF, execTimeoutMs(search.timeoutMs))
+  const runningReport = await runDiscovery(packagedScript('processes'), OFF, execTimeoutMs(search.timeoutMs))
   if (runningReport instanceof ZkopsError || (isEnough(runningReport) && !search.isThorough)) return runningReport
-  return run(installationLibrary(), ON, INSTALLATIONS_TIMEOUT_MS)
+  return runDiscovery(installationLibrary(), ON, INSTALLATIONS_TIMEOUT_MS)
 }
 
-const reportOf = ({ failure, sections }: ScriptResult): HostReport | ZkopsError => failure ?? parseReport(sections)
+const parseScriptResult = ({ failure, sections }: ScriptResult): HostReport | ZkopsError =>
+  failure ?? parseReport(sections)
 
 /** A container that does not run is read through a temporary one with its volumes. */
 async function askContainer(executor: Executor, name: string, search: Search): Promise<HostReport | ZkopsError> {
   const { signal } = search
   const script = ['processes', 'container', 'discover'].map(packagedScript).join('\n')
   const options = { name, signal, args: [ON, OFF, ''] }
-  const execReport = reportOf(
+  const execReport = parseScriptResult(
     await runScript(executor, script, { ...options, timeoutMs: execTimeoutMs(search.timeoutMs) }),
   )
   if (!(execReport instanceof ZkopsError) && execReport.servers.some(({ process }) => process)) return execReport
@@ -58,14 +70,19 @@ async function askContainer(executor: Executor, name: string, search: Search): P
   const { preludeOf } = await import('../survey/container.ts')
   const prelude = await preludeOf(inspection, null)
   if (prelude instanceof ZkopsError) return prelude
-  return reportOf(
+  return parseScriptResult(
     await runScript(executor, `${prelude}\n${script}`, { ...options, temporary: runArguments(inspection) }),
   )
 }
 
 /** Asks the host that an address names. Throws `server.refused` if it cannot be reached. */
 export async function askNamed(way: Way, search: Search, config?: string): Promise<HostReport> {
-  const report = await ask(way, search, (runningReport) => candidatesIn(runningReport, config).length > 0, config)
+  const report = await listServers(
+    way,
+    search,
+    (runningReport) => candidatesIn(runningReport, config).length > 0,
+    config,
+  )
   if (!(report instanceof ZkopsError)) return report
   const hint = report.hint ?? way.hint
   throw new ZkopsError('server.refused', report.message, { hint, cause: report })
@@ -76,11 +93,17 @@ const isConfirmed = (result: FoundServer | string): result is FoundServer => typ
 
 /** Looks for member `id` of the ensemble of `namedServer`. */
 export async function askPeer(id: number, way: Way, namedServer: FoundServer, search: Search): Promise<Reach> {
-  const report = await ask(way, search, (runningReport) => isConfirmed(confirmPeer(id, runningReport, namedServer)))
+  const report = await listServers(way, search, (runningReport) =>
+    isConfirmed(confirmPeer(id, runningReport, namedServer)),
+  )
   if (report instanceof ZkopsError) return { kind: 'silent', way, why: report.message }
-  const server = confirmPeer(id, report, namedServer)
-  if (isConfirmed(server)) return { kind: 'confirmed', way, server, report }
-  const showsAnother = candidatesIn(report).some(({ myid, process }) => myid !== undefined || process !== undefined)
-  const why = `server ${id} is not confirmed: ${way.name} ${server}`
-  return showsAnother ? { kind: 'refuted', why } : { kind: 'silent', way, why }
+  const serverOrObjection = confirmPeer(id, report, namedServer)
+  if (isConfirmed(serverOrObjection)) return { kind: 'confirmed', way, server: serverOrObjection, report }
+
+  // Only a server with a myid or a process proves that the name leads to another server. Otherwise the host is silent.
+  const showsAnotherServer = candidatesIn(report).some(
+    ({ myid, process }) => myid !== undefined || process !== undefined,
+  )
+  const why = `server ${id} is not confirmed: ${way.name} ${serverOrObjection}`
+  return showsAnotherServer ? { kind: 'refuted', why } : { kind: 'silent', way, why }
 }

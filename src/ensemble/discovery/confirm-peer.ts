@@ -8,13 +8,14 @@ import type { FoundServer, HostReport } from './report.ts'
 /** Returns the server in `report` that is member `id` of the ensemble of `namedServer`, or else why there is none. */
 export function confirmPeer(id: number, report: HostReport, namedServer: FoundServer): FoundServer | string {
   const servers = outsideContainers(report).filter(({ unread }) => unread?.status !== 'missing')
-  const objections = servers.map((server) => objectionTo({ server, report }, id, namedServer))
+  const objections = servers.map((server) => findObjection({ server, report }, id, namedServer))
   const peer = servers.find((_, i) => objections[i] === undefined)
   if (peer !== undefined) return peer
   return objections[0] ?? 'has no ZooKeeper server'
 }
 
-function objectionTo(peer: Sighted, id: number, namedServer: FoundServer): string | undefined {
+/** Returns why `peer` is not member `id`, as a clause that follows the host's name, or undefined if it is. */
+function findObjection(peer: Sighted, id: number, namedServer: FoundServer): string | undefined {
   const { settings, config, myid } = peer.server
   if (settings === undefined) return `does not let this user read ${config || 'its zoo.cfg'}`
   const peerId = memberIdOf(peer)
@@ -22,7 +23,7 @@ function objectionTo(peer: Sighted, id: number, namedServer: FoundServer): strin
   if (peerId !== id) return `is server ${peerId}`
 
   const network = networkVerdict(peer, namedServer)
-  // A member that has lost its server list must stay reachable, so that it can be repaired.
+  // A member that has lost its server list must stay reachable for repairs, so its myid and network suffice.
   const isMember =
     settings.ensemble.servers.size === 0
       ? myid === id && network === 'same'
@@ -30,28 +31,39 @@ function objectionTo(peer: Sighted, id: number, namedServer: FoundServer): strin
   return isMember ? undefined : `is server ${id} of another ensemble`
 }
 
-const addressesOf = ({ resolved }: FoundServer): readonly string[] =>
+/** The addresses that the members' names resolve to on this server's host, without loopback and wildcard addresses. */
+const routableAddresses = ({ resolved }: FoundServer): readonly string[] =>
   resolved.map(({ address }) => address).filter((address) => hostKind(address) === 'other')
 
-/** Lists may spell their hosts differently, and each member may have a wildcard for itself. */
+/**
+ * Whether two server lists can describe one ensemble. They may spell their hosts differently, so names are compared by
+ * their first label. If both lists resolve to the same addresses, the hosts are blanked before the comparison.
+ */
 function listsAgree(peer: FoundServer, other: FoundServer): boolean {
-  const hostsOf = (server: FoundServer): string => [...new Set(addressesOf(server))].sort().join()
-  const hasSameHosts = hostsOf(peer) !== '' && hostsOf(peer) === hostsOf(other)
-  const byLabel = (list: Ensemble): Ensemble => {
-    const label = (host: string): string => (/^[a-z]/i.test(host) ? firstLabel(host) : host)
+  const addressSetKey = (server: FoundServer): string => [...new Set(routableAddresses(server))].sort().join()
+  const hasSameHosts = addressSetKey(peer) !== '' && addressSetKey(peer) === addressSetKey(other)
+  const withComparableHosts = (list: Ensemble): Ensemble => {
+    const shortName = (host: string): string => (/^[a-z]/i.test(host) ? firstLabel(host) : host)
     const entries = [...list.servers].map(([id, line]) => {
-      const addresses = line.addresses.map((address) => ({ ...address, host: hasSameHosts ? '' : label(address.host) }))
+      const addresses = line.addresses.map((address) => ({
+        ...address,
+        host: hasSameHosts ? '' : shortName(address.host),
+      }))
       return [id, { ...line, addresses }] as const
     })
     return { ...list, servers: new Map(entries) }
   }
-  return similarity(byLabel(peer.settings!.ensemble), byLabel(other.settings!.ensemble)) >= 0
+  // The score is negative if most of the common ids have different addresses.
+  return similarity(withComparableHosts(peer.settings!.ensemble), withComparableHosts(other.settings!.ensemble)) >= 0
 }
 
-/** Two ensembles can use the same names in different networks. It is `unknown` if the hosts show no addresses. */
+/**
+ * Two ensembles can use the same names in different networks, so this checks whether the two servers have any address
+ * in common. Without a match, the result is `unknown` if either of them has resolved no address.
+ */
 function networkVerdict({ server, report }: Sighted, namedServer: FoundServer): 'same' | 'different' | 'unknown' {
-  const expectedAddresses = addressesOf(namedServer)
-  const resolved = addressesOf(server)
-  if ([...resolved, ...report.addresses].some((address) => expectedAddresses.includes(address))) return 'same'
-  return expectedAddresses.length === 0 || resolved.length === 0 ? 'unknown' : 'different'
+  const expectedAddresses = routableAddresses(namedServer)
+  const peerAddresses = routableAddresses(server)
+  if ([...peerAddresses, ...report.addresses].some((address) => expectedAddresses.includes(address))) return 'same'
+  return expectedAddresses.length === 0 || peerAddresses.length === 0 ? 'unknown' : 'different'
 }

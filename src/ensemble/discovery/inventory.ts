@@ -6,8 +6,11 @@ import { hostKind } from '../../config/topology.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import type { Discovery, FoundMember, Way } from './model.ts'
 
-/** The `exec` of a member that is not confirmed. Without one, a member named localhost would be sought on this machine. */
-const NO_WAY = 'false'
+/**
+ * A member that is not confirmed gets the shell command `false` as its `exec`, so that every script fails. Without any
+ * `exec`, the scripts for a member named localhost would run on this machine.
+ */
+const FAILING_EXEC = 'false'
 const MAX_NAME_LENGTH = 64
 
 /** The `exec` of one member, unless the shared one gives the same command. */
@@ -15,47 +18,55 @@ export function ownExec({ exec }: Way, host: string, { sharedExec }: Discovery):
   return sharedExec?.replace('{host}', host) === exec ? undefined : exec
 }
 
-/** A relay connects to the member's loopback address anyway, and is selected by the member's host. */
+/**
+ * Returns the host for client connections. A relay is selected by the member's host and connects to its loopback
+ * address anyway, so for a relayed member that host replaces a loopback or wildcard address.
+ */
 export function clientHostOf({ entry, reach }: FoundMember, { via }: Discovery): string {
   const isRelayed = via === 'exec' && reach.kind !== 'direct'
   return isRelayed && hostKind(entry.clientHost) !== 'other' ? entry.host : entry.clientHost
 }
 
-function rawServer({ entry, reach }: FoundMember, discovery: Discovery): RawServer {
+function toInventoryServer({ entry, reach }: FoundMember, discovery: Discovery): RawServer {
   const { id, host, addresses, role, group, weight, ports } = entry
   const clientHost = clientHostOf({ entry, reach }, discovery)
   const listedServer = { id, host, clientHost, addresses, role, group, weight, ports }
   if (reach.kind === 'direct') return { ...listedServer, via: 'direct' }
-  if (reach.kind === 'silent' || reach.kind === 'refuted') return { ...listedServer, exec: NO_WAY }
+  if (reach.kind === 'silent' || reach.kind === 'refuted') return { ...listedServer, exec: FAILING_EXEC }
   const config = reach.kind === 'confirmed' ? reach.server.config : null
   return { ...listedServer, config, exec: ownExec(reach.way, host, discovery) ?? null, pod: reach.way.pod ?? null }
 }
 
 /** The name in results, confirmations and state files: that of the host, the container or the StatefulSet. */
-function nameOf(address: HostAddress): string {
+function ensembleName(address: HostAddress): string {
   if (address.scheme === 'local') return hostname()
   if (address.scheme === 'ssh') return address.host
   return address.scheme === 'kubectl' ? address.pod.replace(/-\d+$/, '') : address.name
 }
 
+/** Builds the target of a command as if the discovered members were listed in an inventory. */
 export function baseOfDiscovery(discovery: Discovery, address: HostAddress, sudo: boolean): TargetBase {
   const { members, ownId, via, sharedExec } = discovery
-  const servers = members.map((member) => rawServer(member, discovery))
+  const servers = members.map((member) => toInventoryServer(member, discovery))
   const entry: RawEnsemble = { servers, via, exec: sharedExec ?? null }
-  const name = nameOf(address)
+  const name = ensembleName(address)
     .replace(/[^\w.-]/g, '-')
     .slice(0, MAX_NAME_LENGTH)
   const target = baseOfEnsemble('', inventoryEnsemble(name, entry))
+
   const ownReach = members.find((member) => member.entry.id === ownId)?.reach
-  const server = ownReach?.kind === 'confirmed' ? ownReach.server : undefined
+  const ownServer = ownReach?.kind === 'confirmed' ? ownReach.server : undefined
+  // The zoo.cfg of a `direct` peer was not read, so its client port is a guess unless the server list has it.
   const membersWithGuessedPort = members.filter(({ entry: { id }, reach }) => {
-    return reach.kind === 'direct' && !server?.settings?.ensemble.servers.get(BigInt(id))?.client
+    return reach.kind === 'direct' && !ownServer?.settings?.ensemble.servers.get(BigInt(id))?.client
   })
-  // Records must be found again by another user, and whether or not the address had to name the zoo.cfg.
-  const place = hostAddressText({ ...address, user: undefined, config: server?.dataDir } as HostAddress)
+
+  // `place` identifies the server in journals and health states. It omits the user and has the dataDir as its path, so
+  // that it is the same for every user, whether or not the address named the zoo.cfg.
+  const place = hostAddressText({ ...address, user: undefined, config: ownServer?.dataDir } as HostAddress)
   return {
     ...target,
-    source: { kind: 'host', address, sudo, place, ownId, isRunning: server?.process !== undefined, entry },
+    source: { kind: 'host', address, sudo, place, ownId, isRunning: ownServer?.process !== undefined, entry },
     servers: target.servers.map((listedServer, i) => {
       const { reach } = members[i]!
       return 'why' in reach ? { ...listedServer, execProblem: reach.why } : listedServer

@@ -1,4 +1,4 @@
-/* From the server that an address names to the entries of all members. */
+/* Identifies the server that an address names, and finds all members from its server list. */
 import { memberDefaults, serversOf, standaloneAddress } from '../../config/inventory/from-config.ts'
 import { serverOf } from '../../config/inventory/inventory.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
@@ -11,7 +11,7 @@ import { chooseServer, configOf, memberIdOf, placeOf, unreadError } from './choo
 import type { Confirmed, FoundMember, Reach, Way } from './model.ts'
 import type { FoundServer, HostReport } from './report.ts'
 
-/** Each member costs a login, and the list comes from another host. */
+/** The server list comes from another host and each member costs a login, so its length is limited. */
 const MAX_MEMBERS = 64
 
 export interface NamedServer extends Confirmed {
@@ -28,7 +28,7 @@ export function noServerError(address: HostAddress, { hidesProcesses }: HostRepo
   return new ZkopsError('usage', `no ZooKeeper server was found ${placeOf(address)}${hiddenNote}`, { hint })
 }
 
-/** Throws `usage` and `input.*`. */
+/** Announces the target, and selects the server in `report` that the address names. Throws `usage` and `input.*`. */
 export function namedServer(address: HostAddress, way: Way, report: HostReport): NamedServer {
   const lacksRoot = address.scheme === 'ssh' && !report.isRoot
   reportChosenTarget({ description: hostAddressText(address), isImplicit: false, lacksRoot })
@@ -46,10 +46,12 @@ export function unknownIdError(address: HostAddress): ZkopsError {
 }
 
 /** The members as one server lists them. That server is included even if it is standalone, or has been removed. */
-function entriesOf({ settings }: FoundServer, id: number | undefined, host: string): readonly TargetServer[] {
+function listMemberEntries({ settings }: FoundServer, id: number | undefined, host: string): readonly TargetServer[] {
   const defaults = { ...memberDefaults(settings!), dataDir: null, dataLogDir: null }
   const listedEntries = serversOf(settings!.ensemble, { ...defaults, ownId: id === undefined ? null : BigInt(id) })
   if (id === undefined || listedEntries.some((entry) => entry.id === id)) return listedEntries
+
+  // The list lacks this server, so its entry is built from its plaintext client address, or else its TLS address.
   const [boundAddress] = [...standaloneAddress(settings!), ...standaloneAddress(settings!, true)]
   const clientHost =
     boundAddress === undefined || hostKind(defaults.clientHost ?? '*') === 'wildcard' ? host : boundAddress.host
@@ -57,15 +59,19 @@ function entriesOf({ settings }: FoundServer, id: number | undefined, host: stri
   return [...listedEntries, serverOf({ id, host, clientHost, ports }, {})]
 }
 
+/** Whether both hosts of an entry are valid in a shell command, or are loopback or wildcard addresses. */
 const hasPlainNames = ({ host, clientHost }: TargetServer): boolean =>
   [host, clientHost].every((name) => isPlainHost(name) || hostKind(name) !== 'other')
 
-/** `reachPeer` gets only entries with plain names. Throws `input.malformed`. */
+/**
+ * Lists the members, and calls `reachPeer` for each but the named one. Throws `input.malformed` before any call if the
+ * list is too long or has an invalid host name.
+ */
 export async function findMembers(
   named: NamedServer,
   reachPeer: (entry: TargetServer) => Promise<Reach>,
 ): Promise<readonly FoundMember[]> {
-  const entries = entriesOf(named.server, named.id, named.way.host)
+  const entries = listMemberEntries(named.server, named.id, named.way.host)
   const invalidEntry = entries.find((entry) => !hasPlainNames(entry))
   if (invalidEntry !== undefined || entries.length > MAX_MEMBERS) {
     const why = invalidEntry
@@ -81,15 +87,23 @@ export async function findMembers(
   return members.map((member) => withOwnSettings(member, members))
 }
 
-/** A member's own file has its ports, and the files of the others have its name if it lists itself as 0.0.0.0. */
+/**
+ * Corrects the entry of a confirmed member. The client and admin ports come from the member's own file. A member may
+ * list itself as 0.0.0.0, so the host comes from the first server list that has a name for it.
+ */
 function withOwnSettings({ entry, reach }: FoundMember, members: readonly FoundMember[]): FoundMember {
   if (reach.kind !== 'confirmed') return { entry, reach }
-  const entryIn = ({ server }: Confirmed): TargetServer =>
-    entriesOf(server, entry.id, reach.way.host).find(({ id }) => id === entry.id)!
-  const views = members.flatMap((member) => (member.reach.kind === 'confirmed' ? entryIn(member.reach) : []))
-  const withName = [entry, ...views].find((view) => hostKind(view.host) !== 'wildcard' && hasPlainNames(view))
-  const host = withName?.host ?? reach.way.host
-  const ownEntry = entryIn(reach)
+  const entryListedBy = ({ server }: Confirmed): TargetServer =>
+    listMemberEntries(server, entry.id, reach.way.host).find(({ id }) => id === entry.id)!
+  const entriesInAllLists = members.flatMap((member) =>
+    member.reach.kind === 'confirmed' ? entryListedBy(member.reach) : [],
+  )
+  const entryWithHostName = [entry, ...entriesInAllLists].find(
+    (candidate) => hostKind(candidate.host) !== 'wildcard' && hasPlainNames(candidate),
+  )
+  const host = entryWithHostName?.host ?? reach.way.host
+
+  const ownEntry = entryListedBy(reach)
   const clientHost = ownEntry.clientHost === ownEntry.host || !hasPlainNames(ownEntry) ? host : ownEntry.clientHost
   const { client, secure, admin } = ownEntry.ports
   return { entry: { ...entry, host, clientHost, ports: { ...entry.ports, client, secure, admin } }, reach }

@@ -29,46 +29,52 @@ const NAME_BELOW_SERVICE = /^[^.]+\.[^.]+(?:$|\.(?!svc\b))/
 /** The pod of a member: the first label of its name, or else the pod of the same StatefulSet that its id implies. */
 export function podFor(peer: Pick<TargetServer, 'id' | 'host'>, knownMember: { id: number; pod: string }): string {
   const label = firstLabel(peer.host)
-  const [, set, ordinal] = SET_AND_ORDINAL.exec(knownMember.pod) ?? []
+  const [, setName, ordinal] = SET_AND_ORDINAL.exec(knownMember.pod) ?? []
   // A Service for each pod is often numbered like the ids, so only a name below a headless Service is that of a pod.
   const isPodName = SET_AND_ORDINAL.test(label) && NAME_BELOW_SERVICE.test(peer.host)
-  return set === undefined || isPodName ? label : `${set}-${Number(ordinal) + peer.id - knownMember.id}`
+  return setName === undefined || isPodName ? label : `${setName}-${Number(ordinal) + peer.id - knownMember.id}`
 }
 
 export async function discoverPods(address: PodAddress, search: Search): Promise<Discovery> {
-  const namespace = address.namespace === undefined ? '' : ` -n ${address.namespace}`
-  const exec = `${search.sudo ? 'sudo -n ' : ''}kubectl${namespace} exec -i {pod} -- sh -c`
+  const namespaceFlag = address.namespace === undefined ? '' : ` -n ${address.namespace}`
+  const exec = `${search.sudo ? 'sudo -n ' : ''}kubectl${namespaceFlag} exec -i {pod} -- sh -c`
   const wayTo = (pod: string): Way => ({ name: hostAddressText({ ...address, pod }), exec, host: pod, pod })
-  const read = async (pod: string): Promise<NamedServer> =>
+  const readPodServer = async (pod: string): Promise<NamedServer> =>
     namedServer(address, wayTo(pod), await askNamed(wayTo(pod), search))
 
-  function membersFrom(witness: NamedServer): Promise<readonly FoundMember[]> {
-    return findMembers(witness, async (entry): Promise<Reach> => {
-      const way = wayTo(podFor(entry, { id: witness.id!, pod: witness.way.host }))
-      const reach = await askPeer(entry.id, way, witness.server, search)
+  function membersListedBy(listingServer: NamedServer): Promise<readonly FoundMember[]> {
+    return findMembers(listingServer, async (entry): Promise<Reach> => {
+      const way = wayTo(podFor(entry, { id: listingServer.id!, pod: listingServer.way.host }))
+      const reach = await askPeer(entry.id, way, listingServer.server, search)
+      // The StatefulSet vouches for a pod that shows no server, so the pod is assumed to be this member.
       return reach.kind === 'silent' ? { kind: 'assumed', way } : reach
     })
   }
 
-  /** A pod in a crash loop cannot be entered, and one that is held may lack its zoo.cfg. */
-  async function fromSiblings(failure: unknown): Promise<readonly FoundMember[]> {
-    // This rethrows an interruption or a programming error.
+  /**
+   * The named pod may be in a crash loop or lack its zoo.cfg, so this reads the members from another pod of its
+   * StatefulSet. If none can be read, they are derived from the StatefulSet. Rethrows `failure` if that is not
+   * possible.
+   */
+  async function membersFromSiblings(failure: unknown): Promise<readonly FoundMember[]> {
+    // The result is not needed: the call only rethrows an interruption or a programming error.
     nullOnFailure(failure)
-    const set = await statefulSetOf(wayTo(address.pod), search)
-    if (!set?.pods.includes(address.pod)) throw failure
-    for (const pod of set.pods.filter((sibling) => sibling !== address.pod)) {
-      const witness = await read(pod).catch(nullOnFailure)
-      if (witness !== null) return membersFrom(witness)
+    const podSet = await fetchStatefulSet(wayTo(address.pod), search)
+    if (!podSet?.pods.includes(address.pod)) throw failure
+    for (const pod of podSet.pods.filter((sibling) => sibling !== address.pod)) {
+      const listingServer = await readPodServer(pod).catch(nullOnFailure)
+      if (listingServer !== null) return membersListedBy(listingServer)
     }
-    if (!set.mentionsZooKeeper) throw failure
+
+    if (!podSet.mentionsZooKeeper) throw failure
     warn(`no pod beside ${address.pod} shows its zoo.cfg, so the default ports and ids from 1 are assumed.`)
-    return set.pods.map((pod, i) => ({
-      entry: serverOf({ id: i + 1, host: set.service ? `${pod}.${set.service}` : pod }, {}),
+    return podSet.pods.map((pod, i) => ({
+      entry: serverOf({ id: i + 1, host: podSet.service ? `${pod}.${podSet.service}` : pod }, {}),
       reach: { kind: 'assumed', way: wayTo(pod) },
     }))
   }
 
-  const members = await read(address.pod).then(membersFrom, fromSiblings)
+  const members = await readPodServer(address.pod).then(membersListedBy, membersFromSiblings)
   const addressedMember = members.find(({ reach }) => 'way' in reach && reach.way.pod === address.pod)
   if (addressedMember !== undefined) return { ownId: addressedMember.entry.id, members, via: 'exec', sharedExec: exec }
   throw new ZkopsError('usage', `pod ${address.pod} shows no server, and the other pods do not list it as a member`)
@@ -83,15 +89,16 @@ interface PodSet {
 /** A name or image of ZooKeeper, or its default quorum or election port, in a pod template's JSON. */
 const ZOOKEEPER_IN_TEMPLATE = /"(?:name|image)":"[^"]*zookeeper|"containerPort":[23]888/
 
-async function statefulSetOf(way: Way, { timeoutMs, signal }: Search): Promise<PodSet | undefined> {
+/** Returns undefined if the pod's name has no ordinal, or if kubectl shows no such StatefulSet. */
+async function fetchStatefulSet(way: Way, { timeoutMs, signal }: Search): Promise<PodSet | undefined> {
   const name = SET_AND_ORDINAL.exec(way.host)?.[1]
   if (name === undefined) return undefined
   const command = containerOf(executorOf(way))!.command('get', 'statefulset', name, '-o', 'json')
-  const set: StatefulSet | undefined = objectIn(
+  const statefulSet: StatefulSet | undefined = objectIn(
     await runWithin({ timeoutMs: execTimeoutMs(timeoutMs), signal })(command),
   )
-  if (set?.spec === undefined) return undefined
-  const { replicas = 1, serviceName, ordinals, template } = set.spec
+  if (statefulSet?.spec === undefined) return undefined
+  const { replicas = 1, serviceName, ordinals, template } = statefulSet.spec
   return {
     pods: Array.from({ length: replicas }, (_, i) => `${name}-${(ordinals?.start ?? 0) + i}`),
     service: serviceName,

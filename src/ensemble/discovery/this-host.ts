@@ -19,41 +19,46 @@ export interface ThisHost {
   readonly report: HostReport
 }
 
-const wayHere = ({ sudo }: Search): Way => ({
+const wayToThisHost = ({ sudo }: Search): Way => ({
   name: 'this host',
   exec: sudo ? 'sudo -n sh -c' : 'sh -c',
   host: hostname(),
   hint: 'Run zkops itself with sudo, which can then ask for a password.',
 })
 
-/** Throws `usage` if the server is ambiguous, and `server.refused` if sudo fails. */
+/**
+ * Finds the server among the local processes. If that is not conclusive and the system has /proc, the discovery script
+ * runs too. Throws `usage` if the server is ambiguous, and `server.refused` if sudo fails.
+ */
 export async function askThisHost(address: HostAddress, search: Search): Promise<ThisHost> {
   const config = configOf(address)
   let report = localReport()
   const runningServers = candidatesIn(report, config)
   const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
-  const isAnswered =
+  const isLocalReportEnough =
     runningServers.length > 0 && runningServers.every(isIdentified) && !search.sudo && !search.isThorough
-  if (!isAnswered && existsSync('/proc/self')) {
+  if (!isLocalReportEnough && existsSync('/proc/self')) {
     const { askNamed } = await import('./ask.ts')
-    report = await askNamed(wayHere(search), search, config)
+    report = await askNamed(wayToThisHost(search), search, config)
   }
   return { server: chooseServer(report, address), report }
 }
 
+/** Names the chosen server for the user, and says what sudo would add. */
 export function describeLocal({ server, report }: Sighted): string {
+  // The id is shown only for a server that has a server list.
   const id = server.settings?.ensemble.servers.size ? memberIdOf({ server, report }) : undefined
   const isStopped = server.process === undefined && !report.hidesProcesses
   const details = [server.config || `process ${server.process?.pid}`]
   if (isStopped) details.push('not running')
 
   const hiddenParts = hiddenFromUser({ server, report })
-  const withSudo =
+  const sudoNote =
     hiddenParts.length === 0 || report.isRoot ? '' : `; sudo would also show its ${hiddenParts.join(' and ')}`
-  const container = report.servers.find((other) => other.container !== undefined)?.container
-  const other = container === undefined ? '' : `, not the one in ${container}`
+  const container = report.servers.find((candidate) => candidate.container !== undefined)?.container
+  const containerNote = container === undefined ? '' : `, not the one in ${container}`
   const name = id === undefined ? 'the server' : `server ${id}`
-  return `${name} on this host (${details.join(', ')})${other}${withSudo}`
+  return `${name} on this host (${details.join(', ')})${containerNote}${sudoNote}`
 }
 
 function hiddenFromUser({ server, report }: Sighted): readonly string[] {
@@ -73,24 +78,27 @@ export function sshAddressOf({ settings }: FoundServer): string | undefined {
     : hostAddressText({ scheme: 'ssh', host: unbracketed(host) })
 }
 
-/** Throws `input.*`. */
+/** Lists the members from the local server's configuration, without a login to any peer. Throws `input.*`. */
 export async function discoverFromThisHost(sighted: Sighted, address: HostAddress, search: Search): Promise<Discovery> {
   if (sighted.server.unread !== undefined) throw unreadError(sighted.server, address)
   const ownId = memberIdOf(sighted)
-  const named = { ...sighted, kind: 'confirmed', id: ownId, way: wayHere(search) } as const
+  const named = { ...sighted, kind: 'confirmed', id: ownId, way: wayToThisHost(search) } as const
   const members = await findMembers(named, async () => ({ kind: 'direct' }))
   return { ownId, members: await Promise.all(members.map(withLocalClientHost)), via: 'direct' }
 }
 
-/** The name that the peers use may be a NAT address, or lead elsewhere on this machine. */
+/**
+ * The name that the peers use for the local member may be a NAT address, or resolve to another host from here. Clients
+ * therefore connect to localhost, unless the name resolves only to this machine.
+ */
 async function withLocalClientHost(member: FoundMember): Promise<FoundMember> {
   const { entry, reach } = member
   if (reach.kind !== 'confirmed' || entry.clientHost !== entry.host) return member
   const addresses = await addressesOf(entry.host).catch(() => [])
   const localNames = ownNames()
-  const isOwn = ({ address }: { readonly address: string }): boolean =>
+  const isLocalAddress = ({ address }: { readonly address: string }): boolean =>
     localNames.has(address) || address.startsWith('127.')
-  return addresses.length > 0 && addresses.every(isOwn)
+  return addresses.length > 0 && addresses.every(isLocalAddress)
     ? member
     : { reach, entry: { ...entry, clientHost: 'localhost' } }
 }

@@ -20,55 +20,62 @@ interface Running {
 }
 
 export function installationOf(record: InstallationRecord, running: Running | undefined): Installation {
-  const unitsAmong = (key: string) =>
+  const unitsListedUnder = (key: string) =>
     record.all(HOST, key).flatMap((name) => (isInitScript(name) ? [] : unitOf(record, name, running?.pid)))
   const [, parentPid, program] = /^(\d+) (.+)/.exec(record.get(HOST, 'parent') ?? '') ?? []
   return {
     hasSystemd: record.get(HOST, 'systemd') !== undefined,
     unitsProblem: record.get(HOST, 'problem'),
-    units: unitsAmong('own'),
-    undecidedUnits: unitsAmong('undecided'),
+    units: unitsListedUnder('own'),
+    undecidedUnits: unitsListedUnder('undecided'),
     initScript: record.all(HOST, 'own').find(isInitScript),
-    launcher: launcherOf(record.get(HOST, 'launcher')),
+    launcher: parseLauncher(record.get(HOST, 'launcher')),
     versions: versionsOfJars(record.all(HOST, 'jar')),
-    pidFile: pidFileOf(record.get(HOST, 'pidFile')),
+    pidFile: parsePidFile(record.get(HOST, 'pidFile')),
     parent: program === undefined ? undefined : { pid: Number(parentPid), program },
     journalUnit: record.get(HOST, 'journal'),
-    jvm: running === undefined ? nextJvm(record) : jvmOf(running.words, 'process', true),
+    // The command line of a running process is exact. For a stopped server, it is predicted.
+    jvm: running === undefined ? jvmOfNextStart(record) : parseJvmCommand(running.words, 'process', true),
   }
 }
 
-function launcherOf(fact: string | undefined): Launcher | undefined {
+function parseLauncher(fact: string | undefined): Launcher | undefined {
   const [, origin, path] = /^(process|unit|configuration) (\/.*)/.exec(fact ?? '') ?? []
   if (path === undefined) return undefined
   const kind = /\/zookeeper-server-start[^/]*$/.test(path) ? 'kafka' : 'zookeeper'
   return { kind, path, origin: origin as Required<Launcher>['origin'] }
 }
 
-function pidFileOf(fact: string | undefined): PidFile | undefined {
+/** Parses "UID PID NAMES PATH". PID is `-` if there is none, and NAMES says what kind of process the pid refers to. */
+function parsePidFile(fact: string | undefined): PidFile | undefined {
   const [, uid, pid, names, path] = /^(\d+) (\d+|-) (server|other|nothing) (.*)/.exec(fact ?? '') ?? []
   if (path === undefined) return undefined
   return { path, uid: Number(uid), pid: pid === '-' ? undefined : Number(pid), names: names as PidFile['names'] }
 }
 
-/** Unknown if more than one service may start the server. */
-function nextJvm(record: InstallationRecord): Jvm | undefined {
+/**
+ * Predicts the JVM of a stopped server. Returns undefined if its command, or the service that starts it, is unknown.
+ */
+function jvmOfNextStart(record: InstallationRecord): Jvm | undefined {
   const ownServices = record.all(HOST, 'own')
   const isAmbiguous = ownServices.length === 0 ? record.get(HOST, 'undecided') !== undefined : ownServices.length > 1
+  // Without a service, the command is recorded for the host.
   const [name = HOST] = ownServices
   const command = record.get(name, 'command')
   if (isAmbiguous || command === undefined) return undefined
+  // Only a launcher reports a log directory, so a command without one comes from the unit itself.
   const origin = record.get(name, 'logDirectory') === undefined ? 'unit' : 'launcher'
-  // The environment of a manual start is unknown.
+  // A server without a service is started by hand, in an unknown environment, so its command is never exact.
   const isExact = name !== HOST && record.get(name, 'inexact') === undefined
-  return jvmOf(shellWords(command).words, origin, isExact)
+  return parseJvmCommand(shellWords(command).words, origin, isExact)
 }
 
-function jvmOf(words: readonly string[], origin: Jvm['origin'], isExact: boolean): Jvm {
+function parseJvmCommand(words: readonly string[], origin: Jvm['origin'], isExact: boolean): Jvm {
   const flags = flagsOfCommand(words)
   const properties = systemProperties(flags)
   const logDirectory = properties.get('zookeeper.log.dir') ?? properties.get('kafka.logs.dir')
   const java = words.find((word) => /(^|\/)java$/.test(word)) ?? words[0]
+  // An @file argument adds flags that the command line does not show.
   return { origin, java, flags, isExact: isExact && !flags.some((flag) => flag.startsWith('@')), logDirectory }
 }
 

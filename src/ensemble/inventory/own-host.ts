@@ -20,13 +20,16 @@ const PROBE_TIMEOUT_DIVISOR = 3
 
 const isWildcard = ({ host }: { readonly host: string }): boolean => hostKind(host) === 'wildcard'
 
-/** `isLocal` says that the file's server runs on this machine. A server whose host stays unknown loses its ports. */
+/**
+ * Replaces each wildcard host with one that reaches the server. If none is found, the server's client and admin ports
+ * are removed, so that nothing connects to it. `isLocal` says that the file's server runs on this machine.
+ */
 export async function withOwnHost(target: Target, isLocal: boolean): Promise<Target> {
   const isOneMachine = target.servers.every((server) => isWildcard(server) || isLocalHost(server.host))
   const servers = await Promise.all(
     target.servers.map(async (server): Promise<TargetServer> => {
       if (!isWildcard(server)) return server
-      const host = isOneMachine ? THIS_MACHINE : await hostOf(server, target, isLocal)
+      const host = isOneMachine ? THIS_MACHINE : await findHost(server, target, isLocal)
       const clientHost = server.clientHost === server.host ? host : server.clientHost
       if (clientHost !== undefined) return { ...server, host: host ?? server.host, clientHost }
       return { ...server, ports: { ...server.ports, client: null, secure: null, admin: null } }
@@ -36,21 +39,29 @@ export async function withOwnHost(target: Target, isLocal: boolean): Promise<Tar
   return { ...target, name: targetName(target), servers, connect: connect.length > 0 ? connect : target.connect }
 }
 
-/** The name that the other members use can be a NAT address, which the member's own host may not reach. */
-async function hostOf(server: TargetServer, target: Target, isLocal: boolean): Promise<string | undefined> {
-  const data = localData(server)
-  if (isLocal && data !== 'other') return THIS_MACHINE
-  if (data !== 'own') return reportedHost(server, target)
+/**
+ * Returns the host at which the server can be reached, or undefined if it is unknown. Loopback is preferred for a local
+ * server, because the name that the other members use can be a NAT address, which its own host may not reach.
+ */
+async function findHost(server: TargetServer, target: Target, isLocal: boolean): Promise<string | undefined> {
+  const dataOwner = readLocalDataOwner(server)
+  if (isLocal && dataOwner !== 'other') return THIS_MACHINE
+  if (dataOwner !== 'own') return askPeersForHost(server, target)
+
+  // This machine has the server's data, so the peers' name is used only if the server listens there and not here.
   const port = server.ports.client ?? server.ports.secure
   const listens = async (host: string): Promise<boolean> =>
     port !== null && (await isListening(host, port, target.timeoutMs / PROBE_TIMEOUT_DIVISOR, null)) === true
   if (await listens(THIS_MACHINE)) return THIS_MACHINE
-  const reported = await reportedHost(server, target)
-  return reported !== undefined && (await listens(reported)) ? reported : THIS_MACHINE
+  const reportedHost = await askPeersForHost(server, target)
+  return reportedHost !== undefined && (await listens(reportedHost)) ? reportedHost : THIS_MACHINE
 }
 
-/** Whose data directory this machine has. One that the user may not read counts as the server's. */
-function localData({ id, dataDir }: TargetServer): 'own' | 'other' | 'none' {
+/**
+ * Reads myid in the server's dataDir on this machine: `own` if it has the server's id or cannot be read, `other` if it
+ * has another id, and `none` if it is missing.
+ */
+function readLocalDataOwner({ id, dataDir }: TargetServer): 'own' | 'other' | 'none' {
   const myid = dataDir !== null && isAbsolute(dataDir) ? readBytes(join(dataDir, 'myid')) : 'missing'
   if (myid === 'missing') return 'none'
   const isUnreadable = typeof myid === 'string'
@@ -59,9 +70,10 @@ function localData({ id, dataDir }: TargetServer): 'own' | 'other' | 'none' {
 }
 
 /** The host in the server list of the first other member that reports one. */
-async function reportedHost({ id }: TargetServer, target: Target): Promise<string | undefined> {
-  const done = new AbortController()
-  const options = { ...(await accessOf(target)), signal: done.signal }
+async function askPeersForHost({ id }: TargetServer, target: Target): Promise<string | undefined> {
+  const cancellation = new AbortController()
+  const options = { ...(await accessOf(target)), signal: cancellation.signal }
+  // `peerHost` marks a loopback address that several members share, which does not identify a peer.
   const reports = memberAddressesOf(target)
     .filter((address) => address.id !== id && !isWildcard(address) && address.peerHost === undefined)
     .map(async (address) => {
@@ -72,5 +84,5 @@ async function reportedHost({ id }: TargetServer, target: Target): Promise<strin
     })
   return Promise.any(reports)
     .catch(() => undefined)
-    .finally(() => done.abort())
+    .finally(() => cancellation.abort())
 }

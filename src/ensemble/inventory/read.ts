@@ -1,3 +1,4 @@
+/* Reads and validates an inventory file, and selects an ensemble from it. */
 import { inventoryProblems } from '../../config/inventory/check.ts'
 import { type InventoryEnsemble, inventoryEnsemble, type RawEnsemble } from '../../config/inventory/inventory.ts'
 import { normalizeInventory } from '../../config/inventory/normalize.ts'
@@ -31,40 +32,45 @@ export function readInventory(file: string): Inventory {
   const { value } = yaml
   const problems = inventoryProblems(file, value, schemaProblems(value), yaml.lineOf)
   const errors = problems.filter(({ finding }) => finding.severity === 'error')
+  // An error within one ensemble has a path that starts with ['ensembles', NAME]. Any other invalidates the file.
   const globalError = errors.find(({ path }) => path[0] !== 'ensembles' || path.length < 2)
-  if (globalError !== undefined) throw malformed(file, globalError.finding)
-  const { default: standard, ensembles } = value as { default?: string; ensembles: Record<string, RawEnsemble> }
+  if (globalError !== undefined) throw malformedError(file, globalError.finding)
+
+  const { default: configuredDefault, ensembles } = value as {
+    default?: string
+    ensembles: Record<string, RawEnsemble>
+  }
   const names = Object.keys(ensembles)
-  const defaultName = standard ?? (names.length === 1 ? names[0]! : null)
+  const defaultName = configuredDefault ?? (names.length === 1 ? names[0]! : null)
   return {
     file,
     names,
     standard: defaultName,
     findings: problems.map(({ finding }) => finding),
     yaml,
-    ensemble(wanted) {
-      const name = wanted ?? defaultName
-      if (name === null) throw severalEnsembles(file, names)
-      if (!names.includes(name)) throw unknownEnsemble(file, name, names)
+    ensemble(requestedName) {
+      const name = requestedName ?? defaultName
+      if (name === null) throw noDefaultError(file, names)
+      if (!names.includes(name)) throw unknownEnsembleError(file, name, names)
       const entryError = errors.find(({ path }) => path[1] === name)
-      if (entryError !== undefined) throw malformed(file, entryError.finding)
+      if (entryError !== undefined) throw malformedError(file, entryError.finding)
       return inventoryEnsemble(name, ensembles[name]!)
     },
   }
 }
 
 function parseInventoryFile(file: string): YamlText {
-  // An inventory is read more than once, and relative paths in it need its directory.
+  // A pipe is refused, because an inventory is read more than once, and its relative paths need a directory.
   if (statOf(file)?.isFIFO()) {
     throw new ZkopsError('input.unreadable', `${file} is a pipe: an inventory must be a regular file`, { file })
   }
   const text = readTextFile(file, LIMITS.inventory)
-  const read = text.trim() === '' ? { error: 'expected fields, but the file is empty', line: 1 } : readYaml(text)
-  if (!('error' in read)) return { ...read, value: normalizeInventory(read.value, schema) }
-  throw malformed(file, { message: read.error, evidence: { line: read.line } })
+  const parsed = text.trim() === '' ? { error: 'expected fields, but the file is empty', line: 1 } : readYaml(text)
+  if (!('error' in parsed)) return { ...parsed, value: normalizeInventory(parsed.value, schema) }
+  throw malformedError(file, { message: parsed.error, evidence: { line: parsed.line } })
 }
 
-function malformed(file: string, { message, evidence }: Pick<Finding, 'message' | 'evidence'>): ZkopsError {
+function malformedError(file: string, { message, evidence }: Pick<Finding, 'message' | 'evidence'>): ZkopsError {
   const where = evidence?.line === null ? file : `${file}, line ${evidence?.line}`
   return new ZkopsError('input.malformed', `${where}: ${message}`, {
     file,
@@ -72,15 +78,21 @@ function malformed(file: string, { message, evidence }: Pick<Finding, 'message' 
   })
 }
 
-function severalEnsembles(file: string, names: readonly string[]): ZkopsError {
-  const none = names.length === 0
-  return new ZkopsError('usage', `${file} has ${none ? 'no ensembles' : 'several ensembles and no default'}`, {
-    file,
-    hint: none ? 'Add one: zkops config inventory init.' : `Pass --ensemble ${names.join(' or --ensemble ')}.`,
-  })
+function noDefaultError(file: string, names: readonly string[]): ZkopsError {
+  const hasNoEnsembles = names.length === 0
+  return new ZkopsError(
+    'usage',
+    `${file} has ${hasNoEnsembles ? 'no ensembles' : 'several ensembles and no default'}`,
+    {
+      file,
+      hint: hasNoEnsembles
+        ? 'Add one: zkops config inventory init.'
+        : `Pass --ensemble ${names.join(' or --ensemble ')}.`,
+    },
+  )
 }
 
-function unknownEnsemble(file: string, name: string, names: readonly string[]): ZkopsError {
+function unknownEnsembleError(file: string, name: string, names: readonly string[]): ZkopsError {
   const hint = suggestionFor(name, names) ?? `Available ensembles: ${names.join(', ') || 'none'}.`
   return new ZkopsError('usage.unknown-ensemble', `${file} has no ensemble ${name}`, { file, hint })
 }

@@ -1,4 +1,4 @@
-/* Probes ports and resolves names from a member's host. */
+/* Probes ports and resolves names from a member's host, and traces a connection from one host to another. */
 import type { Executor } from '../../net/remote/command.ts'
 import { runScript } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -56,9 +56,9 @@ export async function probeFrom(
   const { timeoutMs, ownPort, signal } = options
   const links = options.links.filter(({ host }) => isPlainHost(host))
   const names = options.names.filter(isPlainHost)
-  const ports = links.flatMap(({ port, number }) => (port === 'election' ? [number] : []))
+  const electionPorts = links.flatMap(({ port, number }) => (port === 'election' ? [number] : []))
   const ownPortScripts =
-    ownPort === undefined ? [] : [listenerScript(ownPort), socketScript([...new Set([ownPort, ...ports])])]
+    ownPort === undefined ? [] : [listenerScript(ownPort), socketScript([...new Set([ownPort, ...electionPorts])])]
   const script = [...ownPortScripts, probeScript(links, names, timeoutMs)].join('\n')
 
   const limits = {
@@ -71,6 +71,7 @@ export async function probeFrom(
     return { sections: [], failure: error }
   })
   if (failure !== undefined) return { failed: failure.message }
+  // The script prints this section if the host has no tool with which to probe a port.
   if (sections.some(({ kind }) => kind === 'toolless')) {
     return { failed: SETUP_GAPS.noProbe }
   }
@@ -90,11 +91,14 @@ export async function probeFrom(
   }
 }
 
-const CONNECTED = 'connected to the port'
+const CONNECTED_MARKER = 'connected to the port'
 const HOLD_MS = 20_000
 
-/** Holds a connection open without sending data. It ends when the server or the script's output is closed. */
-const HOLD_SCRIPT = `bash --norc -c 'exec 4<>"/dev/tcp/$0/$1" && echo ${CONNECTED} &&
+/**
+ * Holds a connection to host $1 and port $2 open for up to HOLD_MS, without sending data. `read` returns more than 128
+ * on a timeout, so any other status ends the script. The `echo` ends it once its output has been closed.
+ */
+const HOLD_SCRIPT = `bash --norc -c 'exec 4<>"/dev/tcp/$0/$1" && echo ${CONNECTED_MARKER} &&
 while [ $SECONDS -lt ${HOLD_MS / 1000} ]; do read -t 0.2 <&4; [ $? -gt 128 ] && echo || exit; done' "$1" "$2"`
 
 /**
@@ -107,22 +111,25 @@ export async function traceConnection(
   to: Executor,
   signal: AbortSignal,
 ): Promise<readonly Socket[] | undefined> {
-  const done = new AbortController()
-  const hold = { args: [unbracketed(host), String(port)], signal: AbortSignal.any([signal, done.signal]) }
+  const holdController = new AbortController()
+  const holdOptions = {
+    args: [unbracketed(host), String(port)],
+    signal: AbortSignal.any([signal, holdController.signal]),
+  }
   const startedMs = Date.now()
   try {
     // The script keeps running, so its output reports the connection. If it ends first, it could not connect.
     const isConnected = await new Promise<boolean>((resolve, reject) => {
       const onText = (text: string): void => {
-        if (text.includes(CONNECTED)) resolve(true)
+        if (text.includes(CONNECTED_MARKER)) resolve(true)
       }
-      runScript(from, HOLD_SCRIPT, { ...hold, onText }).then(() => resolve(false), reject)
+      runScript(from, HOLD_SCRIPT, { ...holdOptions, onText }).then(() => resolve(false), reject)
     })
     if (!isConnected) return undefined
     const { sections, failure } = await runScript(to, socketScript([port]), { signal })
-    // The shell counts whole seconds, so the connection may be closed one second early.
+    // The sockets count only if the connection was still held. The shell counts whole seconds, so it may end one early.
     return failure === undefined && Date.now() - startedMs < HOLD_MS - 1000 ? readSockets(sections) : undefined
   } finally {
-    done.abort()
+    holdController.abort()
   }
 }

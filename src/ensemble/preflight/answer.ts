@@ -76,11 +76,14 @@ export interface CheckItem {
   readonly gap?: string | undefined
 }
 
-/** `subject` counts as examined only if `isExamined`. */
+/** Creates an item for `subject`. `gap` is the reason to report if it was not examined, and is otherwise dropped. */
 export const checkItem = (subject: string, isExamined: boolean, gap: string): CheckItem =>
   isExamined ? { subject } : { subject, gap }
 
-/** The outcome of a check that found no fault. This is the only function that returns `yes`. */
+/**
+ * The outcome of a check that found no fault: `yes` if there are items and all were examined, and otherwise `unknown`.
+ * This is the only function that returns `yes`.
+ */
 export function passIfExamined(items: readonly CheckItem[], warning?: string): Outcome {
   const why = items.length === 0 ? 'nothing was examined' : items.find(({ gap }) => gap !== undefined)?.gap
   if (why !== undefined) return { answer: 'unknown', why, warning }
@@ -89,6 +92,7 @@ export function passIfExamined(items: readonly CheckItem[], warning?: string): O
 
 export const unknown = (why: string): Outcome => ({ answer: 'unknown', why })
 
+/** The outcome of a check that found a fault. */
 export function no(fault: Fault, problem: string, remedy: Remedy): FaultOutcome {
   const outcome: FaultOutcome = { answer: 'no', fault, problem, remedy: remedyText(remedy) }
   return typeof remedy === 'string' ? outcome : { ...outcome, liveRemedy: remedy }
@@ -102,9 +106,11 @@ export function firstRefusal(answers: readonly Answer[], accept: readonly string
     .filter(({ fault, tolerated }) => !tolerated && !isAccepted(fault))
   const firstFault = blockingFaults.find(({ stop }) => stop !== undefined) ?? blockingFaults[0]
   if (firstFault === undefined) return null
+
   const { fault, problem, remedy, server, stop } = firstFault
-  const override = fault === 'empty-data' || stop ? '' : `. To proceed anyway, pass --accept ${fault}`
-  return refusal(REFUSALS[fault], `${problem}. ${remedy}${override}`, server === null ? null : { server })
+  // --accept is not suggested for `empty-data`, which it cannot override, or for a server that must not stop.
+  const overrideHint = fault === 'empty-data' || stop ? '' : `. To proceed anyway, pass --accept ${fault}`
+  return refusal(REFUSALS[fault], `${problem}. ${remedy}${overrideHint}`, server === null ? null : { server })
 }
 
 /** The faults and the warnings, each as a sentence about one server or the ensemble. */
@@ -122,7 +128,7 @@ function warningText(outcome: Outcome): string | undefined {
   return outcome.fault === 'login' ? `${outcome.problem}. ${outcome.remedy}` : outcome.problem
 }
 
-const serversOf = (answers: readonly Answer[]): readonly string[] => [
+const distinctServerIds = (answers: readonly Answer[]): readonly string[] => [
   ...new Set(answers.flatMap(({ server }) => (server === null ? [] : [String(server)]))),
 ]
 
@@ -130,7 +136,7 @@ const serversOf = (answers: readonly Answer[]): readonly string[] => [
 export function examinedIfPassed(answers: readonly Answer[]): string | undefined {
   const passed = answers.filter((outcome) => outcome.answer === 'yes').filter(({ warning }) => warning === undefined)
   if (passed.length === 0 || passed.length < answers.length) return undefined
-  const ids = serversOf(passed)
+  const ids = distinctServerIds(passed)
   return ids.length > 0 ? nameList(ids) : passed.flatMap(({ examined }) => examined).join(', ')
 }
 
@@ -138,6 +144,8 @@ export function examinedIfPassed(answers: readonly Answer[]): string | undefined
 export function unknownText(answers: readonly Answer[]): string {
   const unknowns = answers.filter((outcome) => outcome.answer === 'unknown')
   return [...groupBy(unknowns, ({ why }) => why)]
-    .map(([why, group]) => (serversOf(group).length === 0 ? why : `${nameList(serversOf(group))} ${reasonText(why)}`))
+    .map(([why, group]) =>
+      distinctServerIds(group).length === 0 ? why : `${nameList(distinctServerIds(group))} ${reasonText(why)}`,
+    )
     .join('; ')
 }

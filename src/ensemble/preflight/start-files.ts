@@ -21,20 +21,20 @@ function jaasFiles({ config }: Configured): readonly string[] {
 }
 
 export function servesClientTls({ config }: Configured, release: Release): boolean {
-  const inEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)
-  const hasPort = inEntry || settingOf(config, 'secureClientPort') !== undefined
-  return release.minor > 4 && (hasPort || isOn(config, 'client.portUnification', release))
+  const hasSecureEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)
+  const hasSecurePort = hasSecureEntry || settingOf(config, 'secureClientPort') !== undefined
+  return release.minor > 4 && (hasSecurePort || isOn(config, 'client.portUnification', release))
 }
 
 /** The JAAS file and the TLS stores that the server would open. */
 export function securityFiles(next: Configured, release: Release): readonly string[] {
-  const valuesOf = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
+  const configuredPaths = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
   const hasQuorumTls =
     release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))
 
   const files = [...jaasFiles(next)]
-  if (hasQuorumTls) files.push(...valuesOf(QUORUM_STORES))
-  if (servesClientTls(next, release)) files.push(...valuesOf(CLIENT_STORES))
+  if (hasQuorumTls) files.push(...configuredPaths(QUORUM_STORES))
+  if (servesClientTls(next, release)) files.push(...configuredPaths(CLIENT_STORES))
   return files
 }
 
@@ -59,7 +59,10 @@ export function unreadable(id: number, survey: Survey, wanted: readonly string[]
   return denied.length === 0 ? undefined : `server ${id} ${denied.join('; it ')}`
 }
 
-/** `next` is unknown if exec cannot read zoo.cfg, whose mode may still be known. */
+/**
+ * Checks that the server can read its configuration and security files. If exec cannot read zoo.cfg, `next` is the
+ * reason for that. The file's mode may still be known, so denials are checked first.
+ */
 export function judgeAccess(id: number, survey: Survey, next: NextStart | UnknownStart, release: Release): Outcome {
   const { config, dynamic, myid } = survey.files
   const paths = [config, dynamic, myid].flatMap((file) => (file && file.status !== 'missing' ? [file.path] : []))
@@ -68,7 +71,7 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | Unknow
   if (problem !== undefined) return no('config.rejected', problem, MAKE_READABLE)
   if (isUnknownStart(next)) return passIfExamined([{ subject: 'zoo.cfg', gap: next }])
 
-  // The handshakes of the quorum are judged separately, and under another name for --accept.
+  // Missing quorum stores are left to the quorum TLS check, whose fault has its own name for --accept.
   const quorumStores = QUORUM_STORES.map((key) => settingOf(next.config, key)?.value)
   const absentFile = securityFiles(next, release).find(
     (path) => survey.absent.includes(path) && !quorumStores.includes(path),
@@ -90,13 +93,15 @@ export function judgeLauncher(id: number, next: NextStart): Outcome {
   const { survey, config } = next
   const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)
   const isRunning = survey.process?.startedAtMs !== undefined
-  // A server that has started despite these files has a launcher that does not read them.
+  // If the server has started with these very files, its launcher evidently does not use a fatal flag in them. Such a
+  // flag therefore counts only if the server is down, or if a file has changed since the start.
   const areFilesUntested = !isRunning || config.jvm?.files.some(isChanged)
   const fatalFlag = areFilesUntested ? config.jvm?.fatal[0] : undefined
   if (fatalFlag !== undefined) {
     const problem = `Java would not start on server ${id}: ${fatalFlag.file}:${fatalFlag.line}: ${fatalFlag.message}`
     return no('config.jvm-flag-invalid', problem, 'Correct the flag')
   }
+
   const paths = [...new Set([...survey.launchers.map(({ path }) => path), ...jaasFiles(next)])]
   const changedPaths = paths.filter(isChanged)
   return passIfExamined([
