@@ -177,7 +177,7 @@ export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Propo
 }
 
 /**
- * Remedies for a tree that loads now but fails later: a session with so many ephemeral znodes that its closeSession
+ * Remedies for a tree that loads now but fails later: a session with enough ephemeral znodes that its closeSession
  * record exceeds jute.maxbuffer, and znodes that refer to an undefined ACL.
  */
 export async function forRisks(context: RemedyContext): Promise<readonly Proposal[]> {

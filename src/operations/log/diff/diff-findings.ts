@@ -1,5 +1,5 @@
 /*
- * The findings of log diff. A run is a series of records that only one side has; on the other side, it would lie between
+ * The findings of log diff. A run is a series of records that only one side has; on the other side, it would be between
  * the zxids `after` and `before`. A branch is `dead` if its own side has since replaced it with a snapshot.
  */
 

@@ -1,6 +1,6 @@
 /*
  * Finds the transactions that are missing before, between and after the salvaged runs. The `chain` of a log is its runs
- * of valid records, and `rejected` are its other byte ranges. A gap lies strictly between the zxids `after` and `before`.
+ * of valid records, and `rejected` are its other byte ranges. A gap is strictly between the zxids `after` and `before`.
  */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
