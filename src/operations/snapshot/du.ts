@@ -9,7 +9,8 @@ import type { Finding } from '../../support/finding.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import { type DiskUsage, type DiskUsageOptions, diskUsage } from '../../znodes/disk-usage.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
-import { type NcduOptions, type NcduStream, ncduFile, ncduStream, writeNcdu } from './browse/ncdu-file.ts'
+import { type NcduOptions, ncduFile, writeNcdu } from './browse/ncdu-file.ts'
+import { type NcduStream, ncduStream } from './browse/ncdu-stream.ts'
 import { usageStream } from './browse/usage-stream.ts'
 
 export interface DuSnapshotOptions extends TreeOptions, DiskUsageOptions {

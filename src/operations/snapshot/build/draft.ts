@@ -5,7 +5,7 @@
  */
 
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
+import { restoreVerified, type VerifiedRestore } from '../../../datadir/read/proved-restore.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import { skippedSnapshots } from '../../../datadir/read/restore-findings.ts'
@@ -16,18 +16,15 @@ import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
-import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
 import type { Compression } from '../../../io/decompress.ts'
-import { hex64 } from '../../../support/bigint.ts'
 import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
-import { plural } from '../../../support/plural.ts'
-import { isoTime } from '../../../support/time.ts'
-import type { Tree } from '../../../tree/tree.ts'
 import { joinLosses } from '../../log/repair/omitted.ts'
 import { afterPoint } from './after-point.ts'
+import { detailOf, lastTxnText } from './draft-text.ts'
 import { type Dropped, dropSessions, type EditedTree, editTree, hasEdits, type TreeEdits } from './edits.ts'
+import { aclRisks, undefinedAcls } from './lost-acls.ts'
 import { type BuildProof, proofOf } from './proof.ts'
 import { missingTxns, type RestoreRisk, restoreRisks } from './risks.ts'
 
@@ -82,9 +79,7 @@ export interface TreeDraft {
 /** Throws `input.*` if files are missing or unreadable, and `usage` for incompatible options. */
 export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const { sessions, until, zookeeper, compression } = options
-  const startOptions = { snapshots: [options.location], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
-  const verifyMissingDigest = true
-  const restored = await restoreVerified({ ...options, ...startOptions }, verifyMissingDigest)
+  const restored = await restoreTree(options)
   const { tree, snapshot } = restored
   const zxid = treeZxid(restored)
   const proof = proofOf(restored, zxid)
@@ -119,12 +114,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   return {
     content,
     name: makeSnapshotName(zxid, SUFFIX[compression]),
-    source: {
-      snapshot: snapshot?.file ?? null,
-      logs: restored.logs.map(({ file }) => file),
-      timeMs: treeTimeMs(restored),
-      last: lastTxnText(restored, zxid),
-    },
+    source: sourceOf(restored, zxid),
     proof,
     check: { check: 'digests', ok: VERIFIED_BY_VERDICT[proof.verdict], detail: proofText },
     detail: detailOf(content, isExact, proofText, droppedSessions),
@@ -135,6 +125,22 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
     reach,
     refused,
     findings: [...skippedSnapshots(restored), ...restored.findings, ...laterHistory.findings, ...acceptedFindings],
+  }
+}
+
+function restoreTree(options: DraftOptions): Promise<VerifiedRestore> {
+  const { location, zookeeper } = options
+  const startOptions = { snapshots: [location], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
+  const verifyMissingDigest = true
+  return restoreVerified({ ...options, ...startOptions }, verifyMissingDigest)
+}
+
+function sourceOf(restored: Restored, zxid: bigint): TreeDraft['source'] {
+  return {
+    snapshot: restored.snapshot?.file ?? null,
+    logs: restored.logs.map(({ file }) => file),
+    timeMs: treeTimeMs(restored),
+    last: lastTxnText(restored, zxid),
   }
 }
 
@@ -159,13 +165,6 @@ function treeZxid({ tree, snapshot, proof, stopped }: Restored): bigint {
   return isExact ? digest.zxid : proof.toZxid
 }
 
-/** Without a log, the newest stat time is only a lower bound: sessions, deletions and ACL changes set no timestamp. */
-function lastTxnText(restored: Restored, zxid: bigint): string {
-  const timeMs = treeTimeMs(restored)
-  if (timeMs === null) return hex64(zxid)
-  return `${hex64(zxid)} ${restored.proof.lastTimeMs === null ? 'at or after' : 'at'} ${isoTime(timeMs)}`
-}
-
 function riskRefusal(options: DraftOptions, risks: readonly RestoreRisk[]): Refusal | null {
   const risk = options.acceptLoss ? undefined : risks[0]
   if (risk === undefined) return null
@@ -176,46 +175,7 @@ function riskRefusal(options: DraftOptions, risks: readonly RestoreRisk[]): Refu
   return { code, why: `${why}${moreNote}${override}`, counterexample }
 }
 
-function detailOf(
-  { tree, sessions, zxid, closedLists: closedAcls }: TreeDraft['content'],
-  isExact: boolean,
-  proof: string,
-  droppedSessions: Dropped | undefined,
-): string {
-  const droppedNote =
-    droppedSessions === undefined
-      ? ''
-      : `, without ${droppedSessions.sessions} sessions and ${droppedSessions.count} ephemeral znodes`
-  const aclNote = closedAcls.length === 0 ? '' : ', znodes with lost ACLs restricted to the superuser'
-  const counts = `${tree.counts().nodes} znodes, ${plural(sessions.size, 'session')}`
-  const point = `${isExact ? 'exactly' : 'as of'} ${hex64(zxid)}`
-  return `${counts}, ${point}${droppedNote}${aclNote}; ${proof}`
-}
-
 function acceptedFinding({ why }: RestoreRisk): Finding {
   const message = `${why}: the loss was accepted, so the result is not the exact tree at the restore point`
   return makeFinding('tree.loss-accepted', 'warning', message)
-}
-
-/** Maps each ACL reference that no file defines to the number of znodes that use it. */
-function undefinedAcls({ kernel }: Tree, aclOf: (row: number) => bigint): ReadonlyMap<bigint, number> {
-  const znodesByRef = new Map<bigint, number>()
-  // Without ACL edits, `aclOf` is the kernel's own lookup, so the kernel can answer without the loop below.
-  const isUnedited = aclOf === kernel.aclId
-  if (isUnedited && !kernel.hasUndefinedAcl()) return znodesByRef
-  const acls = kernel.acls()
-  for (const row of kernel.rows()) {
-    const ref = aclOf(row)
-    if (ref !== OPEN_ACL_REF && !acls.has(ref)) znodesByRef.set(ref, (znodesByRef.get(ref) ?? 0) + 1)
-  }
-  return znodesByRef
-}
-
-/** Servers of 3.8.4, 3.9.2 and later exit with "Failed to fetch acls for" once a transaction touches such a znode. */
-function aclRisks(acls: ReadonlyMap<bigint, number>): readonly RestoreRisk[] {
-  return [...acls].map(([acl, znodes]) => {
-    const subject = znodes === 1 ? '1 znode has' : `${znodes} znodes have`
-    const why = `${subject} ACL ${acl}, which no file defines; servers fail on undefined ACLs`
-    return { code: 'refused.acls-lost', why, counterexample: { acl }, missing: null }
-  })
 }

@@ -17,20 +17,27 @@ export interface BuildProof extends Pick<ReplayProof, 'fromZxid' | 'toZxid' | 't
   readonly text: string
 }
 
-export function proofOf({ tree, snapshot, proof, olderReplay, sources }: VerifiedRestore, zxid: bigint): BuildProof {
+export function proofOf(restored: VerifiedRestore, zxid: bigint): BuildProof {
+  const { tree, proof, olderReplay, sources } = restored
   const { fromZxid, txns, checked, explained } = olderReplay ?? proof
-  // `checked` counts the compared digests, and `undigested` the changes that follow the last digest.
   const { undigested } = tree.kernel.state()
-  const mismatch = proof.firstMismatch
-  const matchesSnapshotDigest = snapshot?.digest?.zxid === zxid && snapshot.digest.value === tree.digest()
-  let verdict: BuildProof['verdict'] = 'unproved'
-  if (mismatch !== null || proof.snapshotDigest === 'wrong') verdict = 'differs'
-  else if (checked > 0) verdict = undigested > 0 ? 'partly' : 'proved'
-  else if (matchesSnapshotDigest) verdict = 'proved'
+  const verdict = verdictOf(restored, zxid, checked, undigested)
+  const firstMismatch = proof.firstMismatch === null ? null : locatedMismatch(proof.firstMismatch, sources)
+  const facts = { verdict, fromZxid, toZxid: zxid, txns, checked, explained, firstMismatch }
+  return { ...facts, text: describeProof(facts, undigested) }
+}
 
-  const parts = { verdict, fromZxid, toZxid: zxid, txns, checked, explained } as const
-  const firstMismatch = mismatch === null ? null : locatedMismatch(mismatch, sources)
-  return { ...parts, firstMismatch, text: describeProof({ ...parts, firstMismatch }, undigested) }
+/** `checked` counts the compared digests, and `undigested` the changes that follow the last digest. */
+function verdictOf(
+  { tree, snapshot, proof }: VerifiedRestore,
+  zxid: bigint,
+  checked: number,
+  undigested: number,
+): BuildProof['verdict'] {
+  const matchesSnapshotDigest = snapshot?.digest?.zxid === zxid && snapshot.digest.value === tree.digest()
+  if (proof.firstMismatch !== null || proof.snapshotDigest === 'wrong') return 'differs'
+  if (checked > 0) return undigested > 0 ? 'partly' : 'proved'
+  return matchesSnapshotDigest ? 'proved' : 'unproved'
 }
 
 function locatedMismatch(mismatch: Mismatch, sources: readonly string[]): BuildProof['firstMismatch'] {
@@ -49,12 +56,13 @@ function describeProof(proof: Omit<BuildProof, 'text'>, undigested: number): str
   const { verdict, fromZxid, toZxid, txns, checked, firstMismatch } = proof
   const wrongDigestText = "the snapshot's digest does not match its tree"
   // `fromZxid` is null if no transaction was replayed. Only the snapshot's own digest can verify the tree then.
-  if (fromZxid === null && verdict === 'differs') return `nothing was replayed; ${wrongDigestText}`
-  if (fromZxid === null || (verdict === 'proved' && checked === 0)) {
-    return verdict === 'proved'
-      ? `verified at ${hex64(toZxid)}: the snapshot's digest matches`
-      : `nothing was replayed and the snapshot has no digest for ${hex64(toZxid)}, so the tree cannot be verified`
+  const isVerifiedBySnapshot = verdict === 'proved' && (fromZxid === null || checked === 0)
+  if (isVerifiedBySnapshot) return `verified at ${hex64(toZxid)}: the snapshot's digest matches`
+  if (fromZxid === null) {
+    if (verdict === 'differs') return `nothing was replayed; ${wrongDigestText}`
+    return `nothing was replayed and the snapshot has no digest for ${hex64(toZxid)}, so the tree cannot be verified`
   }
+
   const range = `from ${hex64(fromZxid)} to ${hex64(toZxid)}, ${formatCount(txns)} ${txns === 1 ? 'transaction' : 'transactions'}`
   if (firstMismatch !== null) return `replayed ${range}; ${mismatchText(firstMismatch)}`
   if (verdict === 'differs') return `replayed ${range}; ${wrongDigestText}`

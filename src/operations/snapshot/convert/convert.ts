@@ -13,16 +13,14 @@ import { join } from 'node:path'
 import { snapshotFile } from '../../../datadir/data-files.ts'
 import { directoryChange, removalOf } from '../../../datadir/directory-change.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import { damageError } from '../../../datadir/read/intact-snapshot.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
-import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
+import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
-import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { SESSION_BYTES } from '../../../formats/snapshot/sessions.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
@@ -41,10 +39,10 @@ import {
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
-import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
-import { convertedBytes } from './converted-bytes.ts'
+import { type BlockPlan, blockPlan } from './blocks.ts'
 import { countSelection, type SelectionCounts } from './count-selection.ts'
 import { type Selection, selector } from './selection.ts'
+import { writeConverted } from './write.ts'
 
 /** For a directory, the latest tree is used unless a point in time is specified. */
 export interface ConvertOptions extends ReadSnapshotOptions, TreeLocation {
@@ -98,18 +96,8 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
     isCompressed: compression !== 'none',
   }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
-  return directoryChange(withNotes(plan, [note]), findings, plannedOutput, async () => {
-    const pieces = convertedBytes(snapshot, selection, (digest) => blocksOf(blocks, counts.block, digest), options)
-    return fillDirectory(options, accessOf([snapshot.file, ...logs]), async (directory) => {
-      await directory.write(name, async (write) => {
-        for await (const piece of compressPieces(pieces, compression)) await write(piece)
-      })
-      // Only a digest that is known to differ fails the check, because the output may have none.
-      const isAsPlanned = ({ nodes, sessions: writtenSessions, nameZxid, digest }: VerifySnapshotResult) =>
-        nodes === counts.nodes && writtenSessions === keptSessions && nameZxid === zxid && digest?.match !== false
-      return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
-    })
-  })
+  const conversion = { snapshot, logs, selection, counts, blocks, compression, name, zxid, keptSessions }
+  return directoryChange(withNotes(plan, [note]), findings, plannedOutput, () => writeConverted(conversion, options))
 }
 
 /** The minor version that added compressed snapshots. */

@@ -2,22 +2,19 @@
  * The left snapshot of a diff: an index of znode offsets, with random access to their bytes. A plain file is reread in
  * place. The znodes of a compressed file, standard input or a replayed tree are copied to a temporary file.
  */
-import { open, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+
+import { stat } from 'node:fs/promises'
 import { requireIntact } from '../../../datadir/read/intact-snapshot.ts'
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { isUncompressed } from '../../../datadir/write/values.ts'
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { type AclTable, aclTable } from '../../../formats/snapshot/acls.ts'
-import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { createNodePair, MAX_RECORD_BYTES, type NodePair } from '../../../formats/snapshot/kernel/node-pair.ts'
-import { AFTER_DATA_BYTES, nodeIn, nodeIndex, type SnapshotNode } from '../../../formats/snapshot/node.ts'
+import { AFTER_DATA_BYTES, nodeIn, type SnapshotNode } from '../../../formats/snapshot/node.ts'
 import { NodeIndex } from '../../../formats/snapshot/node-index.ts'
-import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { CACHE_BYTES, type CachedFile, openCached } from '../../../io/cached-file.ts'
-import { writeFully } from '../../../io/pieces.ts'
-import { temporaryDirectory, withTemporaryErrors } from '../../../io/temporary-directory.ts'
 import { throwFileError, ZkopsError } from '../../../support/errors.ts'
+import { createTemporaryCopy, type NodeCopy } from './node-copy.ts'
 
 export interface LeftSide {
   readonly index: NodeIndex
@@ -56,25 +53,35 @@ export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnap
     // The file is opened first, so it stays readable if it is deleted after indexing.
     const pair = createNodePair(CACHE_BYTES)
     cachedFile = await openCached(copy?.file ?? file, pair?.cache)
-    const index = new NodeIndex()
-    let acls = aclTable([])
-    for await (const part of readSnapshot(snapshot, options)) {
-      if (part.kind === 'acls') {
-        acls = part.acls
-      } else if (part.kind === 'nodes') {
-        index.add(part)
-        copy?.add(part)
-      } else if (part.kind === 'end') {
-        requireIntact(part, file)
-      }
-    }
-    index.finish()
+    const { index, acls } = await indexNodes(snapshot, copy, options)
     const fileStart = copy?.startOffset() ?? 0
     return { index, acls, pair, ...nodeReader(cachedFile, fileStart, file, pair), close }
   } catch (error) {
     await close()
     throw error
   }
+}
+
+/** Reads the snapshot once, to index its znodes and to fill the copy if there is one. */
+async function indexNodes(
+  snapshot: ReadableSnapshot,
+  copy: NodeCopy | undefined,
+  options: ReadSnapshotOptions,
+): Promise<Pick<LeftSide, 'index' | 'acls'>> {
+  const index = new NodeIndex()
+  let acls = aclTable([])
+  for await (const part of readSnapshot(snapshot, options)) {
+    if (part.kind === 'acls') {
+      acls = part.acls
+    } else if (part.kind === 'nodes') {
+      index.add(part)
+      copy?.add(part)
+    } else if (part.kind === 'end') {
+      requireIntact(part, snapshot.file)
+    }
+  }
+  index.finish()
+  return { index, acls }
 }
 
 /** Callers pass offsets in the snapshot. `fileStart` is the snapshot offset at which `cachedFile` begins. */
@@ -130,33 +137,4 @@ async function isPlainFile(file: string, signal: AbortSignal): Promise<boolean> 
   // A pipe can be read only once.
   if (!status.isFile() && !status.isDirectory()) return false
   return isUncompressed(file, signal)
-}
-
-interface Copy {
-  readonly file: string
-  add(batch: NodeBatch): void
-  /** The snapshot offset of the first copied byte. */
-  startOffset(): number
-  remove(): Promise<void>
-}
-
-async function createTemporaryCopy(): Promise<Copy> {
-  const temporary = await temporaryDirectory('zkops-diff-')
-  const file = join(temporary.directory, 'nodes')
-  const handle = await open(file, 'wx', 0o600)
-  let startOffset: number | undefined
-  return {
-    file,
-    add(batch) {
-      const from = nodeIndex(batch, 0)
-      const to = batch.table[(batch.count - 1) * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES
-      startOffset ??= from + batch.base
-      withTemporaryErrors(temporary.directory, () => writeFully(handle.fd, batch.bytes.subarray(from, to)))
-    },
-    startOffset: () => startOffset ?? 0,
-    async remove() {
-      await handle.close()
-      await temporary.remove()
-    },
-  }
 }

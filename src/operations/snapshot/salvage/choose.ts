@@ -17,10 +17,13 @@ import { iterateSessions, sessionTable } from '../../../formats/snapshot/session
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
 import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
 import { type Comparison, compareWith } from './compare-older.ts'
-import { filledParts, runParts, type SalvagedContent } from './content.ts'
+import type { SalvagedContent } from './content.ts'
 import type { Intact } from './intact.ts'
 import { type LogDigest, logDigest } from './log-digest.ts'
-import { missingRows, type OlderOptions, type OlderReplay, olderContent, olderTree } from './older.ts'
+import { olderContent } from './merge-acls.ts'
+import { missingRows } from './missing-rows.ts'
+import { type OlderOptions, type OlderReplay, olderTree } from './older.ts'
+import { filledParts, runParts } from './parts.ts'
 import { type Preview, previewOf } from './preview.ts'
 import { digestProof, type Proof, proofOf, replayProof } from './proof.ts'
 
@@ -59,22 +62,10 @@ const FRESH_ROOT = Buffer.concat([
 
 /** Throws `input.*`. */
 export async function choose(intact: Intact, zxid: bigint, options: OlderOptions): Promise<Choice> {
-  const { survey, checksums, snapshot } = intact
-  const { front } = survey
-  const intactOnly: SalvagedContent = {
-    snapshot,
-    sessions: [...iterateSessions(sessionTable(front.sessionBytes))],
-    lists: front.lists,
-    parts: [
-      ...(survey.hasRoot ? [] : [{ kind: 'bytes', bytes: FRESH_ROOT } as const]),
-      ...runParts(survey.runs, 'tree'),
-    ],
-    older: null,
-    blocks: NO_BLOCKS,
-  }
+  const intactOnly = intactContent(intact)
   const preview = await previewOf(intactOnly, options)
   // If the snapshot checksum already verifies the tree, the logs need not be searched for a digest.
-  const loggedDigest = checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
+  const loggedDigest = intact.checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
   const proof = proofOf(intact, preview, zxid, loggedDigest)
   const intactChoice = { content: intactOnly, preview, proof, filled: null, notFilled: null }
   if (proof.verdict === 'complete' || options.from.length === 0) return withTrailerBlocks(intactChoice, intact, zxid)
@@ -90,6 +81,15 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
   return isRejection(filledChoice)
     ? { ...intactChoice, notFilled: filledChoice }
     : withTrailerBlocks(filledChoice, intact, zxid)
+}
+
+/** The intact znodes alone, without those whose parents are lost. A lost root is replaced with that of a new server. */
+function intactContent({ survey, snapshot }: Intact): SalvagedContent {
+  const { front, hasRoot, runs } = survey
+  const sessions = [...iterateSessions(sessionTable(front.sessionBytes))]
+  const parts = [...runParts(runs, 'tree')]
+  if (!hasRoot) parts.unshift({ kind: 'bytes', bytes: FRESH_ROOT })
+  return { snapshot, sessions, lists: front.lists, parts, older: null, blocks: NO_BLOCKS }
 }
 
 /** What is known about a damaged snapshot and the older tree that may complete it. */

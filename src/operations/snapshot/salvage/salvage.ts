@@ -36,11 +36,12 @@ import {
 import { ZkopsError } from '../../../support/errors.ts'
 import { plural } from '../../../support/plural.ts'
 import { type Choice, choose, restrictLostAcls } from './choose.ts'
-import { runParts } from './content.ts'
 import { salvageFindings } from './findings.ts'
 import { findIntactParts, type Intact } from './intact.ts'
 import type { OlderOptions } from './older.ts'
-import { quarantineOf, type SalvageDraft, writeSalvaged } from './write.ts'
+import { runParts } from './parts.ts'
+import { quarantineOf } from './quarantine.ts'
+import { type SalvageDraft, writeSalvaged } from './write.ts'
 
 export interface SalvageSnapshotOptions extends OlderOptions {
   /** A snapshot, or `-`. */
