@@ -6,6 +6,7 @@ import type { Conflict } from '../../../change/znodes/model.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import {
   type Change,
+  type Check,
   makePlan,
   type PlanBase,
   type PlanStep,
@@ -86,6 +87,48 @@ const OPERATION_BY_PHASE: Readonly<Record<Phase, Operation>> = {
   restrict: 'setacl',
 }
 
+/**
+ * Finishes the planning, and collects the steps, findings and first refusal. No znode is written until `apply` runs.
+ */
+export async function prepare(planning: PlanContext, extras: Extras = {}): Promise<PreparedZnodes> {
+  const { connection, edits, planner, progress } = planning
+  await planner.finish()
+  progress.finish()
+
+  const { conflicts } = planner.observed
+  const steps = planSteps(planning, extras.detail)
+  const plan = buildPlan(planning, steps, extras)
+  const findings = await collectFindings(planning, extras)
+  const refused = firstRefusal(planning, steps.length, extras)
+
+  // `conflicts` can grow while the plan is applied, so its present count is saved.
+  const plannedConflictCount = conflicts.count
+  let id: string | null = null
+
+  async function apply(): ReturnType<Change['apply']> {
+    const rate = rateLimiter(planning.rate, connection.signal)
+    const work = { ...extras, ...planning, versions: planner.versions, plan, rate, conflicts }
+    const applied = await applyEdits(work).finally(edits.close)
+    id = changeId(applied.journal!)
+    return { ...applied, verified: [...applied.verified, ...omissionChecks(planning, plannedConflictCount)] }
+  }
+
+  // A refused change reports no planned writes.
+  const { counts, changes } = plannedWrites(planning, refused === undefined ? PHASES : [])
+  return {
+    change: refused === undefined ? { plan, refused: null, findings, apply } : refusedChange(plan, refused, findings),
+    details: () => ({
+      id,
+      counts,
+      changes,
+      conflictCount: conflicts.count,
+      conflicts: conflicts.first,
+      ...(edits.counters.pairs === 0 ? {} : { counters: counterDetails(planning) }),
+      ...(extras.diff === undefined ? {} : { diff: extras.diff }),
+    }),
+  }
+}
+
 function planSteps(planning: PlanContext, detailSuffix = ''): Omit<PlanStep, 'n'>[] {
   const { edits, data, resumed } = planning
   const steps = stepsOf(edits).map((phase) => {
@@ -121,64 +164,32 @@ function buildPlan(planning: PlanContext, steps: Omit<PlanStep, 'n'>[], extras: 
   )
 }
 
-/**
- * Finishes the planning, and collects the steps, findings and first refusal. No znode is written until `apply` runs.
- */
-export async function prepare(planning: PlanContext, extras: Extras = {}): Promise<PreparedZnodes> {
-  const { connection, edits, planner, progress } = planning
-  await planner.finish()
-  progress.finish()
-
-  const { conflicts } = planner.observed
-  const steps = planSteps(planning, extras.detail)
-  const plan = buildPlan(planning, steps, extras)
-  const findings = [
-    ...connection.findings,
+async function collectFindings(planning: PlanContext, extras: Extras): Promise<Finding[]> {
+  return [
+    ...planning.connection.findings,
     ...(extras.findings ?? []),
     ...observedFindings(planning),
     ...counterFindings(planning),
     ...versionFindings(planning),
     ...(await quotaFindings(planning)),
   ]
+}
 
-  // `conflicts` can grow while the plan is applied, so its present count is saved. Conflicts refuse the change only if
-  // they leave nothing to write.
-  const plannedConflictCount = conflicts.count
-  const conflictRefusal =
-    steps.length === 0 && plannedConflictCount > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
-  const refused =
-    extras.refused ??
-    observedRefusal(planning) ??
-    counterRefusal(planning) ??
-    versionRefusal(planning) ??
-    conflictRefusal
-  let id: string | null = null
+function firstRefusal(planning: PlanContext, stepCount: number, extras: Extras): Refusal | undefined {
+  const refused = extras.refused ?? observedRefusal(planning) ?? counterRefusal(planning) ?? versionRefusal(planning)
+  if (refused !== undefined) return refused
 
-  async function apply(): ReturnType<Change['apply']> {
-    const rate = rateLimiter(planning.rate, connection.signal)
-    const work = { ...extras, ...planning, versions: planner.versions, plan, rate, conflicts }
-    const applied = await applyEdits(work).finally(edits.close)
-    id = changeId(applied.journal!)
-    const verified = [...applied.verified, ...uncheckedCounters(planning), ...uncheckedVersions(planning)]
-    const detail = `${plural(plannedConflictCount, 'znode')} left unchanged because of conflicts`
-    if (plannedConflictCount > 0) verified.push({ check: 'complete', ok: false, detail })
-    return { ...applied, verified }
-  }
+  // Conflicts refuse the change only if they leave nothing to write.
+  const { conflicts } = planning.planner.observed
+  return stepCount === 0 && conflicts.count > 0 ? refusal('conflict', conflictText(conflicts)) : undefined
+}
 
-  // A refused change reports no planned writes.
-  const { counts, changes } = plannedWrites(planning, refused === undefined ? PHASES : [])
-  return {
-    change: refused === undefined ? { plan, refused: null, findings, apply } : refusedChange(plan, refused, findings),
-    details: () => ({
-      id,
-      counts,
-      changes,
-      conflictCount: conflicts.count,
-      conflicts: conflicts.first,
-      ...(edits.counters.pairs === 0 ? {} : { counters: counterDetails(planning) }),
-      ...(extras.diff === undefined ? {} : { diff: extras.diff }),
-    }),
-  }
+/** Reports what the plan has left out: counters and versions that are not verified, and znodes in conflict. */
+function omissionChecks(planning: PlanContext, conflictCount: number): Check[] {
+  const checks = [...uncheckedCounters(planning), ...uncheckedVersions(planning)]
+  if (conflictCount === 0) return checks
+  const detail = `${plural(conflictCount, 'znode')} left unchanged because of conflicts`
+  return [...checks, { check: 'complete', ok: false, detail }]
 }
 
 function plannedWrites(
