@@ -7,8 +7,9 @@ import { downtimeNotes, type RollView, votersIn } from '../../change/restart/vie
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import type { RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { makePlan, type Plan, type Refusal, withNotes } from '../../support/change.ts'
+import type { Surveys } from './member-facts.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
-import { rollPreflight, type Surveys } from './preflight.ts'
+import { rollPreflight } from './preflight.ts'
 import { preflightFindings, preflightNotes } from './preflight-report.ts'
 import type { RollStep, Unplanned } from './work.ts'
 

@@ -15,7 +15,8 @@ import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
-import type { Roll, Surveys } from './preflight.ts'
+import type { Surveys } from './member-facts.ts'
+import type { Roll } from './preflight.ts'
 
 const SHOWN_ADDRESSES = 5
 

@@ -15,7 +15,8 @@ import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { FlagRequest } from './jvm/draft.ts'
-import { type FlagOptions, heapFlag, isEmpty, MAX_HEAP, requestedFlags } from './jvm/flags.ts'
+import { heapFlag, isEmpty, MAX_HEAP } from './jvm/flags.ts'
+import { type FlagOptions, requestedFlags } from './jvm/requested-flags.ts'
 import { readSavedStates } from './jvm/saved.ts'
 
 export interface ConfigOptions {

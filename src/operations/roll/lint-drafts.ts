@@ -2,7 +2,8 @@
 
 import type { RollMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
-import { releaseOf } from '../../config/release.ts'
+import type { LoadedMember } from '../../config/files/load.ts'
+import { type Release, releaseOf } from '../../config/release.ts'
 import type { Verdict } from '../../config/verdict/verdict.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -12,12 +13,33 @@ import { allVerdicts, ruleFindings } from '../config/lint.ts'
 import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
 import { rollFinding } from './findings.ts'
 import { loadDraft } from './load-draft.ts'
-import { releaseFor } from './preflight.ts'
+import { releaseFor } from './member-facts.ts'
 import type { RollEnv } from './work.ts'
 
 interface LintedDrafts extends Judgement {
   /** The codes of the errors that the change removes. Its undo has to accept them. */
   readonly fixed: readonly string[]
+}
+
+interface LoadedDraft {
+  readonly draft: MemberDraft
+  readonly member: RollMember
+  readonly release: Release
+  readonly before: LoadedMember
+  readonly after: LoadedMember
+}
+
+interface LintResult {
+  /** Whether a server accepts each file, in the order of the files. */
+  readonly verdicts: readonly Verdict[]
+  readonly findings: readonly Finding[]
+}
+
+interface LintComparison {
+  readonly oldFindings: readonly Finding[]
+  readonly newFindings: readonly Finding[]
+  /** The refusal for the first new file that its server would reject. */
+  readonly firstRejection: Refusal | null
 }
 
 const REJECTED = 'config.rejected'
@@ -34,39 +56,50 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
     }),
   )
 
+  const { oldFindings, newFindings, firstRejection } = await lintOldAndNew(files, env)
+
+  const editedKeys = new Set(drafts.flatMap(changedKeys))
+  const addedFindings = findingsNotIn(newFindings, oldFindings, editedKeys)
+  const releaseWarnings = unknownReleaseWarnings(files)
+  return {
+    refused: firstRejection ?? lintRefusal(addedFindings, env),
+    findings: [...releaseWarnings, ...addedFindings],
+    fixed: errorCodes(findingsNotIn(oldFindings, newFindings, editedKeys)),
+  }
+}
+
+async function lintOldAndNew(files: readonly LoadedDraft[], env: RollEnv): Promise<LintComparison> {
   const oldFindings: Finding[] = []
   const newFindings: Finding[] = []
   let firstRejection: Refusal | null = null
   for (const group of groupBy(files, ({ release }) => release.name).values()) {
     const { release } = group[0]!
-    const lint = async (side: 'before' | 'after'): Promise<{ verdicts: Verdict[]; findings: readonly Finding[] }> => {
-      const loaded = group.map((file) => file[side])
-      const verdictsByMember = await allVerdicts(loaded, [release], env.signal)
-      const verdicts = new Map(loaded.map(({ member }) => [member, verdictsByMember.get(member)!.get(release.name)!]))
-      return { verdicts: [...verdicts.values()], findings: ruleFindings(verdicts, release) }
-    }
-    const before = await lint('before')
-    const after = await lint('after')
+    const oldFiles = group.map((file) => file.before)
+    const newFiles = group.map((file) => file.after)
+    const before = await lintFiles(oldFiles, release, env.signal)
+    const after = await lintFiles(newFiles, release, env.signal)
     oldFindings.push(...before.findings)
     newFindings.push(...after.findings)
     for (const [i, { draft, member }] of group.entries()) {
       firstRejection ??= rejectedFileRefusal(draft, member, before.verdicts[i]!, after.verdicts[i]!, env)
     }
   }
+  return { oldFindings, newFindings, firstRejection }
+}
 
-  const editedKeys = new Set(drafts.flatMap(changedKeys))
-  const addedFindings = findingsNotIn(newFindings, oldFindings, editedKeys)
-  const releaseWarnings = files
+async function lintFiles(files: readonly LoadedMember[], release: Release, signal: AbortSignal): Promise<LintResult> {
+  const verdictsByMember = await allVerdicts(files, [release], signal)
+  const verdicts = new Map(files.map(({ member }) => [member, verdictsByMember.get(member)!.get(release.name)!]))
+  return { verdicts: [...verdicts.values()], findings: ruleFindings(verdicts, release) }
+}
+
+function unknownReleaseWarnings(files: readonly LoadedDraft[]): Finding[] {
+  return files
     .filter(({ member }) => releaseOf(member.version ?? '') === undefined)
     .map(({ member: { id, name, version }, release }) => {
       const message = `the release of ${name} is unknown (${version ?? 'not reported'}): its file was checked for ${release.name}`
       return rollFinding('roll.unknown-release', 'warning', message, { member: String(id) })
     })
-  return {
-    refused: firstRejection ?? lintRefusal(addedFindings, env),
-    findings: [...releaseWarnings, ...addedFindings],
-    fixed: errorCodes(findingsNotIn(oldFindings, newFindings, editedKeys)),
-  }
 }
 
 function rejectedFileRefusal(

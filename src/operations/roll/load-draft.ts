@@ -12,10 +12,22 @@ import { rewriteProperties } from '../../config/rewrite.ts'
 import type { MemberHost } from '../../ensemble/member-host.ts'
 import { PLACEHOLDER_ADDRESS } from '../../ensemble/preflight/next-start.ts'
 import type { MemberDraft } from './draft.ts'
-import { configOf, hostOf } from './member-config.ts'
+import { hostOf } from './host-access.ts'
+import { configOf } from './member-config.ts'
 import type { RollEnv } from './work.ts'
 
 const METRICS_CLASS = 'metricsProvider.className'
+
+/** What the server finds on its host, apart from zoo.cfg. It is the same for both versions of the file. */
+interface HostContext {
+  readonly launcherEnv: JvmEnv | null
+  /** The dynamic file that the new zoo.cfg names, if any. */
+  readonly dynamicFile: string | undefined
+  readonly dynamicProperties: PropertiesFile | 'missing'
+  readonly dynamicSettings: ReturnType<typeof settingsOf>
+  /** Host names that a remote member already uses. They need not resolve on this machine. */
+  readonly namesAssumedToResolve: ReadonlySet<string>
+}
 
 /** Loads a zoo.cfg as the member's server would see it, with the files and JVM flags of the member's host. */
 export async function loadDraft(
@@ -23,50 +35,55 @@ export async function loadDraft(
   member: RollMember,
   env: RollEnv,
 ): Promise<{ readonly before: LoadedMember; readonly after: LoadedMember }> {
-  const { file, id } = draft
+  const context = await readHostContext(draft, member, env)
+  return { before: loadVersion(draft, 'before', context), after: loadVersion(draft, 'after', context) }
+}
+
+async function readHostContext(draft: MemberDraft, member: RollMember, env: RollEnv): Promise<HostContext> {
+  const { file } = draft
   const host = hostOf(member, env)
   const { isLocal } = await configOf(member, env)
   const launcherEnv = isLocal ? readLauncherEnv(dirname(file)) : await readRemoteLauncherEnv(host, dirname(file))
+
   const dynamicFile = keysOf(draft.after).get(DYNAMIC_FILE)
   const dynamicProperties = await readDynamicFile(dynamicFile, host, env)
   const dynamicSettings =
     dynamicFile === undefined || dynamicProperties === 'missing' ? [] : settingsOf(dynamicFile, dynamicProperties)
-  // Host names that a remote member already uses need not resolve on this machine, so `lookup` below gives them a
-  // placeholder address.
+
   const values = [...keysOf(draft.before).values(), ...dynamicSettings.map(({ value }) => value)]
   const namesAssumedToResolve = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
+  return { launcherEnv, dynamicFile, dynamicProperties, dynamicSettings, namesAssumedToResolve }
+}
 
-  const load = (side: 'before' | 'after'): LoadedMember => {
-    const bytes = draft[side]
-    const plannedFlags = draft.jvmFlags?.[side].filter((flag) => flag.startsWith('-') && flag !== '-cp')
-    const jvm = plannedFlags === undefined ? launcherEnv : parseJvmFlags('the JVM flags', plannedFlags)
-    const loaded = loadMember(file, withDefaultMetricsProvider(bytes, draft.before), undefined, jvm)
-    const { properties, settings } = loaded.member
-    const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
-    return {
-      ...loaded,
-      member: buildMember(
-        file,
-        properties,
-        jvm,
-        usesDynamic ? { file: dynamicFile, settings: dynamicSettings } : null,
-        id,
-      ),
-      // The linter accesses the host through this view, which answers for the member instead of this machine.
-      view: {
-        ...loaded.view,
-        properties(path) {
-          if (path === file) return properties
-          return path === dynamicFile ? dynamicProperties : 'missing'
-        },
-        myid: () => ({ line: String(id) }),
-        lookup: (name) =>
-          namesAssumedToResolve.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name),
-        writable: () => true,
-      },
-    }
+function loadVersion(draft: MemberDraft, side: 'before' | 'after', context: HostContext): LoadedMember {
+  const { file, id } = draft
+  const { launcherEnv, dynamicFile, dynamicSettings } = context
+  const plannedFlags = draft.jvmFlags?.[side].filter((flag) => flag.startsWith('-') && flag !== '-cp')
+  const jvm = plannedFlags === undefined ? launcherEnv : parseJvmFlags('the JVM flags', plannedFlags)
+  const loaded = loadMember(file, withDefaultMetricsProvider(draft[side], draft.before), undefined, jvm)
+
+  const { properties, settings } = loaded.member
+  const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
+  const dynamic = usesDynamic ? { file: dynamicFile, settings: dynamicSettings } : null
+  return { ...loaded, member: buildMember(file, properties, jvm, dynamic, id), view: hostView(loaded, draft, context) }
+}
+
+/** The linter accesses the host through this view, which answers for the member instead of this machine. */
+function hostView(
+  { view, member }: LoadedMember,
+  { file, id }: MemberDraft,
+  { dynamicFile, dynamicProperties, namesAssumedToResolve }: HostContext,
+): LoadedMember['view'] {
+  return {
+    ...view,
+    properties(path) {
+      if (path === file) return member.properties
+      return path === dynamicFile ? dynamicProperties : 'missing'
+    },
+    myid: () => ({ line: String(id) }),
+    lookup: (name) => (namesAssumedToResolve.has(name) ? { address: PLACEHOLDER_ADDRESS } : view.lookup(name)),
+    writable: () => true,
   }
-  return { before: load('before'), after: load('after') }
 }
 
 /**

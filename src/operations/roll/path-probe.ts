@@ -10,7 +10,9 @@ import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { readConfig } from './member-config.ts'
-import { deployedList, type Roll, type Surveys } from './preflight.ts'
+import type { Surveys } from './member-facts.ts'
+import type { Roll } from './preflight.ts'
+import { deployedList } from './server-lists.ts'
 
 /**
  * Probes the paths to and from the restarted members, or those between all members if the leader is among them.
@@ -72,19 +74,15 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
   const onDisk = deployedList(member, view, surveys, roll)
   const willRestart = view.rollout !== undefined || roll.members.some((candidate) => candidate.id === id)
   const deployed = willRestart ? onDisk : undefined
-  // The addresses at which this member will look for another. The first list that has them decides: its own file, its
-  // running list, the lists of the other members, and those seen when the roll began.
-  const reportedAddresses = (serverId: number): readonly PeerAddress[] | undefined => {
-    const lists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
-    const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(serverId)) ?? [])
-    // A wildcard is valid only in the member's own entry.
-    return entries.find(
-      ({ addresses }) => serverId === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'),
-    )?.addresses
-  }
+
+  // The lists from which this member's peers are looked up, best first: its own file, its running list, the lists of
+  // the other members, those seen when the roll began, and the ensemble's.
+  const runningLists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
+  const lists = [deployed, ...runningLists, view.membership]
   const inventoryMembers = networkMembers({ ...view.overview, membership: null }, target)
   const addressesOf = (serverId: number): readonly PeerAddress[] =>
-    reportedAddresses(serverId) ?? inventoryMembers.find((server) => server.id === serverId)?.peers ?? []
+    listedAddresses(lists, id, serverId) ?? inventoryMembers.find((server) => server.id === serverId)?.peers ?? []
+
   const changedKeys = changedEntries(member, deployed, view)
   // The entries may be untried if the member does not serve, or its process is older than its zoo.cfg. If the lists
   // cannot be compared, every entry then counts as changed.
@@ -94,11 +92,26 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
     votes: role === 'participant',
     listening: listeningPorts(member),
     electionPort: ready ? (addressesOf(id)[0]?.electionPort ?? undefined) : undefined,
-    assumed: reportedAddresses(id) === undefined,
+    assumed: listedAddresses(lists, id, id) === undefined,
     executor: executorOf(target.servers.find((server) => server.id === id)),
     addressesOf,
     hasChanged: (serverId) => mayHaveUntriedEntries && (changedKeys?.includes(`server.${serverId}`) ?? true),
     nextConfig: async () =>
       roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullOnFailure),
   }
+}
+
+/** The addresses at which one server looks for another, from the first list that has a usable entry. */
+function listedAddresses(
+  lists: readonly (Membership | null | undefined)[],
+  fromId: number,
+  toId: number,
+): readonly PeerAddress[] | undefined {
+  for (const list of lists) {
+    const addresses = list?.servers.get(BigInt(toId))?.addresses
+    if (addresses === undefined) continue
+    // A wildcard is valid only in the server's own entry.
+    if (toId === fromId || addresses.every(({ host }) => hostKind(host) !== 'wildcard')) return addresses
+  }
+  return undefined
 }

@@ -10,8 +10,10 @@ import { ZkopsError } from '../../support/errors.ts'
 import { clauseList, PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
+import type { Surveys } from './member-facts.ts'
 import { isStray, probeFor } from './path-probe.ts'
-import { deployedList, type Roll, type Surveys } from './preflight.ts'
+import type { Roll } from './preflight.ts'
+import { deployedList } from './server-lists.ts'
 
 export interface PathJudgement extends Judgement {
   /** Notes for the plan on which paths were checked. */
@@ -26,26 +28,16 @@ export async function checkPaths(
   surveys: Surveys = new Map(),
 ): Promise<PathJudgement> {
   const restartedMembers = view.members.filter(({ id }) => ids.includes(id))
-  // A member that is not serving is restarted first, which cannot break the quorum. Paths are probed after it rejoins.
   const repairsVoter = restartedMembers.some(({ ready, role }) => !ready && role === 'participant')
-  const deferredNotes = restartedMembers.length > 1 ? ['the network paths are probed once all voters are serving'] : []
-  if (repairsVoter && !restartedMembers.some((member) => isStray(member, view, surveys, roll))) {
-    return { refused: null, findings: [], notes: deferredNotes }
-  }
+  if (repairsVoter) return checkRepairPaths(view, restartedMembers, surveys, roll)
 
   const restartsVoter = restartedMembers.some(({ role }) => role === 'participant')
   const report = await probeFor(view, restartedMembers, surveys, roll, { betweenAllVoters: restartsVoter })
-  // A repair gets here only if the voter has other addresses in its file. The probe then only has to show whether its
-  // entries lead to the wrong servers (`misdirected`), and blocked paths are left for later.
-  const faults = repairsVoter ? [] : relevantFaults(report, ids)
-  const notes = repairsVoter ? deferredNotes : notesOf(report)
-  const misdirected = report.misdirected.length === 0 ? [] : [misdirectedText(report.misdirected)]
-  if (misdirected.length > 0 && !roll.accept.includes('membership')) {
-    return { refused: refusal('membership', `${misdirected[0]}, or pass --accept membership`), findings: [], notes }
-  }
+  const faults = relevantFaults(report, ids)
+  const notes = notesOf(report)
+  const { refused, findings } = judgeMisdirected(report, roll)
+  if (refused !== null || faults.length === 0) return { refused, findings, notes }
 
-  const findings = misdirected.map((message) => rollFinding('roll.preflight', 'warning', message))
-  if (faults.length === 0) return { refused: null, findings, notes }
   const faultText = faultsText(faults)
   if (roll.accept.includes(BLOCKED_PATH)) {
     return { refused: null, findings: [...findings, rollFinding('roll.blocked-path', 'warning', faultText)], notes }
@@ -54,6 +46,34 @@ export async function checkPaths(
   const advice = repairAdvice(faults, restartedMembers, view, surveys, roll)
   const why = `${faultText}. A restart could leave a member out or stop the ensemble. ${advice}, or pass --accept ${BLOCKED_PATH}`
   return { refused: refusal('blocked-path', why), findings: [], notes }
+}
+
+/**
+ * A voter that is not serving is restarted first, which cannot break the quorum, so blocked paths are left until it has
+ * rejoined. If its file has other addresses than the ensemble uses, they must still lead to the right servers.
+ */
+async function checkRepairPaths(
+  view: RollView,
+  restartedMembers: readonly RollMember[],
+  surveys: Surveys,
+  roll: Roll,
+): Promise<PathJudgement> {
+  const notes = restartedMembers.length > 1 ? ['the network paths are probed once all voters are serving'] : []
+  const hasOtherAddresses = restartedMembers.some((member) => isStray(member, view, surveys, roll))
+  if (!hasOtherAddresses) return { refused: null, findings: [], notes }
+
+  const report = await probeFor(view, restartedMembers, surveys, roll, { betweenAllVoters: true })
+  return { ...judgeMisdirected(report, roll), notes }
+}
+
+/** Refuses `server.N` entries that lead to the wrong servers, or warns about them if the risk is accepted. */
+function judgeMisdirected({ misdirected }: PathReport, { accept }: Roll): Judgement {
+  if (misdirected.length === 0) return { refused: null, findings: [] }
+  const message = misdirectedText(misdirected)
+  if (accept.includes('membership')) {
+    return { refused: null, findings: [rollFinding('roll.preflight', 'warning', message)] }
+  }
+  return { refused: refusal('membership', `${message}, or pass --accept membership`), findings: [] }
 }
 
 function repairAdvice(

@@ -16,7 +16,7 @@ import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { rollFinding } from './findings.ts'
-import { releaseFor, type Surveys } from './preflight.ts'
+import { releaseFor, type Surveys } from './member-facts.ts'
 import { reportedProperties } from './runtime.ts'
 import type { RollEnv } from './work.ts'
 

@@ -1,88 +1,30 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
 import { surveyOf } from '../../change/restart/failed-start.ts'
-import { knownServers, nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
+import { nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
 import { rollAccess } from '../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { withCurrentMembership } from '../../config/file-membership.ts'
-import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { adoptsMembership } from '../../ensemble/preflight/membership.ts'
 import { bytesOf, isUnknownStart } from '../../ensemble/preflight/next-start.ts'
-import { assumedList, judgeRollout, type RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { passwordFiles, securityFiles } from '../../ensemble/preflight/start-files.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
-import type { Membership } from '../../net/observe/membership.ts'
-import { listDifferences } from '../../net/observe/server-lists.ts'
 import { throwIfRefused } from '../../support/change.ts'
 import { type Preflight, type PreflightMember, preflight } from '../ensemble/preflight.ts'
+import { knownRelease, releaseFor, type Surveys } from './member-facts.ts'
 import { executorOf } from './runtime.ts'
+import { listInUse } from './server-lists.ts'
 import type { RollEnv, RollKind, RollStep } from './work.ts'
-
-export type Surveys = ReadonlyMap<number, Survey | undefined>
 
 export type Roll = RollEnv & { readonly kind: RollKind }
 
-/** Surveys the members in `ids` and all that respond, because their certificates and server lists affect a restart. */
-export async function surveyMembers(view: RollView, ids: readonly number[], env: RollEnv): Promise<Surveys> {
-  const members = knownServers(view).filter(({ id, answer }) => answer !== null || ids.includes(id))
-  const surveyed = members.map(async (member) => {
-    const survey = await surveyOf(member, env)
-    // A local address may be a forwarded port. Without exec, the server is local only if its process or myid is found.
-    const isFound = survey?.process !== undefined || survey?.directories.some(({ myid }) => myid !== undefined)
-    const isMembersHost = isFound || executorOf(member, env) !== null
-    return [member.id, isMembersHost ? survey : undefined] as const
-  })
-  return new Map(await Promise.all(surveyed))
-}
-
-function knownRelease(member: RollMember, { observer, found }: RollEnv): Release | undefined {
-  const ofPeers = () => observer.first.members.map(({ version }) => version)
-  const versions = assumedVersions(member.version, found.target.zookeeper, ofPeers)
-  return versions.map((version) => nearestRelease(version ?? '')).find((release) => release !== undefined)
-}
-
-export const releaseFor = (member: RollMember, env: RollEnv): Release =>
-  knownRelease(member, env) ?? nearestRelease(DEFAULT_RELEASE_LINE)!
-
-/** The static list in a member's zoo.cfg, unless the member would take the membership from its peers. */
-export function deployedList(
-  member: RollMember,
-  view: RollView,
-  surveys: Surveys,
-  env: RollEnv,
-): Membership | undefined {
-  const next = nextStartFor({ id: member.id, survey: surveys.get(member.id) })
-  if (isUnknownStart(next) || adoptsMembership(next, view.membership, releaseFor(member, env))) return undefined
-  return next.list ?? undefined
-}
-
-/** The list in use. If no server reports one, it is derived from the known members. */
-function listInUse(view: RollView, surveys: Surveys, env: RollEnv): Membership {
-  const files = () => view.members.flatMap((member) => deployedList(member, view, surveys, env) ?? [])
-  return view.membership ?? assumedList(view.members, files())
-}
-
-/**
- * Checks whether the members' files have a new static server list, and whether restarts can safely put it into effect,
- * which is called a rollout. The verdict is empty unless there is exactly one leader.
- */
-export function pendingRollout(view: RollView, surveys: Surveys, env: RollEnv): RolloutVerdict {
-  const leader = view.members.find(({ state }) => state === 'leading')
-  if (leader === undefined || view.leaders.length > 1) return {}
-  const members = knownServers(view).map((member) => ({
-    id: member.id,
-    running: member.answer?.membership ?? null,
-    deployed: deployedList(member, view, surveys, env),
-    survey: surveys.get(member.id),
-    answers: member.answer !== null,
-  }))
-  // The list in use is more complete than a voting view, so it is preferred unless the leader's own list differs.
-  const leaderList = leader.answer?.membership
-  const inUse = listInUse(view, surveys, env)
-  const leaderDiffers = leaderList != null && listDifferences(leaderList, inUse).length > 0
-  return judgeRollout(members, leaderDiffers ? leaderList : inUse, leader.id)
+/** The members that a roll depends on. One that is not restarted matters only for single questions. */
+interface Scope {
+  readonly restartedIds: readonly number[]
+  /** The voters that have to write a new epoch to their disks. Empty unless the leader is restarted. */
+  readonly electingIds: readonly number[]
+  /** Every member must then be able to store the membership, whether or not it is restarted. */
+  readonly enablesReconfig: boolean
 }
 
 /** `steps` are in order. Only each member's first step is checked now; later ones are checked before they run. */
@@ -111,38 +53,45 @@ export async function rollPreflight(
     .map(({ id }) => id)
   const joiningOrPromoted =
     rollout === undefined ? [] : ids.filter((id) => votesIn(rollout.to, id) && !votesIn(rollout.from, id))
-  // With reconfig, every member must be able to store the membership, whether or not it is restarted.
-  const allIds = members.map(({ id }) => id)
-  // In the election after the leader's restart, every voter has to write the new epoch to its disk.
-  const electingIds = restarts.some(({ leads }) => leads)
-    ? members.filter(({ votes, answer }) => votes && answer !== null).map(({ id }) => id)
-    : []
-  const judged = kind.kind === 'reconfig enable' ? allIds : [...ids, ...electingIds]
+  const scope: Scope = {
+    restartedIds: ids,
+    electingIds: restarts.some(({ leads }) => leads) ? respondingVoterIds(members) : [],
+    enablesReconfig: kind.kind === 'reconfig enable',
+  }
 
   const { auth } = await rollAccess(roll)
   const preflightResult = await preflight({
     target: found.target,
     members,
-    judged,
+    judged: judgedIds(members, scope),
     restarts,
     leaving,
     joiningOrPromoted,
     auth,
     signal,
   })
-
-  // Members that are not restarted were judged for one question each (see above), so their other answers are dropped.
-  // An answer without a server concerns the whole ensemble.
-  const isRelevant = ({ question, server }: Answer): boolean => {
-    if (question === 'config-directory' && kind.kind === 'reconfig enable') return true
-    if (question === 'disk' && electingIds.includes(server!)) return true
-    if (server === null || question === 'quorum-tls') return ids.length > 0
-    return ids.includes(server)
-  }
-  // A member with the only copy of some data counts even if it is not restarted: an election may reload its files.
-  const isAtRisk = (result: Answer): boolean => result.answer === 'no' && result.stop?.isOnlyCopy === true
-  const answers = preflightResult.answers.filter((result) => isRelevant(result) || isAtRisk(result))
+  const answers = preflightResult.answers.filter((answer) => isInScope(answer, scope))
   return { ...preflightResult, answers }
+}
+
+function respondingVoterIds(members: readonly PreflightMember[]): number[] {
+  return members.filter(({ votes, answer }) => votes && answer !== null).map(({ id }) => id)
+}
+
+function judgedIds(members: readonly PreflightMember[], scope: Scope): number[] {
+  if (scope.enablesReconfig) return members.map(({ id }) => id)
+  return [...scope.restartedIds, ...scope.electingIds]
+}
+
+function isInScope(result: Answer, { restartedIds, electingIds, enablesReconfig }: Scope): boolean {
+  const { question, server } = result
+  // A member with the only copy of some data counts even if it is not restarted: an election may reload its files.
+  if (result.answer === 'no' && result.stop?.isOnlyCopy === true) return true
+  if (question === 'config-directory' && enablesReconfig) return true
+  if (question === 'disk' && server !== null && electingIds.includes(server)) return true
+
+  const concernsEnsemble = server === null || question === 'quorum-tls'
+  return concernsEnsemble ? restartedIds.length > 0 : restartedIds.includes(server)
 }
 
 /** Describes each member of the view as it will start in its first step. */

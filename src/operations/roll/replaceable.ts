@@ -12,7 +12,7 @@ import type { Finding } from '../../support/finding.ts'
 import { isSecretName } from '../../support/secrets.ts'
 import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
 import { rollFinding } from './findings.ts'
-import { accessAdvice, hostOf } from './member-config.ts'
+import { accessAdvice, hostOf } from './host-access.ts'
 import type { RollEnv } from './work.ts'
 
 /** A restart through Kubernetes or OpenShift, or a command that removes a Docker or Podman container. */

@@ -8,30 +8,56 @@ import type { RollMember } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { RollJournal, RollPhase, Unplanned } from './work.ts'
 
+/** The last attempt at a step, as the journal records it. */
+interface RecordedAttempt {
+  /** The number of the step, from 1. */
+  readonly step: number
+  /** Identifies the member's process before the restart. */
+  readonly oldTrace: Trace | undefined
+  isRestartRecorded: boolean
+}
+
 /** The steps that the journal records as done, plus an interrupted step that is verified to be complete. */
 export async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<ReadonlySet<number>> {
-  const { steps } = journal.data
   const done = new Set(progressOf(journal).done)
-  for (const [i, entry] of journal.entries.entries()) {
-    if (entry.event !== 'begin' || done.has(entry.step)) continue
-
-    // This step was begun but not finished. It counts as done if its member has restarted and works as planned.
-    const member = roll.members.find(({ id }) => id === steps[entry.step - 1]?.id)
-    const traceBeforeRestart = entry.evidence?.trace as Trace | undefined
-    if (member === undefined || !member.ready || traceBeforeRestart === undefined) continue
-    const laterEntries = journal.entries
-      .slice(i + 1)
-      .flatMap((next) => ('step' in next && next.step === entry.step ? [next] : []))
-    // Only the last attempt counts: the process may have changed because an earlier one was rolled back.
-    if (laterEntries.some(({ event }) => event === 'begin')) continue
-
-    const isRestartInJournal = laterEntries.some(({ evidence }) => evidence?.restarted === true)
-    // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
-    if (hasRestarted(traceBeforeRestart, await traceOf(member), member, isRestartInJournal) !== true) continue
-    const phase = roll.kind.phases[steps[entry.step - 1]!.phase]!
-    if (await worksAsPlanned(member, phase, baselinesOf(journal).get(entry.step), roll)) done.add(entry.step)
+  for (const attempt of lastAttempts(journal)) {
+    if (done.has(attempt.step)) continue
+    if (await hasSucceeded(attempt, journal, roll)) done.add(attempt.step)
   }
   return done
+}
+
+/** Only the last attempt at each step counts: the process may have changed because an earlier one was rolled back. */
+function lastAttempts({ entries }: RollJournal): RecordedAttempt[] {
+  let attempts: RecordedAttempt[] = []
+  for (const entry of entries) {
+    if (!('step' in entry)) continue
+    if (entry.event === 'begin') {
+      const oldTrace = entry.evidence?.trace as Trace | undefined
+      attempts = attempts.filter(({ step }) => step !== entry.step)
+      attempts.push({ step: entry.step, oldTrace, isRestartRecorded: false })
+      continue
+    }
+    const attempt = attempts.find(({ step }) => step === entry.step)
+    if (attempt !== undefined && entry.evidence?.restarted === true) attempt.isRestartRecorded = true
+  }
+  return attempts
+}
+
+/** Whether the member of an interrupted step has restarted, and works as planned. */
+async function hasSucceeded(
+  { step, oldTrace, isRestartRecorded }: RecordedAttempt,
+  journal: RollJournal,
+  roll: Unplanned,
+): Promise<boolean> {
+  const plannedStep = journal.data.steps[step - 1]
+  const member = roll.members.find(({ id }) => id === plannedStep?.id)
+  if (member === undefined || !member.ready || oldTrace === undefined) return false
+
+  // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
+  if (hasRestarted(oldTrace, await traceOf(member), member, isRestartRecorded) !== true) return false
+  const phase = roll.kind.phases[plannedStep!.phase]!
+  return worksAsPlanned(member, phase, baselinesOf(journal).get(step), roll)
 }
 
 /** Whether the phase's change is in effect on a restarted member, and what worked before still works. */

@@ -1,13 +1,31 @@
 /* Probes the election ports before and after the phases of `roll tls`. */
 
-import type { RollView } from '../../change/restart/view.ts'
+import type { RollMember, RollView } from '../../change/restart/view.ts'
+import { type ElectionPort, probeElectionPort } from '../../ensemble/network/election-port.ts'
 import { routesOf } from '../../ensemble/routes.ts'
+import type { ReachOptions } from '../../net/reach.ts'
 import type { Check } from '../../support/change.ts'
-import { type MemberPort, memberPorts, SENDS_PLAIN, SENDS_TLS, type Stage } from './tls-stages.ts'
+import { SENDS_PLAIN, SENDS_TLS, type Stage } from './tls-stages.ts'
 import type { RollEnv } from './work.ts'
 
 /** A port that keeps a plaintext connection open for this long accepts plaintext. */
 export const SILENCE_MS = 1000
+
+const WILDCARD_HOST = /^(0\.0\.0\.0|\[?::\]?)$/
+
+export interface MemberPort extends ElectionPort {
+  readonly member: RollMember
+  /** Null if no member reports the address. */
+  readonly host: string | null
+  readonly port: number | null
+}
+
+export interface PortProbeOptions extends ReachOptions {
+  /** Whether the member's file enables TLS on the port. */
+  readonly acceptsTls: (id: number) => boolean
+  /** A port that keeps the connection open for this long accepts plaintext. If null, only TLS is probed. */
+  readonly silenceMs: number | null
+}
 
 export function probePorts(
   view: RollView,
@@ -18,6 +36,29 @@ export function probePorts(
   const { timeoutMs } = found.target
   const routes = routesOf(found.target)
   return memberPorts(view, { timeoutMs, routes, signal, silenceMs, acceptsTls })
+}
+
+/**
+ * Determines from the election ports whether members use TLS. A TLS handshake is sent only if the member's file enables
+ * TLS, because a plaintext port would read the handshake as a server id.
+ */
+export function memberPorts(
+  { membership, members }: RollView,
+  options: PortProbeOptions,
+): Promise<readonly MemberPort[]> {
+  return Promise.all(
+    members.map(async (member): Promise<MemberPort> => {
+      const address = membership?.servers.get(BigInt(member.id))?.addresses[0]
+      if (address?.electionPort == null) {
+        return { member, host: null, port: null, protocol: 'unseen', served: null }
+      }
+      // The member's own entry may have a wildcard address.
+      const host = WILDCARD_HOST.test(address.host) ? member.address.host : address.host
+      const endpoint = { host, port: address.electionPort }
+      const probed = await probeElectionPort(endpoint, { ...options, expectsTls: options.acceptsTls(member.id) })
+      return { member, ...endpoint, ...probed }
+    }),
+  )
 }
 
 /** Returns why this stage may not begin: every member must already accept its protocol. */

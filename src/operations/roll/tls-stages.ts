@@ -1,8 +1,10 @@
-/* The stages between plaintext and quorum TLS, and the stage that a member is in. */
-import type { RollMember, RollView } from '../../change/restart/view.ts'
+/*
+ * The stages between plaintext and quorum TLS, and the stage that a member is in. Enabling TLS passes through them in
+ * ascending order. `off` means that TLS is being disabled, which reverses the order.
+ */
+
 import { enables } from '../../config/file-membership.ts'
-import { type ElectionPort, probeElectionPort } from '../../ensemble/network/election-port.ts'
-import type { ReachOptions } from '../../net/reach.ts'
+import type { ElectionPort } from '../../ensemble/network/election-port.ts'
 
 export type Stage = 0 | 1 | 2 | 3
 
@@ -39,7 +41,7 @@ function fileStage(file: Uint8Array): Stage {
 }
 
 /** If the probe is inconclusive, assumes the stage with more steps left, because the file may not be in effect yet. */
-export function currentStage({ protocol }: MemberPort, file: Uint8Array, off: boolean): Stage {
+export function currentStage({ protocol }: ElectionPort, file: Uint8Array, off: boolean): Stage {
   if (protocol === 'plain') return PLAIN_ONLY
   if (protocol === 'tls') return TLS_ONLY
   if (protocol === 'both') return off ? SENDS_TLS : SENDS_PLAIN
@@ -48,6 +50,7 @@ export function currentStage({ protocol }: MemberPort, file: Uint8Array, off: bo
   return off ? TLS_ONLY : PLAIN_ONLY
 }
 
+/** The stages that at least one member still has to reach, in order. */
 export function stagesFrom(present: readonly Stage[], off: boolean): readonly Stage[] {
   const all: readonly Stage[] = off ? [SENDS_TLS, SENDS_PLAIN, PLAIN_ONLY] : [SENDS_PLAIN, SENDS_TLS, TLS_ONLY]
   return all.filter((stage) => present.some((current) => isBefore(current, stage, off)))
@@ -55,42 +58,3 @@ export function stagesFrom(present: readonly Stage[], off: boolean): readonly St
 
 export const isBefore = (current: Stage, stage: Stage, off: boolean): boolean =>
   off ? current > stage : current < stage
-
-export interface MemberPort extends ElectionPort {
-  readonly member: RollMember
-  /** Null if no member reports the address. */
-  readonly host: string | null
-  readonly port: number | null
-}
-
-export interface PortProbeOptions extends ReachOptions {
-  /** Whether the member's file enables TLS on the port. */
-  readonly acceptsTls: (id: number) => boolean
-  /** A port that keeps the connection open for this long accepts plaintext. If null, only TLS is probed. */
-  readonly silenceMs: number | null
-}
-
-const WILDCARD_HOST = /^(0\.0\.0\.0|\[?::\]?)$/
-
-/**
- * Determines from the election ports whether members use TLS. A TLS handshake is sent only if the member's file enables
- * TLS, because a plaintext port would read the handshake as a server id.
- */
-export function memberPorts(
-  { membership, members }: RollView,
-  options: PortProbeOptions,
-): Promise<readonly MemberPort[]> {
-  return Promise.all(
-    members.map(async (member): Promise<MemberPort> => {
-      const address = membership?.servers.get(BigInt(member.id))?.addresses[0]
-      if (address?.electionPort == null) {
-        return { member, host: null, port: null, protocol: 'unseen', served: null }
-      }
-      // The member's own entry may have a wildcard address.
-      const host = WILDCARD_HOST.test(address.host) ? member.address.host : address.host
-      const endpoint = { host, port: address.electionPort }
-      const probed = await probeElectionPort(endpoint, { ...options, expectsTls: options.acceptsTls(member.id) })
-      return { member, ...endpoint, ...probed }
-    }),
-  )
-}

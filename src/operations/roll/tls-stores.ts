@@ -20,7 +20,7 @@ import { renewalFindings } from '../health/certs/judge.ts'
 import { type MemberDraft, memberOf, refusal } from './draft.ts'
 import { rollFinding } from './findings.ts'
 import { configOf } from './member-config.ts'
-import { releaseFor } from './preflight.ts'
+import { releaseFor } from './member-facts.ts'
 import { executorOf } from './runtime.ts'
 import type { RollEnv } from './work.ts'
 

@@ -1,10 +1,9 @@
-/* Reports what a change of release means for the settings and the Java runtime of each member. Pure. */
+/* Reports what a change of release means for the settings of each member. Pure. */
 
 import { keySpec } from '../../config/keys/table.ts'
-import { minimumJava, type Release, releaseOf } from '../../config/release.ts'
+import { type Release, releaseOf } from '../../config/release.ts'
 import { changesBetween } from '../../config/upgrade/changes.ts'
 import { JAAS_FILE } from '../../config/upgrade/settings.ts'
-import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -73,33 +72,4 @@ function uncheckedCompressionFindings(runtimes: readonly Runtime[], to: Release)
   const remedy =
     'Check that snapshot.compression.method is not set, and that no newest snapshot ends in .gz or .snappy.'
   return [rollFinding('roll.data-not-seen', 'warning', message, { remedy })]
-}
-
-type Runtimes = readonly MemberRuntime[]
-
-/** Refuses the upgrade if it raises the minimum Java version, and a member's Java is too old or unknown. */
-export function checkJava(allRuntimes: Runtimes, to: Release, accept: readonly string[]): Judgement {
-  const requiredJava = minimumJava(to.name)
-  // Only members whose minimum Java version rises are checked. An unknown release may be old, so it counts as 3.4.
-  const runtimes = allRuntimes.filter(
-    ({ member }) => minimumJava(releaseOf(member.version ?? '')?.name ?? '3.4') < requiredJava,
-  )
-  const requirement = `ZooKeeper ${to.name} requires Java ${requiredJava} or later`
-  const evidence = { required: requiredJava, members: runtimes.map(({ member, java }) => ({ id: member.id, java })) }
-  const unconfirmed = runtimes.filter(({ java }) => java === null || java < requiredJava)
-  const versionsText = (subset: Runtimes): string =>
-    subset
-      .map(({ member, java }) => `${member.name} runs ${java === null ? 'an unknown Java version' : `Java ${java}`}`)
-      .join(', ')
-  if (unconfirmed.length === 0) {
-    const message = `${requirement}: ${versionsText(runtimes)}`
-    const finding = rollFinding('roll.upgrade-java', 'info', message, { evidence })
-    return { refused: null, findings: runtimes.length === 0 ? [] : [{ ...finding, remedy: 'None.' }] }
-  }
-  const message = `${requirement}, but ${versionsText(unconfirmed)}`
-  const findings = [rollFinding('roll.upgrade-java', 'warning', message, { evidence })]
-  if (accept.includes('java-version')) return { refused: null, findings }
-  const why = `${message}. If the next start uses Java ${requiredJava} or later, pass --accept java-version`
-  const { member, java } = unconfirmed[0]!
-  return { refused: { code: 'refused.java-version', why, counterexample: { server: member.id, java } }, findings }
 }

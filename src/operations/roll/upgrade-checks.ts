@@ -9,10 +9,11 @@ import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { Version } from '../../support/version.ts'
 import { rollFinding } from './findings.ts'
-import { releaseFor as assumedRelease } from './preflight.ts'
+import { releaseFor as assumedRelease } from './member-facts.ts'
 import { type MemberRuntime, runtimesOf } from './runtime.ts'
-import { checkJava, upgradeChanges } from './upgrade-changes.ts'
+import { upgradeChanges } from './upgrade-changes.ts'
 import { checkDirectories } from './upgrade-data.ts'
+import { checkJava } from './upgrade-java.ts'
 import type { RollEnv } from './work.ts'
 
 interface Destination {

@@ -5,14 +5,15 @@ import type { Judgement } from '../../../ensemble/verify-executors.ts'
 import { refusal } from '../../../support/change.ts'
 import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'
-import { accessAdvice } from '../member-config.ts'
+import { accessAdvice } from '../host-access.ts'
 import type { RollEnv, RollPhase } from '../work.ts'
 import { DeniedRead } from './caller.ts'
 import { type FlagRequest, type PlannedFlags, planFlags, routeOf } from './draft.ts'
-import { flagProblem, installFlags } from './install.ts'
+import { installFlags } from './install.ts'
 import { judgeFlags } from './judge.ts'
 import { isObstacle } from './launcher.ts'
 import type { FlagDraft } from './saved.ts'
+import { flagProblem } from './verify.ts'
 
 export interface FlagChange extends Judgement {
   readonly planned: readonly PlannedFlags[]

@@ -1,17 +1,16 @@
-/* Installs the files with a member's JVM flags, and compares its new process with them. */
-import { surveyOf } from '../../../change/restart/failed-start.ts'
+/*
+ * Installs the files with a member's JVM flags. The `after` side of a draft applies the change, and the `before` side
+ * undoes it.
+ */
+
 import type { RollMember } from '../../../change/restart/view.ts'
-import { nameList } from '../../../ensemble/network/model.ts'
-import type { Check } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { groupBy } from '../../../support/group.ts'
-import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { configOf, hostOf, replaceScript } from '../member-config.ts'
+import { hostOf, replaceScript } from '../host-access.ts'
+import { configOf } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
 import { readText } from './caller.ts'
 import { routeOf } from './draft.ts'
-import { flagText, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
 import type { FlagDraft } from './saved.ts'
 
 export const isUnitFile = (path: string): boolean => path.startsWith('/etc/systemd/')
@@ -69,63 +68,4 @@ const removeScript = (path: string): string =>
 function permissionsScript(path: string, config: string): string {
   if (isUnitFile(path)) return 'chmod 644 "$new"'
   return `cp -p -- ${quoted(config)} "$new"; chmod go-w "$new"`
-}
-
-interface FlagComparison {
-  /** How the process differs from the wanted flags, if it does. */
-  readonly problem: string | undefined
-  /** The flags in the environment of the process could be read too. */
-  readonly isComplete: boolean
-}
-
-function flagList(flags: WantedFlags): string {
-  return Object.entries(flags)
-    .map(([name, flag]) => flagText(name, flag))
-    .join(' and ')
-}
-
-/** Undefined if the member's process cannot be seen. */
-async function compareProcess(
-  member: RollMember,
-  wanted: WantedFlags,
-  env: RollEnv,
-): Promise<FlagComparison | undefined> {
-  const survey = await surveyOf(member, env)
-  if (survey?.process === undefined) return undefined
-  const unmet = unmetFlags(wanted, survey.flags)
-  const isComplete = survey.flagsComplete
-  if (isEmpty(unmet)) return { problem: undefined, isComplete }
-  const problem = `it runs with ${flagList(valuesIn(survey.flags, unmet))} instead of ${flagList(unmet)}`
-  return { problem, isComplete }
-}
-
-export async function flagProblem(member: RollMember, { after }: FlagDraft, env: RollEnv): Promise<string | undefined> {
-  return (await compareProcess(member, after.flags, env))?.problem
-}
-
-/** Compares each drafted member's process with its new flags. Members with the same result share one check. */
-export async function flagChecks(
-  members: readonly RollMember[],
-  drafts: readonly FlagDraft[],
-  env: RollEnv,
-): Promise<readonly Check[]> {
-  const results = await Promise.all(
-    members.flatMap((member) =>
-      drafts.filter(({ id }) => id === member.id).map((draft) => flagCheck(member, draft, env)),
-    ),
-  )
-  return [...groupBy(results, ({ ok, detail }) => `${ok} ${detail}`).values()].map((group) => {
-    const { ok, detail } = group[0]!
-    return { check: 'JVM flags', ok, detail: `${nameList(group.map(({ id }) => String(id)))}: ${detail}` }
-  })
-}
-
-async function flagCheck(member: RollMember, { id, after }: FlagDraft, env: RollEnv) {
-  const comparison = await compareProcess(member, after.flags, env)
-  if (comparison === undefined) return { id, ok: null, detail: SETUP_GAPS.noProcess }
-  if (comparison.problem !== undefined) return { id, ok: false, detail: comparison.problem }
-  const detail = `the process has ${flagList(after.flags)}`
-  return comparison.isComplete
-    ? { id, ok: true, detail }
-    : { id, ok: null, detail: `${detail}, but ${SETUP_GAPS.noEnvironment}` }
 }

@@ -1,0 +1,29 @@
+/*
+ * Lets a member's own Java validate the new flags. The trial runs beside the live server, so it gets only the flags
+ * that have no side effects.
+ */
+
+import type { PlannedFlags } from './draft.ts'
+
+/** An -X or -XX flag whose value, if any, is a number or a size, and therefore names no file or port. */
+const TUNING_FLAG = /^-(?:XX:[+-]?\w+(?:=[\d.]+[a-z]?)?|Xm[xn]\w+|Xss\w+|X[a-z]+)$/i
+/** Tuning flags that make the JVM allocate memory, wait, or write a log. */
+const FLAG_WITH_SIDE_EFFECT = /PreTouch|LargePages|InitialHeap|InitialRAM|^-Xms|Pause(?:At|$)|LogVM/
+
+/** The flags that Java can check without opening a port, writing a file or filling its heap. Pure. */
+export function harmlessFlags(flags: readonly string[]): readonly string[] {
+  return flags.filter((flag) => TUNING_FLAG.test(flag) && !FLAG_WITH_SIDE_EFFECT.test(flag))
+}
+
+/**
+ * Java's error message if it rejects the new flags. If it prints the same for the present flags, the cause is the trial
+ * and not the change, so nothing is reported.
+ */
+export async function javaComplaint({
+  launcher,
+  flags,
+}: NonNullable<PlannedFlags['next']>): Promise<string | undefined> {
+  const complaint = await launcher.tryJava(harmlessFlags(flags))
+  if (complaint === undefined) return undefined
+  return complaint === (await launcher.tryJava(harmlessFlags(launcher.command.flags))) ? undefined : complaint
+}
