@@ -5,7 +5,8 @@ import { completeJoiner, isTlsOnly } from '../../../config/joiner/addresses.ts'
 import type { Member } from '../../../config/member.ts'
 import { type MemberSpec, withoutPlainPort } from '../../../config/profiles/members.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { type Extra, type GeneratedMember, rejectExtra, secureAddress } from './extras/extra.ts'
+import { secureAddress } from './extras/client-addresses.ts'
+import { type Extra, type GeneratedMember, rejectExtra } from './extras/extra.ts'
 
 /** `closesPlainPort` stands for `--set clientPort=`. An adopted member keeps its ports. Throws `usage`. */
 export function withClientPorts(

@@ -5,7 +5,6 @@ import { availableParallelism, totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { cgroupLimits } from '../../../config/files/cgroup.ts'
 import { type DeviceFacts, deviceFacts, nearestExisting, readMounts } from '../../../config/files/devices.ts'
-import { isRotational } from '../../../config/files/disks.ts'
 import { hostFacts } from '../../../config/files/host-facts.ts'
 import type { LogDevice, SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding } from '../../../config/profiles/findings.ts'
@@ -13,18 +12,12 @@ import { NETWORK_KINDS } from '../../../config/rules/durability.ts'
 import { DEFAULT_SWAPPINESS } from '../../../config/rules/memory.ts'
 import { isDedicated } from '../../../config/rules/storage.ts'
 import { attempt } from '../../../support/errors.ts'
-import { namesIn } from '../../../support/file-status.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { fileSystemOf } from '../../../support/free-space.ts'
 import { textOrEmptySync } from '../../../support/text-or-empty.ts'
+import type { BlockDevice } from './block-devices.ts'
+import { blockDevices } from './block-devices.ts'
 import { type FsyncLatency, probeFsync } from './fsync.ts'
-
-export interface BlockDevice {
-  readonly name: string
-  readonly rotational: boolean | null
-  readonly bytes: number | null
-  readonly mounts: readonly string[]
-}
 
 export interface DetectResult {
   readonly ramBytes: number
@@ -102,38 +95,6 @@ function deviceOf(directory: string): DeviceFacts {
 
 function usableCores(): number {
   return Math.max(1, Math.floor(Math.min(availableParallelism(), cgroupLimits().cores)))
-}
-
-/** sysfs counts in this unit, regardless of the sector size of the device. */
-const SECTOR_BYTES = 512
-
-/** The mount points of each device, by its `major:minor` numbers. */
-function mountPointsByDevice(): ReadonlyMap<string, readonly string[]> {
-  const mountPoints = new Map<string, string[]>()
-  for (const line of textOrEmptySync('/proc/self/mountinfo').split('\n')) {
-    // For example "36 25 8:1 / /data rw": mount id, parent id, device numbers, root, mount point, options.
-    const [, , numbers, , point] = line.split(' ')
-    if (numbers === undefined || point === undefined) continue
-    // mountinfo writes a space as an octal escape.
-    mountPoints.set(numbers, [...(mountPoints.get(numbers) ?? []), point.replaceAll('\\040', ' ')])
-  }
-  return mountPoints
-}
-
-function blockDevices(): readonly BlockDevice[] {
-  const mountPoints = mountPointsByDevice()
-  return namesIn('/sys/block').flatMap((name) => {
-    const sysfsPath = `/sys/block/${name}`
-    const sectors = Number(textOrEmptySync(`${sysfsPath}/size`))
-    // The device and each of its partitions have a file with their numbers.
-    const deviceNumbers = [sysfsPath, ...namesIn(sysfsPath).map((part) => `${sysfsPath}/${part}`)].map((part) =>
-      textOrEmptySync(`${part}/dev`).trim(),
-    )
-    const mounts = [...new Set(deviceNumbers.flatMap((numbers) => mountPoints.get(numbers) ?? []))]
-    // Skip unused devices, such as loop devices without a backing file.
-    if (sectors === 0 && mounts.length === 0) return []
-    return [{ name, rotational: isRotational(sysfsPath), bytes: sectors * SECTOR_BYTES, mounts }]
-  })
 }
 
 /** Finds the Java executable that would start a server, and reads its version from the `release` file. */

@@ -13,7 +13,7 @@ import { verdictInMemory } from '../../../config/verdict/memory-view.ts'
 import type { Verdict } from '../../../config/verdict/verdict.ts'
 import type { Refusal } from '../../../support/change.ts'
 import { type Finding, groupCommonFindings } from '../../../support/finding.ts'
-import { ruleFindings } from '../lint.ts'
+import { ruleFindings } from '../lint-findings.ts'
 import type { NewFile } from './files.ts'
 
 /** At error severity, these findings mean that a server cannot start. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
 import { COMPOSE_FILE, type Service, servicesIn } from '../extras/compose-file.ts'
 import { confFileNames } from '../files.ts'
-import { canJoin } from '../membership/check.ts'
+import { canJoin } from '../membership/judge-change.ts'
 import { type ServerList, serverLists } from '../membership/lists.ts'
 import { isChanged } from '../output.ts'
 import {

@@ -6,7 +6,7 @@ import type { Release } from '../../../../config/release.ts'
 import { MAX_MEMBERS, votersOf } from '../../../../quorum/quorum.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
-import { canJoin, type Rollout, USE_RECONFIG } from '../membership/check.ts'
+import { canJoin, type Rollout, USE_RECONFIG } from '../membership/judge-change.ts'
 import type { ServerList } from '../membership/lists.ts'
 import type { Output } from '../output.ts'
 

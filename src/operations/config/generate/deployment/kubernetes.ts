@@ -2,9 +2,10 @@
 
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
-import { firstStartPath, MANIFESTS } from '../extras/kubernetes.ts'
+import { firstStartPath } from '../extras/first-start.ts'
+import { MANIFESTS } from '../extras/kubernetes.ts'
 import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
-import type { Rollout } from '../membership/check.ts'
+import type { Rollout } from '../membership/judge-change.ts'
 import { CONFIG_MAP, podLists, type ServerList } from '../membership/lists.ts'
 import { isChanged } from '../output.ts'
 import {

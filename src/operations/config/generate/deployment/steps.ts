@@ -3,7 +3,7 @@
 import { canonicalServer, type ServerLine } from '../../../../config/ensemble.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { bracketed } from '../../../../support/host-port.ts'
-import type { Rollout } from '../membership/check.ts'
+import type { Rollout } from '../membership/judge-change.ts'
 import type { ServerList } from '../membership/lists.ts'
 import type { Superuser } from '../superuser.ts'
 import { type Deployment, type ListChange, shell, stepIf } from './deployment.ts'

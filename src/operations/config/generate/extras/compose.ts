@@ -7,20 +7,8 @@ import type { Finding } from '../../../../support/finding.ts'
 import type { ReadFile } from '../output.ts'
 import { rendered, templateFile } from '../templates.ts'
 import { COMPOSE_FILE, servicesIn } from './compose-file.ts'
-import {
-  block,
-  type ExtraInputs,
-  file,
-  type GeneratedMember,
-  imageOf,
-  type MakeExtra,
-  memoryMib,
-  probeScript,
-  rejectExtra,
-  startScript,
-  startSeconds,
-  volumesIn,
-} from './extra.ts'
+import { imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './container.ts'
+import { block, type ExtraInputs, file, type GeneratedMember, type MakeExtra, rejectExtra } from './extra.ts'
 
 /** Member 1 is published on 2181. */
 const PORT_BASE = 2180

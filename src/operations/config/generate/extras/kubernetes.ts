@@ -3,33 +3,23 @@
  * pods, and keep their ports, roles and ids.
  */
 
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
-import { finding } from '../../../../config/profiles/findings.ts'
 import { memberLine, newMembers } from '../../../../config/profiles/members.ts'
 import { volumesOf } from '../../../../config/profiles/space.ts'
 import { type GeneratedValue, valuesFor } from '../../../../config/profiles/values.ts'
-import type { Finding } from '../../../../support/finding.ts'
-import { LIMITS, readTextFile } from '../../../../support/limits.ts'
 import { sha256 } from '../../../../support/sha256.ts'
-import { quoted } from '../../../../support/shell-words.ts'
 import { confFiles, type NewFile } from '../files.ts'
-import { rendered, templateFile } from '../templates.ts'
+import { rendered } from '../templates.ts'
+import { imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './container.ts'
 import {
   block,
   type ExtraInputs,
   file,
   type GeneratedMember,
-  imageOf,
   type MakeExtra,
-  memoryMib,
   metricsPort,
-  probeScript,
   rejectExtra,
-  startScript,
-  startSeconds,
-  volumesIn,
 } from './extra.ts'
+import { firstStartPath } from './first-start.ts'
 
 /** The manifests that `kubectl apply` reads from the directory. */
 export const MANIFESTS = ['configmap', 'services', 'disruption-budget', 'network-policy', 'statefulset'] as const
@@ -172,33 +162,4 @@ function renderClaims(inputs: ExtraInputs): string {
       rendered('kubernetes/claim.yaml', { volume, sizeGib: Math.ceil(bytes / GIB) }),
     ),
   )
-}
-
-const LEGACY_FIRST_START_PATH = 'kubernetes/first-start.yaml'
-
-/**
- * The path of the manifest that lets empty members vote. It is normally outside the directory that `kubectl apply -f`
- * reads. If the instructions in a customized (ejected) StatefulSet template expect it in that directory, it stays
- * there.
- */
-export function firstStartPath(): string {
-  const template = readTextFile(templateFile('kubernetes/statefulset.yaml')!, LIMITS.template)
-  return template.includes('-f first-start.yaml') ? LEGACY_FIRST_START_PATH : 'kubernetes/bootstrap/first-start.yaml'
-}
-
-/**
- * Warns if the first-start manifest is in the directory that is applied routinely. Otherwise, for a new ensemble only,
- * advises applying that manifest.
- */
-export function firstStartFindings(outputDirectory: string, isNewEnsemble: boolean): Finding[] {
-  const manifest = join(outputDirectory, firstStartPath())
-  const legacyManifest = join(outputDirectory, LEGACY_FIRST_START_PATH)
-  if (manifest === legacyManifest || existsSync(legacyManifest)) {
-    const message = `every "kubectl apply" of the directory that contains ${legacyManifest} lets members without data vote`
-    const remedy = `Once the ensemble serves, run: kubectl delete --ignore-not-found -f ${quoted(legacyManifest)} && rm ${quoted(legacyManifest)}`
-    return [finding('generate.first-start', 'warning', message, { evidence: { manifest: legacyManifest }, remedy })]
-  }
-  if (!isNewEnsemble) return []
-  const message = `a new ensemble on Kubernetes needs ${manifest} for its first start`
-  return [finding('generate.first-start', 'info', message, { evidence: { manifest } })]
 }

@@ -5,7 +5,8 @@ import { hostPort } from '../../../../support/host-port.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
-import { block, connectString, file, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
+import { connectString } from './client-addresses.ts'
+import { block, file, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
 
 /** The scrape configuration, alert rules, and a job for ensemble-wide metrics. */
 export const prometheus: MakeExtra = (inputs) => {

@@ -1,7 +1,8 @@
 /* cron jobs and systemd timers: the health check on one machine, and a purge and a disk check on each member's host. */
 import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
-import { configOf, connectString, file, type GeneratedMember, jobName, type MakeExtra, valueFor } from './extra.ts'
+import { connectString } from './client-addresses.ts'
+import { configOf, file, type GeneratedMember, jobName, type MakeExtra, valueFor } from './extra.ts'
 
 /** The interval between the members' purges, so that they do not all read their snapshots at once. */
 const STEP_MINUTES = 10

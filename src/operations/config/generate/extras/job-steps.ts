@@ -1,0 +1,81 @@
+/*
+ * The printed steps that install the generated jobs. If a job was generated for both cron and systemd, installing both
+ * would do the work twice, so the systemd unit is offered as an alternative.
+ */
+
+import { join, posix } from 'node:path'
+import type { NewMember } from '../../../../config/profiles/members.ts'
+import { groupBy } from '../../../../support/group.ts'
+import { commandOn, scriptCommand } from '../../install-command.ts'
+import type { NewFile } from '../files.ts'
+import type { BackupTarget } from './backup-jobs.ts'
+import { configOf, type GeneratedMember } from './extra.ts'
+import { isCronFile, jobsIn, SCRIPT } from './jobs.ts'
+
+/** The ensemble-wide jobs, keyed by file name prefix. */
+const PURPOSES: Readonly<Record<string, string>> = {
+  'zkops-health': 'the health check on one monitoring host',
+  'zkops-metrics': 'the metrics job on one host with the node exporter',
+  'zkops-backup-expire': 'the expiry of backups on one host that can write to the repository',
+  'zkops-backup-age': 'the alert on old backups on one host that can read the repository',
+}
+
+const cronFirst = (a: NewFile, b: NewFile): number => Number(isCronFile(b)) - Number(isCronFile(a))
+
+/** The jobs do not create the repository, because an unmounted volume looks like a first use. */
+export function repositoryStep(server: GeneratedMember, { repo, endpoint }: BackupTarget): string {
+  const flags = ['--repo', repo, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])].join(' ')
+  const command = `sudo -H -u zookeeper zkops backup create ${server.paths.confDir}/${configOf(server).confName} ${flags}`
+  const lead = 'Give the user zookeeper write access to the repository, and create it (add --recipient to encrypt it)'
+  return `${lead}: ${commandOn(server.member.line.addresses[0]!.host, command)}`
+}
+
+/** Returns one step for each member's jobs, then one for each ensemble-wide job. Only pending files are included. */
+export function jobSteps(
+  files: readonly NewFile[],
+  members: readonly NewMember[],
+  output: string,
+  isPending: (name: string) => boolean,
+): readonly string[] {
+  // A timer is also installed again if only its service has changed.
+  const pendingJobs = jobsIn(files).filter(
+    ({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')),
+  )
+  const byDirectory = groupBy(pendingJobs, ({ name }) => posix.dirname(name))
+
+  return [
+    ...members.flatMap((member) => memberSteps(member, byDirectory.get(String(member.id)) ?? [], output)),
+    ...ensembleSteps(pendingJobs, output),
+  ]
+}
+
+function memberSteps({ id, line }: NewMember, jobs: readonly NewFile[], output: string): readonly string[] {
+  const cronFiles = jobs.filter(isCronFile)
+  const units = jobs.filter((job) => !isCronFile(job))
+  const purpose = `the jobs of member ${id}`
+  const { host } = line.addresses[0]!
+
+  const steps: string[] = []
+  if (cronFiles.length > 0) steps.push(installStep(cronFiles, purpose, { output, host, isAlternative: false }))
+  if (units.length > 0) steps.push(installStep(units, purpose, { output, host, isAlternative: cronFiles.length > 0 }))
+  return steps
+}
+
+function ensembleSteps(jobs: readonly NewFile[], output: string): readonly string[] {
+  return Object.entries(PURPOSES).flatMap(([prefix, purpose]) => {
+    const variants = jobs.filter(({ name }) => posix.basename(name).startsWith(`${prefix}-`)).toSorted(cronFirst)
+    return variants.map((job, i) => installStep([job], purpose, { output, host: 'localhost', isAlternative: i > 0 }))
+  })
+}
+
+/** The jobs are in one directory, and are either all cron files or all systemd units. */
+function installStep(
+  jobs: readonly NewFile[],
+  purpose: string,
+  { output, host, isAlternative }: { output: string; host: string; isAlternative: boolean },
+): string {
+  const lead = isAlternative ? 'Or, with systemd instead of cron, install and run' : 'Install and run'
+  const directory = join(output, posix.dirname(jobs[0]!.name))
+  const args = jobs.map(({ name }) => posix.basename(name))
+  return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
+}
