@@ -1,24 +1,21 @@
 /* Collects inventory data from running members. */
 
-import type { Ensemble } from '../../../config/ensemble.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import { INVENTORY_FINDINGS } from '../../../config/inventory/findings.ts'
-import { NO_DEFAULTS, serversOf } from '../../../config/inventory/from-config.ts'
-import { DEFAULT_PORTS, type InventoryServer, serverOf } from '../../../config/inventory/inventory.ts'
+import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import type { DiscoveredEnsemble } from '../../../config/inventory/merge.ts'
 import { podOf } from '../../../config/inventory/pod.ts'
 import { hostKind } from '../../../config/topology.ts'
 import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
-import { routesOf } from '../../../ensemble/routes.ts'
-import { type RunningConfig, type RunningMember, runningConfig } from '../../../ensemble/running-config.ts'
+import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate.ts'
-import { isListening } from '../../../net/listening.ts'
-import { portFrom } from '../../../net/observe/query.ts'
 import { execTimeoutMs } from '../../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { type Finding, findingFactory } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { withLiveHosts } from './live-hosts.ts'
+import { withReachableAddress } from './reachable-address.ts'
+import { legacyServers, serversFrom } from './reported-servers.ts'
 
 export interface LiveInventory {
   readonly ensemble: DiscoveredEnsemble
@@ -40,13 +37,7 @@ export async function discoverLiveInventory(
   const reachableServers = await Promise.all(
     reportedServers.map((server) => withReachableAddress(server, members, target)),
   )
-  const servers = await Promise.all(
-    reachableServers.map(async (server) => {
-      if (server.dataDir !== null || live.executor === undefined || hostKind(server.host) === 'wildcard') return server
-      const serverWithExec = { ...server, ...podOf(server, reachableServers, name), exec: live.executor.exec, config }
-      return { ...server, ...(await directoriesOnHost(serverWithExec, target, signal)) }
-    }),
-  )
+  const servers = await withDirectories(reachableServers, { live, name, config, target }, signal)
   // If no member could be listed, as for a standalone server, the entry has only a connect string.
   const connect = servers.length > 0 ? null : parseConnect(live.connect!).addresses.map(hostPort).join(',')
   const standalone = members.every(({ state }) => state === 'standalone')
@@ -57,7 +48,30 @@ export async function discoverLiveInventory(
   }
 }
 
-/** For a member that does not report its directories. They stay unknown if `exec` fails or reaches another member. */
+interface HostAccess {
+  readonly live: LiveOptions
+  /** The name of the ensemble. */
+  readonly name: string
+  readonly config: string | null
+  readonly target: Target
+}
+
+/** If the user passed an executor, looks up the directories that the members have not reported on their hosts. */
+async function withDirectories(
+  servers: readonly InventoryServer[],
+  { live: { executor }, name, config, target }: HostAccess,
+  signal: AbortSignal,
+): Promise<readonly InventoryServer[]> {
+  if (executor === undefined) return servers
+  const lookups = servers.map(async (server) => {
+    if (server.dataDir !== null || hostKind(server.host) === 'wildcard') return server
+    const serverWithExec = { ...server, ...podOf(server, servers, name), exec: executor.exec, config }
+    return { ...server, ...(await directoriesOnHost(serverWithExec, target, signal)) }
+  })
+  return Promise.all(lookups)
+}
+
+/** The directories stay unknown if `exec` fails or reaches another member. */
 async function directoriesOnHost(
   server: InventoryServer,
   { timeoutMs }: Target,
@@ -72,93 +86,6 @@ async function directoriesOnHost(
     if (error instanceof ZkopsError || (error as Error).name === 'TimeoutError') return {}
     throw error
   }
-}
-
-/** Combines the committed server entries with the settings that each member reports. */
-function serversFrom(membership: Ensemble, members: readonly RunningMember[]): readonly InventoryServer[] {
-  return serversOf(membership, NO_DEFAULTS).map((server) => {
-    const member = members.find(({ id }) => id === server.id)
-    if (member !== undefined) return withReportedSettings(server, member)
-    const client = server.ports.client ?? likelyPort('clientPort', server, members)
-    const secure = server.ports.secure ?? likelyPort('securePort', server, members)
-    return { ...server, ports: { ...server.ports, client, secure } }
-  })
-}
-
-/** An unreachable member on a separate host most likely uses the same port as all the others. */
-function likelyPort(
-  kind: 'clientPort' | 'securePort',
-  server: InventoryServer,
-  members: readonly RunningMember[],
-): number | null {
-  const portsInUse = [...new Set(members.flatMap(({ address }) => address[kind] ?? []))]
-  const hasOwnHost = members.every(({ host }) => host !== server.host)
-  return hasOwnHost && portsInUse.length === 1 ? portsInUse[0]! : null
-}
-
-/** Falls back to the address at which a member responded if its configured one is unreachable from this machine. */
-async function withReachableAddress(
-  server: InventoryServer,
-  members: readonly RunningMember[],
-  target: Target,
-): Promise<InventoryServer> {
-  const { clientHost, ports } = server
-  const member = members.find(({ id }) => id === server.id)
-  // A relay connects to the member's loopback address anyway, and is selected by the member's host.
-  if ((member ?? members[0])?.isRelayed && hostKind(clientHost) === 'loopback') {
-    return { ...server, clientHost: server.host }
-  }
-
-  const listens = (port: number): Promise<boolean | null> =>
-    isListening(clientHost, port, target.timeoutMs, routesOf(target))
-  // Without conf, a member that was queried over TLS does not report its plaintext port.
-  const { client } = DEFAULT_PORTS
-  const hasOtherTlsPort = ports.secure !== null && ports.secure !== client
-  const isUnreported = ports.client === null && hasOtherTlsPort && !member?.settings.has('clientPort')
-  if (isUnreported && (await listens(client))) return { ...server, ports: { ...ports, client } }
-
-  const endpoint = member?.address
-  if (endpoint?.clientPort == null) return server
-  const respondedAsConfigured = endpoint.host === clientHost && endpoint.clientPort === ports.client
-  if (respondedAsConfigured) return server
-  if (ports.client !== null && (await listens(ports.client))) return server
-  return { ...server, clientHost: endpoint.host, ports: { ...ports, client: endpoint.clientPort } }
-}
-
-function withReportedSettings(
-  server: InventoryServer,
-  { settings, adminPort, address: endpoint }: RunningMember,
-): InventoryServer {
-  const { ports } = server
-  // The server reports the version-2 subdirectory, not the configured directory.
-  const directory = (key: string): string | null => settings.get(key)?.replace(/\/version-2\/?$/, '') ?? null
-  return {
-    ...server,
-    ports: {
-      ...ports,
-      client: ports.client ?? portFrom(settings.get('clientPort')) ?? endpoint.clientPort,
-      secure: portFrom(settings.get('secureClientPort')) ?? endpoint.securePort ?? ports.secure,
-      admin: adminPort ?? undefined,
-    },
-    dataDir: directory('dataDir'),
-    dataLogDir: directory('dataLogDir') === directory('dataDir') ? null : directory('dataLogDir'),
-  }
-}
-
-/** The conf command of 3.4 prints the ordinal of the learner type. */
-const OBSERVER_PEER_TYPE = '1'
-
-/** 3.4 does not report its membership, so only the servers that the user specified are listed. */
-function legacyServers(members: readonly RunningMember[]): readonly InventoryServer[] {
-  return members.flatMap((member): InventoryServer[] => {
-    const { id, host, settings } = member
-    const quorum = portFrom(settings.get('quorumPort'))
-    const election = portFrom(settings.get('electionPort'))
-    if (id === null || quorum === null) return []
-    const ports = { quorum, election: election ?? DEFAULT_PORTS.election, client: null }
-    const role = settings.get('peerType') === OBSERVER_PEER_TYPE ? 'observer' : 'participant'
-    return [withReportedSettings(serverOf({ id, host, ports, role }, {}), member)]
-  })
 }
 
 function* missingDetailFindings(

@@ -9,16 +9,10 @@
  */
 
 import { existsSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { dirname } from 'node:path'
 import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
-import { parseConnect } from '../../../config/inventory/connect.ts'
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
-import {
-  type InventoryServer,
-  inventoryEnsemble,
-  type RawEnsemble,
-  serverOf,
-} from '../../../config/inventory/inventory.ts'
+import { type InventoryServer, inventoryEnsemble, type RawEnsemble } from '../../../config/inventory/inventory.ts'
 import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../../config/inventory/merge.ts'
 import { normalizeInventory } from '../../../config/inventory/normalize.ts'
 import { baseOfEnsemble, targetFlags } from '../../../config/inventory/target.ts'
@@ -29,8 +23,6 @@ import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { type SearchContext, searchContext } from '../../../ensemble/inventory/search-context.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { withPaths } from '../../../ensemble/inventory/target.ts'
-import { CONTAINER_TOOL, entersContainer } from '../../../ensemble/verify-executors.ts'
-import { refuseLiteralSecret } from '../../../net/remote/written-secret.ts'
 import { schema } from '../../../schemas/inventory.ts'
 import { emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -38,9 +30,10 @@ import { isHostAddress } from '../../../support/host-address.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { homeDirectory } from '../../../support/user.ts'
+import { executorFields, withCredentials, withExecutor } from './entry-fields.ts'
 import { ensembleFromConfig, withoutRelativePaths } from './init-files.ts'
 import type { LiveInventory } from './init-live.ts'
-import type { JobReadiness } from './readiness.ts'
+import type { JobReadiness } from './job-needs.ts'
 
 export interface InitOptions {
   /** A zoo.cfg, or a directory with one subdirectory per member. */
@@ -71,11 +64,9 @@ export async function planInit(
   signal: AbortSignal,
   search: SearchContext = searchContext(),
 ): Promise<PlannedInit> {
-  const { config, live } = options
   const file = options.inventory ?? findInventory(search) ?? INVENTORY_NAME
   const name = nameOf(options.ensemble, file)
-  const inventory = existsSync(file) ? readInventory(file) : undefined
-  const listedServers = inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
+  const listedServers = serversListedIn(file, name)
   const fields = executorFields(options.executor)
 
   const { ensemble: discoveredEnsemble, findings } = await findEnsemble(options, name, listedServers, signal)
@@ -83,13 +74,34 @@ export async function planInit(
   if (wildcardServer !== undefined) return refuseWildcard(wildcardServer, name, findings)
 
   const entry = withCredentials(withExecutor(discoveredEnsemble, fields), options.credentials ?? {})
-  const text = existsSync(file)
-    ? mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, entry)
-    : newInventory(entry)
+  const text = inventoryWith(entry, file)
+  const write = planWrite(file, text, { ensemble: entry, findings }, options)
+  const canTryJobs = options.live !== undefined && entry.servers.length > 0
+  return { ...write, jobs: canTryJobs ? await tryEntry(text, file, name, options, signal) : [] }
+}
+
+function serversListedIn(file: string, name: string): readonly InventoryServer[] {
+  if (!existsSync(file)) return []
+  const inventory = readInventory(file)
+  return inventory.names.includes(name) ? inventory.ensemble(name).servers : []
+}
+
+/** The new text of the inventory. */
+function inventoryWith(entry: DiscoveredEnsemble, file: string): string {
+  if (!existsSync(file)) return newInventory(entry)
+  return mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, entry)
+}
+
+function planWrite(
+  file: string,
+  text: string,
+  { ensemble: entry, findings }: LiveInventory,
+  { config, live }: InitOptions,
+): PlannedFiles {
   const draft = draftOf(file, text)
   const drafts = draft === undefined ? [] : [draft]
   const planBase = {
-    ensemble: name,
+    ensemble: entry.name,
     config: config ?? null,
     connect: live?.connect ?? null,
     servers: entry.servers.map(({ id }) => id),
@@ -99,7 +111,6 @@ export async function planInit(
   return {
     change: createWriteChange('config inventory init', drafts, planBase, dirname(file), findings),
     diffs: drafts.map((written) => diffOf(written)[0] ?? wholeFileDiff),
-    jobs: live === undefined || entry.servers.length === 0 ? [] : await tryEntry(text, file, name, options, signal),
   }
 }
 
@@ -160,53 +171,4 @@ function nameOf(name: string | undefined, file: string): string {
   const entryName = name ?? NEW_NAME
   if (ENSEMBLE_NAME.test(entryName)) return entryName
   throw new ZkopsError('usage', `invalid ensemble name "${entryName}": expected letters, digits and . _ -`)
-}
-
-/**
- * Validates the fields. `restart` normally runs on the member through `exec`, but a command such as `docker restart
- * zk1` is recorded as `{ here }`, which runs on this machine. Throws `usage`.
- */
-function executorFields(executor: InitOptions['executor']): Readonly<Record<string, unknown>> {
-  const fields: Record<string, string> = {}
-  for (const [key, value] of Object.entries(executor ?? {})) {
-    if (value === undefined) continue
-    if (value.trim() === '' || /[\r\n]/.test(value)) {
-      throw new ZkopsError('usage', `invalid ${key}: expected one non-empty line`)
-    }
-    refuseLiteralSecret(value)
-    fields[key] = value
-  }
-  const { exec = '', restart = '' } = fields
-  // A container does not include its runtime's CLI, so such a command must be meant for this machine.
-  const restartsFromHere = entersContainer(exec) && !/\bssh\s/.test(exec) && CONTAINER_TOOL.test(restart)
-  return restartsFromHere ? { ...fields, restart: { here: restart } } : fields
-}
-
-/** An executor applies to listed servers, so a standalone server is listed as server 1. Throws `usage`. */
-function withExecutor(entry: DiscoveredEnsemble, executor: Readonly<Record<string, unknown>>): DiscoveredEnsemble {
-  if (Object.keys(executor).length === 0) return entry
-  const fields = { ...executor, ...entry.fields }
-  if (entry.connect === null) return { ...entry, fields }
-  const [address, ...others] = parseConnect(entry.connect).addresses
-  if (others.length > 0 || entry.standalone === false) {
-    throw new ZkopsError('usage', `cannot record an executor: the members of ${entry.connect} are unknown`, {
-      hint: "Pass --config with a member's zoo.cfg.",
-    })
-  }
-  const ports = entry.isSecure ? { client: null, secure: address!.port } : { client: address!.port }
-  return { ...entry, connect: null, servers: [serverOf({ id: 1, host: address!.host, ports }, {})], fields }
-}
-
-function withCredentials(entry: DiscoveredEnsemble, options: CredentialOptions): DiscoveredEnsemble {
-  const path = (file: string | undefined): string | undefined => file && resolve(file)
-  const omitUndefined = (fields: object): object =>
-    Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
-  const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername } = options
-  const tls = omitUndefined({ ca: path(tlsCa), cert: path(tlsCert), key: path(tlsKey), servername: tlsServername })
-  const files = {
-    jaas: path(jaas),
-    clientConfig: path(clientConfig),
-    tls: Object.keys(tls).length > 0 ? tls : undefined,
-  }
-  return { ...entry, fields: { ...entry.fields, ...omitUndefined(files) } }
 }

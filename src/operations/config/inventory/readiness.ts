@@ -1,48 +1,16 @@
-/* Tries what each job needs of an ensemble, without changing anything. */
+/* Collects what readiness is judged by, from the client ports and the hosts of an ensemble. It changes nothing. */
 
 import type { TargetBase, TargetServer } from '../../../config/inventory/target.ts'
-import { settingOf } from '../../../config/member.ts'
 import { type LiveOptions, type Target, targetOf } from '../../../ensemble/inventory/target.ts'
-import { type ActionMember, memberActions, restartActions } from '../../../ensemble/member-actions.ts'
-import { nameList } from '../../../ensemble/network/model.ts'
+import { type ActionMember, memberActions } from '../../../ensemble/member-actions.ts'
 import { observeFound } from '../../../ensemble/observe-target.ts'
-import { configDirectoryCommand } from '../../../ensemble/preflight/config-directory.ts'
-import { nextStartOf } from '../../../ensemble/preflight/next-start.ts'
-import { type Supervisor, serviceOf } from '../../../ensemble/supervisor/model.ts'
-import { locateMember, whyUnknown } from '../../../ensemble/survey/locate.ts'
+import { locateMember } from '../../../ensemble/survey/locate.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
-import { containerOf } from '../../../net/platform/container.ts'
 import { nullOnFailure } from '../../../support/errors.ts'
-import { groupBy } from '../../../support/group.ts'
+import type { Failure, JobReadiness, Remedies, TriedMember } from './job-needs.ts'
+import { isFailure, judgeJobs } from './job-needs.ts'
 
 const HOST_TIMEOUT_MS = 30_000
-
-export interface JobReadiness {
-  readonly job: 'status' | 'backup' | 'roll' | 'repair' | 'reconfig'
-  /** @description Empty if the job is ready. */
-  readonly lacks: readonly string[]
-}
-
-export interface TriedMember {
-  readonly server: TargetServer
-  /** Why its client port cannot be used. */
-  readonly portProblem: string | undefined
-  /** The survey of its host, or why there is none. */
-  readonly host: Survey | Failure
-  readonly supervisor: Supervisor
-}
-
-/** The commands that supply what is missing. */
-export interface Remedies {
-  /** Records a way to all hosts as root. */
-  readonly access: string
-  readonly enable: string
-}
-
-/** The text that stands in for a result that could not be obtained. */
-type Failure = string
-
-const isFailure = (result: object | Failure): result is Failure => typeof result === 'string'
 
 function failureOf(error: Error): Failure {
   // This rethrows an error that must end the command.
@@ -95,94 +63,4 @@ async function silentMembers(target: Target, signal: AbortSignal): Promise<reado
 async function surveyOf(server: TargetServer, { access }: Remedies, signal: AbortSignal): Promise<Survey | Failure> {
   if (server.exec === null) return `no access to the host. Run: ${access}`
   return locateMember({ ...server, reachesStopped: true }, { signal }).then(({ survey }) => survey, failureOf)
-}
-
-interface JobContext {
-  readonly hasLogin: boolean
-  readonly remedies: Remedies
-}
-
-/** Returns what a member lacks, or undefined if the need is met. */
-type Need = (member: TriedMember, context: JobContext) => string | undefined
-
-const NEEDS: Readonly<Record<JobReadiness['job'], readonly Need[]>> = {
-  status: [needsPort],
-  backup: [needsFiles],
-  roll: [needsRestart, needsPort],
-  repair: [needsFiles, needsStopAndStart],
-  reconfig: [needsReconfig, needsPort],
-}
-
-/** Pure. Each job names the first thing that each member lacks. */
-export function judgeJobs(
-  members: readonly TriedMember[],
-  hasLogin: boolean,
-  remedies: Remedies,
-): readonly JobReadiness[] {
-  const context = { hasLogin, remedies }
-  return Object.entries(NEEDS).map(([job, needs]) => {
-    // groupBy omits the members that lack nothing, whose key is undefined.
-    const byProblem = groupBy(members, (member) => needs.map((need) => need(member, context)).find(Boolean))
-    const lacks = [...byProblem].map(([problem, affected]) => {
-      const ids = affected.map(({ server }) => String(server.id))
-      return `${nameList(ids)}: ${problem}`
-    })
-    return { job: job as JobReadiness['job'], lacks }
-  })
-}
-
-function needsPort({ portProblem }: TriedMember): string | undefined {
-  return portProblem
-}
-
-function needsFiles(member: TriedMember, { remedies }: JobContext): string | undefined {
-  const { host } = member
-  if (isFailure(host)) return host
-  if (host.dataDir === undefined) {
-    return `${whyUnknown(host)}. ${rootRemedy(member, remedies) ?? 'Set config in zkops.yaml.'}`
-  }
-  const unreadableDirectory = [host.dataDir, host.dataLogDir].find(
-    (directory) => directory && directory.dataFiles === undefined,
-  )
-  if (unreadableDirectory === undefined) return undefined
-  return `${unreadableDirectory.path} cannot be read. ${rootRemedy(member, remedies) ?? 'Check its permissions.'}`
-}
-
-function needsRestart(member: TriedMember, { remedies }: JobContext): string | undefined {
-  const { supervisor } = member
-  return restartActions(supervisor) ? supervisor.obstacle?.why : missingService(member, 'restart', remedies)
-}
-
-function needsStopAndStart(member: TriedMember, { remedies }: JobContext): string | undefined {
-  const { server, supervisor } = member
-  if (containerOf(server)?.platform === 'kubernetes') return supervisor.doubt
-  if (!serviceOf(supervisor)) return missingService(member, 'stop and start', remedies)
-  return supervisor.obstacle?.why ?? supervisor.stopObstacle?.why
-}
-
-function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: JobContext): string | undefined {
-  if (isFailure(host)) return host
-  const next = nextStartOf(server.id, host)
-  if (isFailure(next)) return next
-
-  const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
-  const chown = configDirectoryCommand(host)
-  const lead = chown === undefined ? 'Run' : `As root on the host, run "${chown}". Then run`
-  if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. ${lead}: ${remedies.enable}`
-  if (hasLogin || setting('skipACL') === 'yes') return undefined
-  return `no login is recorded. Set auth in zkops.yaml or, if there is no superuser yet, run: ${remedies.enable}`
-}
-
-/** `fields` are the inventory fields that would supply the commands. */
-function missingService(member: TriedMember, fields: string, remedies: Remedies): string {
-  const { supervisor, host } = member
-  if (isFailure(host)) return host
-  const remedy = rootRemedy(member, remedies) ?? `Set ${fields} in zkops.yaml.`
-  return `${supervisor.doubt ?? 'its host shows no service'}. ${remedy}`
-}
-
-/** Without root on a host, getting it comes before any other remedy. */
-function rootRemedy({ host, server }: TriedMember, { access }: Remedies): string | undefined {
-  const lacksRoot = !isFailure(host) && host.callerUid !== 0 && containerOf(server) === undefined
-  return lacksRoot ? `Run: ${access}` : undefined
 }
