@@ -15,7 +15,8 @@ import { SHARED_SETTINGS } from '../../../ensemble/shared-settings.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { withLiveHosts } from '../inventory/live-hosts.ts'
-import { inventorySource, isReadFailure, type Source } from './source.ts'
+import { inventorySource, isReadFailure } from './remote-source.ts'
+import type { Source } from './source.ts'
 
 export interface RunningMembers {
   readonly zookeeper: string | null
