@@ -12,7 +12,7 @@ export interface LoadOptions extends Pick<CheckOptions, 'checkFiles' | 'user' | 
   readonly members?: MemberSelection | undefined
 }
 
-interface LoadedFiles {
+export interface LoadedFiles {
   /** Set if the files were read from the members. */
   readonly remote: MemberConfigs | undefined
   readonly allFiles: readonly LoadedMember[]

@@ -9,13 +9,11 @@
  *    and the settings of running members.
  */
 
-import { isMembershipFinding } from '../../config/files/dynamic-file.ts'
 import type { LoadedMember } from '../../config/files/load.ts'
 import { resolveForServer } from '../../config/files/names.ts'
 import { configsAt } from '../../config/files/read-member.ts'
-import { OTHER_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
-import { assumeRelease, inferRelease, patchFindings } from '../../config/newer-release.ts'
+import { assumeRelease, inferRelease } from '../../config/newer-release.ts'
 import {
   DEFAULT_RELEASE_LINE,
   KNOWN_RELEASES,
@@ -24,17 +22,15 @@ import {
   type Release,
   releaseOf,
 } from '../../config/release.ts'
-import { absentSecurity } from '../../config/rules/absent-security.ts'
-import { RULES } from '../../config/rules/index.ts'
-import { type Facts, type Issue, lintFinding, NO_FACTS, type Rule, zonesOf } from '../../config/rules/rule.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding, FindingCatalogue } from '../../support/finding.ts'
+import type { Finding } from '../../support/finding.ts'
 import { mergeConsequences } from './consequences.ts'
-import { ensemblesOf, separationFindings } from './ensembles.ts'
-import { type LoadOptions, loadFiles } from './lint-files.ts'
+import { type LoadedFiles, type LoadOptions, loadFiles } from './lint-files.ts'
+import type { ParsedFiles } from './lint-findings.ts'
+import { lintFindings, reportedVerdicts } from './lint-findings.ts'
 import type { LiveComparison, LiveQuery } from './live.ts'
-import { type CheckOptions, runOptionalChecks } from './optional-checks.ts'
+import type { CheckOptions } from './optional-checks.ts'
 import { ignoredCodes, suppress } from './suppression.ts'
 
 export interface LintOptions extends LoadOptions, CheckOptions {
@@ -69,52 +65,44 @@ export interface LintResult {
 /** Throws `usage` for an unknown release or code, and `input.too-long`. All other problems are part of the result. */
 export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const requestedRelease = assumeRelease(options.zookeeper)
-  const { signal } = options
   const checkedReleases = releasesToCheck(requestedRelease.zookeeper)
-  const files = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
+  const paths = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
   const ignore = ignoredCodes(options.ignore ?? [])
 
-  const { remote, allFiles, configs, dynamicFiles, deniedFiles } = await loadFiles(files, options)
-  const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
-
+  const files = await loadFiles(paths, options)
+  const members = files.configs.filter(({ problem }) => problem === null).map(({ member }) => member)
   const live = await compareWithRunning(members, options)
+
   // Each checked release gets a verdict, but the findings and `accepted` are for one release only.
-  const inferredRelease = releaseInUse(live?.zookeeper ?? remote?.zookeeper, allFiles)
+  const inferredRelease = releaseInUse(live?.zookeeper ?? files.remote?.zookeeper, files.allFiles)
   const assumedRelease = requestedRelease.zookeeper === undefined ? inferredRelease : requestedRelease
   const release = releaseFor(assumedRelease.zookeeper)
+  const verdicts = await parserVerdicts(files, checkedReleases, release, options.signal)
 
-  const loadedFiles = [...configs, ...dynamicFiles]
+  const parsed = { files, members, release, verdicts }
+  const findings = await lintFindings(parsed, live, options)
+  return resultOf(parsed, [...assumedRelease.findings, ...findings], ignore)
+}
+
+async function parserVerdicts(
+  { configs, dynamicFiles }: LoadedFiles,
+  checkedReleases: readonly Release[],
+  release: Release,
+  signal: AbortSignal,
+): Promise<ParsedFiles['verdicts']> {
   // 3.4 has no dynamic files, so it is skipped for them unless the findings are for 3.4.
   const dynamicReleases = checkedReleases.filter(({ minor, name }) => minor > 4 || name === release.name)
-  const verdicts = new Map([
+  return new Map([
     ...(await allVerdicts(configs, checkedReleases, signal)),
     ...(await allVerdicts(dynamicFiles, dynamicReleases, signal)),
   ])
-  const verdictsOf = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
-    new Map(subset.map(({ member }) => [member, verdicts.get(member)!.get(release.name)!]))
+}
 
-  const optionalChecks = await runOptionalChecks(members, options, release)
-  const facts = { ...optionalChecks.facts, zones: zonesOf(remote?.servers ?? []) }
-  const ensembles = remote ? [members] : ensemblesOf(members)
-  const unloadedVerdicts = verdictsOf(configs.filter(({ problem }) => problem !== null))
-  const verdictsOfEnsemble = (group: readonly Member[]) =>
-    verdictsOf(configs.filter(({ member }) => group.includes(member)))
-  const findings = [
-    ...assumedRelease.findings,
-    ...deniedFiles.map(({ member }) => unreadableConfig(member.file)),
-    ...(remote?.findings ?? []),
-    ...separationFindings(ensembles),
-    ...loadedFiles.flatMap(loadFindings),
-    // A file that could not be loaded has a verdict to report, but is not a member whose settings can be checked.
-    ...ruleFindings(unloadedVerdicts, release, optionalChecks.facts, []),
-    ...ensembles.flatMap((group) => ruleFindings(verdictsOfEnsemble(group), release, facts)),
-    ...dynamicFiles.flatMap((config) => ruleFindings(verdictsOf([config]), release).filter(isMembershipFinding)),
-    ...[...optionalChecks.findings, ...(live?.findings(release) ?? [])].map(withDefaultRemedy),
-    ...patchFindings(members, release),
-    ...members.flatMap((member) => absentSecurity(member, release)),
-  ]
-
-  const rejection = [...verdictsOf(loadedFiles).values()].find(({ accepted }) => !accepted)
+function resultOf(parsed: ParsedFiles, findings: readonly Finding[], ignore: ReadonlySet<string>): LintResult {
+  const { release, verdicts } = parsed
+  const { allFiles, configs, dynamicFiles, deniedFiles } = parsed.files
+  const loadedFiles = [...configs, ...dynamicFiles]
+  const rejection = [...reportedVerdicts(loadedFiles, parsed).values()].find(({ accepted }) => !accepted)
   // Ignoring a cause does not ignore its consequences.
   const suppression = suppress(findings, [...loadedFiles, ...deniedFiles], ignore)
   return {
@@ -154,23 +142,6 @@ async function compareWithRunning(
   return compareLive(members, live, signal)
 }
 
-/** config.read-beside only reports which file was read, so it gets no remedy. */
-function loadFindings({ findings }: LoadedMember): readonly Finding[] {
-  return findings.map((finding) => (finding.code === 'config.read-beside' ? finding : withDefaultRemedy(finding)))
-}
-
-/** Runs every rule. `members` excludes those whose files could not be read. */
-export function ruleFindings(
-  verdicts: ReadonlyMap<Member, Verdict>,
-  release: Release,
-  facts: Facts = NO_FACTS,
-  members: readonly Member[] = [...verdicts.keys()],
-): readonly Finding[] {
-  const hasPatchNumber = /\.\d+\./.test(release.name)
-  const context = { release, exactRelease: hasPatchNumber, members, verdicts, facts }
-  return RULES.flatMap((rule) => [...rule.check(context)].map((issue) => findingOf(rule, issue)))
-}
-
 /** Parses a release such as `3.8` or `3.8.6`. Undefined selects the default release line. Throws `usage`. */
 export function releaseFor(zookeeper: string | undefined): Release {
   const release = releaseOf(zookeeper ?? DEFAULT_RELEASE_LINE)
@@ -198,29 +169,4 @@ export async function allVerdicts(
     verdicts.set(config.member, memberVerdicts(config))
   }
   return verdicts
-}
-
-function withDefaultRemedy(finding: Finding): Finding {
-  return { remedy: (OTHER_FINDINGS as FindingCatalogue)[finding.code]?.remedy, ...finding } as Finding
-}
-
-function findingOf(
-  rule: Rule,
-  { member, message, setting, file, key, evidence, remedy, level = rule.level }: Issue,
-): Finding {
-  const id = member.myid.state === 'id' ? String(member.myid.id) : undefined
-  return lintFinding(rule.code, level, message, {
-    file: setting?.file ?? file ?? member.file,
-    key: setting?.key ?? key,
-    member: id,
-    evidence: { rule: rule.id, ...(setting === undefined ? {} : { line: setting.line }), ...evidence },
-    remedy: remedy ?? rule.explanation.remedy,
-  })
-}
-
-/** The server's user may be able to read the file, so no verdict follows. */
-function unreadableConfig(file: string): Finding {
-  const message = `not checked: ${file} cannot be opened: permission denied`
-  const remedy = "Run lint as the server's user, or as root."
-  return lintFinding('config.not-checked', 'ERROR', message, { file, remedy })
 }

@@ -114,23 +114,14 @@ export async function diffLive(
   release: Release,
   signal: AbortSignal,
 ): Promise<Omit<DiffedPair, 'a'>> {
-  const byId = /^\d+$/.test(idOrAddress)
-  // An address replaces the selected ensemble, but keeps the other options, such as the credentials.
-  const singleServer = {
-    ...query.options,
-    ensemble: undefined,
-    inventory: undefined,
-    connect: idOrAddress,
-    timeoutMs: query.timeoutMs,
-  }
-  const options = byId ? resolveLiveOptions(query, [member]) : singleServer
-  const running = await runningConfig(options, signal)
-  const server = running.members.find((candidate) =>
-    byId ? candidate.id === Number(idOrAddress) : isAt(candidate, idOrAddress),
-  )
+  const selector = /^\d+$/.test(idOrAddress)
+    ? selectById(idOrAddress, query, member)
+    : selectByAddress(idOrAddress, query)
+  const running = await runningConfig(selector.options, signal)
+  const server = running.members.find(selector.matches)
   if (server === undefined) {
     const respondingNames = running.members.map(({ name }) => name).join(', ')
-    throw new ZkopsError('server.refused', `${byId ? `server ${idOrAddress}` : idOrAddress} does not respond`, {
+    throw new ZkopsError('server.refused', `${selector.label} does not respond`, {
       hint: `Responding ${running.members.length === 1 ? 'member' : 'members'}: ${respondingNames}.`,
     })
   }
@@ -140,6 +131,27 @@ export async function diffLive(
     })
   }
   return { b: server.name, differences: differencesOf(member, server, running, release) }
+}
+
+/** Which servers to query, and how to recognize the requested one among them. */
+interface ServerSelector {
+  readonly label: string
+  readonly options: LiveOptions
+  readonly matches: (server: RunningMember) => boolean
+}
+
+function selectById(id: string, query: LiveQuery, member: Member): ServerSelector {
+  const options = resolveLiveOptions(query, [member])
+  return { label: `server ${id}`, options, matches: (server) => server.id === Number(id) }
+}
+
+/** An address replaces the selected ensemble, but keeps the other options, such as the credentials. */
+function selectByAddress(address: string, { options, timeoutMs }: LiveQuery): ServerSelector {
+  return {
+    label: address,
+    options: { ...options, ensemble: undefined, inventory: undefined, connect: address, timeoutMs },
+    matches: (server) => isAt(server, address),
+  }
 }
 
 /** Distinguishes the requested server from the other members that were discovered through it. */
