@@ -1,22 +1,12 @@
 /* Compares the znode trees in the members' data directories, as evidence for the data verdict. */
 
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
-import { hex64 } from '../../../support/bigint.ts'
-import type { Finding } from '../../../support/finding.ts'
 import type { HistoryComparison } from '../../../tree/verdict/history.ts'
 import { type DataVerdict, judgeData } from '../../../tree/verdict/verdict.ts'
 import type { TreeEvidence } from '../../../tree/verdict/znodes.ts'
 import type { ComparedMember } from '../compare.ts'
-import { compareFinding } from '../findings.ts'
-import { type MemberTree, readMemberTree, restoreTree } from '../member-tree.ts'
+import { type MemberTree, readMemberTree } from '../member-tree.ts'
 import { type ComparedPair, compareBoth, comparePair, type Side } from './tree-pair.ts'
-
-export interface ComparedTree {
-  readonly directory: string
-  readonly zxid: bigint
-  /** Null if the tree cannot be restored at that zxid. */
-  readonly digest: bigint | null
-}
 
 /** Members are identified by their index. */
 export interface MemberTrees {
@@ -32,22 +22,7 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
     sides.push({ ...withSharedZnodes(await readMemberTree(location, options), sides), location })
   }
 
-  // histories[a][b] compares the writes of a with the history of b. Missing entries are computed on demand.
-  const histories = members.map((): (HistoryComparison | undefined)[] => [])
-  const evidence: TreeEvidence[] = []
-  for (let i = 0; i < sides.length; i++) {
-    for (let k = i + 1; k < sides.length; k++) {
-      const behind = sides[i]!.znodes.zxid > sides[k]!.znodes.zxid ? k : i
-      const ahead = behind === k ? i : k
-      const pair = await comparePair(sides[behind]!, sides[ahead]!, options)
-      histories[behind]![ahead] = pair.forward
-      histories[ahead]![behind] = pair.reverse
-      if (pair.verdict !== 'unknown') {
-        evidence.push(pairEvidence(pair, [`${behind}`, `${ahead}`], sides[behind]!.znodes.zxid))
-      }
-    }
-  }
-
+  const { histories, evidence } = await compareAllPairs(sides, options)
   const verdictMembers = members.map(({ role, reach }, i) => ({
     name: `${i}`,
     zxid: reach.lastZxid,
@@ -61,6 +36,35 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
       comparisons[other] ??= (await compareBoth(sides[other]!, sides[own]!, { hasDiverged: false }, options)).reverse
       return comparisons[other]
     },
+  }
+}
+
+interface PairComparisons {
+  /** Entry [a][b] compares the writes of a with the history of b. It is missing if the verdict did not need it. */
+  readonly histories: readonly (HistoryComparison | undefined)[][]
+  readonly evidence: readonly TreeEvidence[]
+}
+
+async function compareAllPairs(sides: readonly Side[], options: ReadOptions): Promise<PairComparisons> {
+  const histories: PairComparisons['histories'] = sides.map(() => [])
+  const evidence: TreeEvidence[] = []
+  for (const { behind, ahead } of orderedPairs(sides)) {
+    const pair = await comparePair(sides[behind]!, sides[ahead]!, options)
+    histories[behind]![ahead] = pair.forward
+    histories[ahead]![behind] = pair.reverse
+    if (pair.verdict !== 'unknown') {
+      evidence.push(pairEvidence(pair, [`${behind}`, `${ahead}`], sides[behind]!.znodes.zxid))
+    }
+  }
+  return { histories, evidence }
+}
+
+/** Yields the indexes of each pair of members once, ordered by their zxids. */
+function* orderedPairs(sides: readonly Side[]): Generator<{ readonly behind: number; readonly ahead: number }> {
+  for (let i = 0; i < sides.length; i++) {
+    for (let k = i + 1; k < sides.length; k++) {
+      yield sides[i]!.znodes.zxid > sides[k]!.znodes.zxid ? { behind: k, ahead: i } : { behind: i, ahead: k }
+    }
   }
 }
 
@@ -91,32 +95,4 @@ function withSharedZnodes(tree: MemberTree, earlierTrees: readonly MemberTree[])
   if (equalTree == null || !restored?.isIntact) return tree
   const sharedTree = { ...restored, paths: equalTree.paths, get: equalTree.get }
   return { ...tree, restored: sharedTree, znodes: sharedTree }
-}
-
-/** Returns the digests for --trees, taken at the highest zxid that all members reach. */
-export async function commonDigests(
-  { trees }: MemberTrees,
-  zxid: bigint,
-  options: ReadOptions,
-  findings: Finding[],
-): Promise<readonly ComparedTree[]> {
-  const digests: ComparedTree[] = []
-  for (const { location, restored } of trees) {
-    const { directory } = location
-    // Only a tree that is past `zxid` has to be restored again. A member without any tree has no digest.
-    const isAlreadyRestored = restored === null || restored.zxid <= zxid
-    const tree = isAlreadyRestored ? restored : await restoreTree(location, options, zxid)
-    if (tree === null && !isAlreadyRestored) {
-      const message = `cannot restore the tree at ${hex64(zxid)}: no usable snapshot is that old`
-      findings.push(
-        compareFinding('compare.no-tree', 'warning', message, {
-          file: directory,
-          zxid,
-          remedy: 'No action is needed: the newest trees were compared instead.',
-        }),
-      )
-    }
-    digests.push({ directory, zxid, digest: tree?.digest ?? null })
-  }
-  return digests
 }
