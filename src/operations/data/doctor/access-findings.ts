@@ -6,7 +6,7 @@ import { statOf } from '../../../datadir/resolve/stores.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { isReadOnly } from '../../../io/mounts.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { AccessJudgement } from './access.ts'
+import type { AccessJudgement } from './judge-access.ts'
 
 /**
  * Reports which user the server is assumed to run as, if that may be wrong: the user is root only by assumption, a
@@ -30,32 +30,24 @@ export function mismatchFindings(
 
   const blockers = obstacles.flatMap(({ denial }) => denial?.blocker ?? [])
   const foreignPaths = blockers.filter((blocker) => blocker.uid !== uid).map(({ path }) => path)
+  const assumption = `the server is assumed to run as uid ${uid} (${source})`
+  if (foreignPaths.length > 0) {
+    const message = `${assumption}, but this path has another owner`
+    const remedy = `If that is wrong, pass --user. Otherwise run: ${fixCommands.join(' && ')}`
+    return [blockedPathsFinding(foreignPaths, uid, message, remedy)]
+  }
+
   const undecidedPaths = unknowns
     .filter(({ path, fact }) => fact === 'permission' && statOf(copyRoot + path))
     .map(({ path }) => path)
-  const blockedPaths = [...new Set(foreignPaths.length > 0 ? foreignPaths : undecidedPaths)]
-  const [file] = blockedPaths
-  if (file === undefined) return []
-  const assumption = `the server is assumed to run as uid ${uid} (${source})`
-  const warning = (message: string, remedy: string): readonly Finding[] => {
-    return [
-      {
-        code: 'data.owner-mismatch',
-        severity: 'warning',
-        message,
-        file,
-        evidence: { uid, blocked: blockedPaths },
-        remedy,
-      },
-    ]
-  }
-  if (foreignPaths.length > 0) {
-    return warning(
-      `${assumption}, but this path has another owner`,
-      `If that is wrong, pass --user. Otherwise run: ${fixCommands.join(' && ')}`,
-    )
-  }
-  return warning(`${assumption}; its access to this path depends on groups or an ACL`, `Run the doctor as uid ${uid}.`)
+  if (undecidedPaths.length === 0) return []
+  const message = `${assumption}; its access to this path depends on groups or an ACL`
+  return [blockedPathsFinding(undecidedPaths, uid, message, `Run the doctor as uid ${uid}.`)]
+}
+
+function blockedPathsFinding(paths: readonly string[], uid: number, message: string, remedy: string): Finding {
+  const evidence = { uid, blocked: [...new Set(paths)] }
+  return { code: 'data.owner-mismatch', severity: 'warning', message, file: paths[0]!, evidence, remedy }
 }
 
 /** A read-only mount is an error unless there is evidence that the server uses another mount. */

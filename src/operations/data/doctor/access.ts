@@ -1,38 +1,23 @@
 /* Applies the verdict on the server's user and disks (datadir/access/) to a simulated start. */
 
 import { basename, dirname } from 'node:path'
-import { isGranted, localAccess } from '../../../datadir/access/local.ts'
-import { type AccessVerdict, type DataDirectory, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
-import { type Permission, READ } from '../../../datadir/access/permissions.ts'
+import { isGranted } from '../../../datadir/access/local.ts'
+import type { Obstacle } from '../../../datadir/access/obstacles.ts'
+import { READ } from '../../../datadir/access/permissions.ts'
 import { type AccessFix, accessFixes, obstacleFindings, unknownUser } from '../../../datadir/access/remedies.ts'
 import { isAssumedRoot, type ServerUser } from '../../../datadir/access/server-user.ts'
-import { isInstalledConfig, myidFile } from '../../../datadir/resolve/configs.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from '../../../datadir/resolve/fact.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import { unwritableRefusal } from '../../../datadir/startup/directory-checks.ts'
-import { treeSizeOf } from '../../../datadir/startup/heap.ts'
-import { deniedRefusal, type Refusal, SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
-import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
-import { directoriesByUse } from '../../../datadir/startup/settings.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
-import type { Executor } from '../../../net/remote/command.ts'
+import { deniedRefusal, type Refusal } from '../../../datadir/startup/log-refusals.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { extractedArchiveOf } from '../../../support/extracted-archives.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { snapshotBytes } from '../../../tree/needs.ts'
 import { mismatchFindings, mountFindings } from './access-findings.ts'
+import type { AccessOptions } from './judge-access.ts'
+import { judgeAccess } from './judge-access.ts'
 import { type DoctorArguments, doctorCommand, SUDO_ZKOPS } from './remedy.ts'
 import type { Trial } from './trials.ts'
-
-export interface AccessOptions {
-  /** The name or uid of the server's user. */
-  readonly user?: string | undefined
-  /** The server has write access even if this mount is read-only. */
-  readonly assumeWritable?: boolean | undefined
-  /** The files are a copy under `root` of those on a member, whose host the survey describes. */
-  readonly remote?: { readonly survey: Survey; readonly root: string; readonly server: Executor } | undefined
-}
 
 export interface Access {
   readonly user: Fact<number | null>
@@ -48,13 +33,6 @@ export interface Access {
   /** The obstacles are on a member, so this machine's files say nothing about them. */
   readonly isRemote: boolean
 }
-
-export interface AccessJudgement extends AccessVerdict {
-  readonly user: ServerUser | undefined
-  readonly directories: readonly DataDirectory[]
-}
-
-const NOT_JUDGED: AccessJudgement = { user: undefined, directories: [], obstacles: [], unknowns: [] }
 
 /** Throws `input.unreadable` if the start needs a file that the server may read, but the user of zkops may not. */
 export function examineAccess(trial: Trial, options: AccessOptions & DoctorArguments): Access {
@@ -109,62 +87,6 @@ function refusalsOf(obstacles: readonly Obstacle[], { serverPaths, settings }: T
   return { before: refusalOf(beforeLoad), after: refusalOf(afterLoad) }
 }
 
-function judgeAccess(
-  { serverPaths, settings, start }: Trial,
-  { user, assumeWritable, remote }: AccessOptions,
-): AccessJudgement {
-  // An extracted archive has neither the owners nor the disk of its server.
-  if (extractedArchiveOf(serverPaths.dataDir) !== undefined && remote === undefined) return NOT_JUDGED
-  const { release, role } = settings
-  const facts = startFacts(start, settings)
-
-  if (remote !== undefined) {
-    if (user !== undefined) {
-      throw new ZkopsError('usage', '--user cannot be used with --member: run the doctor on the member')
-    }
-    const { dataDir, dataLogDir } = remote.survey
-    if (dataDir === undefined || dataLogDir === undefined) return NOT_JUDGED
-    const verdict = judgeStart({ ...facts, ...directoriesByUse(release, role, dataDir, dataLogDir) })
-    return { ...verdict, user: remote.survey.user, directories: [dataLogDir, dataDir] }
-  }
-
-  const local = localAccess({ ...serverPaths, user, isInPlace: isConfiguredHere(serverPaths), assumeWritable })
-  const { snapshots, logs } = local
-  const { obstacles, unknowns } = judgeStart({ ...facts, snapshots, logs })
-  const unreadable = startFiles(serverPaths).flatMap((path) => unreadableFile(path, local.permission(path, READ)))
-  return { user: local.user, directories: [logs, snapshots], obstacles: [...unreadable, ...obstacles], unknowns }
-}
-
-/** The facts that determine which files the start writes, and their size. */
-function startFacts(start: Trial['start'], settings: Trial['settings']) {
-  const { release, role, snapshotEnding } = settings
-  const { dataBytes, znodes } = treeSizeOf(start.tree)
-  const writesUncompressed = snapshotEnding === ''
-  const isSizePredictable = start.picked?.snapshot != null && writesUncompressed
-  // A replay that stops at a log with records has not reached the last zxid.
-  const replayRefusal = start.replayed?.refusal ?? null
-  const isReplayed = replayRefusal === null || SHORT_LOGS.has(replayRefusal.code)
-  return {
-    release,
-    role,
-    lastZxid: isReplayed ? (start.lastZxid ?? start.replayed?.lastZxid) : undefined,
-    snapshotZxid: (start.picked?.snapshot ?? start.picked?.unloaded.at(-1))?.nameZxid,
-    snapshotBytes: isSizePredictable ? snapshotBytes(dataBytes, znodes) : undefined,
-  }
-}
-
-/** The files other than data that a start reads. */
-function startFiles({ config, dataDir }: ServerPaths): readonly string[] {
-  const member = config !== null && isInstalledConfig(config.member.file, dataDir) ? config.member : undefined
-  const files = [member?.file, member?.dynamic?.file, myidFile(dataDir)]
-  return files.filter((file): file is string => file !== undefined && statOf(file) !== undefined)
-}
-
-function unreadableFile(path: string, denial: Permission): readonly Obstacle[] {
-  if (denial.answer !== 'no') return []
-  return [{ code: 'data.unreadable', path, effect: 'refuses', problem: `cannot read ${path}: ${denial.why}`, denial }]
-}
-
 /**
  * The simulation reads as the user of zkops. A file that only this user cannot read would produce a fault that the
  * server does not have, so it is an error. `denied` are the paths that the server cannot read either.
@@ -198,9 +120,4 @@ function userFact(user: ServerUser | undefined): Fact<number | null> {
     user.uid,
     isAssumedRoot(user) ? `${user.source}; pass --user if the server runs as another` : user.source,
   )
-}
-
-/** Whether a configuration file refers to the data at its current path. */
-export function isConfiguredHere({ layout }: ServerPaths): boolean {
-  return layout.config.value !== null && layout.relocatedFrom === undefined
 }

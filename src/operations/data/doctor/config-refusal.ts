@@ -9,7 +9,7 @@ import type { Refusal } from '../../../datadir/startup/log-refusals.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { allVerdicts } from '../../config/lint.ts'
 import { asServerUser } from '../../config/server-view.ts'
-import { isConfiguredHere } from './access.ts'
+import { isConfiguredHere } from './judge-access.ts'
 
 /**
  * Returns why the server rejects its configuration. A configuration that was only found nearby is checked for

@@ -1,22 +1,20 @@
 /* Collects the directory, snapshot and log findings for a predicted start. */
 
-import { nameFindings, strayFindings } from '../../../datadir/read/file-findings.ts'
 import { uncheckedFindings } from '../../../datadir/startup/directory-checks.ts'
 import { type DATA_FINDINGS, dataFinding } from '../../../datadir/startup/findings.ts'
-import { limitFindings, oversizedFindings, raiseLimitRemedy } from '../../../datadir/startup/length-limit.ts'
+import { oversizedFindings } from '../../../datadir/startup/length-limit.ts'
 import type { DirectoryListing } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { rootQuotaFindings } from '../../../datadir/startup/path-refusal.ts'
 import type { UnloadedSnapshot } from '../../../datadir/startup/pick-snapshot.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
-import type { ReadLog } from '../../../datadir/startup/replay-logs.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { LoaderSettings } from '../../../datadir/startup/settings.ts'
 import { riskFindings } from '../../../datadir/startup/tree-risks.ts'
-import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { elsewhereFindings } from './ignored-data.ts'
+import { logFileFindings, replayFindings } from './log-findings.ts'
 
 export function findingsOf(
   start: Start,
@@ -24,13 +22,7 @@ export function findingsOf(
   serverPaths: ServerPaths,
   settings: LoaderSettings,
 ): readonly Finding[] {
-  const logs = start.replayed?.logs ?? []
-  const txnLogFindings = [
-    ...limitFindings(serverPaths.properties, settings),
-    ...logs.flatMap((read) => [...nameFindings(read.log, read.firstZxid), ...logFindings(read, start)]),
-    // Only releases that accept a suffix see files such as log.1.bak and log.1.gz.
-    ...(settings.longNames ? strayLogFindings(start) : []),
-  ]
+  const txnLogFindings = logFileFindings(start, serverPaths, settings)
   return [
     ...refusalFindings(start, txnLogFindings),
     ...directoryListingFindings(start),
@@ -52,14 +44,6 @@ export function findingsOf(
 
 const describesRefusal = ({ code, file }: Finding, { refusal }: Start): boolean =>
   code === refusal?.code && file === refusal.file
-
-/** The reader of a log sees only the first oversized record, but the advised limit must cover all of them. */
-function logFindings({ end, findings }: ReadLog, { oversized }: Start): readonly Finding[] {
-  if (oversized === null || end.kind !== 'records' || !end.rest.oversized) return findings
-  return findings.map((finding) =>
-    finding.code === 'log.length' ? { ...finding, remedy: raiseLimitRemedy(oversized.longest) } : finding,
-  )
-}
 
 /** Reports why the server does not start, unless a log finding already does. */
 function refusalFindings(start: Start, txnLogFindings: readonly Finding[]): readonly Finding[] {
@@ -94,15 +78,6 @@ function directoryListingFindings({ listings, empty }: Start): readonly Finding[
   return empty ? [dataFinding('data.empty-start', 'warning', 'the server starts with an empty database', location)] : []
 }
 
-/** A compressed log makes the start fail only if the server opens it. */
-function strayLogFindings({ logs, refusal }: Start): readonly Finding[] {
-  return strayFindings(logs).map((finding) => {
-    if (finding.severity !== 'error' || refusal !== null) return finding
-    const message = 'this start does not open the compressed log, but a start from an older snapshot would fail on it'
-    return { ...finding, severity: 'warning', message }
-  })
-}
-
 const OUTCOME_MESSAGES = {
   skips: 'a server silently skips this snapshot and uses an older one',
   fails: 'a server fails to load this snapshot and uses an older one, with stale ephemeral state left in memory',
@@ -123,48 +98,6 @@ function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, requiredLeng
   }
   const evidence = { server: how, nodesRead: nodes }
   return dataFinding('data.snapshot-failed', how === 'fails' ? 'error' : 'warning', failure, { ...location, evidence })
-}
-
-const MAX_LISTED_GAPS = 20
-
-function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
-  if (replayed === null) return []
-  const { logs, gaps, gapsOmitted, repeated } = replayed
-  const omissionDetails = gapsOmitted > 0 ? { evidence: { omitted: gapsOmitted } } : {}
-  const findings = gaps.slice(0, MAX_LISTED_GAPS).map(({ first, last, file, offset, atStart }) => {
-    const where = atStart ? 'directly after the snapshot: no release detects this' : 'before this record'
-    const message = `${hex64(first)} to ${hex64(last)} are missing ${where}`
-    return dataFinding('data.hole', 'error', message, { file, offset, zxid: last + 1n, ...omissionDetails })
-  })
-
-  const logsWithoutDigests = logs.filter(({ dropsDigests }) => dropsDigests)
-  for (const { log, firstZxid } of logsWithoutDigests) {
-    const message =
-      'the transactions in this log have no digests, although earlier ones do: cannot verify that the log belongs to this history'
-    findings.push(dataFinding('data.unproven-log', 'warning', message, { file: log.file, zxid: firstZxid! }))
-  }
-  if (repeated > 0) {
-    const message = `${repeated} records are replayed although their zxids are not higher than those of earlier records`
-    findings.push(dataFinding('data.repeated', 'warning', message, { evidence: { records: repeated } }))
-  }
-  if (refusal === null) findings.push(...digestFindings(replayed, losses))
-  return findings
-}
-
-function digestFindings(
-  { digests, snapshotDigest }: NonNullable<Start['replayed']>,
-  losses: readonly Loss[],
-): readonly Finding[] {
-  const evidence = { compared: digests.compared, mismatches: digests.mismatches, losses: losses.length }
-  const consequence = 'the tree differs from the one that was written'
-  if (digests.firstMismatch !== null) {
-    const { zxid } = digests.firstMismatch
-    const message = `digests do not match from ${hex64(zxid)} on: ${consequence}`
-    return [dataFinding('data.digest-mismatch', 'warning', message, { zxid, evidence })]
-  }
-  if (snapshotDigest !== 'wrong') return []
-  const message = `the snapshot's own digest does not match: ${consequence}`
-  return [dataFinding('data.digest-mismatch', 'warning', message, { evidence })]
 }
 
 function deletedFindings({ deleted }: Start, { snapshots }: ServerPaths): readonly Finding[] {

@@ -61,3 +61,5 @@ export function trailingShortLogs(logs: readonly NamedLog[]): readonly NamedLog[
   const firstShortIndex = logs.findLastIndex((log) => !isShort(log)) + 1
   return logs.slice(firstShortIndex)
 }
+
+export const hasGaps = ({ replayed }: Start): boolean => replayed !== null && replayed.gaps.length > 0

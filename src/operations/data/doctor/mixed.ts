@@ -5,21 +5,19 @@
  */
 
 import { existsSync, statSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, join } from 'node:path'
 import { EPOCH_FILES } from '../../../datadir/startup/epoch/files.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
-import { type DirectoryListing, logsIn, type NamedLog, snapshotsIn } from '../../../datadir/startup/listing.ts'
+import { type DirectoryListing, logsIn, type NamedLog } from '../../../datadir/startup/listing.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import { sameBytes } from '../../../io/same-bytes.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'
+import { isSwapped, sameDirectoryProposal, WITH_SUFFIXES } from './directory-settings.ts'
 import { commandProposal, createDirectoryProposal, type RemedyContext, repairProposal } from './proposals.ts'
-import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
-
-/** Also lists files such as snapshot.1.gz, which older releases ignore. */
-const WITH_SUFFIXES = true
+import { type Move, NOTHING, type Proposal } from './remedy.ts'
 
 /** `wrongDirectory` is the directory with the misplaced files. Empty or identical files with a name clash are quarantined. */
 export async function misplacedFilesProposal(
@@ -89,18 +87,6 @@ async function moveProposal(context: RemedyContext, code: string, { kind, from, 
   )
 }
 
-/** A server compares the two paths as text, and so finds each kind of file in the wrong directory. */
-function sameDirectoryProposal({ serverPaths, given }: RemedyContext): Proposal {
-  const file = serverPaths.config?.member.file
-  const why = 'dataDir and dataLogDir are two mounts of the same directory'
-  if (file === undefined) {
-    const command = doctorCommand({ ...given, logDir: undefined })
-    return commandProposal('doctor', command, NOTHING, `${why}: start the server without dataLogDir`)
-  }
-  const command = `sed -E -i.before ${quoted('s/^ *dataLogDir *[=:]/#&/')} ${quoted(file)}`
-  return commandProposal('shell', command, NOTHING, `${why}: this command disables dataLogDir and moves no data files`)
-}
-
 /** Additional moves for the same repair: epoch files found only in the log directory, and the logs of a full swap. */
 function accompanyingMoves(listings: Start['listings'], kind: string): readonly Move[] {
   const { snapshots, logs } = listings
@@ -110,44 +96,6 @@ function accompanyingMoves(listings: Start['listings'], kind: string): readonly 
     ...swappedLogs.map(({ file }) => ({ from: file, to: join(logs.path, basename(file)) })),
     ...epochs.map((name) => ({ from: join(logs.path, name), to: join(snapshots.path, name) })),
   ]
-}
-
-/** Whether each directory has files of the other kind, and none of its own. */
-function isSwapped({ snapshots, logs }: Start['listings']): boolean {
-  const hasBoth = snapshotsIn(logs, WITH_SUFFIXES).length > 0 && logsIn(snapshots, WITH_SUFFIXES).length > 0
-  return hasBoth && snapshotsIn(snapshots, WITH_SUFFIXES).length + logsIn(logs, WITH_SUFFIXES).length === 0
-}
-
-const hasMyidBeside = (versionDirectory: string): boolean => existsSync(join(dirname(versionDirectory), 'myid'))
-
-/** Handles a complete swap of the two directories. myid and the epoch files belong with the snapshots. */
-export function directorySwapProposals({ start, serverPaths, given }: RemedyContext): readonly Proposal[] {
-  if (!isSwapped(start.listings)) return []
-  // A 3.4.11 member swaps the files but keeps myid in dataDir, so its configuration is right (ZOOKEEPER-2960).
-  if (hasMyidBeside(serverPaths.snapshots) && !hasMyidBeside(serverPaths.logs)) return []
-
-  const file = serverPaths.config?.member.file
-  const why = 'dataDir and dataLogDir are swapped'
-  if (file === undefined) {
-    const swappedArguments = { ...given, dir: given.logDir ?? serverPaths.logs, logDir: given.dir }
-    return [
-      commandProposal(
-        'doctor',
-        doctorCommand(swappedArguments),
-        NOTHING,
-        `${why}: this command passes them in the correct order`,
-      ),
-    ]
-  }
-  // Exchanges the two keys in zoo.cfg through the temporary name "swapped".
-  const renameKey = (from: string, to: string): string => `s/^( *)${from}( *[=:])/\\1${to}\\2/`
-  const script = [
-    renameKey('dataDir', 'swapped'),
-    renameKey('dataLogDir', 'dataDir'),
-    renameKey('swapped', 'dataLogDir'),
-  ].join('; ')
-  const command = `sed -E -i.before ${quoted(script)} ${quoted(file)}`
-  return [commandProposal('shell', command, NOTHING, `${why}: this command swaps the two keys and moves no data files`)]
 }
 
 /** Describes the first log to be moved that overlaps the logs in the target directory, with both zxid ranges. */

@@ -1,19 +1,18 @@
 /* Finds the peers that have the zxids dropped at startup. This is only a hint: log patch verifies the records. */
 
 import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { findLogs, rootOf } from '../../../datadir/data-files.ts'
 import { zxidFromName } from '../../../datadir/names.ts'
 import { dataFinding } from '../../../datadir/startup/findings.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
-import { listDirectory, logsIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
-import { batchesOf } from '../../../datadir/startup/unread-logs.ts'
-import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { ignoreCodes } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import type { Span } from './peer-spans.ts'
+import { readLostSpans } from './peer-spans.ts'
 
 interface PeerLogDirectories {
   /** The log directories of the peers that have logs. */
@@ -34,12 +33,6 @@ export async function peerLogDirectories(peerPaths: readonly string[]): Promise<
     else findings.push(dataFinding('data.peer-without-logs', 'warning', message, { file: logPath }))
   }
   return { peers, findings }
-}
-
-/** A contiguous range of zxids. */
-interface Span {
-  readonly firstZxid: bigint
-  lastZxid: bigint
 }
 
 export interface WithPeers {
@@ -94,54 +87,4 @@ function partialCoverageFinding({ file, firstZxid }: Loss, peer: string, ranges:
   const message = `${peer} has records with some of the lost zxids: ${rangesText}${ranges.length > shownRanges.length ? ', …' : ''}`
   const evidence = { peer, ranges: shownRanges, omitted: ranges.length - shownRanges.length }
   return dataFinding('data.peer-part', 'info', message, { file, zxid: firstZxid!, evidence })
-}
-
-/** Returns, for each loss, the zxid ranges that the peer's logs contain. */
-async function readLostSpans(
-  peer: string,
-  losses: readonly Loss[],
-  options: JudgeOptions,
-): Promise<readonly (readonly Span[])[]> {
-  const spans: Span[][] = losses.map(() => [])
-  const listing = [join(peer, 'version-2'), peer].map(listDirectory).find(({ names }) => names !== null)
-  if (listing === undefined) return spans
-  for (const log of logsIn(listing, true)) {
-    for await (const batch of batchesOf(log, options)) {
-      addLostZxids(spans, losses, batch)
-    }
-  }
-  return spans.map(mergeSpans)
-}
-
-/** Adds each zxid of the batch that belongs to `losses[i]` to `spans[i]`. */
-function addLostZxids(spans: readonly Span[][], losses: readonly Loss[], batch: RecordBatch): void {
-  for (let row = 0; row < batch.count; row++) {
-    const zxid = zxidAt(batch, row)
-    for (const [i, { firstZxid, lastZxid }] of losses.entries()) {
-      if (firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!) addZxid(spans[i]!, zxid)
-    }
-  }
-}
-
-/**
- * Extends the last span or starts a new one. Overlapping logs can yield overlapping spans, which `mergeSpans` joins.
- */
-function addZxid(spans: Span[], zxid: bigint): void {
-  const lastSpan = spans.at(-1)
-  if (lastSpan !== undefined && lastSpan.lastZxid + 1n === zxid) {
-    lastSpan.lastZxid = zxid
-  } else if (lastSpan === undefined || zxid < lastSpan.firstZxid || zxid > lastSpan.lastZxid) {
-    spans.push({ firstZxid: zxid, lastZxid: zxid })
-  }
-}
-
-function mergeSpans(spans: readonly Span[]): readonly Span[] {
-  const sorted = [...spans].sort((a, b) => (a.firstZxid < b.firstZxid ? -1 : 1))
-  const merged: Span[] = []
-  for (const span of sorted) {
-    const lastSpan = merged.at(-1)
-    if (lastSpan === undefined || span.firstZxid > lastSpan.lastZxid + 1n) merged.push({ ...span })
-    else if (span.lastZxid > lastSpan.lastZxid) lastSpan.lastZxid = span.lastZxid
-  }
-  return merged
 }

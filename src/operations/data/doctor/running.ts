@@ -7,7 +7,8 @@ import { judgeStop, SAVE_TREE, type StopEvidence, stopWarning } from '../../../e
 import { ascending } from '../../../support/bigint.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { saveFinding } from '../save-tree/findings.ts'
-import type { DoctorResult, Examination } from './doctor.ts'
+import type { DoctorResult } from './doctor.ts'
+import type { Examination } from './examine.ts'
 import { NOTHING } from './remedy.ts'
 
 /** A server that was queried before its files were read. */
@@ -52,14 +53,10 @@ export function withRunningServer(
     ...evidence,
     loaded: simulatesRunningServer(examination, evidence) ? loadedBy(examination) : undefined,
   })
-  const directoryCheck = judgeMember({ ...evidence, expected: null, storesMembership: false }).find(
-    ({ question }) => question === 'data-directory',
-  )
-  const isDirectoryChanged = directoryCheck?.answer === 'no' && directoryCheck.fault === 'moved-data'
-  // `evidence.answer` is the server's response. A check with `stop` means that stopping is unsafe, which is handled
-  // below.
-  if (evidence.answer !== null && isDirectoryChanged && !directoryCheck.stop) {
-    const findings = [saveFinding('data.directory-changed', 'error', directoryCheck.problem), ...result.findings]
+
+  const directoryProblem = changedDirectoryProblem(evidence)
+  if (directoryProblem !== undefined) {
+    const findings = [saveFinding('data.directory-changed', 'error', directoryProblem), ...result.findings]
     // The remedies would repair a directory that the server does not use.
     return { ...result, findings, remedies: [], followUps: [] }
   }
@@ -72,7 +69,25 @@ export function withRunningServer(
     return { ...result, findings: [...result.findings, saveFinding('data.not-compared', 'info', message)] }
   }
 
-  const { problem, remedy, command } = stopWarning('the server', stopVerdict, flags)
+  return withSaveTreeRemedy(result, stopWarning('the server', stopVerdict, flags))
+}
+
+/** Describes a responding server that runs on another data directory than its next start would use. */
+function changedDirectoryProblem(evidence: StopEvidence): string | undefined {
+  const checks = judgeMember({ ...evidence, expected: null, storesMembership: false })
+  const check = checks.find(({ question }) => question === 'data-directory')
+  if (check?.answer !== 'no' || check.fault !== 'moved-data') return undefined
+  // If the change also makes stopping unsafe, the stop verdict reports it.
+  if (check.stop) return undefined
+  const isResponding = evidence.answer !== null
+  return isResponding ? check.problem : undefined
+}
+
+/** Replaces all remedies, because they require stopping the server. */
+function withSaveTreeRemedy(
+  result: DoctorResult,
+  { problem, remedy, command }: ReturnType<typeof stopWarning>,
+): DoctorResult {
   const finding = saveFinding(SAVE_TREE, 'error', problem, { remedy, evidence: { safeToStop: false } })
   const why = 'makes the running server write a snapshot, and verifies it'
   return {

@@ -1,7 +1,7 @@
-/* Simulates a start for each release and role that the server may have, and groups the outcomes. */
+/* Simulates a start for each release and role that the server may have. */
 
 import { SWAPS_DIRECTORIES } from '../../../config/patch-releases.ts'
-import { type Release, releaseRanges, releasesIn } from '../../../config/release.ts'
+import { type Release, releasesIn } from '../../../config/release.ts'
 import type { Unknown } from '../../../datadir/resolve/fact.ts'
 import { assumedReleaseLine } from '../../../datadir/resolve/releases.ts'
 import { type ServerFacts, systemProperties } from '../../../datadir/resolve/server.ts'
@@ -11,8 +11,16 @@ import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import { findServerPaths, type ServerPathOptions, type ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { type LoaderSettings, loaderSettings, type Role } from '../../../datadir/startup/settings.ts'
-import { hex64 } from '../../../support/bigint.ts'
 import { releaseFor } from '../../config/lint.ts'
+import type { Outcome, ReleaseOutcome } from './alternatives.ts'
+import {
+  compareOutcomes,
+  compareRoles,
+  groupByOutcome,
+  isFaulty,
+  outcomeOf,
+  withoutAlternatives,
+} from './alternatives.ts'
 import { findingsOf } from './judge-findings.ts'
 
 /** One simulated start. */
@@ -41,8 +49,6 @@ export interface Trials {
 
 type Options = ServerPathOptions & Pick<ServerPaths, 'layout'> & Omit<JudgeOptions, 'settings'>
 
-type Outcome = Omit<Alternative, 'servers'>
-
 /** Simulates the start for each possible release and role, so that the verdict does not depend on an assumption. */
 export async function tryStarts(options: Options, { releases, role }: ServerFacts): Promise<Trials> {
   const assumedRelease = releaseFor(assumedReleaseLine(releases.value))
@@ -65,19 +71,6 @@ export async function tryStarts(options: Options, { releases, role }: ServerFact
   return compareRoles(firstTrial, await tryStart({ ...options, role: otherRole }, assumedRelease), assumedRelease)
 }
 
-const withoutAlternatives = (chosen: Trial): Trials => ({ chosen, alternatives: [], unknown: undefined })
-
-/** The role matters only if the two starts have different outcomes. */
-function compareRoles(firstTrial: Trial, otherTrial: Trial, release: Release): Trials {
-  const alternatives = [firstTrial, otherTrial].map((trial) => ({ servers: [release.name], ...outcomeOf(trial) }))
-  if (outcomeText(alternatives[0]!) === outcomeText(alternatives[1]!)) return withoutAlternatives(firstTrial)
-  const why = alternatives
-    .map((alternative) => `as ${alternative.role}, the server ${outcomeText(alternative)}`)
-    .join('; ')
-  const unknown: Unknown = { fact: 'role', why, flag: '--role', hint: 'Pass --role standalone or --role quorum.' }
-  return { chosen: isFaulty(firstTrial) ? firstTrial : otherTrial, alternatives, unknown }
-}
-
 /** Newest first. The release that swaps the two directories is possible only if the epoch files show that swap. */
 function possibleReleases(names: readonly string[], { logs, snapshots }: ServerPaths): readonly Release[] {
   const isSwapped = storeAt(logs).hasEpochs && !storeAt(snapshots).hasEpochs
@@ -93,7 +86,7 @@ async function tryReleases(options: Options, firstTrial: Trial, names: readonly 
   let chosen = firstTrial
   // One start is simulated for each behaviour. Null marks releases that cannot have written the files.
   const outcomes = new Map<string, Outcome | null>([[behaviourKey(firstTrial.settings), outcomeOf(firstTrial)]])
-  const groups = new Map<string, Alternative>()
+  const outcomesByRelease: ReleaseOutcome[] = []
   for (const release of possibleReleases(names, firstTrial.serverPaths)) {
     const { serverPaths } = firstTrial
     const properties = systemProperties(serverPaths, options.jvmFlags, release)
@@ -106,22 +99,9 @@ async function tryReleases(options: Options, firstTrial: Trial, names: readonly 
       if (isPossible && isFaulty(trial) && !isFaulty(chosen)) chosen = trial
     }
     const outcome = outcomes.get(key)
-    if (outcome == null) continue
-    const servers = [release.name, ...(groups.get(outcomeText(outcome))?.servers ?? [])]
-    groups.set(outcomeText(outcome), { servers, ...outcome })
+    if (outcome != null) outcomesByRelease.push({ release, outcome })
   }
-  return compareOutcomes(chosen, groups)
-}
-
-/** `groups` has the releases for each description of an outcome. The release matters only if one of them has a fault. */
-function compareOutcomes(chosen: Trial, groups: ReadonlyMap<string, Alternative>): Trials {
-  if (groups.size < 2 || !isFaulty(chosen)) return withoutAlternatives(chosen)
-  const why = [...groups]
-    .map(([text, { servers }]) => `with ${releaseRanges(servers.map(releaseFor))} the server ${text}`)
-    .join('; ')
-  const hint = 'Pass the exact release that will start on this data with --zookeeper.'
-  // Scripts may compare this field, so it keeps the released spelling of --zookeeper.
-  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--server', hint } }
+  return compareOutcomes(chosen, groupByOutcome(outcomesByRelease))
 }
 
 async function tryStart(options: Options, release: Release): Promise<Trial> {
@@ -144,20 +124,6 @@ function isRoutine(trial: Trial): boolean {
     RELEASE_DEPENDENT_PROPERTIES.some((part) => key.includes(part)),
   )
   return !isTuned && findingsOf(start, losses, serverPaths, settings).length === 0
-}
-
-function isFaulty({ start, losses }: Trial): boolean {
-  return start.refusal !== null || losses.length > 0
-}
-
-function outcomeOf({ start, losses, settings }: Trial): Outcome {
-  const outcome = start.refusal === null ? 'serves' : 'refuses'
-  return { role: settings.role, outcome, lastZxid: start.lastZxid, losesData: losses.length > 0 }
-}
-
-function outcomeText({ lastZxid, losesData }: Outcome): string {
-  if (lastZxid === null) return 'refuses to start'
-  return losesData ? `serves ${hex64(lastZxid)} and loses transactions` : `serves ${hex64(lastZxid)}`
 }
 
 /** From 3.6 on, the loader settings describe all differences between the starts of releases. */
