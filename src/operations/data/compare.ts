@@ -9,13 +9,9 @@
  *    to continue with (compare/choose.ts).
  */
 
-import type { Ensemble, ServerLine } from '../../config/ensemble.ts'
-import { loadMember } from '../../config/files/load.ts'
-import { isDirectory } from '../../datadir/data-files.ts'
-import type { ReadOptions } from '../../datadir/read/read-logs.ts'
+import type { ServerLine } from '../../config/ensemble.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
-import { resolveMyid } from '../../datadir/resolve/server.ts'
-import { type MemberFaults, memberFaults } from '../../datadir/startup/member-start.ts'
+import type { MemberFaults } from '../../datadir/startup/member-start.ts'
 import { minOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -23,20 +19,14 @@ import type { Count, Int } from '../../support/json-types.ts'
 import type { DataVerdict } from '../../tree/verdict/verdict.ts'
 import type { CompareLogsResult } from '../log/diff/compare.ts'
 import { chooseMember } from './compare/choose.ts'
+import { describeMembers } from './compare/describe-members.ts'
+import { type ComparedTree, commonDigests } from './compare/digests.ts'
 import { judgeMembers } from './compare/judge-members.ts'
+import { commonRange, earliestDifference, oneSidedRuns, pairSummary, worstVerdict } from './compare/pair-summary.ts'
 import { withPrefixesExplained } from './compare/prefixes.ts'
-import { type ComparedTree, commonDigests, compareTrees } from './compare/trees.ts'
-import {
-  commonRange,
-  comparePairs,
-  earliestDifference,
-  holdsLogs,
-  oneSidedRuns,
-  pairSummary,
-  worstVerdict,
-} from './compare-logs.ts'
-import { configIn } from './config-znode.ts'
-import { type EpochOptions, type EpochRow, type MemberEpochs, othersThan, readMembers, rowOf } from './epoch/inspect.ts'
+import { compareTrees } from './compare/trees.ts'
+import { comparePairs, holdsLogs } from './compare-logs.ts'
+import { type EpochOptions, type EpochRow, type MemberEpochs, readMembers } from './epoch/inspect.ts'
 
 export interface ComparedPair {
   readonly a: string
@@ -149,26 +139,23 @@ export async function compareMembers(
   memberEpochs: readonly MemberEpochs[],
   options: Omit<CompareDataOptions, 'directories'>,
 ): Promise<CompareDataResult> {
-  const findings: Finding[] = []
   const survivors = options.survivors === true
-  const members = await describeMembers(memberEpochs, options, findings)
+  const { members, findings: memberFindings } = await describeMembers(memberEpochs, options)
   const treeComparison = await compareTrees(members, options)
-  const pairs = await comparePairs(members, treeComparison.verdict, options, findings)
+  const { pairs, findings: logFindings } = await comparePairs(members, treeComparison.verdict, options)
   const assessment = judgeMembers(members, pairs)
-
-  const { verdict, zxid, divergent } = treeComparison.verdict
   const { wouldWin, directories: rows } = assessment
   const choice = await chooseMember({ members, rows, compared: treeComparison, wouldWin, survivors })
   const commonZxid = members.map(({ reach }) => reach.lastZxid).reduce(minOf)
-  const trees = options.trees ? await commonDigests(treeComparison, commonZxid, options, findings) : null
-  const hasMemberWithoutLogs = findings.some(({ code }) => code === 'compare.no-logs')
-  // Equal trees show that the members agree, even if their logs do not overlap.
-  const isRefuted = ({ code }: Finding): boolean => verdict === 'same' && code === 'diff.nothing-common'
+  const digests = options.trees
+    ? await commonDigests(treeComparison, commonZxid, options)
+    : { trees: null, findings: [] }
 
+  const findings = [...memberFindings, ...logFindings, ...digests.findings, ...assessment.findings, ...choice.findings]
+  const hasMemberWithoutLogs = logFindings.some(({ code }) => code === 'compare.no-logs')
   const result: CompareDataResult = {
     verdict: worstVerdict(pairs, hasMemberWithoutLogs ? 'prefix' : 'identical'),
-    // The data verdict names each member by its index.
-    data: { verdict, zxid, odd: divergent.map((name) => members[Number(name)]!.directory) },
+    data: dataSummary(treeComparison.verdict, members),
     common: commonRange(pairs),
     firstDifference: earliestDifference(pairs),
     only: pairs.flatMap(oneSidedRuns),
@@ -177,44 +164,18 @@ export async function compareMembers(
     why: choice.why,
     directories: rows,
     pairs: pairs.map(pairSummary),
-    trees,
-    findings: [...findings, ...assessment.findings, ...choice.findings].filter((finding) => !isRefuted(finding)),
+    trees: digests.trees,
+    findings: withoutRefuted(findings, treeComparison.verdict),
   }
   return survivors ? result : withPrefixesExplained(result)
 }
 
-/** Adds the id, the role and the predicted start of each member, and appends its faults to `findings`. */
-async function describeMembers(
-  memberEpochs: readonly MemberEpochs[],
-  options: Omit<CompareDataOptions, 'directories'>,
-  findings: Finding[],
-): Promise<readonly ComparedMember[]> {
-  const members: ComparedMember[] = []
-  const ensemble = await readMembership(memberEpochs, options)
-  for (const member of memberEpochs) {
-    const epochReport = rowOf(member, othersThan(member, memberEpochs))
-    findings.push(...epochReport.findings)
-    const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
-    const serverLine = myid === null ? undefined : ensemble?.servers.get(BigInt(myid))
-    const role = serverLine?.role ?? null
-    // A recovery builds a new snapshot, so no server starts on the files of a survivor.
-    const { start = 'serves', faults = [] } = options.survivors ? {} : await memberFaults(member.location, options)
-    findings.push(...faults.filter(({ code }) => !epochReport.findings.some((finding) => finding.code === code)))
-    members.push({ ...member, directory: member.location.directory, myid, role, row: epochReport.row, start })
-  }
-  return members
+/** The verdict names each member by its index. */
+function dataSummary({ verdict, zxid, divergent }: DataVerdict, members: readonly ComparedMember[]): ComparedData {
+  return { verdict, zxid, odd: divergent.map((name) => members[Number(name)]!.directory) }
 }
 
-/** Reads the membership from the most advanced member's snapshot (3.5 and later), or else from a given zoo.cfg. */
-async function readMembership(memberEpochs: readonly MemberEpochs[], options: ReadOptions): Promise<Ensemble | null> {
-  const newestFirst = memberEpochs.toSorted((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))
-  for (const { location, reach } of newestFirst) {
-    const membership = reach.snapshot === null ? null : await configIn(reach.snapshot, options)
-    if (membership !== null) return membership
-    // `location.directory` is the path that the user passed. If it is not a directory, it is a zoo.cfg.
-    if (await isDirectory(location.directory)) continue
-    const { ensemble } = loadMember(location.directory).member
-    if (ensemble.servers.size > 0) return ensemble
-  }
-  return null
+/** Equal trees show that the members agree, even if their logs do not overlap. */
+function withoutRefuted(findings: readonly Finding[], { verdict }: DataVerdict): readonly Finding[] {
+  return verdict === 'same' ? findings.filter(({ code }) => code !== 'diff.nothing-common') : findings
 }

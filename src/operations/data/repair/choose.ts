@@ -1,6 +1,6 @@
 /* Selects the remedy that data repair applies. */
 import { ZkopsError } from '../../../support/errors.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 import { withPrivileges } from '../doctor/privileges.ts'
 import { repairProposal, resyncProposals } from '../doctor/proposals.ts'
 import { NOTHING, type Proposal, type RepairOperation } from '../doctor/remedy.ts'

@@ -15,7 +15,7 @@ import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.t
 import { ascending, hex64 } from '../../../support/bigint.ts'
 import { isKind } from '../../../support/errors.ts'
 import { configIn } from '../config-znode.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 import type { RunningMembers } from '../epoch/repair.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'

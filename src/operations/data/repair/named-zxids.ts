@@ -8,7 +8,7 @@ import { type Bundle, listBundles } from '../../../change/files/undo-bundle.ts'
 import { lstatOf } from '../../../change/files/undo-state.ts'
 import { snapshotFile } from '../../../datadir/data-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 
 export async function namedZxids(examination: Examination): Promise<readonly bigint[]> {
   const existingZxids = snapshotFilesIn(examination.start.listings.snapshots).map(({ nameZxid }) => nameZxid)

@@ -12,7 +12,7 @@ import { type FileDraft, type Piece, writeDrafts, writePieces } from '../../log/
 import { planPatch } from '../../log/repair/patch.ts'
 import { draftsOf, HEADER, salvageFindings, stepsOf } from '../../log/repair/salvage-drafts.ts'
 import { salvageAll } from '../../log/repair/salvaged.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
 import { lossOf, quarantineStep, type RepairPlan, refusedPlan, replacementChanges, writingPlan } from './plan.ts'

@@ -5,7 +5,7 @@ import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, reversibleStep } from '../../../support/change.ts'
 import { throwFileError } from '../../../support/errors.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 import { movingPlan, quarantineStep, type RepairPlan, removal } from './plan.ts'
 
 /** Leaves the loaded snapshot as a restore would: without older ones, and with an empty directory for the logs. */

@@ -32,14 +32,8 @@ import {
 } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
-import {
-  type DoctorResult,
-  type Examination,
-  examine,
-  remainingError,
-  withLogDir,
-  withPorts,
-} from '../doctor/doctor.ts'
+import { type DoctorResult, remainingError, withPorts } from '../doctor/doctor.ts'
+import { type Examination, examine, withLogDir } from '../doctor/examine.ts'
 import { isHarmless } from '../doctor/harmless.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'

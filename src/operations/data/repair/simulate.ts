@@ -8,7 +8,7 @@ import { listDirectory } from '../../../datadir/startup/listing.ts'
 import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart } from '../../../datadir/startup/predict.ts'
 import { temporaryDirectory, temporaryError } from '../../../io/temporary-directory.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 
 export interface SimulationResult {
   readonly serves: boolean

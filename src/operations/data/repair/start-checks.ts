@@ -3,7 +3,8 @@
 import { hex64 } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
 import { warningChecks } from '../access-check.ts'
-import { type Examination, remainingError } from '../doctor/doctor.ts'
+import { remainingError } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 
 /** Whether a server starts, reaches the zxid `reaches` and drops nothing. */
 export function startChecks(result: Examination['result'], reaches: bigint | null): readonly Check[] {

@@ -6,7 +6,7 @@ import { type RunningMember, surveyRunning } from '../../../ensemble/stop/observ
 import { writeHazard } from '../../../ensemble/stop/write-guard.ts'
 import { isCode } from '../../../support/errors.ts'
 import type { TaskContext } from '../../../support/progress.ts'
-import { type Examination, examine } from '../doctor/doctor.ts'
+import { type Examination, examine } from '../doctor/examine.ts'
 import { copyToExamine } from '../doctor/member.ts'
 
 export interface SaveContext extends TaskContext {
