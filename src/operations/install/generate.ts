@@ -14,7 +14,7 @@ import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
 import { type Generated, type GenerateOptions, planGenerate } from '../config/generate/generate.ts'
 import { APACHE_LAUNCHER, DEFAULT_HOME } from '../config/generate/service.ts'
-import { unitOf } from '../config/joiner/service.ts'
+import { unitOf } from '../config/joiner/unit-names.ts'
 import { hostNotes } from './host-notes.ts'
 import {
   checkPaths,

@@ -41,7 +41,7 @@ import {
   UNIT_DIRECTORY,
 } from '../config/generate/service.ts'
 import { launcherOf } from '../config/joiner/member-files.ts'
-import { unitOf } from '../config/joiner/service.ts'
+import { unitOf } from '../config/joiner/unit-names.ts'
 import { loadMs, loggedCause } from '../roll/env.ts'
 
 export interface NewServer extends ServiceSite {

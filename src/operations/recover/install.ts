@@ -24,7 +24,7 @@ import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
 import { pathsOfInstaller } from '../config/generate/service.ts'
 import { type Listing, listingOf } from '../config/joiner/listing.ts'
-import { unitOf } from '../config/joiner/service.ts'
+import { unitOf } from '../config/joiner/unit-names.ts'
 import { hostNotes } from '../install/host-notes.ts'
 import {
   checkPaths,

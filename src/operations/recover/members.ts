@@ -30,9 +30,11 @@ import { checkedPath } from '../config/generate/options.ts'
 import type { Installer } from '../config/generate/service.ts'
 import type { Listing } from '../config/joiner/listing.ts'
 import { type GeneratedJoiner, parserRefusal } from '../config/joiner/member-files.ts'
-import { installerOf, peerOf, unitLike, unitOf } from '../config/joiner/service.ts'
+import { installerOf } from '../config/joiner/service.ts'
+import { peerOf } from '../config/joiner/service-source.ts'
 import type { Source } from '../config/joiner/source.ts'
 import { sourceOf } from '../config/joiner/source.ts'
+import { unitLike, unitOf } from '../config/joiner/unit-names.ts'
 import { withRequired } from '../snapshot/build/server-settings.ts'
 
 export interface MembersOptions {

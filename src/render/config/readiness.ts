@@ -1,4 +1,4 @@
-import type { JobReadiness } from '../../operations/config/inventory/readiness.ts'
+import type { JobReadiness } from '../../operations/config/inventory/job-needs.ts'
 import { groupBy } from '../../support/group.ts'
 import { printable, type Style } from '../common/style.ts'
 

@@ -2,7 +2,7 @@ import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
-import { judgeJobs } from '../../../src/operations/config/inventory/readiness.ts'
+import { judgeJobs } from '../../../src/operations/config/inventory/job-needs.ts'
 import { superuserToCreate } from '../../../src/operations/reconfig/enable/prepare.ts'
 import { withRecordedLogin } from '../../../src/operations/reconfig/enable/superuser.ts'
 import { additionSteps } from '../../../src/operations/reconfig/missing.ts'
