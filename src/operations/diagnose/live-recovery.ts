@@ -4,7 +4,8 @@ import type { MemberEvent } from '../../serverlog/members.ts'
 import { recoveryOfAll, restartAfter, statesAfter } from './later-states.ts'
 import { areServing, type Ids, type LiveState, mayBe } from './present.ts'
 import { asSecondInstance, atTime, isSecondInstance, lastOfEachMember, lastTime, type Problem } from './problem.ts'
-import { QUIET_MS, RETRY_MS, rhythmOf } from './recency.ts'
+import { QUIET_MS, RETRY_MS } from './recency.ts'
+import { rhythmOf } from './rhythm.ts'
 
 const WAIT_FOR_PEERS = new Set(['diagnose.no-leader', 'diagnose.peer-unreachable', 'diagnose.peer-unresolved'])
 const DEAD_THREAD = new Set(['diagnose.fatal-error', 'diagnose.out-of-memory'])

@@ -5,7 +5,7 @@ import type { MemberHealth } from '../../ensemble/member-status.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { HealthResult } from '../health/check.ts'
-import { isSymptom } from './order.ts'
+import { isSymptom } from './finding-roles.ts'
 import type { ObservedState } from './present.ts'
 import type { DiagnosisFinding } from './result.ts'
 

@@ -8,8 +8,8 @@ import type { FindingCatalogue } from '../../support/finding.ts'
 import type { Draft } from './draft.ts'
 import { clientInquiry, serverInquiry } from './next.ts'
 import { lastTime, occurrences, type Problem, secondsText } from './problem.ts'
-import { rhythmOf } from './recency.ts'
 import { isoOrNull } from './result.ts'
+import { rhythmOf } from './rhythm.ts'
 
 const CATALOGUE: FindingCatalogue = {
   ...LOG_FINDINGS,

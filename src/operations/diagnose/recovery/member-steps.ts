@@ -2,33 +2,31 @@
 
 import { forbidsStop } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
-import { OUTAGE } from '../load.ts'
-import { isSymptom } from '../order.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, isError, type MemberFacts } from './evidence.ts'
-import { hasOtherHistory, historyChoice, OTHER_HISTORY } from './histories.ts'
-import { damageOf, isDamage, isObstacle, obstaclesOf, serverListFaults } from './obstacles.ts'
-import { LOST_DATA } from './remaining.ts'
-import { endedByRepair, networkSteps, repairSteps } from './repairs.ts'
+import { hasOtherHistory, historyChoice } from './histories.ts'
+import { networkSteps } from './network-steps.ts'
+import { isDamage, obstaclesOf, serverListFaults } from './obstacles.ts'
+import { endedByRepair, repairSteps } from './repairs.ts'
+import { isMissing, type StepMarkers, stepMarkers } from './step-markers.ts'
 import { memberStep, resolving, type Step } from './steps.ts'
 
-const OUT_OF_QUORUM = new Set(['diagnose.not-running', 'health.learners-stuck', 'health.read-only'])
-
 const MAY_BE_SERVING: ReadonlySet<MemberCondition> = new Set(['serving', 'standalone', 'unknown'])
-
-/** The findings which show that the members disagree about who forms the quorum. */
-const OTHER_QUORUM = new Set([
-  'config.server-lists-differ',
-  'health.config-differs',
-  'health.epoch-differs',
-  'health.members-differ',
-  'health.role-differs',
-])
 
 interface MemberSteps {
   /** These keep writes from being lost, so nothing comes before them. */
   readonly protect: readonly Step[]
   readonly restore: readonly Step[]
+}
+
+/** What the steps are planned from. */
+interface Outage {
+  readonly members: readonly MemberFacts[]
+  readonly leader: MemberFacts | undefined
+  readonly faults: readonly Draft[]
+  readonly evidence: Evidence
+  /** These record on a step the findings that it resolves. */
+  readonly markers: StepMarkers
 }
 
 /**
@@ -41,73 +39,78 @@ export function memberSteps(
   faults: readonly Draft[],
   evidence: Evidence,
 ): MemberSteps {
-  const { markEndsAbsence, markEndsConflict } = stepMarkers(members, faults)
-  const unsavedMembers = members.filter((member) => member.faults.some(forbidsStop))
-
   const leader = members.find(({ state, outsider }) => state === 'leading' && !outsider)
-  const outsiders = members.filter((member) => hasOtherHistory(member, leader))
-  const setAside = outsiders.map((member) =>
-    markEndsConflict(
-      memberStep('set aside', member, `${member.name} may have writes from outside the quorum`, evidence),
-    ),
-  )
-  // A snapshot needs a serving member, and disks that can take it.
-  const canSave = ({ condition }: MemberFacts): boolean =>
-    MAY_BE_SERVING.has(condition) && members.every(({ access }) => !access?.some(isError))
+  const outage: Outage = { members, leader, faults, evidence, markers: stepMarkers(members, faults) }
+  const choice = historyChoice(members, leader, faults, evidence)
+  return choice === undefined ? fullRecovery(outage) : stepsUpToChoice(choice, outage)
+}
 
-  const historySteps = historyChoice(members, leader, faults, evidence)
+function stepsUpToChoice(choice: readonly Step[], outage: Outage): MemberSteps {
+  const { members, leader, markers } = outage
   // A member must not be connected to a leader that may have the wrong history.
   const hasRival = leader !== undefined || members.some(({ isOverruled }) => isOverruled)
-  const network = historySteps && hasRival ? [] : networkSteps(members, faults, evidence)
-  const obstacles = [
-    ...members.flatMap((member) =>
-      obstaclesOf(member, evidence).map((step) => (isMissing(member) ? markEndsAbsence(step) : step)),
-    ),
-    ...network.map(markEndsAbsence),
-  ]
-
-  const earlySaves = unsavedMembers.filter(canSave).map((member) => saveStep(member, evidence))
-  if (historySteps !== undefined) {
-    return { protect: earlySaves, restore: [...obstacles, ...historySteps.map(markEndsConflict)] }
+  const reconnection = hasRival ? [] : reconnectionSteps(outage)
+  return {
+    protect: saveSteps(outage).immediate,
+    restore: [...obstacleSteps(outage), ...reconnection, ...choice.map(markers.markEndsConflict)],
   }
+}
 
-  const others = members.filter((member) => !outsiders.includes(member) && !unsavedMembers.includes(member))
-  const hasLeader = leader !== undefined
-  const repairs = repairSteps(others, hasLeader, evidence)
-  const quorumSteps = [...obstacles, ...(others.some(isMissing) ? repairs.map(markEndsAbsence) : repairs)]
-  const lateSaves = unsavedMembers.filter((member) => !canSave(member)).map((member) => saveStep(member, evidence))
+function fullRecovery(outage: Outage): MemberSteps {
+  const { members, leader, evidence } = outage
+  const outsiders = members.filter((member) => hasOtherHistory(member, leader))
+  const repairableMembers = members.filter((member) => !outsiders.includes(member) && !hasUnsavedData(member))
+
+  const saves = saveSteps(outage)
+  const setAside = outsiders.map((member) => setAsideStep(member, outage))
+  const quorumSteps = [
+    ...obstacleSteps(outage),
+    ...reconnectionSteps(outage),
+    ...markedRepairSteps(repairableMembers, outage),
+  ]
   const rejoins = outsiders.map((member) => rejoinStep(member, evidence))
+
   // Outsiders are set aside only once the others have a leader.
-  if (hasLeader) return { protect: [...earlySaves, ...setAside], restore: [...quorumSteps, ...lateSaves, ...rejoins] }
-  return { protect: earlySaves, restore: [...quorumSteps, ...lateSaves, ...setAside, ...rejoins] }
+  if (leader === undefined) {
+    return { protect: saves.immediate, restore: [...quorumSteps, ...saves.deferred, ...setAside, ...rejoins] }
+  }
+  return { protect: [...saves.immediate, ...setAside], restore: [...quorumSteps, ...saves.deferred, ...rejoins] }
 }
 
-/** Each function records on a step the findings that it resolves, so that these get no step of their own. */
-interface StepMarkers {
-  /** For a step that brings a missing member back. */
-  readonly markEndsAbsence: (step: Step) => Step
-  /** For a step that decides which history is kept. */
-  readonly markEndsConflict: (step: Step) => Step
+function obstacleSteps({ members, evidence, markers }: Outage): readonly Step[] {
+  return members.flatMap((member) => {
+    const steps = obstaclesOf(member, evidence)
+    return isMissing(member) ? steps.map(markers.markEndsAbsence) : steps
+  })
 }
 
-function stepMarkers(members: readonly MemberFacts[], faults: readonly Draft[]): StepMarkers {
-  // These say only that members are missing, so they end with the steps that bring the members back.
-  const absences = faults.filter((fault) => isAbsence(fault) && !isObstacle(fault))
-  const conflicts = faults.filter(
-    ({ code }) => OTHER_HISTORY.has(code) || OTHER_QUORUM.has(code) || LOST_DATA.test(code),
-  )
-  const markEndsAbsence = (step: Step): Step => resolving(step, [...(step.resolves ?? []), ...absences])
-  // No files are repaired until it is decided which history to keep.
-  const damage = members.flatMap(postponedDamage)
-  const markEndsConflict = (step: Step): Step => resolving(step, [...conflicts, ...absences, ...damage])
-
-  return { markEndsAbsence, markEndsConflict }
+function reconnectionSteps({ members, faults, evidence, markers }: Outage): readonly Step[] {
+  return networkSteps(members, faults, evidence).map(markers.markEndsAbsence)
 }
 
-function postponedDamage(member: MemberFacts): readonly Draft[] {
-  if (isMissing(member)) return endedByRepair(member)
-  const damage = damageOf(member)
-  return damage === undefined ? [] : [damage]
+function markedRepairSteps(members: readonly MemberFacts[], { leader, evidence, markers }: Outage): readonly Step[] {
+  const steps = repairSteps(members, leader !== undefined, evidence)
+  return members.some(isMissing) ? steps.map(markers.markEndsAbsence) : steps
+}
+
+function setAsideStep(member: MemberFacts, { evidence, markers }: Outage): Step {
+  const why = `${member.name} may have writes from outside the quorum`
+  return markers.markEndsConflict(memberStep('set aside', member, why, evidence))
+}
+
+const hasUnsavedData = ({ faults }: MemberFacts): boolean => faults.some(forbidsStop)
+
+/** A snapshot needs a serving member, and disks that can take it. Without those, it is deferred. */
+function saveSteps({ members, evidence }: Outage): { immediate: readonly Step[]; deferred: readonly Step[] } {
+  const areDisksUsable = members.every(({ access }) => !access?.some(isError))
+  const immediate: Step[] = []
+  const deferred: Step[] = []
+  for (const member of members.filter(hasUnsavedData)) {
+    const step = saveStep(member, evidence)
+    if (areDisksUsable && MAY_BE_SERVING.has(member.condition)) immediate.push(step)
+    else deferred.push(step)
+  }
+  return { immediate, deferred }
 }
 
 function saveStep(member: MemberFacts, evidence: Evidence): Step {
@@ -120,8 +123,3 @@ function rejoinStep(member: MemberFacts, evidence: Evidence): Step {
   const step = memberStep('rejoin', member, `${member.name} has to rejoin`, evidence)
   return resolving(step, [...endedByRepair(member), ...serverListFaults(member)])
 }
-
-const isMissing = ({ condition }: MemberFacts): boolean => condition !== 'serving' && condition !== 'unknown'
-
-const isAbsence = (fault: Draft): boolean =>
-  OUTAGE.test(fault.code) || isSymptom(fault) || OUT_OF_QUORUM.has(fault.code)

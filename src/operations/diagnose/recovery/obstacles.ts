@@ -3,7 +3,7 @@
 import { forbidsStop } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
-import { isSymptom } from '../order.ts'
+import { isSymptom } from '../finding-roles.ts'
 import { commandOn, type Evidence, isPod, type MemberFacts, PURGE_FLAGS } from './evidence.ts'
 import { reasonOf, remedyStep, resolving, type Step } from './steps.ts'
 

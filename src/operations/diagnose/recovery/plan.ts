@@ -8,7 +8,7 @@
 
 import { diagnoseCommand } from '../../../ensemble/remedies.ts'
 import { type Draft, worded } from '../draft.ts'
-import { isCause } from '../order.ts'
+import { isCause } from '../finding-roles.ts'
 import type { DiagnoseResult } from '../result.ts'
 import { type Evidence, memberFacts } from './evidence.ts'
 import { memberSteps } from './member-steps.ts'

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
-import { isSymptom } from '../order.ts'
+import { isSymptom } from '../finding-roles.ts'
 import { listText } from '../problem.ts'
 import { readingStep, remedyStep, type Step } from './steps.ts'
 

@@ -3,7 +3,7 @@
 import { latestFirst } from '../../../ensemble/start-order.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Draft } from '../draft.ts'
-import { isSymptom } from '../order.ts'
+import { isSymptom } from '../finding-roles.ts'
 import { isDataFault } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, hasHostAccess, isError, type MemberFacts } from './evidence.ts'
@@ -13,23 +13,12 @@ import {
   memberStep,
   readingStep,
   reasonOf,
-  remedyStep,
   resolving,
   type Step,
   startOrderStep,
   startStep,
 } from './steps.ts'
 
-const NETWORK = new Set([
-  'diagnose.election-loop',
-  'diagnose.isolated',
-  'diagnose.peer-unreachable',
-  'diagnose.peer-unresolved',
-  'diagnose.sasl',
-  'diagnose.server-lists-differ',
-  'diagnose.sync-timeout',
-  'diagnose.tls',
-])
 const BROKEN_PROCESS = new Set(['diagnose.fatal-error', 'health.unrecoverable-errors'])
 /** These obstacles concern the client port or a future start, so they do not keep a process out of the quorum. */
 const NEEDS_NO_RESTART = new Set([
@@ -38,7 +27,7 @@ const NEEDS_NO_RESTART = new Set([
   'health.client-port',
   'health.next-start',
 ])
-const WITHOUT_LEADER: ReadonlySet<MemberCondition> = new Set(['cut-off', 'no-leader'])
+export const WITHOUT_LEADER: ReadonlySet<MemberCondition> = new Set(['cut-off', 'no-leader'])
 
 /**
  * The findings that need no further step once the member has been repaired and restarted: damaged files, dead threads,
@@ -60,11 +49,8 @@ export function repairSteps(members: readonly MemberFacts[], hasLeader: boolean,
     repairOf(member, evidence).map((step) => resolving(step, endedByRepair(member)))
 
   if (latestMember?.lastZxid === undefined) {
-    // No zxid is known, so an operator who starts several members by hand has to compare their data first.
     const steps = inStartOrder.flatMap(stepsOf)
-    const isByHand = !hasHostAccess(evidence) || steps.some(({ manual }) => manual !== undefined)
-    const areSeveralDown = members.filter(({ condition }) => condition === 'down').length > 1
-    return !hasLeader && isByHand && areSeveralDown ? [startOrderStep, ...steps] : steps
+    return !hasLeader && startsSeveralByHand(members, steps, evidence) ? [startOrderStep, ...steps] : steps
   }
 
   const runningHasLatest = members.some(
@@ -75,6 +61,13 @@ export function repairSteps(members: readonly MemberFacts[], hasLeader: boolean,
   const reason = `; it has the latest data (${hex64(latestMember.lastZxid)}), so it starts first`
   const firstSteps = stepsOf(latestMember).map((step) => ({ ...step, why: step.why + reason }))
   return [...firstSteps, ...inStartOrder.filter((member) => member !== latestMember).flatMap(stepsOf)]
+}
+
+/** If no zxid is known, an operator who starts several members by hand has to compare their data first. */
+function startsSeveralByHand(members: readonly MemberFacts[], steps: readonly Step[], evidence: Evidence): boolean {
+  const isByHand = !hasHostAccess(evidence) || steps.some(({ manual }) => manual !== undefined)
+  const areSeveralDown = members.filter(({ condition }) => condition === 'down').length > 1
+  return isByHand && areSeveralDown
 }
 
 /** Intact members with the latest data complete the quorum, against which the others are then repaired. */
@@ -89,26 +82,7 @@ function startOrder(a: MemberFacts, b: MemberFacts): number {
   )
 }
 
-/** The network is suspect if members without a fault of their own do not join a quorum, or are enough to form one. */
-export function networkSteps(
-  members: readonly MemberFacts[],
-  faults: readonly Draft[],
-  evidence: Evidence,
-): readonly Step[] {
-  const waitingMembers = members.filter(
-    (member) =>
-      WITHOUT_LEADER.has(member.condition) &&
-      [...repairOf(member, evidence), ...obstaclesOf(member, evidence)].length === 0,
-  )
-  const hasLeader = members.some(({ state, outsider }) => state === 'leading' && !outsider)
-  const shouldHaveJoined = hasLeader ? waitingMembers.length > 0 : waitingMembers.length > members.length / 2
-  if (!shouldHaveJoined) return []
-  const cause = faults.find(({ code, consequenceOf }) => NETWORK.has(code) && !consequenceOf)
-  const why = `the evidence does not decide which path ${waitingMembers[0]!.name} lacks`
-  return [...(cause === undefined ? [] : [remedyStep(cause)]), ensembleStep('health network', why, evidence)]
-}
-
-function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
+export function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   const { name, faults, condition } = member
   if (isUnstartedPod(member, evidence)) return []
   const damage = damageOf(member)
@@ -117,14 +91,7 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   if (refusal !== undefined && (damage === undefined || condition !== 'down')) {
     return [memberStep('resync', member, reasonOf(refusal), evidence)]
   }
-  if (damage !== undefined) {
-    const why = `the files of ${name} need a repair (${damage.code})`
-    const hasNextCommand = damage.next !== undefined || damage.inquiry !== undefined
-    const isRepairedByHand = !hasHostAccess(evidence) && hasNextCommand
-    return isRepairedByHand
-      ? [{ ...readingStep(damage), why }, startStep(member)]
-      : [memberStep('repair', member, why, evidence)]
-  }
+  if (damage !== undefined) return fileRepairOf(member, damage, evidence)
   if (condition === 'down') {
     // The repair command also starts a member whose files are intact.
     const isBlocked = obstaclesOf(member, evidence).length > 0
@@ -132,6 +99,14 @@ function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
     return [memberStep('repair', member, why, evidence)]
   }
   return restartOf(member, evidence)
+}
+
+function fileRepairOf(member: MemberFacts, damage: Draft, evidence: Evidence): readonly Step[] {
+  const why = `the files of ${member.name} need a repair (${damage.code})`
+  const hasNextCommand = damage.next !== undefined || damage.inquiry !== undefined
+  const isRepairedByHand = !hasHostAccess(evidence) && hasNextCommand
+  if (isRepairedByHand) return [{ ...readingStep(damage), why }, startStep(member)]
+  return [memberStep('repair', member, why, evidence)]
 }
 
 /** A running member needs a restart if a thread has died, or if an obstacle has kept its process from serving. */

@@ -1,0 +1,35 @@
+/* The part that a finding can play in an outage: a possible cause, or a symptom on another member. */
+
+import type { Draft } from './draft.ts'
+import type { Problem } from './problem.ts'
+
+/** Other lint errors, such as disabled ACL checks, are only risks. */
+const FATAL_LINT: ReadonlySet<string> = new Set([
+  'config.jvm-flag-invalid',
+  'config.myid',
+  'config.rejected',
+  'config.server-lists-differ',
+  'config.shared-port',
+  'config.unknown-class',
+])
+const SYMPTOM = new Set([
+  'diagnose.election-loop',
+  'diagnose.isolated',
+  'diagnose.log-flood',
+  'diagnose.no-leader',
+  'diagnose.peer-unreachable',
+  'diagnose.peer-unresolved',
+  'diagnose.server-lists-differ',
+  'diagnose.session-expiry',
+  'diagnose.sync-timeout',
+])
+
+/** Configuration advice and notes about the input never explain an outage. */
+export function isCause({ code, severity, source }: Draft): boolean {
+  return source === 'lint' ? severity === 'error' && FATAL_LINT.has(code) : source !== 'input' && severity !== 'info'
+}
+
+/** Whether members log this when another member is absent. A failed lookup of a member's own name is its own fault. */
+export function isSymptom({ code, variant }: Pick<Problem, 'code' | 'variant'>): boolean {
+  return SYMPTOM.has(code) && variant !== 'own-name'
+}
