@@ -1,4 +1,5 @@
 /* Reads all metrics of every member, or its response to one four-letter command. */
+
 import { accessOf } from '../../ensemble/access.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
@@ -8,7 +9,7 @@ import { type ReadingCommand, readingQuery, responseText } from '../../net/admin
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { mntrEntries } from '../../net/observe/keys.ts'
 import { type ObservedMember, type ReportedState, reportedState } from '../../net/observe/model.ts'
-import { queryMember, type Unreported } from '../../net/observe/query.ts'
+import { type QueryResult, queryMember, type Unreported } from '../../net/observe/query.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
@@ -45,43 +46,81 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
   const foundTarget = await findTarget(options)
   const access = await accessOf(foundTarget.target)
   const { name, overview } = await observeFound(foundTarget, { access, keeper: true, signal })
-  const unknownId = ids?.find((id) => !overview.members.some((member) => placeOf(member).id === id))
-  if (unknownId !== undefined) throw new ZkopsError('usage', `${name} has no known server ${unknownId}`)
-  const selectedMembers = overview.members.filter((member) => ids?.some((id) => placeOf(member).id === id) ?? true)
+  const selectedMembers = selectMembers(overview.members, ids, name)
 
-  const word = command ?? 'mntr'
-  const results = await Promise.all(
-    selectedMembers.map((member) => queryMember(readingQuery(word), member, { ...access, signal })),
+  const replies = await Promise.all(
+    selectedMembers.map(async (member): Promise<Reply> => {
+      const result = await queryMember(readingQuery(command ?? 'mntr'), member, { ...access, signal })
+      return { member, ...result }
+    }),
   )
 
   const matches = nameFilter(options.patterns)
-  const members = selectedMembers.map((member, i): MemberMetrics => {
-    const { answer } = results[i]!
-    const text = answer === null ? null : responseText(word, answer)
-    const commonFields = { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
-    if (command !== undefined) {
-      const lines = text?.split(AFTER_NEWLINE)
-      return { ...commonFields, response: lines?.filter(matches).join('') ?? null }
-    }
-    return {
-      ...commonFields,
-      metrics: Object.fromEntries(metricsOf(member, text).filter(([metric]) => matches(metric))),
-    }
-  })
-  const findings = selectedMembers.flatMap((member, i) => {
-    const hasSrvrMetrics = command === undefined && (member.answer?.metrics.size ?? 0) > 0
-    // The initial observation of a ClickHouse Keeper includes its mntr, so nothing is missing if this query fails.
-    if (hasSrvrMetrics && isKeeper(member)) return []
-    return results[i]!.unreported.map((gap) => notReported(member, gap, hasSrvrMetrics))
-  })
-  return { ensemble: name, at: overview.at.toISOString(), members, findings: [...foundTarget.findings, ...findings] }
+  const reports = replies.map((reply) =>
+    command === undefined ? metricsReport(reply, matches) : commandReport(reply, command, matches),
+  )
+  return {
+    ensemble: name,
+    at: overview.at.toISOString(),
+    members: reports.map(({ entry }) => entry),
+    findings: [...foundTarget.findings, ...reports.flatMap(({ findings }) => findings)],
+  }
+}
+
+function selectMembers(
+  members: readonly ObservedMember[],
+  ids: MetricsOptions['ids'],
+  ensembleName: string,
+): readonly ObservedMember[] {
+  if (ids === undefined) return members
+  const knownIds = members.map((member) => placeOf(member).id)
+  const unknownId = ids.find((id) => !knownIds.includes(id))
+  if (unknownId !== undefined) throw new ZkopsError('usage', `${ensembleName} has no known server ${unknownId}`)
+  return members.filter((member) => ids.some((id) => placeOf(member).id === id))
+}
+
+interface Reply extends QueryResult {
+  readonly member: ObservedMember
+}
+
+interface MemberReport {
+  readonly entry: MemberMetrics
+  readonly findings: readonly Finding[]
+}
+
+type NameFilter = (name: string) => boolean
+
+function metricsReport(reply: Reply, matches: NameFilter): MemberReport {
+  const { member, answer, unreported } = reply
+  const mntr = answer === null ? null : responseText('mntr', answer)
+  const metrics = Object.fromEntries(metricsOf(member, mntr).filter(([name]) => matches(name)))
+  const entry = { ...describeMember(reply), metrics }
+
+  const hasSrvrMetrics = (member.answer?.metrics.size ?? 0) > 0
+  // The initial observation of a ClickHouse Keeper includes its mntr, so nothing is missing if this query fails.
+  if (hasSrvrMetrics && isKeeper(member)) return { entry, findings: [] }
+  return { entry, findings: unreported.map((gap) => notReported(member, gap, { hasSrvrMetrics })) }
+}
+
+function commandReport(reply: Reply, command: ReadingCommand, matches: NameFilter): MemberReport {
+  const { member, answer, unreported } = reply
+  const text = answer === null ? null : responseText(command, answer)
+  const response = text?.split(AFTER_NEWLINE).filter(matches).join('') ?? null
+  return {
+    entry: { ...describeMember(reply), response },
+    findings: unreported.map((gap) => notReported(member, gap, { hasSrvrMetrics: false })),
+  }
+}
+
+function describeMember({ member, answer }: Reply): MemberMetrics {
+  return { ...placeOf(member), ...reportedState(member), via: answer?.via ?? null }
 }
 
 /**
  * A pattern matches any part of a name. `|` separates alternatives, and both `*` and `.*` match any text, as in
  * `avg.*latency|watch`. Case and underscores are ignored, because the AdminServer spells names differently.
  */
-function nameFilter(patterns: readonly string[]): (name: string) => boolean {
+function nameFilter(patterns: readonly string[]): NameFilter {
   const normalize = (text: string): string => text.toLowerCase().replaceAll('_', '')
   const globs = patterns
     .flatMap((pattern) => pattern.split('|'))
@@ -101,7 +140,11 @@ function metricsOf({ answer }: ObservedMember, mntr: string | null): (readonly [
   })
 }
 
-function notReported(member: ObservedMember, { why, setting }: Unreported, hasSrvrMetrics: boolean): Finding {
+function notReported(
+  member: ObservedMember,
+  { why, setting }: Unreported,
+  { hasSrvrMetrics }: { hasSrvrMetrics: boolean },
+): Finding {
   const effect = hasSrvrMetrics ? 'only the metrics of srvr are available' : 'no response is available'
   const details = {
     member: memberKey(member),

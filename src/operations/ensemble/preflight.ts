@@ -5,7 +5,7 @@
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
-import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
+import { observeQuorumTls, type QuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { isUnknownStart } from '../../ensemble/preflight/next-start.ts'
@@ -39,20 +39,19 @@ export interface PreflightRequest extends Omit<DataRequest, 'members'> {
 export type Preflight = TlsVerdict
 
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
-  const { target, members, judged, restarts, leaving, signal } = request
-  // A leaving member is left out of the TLS check, unless the change restarts servers or depends on its start.
-  const tlsPeers = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
+  const { target, members, judged, restarts, signal } = request
   const restartedMembers = members.filter(({ id }) => restarts.some((restart) => restart.id === id))
   const memberAnswers = members
     .filter(({ id }) => judged.includes(id))
     .flatMap((member) => judgeMember(member, members, target))
 
-  // The comparison opens sessions, which can end a server whose directory was deleted. It is therefore skipped if a
-  // running server may have the only copy of the data.
-  const comparesData = !memberAnswers.some((outcome) => outcome.answer === 'no' && outcome.stop?.isOnlyCopy)
   const [tlsEvidence, dataAnswers, storeAnswers, loginAnswers] = await Promise.all([
-    observeQuorumTls(tlsPeers.map(toTlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
-    comparesData ? checkDataConsistency(request) : [],
+    observeQuorumTls(tlsPeersOf(request).map(toTlsMember), {
+      timeoutMs: target.timeoutMs,
+      routes: routesOf(target),
+      signal,
+    }),
+    isSafeToCompare(memberAnswers) ? checkDataConsistency(request) : [],
     Promise.all(restartedMembers.map((member) => checkClientStores(member, target, signal))),
     checkLogins(
       members,
@@ -62,19 +61,32 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   ])
 
   const tlsVerdict = judgeQuorumTls(tlsEvidence, restarts)
-  // A quorum store whose check timed out is a fault, which is tolerated only if no election port was probed.
-  const timeoutAnswers: Answer[] = []
-  for (const { id, port, disk } of tlsEvidence) {
-    if (!judged.includes(id)) continue
-    const timeout = timeoutOf(id, disk?.stores ?? [], 'quorum-tls')
-    if (timeout !== undefined) {
-      timeoutAnswers.push({ ...timeout, tolerated: port === null, question: 'quorum-tls', server: id })
-    }
-  }
+  const timeoutAnswers = tlsEvidence.filter(({ id }) => judged.includes(id)).flatMap(quorumStoreTimeouts)
   const securityAnswers = [...storeAnswers, loginAnswers, tlsVerdict.answers, timeoutAnswers]
     .flat()
     .map((outcome) => forEnsemble(outcome, target.flags))
   return { ...tlsVerdict, answers: [memberAnswers, securityAnswers, dataAnswers].flat() }
+}
+
+/** A leaving member is left out of the TLS check, unless the change restarts servers or depends on its start. */
+function tlsPeersOf({ members, restarts, leaving, judged }: PreflightRequest): readonly PreflightMember[] {
+  if (restarts.length > 0) return members
+  return members.filter(({ id }) => !leaving.includes(id) || judged.includes(id))
+}
+
+/**
+ * The comparison of the data opens sessions, which can end a server whose directory was deleted. It is therefore unsafe
+ * if a running server may have the only copy of the data.
+ */
+function isSafeToCompare(memberAnswers: readonly Answer[]): boolean {
+  return !memberAnswers.some((outcome) => outcome.answer === 'no' && outcome.stop?.isOnlyCopy)
+}
+
+/** A quorum store whose check timed out is a fault, which is tolerated only if no election port was probed. */
+function quorumStoreTimeouts({ id, port, disk }: QuorumTls): readonly Answer[] {
+  const timeout = timeoutOf(id, disk?.stores ?? [], 'quorum-tls')
+  if (timeout === undefined) return []
+  return [{ ...timeout, tolerated: port === null, question: 'quorum-tls', server: id }]
 }
 
 function toTlsMember(member: PreflightMember): TlsMember {

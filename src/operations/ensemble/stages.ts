@@ -11,6 +11,7 @@
  *
  * Waiting for a commit overlaps with sync and quorum, so write_commitproc_time_ms is not a separate stage.
  */
+
 import { counterIncrease, type Metrics } from '../../net/observe/model.ts'
 import type { Count } from '../../support/json-types.ts'
 
@@ -33,42 +34,60 @@ export interface Stage {
 /** Derived from the increase of a sum and a count. Unavailable if the count did not grow or the server restarted. */
 interface Mean {
   readonly count: number
-  readonly ms: number
+  readonly value: number
+}
+
+/** What a server measures of one stage. Most stages have only some of these. */
+interface StageMeans {
+  readonly wait?: Mean | null
+  readonly work?: Mean | null
+  readonly queueLength?: Mean | null
 }
 
 /** The stages that processed a request between the samples, in pipeline order. */
 export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[] {
-  const mean = (name: string): Mean | null => {
-    const count = counterIncrease(before, after, `cnt_${name}`)
-    const sum = counterIncrease(before, after, `sum_${name}`)
-    return count === null || sum === null || count === 0 ? null : { count, ms: sum / count }
-  }
-  const combinedMean = (...names: readonly string[]): Mean | null => {
-    const means = names.flatMap((name) => mean(name) ?? [])
-    const count = means.reduce((sum, part) => sum + part.count, 0)
-    return count === 0 ? null : { count, ms: means.reduce((sum, part) => sum + part.count * part.ms, 0) / count }
-  }
-  const sync = mean('sync_processor_queue_and_flush_time_ms')
+  const mean = (name: string): Mean | null => meanBetween(before, after, name)
+  const syncTotal = mean('sync_processor_queue_and_flush_time_ms')
   const syncWait = mean('sync_processor_queue_time_ms')
-  const acknowledged = mean('quorum_ack_latency')
-  const stage = (name: StageName, wait: Mean | null, work: Mean | null, queue?: string): readonly Stage[] => {
-    const requests = Math.max(wait?.count ?? 0, work?.count ?? 0)
-    if (requests === 0) return []
-    const length = queue === undefined ? null : (mean(queue)?.ms ?? null)
-    return [{ stage: name, requests, waitMs: wait?.ms ?? 0, workMs: work?.ms ?? 0, queue: length }]
+  const means: Record<StageName, StageMeans> = {
+    throttle: { wait: mean('request_throttle_queue_time_ms') },
+    prep: {
+      wait: mean('prep_processor_queue_time_ms'),
+      work: mean('prep_process_time'),
+      queueLength: mean('prep_processor_queue_size'),
+    },
+    sync: { wait: syncWait, work: subtract(syncTotal, syncWait), queueLength: mean('sync_processor_queue_size') },
+    quorum: { wait: subtract(mean('quorum_ack_latency'), syncTotal) },
+    commit: { wait: weightedMean(mean('local_write_committed_time_ms'), mean('server_write_committed_time_ms')) },
+    final: { work: weightedMean(mean('write_final_proc_time_ms'), mean('read_final_proc_time_ms')) },
   }
-  return [
-    ...stage('throttle', mean('request_throttle_queue_time_ms'), null),
-    ...stage('prep', mean('prep_processor_queue_time_ms'), mean('prep_process_time'), 'prep_processor_queue_size'),
-    ...stage('sync', syncWait, subtract(sync, syncWait), 'sync_processor_queue_size'),
-    ...stage('quorum', subtract(acknowledged, sync), null),
-    ...stage('commit', combinedMean('local_write_committed_time_ms', 'server_write_committed_time_ms'), null),
-    ...stage('final', null, combinedMean('write_final_proc_time_ms', 'read_final_proc_time_ms')),
-  ]
+  return STAGE_NAMES.map((name) => stageOf(name, means[name])).filter(({ requests }) => requests !== 0)
+}
+
+function stageOf(stage: StageName, { wait, work, queueLength }: StageMeans): Stage {
+  const requests = Math.max(wait?.count ?? 0, work?.count ?? 0)
+  return { stage, requests, waitMs: wait?.value ?? 0, workMs: work?.value ?? 0, queue: queueLength?.value ?? null }
+}
+
+function meanBetween(before: Metrics, after: Metrics, name: string): Mean | null {
+  const count = counterIncrease(before, after, `cnt_${name}`)
+  const sum = counterIncrease(before, after, `sum_${name}`)
+  return count === null || sum === null || count === 0 ? null : { count, value: sum / count }
+}
+
+function weightedMean(...parts: readonly (Mean | null)[]): Mean | null {
+  let count = 0
+  let sum = 0
+  for (const part of parts) {
+    if (part === null) continue
+    count += part.count
+    sum += part.count * part.value
+  }
+  return count === 0 ? null : { count, value: sum / count }
 }
 
 function subtract(total: Mean | null, part: Mean | null): Mean | null {
-  return total === null ? null : { count: total.count, ms: Math.max(0, total.ms - (part?.ms ?? 0)) }
+  return total === null ? null : { count: total.count, value: Math.max(0, total.value - (part?.value ?? 0)) }
 }
 
 /** A stage that is faster than this is not a bottleneck. */

@@ -18,7 +18,7 @@ import { dataFacts, recount } from '../health/data.ts'
 import { type HealthDetails, NO_DETAILS } from '../health/details.ts'
 import { judge } from '../health/judge.ts'
 import { limitsFrom } from '../health/limits.ts'
-import { measureProgress } from '../health/measure.ts'
+import { measureProgress } from '../health/progress.ts'
 import { RULES } from '../health/rules/index.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 

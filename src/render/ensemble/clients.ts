@@ -2,7 +2,8 @@
 
 import type { ClientMember } from '../../ensemble/clients/query-all.ts'
 import type { Client, EnsembleConnections } from '../../operations/ensemble/clients/connections.ts'
-import type { EnsembleSessions, SessionInfo } from '../../operations/ensemble/clients/sessions.ts'
+import type { SessionInfo } from '../../operations/ensemble/clients/session-info.ts'
+import type { EnsembleSessions } from '../../operations/ensemble/clients/sessions.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { hostText } from '../../support/host-port.ts'
 import { countOf, countOrDash, countText, spanText } from '../common/amounts.ts'

@@ -1,8 +1,9 @@
 /* The tables of members and clients on the screen of `ensemble top`. */
 
 import { topKey } from '../../operations/ensemble/top/history.ts'
+import type { TopMember, TopSample } from '../../operations/ensemble/top/sample.ts'
 import { type TopView, visibleClients, visibleMembers } from '../../operations/ensemble/top/view.ts'
-import type { TopMember, TopSample, TopUpdate } from '../../operations/ensemble/top/watch.ts'
+import type { TopUpdate } from '../../operations/ensemble/top/watch.ts'
 import { hostText } from '../../support/host-port.ts'
 import { countText, hexOrDash, sizeOrDash, spanText, sparkline } from '../common/amounts.ts'
 import { type Column, fitted, fittedTable } from '../common/fitted-table.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
+import type { TopSample } from '../../../src/operations/ensemble/top/sample.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { zkopsInPty } from '../../helpers/cli/pty.ts'
 import { zkops } from '../../helpers/cli/run.ts'

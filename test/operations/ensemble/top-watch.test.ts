@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { watchStatus } from '../../../src/operations/ensemble/status.ts'
-import { type TopOptions, type TopSample, watchTop } from '../../../src/operations/ensemble/top/watch.ts'
+import type { TopSample } from '../../../src/operations/ensemble/top/sample.ts'
+import { type TopOptions, watchTop } from '../../../src/operations/ensemble/top/watch.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 

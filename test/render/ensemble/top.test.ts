@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { appendSample, NO_HISTORY } from '../../../src/operations/ensemble/top/history.ts'
+import type { TopSample } from '../../../src/operations/ensemble/top/sample.ts'
 import { initialView, type TopView } from '../../../src/operations/ensemble/top/view.ts'
-import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { topFrame, topText } from '../../../src/render/ensemble/top.ts'
 import { topMember, topSample } from '../../helpers/builders/top-sample.ts'

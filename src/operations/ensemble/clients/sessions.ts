@@ -16,9 +16,7 @@ import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
-  type FromMember,
   flattenConnections,
-  type MemberConnection,
   type MemberConnections,
   type QueryableEnsemble,
   queryEnsemble,
@@ -28,18 +26,17 @@ import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type LiveContext, prefixChroot } from '../../../ensemble/session.ts'
-import { type Connection, readConnections } from '../../../net/observe/connections.ts'
-import { type Dump, type DumpReport, readDump } from '../../../net/observe/ephemerals.ts'
+import type { Dump } from '../../../net/observe/ephemerals.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
-import { stateOf } from '../../../net/observe/model.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hostText } from '../../../support/host-port.ts'
 import { checkAmbiguousId } from '../../../support/id64.ts'
-import type { Count, IsoTime } from '../../../support/json-types.ts'
+import type { Count } from '../../../support/json-types.ts'
 import { warn } from '../../../support/warn.ts'
 import { checkPath } from '../../../support/znode-path.ts'
 import { noZnode, readOnlyFinding } from '../../../znodes/live/znode.ts'
+import { type SessionInfo, sessionsOf } from './session-info.ts'
+import { type SessionSample, sampleSessions } from './session-sample.ts'
 
 export interface SessionsOptions extends LiveOptions {
   /** Send `dump`, or its AdminServer equivalent, to one member. */
@@ -58,25 +55,6 @@ export interface SessionsOptions extends LiveOptions {
 export interface SessionsMember extends ClientMember {
   /** @description Number of sessions on this member; null if not reported. */
   readonly sessions: Count | null
-}
-
-export interface SessionInfo extends Pick<Connection, 'secure' | 'lastOperation' | 'lastZxid' | 'maxLatencyMs'> {
-  readonly id: bigint
-  /** @description Null if the session is not connected to a member that reports its connections. */
-  readonly client: string | null
-  readonly member: string | null
-  readonly timeoutMs: Count | null
-  /** @description When the connection, not the session, was established. */
-  readonly connectedSince: IsoTime | null
-  readonly queued: Count
-  readonly received: Count
-  readonly sent: Count
-  /** @description Number of ephemeral znodes; null without --heavy or if not reported. */
-  readonly ephemerals: Count | null
-  /** @description The first paths of the ephemeral znodes, sorted. */
-  readonly paths: readonly string[]
-  /** @description When the session expires without further contact, according to the leader's dump command. */
-  readonly expiresAt: IsoTime | null
 }
 
 export interface PathOwner {
@@ -104,23 +82,15 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   if (options.path !== undefined) checkPath(options.path)
   const ensemble = await queryEnsemble(options, context.signal)
   refuseKeeper(ensemble.members)
-  const firstReports = await ensemble.all(readConnections)
-  const dumpAttempt = options.heavy ? await fetchDump(ensemble) : null
+  const sample = await sampleSessions(ensemble, options.heavy)
+  const { reports, dumpAttempt } = sample
   const dump = dumpAttempt?.dump ?? null
-  // A client that is moving to another member can be missing from one round, so a second round follows the dump.
-  const reports = dump === null ? firstReports : await ensemble.all(readConnections)
 
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
   const allSessions = sessionsOf(flattenConnections(reports), dump, maxPaths)
-  if (options.session !== undefined) {
-    // An id that consists only of digits may have been meant as hexadecimal.
-    const exists = (sessionId: bigint): boolean => allSessions.some(({ id }) => BigInt.asUintN(64, id) === sessionId)
-    checkAmbiguousId({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
-  }
+  checkSessionId(options, allSessions)
 
-  const disconnectedSessions = ensemble.isComplete ? disconnectedOwners(allSessions, firstReports, reports) : []
-  const hasDumpFailed = dumpAttempt !== null && dump === null
   const selectedSessions = allSessions.filter((session) => isSelected(session, path, options))
   return {
     ensemble: ensemble.name,
@@ -132,18 +102,33 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     sessionCount: allSessions.length,
     sessions: selectedSessions.sort(byRelevance).slice(0, options.top),
     omittedSessions: Math.max(0, selectedSessions.length - options.top),
-    findings: [
-      ...disconnectedSessions.slice(0, MAX_FINDINGS).map(noConnectionFinding),
-      ...unreportedFindings('connections', reports),
-      ...(hasDumpFailed ? unreportedFindings('sessions and ephemerals', [dumpAttempt]) : []),
-      ...ensemble.findings,
-    ],
+    findings: sessionFindings(allSessions, sample, ensemble),
   }
 }
 
 const MAX_PATHS_IN_LIST = 10
 const MAX_PATHS_IN_DETAIL = 1000
 const MAX_FINDINGS = 20
+
+/** An id that consists only of digits may have been meant as hexadecimal. */
+function checkSessionId({ session, sessionHexReading }: SessionsOptions, sessions: readonly SessionInfo[]): void {
+  if (session === undefined) return
+  const exists = (sessionId: bigint): boolean => sessions.some(({ id }) => BigInt.asUintN(64, id) === sessionId)
+  checkAmbiguousId({ value: session, hexReading: sessionHexReading }, 'session id', exists)
+}
+
+function sessionFindings(
+  sessions: readonly SessionInfo[],
+  { firstReports, dumpAttempt, reports }: SessionSample,
+  ensemble: QueryableEnsemble,
+): readonly Finding[] {
+  const disconnectedSessions = ensemble.isComplete ? disconnectedOwners(sessions, firstReports, reports) : []
+  const findings = disconnectedSessions.slice(0, MAX_FINDINGS).map(noConnectionFinding)
+  findings.push(...unreportedFindings('connections', reports))
+  const hasDumpFailed = dumpAttempt !== null && dumpAttempt.dump === null
+  if (hasDumpFailed) findings.push(...unreportedFindings('sessions and ephemerals', [dumpAttempt]))
+  return [...findings, ...ensemble.findings]
+}
 
 /** The owners of ephemerals that have no connection in either round of reports. Empty if a report is incomplete. */
 function disconnectedOwners(
@@ -167,71 +152,6 @@ function isSelected({ id, client }: SessionInfo, path: PathOwner | null, options
 function memberOf({ member, via, connections }: MemberConnections): SessionsMember {
   const ids = new Set(connections.flatMap(({ session }) => session ?? []))
   return { ...clientMember(member, via), sessions: via === null ? null : ids.size }
-}
-
-type MemberDump = FromMember<DumpReport>
-
-const DUMP_PREFERENCE = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
-
-/** Returns the first successful dump, or the last failure. The leader comes first, as its dump has the most data. */
-async function fetchDump(ensemble: QueryableEnsemble): Promise<MemberDump | null> {
-  const candidates = ensemble.members
-    .filter((member) => DUMP_PREFERENCE.includes(stateOf(member)))
-    .sort((a, b) => DUMP_PREFERENCE.indexOf(stateOf(a)) - DUMP_PREFERENCE.indexOf(stateOf(b)))
-  let lastDump: MemberDump | null = null
-  for (const member of candidates) {
-    lastDump = await ensemble.one(member, readDump)
-    if (lastDump.dump !== null) return lastDump
-  }
-  return lastDump
-}
-
-/** Lists every session that has a connection or appears in the dump. */
-export function sessionsOf(
-  connections: readonly MemberConnection[],
-  dump: Dump | null,
-  maxPaths: number,
-): SessionInfo[] {
-  const connectionById = new Map<bigint, MemberConnection>()
-  for (const candidate of connections) {
-    const id = candidate.connection.session
-    if (id === null) continue
-    const other = connectionById.get(id)
-    // A session that has moved may appear on both members. Use the newer connection.
-    if (other === undefined || connectedAtMs(other) < connectedAtMs(candidate)) connectionById.set(id, candidate)
-  }
-  const ids = new Set([...connectionById.keys(), ...(dump?.sessions.keys() ?? []), ...(dump?.ephemerals.keys() ?? [])])
-  return [...ids].map((id) => sessionOf(id, connectionById.get(id), dump, maxPaths))
-}
-
-const connectedAtMs = ({ connection }: MemberConnection): number => connection.establishedAt?.getTime() ?? 0
-
-function sessionOf(
-  id: bigint,
-  memberConnection: MemberConnection | undefined,
-  dump: Dump | null,
-  maxPaths: number,
-): SessionInfo {
-  const connection = memberConnection?.connection
-  const paths = dump?.ephemerals.get(id)
-  const dumpedSession = dump?.sessions.get(id)
-  return {
-    id,
-    client: connection === undefined ? null : hostText(connection.address, connection.port),
-    member: memberConnection?.member ?? null,
-    secure: connection?.secure ?? false,
-    timeoutMs: connection?.timeoutMs ?? dumpedSession?.timeoutMs ?? null,
-    lastOperation: connection?.lastOperation ?? null,
-    lastZxid: connection?.lastZxid ?? null,
-    connectedSince: connection?.establishedAt?.toISOString() ?? null,
-    queued: connection?.queued ?? 0,
-    received: connection?.received ?? 0,
-    sent: connection?.sent ?? 0,
-    maxLatencyMs: connection?.maxLatencyMs ?? null,
-    ephemerals: dump === null ? null : (paths?.length ?? 0),
-    paths: (paths ?? []).toSorted().slice(0, maxPaths),
-    expiresAt: dumpedSession?.expiresAt?.toISOString() ?? null,
-  }
 }
 
 const isDisconnectedOwner = ({ member, ephemerals }: SessionInfo): boolean => member === null && (ephemerals ?? 0) > 0

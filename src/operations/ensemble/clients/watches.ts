@@ -26,7 +26,7 @@ import { readWatches, readWatchSummary, type SummaryReport } from '../../../net/
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { checkPath } from '../../../support/znode-path.ts'
-import { sessionsOf } from './sessions.ts'
+import { sessionsOf } from './session-info.ts'
 
 export interface WatchesOptions extends LiveOptions {
   /** Send `wchp`, or its AdminServer equivalent, to every member. */

@@ -1,5 +1,5 @@
 /* Recent values for the graphs, limited to the number that a wide screen can show. */
-import type { TopMember, TopSample } from './watch.ts'
+import type { TopMember, TopSample } from './sample.ts'
 
 export interface TopHistory {
   readonly requests: readonly number[]

@@ -1,7 +1,7 @@
 /* The display state of `ensemble top`, the keys that change it, and the rows that it selects. */
 
 import type { TopClient } from '../../../ensemble/clients/clients.ts'
-import type { TopMember } from './watch.ts'
+import type { TopMember } from './sample.ts'
 
 export const TOP_SORTS = ['id', 'requests', 'latency', 'waiting', 'clients', 'lag'] as const
 

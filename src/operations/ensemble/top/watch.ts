@@ -11,43 +11,16 @@
  */
 
 import { accessOf } from '../../../ensemble/access.ts'
-import { clientsOf, type MemberConnections, type TopClient } from '../../../ensemble/clients/clients.ts'
-import { type MemberStatus, memberStatus } from '../../../ensemble/member-status.ts'
+import { clientsOf, type MemberConnections } from '../../../ensemble/clients/clients.ts'
 import type { ObservedTarget } from '../../../ensemble/observe-target.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type CachingPoller, createCachingPoller } from '../../../net/observe/caching-poller.ts'
 import { readConnections } from '../../../net/observe/connections.ts'
 import type { ObserveOptions } from '../../../net/observe/model.ts'
-import type { Count } from '../../../support/json-types.ts'
-import { type EnsembleStatus, type PollOptions, pollEnsemble, statusOf } from '../status.ts'
+import { type PollOptions, pollEnsemble } from '../status.ts'
 import { appendSample, NO_HISTORY, type TopHistory } from './history.ts'
-import { NO_RATES, type Rates, ratesBetween, type TimedResponse } from './rates.ts'
-
-export interface TopMember extends MemberStatus {
-  /** @description Packets from clients per second, including pings and monitoring queries. */
-  readonly requestsPerS: number | null
-  /** @description Transactions applied per second. */
-  readonly writesPerS: number | null
-  /** @description Mean request latency since the previous sample. Available from 3.6 on. */
-  readonly recentLatencyMs: number | null
-  /** @description Age of the member's data; null if the member has not responded. */
-  readonly ageMs: Count | null
-}
-
-export interface TopSample extends Omit<EnsembleStatus, 'members'> {
-  readonly members: readonly TopMember[]
-  readonly requestsPerS: number | null
-  readonly writesPerS: number | null
-  /** @description Mean request latency since the previous sample. Available from 3.6 on. */
-  readonly latencyMs: number | null
-  readonly connections: number | null
-  /** @description Clients by address, most connections first, at most 200; null if no member was queried for them. */
-  readonly clients: readonly TopClient[] | null
-  /** @description Number of addresses omitted from clients. */
-  readonly clientsLeftOut: Count
-  /** @description Members whose connections are not included in clients. */
-  readonly clientsMissing: readonly { readonly member: string; readonly why: 'not-told' | 'too-many' }[]
-}
+import { NO_RATES, ratesBetween } from './rates.ts'
+import { buildTopSample, type MemberRates, type TopSample } from './sample.ts'
 
 export interface TopUpdate {
   readonly sample: TopSample
@@ -63,7 +36,6 @@ export interface TopOptions extends PollOptions {
 }
 
 const SHORT_WAIT_MS = 1000
-const MAX_CLIENTS = 200
 
 export async function* watchTop(options: TopOptions, signal: AbortSignal): AsyncGenerator<TopUpdate> {
   const poller = createCachingPoller(Math.min(SHORT_WAIT_MS, options.everyMs), SHORT_WAIT_MS)
@@ -80,11 +52,6 @@ export async function* watchTop(options: TopOptions, signal: AbortSignal): Async
     history = appendSample(history, top)
     yield { sample: top, history, everyMs: options.everyMs }
   }
-}
-
-interface MemberRates {
-  readonly response: TimedResponse
-  readonly rates: Rates
 }
 
 function computeRates(
@@ -106,57 +73,9 @@ function computeRates(
   return newRates
 }
 
-function buildTopSample(
-  observation: ObservedTarget,
-  ratesByMember: ReadonlyMap<string, MemberRates>,
-  now: number,
-  clients: readonly TopClient[] | null,
-  unlistedMembers: TopSample['clientsMissing'],
-): TopSample {
-  const { overview } = observation
-  const memberRates = overview.members.map((member) => ratesByMember.get(memberKey(member)))
-  const rates = memberRates.map((entry) => entry?.rates ?? NO_RATES)
-  const members = overview.members.map((member, i): TopMember => {
-    const { requestsPerS, writesPerS, timed } = rates[i]!
-    const answeredAtMs = memberRates[i]?.response.atMs
-    return {
-      ...memberStatus(member, overview),
-      requestsPerS,
-      writesPerS,
-      recentLatencyMs: meanLatencyMs([timed]),
-      ageMs: answeredAtMs === undefined ? null : Math.max(0, Math.round(now - answeredAtMs)),
-    }
-  })
-  return {
-    ...statusOf(observation),
-    members,
-    requestsPerS: combineMembers(members, 'requestsPerS', add),
-    // Every member applies the same transactions, so use the maximum instead of the sum.
-    writesPerS: combineMembers(members, 'writesPerS', Math.max),
-    latencyMs: meanLatencyMs(rates.map(({ timed }) => timed)),
-    connections: combineMembers(members, 'connections', add),
-    clients: clients?.slice(0, MAX_CLIENTS) ?? null,
-    clientsLeftOut: Math.max(0, (clients?.length ?? 0) - MAX_CLIENTS),
-    clientsMissing: unlistedMembers,
-  }
-}
-
-const add = (a: number, b: number): number => a + b
-
-/** Returns null if no member reports the field. */
-function combineMembers(
-  members: readonly TopMember[],
-  field: 'requestsPerS' | 'writesPerS' | 'connections',
-  combine: (a: number, b: number) => number,
-): number | null {
-  const values = members.map((member) => member[field]).filter((value) => value !== null)
-  return values.length === 0 ? null : values.reduce((a, b) => combine(a, b))
-}
-
-/** The mean over all requests in `timings`, or null if no request was timed. */
-function meanLatencyMs(timings: readonly Rates['timed'][]): number | null {
-  const count = timings.reduce((sum, timed) => sum + (timed?.count ?? 0), 0)
-  return count === 0 ? null : timings.reduce((sum, timed) => sum + (timed?.totalMs ?? 0), 0) / count
+interface ConnectionLists {
+  readonly reports: readonly MemberConnections[]
+  readonly unlistedMembers: TopSample['clientsMissing']
 }
 
 /** Queries only the members that responded in this sample, so that a hung member is not queried repeatedly. */
@@ -165,7 +84,7 @@ async function queryConnections(
   { maxConnections }: TopOptions,
   poller: CachingPoller,
   signal: AbortSignal,
-) {
+): Promise<ConnectionLists> {
   const options: ObserveOptions = { ...(await accessOf(observation.target)), timeoutMs: SHORT_WAIT_MS, signal }
   const reports: MemberConnections[] = []
   const unlistedMembers: TopSample['clientsMissing'][number][] = []
