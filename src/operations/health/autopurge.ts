@@ -1,8 +1,7 @@
 import { type Member, settingOf } from '../../config/member.ts'
+import { MIN_RETAINED_SNAPSHOTS } from '../../config/profiles/space.ts'
 import { purgeIntervalOf } from '../../config/purge-interval.ts'
 import { HOUR_MS } from '../../support/duration.ts'
-
-export const MIN_RETAINED_SNAPSHOTS = 3
 
 /** Returns null if autopurge is off. */
 export function autopurgeOf(member: Member): { readonly hours: number; readonly keep: number } | null {

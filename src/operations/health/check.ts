@@ -12,36 +12,32 @@
  * reported as a finding and never hides the verdict.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
-import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
+import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemble/member-status.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey, type QuorumView } from '../../ensemble/overview.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'
 import { otherJobs, stateOfJob, withAllEvents } from '../../ensemble/state/jobs.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
-import type { Alert, Job, ReadState, StoredEvent } from '../../ensemble/state/state.ts'
-import { ownerOf, readOwnState, stateFileFor, stateTarget } from '../../ensemble/state/state-owner.ts'
+import type { ReadState } from '../../ensemble/state/state.ts'
+import { ownerOf, readOwnState, stateTarget } from '../../ensemble/state/state-owner.ts'
 import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
-import { ZkopsError } from '../../support/errors.ts'
-import { bySeverity, type Finding } from '../../support/finding.ts'
+import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
+import { applyRules, type Judgement, type MaintenanceWindows, verdictOf } from './apply-rules.ts'
 import { backupMetrics } from './backup.ts'
 import { changesOf, type FaultChange } from './changes.ts'
-import { checksOf, type RuleCheck } from './checks.ts'
-import { eventsOf, lastingEvents } from './events.ts'
-import { faultsOf, withAftermathAsNotes } from './faults.ts'
-import { type HealthStatus, judge, statusOf } from './judge.ts'
-import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
+import type { RuleCheck } from './checks.ts'
+import type { HealthStatus } from './judge.ts'
+import type { LimitFlags } from './limits.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import { nextState } from './next-state.ts'
+import { prepareRun, type Run } from './prepare-run.ts'
 import { backupAge } from './rules/backups.ts'
-import { clientPort } from './rules/client-ports.ts'
-import { execFailed } from './rules/visibility.ts'
 import { takeSample } from './sample.ts'
 import { ignoredState, missingDirectory, withStateLock, writeState } from './state-file.ts'
 import type { HealthView } from './view.ts'
@@ -152,68 +148,9 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   return withStateLock(file, waitMs, async () => check(run, await readState()))
 }
 
-/** Resolves the target, the rules and the state files, and waits for the splay. */
-async function prepareRun(options: CheckOptions): Promise<Run> {
-  const found = await findTarget(options)
-  const { target } = found
-  const repository = options.backup ?? target.backup
-  if (repository === undefined && options.only.some((name) => name.endsWith('backup-age'))) {
-    throw new ZkopsError('usage', 'the rule backup-age requires --repo, or backup.repo in zkops.yaml')
-  }
-
-  const limits = limitsFrom(target.thresholds, options)
-  // Switching off both thresholds of client-port is the same as skipping the rule.
-  const probesPorts = limits(clientPort).warn !== null || limits(clientPort).critical !== null
-  const skip = probesPorts ? options.skip : [...options.skip, clientPort.code]
-  const rules = chosenRules(options.only, skip)
-    .filter((rule) => rule.perMember || options.server === undefined)
-    .filter((rule) => rule !== backupAge || repository !== undefined)
-
-  const ensembleFile = stateFileFor(target, options.state) ?? null
-  const file = stateFileFor(target, options.state, options.server) ?? null
-  await sleep(Math.random() * options.splayMs, undefined, { signal: options.signal })
-  const local = options.local ?? (await localByDefault(target, options))
-  const resolvedOptions = { ...options, skip, backup: repository, local }
-  return { found, rules, limits, options: resolvedOptions, file, ensembleFile, job: jobOf(options) }
-}
-
-/** A probe of one member gets no host checks, because a full disk must not make its platform restart the server. */
-async function localByDefault(target: Target, { server }: CheckOptions): Promise<true | undefined> {
-  const hasOwnAccess = target.source.kind === 'host' || target.servers.some(({ exec }) => exec !== null)
-  if (hasOwnAccess || server !== undefined || process.env.ZKOPS_NO_LOCAL) return undefined
-  const { hasLocalMember } = await import('./local-member.ts')
-  // False would also switch off the checks through exec.
-  return hasLocalMember(target) ? true : undefined
-}
-
-/**
- * Several jobs can share a state file, each with its own previous run. A job is identified by its output and its flags,
- * which are written as in "local=true skip=latency skip=purge".
- */
-function jobOf({ output = 'plain', only, skip, warn, critical, local, backup, remindMs }: CheckOptions): Job {
-  const flags = Object.entries({ only, skip, warn, critical, local, repo: backup?.repo, remindMs })
-  const settings = flags.flatMap(([name, value]) => [value ?? []].flat().map((entry) => `${name}=${entry}`))
-  return { output, settings: settings.sort().join(' ') }
-}
-
-interface Run {
-  readonly job: Job
-  /** Explains why the default state file is not used. */
-  readonly note?: Finding
-  readonly found: FoundTarget
-  readonly rules: ReturnType<typeof chosenRules>
-  readonly limits: ReturnType<typeof limitsFrom>
-  readonly options: CheckOptions
-  /** The state file to write, if any. */
-  readonly file: string | null
-  /** The state file of the whole ensemble, next to which its maintenance window is stored. */
-  readonly ensembleFile: string | null
-}
-
 async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
-  const { found, rules, limits, options, job } = run
+  const { found, rules, limits, options } = run
   const { target } = found
-  const { state } = storedState
   const before = previousState(run, storedState)
   // A state file in an unsupported format must not be overwritten.
   const file = storedState.unsupported ? null : run.file
@@ -221,30 +158,13 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
 
   const addresses = view.members.map(({ address }) => address)
   const windows = await findSilence(target, run.ensembleFile ?? undefined, addresses)
-  const { judged, reported, events, alerts } = applyRules(run, view, windows)
-  const { checks, gaps, toCheckMore, isUnanswered } = checksOf(view, rules, limits, reported)
-  const lacksAnswer = isUnanswered(options.only)
-
-  const now = view.at.getTime()
-  const isVerdictUnknown = verdictOf(view, judged, lacksAnswer) === 'unknown'
-  const faults = faultsOf(view, judged, gaps, isVerdictUnknown)
-  const alertUpdate = options.remindMs === undefined ? undefined : changesOf(alerts, faults, now, options.remindMs)
-  const newState = {
-    ...nextState(view, stateTarget(target, options.server), judged),
-    job,
-    events,
-    alerts: alertUpdate?.alerts,
-  }
-  const jobs = state === null ? [] : otherJobs(state, job, now)
-  const writeFindings = file === null ? [] : await writeState(file, { ...newState, owner: ownerOf(target), jobs })
-  const isSaved = file !== null && writeFindings.length === 0
-  // Without saved alerts, the next run could not tell what has changed.
-  const areAlertsLost = alertUpdate !== undefined && !isSaved
-  const changes = areAlertsLost ? null : alertUpdate?.changes
+  const judgement = applyRules(run, view, windows)
+  const { reportedFindings, checks, toCheckMore, lacksAnswer } = judgement
+  const { writeFindings, changes } = await recordRun({ ...run, file }, view, judgement, storedState)
 
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
-  const findings = [...reported, ...stateNotes(run, storedState, windows), ...writeFindings, ...localFindings]
+  const findings = [...reportedFindings, ...stateNotes(run, storedState, windows), ...writeFindings, ...localFindings]
   return {
     ensemble: name,
     status: verdictOf(view, findings, lacksAnswer),
@@ -255,7 +175,7 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
     findings,
     checks,
     toCheckMore,
-    ...(reported.some(({ severity }) => severity !== 'info') && { next: diagnoseCommand(target) }),
+    ...(reportedFindings.some(({ severity }) => severity !== 'info') && { next: diagnoseCommand(target) }),
     metrics: [
       ...metricsOf(view, limits, view.expected.singleMember),
       ...backupMetrics(view.backup, view, limits(backupAge)),
@@ -266,44 +186,41 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
   }
 }
 
+interface RecordedRun {
+  /** Empty unless the state could not be written. */
+  readonly writeFindings: readonly Finding[]
+  readonly changes: HealthResult['changes']
+}
+
+/** Writes the state for the next run, if there is a state file, and returns what --changes has to report. */
+async function recordRun(
+  { found, options, job, file }: Run,
+  view: HealthView,
+  { ownFindings, events, alerts, faults }: Judgement,
+  { state }: ReadState,
+): Promise<RecordedRun> {
+  const { target } = found
+  const now = view.at.getTime()
+  const alertUpdate = options.remindMs === undefined ? undefined : changesOf(alerts, faults, now, options.remindMs)
+  const newState = {
+    ...nextState(view, stateTarget(target, options.server), ownFindings),
+    job,
+    events,
+    alerts: alertUpdate?.alerts,
+  }
+  const jobs = state === null ? [] : otherJobs(state, job, now)
+  const writeFindings = file === null ? [] : await writeState(file, { ...newState, owner: ownerOf(target), jobs })
+
+  if (alertUpdate === undefined) return { writeFindings, changes: undefined }
+  // Without saved alerts, the next run could not tell what has changed.
+  const isSaved = file !== null && writeFindings.length === 0
+  return { writeFindings, changes: isSaved ? alertUpdate.changes : null }
+}
+
 /** A read-only check sees the events of all jobs. Any other compares with the previous run of its own job. */
 function previousState({ options, job }: Run, { state }: ReadState): HealthView['before'] {
   if (state === null) return null
   return options.readOnly ? withAllEvents(state) : stateOfJob(state, job, Date.now())
-}
-
-type MaintenanceWindows = Awaited<ReturnType<typeof findSilence>>
-
-interface Judgement {
-  /** What this run has found. */
-  readonly judged: readonly Finding[]
-  /** The same, together with the events that are repeated from earlier runs. */
-  readonly reported: readonly Finding[]
-  /** The events to store for later runs. */
-  readonly events: readonly StoredEvent[]
-  /** The alerts of the previous run. */
-  readonly alerts: readonly Alert[]
-}
-
-function applyRules(
-  { rules, limits, options }: Run,
-  view: HealthView,
-  { silence, expired }: MaintenanceWindows,
-): Judgement {
-  // A rule that --only selects must not pass in silence because exec failed.
-  const impliedRules = chosenRules([], options.skip).filter((rule) => rule === execFailed && !rules.includes(rule))
-  const alerts = options.readOnly ? [] : (view.before?.alerts ?? [])
-  const judged = withAftermathAsNotes(judge(view, [...rules, ...impliedRules], limits, silence, expired), alerts)
-
-  const { held, stored: events } = eventsOf(view, judged, { rules, holdMs: options.holdMs ?? 0, silence })
-  const lastingFindings = options.readOnly ? lastingEvents(view, judged, rules) : []
-  return { judged, reported: [...judged, ...held, ...lastingFindings].sort(bySeverity), events, alerts }
-}
-
-/** `lacksAnswer` means that the rules of --only were not checked. The verdict is then unknown, unless there is a fault. */
-function verdictOf(view: HealthView, findings: readonly Finding[], lacksAnswer: boolean): HealthStatus {
-  const ruleFindings = findings.filter(({ code }) => code !== execFailed.code)
-  return lacksAnswer && statusOf(view, ruleFindings) === 'ok' ? 'unknown' : statusOf(view, findings)
 }
 
 /** Reports a state file or a maintenance window that could not be used. */

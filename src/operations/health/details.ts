@@ -1,11 +1,8 @@
 /* Collects data beyond the members' standard responses, but only if a selected rule needs it and it is permitted. */
 
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
-import type { TargetServer } from '../../config/inventory/target.ts'
-import type { Member } from '../../config/member.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
-import { hasAnswered } from '../../ensemble/client-ports/configured.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
@@ -13,10 +10,12 @@ import type { Answer } from '../../ensemble/preflight/answer.ts'
 import { type TopClient, topClient } from '../../net/observe/connections.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { type BackupFacts, backupFacts } from './backup.ts'
+import { certificatesOf } from './certificate-details.ts'
 import type { CertificateValidity } from './certs/validity.ts'
 import { type CountSamples, type DataFacts, dataFacts, recount } from './data.ts'
 import type { HostDetails, LocalFacts } from './local.ts'
-import type { Measured, Progress } from './measure.ts'
+import type { Measured } from './measure.ts'
+import type { Progress } from './progress.ts'
 import type { Rule } from './rule.ts'
 
 export interface HealthDetails {
@@ -69,14 +68,10 @@ export async function collectDetails(
   options: DetailOptions,
 ): Promise<CollectedDetails> {
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
-  const hostScope = hostScopeOf(options)
-  const skipsHosts = hostScope === 'none' || !HOST_RULES.some(isSelected)
   const { signal } = options
-  const surveysHosts =
-    !skipsHosts && (hostScope === 'exec-and-local' || target.servers.some(({ exec }) => exec !== null))
-  const { overview, hostDetails } = surveysHosts
-    ? await withHostSurveys(initialOverview, target, options)
-    : { overview: initialOverview, hostDetails: null }
+  const skipsHosts = hostScopeOf(options) === 'none' || !HOST_RULES.some(isSelected)
+  const hostDetails = skipsHosts ? null : await surveyPermittedHosts(initialOverview, target, options)
+  const overview = hostDetails === null ? initialOverview : overviewWithHostMetrics(initialOverview, hostDetails)
 
   const comparesData = isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
   const comparesCounts = isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
@@ -136,16 +131,21 @@ const HOST_RULES: readonly Rule['code'][] = [
   'health.exec-failed',
 ]
 
-async function withHostSurveys(
-  overview: Overview,
+/** Null if no host may be inspected. */
+async function surveyPermittedHosts(
+  { members }: Overview,
   target: Target,
   options: DetailOptions,
-): Promise<{ overview: Overview; hostDetails: HostDetails }> {
-  const { surveyHosts } = await import('./local.ts')
+): Promise<HostDetails | null> {
   const includeLocal = hostScopeOf(options) === 'exec-and-local'
-  const hostDetails = await surveyHosts(overview.members, target, { includeLocal, signal: options.signal })
-  const members = overview.members.map((member) => withHostMetrics(member, hostDetails))
-  return { overview: { ...overview, members }, hostDetails }
+  const hasExec = target.servers.some(({ exec }) => exec !== null)
+  if (!includeLocal && !hasExec) return null
+  const { surveyHosts } = await import('./local.ts')
+  return surveyHosts(members, target, { includeLocal, signal: options.signal })
+}
+
+function overviewWithHostMetrics(overview: Overview, hosts: HostDetails): Overview {
+  return { ...overview, members: overview.members.map((member) => withHostMetrics(member, hosts)) }
 }
 
 async function checkNextStarts(
@@ -200,57 +200,4 @@ async function clientsOf(
     nearLimit.map(async (member) => [memberKey(member), await topClient(member, options)] as const),
   )
   return new Map(topClients.flatMap(([key, top]) => (top === null ? [] : [[key, top] as const])))
-}
-
-/** Skips quorum and election ports: each handshake adds a line to the server log, and checks run every minute. */
-async function certificatesOf(
-  target: Target,
-  { members }: Overview,
-  configs: readonly Member[],
-  clientPorts: HealthDetails['clientPorts'],
-  options: DetailOptions,
-): Promise<readonly CertificateValidity[]> {
-  const mayUseTls =
-    target.tls !== null || configs.length > 0 || target.servers.some(({ ports }) => ports.secure !== null)
-  const probedPorts = members.flatMap((member) => {
-    const ports = clientPorts?.get(memberKey(member)) ?? []
-    return ports
-      .filter(({ kind }) => kind === 'tls')
-      .map(({ host, port, probe }) => ({ member: member.address.id, host, port, chain: probe.chain ?? [] }))
-  })
-  if (!mayUseTls && probedPorts.length === 0) return []
-
-  // `clientCertificates` contacts the TLS ports of the servers in its target. If nothing is configured for TLS, it gets
-  // no servers and only reads the chains of the probed ports.
-  const tlsTarget = handshakeTarget(mayUseTls ? target : { ...target, servers: [] }, members, options)
-  const { clientCertificates } = await import('./certs/validity.ts')
-  return clientCertificates(tlsTarget, configs, options.signal, probedPorts)
-}
-
-/** Narrows the target to the members that responded, or failed with a TLS error, which a certificate may have caused. */
-function handshakeTarget(
-  target: Target,
-  members: readonly ObservedMember[],
-  { sparesClientPorts }: DetailOptions,
-): Target {
-  const addresses = members
-    .filter(({ answer, failures }) => answer !== null || failures.some(({ code }) => code === 'server.tls'))
-    .map(({ address }) => address)
-  const wasQueriedWithTls = (id: number): boolean =>
-    target.tls !== null && members.some((member) => member.address.id === id && hasAnswered(member))
-  const isSpared = (id: number): boolean => sparesClientPorts === true && !wasQueriedWithTls(id)
-  return {
-    ...target,
-    servers: target.servers
-      .filter(({ id }) => addresses.some((address) => address.id === id))
-      .map((server) => (isSpared(server.id) ? withoutSecurePort(server) : server)),
-    connect: target.connect.filter(({ host, port }) =>
-      addresses.some((address) => address.host === host && (address.clientPort ?? address.securePort) === port),
-    ),
-  }
-}
-
-/** Hides the TLS client port from the certificate check, so that the port gets no handshake. */
-function withoutSecurePort(server: TargetServer): TargetServer {
-  return { ...server, ports: { ...server.ports, secure: null } }
 }

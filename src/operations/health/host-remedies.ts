@@ -1,11 +1,11 @@
 /* Remedies with a command that reads a member's files. */
 
+import { MIN_RETAINED_SNAPSHOTS } from '../../config/profiles/space.ts'
 import { memberCommand } from '../../ensemble/member-command.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { MIN_RETAINED_SNAPSHOTS } from './autopurge.ts'
 import type { HealthView } from './view.ts'
 
 /** Adds a purge preview if the member has an exec, or its zoo.cfg or data directories are known. */

@@ -6,9 +6,8 @@
 
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Metrics, ObservedMember } from '../../net/observe/model.ts'
-import { isUnresponsive } from './gaps.ts'
-import { type Issue, type Limits, metric, namesOf, rounded, severityOf } from './rule.ts'
-import { type HealthView, votersAmong } from './view.ts'
+import type { Limits } from './rule.ts'
+import type { HealthView } from './view.ts'
 
 export interface Timer {
   /** The names of the server's summary metrics, without the `sum_` or `cnt_` prefix. */
@@ -54,22 +53,37 @@ export const lowestLimit = ({ warn, critical }: Limits): number => Math.min(warn
 export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer, limits: Limits): Latency {
   const limit = lowestLimit(limits)
   const currentMetrics: Metrics = member.answer?.metrics ?? new Map()
-  const storedMetrics = hasRecentRun(member, view) ? view.lastSample(member)!.metrics : {}
-  const sinceRun = periodOf(new Map(Object.entries(storedMetrics)), currentMetrics, timer)
-  const samples = [currentMetrics, ...(view.measured?.samples.get(memberKey(member)) ?? [])]
-  const measuredPeriods = samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
+  const sinceRun = periodOf(recentRunMetrics(member, view), currentMetrics, timer)
+  const laterSamples = view.measured?.samples.get(memberKey(member)) ?? []
+  const measuredPeriods = periodsBetween([currentMetrics, ...laterSamples], timer)
   const periods = sinceRun === undefined ? measuredPeriods : [sinceRun, ...measuredPeriods]
 
-  if (periods.length === 0) {
-    // There is nothing to compare with. But if no request has ever reached the limit, no further sample is needed.
-    const slowestMs = timer.ceiling === undefined ? undefined : currentMetrics.get(timer.ceiling)
-    if (slowestMs !== undefined && slowestMs < limit) return { kind: 'idle' }
-    return { kind: countersOf(timer).every((name) => currentMetrics.has(name)) ? 'unsampled' : 'unreported' }
-  }
+  if (periods.length === 0) return latencyOfOneSample(currentMetrics, timer, limit)
   if (sinceRun !== undefined && sinceRun.count >= timer.enough && meanOf(sinceRun) >= limit) {
     return { kind: 'slow', meanMs: meanOf(sinceRun), when: view.since(member) }
   }
   return confirmedLatency(periods, limit)
+}
+
+/** Empty if there was no recent run. */
+function recentRunMetrics(member: ObservedMember, view: HealthView): Metrics {
+  return hasRecentRun(member, view) ? new Map(Object.entries(view.lastSample(member)!.metrics)) : new Map()
+}
+
+function periodsBetween(samples: readonly Metrics[], timer: Timer): readonly Period[] {
+  const periods: Period[] = []
+  for (let i = 1; i < samples.length; i++) {
+    const period = periodOf(samples[i - 1]!, samples[i]!, timer)
+    if (period !== undefined) periods.push(period)
+  }
+  return periods
+}
+
+/** One sample gives no mean. But if no request has ever reached the limit, no further sample is needed. */
+function latencyOfOneSample(metrics: Metrics, timer: Timer, limit: number): Latency {
+  const slowestMs = timer.ceiling === undefined ? undefined : metrics.get(timer.ceiling)
+  if (slowestMs !== undefined && slowestMs < limit) return { kind: 'idle' }
+  return { kind: countersOf(timer).every((name) => metrics.has(name)) ? 'unsampled' : 'unreported' }
 }
 
 /** The latency counts as slow only if it is so in two periods, and has not recovered in the last one with requests. */
@@ -93,51 +107,4 @@ function periodOf(before: Metrics, after: Metrics, { names }: Timer): Period | u
   // A missing counter gives NaN, and a reset one a negative growth. Both fail this test.
   if (![...times, ...counts].every((value) => value >= 0)) return undefined
   return { timeMs: times.reduce((a, b) => a + b), count: counts.reduce((a, b) => a + b) }
-}
-
-/** Creates the issue for a slow period. `what` is the subject of the message. */
-export function slowIssue(latency: Latency, what: string, limits: Limits): Issue | undefined {
-  if (latency.kind !== 'slow') return undefined
-  return {
-    severity: severityOf(latency.meanMs, limits)!,
-    message: `${what} took ${rounded(latency.meanMs)} ms on average ${latency.when}`,
-    evidence: { value: latency.meanMs, warn: limits.warn, critical: limits.critical },
-  }
-}
-
-/** With fewer requests, the 99th percentile is just the slowest request, usually the first after a start. */
-const PERCENTILE_REQUESTS = 1000
-
-export function percentileNote(member: ObservedMember, name: string, what: string, limits: Limits): Issue | undefined {
-  const value = metric(member, `p99_${name}`)
-  const requests = metric(member, `cnt_${name}`)
-  const hasFewRequests = requests !== null && requests < PERCENTILE_REQUESTS
-  if (value === null || hasFewRequests || value < lowestLimit(limits)) return undefined
-  // Only the default provider reports a maximum.
-  const period = metric(member, `max_${name}`) === null ? 'of up to ten minutes' : 'of the whole uptime'
-  return {
-    severity: 'info',
-    message: `the 99th percentile ${what} ${period} is ${rounded(value)} ms`,
-    evidence: { value, warn: limits.warn, critical: limits.critical },
-    remedy: ({ live }) =>
-      `No action is needed unless clients are affected now. To measure that, run: ${live('health canary')}`,
-  }
-}
-
-const LINKS = 'the links between the members for packet loss ("ss -ti" shows retransmissions)'
-
-/** The remedy for slow requests. It blames or clears the disks only if the fsync times of the voters were measured. */
-export function slowWriteRemedy(view: HealthView): string {
-  const voters = votersAmong(view).filter((member) => !isUnresponsive(member))
-  const kinds = voters.map((member) => latencyOf(member, view, FSYNCS, FSYNC_LIMITS).kind)
-  const slowVoters = voters.filter((_, i) => kinds[i] === 'slow')
-  if (slowVoters.length > 0) return `Check the transaction log device of ${namesOf(slowVoters)}, where fsyncs are slow.`
-
-  const isFast = (member: ObservedMember, i: number): boolean =>
-    kinds[i] === 'fast' || (metric(member, 'max_fsynctime') ?? Infinity) < lowestLimit(FSYNC_LIMITS)
-  const seesAll = !view.expected.singleMember && !view.moreVoters && view.unseenVoters === 0
-  const otherSuspects = `${view.isEnsemble ? `${LINKS}, ` : ''}JVM pauses and the load from clients`
-  return seesAll && voters.every(isFast)
-    ? `The disks are fast. Check ${otherSuspects}.`
-    : `Check the fsync times, ${otherSuspects}.`
 }

@@ -1,19 +1,15 @@
-/* Measures latency and progress during the check, unless the previous run is conclusive. Each takes about one timeout. */
+/*
+ * Measures latency during the check, unless the previous run is conclusive. The metrics are sampled again, and if
+ * client traffic still shows nothing about writes, the opening of a session is timed. All this takes about one timeout.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { accessOf } from '../../ensemble/access.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { memberKey, type Overview } from '../../ensemble/overview.ts'
+import { memberKey } from '../../ensemble/overview.ts'
 import { remainingTimeoutMs } from '../../net/exchange.ts'
 import { resample } from '../../net/observe/ensemble.ts'
-import {
-  isInQuorum,
-  type Metrics,
-  type ObservedMember,
-  type ObserveOptions,
-  sessionTimeoutOf,
-  stateOf,
-} from '../../net/observe/model.ts'
+import { isInQuorum, type Metrics, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
 import { clientEndpoint } from '../../net/observe/source.ts'
 import { FSYNCS, hasRecentRun, latencyOf, lowestLimit, READS, REQUESTS, type Timer, WRITES } from './latency.ts'
 import type { LimitsOf } from './limits.ts'
@@ -53,31 +49,49 @@ export async function measureLatency(
     signal,
   })
   const latencyRules = rules.filter((rule) => rule.code in TIMERS && lowestLimit(limitsOf(rule)) < Infinity)
-  const samples = new Map<string, Metrics[]>()
-  const viewWithSamples: HealthView = { ...view, measured: { samples } }
-  const isInconclusive = (member: ObservedMember): boolean =>
-    latencyRules.some((rule) =>
-      ['suspect', 'unsampled'].includes(latencyOf(member, viewWithSamples, TIMERS[rule.code]!, limitsOf(rule)).kind),
-    )
-
-  for (let i = 0; i < MAX_PERIODS && view.members.some(isInconclusive); i++) {
-    await sleep(Math.min(PERIOD_MS, target.timeoutMs * MAX_PERIOD_SHARE), undefined, { signal })
-    const laterSamples = await resample(view.members, await access())
-    for (const [n, { answer }] of laterSamples.entries()) {
-      const key = memberKey(view.members[n]!)
-      if (answer !== null) samples.set(key, [...(samples.get(key) ?? []), answer.metrics])
-    }
-  }
+  const periodMs = Math.min(PERIOD_MS, target.timeoutMs * MAX_PERIOD_SHARE)
+  const samples = await sampleUntilConclusive(view, latencyRules, limitsOf, async () => {
+    await sleep(periodMs, undefined, { signal })
+    return resample(view.members, await access())
+  })
 
   const writeRule = latencyRules.find((rule) => TIMERS[rule.code] === WRITES)
   if (writeRule === undefined) return { samples }
-  const member = memberToProbe(viewWithSamples, limitsOf(writeRule))
+  const member = memberToProbe({ ...view, measured: { samples } }, limitsOf(writeRule))
   if (member === undefined) return { samples }
   const ms = await fastestSession(member, lowestLimit(limitsOf(writeRule)), deadline, await access())
   return { samples, write: ms === undefined ? undefined : { member: memberKey(member), ms } }
 }
 
-const acceptsWrites = (member: ObservedMember): boolean =>
+/** `nextSample` returns the members in the order of the view. */
+async function sampleUntilConclusive(
+  view: HealthView,
+  rules: readonly Rule[],
+  limitsOf: LimitsOf,
+  nextSample: () => Promise<readonly ObservedMember[]>,
+): Promise<Measured['samples']> {
+  const samples = new Map<string, Metrics[]>()
+  for (let period = 0; period < MAX_PERIODS; period++) {
+    if (!needsAnotherSample({ ...view, measured: { samples } }, rules, limitsOf)) break
+    for (const [i, { answer }] of (await nextSample()).entries()) {
+      const key = memberKey(view.members[i]!)
+      if (answer !== null) samples.set(key, [...(samples.get(key) ?? []), answer.metrics])
+    }
+  }
+  return samples
+}
+
+function needsAnotherSample(view: HealthView, rules: readonly Rule[], limitsOf: LimitsOf): boolean {
+  for (const member of view.members) {
+    for (const rule of rules) {
+      const { kind } = latencyOf(member, view, TIMERS[rule.code]!, limitsOf(rule))
+      if (kind === 'suspect' || kind === 'unsampled') return true
+    }
+  }
+  return false
+}
+
+export const acceptsWrites = (member: ObservedMember): boolean =>
   (isInQuorum(member) || stateOf(member) === 'standalone') && !member.answer!.refusesClients
 
 /** On an idle server, only a write this many times slower than the limit justifies a session. */
@@ -125,60 +139,4 @@ async function fastestSession(
     if (attempt.outcome === 'timeout') break
   }
   return times.length === 0 ? undefined : Math.min(...times)
-}
-
-export type Progress =
-  | { readonly kind: 'working' | 'unknown' }
-  | { readonly kind: 'stalled'; readonly waitedMs: number; readonly outstanding: number }
-
-/** A busy server applies a write in this time, and so needs no session. */
-const PAUSE_MS = 100
-/** A server that closes the connection sooner has refused the session. A later close is the session's own timeout. */
-const REFUSAL_MS = 2000
-
-const outstandingOf = (member: ObservedMember): number => metric(member, 'outstanding_requests') ?? 0
-
-/**
- * The progress of each serving member that has outstanding requests, by `memberKey`. Latency cannot show a hung fsync,
- * because only completed requests are measured. The evidence is in srvr, so the default whitelist is enough.
- */
-export async function measureProgress(
-  { members }: Overview,
-  target: Target,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, Progress>> {
-  const busyMembers = members.filter(
-    (member) => acceptsWrites(member) && outstandingOf(member) > 0 && sessionTimeoutOf(member) === undefined,
-  )
-  if (busyMembers.length === 0) return new Map()
-  const options = { ...(await accessOf(target)), signal }
-  await sleep(PAUSE_MS, undefined, { signal })
-  return new Map(
-    await Promise.all(
-      busyMembers.map(async (member) => [memberKey(member), await progressOf(member, options)] as const),
-    ),
-  )
-}
-
-/** A queue that does not move is only a suspicion: it may consist of reads, or the counter may have leaked. */
-async function progressOf(member: ObservedMember, options: ObserveOptions): Promise<Progress> {
-  const sinceFirstSample = async (): Promise<'working' | 'unknown' | 'unchanged'> => {
-    const laterSample = (await resample([member], options))[0]!
-    if (!acceptsWrites(laterSample) || laterSample.answer!.zxid === null) return 'unknown'
-    return laterSample.answer!.zxid === member.answer!.zxid && outstandingOf(laterSample) > 0 ? 'unchanged' : 'working'
-  }
-  const beforeSession = await sinceFirstSample()
-  if (beforeSession !== 'unchanged') return { kind: beforeSession }
-
-  const endpoint = clientEndpoint({ address: member.address, tls: options.tls })
-  if (endpoint === null) return { kind: 'unknown' }
-  const { timeSession } = await import('../../net/client/session-probe.ts')
-  const session = await timeSession({ host: member.address.host, ...endpoint }, options)
-  if (session?.outcome === 'granted') return { kind: 'working' }
-  if (session === undefined || (session.outcome === 'closed' && session.ms < REFUSAL_MS)) return { kind: 'unknown' }
-
-  // An overloaded server may not reach the session in time, but it applies the writes that are queued before it.
-  const afterSession = await sinceFirstSample()
-  if (afterSession !== 'unchanged') return { kind: afterSession }
-  return { kind: 'stalled', waitedMs: Math.round(session.ms), outstanding: outstandingOf(member) }
 }

@@ -6,8 +6,8 @@ import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import type { RemedyTarget } from '../../ensemble/remedies.ts'
 import type { Growth, HealthState, StoredSample } from '../../ensemble/state/state.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
+import type { ConfigFacts } from './config-facts.ts'
 import { type HealthDetails, NO_DETAILS } from './details.ts'
-import type { ConfigFacts } from './local.ts'
 
 export interface Expectations {
   /** The ids and roles in the inventory or zoo.cfg. Null if neither lists any. */

@@ -1,4 +1,4 @@
-import type { TopMember, TopSample } from '../../../src/operations/ensemble/top/watch.ts'
+import type { TopMember, TopSample } from '../../../src/operations/ensemble/top/sample.ts'
 
 export function topMember(member: Partial<TopMember> = {}): TopMember {
   return {

@@ -3,17 +3,13 @@ import { once } from 'node:events'
 import { readFileSync, readlinkSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
-import {
-  CANARY_LIMITS,
-  canaryLimits,
-  failureFinding,
-  statusOf,
-  timesOf,
-} from '../../../src/operations/health/canary/judge.ts'
+import { failureFinding, statusOf } from '../../../src/operations/health/canary/judge.ts'
+import { CANARY_LIMITS, canaryLimits, timesOf } from '../../../src/operations/health/canary/latency.ts'
+import { canaryMember, percentilesOf } from '../../../src/operations/health/canary/member-result.ts'
 import { canaryPayload, isFromDeadCanary, PARENT_MARK } from '../../../src/operations/health/canary/note.ts'
 import { type CanaryParent, removeLeftOvers, removeParent } from '../../../src/operations/health/canary/parent.ts'
 import type { CanaryResult } from '../../../src/operations/health/canary/run.ts'
-import { canaryMember, percentilesOf, type TrialResult } from '../../../src/operations/health/canary/trial.ts'
+import type { TrialResult } from '../../../src/operations/health/canary/trial.ts'
 import { limitsFrom } from '../../../src/operations/health/limits.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { canarySentence, canaryText } from '../../../src/render/health/canary.ts'

@@ -24,7 +24,8 @@ vi.mock('../../../src/operations/health/details.ts', () => ({
     details: { local: new Map(), certificates: [], clients: new Map() },
   }),
 }))
-vi.mock('../../../src/operations/health/measure.ts', () => ({ measureLatency: () => {}, measureProgress: () => {} }))
+vi.mock('../../../src/operations/health/measure.ts', () => ({ measureLatency: () => {} }))
+vi.mock('../../../src/operations/health/progress.ts', () => ({ measureProgress: () => {} }))
 vi.mock('../../../src/operations/health/state-file.ts', () => ({
   withStateLock: (_file: string, _target: unknown, run: () => unknown) => run(),
   writeState(file: string, state: object) {

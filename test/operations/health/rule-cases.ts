@@ -4,8 +4,9 @@ import { type Answer, no, unknown } from '../../../src/ensemble/preflight/answer
 import type { HealthState } from '../../../src/ensemble/state/state.ts'
 import type { TopClient } from '../../../src/net/observe/connections.ts'
 import type { MemberAddress, MemberResponse } from '../../../src/net/observe/model.ts'
+import type { ConfigFacts } from '../../../src/operations/health/config-facts.ts'
 import type { HealthDetails } from '../../../src/operations/health/details.ts'
-import type { ConfigFacts, LocalFacts } from '../../../src/operations/health/local.ts'
+import type { LocalFacts } from '../../../src/operations/health/local.ts'
 import type { Expectations } from '../../../src/operations/health/view.ts'
 import type { Severity } from '../../../src/support/finding.ts'
 

@@ -10,46 +10,28 @@
  * session. An interrupted run stops between two rounds and cleans up.
  */
 
-import { randomBytes } from 'node:crypto'
 import { assessEnsemble } from '../../../ensemble/assess.ts'
 import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { withRemedies } from '../../../ensemble/remedies.ts'
 import { type LiveContext, prefixChroot, sessionAccess } from '../../../ensemble/session.ts'
 import { type ClientName, chooseClient } from '../../../net/client/session.ts'
-import type { ObservedMember } from '../../../net/observe/model.ts'
-import { interrupted, nullOnFailure } from '../../../support/errors.ts'
+import { interrupted } from '../../../support/errors.ts'
 import { hostText } from '../../../support/host-port.ts'
 import type { Count } from '../../../support/json-types.ts'
-import { checkPath, childPath } from '../../../support/znode-path.ts'
+import { checkPath } from '../../../support/znode-path.ts'
 import type { HealthResult } from '../check.ts'
 import type { HealthStatus } from '../judge.ts'
 import type { LimitFlags } from '../limits.ts'
 import type { HealthMetric } from '../metrics.ts'
 import type { Limits } from '../rule.ts'
-import {
-  canaryLimits,
-  cleanupFindings,
-  coverageFindings,
-  failureFinding,
-  liveRemedyOf,
-  slowFindings,
-  statusOf,
-  testedMembers,
-  timesOf,
-} from './judge.ts'
-import { canaryName, canaryParent, type ParentCleanup, removeLeftOvers, removeParent } from './parent.ts'
-import {
-  type CanaryMember,
-  canaryMember,
-  openTrial,
-  runTrial,
-  type Trial,
-  type TrialOptions,
-  type TrialPlan,
-  type TrialResult,
-  withRouteFault,
-} from './trial.ts'
+import { runTrialsAndCleanUp, withTrials } from './all-trials.ts'
+import { coverageFindings, testedMembers } from './coverage.ts'
+import { cleanupFindings, failureFinding, liveRemedyOf, statusOf } from './judge.ts'
+import { canaryLimits, slowFindings, timesOf } from './latency.ts'
+import { type CanaryMember, canaryMember } from './member-result.ts'
+import { canaryParent } from './parent.ts'
+import { withRouteFault } from './trial.ts'
 
 export interface CanaryOptions extends LiveOptions, LimitFlags {
   /** Relative to the chroot. An existing znode is used as it is; a missing one is created and deleted afterwards. */
@@ -123,70 +105,6 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
     metrics: members.flatMap((member) => latencyMetrics(member, limits)),
   }
 }
-
-/**
- * Opens a trial, which is the test of one member, on each member and runs `work`. A trial's `held` is its session, or
- * null if none could be opened. Closes every session, even if opening another one threw.
- */
-async function withTrials<T>(
-  members: readonly ObservedMember[],
-  access: TrialOptions,
-  work: (trials: readonly Trial[]) => Promise<T>,
-): Promise<T> {
-  const pendingTrials = members.map((member) => openTrial(member, access))
-  try {
-    return await work(await Promise.all(pendingTrials))
-  } finally {
-    const settledTrials = await Promise.allSettled(pendingTrials)
-    await Promise.all(
-      settledTrials.map((result) => (result.status === 'fulfilled' ? result.value.held?.close() : undefined)),
-    )
-  }
-}
-
-interface Outcome {
-  readonly results: readonly TrialResult[]
-  /** The number of znodes of dead runs that were deleted. */
-  readonly removedCount: number
-  readonly parentCleanup: ParentCleanup | 'unknown'
-}
-
-const RUN_ID_BYTES = 6
-/** Trying more members would take too long. */
-const MAX_CLEANUP_ATTEMPTS = 2
-
-async function runTrialsAndCleanUp(trials: readonly Trial[], plan: Omit<TrialPlan, 'path'>): Promise<Outcome> {
-  const connectedTrials = trials.filter(({ held: openSession }) => openSession !== null)
-  if (connectedTrials.length === 0) {
-    return { results: trials.map(withoutRounds), removedCount: 0, parentCleanup: 'gone' }
-  }
-  const removedCount = (await removeLeftOvers(connectedTrials[0]!.held!.session, plan.parent).catch(nullOnFailure)) ?? 0
-  const runId = randomBytes(RUN_ID_BYTES).toString('hex')
-  const results = await Promise.all(
-    trials.map((trial) => {
-      if (trial.held === null) return withoutRounds(trial)
-      const reader = connectedTrials[(connectedTrials.indexOf(trial) + 1) % connectedTrials.length]!
-      const path = childPath(plan.parent.path, canaryName(runId, memberKey(trial.member)))
-      return runTrial(trial, reader, { ...plan, path })
-    }),
-  )
-
-  return { results, removedCount, parentCleanup: await cleanUpParent(results, plan.parent) }
-}
-
-/** Removes the parent, preferably through a member that passed its trial. Returns `unknown` if every attempt fails. */
-async function cleanUpParent(trials: readonly Trial[], parent: TrialPlan['parent']): Promise<Outcome['parentCleanup']> {
-  const successfulFirst = trials
-    .filter(({ held: openSession }) => openSession !== null)
-    .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
-  for (const { held: openSession } of successfulFirst.slice(0, MAX_CLEANUP_ATTEMPTS)) {
-    const cleanup = await removeParent(openSession!.session, parent).catch(nullOnFailure)
-    if (cleanup !== null) return cleanup
-  }
-  return 'unknown'
-}
-
-const withoutRounds = (trial: Trial): TrialResult => ({ ...trial, reader: null, rounds: [] })
 
 function latencyMetrics(member: CanaryMember, limits: ReadonlyMap<string, Limits>): readonly HealthMetric[] {
   return timesOf(member).map(([name, value]) => {

@@ -1,16 +1,13 @@
-/* Certificates with the ports and files in which they were found, and a helper for their findings. */
+/* Collects certificate chains, with the ports and files in which they were found. */
 
 import type { X509Certificate } from 'node:crypto'
 import type { Release } from '../../../config/release.ts'
 import type { Side } from '../../../config/security/certificate.ts'
 import { ownHost } from '../../../config/security/peer.ts'
 import type { MemberStore } from '../../../config/security/store.ts'
-import type { Problem } from '../../../config/security/verdict.ts'
 import type { Caller } from '../../../config/security/verifiers.ts'
-import type { Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import type { ProbedPort } from './check.ts'
-import { type CERTS_FINDINGS, certsFinding } from './findings.ts'
 import type { GivenStore } from './given-files.ts'
 import type { MemberFiles, UnreadMember } from './sources.ts'
 
@@ -49,83 +46,58 @@ export interface FoundChain {
   readonly voter: boolean
 }
 
-type Report = Pick<Finding, 'severity' | 'message'> & {
-  readonly code: keyof typeof CERTS_FINDINGS
-  readonly member: number | null
-  readonly file?: string | null | undefined
-  readonly evidence?: Finding['evidence']
-  readonly remedy?: string | undefined
-}
-
-export function finding({ code, severity, message, member, file, evidence, remedy }: Report): Finding {
-  const details = { file: file ?? undefined, member: member?.toString(), evidence }
-  return certsFinding(code, severity, message, remedy ? { ...details, remedy: `${remedy}.` } : details)
-}
-
-/**
- * Converts a problem of `judgeChain` to a finding. A certain failure is an error. An unknown answer has a remedy only
- * if a failure is likely, and is then a warning. Otherwise the chain counts as not checked.
- */
-export function chainFinding(
-  { answer, remedy }: Problem,
-  message: string,
-  place: Pick<Report, 'member' | 'file' | 'evidence'>,
-): Finding {
-  const report = { ...place, message, remedy }
-  if (answer === 'no') return finding({ ...report, code: 'certs.untrusted', severity: 'error' })
-  if (remedy !== undefined) return finding({ ...report, code: 'certs.untrusted', severity: 'warning' })
-  return finding({ ...report, code: 'certs.not-checked', severity: 'info' })
-}
-
 export const CALLER = 'client certificate of zkops'
 
 export const isQuorum = ({ kind }: Pick<FoundChain, 'kind'>): boolean => kind === 'quorum' || kind === 'election'
 
 /** Collects the chains from the probed ports, the members' key stores, the file arguments and zkops's own identity. */
-export function allChains({
-  ports,
-  members,
-  given: givenStores,
-  caller,
-}: CertificateCheckInput): readonly FoundChain[] {
-  const hasClientKeys = members.some(({ stores }) => stores.some(({ name }) => name.endsWith('client.keyStore')))
-  const portChains = ports.map(({ member, kind, host, port, served }): FoundChain => {
-    // Without a separate client key store, a member also presents its quorum certificate when it connects to a peer.
-    const sides: Side[] = isQuorum({ kind }) && !hasClientKeys ? ['server', 'client'] : ['server']
-    const chain = served.state === 'tls' ? served.chain : []
-    const dialedName = kind === 'client' ? (caller.servername ?? host) : host
-    const nameToVerify = kind === 'admin' ? null : dialedName
-    return {
-      member,
-      where: `${kind} port ${host}:${port}`,
-      file: null,
-      kind,
-      sides,
-      chain,
-      host: nameToVerify,
-      voter: true,
-    }
-  })
-  const storeChains = members.flatMap(({ id, config, stores }) => {
-    // A member without an id is looked up as -1, so that it matches no entry.
-    const isVoter = config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'
-    return chainsInStores(stores, id, ownHost(config), isVoter)
-  })
+export function allChains(input: CertificateCheckInput): readonly FoundChain[] {
+  const foundChains = [
+    ...portChains(input),
+    ...input.members.flatMap(memberChains),
+    ...input.given.map(argumentChain),
+    callerChain(input.caller),
+  ]
+  return foundChains.filter(({ chain }) => chain.length > 0)
+}
 
-  const withoutMember = { member: null, kind: 'client', host: null, voter: false } as const
-  // A file that no configuration names is presented on no side.
-  const argumentChains = givenStores.map(({ file, outcome }): FoundChain => {
-    const chain = outcome.state === 'opened' ? outcome.certificates : []
-    return { ...withoutMember, where: file, file, sides: [], chain }
-  })
-  const callerChain: FoundChain = {
-    ...withoutMember,
-    where: CALLER,
+function portChains({ ports, members, caller }: CertificateCheckInput): readonly FoundChain[] {
+  const hasClientKeys = members.flatMap(({ stores }) => stores).some(({ name }) => name.endsWith('client.keyStore'))
+  // Without a separate client key store, a member also presents its quorum certificate when it connects to a peer.
+  const quorumSides: readonly Side[] = hasClientKeys ? ['server'] : ['server', 'client']
+  return ports.map(({ member, kind, host, port, served }) => ({
+    member,
+    where: `${kind} port ${host}:${port}`,
     file: null,
-    sides: ['client'],
-    chain: caller.chain,
-  }
-  return [...portChains, ...storeChains, ...argumentChains, callerChain].filter(({ chain }) => chain.length > 0)
+    kind,
+    sides: isQuorum({ kind }) ? quorumSides : ['server'],
+    chain: served.state === 'tls' ? served.chain : [],
+    host: nameToVerify(kind, host, caller),
+    voter: true,
+  }))
+}
+
+function nameToVerify(kind: ProbedPort['kind'], host: string, { servername }: Caller): string | null {
+  if (kind === 'admin') return null
+  return kind === 'client' ? (servername ?? host) : host
+}
+
+function memberChains({ id, config, stores }: MemberFiles): readonly FoundChain[] {
+  // A member without an id is looked up as -1, so that it matches no entry.
+  const isVoter = config.ensemble.servers.get(BigInt(id ?? -1))?.role === 'participant'
+  return chainsInStores(stores, id, ownHost(config), isVoter)
+}
+
+const WITHOUT_MEMBER = { member: null, kind: 'client', host: null, voter: false } as const
+
+/** A file that no configuration names is presented on no side. */
+function argumentChain({ file, outcome }: GivenStore): FoundChain {
+  const chain = outcome.state === 'opened' ? outcome.certificates : []
+  return { ...WITHOUT_MEMBER, where: file, file, sides: [], chain }
+}
+
+function callerChain({ chain }: Caller): FoundChain {
+  return { ...WITHOUT_MEMBER, where: CALLER, file: null, sides: ['client'], chain }
 }
 
 /** Returns the chain of each key store that could be opened. */

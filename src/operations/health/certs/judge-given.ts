@@ -5,8 +5,9 @@ import { judgePeer } from '../../../config/security/peer.ts'
 import type { Problem } from '../../../config/security/verdict.ts'
 import { callerVerifier } from '../../../config/security/verifiers.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { type CertificateCheckInput, chainFinding, finding } from './found-chains.ts'
+import type { CertificateCheckInput } from './found-chains.ts'
 import type { GivenStore } from './given-files.ts'
+import { chainFinding, finding } from './report.ts'
 
 export function* givenFindings(input: CertificateCheckInput): Generator<Finding> {
   for (const store of input.given) {

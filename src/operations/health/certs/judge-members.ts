@@ -1,9 +1,10 @@
-/* Checks members' certificates against each other, the user's CA certificates and the members' own stores. */
+/*
+ * Finds the certificates that would be rejected in a handshake. Each chain is judged by all its verifiers, which are
+ * the parties that receive it: the other members, or zkops. A verifier checks trust, key usage and the host name.
+ */
 
-import type { X509Certificate } from 'node:crypto'
 import { DEFAULT_RELEASE_LINE, newestOf, releaseOf } from '../../../config/release.ts'
 import {
-  expiryOf,
   matchesHost,
   missingUsage,
   mistypedText,
@@ -20,10 +21,10 @@ import {
   verifierOfCaller,
 } from '../../../config/security/verifiers.ts'
 import { hostKind } from '../../../config/topology.ts'
-import { DAY_MS } from '../../../support/duration.ts'
-import { bySeverity, type Finding, hasError } from '../../../support/finding.ts'
+import { bySeverity, type Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
-import { type CertificateCheckInput, chainFinding, type FoundChain, finding, isQuorum } from './found-chains.ts'
+import { type CertificateCheckInput, type FoundChain, isQuorum } from './found-chains.ts'
+import { chainFinding, finding } from './report.ts'
 
 /**
  * Lists who verifies a chain that is presented on the given side of a handshake. The caller, which is zkops, verifies
@@ -144,81 +145,4 @@ function* hostMismatches(input: CertificateCheckInput, foundChain: FoundChain): 
   const isUnusedName = input.caller.servername === null && hostKind(host) === 'loopback' && mistypedText(leaf) === ''
   const isNote = !isQuorum(foundChain) && (isStoreOfProbedPort || isUnusedName)
   yield leafFinding(foundChain, 'host', isNote ? 'info' : 'warning', `is not valid for ${host}${mistypedText(leaf)}`)
-}
-
-/** Reports a member that presents a different certificate than the one in its key store. `faults` are the other findings. */
-export function* staleCertificates(
-  { ports, members }: CertificateCheckInput,
-  faults: readonly Finding[],
-): Generator<Finding> {
-  for (const { member, kind, host, port, served } of ports) {
-    const prefix = kind === 'client' ? 'ssl.' : 'ssl.quorum.'
-    const store = members.find(({ id }) => id === member)?.stores.find(({ name }) => name === `${prefix}keyStore`)
-    if (served.state !== 'tls' || store === undefined) continue
-    const servedLeaf = served.chain[0]
-    const storedLeaf = store.certificates?.[0]
-    if (
-      servedLeaf === undefined ||
-      storedLeaf === undefined ||
-      servedLeaf.fingerprint256 === storedLeaf.fingerprint256
-    ) {
-      continue
-    }
-    const message = `the ${kind} port ${host}:${port} presents a different certificate than the one in its key store`
-    const evidence = { served: summaryOf(servedLeaf), file: summaryOf(storedLeaf) }
-    const file = store.location.value
-    const remedy = hasError(faults) ? 'Correct the errors first, because a restart loads the key store' : undefined
-    yield finding({ code: 'certs.served-differs', severity: 'warning', message, member, file, evidence, remedy })
-  }
-}
-
-function summaryOf(certificate: X509Certificate) {
-  return { subject: oneLine(certificate.subject), validTo: new Date(expiryOf(certificate)).toISOString() }
-}
-
-export function* badStores({ members, unread }: CertificateCheckInput): Generator<Finding> {
-  for (const { id: member, stores, isLocal } of members) {
-    for (const { location, verdict } of stores) {
-      if (verdict.answer === 'yes') continue
-      const { key, value: file } = location
-      const { answer, fault, why, remedy } = verdict
-      const code = answer === 'no' ? 'certs.store' : 'certs.store-unknown'
-      const severity = storeSeverity(verdict, isLocal)
-      const message = fault === 'access' ? why : why.replace(file, key)
-      yield finding({ code, severity, message, member, file, evidence: { key }, remedy })
-    }
-  }
-  for (const { id: member, subject, why } of unread) {
-    const message = `the ${subject} of server ${member} were not checked: ${why}`
-    yield finding({ code: 'certs.store-unknown', severity: 'info', message, member })
-  }
-}
-
-/** A store that could not be judged is a warning if the operator can do something about it, and otherwise a note. */
-function storeSeverity({ answer, fault, remedy }: Problem, isLocal: boolean): Finding['severity'] {
-  if (answer === 'no') return 'error'
-  const shouldBeReadable = isLocal && fault !== 'format'
-  return remedy || shouldBeReadable ? 'warning' : 'info'
-}
-
-const HORIZON_MS = 90 * DAY_MS
-
-/**
- * Reports voters whose quorum certificates expire soon and within a day of each other, so that all would fail together.
- */
-export function* sameDayExpiries(now: number, foundChains: readonly FoundChain[]): Generator<Finding> {
-  const expiries = new Map<number, number>()
-  for (const { member, kind, chain, voter } of foundChains) {
-    const isVoterCertificate = voter && isQuorum({ kind })
-    if (member === null || chain[0] === undefined || !isVoterCertificate) continue
-    expiries.set(member, expiryOf(chain[0]))
-  }
-
-  const expiryTimes = [...expiries.values()]
-  const firstExpiry = Math.min(...expiryTimes)
-  const lastExpiry = Math.max(...expiryTimes)
-  if (expiries.size < 2 || lastExpiry - firstExpiry >= DAY_MS) return
-  if (firstExpiry - now > HORIZON_MS || lastExpiry < now) return
-  const message = `the certificates of servers ${[...expiries.keys()].join(', ')} expire on the same day, ${new Date(firstExpiry).toISOString().slice(0, 10)}`
-  yield finding({ code: 'certs.same-day', severity: 'info', message, member: null })
 }

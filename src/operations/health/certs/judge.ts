@@ -1,21 +1,14 @@
 /* Finds certificate problems: per certificate, per member, and between members. */
 
-import type { X509Certificate } from 'node:crypto'
-import { dateProblem, expiryOf, oneLine, startOf } from '../../../config/security/certificate.ts'
-import { DAY_MS, HOUR_MS } from '../../../support/duration.ts'
+import { oneLine } from '../../../config/security/certificate.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
-import { plural } from '../../../support/plural.ts'
 import { certsFinding } from './findings.ts'
-import {
-  allChains,
-  byCertificate,
-  CALLER,
-  type CertificateCheckInput,
-  type FoundChain,
-  finding,
-} from './found-chains.ts'
+import { allChains, type CertificateCheckInput } from './found-chains.ts'
 import { givenFindings } from './judge-given.ts'
-import { badStores, rejections, sameDayExpiries, staleCertificates } from './judge-members.ts'
+import { rejections } from './judge-members.ts'
+import { expiredAuthorities, renewalFindings } from './judge-renewal.ts'
+import { badStores, staleCertificates } from './judge-stores.ts'
+import { finding } from './report.ts'
 
 export function judgeCertificates(input: CertificateCheckInput): readonly Finding[] {
   const foundChains = allChains(input)
@@ -31,84 +24,6 @@ export function judgeCertificates(input: CertificateCheckInput): readonly Findin
   const fileFaults = faults.filter(({ file }) => file !== undefined)
   const portFindings = [...staleCertificates(input, fileFaults), ...failedPorts(input), ...refusedHandshakes(input)]
   return [...faults, ...portFindings, ...uncheckedPorts(input)].sort(bySeverity)
-}
-
-type Thresholds = Pick<CertificateCheckInput, 'now' | 'warnMs' | 'criticalMs'>
-
-/** The reasons to replace a certificate that do not depend on who verifies it. */
-export function renewalFindings(thresholds: Thresholds, chains: readonly FoundChain[]): readonly Finding[] {
-  return [...expiries(thresholds, chains), ...weakKeys(chains), ...sameDayExpiries(thresholds.now, chains)]
-}
-
-/** A finding about a file already names that file. */
-const locationText = (where: string, file: string | null): string => (file === null ? ` (${where})` : '')
-
-function* expiries(thresholds: Thresholds, foundChains: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at: occurrences } of byCertificate(foundChains)) {
-    const issue = validityIssue(certificate, thresholds)
-    if (issue === undefined) continue
-    const locations = [...new Set(occurrences.map(({ where }) => where))]
-    const { member, file } = occurrences[0]!
-    const isOnlyInFile = file !== null && locations.length === 1
-    const evidence = { ...issue.evidence, places: locations }
-    yield finding({
-      ...issue,
-      message: isOnlyInFile ? issue.message : `${issue.message} (${locations.join(', ')})`,
-      member,
-      file,
-      evidence,
-      remedy: locations[0] === CALLER ? 'Renew the certificate: monitoring and rolls depend on it' : undefined,
-    })
-  }
-}
-
-function* expiredAuthorities({ members, now }: CertificateCheckInput): Generator<Finding> {
-  const memberStores = members.flatMap(({ id, stores }) => stores.map((store) => ({ ...store, member: id })))
-  for (const { member, role, location, outcome } of memberStores) {
-    if (role !== 'trustStore' || outcome.state !== 'opened') continue
-    for (const certificate of outcome.trusted) {
-      // Thresholds of zero report only the certificates that are invalid now.
-      const issue = validityIssue(certificate, { now, warnMs: 0, criticalMs: 0 })
-      if (issue === undefined) continue
-      const message = `${issue.message}, but Java does not check the dates of certificates in a trust store`
-      yield finding({ ...issue, severity: 'info', message, member, file: location.value })
-    }
-  }
-}
-
-function validityIssue(certificate: X509Certificate, { now, warnMs, criticalMs }: Thresholds) {
-  const from = startOf(certificate)
-  const to = expiryOf(certificate)
-  const subject = oneLine(certificate.subject)
-  const evidence = { subject, validFrom: new Date(from).toISOString(), validTo: new Date(to).toISOString() }
-  const remainingMs = to - now
-  const problem = dateProblem(certificate, now)
-  if (problem !== undefined) {
-    const message = `the certificate of ${subject} ${problem}`
-    return { code: 'certs.expired', severity: 'error', message, evidence } as const
-  }
-  if (remainingMs >= warnMs) return undefined
-  const severity = remainingMs < criticalMs ? 'error' : 'warning'
-  const message = `the certificate of ${subject} expires in ${daysText(remainingMs)}, on ${evidence.validTo}`
-  return { code: 'certs.expires', severity, message, evidence } as const
-}
-
-function daysText(ms: number): string {
-  const days = Math.floor(ms / DAY_MS)
-  return days > 0 ? plural(days, 'day') : `${Math.max(1, Math.floor(ms / HOUR_MS))} h`
-}
-
-const MIN_KEY_BITS: Readonly<Record<string, number>> = { rsa: 2048, dsa: 2048 }
-
-function* weakKeys(foundChains: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at: occurrences } of byCertificate(foundChains)) {
-    const { asymmetricKeyType: kind = '', asymmetricKeyDetails } = certificate.publicKey
-    const bits = asymmetricKeyDetails?.modulusLength
-    if (bits === undefined || bits >= (MIN_KEY_BITS[kind] ?? 0)) continue
-    const { member, file, where } = occurrences[0]!
-    const message = `the key of ${oneLine(certificate.subject)} has only ${bits} bits${locationText(where, file)}`
-    yield finding({ code: 'certs.weak', severity: 'warning', message, member, file, evidence: { kind, bits } })
-  }
 }
 
 function* failedPorts({ ports }: CertificateCheckInput): Generator<Finding> {

@@ -20,14 +20,22 @@ import { localReadAccess } from '../../config/server-view.ts'
 import { configsOf, type MemberFiles, type UnreadMember } from './sources.ts'
 
 /** A member's configuration, and the means to read the stores that it names. */
-interface Source {
+type Source = LocalSource | SurveyedSource
+
+/** The configuration was read directly from a file on this machine. */
+interface LocalSource {
+  readonly kind: 'local'
   readonly config: Member
   readonly access: ReadAccess
-  /**
-   * The host on which the member was surveyed. Null means a survey of this machine. Undefined means that there was no
-   * survey, because the configuration was read directly from a local file.
-   */
-  readonly host?: MemberHost | null
+}
+
+/** The configuration was found by a survey of the member's host. */
+interface SurveyedSource {
+  readonly kind: 'surveyed'
+  readonly config: Member
+  readonly access: ReadAccess
+  /** Null for this machine. */
+  readonly host: MemberHost | null
 }
 
 interface Members {
@@ -42,39 +50,53 @@ export async function readMembers(
   foundTarget: FoundTarget | null,
   signal: AbortSignal,
 ): Promise<Members> {
-  const localSources = configsOf(files, foundTarget?.target ?? null).map((config) => ({
-    config,
-    access: localReadAccess(config),
-  }))
-  const hasLocalSource = ({ id }: TargetServer): boolean =>
-    localSources.some(({ config }) => memberId(config) === BigInt(id))
-  const isLocalWithoutSource = (server: TargetServer): boolean =>
-    foundTarget!.target.source.kind === 'inventory' && isLocalHost(server.host) && !hasLocalSource(server)
-  const needsSurvey = (server: TargetServer): boolean => server.exec !== null || isLocalWithoutSource(server)
-  const servers = foundTarget?.target.servers.filter(needsSurvey) ?? []
-  const surveyResults = await Promise.all(servers.map((server) => surveySource(server, signal)))
-  const sources: readonly Source[] = [...localSources, ...surveyResults.flatMap(({ source }) => source ?? [])]
+  const localConfigs = configsOf(files, foundTarget?.target ?? null)
+  const localSources = localConfigs.map(
+    (config): Source => ({ kind: 'local', config, access: localReadAccess(config) }),
+  )
+  const servers = foundTarget === null ? [] : serversToSurvey(foundTarget, localConfigs)
+  const surveys = await Promise.all(servers.map((server) => surveySource(server, signal)))
+  const sources = [...localSources, ...surveys.flatMap(({ source }) => source ?? [])]
 
-  // The members are queried for their release only if there are stores to check.
+  // The release is queried, and the peers are resolved, only if there are stores to check.
   const hasStores = sources.some(({ config }) => configuredStores(config).length > 0)
-  const observation = foundTarget && hasStores ? await observeFound(foundTarget, { signal }).catch(nullOnFailure) : null
-  const reportedVersion = observation?.overview.members.find(({ answer }) => answer?.version)?.answer?.version
+  const usesNetwork = foundTarget !== null && hasStores
+  const reportedVersion = usesNetwork ? await queryVersion(foundTarget, signal) : null
   const release = nearestRelease(reportedVersion ?? foundTarget?.target.zookeeper ?? '')
 
-  const pendingMembers = sources.map(async ({ config, access, host }): Promise<MemberFiles> => {
-    const stores =
-      host === undefined
-        ? storesOf(config, release, access)
-        : await readStores(config, release, host, undefined, access)
-    const peers = foundTarget && hasStores ? await resolvePeers([config], host ?? null, signal) : new Map()
-    const id = memberId(config)
-    return { id: id === null ? null : Number(id), config, isLocal: host === undefined, stores, peers }
+  const members = await Promise.all(sources.map((source) => readMember(source, release, usesNetwork, signal)))
+  return { members, unread: surveys.flatMap(({ unread }) => unread ?? []), release }
+}
+
+/** The servers with `exec`, and those of an inventory that are on this machine but whose configuration is not known. */
+function serversToSurvey({ target }: FoundTarget, localConfigs: readonly Member[]): readonly TargetServer[] {
+  const knownIds = localConfigs.map((config) => memberId(config))
+  return target.servers.filter(({ id, host, exec }) => {
+    if (exec !== null) return true
+    return target.source.kind === 'inventory' && isLocalHost(host) && !knownIds.includes(BigInt(id))
   })
-  return {
-    members: await Promise.all(pendingMembers),
-    unread: surveyResults.flatMap(({ unread }) => unread ?? []),
-    release,
-  }
+}
+
+async function queryVersion(foundTarget: FoundTarget, signal: AbortSignal): Promise<string | null> {
+  const observation = await observeFound(foundTarget, { signal }).catch(nullOnFailure)
+  return observation?.overview.members.map(({ answer }) => answer?.version).find(Boolean) ?? null
+}
+
+async function readMember(
+  source: Source,
+  release: Release | undefined,
+  resolvesPeers: boolean,
+  signal: AbortSignal,
+): Promise<MemberFiles> {
+  const { config, access } = source
+  const isLocal = source.kind === 'local'
+  const host = isLocal ? null : source.host
+  const stores = isLocal
+    ? storesOf(config, release, access)
+    : await readStores(config, release, host, undefined, access)
+  const peers = resolvesPeers ? await resolvePeers([config], host, signal) : new Map()
+  const id = memberId(config)
+  return { id: id === null ? null : Number(id), config, isLocal, stores, peers }
 }
 
 /**
@@ -91,7 +113,12 @@ async function surveySource(
   if (exec === null && survey?.process === undefined) return {}
   const nextStart = nextStartFor({ id, survey })
   if (isUnknownStart(nextStart)) return { unread: { id, subject: 'stores', why: nextStart } }
-  const source = { config: nextStart.config, access: readAccessOf(nextStart.survey), host: remoteHost(server, signal) }
+  const source: Source = {
+    kind: 'surveyed',
+    config: nextStart.config,
+    access: readAccessOf(nextStart.survey),
+    host: remoteHost(server, signal),
+  }
   const arePermissionsUnknown = configuredStores(nextStart.config).some(
     ({ location }) => source.access(location.value)?.answer === 'unknown',
   )

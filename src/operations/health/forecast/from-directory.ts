@@ -27,7 +27,7 @@ import {
   type SkippedForecast,
   syncForecastInput,
   zxidInput,
-} from './forecast.ts'
+} from './inputs.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
 import { type Point, trendOf } from './trend.ts'
 

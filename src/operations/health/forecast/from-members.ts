@@ -15,7 +15,7 @@ import { maxOf } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { configsOf } from '../certs/sources.ts'
 import { clientCertificates } from '../certs/validity.ts'
-import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './forecast.ts'
+import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './inputs.ts'
 import { treeForecasts } from './of-tree.ts'
 
 export interface MembersOptions extends LiveOptions {

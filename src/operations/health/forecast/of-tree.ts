@@ -4,61 +4,74 @@ import { isStandalone, memberKey, type Overview } from '../../../ensemble/overvi
 import type { TrendPoint } from '../../../ensemble/state/state.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { HEAP_SHARE, snapshotBytes, syncMs, type TreeSize, treeHeapBytes } from '../../../tree/needs.ts'
-import { type ForecastInput, type SkippedForecast, syncForecastInput } from './forecast.ts'
+import { type ForecastInput, type ForecastInputs, syncForecastInput } from './inputs.ts'
 import { type Trend, trendOf } from './trend.ts'
 
-/**
- * Returns the inputs of the possible forecasts as `given`, and the reasons for skipping the others as `unseen`. The
- * size of the tree comes from the leader, or else from the first member that responds.
- */
-export function treeForecasts(overview: Overview, points: readonly TrendPoint[]) {
-  const { leader, members, membership } = overview
-  const inputs: ForecastInput[] = []
-  const skippedForecasts: SkippedForecast[] = []
-  const referenceMember = leader ?? members.find(({ answer }) => answer !== null) ?? null
-  const size = referenceMember === null ? null : sizeOf(Object.fromEntries(referenceMember.answer!.metrics))
-  if (referenceMember === null || size === null) {
-    for (const what of ['init-limit', 'heap'] as const) {
-      skippedForecasts.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES_HINT}` })
+/** The inputs of the possible forecasts (`given`), and the reasons for skipping the others (`unseen`). */
+type TreeForecasts = Pick<ForecastInputs, 'given' | 'unseen'>
+
+/** The data tree as one member reports it. */
+interface ReportedTree {
+  readonly member: ObservedMember
+  readonly size: TreeSize
+  readonly history: readonly TrendPoint[]
+}
+
+/** The size of the tree comes from the leader, or else from the first member that responds. */
+export function treeForecasts(overview: Overview, history: readonly TrendPoint[]): TreeForecasts {
+  const member = overview.leader ?? overview.members.find(({ answer }) => answer !== null)
+  const size = member === undefined ? null : sizeOf(Object.fromEntries(member.answer!.metrics))
+  if (member === undefined || size === null) {
+    const why = `no member reports its data size: ${ENABLE_QUERIES_HINT}`
+    return {
+      given: [],
+      unseen: [
+        { what: 'init-limit', why },
+        { what: 'heap', why },
+      ],
     }
-    return { given: inputs, unseen: skippedForecasts }
   }
 
-  const referenceTrend = (select: (size: TreeSize) => number) =>
-    trendOfSizes(points, memberKey(referenceMember), select)
-  const settings = referenceMember.answer!.settings
-  const initLimitMs = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
-  const estimateSyncMs = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
+  const tree = { member, size, history }
+  const sync = syncForecast(overview, tree)
+  const heap = heapForecasts(overview, tree)
+  return { given: [...sync.given, ...heap.given], unseen: [...sync.unseen, ...heap.unseen] }
+}
+
+function syncForecast(overview: Overview, tree: ReportedTree): TreeForecasts {
   // Without followers, no server has to sync a snapshot, so initLimit does not apply.
-  const hasFollowers = !isStandalone(overview) && membership?.servers.size !== 1
+  if (isStandalone(overview) || overview.membership?.servers.size === 1) return { given: [], unseen: [] }
+
+  const { settings } = tree.member.answer!
+  const initLimitMs = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
   // The limit is NaN if either setting is not reported.
   const isLimitReported = initLimitMs > 0
-  if (hasFollowers && isLimitReported) {
-    inputs.push(syncForecastInput(estimateSyncMs(size), initLimitMs, referenceTrend(estimateSyncMs)))
-  } else if (hasFollowers) {
-    skippedForecasts.push({
-      what: 'init-limit',
-      why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist',
-    })
+  if (!isLimitReported) {
+    const why = 'no member reports its initLimit: add conf to 4lw.commands.whitelist'
+    return { given: [], unseen: [{ what: 'init-limit', why }] }
+  }
+  const input = syncForecastInput(estimateSyncMs(tree.size), initLimitMs, trendOfSizes(tree, estimateSyncMs))
+  return { given: [input], unseen: [] }
+}
+
+const estimateSyncMs = ({ dataBytes, znodes }: TreeSize): number => syncMs(snapshotBytes(dataBytes, znodes), znodes)
+
+/** All members have the same tree, but each has its own heap size. */
+function heapForecasts({ members }: Overview, tree: ReportedTree): TreeForecasts {
+  const membersWithHeap = members.filter((member) => maxHeapBytes(member) > 0)
+  if (membersWithHeap.length === 0) {
+    const why =
+      'no member reports its heap size: enable the AdminServer (admin.enableServer=true) or the Prometheus provider'
+    return { given: [], unseen: [{ what: 'heap', why }] }
   }
 
-  const membersWithHeap = members.filter((member) => maxHeapBytes(member) > 0)
-  const heapInput = {
-    what: 'heap',
-    value: treeHeapBytes(size),
-    unit: 'B',
-    trend: referenceTrend(treeHeapBytes),
-  } as const
-  for (const member of membersWithHeap) {
-    inputs.push({ ...heapInput, member: memberKey(member), limit: maxHeapBytes(member) * HEAP_SHARE })
-  }
-  if (membersWithHeap.length === 0) {
-    skippedForecasts.push({
-      what: 'heap',
-      why: 'no member reports its heap size: enable the AdminServer (admin.enableServer=true) or the Prometheus provider',
-    })
-  }
-  return { given: inputs, unseen: skippedForecasts }
+  const value = treeHeapBytes(tree.size)
+  const trend = trendOfSizes(tree, treeHeapBytes)
+  const inputs = membersWithHeap.map((member): ForecastInput => {
+    const limit = maxHeapBytes(member) * HEAP_SHARE
+    return { what: 'heap', value, unit: 'B', trend, member: memberKey(member), limit }
+  })
+  return { given: inputs, unseen: [] }
 }
 
 const ENABLE_QUERIES_HINT =
@@ -67,10 +80,10 @@ const ENABLE_QUERIES_HINT =
 /** Returns 0 if the member does not report its heap size. */
 const maxHeapBytes = ({ answer }: ObservedMember): number => answer?.metrics.get('heap_max') ?? 0
 
-function trendOfSizes(points: readonly TrendPoint[], member: string, select: (size: TreeSize) => number): Trend | null {
+function trendOfSizes({ member, history }: ReportedTree, select: (size: TreeSize) => number): Trend | null {
   return trendOf(
-    points.flatMap(({ at, members }) => {
-      const size = sizeOf(members[member] ?? {})
+    history.flatMap(({ at, members }) => {
+      const size = sizeOf(members[memberKey(member)] ?? {})
       return size === null ? [] : [{ atMs: Date.parse(at), value: select(size) }]
     }),
   )

@@ -4,16 +4,10 @@ import { withRemedies } from '../../../ensemble/remedies.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { FORECAST_REMEDIES } from './findings.ts'
-import {
-  type DayThresholds,
-  type ForecastInputs,
-  type ForecastResult,
-  findingsOf,
-  forecastOf,
-  statusOf,
-} from './forecast.ts'
+import { type DayThresholds, type ForecastResult, findingsOf, forecastOf, statusOf } from './forecast.ts'
 import type { DirectoryOptions } from './from-directory.ts'
 import type { MembersOptions } from './from-members.ts'
+import type { ForecastInputs } from './inputs.ts'
 
 export interface ForecastOptions extends DirectoryOptions, Omit<MembersOptions, 'signal'> {
   readonly days: DayThresholds

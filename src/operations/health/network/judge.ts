@@ -37,25 +37,9 @@ export function judgeLinks(
   leader: string | null,
 ): LinkEvaluation {
   const byName = new Map(members.map((member) => [member.name, member]))
-  const reachedMembers = new Set(links.filter(({ outcome }) => outcome === 'open').map(({ to }) => to))
-  const isUp = ({ name, state }: NetworkMember) => (state !== 'down' && state !== 'unknown') || reachedMembers.has(name)
-  const hasMaster = (observer: string): boolean =>
-    links.some(({ from, port, outcome }) => from === observer && port === 'observer-master' && outcome === 'open')
-  // Rule 6: no member ran probes, and an open election port shows that no firewall keeps this machine out in general.
-  const canJudgeElectionFromHere =
-    links.every(({ from }) => from === HERE) &&
-    links.some(({ port, outcome }) => port === 'election' && outcome === 'open')
-
-  const judgedLinks = links.map((link): JudgedLink => {
-    const to = byName.get(link.to)!
-    const isCutOff = to.state === 'looking' && link.port === 'election' && link.outcome !== 'open'
-    if (isCutOff && canJudgeElectionFromHere) return { ...link, verdict: 'fault' }
-    const isLeader = link.to === leader
-    const isUnusedQuorumPort = link.port === 'quorum' && !isLeader
-    const isUnusedMasterPort = link.port === 'observer-master' && (isLeader || hasMaster(link.from))
-    const mayBeIdle = isUnusedQuorumPort || isUnusedMasterPort
-    return { ...link, verdict: isUp(to) ? verdictOf(link, to, mayBeIdle) : 'unjudged' }
-  })
+  const judgedLinks = links.map((link) => ({ ...link, verdict: judgeLink(link, byName.get(link.to)!, links, leader) }))
+  const probedNames = new Set(links.map(({ to }) => to))
+  const downMembers = members.filter((member) => probedNames.has(member.name) && seemsDown(member, links))
 
   // Identical faults from different source hosts share one finding.
   const faults = judgedLinks.filter(({ verdict }) => verdict === 'fault')
@@ -65,27 +49,58 @@ export function judgeLinks(
   return {
     links: judgedLinks,
     findings: [
-      ...members
-        .filter((member) => !isUp(member) && links.some(({ to }) => to === member.name))
-        .map(({ name }) =>
-          networkFinding('network.member-unreached', 'error', 'no port of this member is reachable', { member: name }),
-        ),
+      ...downMembers.map(unreachedFinding),
       ...[...groups.values()].map((group) => faultFinding(group, byName, leader)),
     ],
   }
 }
 
-/** `mayBeIdle` means that the member need not listen on this port at present (rules 3 and 5). */
-function verdictOf({ from, port, outcome }: ProbedLink, to: NetworkMember, mayBeIdle: boolean): LinkVerdict {
+/** Applies the rules above to one of `links`. */
+function judgeLink(
+  link: ProbedLink,
+  to: NetworkMember,
+  links: readonly ProbedLink[],
+  leader: string | null,
+): LinkVerdict {
+  const { from, port, outcome } = link
   const isLocal = from === HERE
   if (outcome === 'open') {
     const acceptsWithoutResponding = port === 'client' && isLocal && to.silent !== null
     return acceptsWithoutResponding ? 'fault' : 'ok'
   }
+
+  if (seemsDown(to, links)) return 'unjudged'
   if (port === 'client') return isLocal ? 'fault' : 'unjudged'
-  if (mayBeIdle && outcome === 'refused') return 'idle'
-  const mayBeIntendedFirewall = isLocal && outcome !== 'refused'
-  return mayBeIntendedFirewall ? 'unjudged' : 'fault'
+  if (port === 'election' && to.state === 'looking' && canJudgeElectionFromHere(links)) return 'fault'
+  if (outcome === 'refused') return mayBeIdle(link, links, leader) ? 'idle' : 'fault'
+  // A firewall may keep this machine out on purpose.
+  return isLocal ? 'unjudged' : 'fault'
+}
+
+function seemsDown({ name, state }: NetworkMember, links: readonly ProbedLink[]): boolean {
+  if (state !== 'down' && state !== 'unknown') return false
+  return !links.some(({ to, outcome }) => to === name && outcome === 'open')
+}
+
+/** No member ran probes, and an open election port shows that no firewall keeps this machine out in general. */
+function canJudgeElectionFromHere(links: readonly ProbedLink[]): boolean {
+  const areAllLocal = links.every(({ from }) => from === HERE)
+  return areAllLocal && links.some(({ port, outcome }) => port === 'election' && outcome === 'open')
+}
+
+/** Whether the member need not listen on this port at present (rules 3 and 5). */
+function mayBeIdle(link: ProbedLink, links: readonly ProbedLink[], leader: string | null): boolean {
+  const isLeader = link.to === leader
+  if (link.port === 'quorum') return !isLeader
+  if (link.port !== 'observer-master') return false
+  const hasOtherMaster = links.some(
+    ({ from, port, outcome }) => from === link.from && port === 'observer-master' && outcome === 'open',
+  )
+  return isLeader || hasOtherMaster
+}
+
+function unreachedFinding({ name }: NetworkMember): Finding {
+  return networkFinding('network.member-unreached', 'error', 'no port of this member is reachable', { member: name })
 }
 
 function faultFinding(
@@ -110,10 +125,19 @@ function faultFinding(
   const role = to === leader ? 'current leader' : 'not the current leader'
   const leaderSuffix = port === 'quorum' ? ` (${role})` : ''
   const message = `${sourceText} cannot reach the ${port} port ${host}:${number}: ${OUTCOME_TEXT[outcome]}${leaderSuffix}`
+  return networkFinding(code, isVital(group, byName, leader) ? 'error' : 'warning', message, { member: to, evidence })
+}
 
+/** Whether clients, the current leader's learners or an election between voters depend on the blocked links. */
+function isVital(
+  group: readonly JudgedLink[],
+  byName: ReadonlyMap<string, NetworkMember>,
+  leader: string | null,
+): boolean {
+  const { from, to, port } = group[0]!
+  if (port === 'client') return true
+  if (from === HERE) return false
+  if (port === 'quorum') return to === leader
   const isVoter = (name: string): boolean => byName.get(name)?.role !== 'observer'
-  const isBetweenVoters = isVoter(to) && evidence.from.some(isVoter)
-  const isVital = (port === 'quorum' && to === leader) || (port === 'election' && isBetweenVoters)
-  const severity = port === 'client' || (isVital && !isLocal) ? 'error' : 'warning'
-  return networkFinding(code, severity, message, { member: to, evidence })
+  return port === 'election' && isVoter(to) && group.some((link) => isVoter(link.from))
 }

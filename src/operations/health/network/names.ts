@@ -35,45 +35,30 @@ export function compareNames(
   return { names: comparisons.map(({ result }) => result), findings: comparisons.flatMap(({ findings }) => findings) }
 }
 
+/** What one host has reported for a name. `addresses` is empty if the name does not resolve there. */
+interface Lookup {
+  readonly from: string
+  readonly addresses: readonly string[]
+}
+
 function compareLookups(
   name: string,
   resolutions: readonly ResolvedNames[],
   members: readonly NetworkMember[],
   isUsedHere: boolean,
-) {
-  // `addresses` is null if the host did not report the lookup, and empty if the name did not resolve there.
-  const lookups = resolutions.map(({ from, names }) => ({ from, addresses: names.get(name) ?? null }))
-  const nameOwners = members.filter(({ peers }) => peers.some(({ host }) => host === name)).map((member) => member.name)
-  const reportedLookups = lookups.flatMap(({ from, addresses }) => (addresses === null ? [] : [{ from, addresses }]))
-  const failedLookups = reportedLookups.filter(
-    ({ from, addresses }) => addresses.length === 0 && (from !== HERE || isUsedHere),
-  )
-
-  // A member that resolves its own name to a loopback address gets its own finding, and is left out of the comparison.
-  const successfulLookups = reportedLookups.filter(({ addresses }) => addresses.length > 0)
-  const routableLookups = successfulLookups.filter(({ addresses }) => !addresses.every(isLoopback))
-  const ownLoopbackLookups = successfulLookups.filter(
-    ({ from, addresses }) =>
-      nameOwners.includes(from) && addresses.some(isLoopback) && routableLookups.some((other) => other.from !== from),
-  )
-  const memberLookups = successfulLookups.filter(
-    (lookup) => lookup.from !== HERE && !ownLoopbackLookups.includes(lookup),
-  )
-  const distinctAnswers = new Set(memberLookups.map(({ addresses }) => addresses.join(' ')))
-  const same = memberLookups.length < 2 ? null : distinctAnswers.size === 1
+): { result: ComparedName; findings: readonly Finding[] } {
+  const seen = resolutions.map(({ from, names }) => ({ from, addresses: names.get(name) ?? null }))
+  const lookups = seen.filter((lookup): lookup is Lookup => lookup.addresses !== null)
+  const failures = lookups.filter(({ from, addresses }) => addresses.length === 0 && (from !== HERE || isUsedHere))
+  const successes = lookups.filter(({ addresses }) => addresses.length > 0)
+  // These get their own finding, and are left out of the comparison.
+  const ownLoopbacks = ownLoopbackLookups(name, successes, members)
+  const same = doMembersAgree(successes.filter((lookup) => !ownLoopbacks.includes(lookup)))
 
   const findings: Finding[] = []
-  const evidence = { name, seen: Object.fromEntries(lookups.map(({ from, addresses }) => [from, addresses])) }
-  if (failedLookups.length > 0) {
-    const failingMembers = failedLookups.map(({ from }) => from).filter((from) => from !== HERE)
-    const sourceText = failingMembers.length === 0 ? 'this machine' : nameList(failingMembers)
-    // A failure on this machine alone is a warning, unless no members are known.
-    const severity = failingMembers.length > 0 || members.length === 0 ? 'error' : 'warning'
-    findings.push(
-      networkFinding('network.name-unresolved', severity, `${sourceText} cannot resolve ${name}`, { evidence }),
-    )
-  }
-  for (const { from, addresses } of ownLoopbackLookups) {
+  const evidence = { name, seen: Object.fromEntries(seen.map(({ from, addresses }) => [from, addresses])) }
+  if (failures.length > 0) findings.push(unresolvedFinding(name, failures, members, evidence))
+  for (const { from, addresses } of ownLoopbacks) {
     const message = `the member resolves its own name ${name} to ${addresses.join(' ')}`
     findings.push(networkFinding('network.own-name-loopback', 'warning', message, { member: from, evidence }))
   }
@@ -81,7 +66,40 @@ function compareLookups(
     const message = `members resolve ${name} to different addresses`
     findings.push(networkFinding('network.names-differ', 'warning', message, { evidence }))
   }
-  return { result: { name, seen: lookups, same }, findings }
+  return { result: { name, seen, same }, findings }
+}
+
+/** The lookups in which a member gets a loopback address for its own name, while another host gets a routable one. */
+function ownLoopbackLookups(
+  name: string,
+  lookups: readonly Lookup[],
+  members: readonly NetworkMember[],
+): readonly Lookup[] {
+  const owners = members.filter(({ peers }) => peers.some(({ host }) => host === name)).map((member) => member.name)
+  const routableLookups = lookups.filter(({ addresses }) => !addresses.every(isLoopback))
+  const isRoutableElsewhere = ({ from }: Lookup): boolean => routableLookups.some((other) => other.from !== from)
+  return lookups
+    .filter(({ from, addresses }) => owners.includes(from) && addresses.some(isLoopback))
+    .filter(isRoutableElsewhere)
+}
+
+/** Null if fewer than two of the lookups come from members. */
+function doMembersAgree(lookups: readonly Lookup[]): boolean | null {
+  const answers = lookups.filter(({ from }) => from !== HERE).map(({ addresses }) => addresses.join(' '))
+  return answers.length < 2 ? null : new Set(answers).size === 1
+}
+
+function unresolvedFinding(
+  name: string,
+  failures: readonly Lookup[],
+  members: readonly NetworkMember[],
+  evidence: Finding['evidence'],
+): Finding {
+  const failingMembers = failures.map(({ from }) => from).filter((from) => from !== HERE)
+  const sourceText = failingMembers.length === 0 ? 'this machine' : nameList(failingMembers)
+  // A failure on this machine alone is a warning, unless no members are known.
+  const severity = failingMembers.length > 0 || members.length === 0 ? 'error' : 'warning'
+  return networkFinding('network.name-unresolved', severity, `${sourceText} cannot resolve ${name}`, { evidence })
 }
 
 const isLoopback = (address: string): boolean => /^127\.|^::1$|^::ffff:127\./.test(address)

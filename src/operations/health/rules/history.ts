@@ -19,7 +19,8 @@ import {
   reports,
   stateFile,
 } from '../coverage.ts'
-import { ZXID_COUNTER_LIMIT, ZXID_DAYS } from '../forecast/forecast.ts'
+import { ZXID_DAYS } from '../forecast/forecast.ts'
+import { ZXID_COUNTER_LIMIT } from '../forecast/inputs.ts'
 import { isSustained, type Limits, memberRule, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 

@@ -4,19 +4,8 @@ import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { allOf, counterGrowth, memberNeed, reports, responses, timed } from '../coverage.ts'
 import { isUnresponsive, whyNotFromAdmin } from '../gaps.ts'
-import {
-  countersOf,
-  FSYNC_LIMITS,
-  FSYNCS,
-  hasRecentRun,
-  latencyOf,
-  percentileNote,
-  READS,
-  REQUESTS,
-  slowIssue,
-  slowWriteRemedy,
-  WRITES,
-} from '../latency.ts'
+import { countersOf, FSYNC_LIMITS, FSYNCS, hasRecentRun, latencyOf, READS, REQUESTS, WRITES } from '../latency.ts'
+import { percentileNote, slowIssue, slowWriteRemedy } from '../latency-issues.ts'
 import { isSustained, limitRule, lowerSeverity, memberRule, metric, type Rule, rounded, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
