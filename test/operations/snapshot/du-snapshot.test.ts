@@ -1,8 +1,8 @@
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { writeNcdu } from '../../../src/operations/snapshot/browse/ncdu-file.ts'
+import { ncduFile, writeNcdu } from '../../../src/operations/snapshot/browse/ncdu-file.ts'
 import { type DuSnapshotOptions, duSnapshot } from '../../../src/operations/snapshot/du.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { type DiskUsage, diskUsage, type Usage } from '../../../src/znodes/disk-usage.ts'
@@ -162,4 +162,16 @@ test('handles out-of-order znodes, and reports a missing znode and damage', asyn
   bytes[3000]! ^= 1
   writeFileSync(damaged, bytes)
   await expect(du(damaged)).rejects.toMatchObject({ code: 'input.damaged-snapshot' })
+})
+
+test('an ncdu export that cannot be put in place leaves no temporary file', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'zkops-ncdu-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const file = join(directory, 'tree.ncdu')
+  const occupyTarget = async () => {
+    mkdirSync(file)
+    return true
+  }
+  await expect(ncduFile({ file, version: '1' }, occupyTarget)).rejects.toThrow(file)
+  expect(readdirSync(directory)).toEqual(['tree.ncdu'])
 })

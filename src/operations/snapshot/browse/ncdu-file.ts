@@ -48,7 +48,7 @@ export async function ncduFile(
   } catch (error) {
     throw fileError(error, file)
   } finally {
-    if (!isFilled) await rm(temporaryFile, { force: true })
+    await rm(temporaryFile, { force: true })
   }
 }
 
