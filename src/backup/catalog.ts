@@ -25,11 +25,13 @@ import {
 import { type History, type HistoryOptions, historyOf } from './history.ts'
 import { type Branch, branchesOf } from './legacy/branches.ts'
 import type { TimelineContent } from './links.ts'
+import { LogPacker } from './log-packer.ts'
 import { collectContent, mergeAdjacentLogs } from './manifest-content.ts'
 import { ManifestKeys } from './manifest-keys.ts'
-import { isPacked, LogPacker } from './packed-logs.ts'
-import { type Repository, timestampedName } from './repository.ts'
+import { isPacked } from './packed-logs.ts'
+import type { Repository } from './repository.ts'
 import { keysOf } from './store/object-store.ts'
+import { timestampedName } from './unique-names.ts'
 
 const PARALLEL_READS = 16
 const MAX_LISTINGS = 8

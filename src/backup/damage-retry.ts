@@ -9,7 +9,7 @@ import { type History, historyOf } from './history.ts'
 import { MIXED_TEXT } from './legacy/branch-findings.ts'
 import type { Branch } from './legacy/branches.ts'
 import type { TimelineContent } from './links.ts'
-import { rangesHint } from './select-point.ts'
+import { rangesHint } from './restorable.ts'
 
 /** After this many damaged objects, listing the store once is faster than retrying for each missing object. */
 const LIST_AFTER_ERRORS = 3

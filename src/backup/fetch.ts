@@ -20,11 +20,14 @@ import {
   unconfirmedFinding,
   unrestorableFinding,
 } from './history-findings.ts'
+import { resolveRestoreTime } from './interpret-point.ts'
 import { branchAt } from './legacy/branches.ts'
 import { type EarlyReader, type Materialized, materialize, type Selection } from './materialize.ts'
 import { branchFindings, endFindings, omittedFindings, skippedTimelineFindings } from './point-findings.ts'
-import { rangesHint, requireRestorable, resolveRestoreTime, selectPoint } from './select-point.ts'
-import { selectBranch, selectTimeline, timelinesSharingHistory } from './select-timeline.ts'
+import { rangesHint, requireRestorable } from './restorable.ts'
+import { selectPoint } from './select-point.ts'
+import { selectBranch, selectTimeline } from './select-timeline.ts'
+import { timelinesSharingHistory } from './timeline-ancestry.ts'
 
 export interface PointInTimeRequest extends TaskContext {
   readonly at: PointInTime

@@ -7,7 +7,7 @@ import { backupFinding } from './findings.ts'
 import type { History } from './history.ts'
 import { abandonedBranches, rollbackFindings } from './legacy/branch-findings.ts'
 import { replayFindings } from './replay-marks.ts'
-import { spanText } from './select-point.ts'
+import { spanText } from './restorable.ts'
 import { countTransactions, type Span, subtractSpans, union } from './spans.ts'
 
 /** The default globalOutstandingLimit. An election cannot be expected to discard more proposals than that. */

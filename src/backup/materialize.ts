@@ -4,23 +4,18 @@ import { mkdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { makeLogName, makeSnapshotName } from '../datadir/names.ts'
-import { writeLogHeader } from '../formats/txnlog/header.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../formats/txnlog/scan.ts'
 import { type ArrivingFile, createArrivingFile } from '../io/arriving-file.ts'
 import { temporaryDirectory, temporaryError } from '../io/temporary-directory.ts'
 import { mapConcurrent } from '../support/pool.ts'
 import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
-import { objectBytes, pieceBytes } from './download.ts'
+import { objectBytes } from './download.ts'
 import type { SnapshotEntry, StoredObject } from './format.ts'
 import type { Piece } from './history.ts'
+import { groupSmallPieces, logBytes } from './join-logs.ts'
 import type { Repository } from './repository.ts'
 
 const PARALLEL_FILES = 3
-/** An archiver writes many small logs. They are fetched together and joined into one file. */
-const SMALL_BYTES = 256 << 10
-const PARALLEL_SMALL = 16
-const SMALL_PER_FILE = 256
-
 export interface Selection {
   /** Each snapshot with the zxid that its file is named after. */
   readonly snapshots: readonly { readonly snapshot: SnapshotEntry; readonly afterZxid: bigint }[]
@@ -61,6 +56,7 @@ export async function materialize(
   const { directory, remove } = await temporaryDirectory('zkops-backup-', tmpdir())
   const materialized = { directory, objects, juteMaxbuffer: juteMaxbufferFor(objects), remove }
   const versionDirectory = join(directory, 'version-2')
+
   const abortOnFailure = new AbortController()
   const combinedSignal = AbortSignal.any([signal, abortOnFailure.signal])
   const transfers: Transfer[] = []
@@ -77,11 +73,10 @@ export async function materialize(
       const file = createArrivingFile(join(versionDirectory, makeLogName(group[0]!.fromZxid)), signal)
       transfers.push({ file, chunks: logBytes(repository, group, combinedSignal) })
     }
+
     let isFetched = false
-    earlyRead = readEarly?.(
-      materialized,
-      phasesWhen(() => isFetched, progress),
-    )
+    const readerProgress = phasesWhen(() => isFetched, progress)
+    earlyRead = readEarly?.(materialized, readerProgress)
     // The failure is reported after the transfer.
     earlyRead?.catch(() => {})
     await transferAll(transfers, progress)
@@ -126,39 +121,4 @@ async function transferAll(transfers: readonly Transfer[], progress: Progress): 
 /** A `jute.maxbuffer` that is large enough to read the objects. */
 export function juteMaxbufferFor(objects: readonly StoredObject[]): number {
   return objects.reduce((maxSize, { largest }) => Math.max(maxSize, largest), DEFAULT_JUTE_MAXBUFFER)
-}
-
-function groupSmallPieces(pieces: readonly Piece[]): Piece[][] {
-  const groups: Piece[][] = []
-  for (const piece of pieces) {
-    const group = groups.at(-1)
-    if (group !== undefined && canAppend(group, piece)) group.push(piece)
-    else groups.push([piece])
-  }
-  return groups
-}
-
-function canAppend(group: readonly Piece[], piece: Piece): boolean {
-  if (group.length >= SMALL_PER_FILE || !isSmall(group[0]!) || !isSmall(piece)) return false
-  return group.at(-1)!.toZxid + 1n === piece.fromZxid
-}
-
-const isSmall = ({ log }: Piece): boolean => log.rawBytes <= SMALL_BYTES
-
-async function* logBytes(
-  repository: Repository,
-  group: readonly Piece[],
-  signal: AbortSignal,
-): AsyncIterable<Uint8Array> {
-  yield writeLogHeader()
-  if (group.length === 1) return yield* pieceBytes(repository, group[0]!, signal)
-  const parts = await mapConcurrent(group, PARALLEL_SMALL, async (piece) => {
-    const chunks: Buffer[] = []
-    for await (const chunk of pieceBytes(repository, piece, signal)) chunks.push(Buffer.from(chunk))
-    return chunks
-  })
-  // The parts are joined, because each write is a trip to the thread pool.
-  for (let at = 0; at < parts.length; at += PARALLEL_SMALL) {
-    yield Buffer.concat(parts.slice(at, at + PARALLEL_SMALL).flat())
-  }
 }

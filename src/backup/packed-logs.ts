@@ -1,9 +1,12 @@
 /*
  * Packs log entries into 104 bytes each. Three archivers publish 50,000 entries a day, and a parsed JSON entry takes
- * 600 bytes. The fields are getters, so a packed entry must not be copied with the spread syntax.
+ * 600 bytes. This file has the layout of such a row, the classes that read it, and the parser that fills it. Rows are
+ * stored in large buffers, the pages. The fields are getters, so a packed entry must not be copied with the spread
+ * syntax.
  */
-import { decodeDocument, type LogEntry, type Manifest, type Mark } from './format.ts'
-import { JsonCursor, type Literal, literalOf } from './json-cursor.ts'
+
+import type { LogEntry, Mark } from './format.ts'
+import { type JsonCursor, type Literal, literalOf } from './json-cursor.ts'
 
 /** The offsets in a row. The last zxid and the other times are stored as differences from the first transaction. */
 const FIRST_ZXID = 0
@@ -21,17 +24,13 @@ const FIRST_TREE = 48
 const LAST_TREE = 52
 const FIRST_HASH = 56
 const LAST_HASH = 60
-const ID = 64
+export const ID = 64
 const SHA256 = 72
-const ROW_BYTES = 104
+export const ROW_BYTES = 104
 /** A tag is a short hash: the `tree` or `hash` of a mark. */
 const TAG_BYTES = 4
 const ID_BYTES = 8
 const SHA256_BYTES = 32
-const PAGE_BYTES = 2048 * ROW_BYTES
-const RECENT_ROWS = 8192
-const LOGS_FIELD = '],"logs":['
-
 /** The bits of the byte at `FLAGS`. */
 const COMMITTED = 1
 const COMPARED = 2
@@ -41,7 +40,7 @@ const HAS_LAST_TREE = 16
 const HAS_FIRST_HASH = 32
 const HAS_LAST_HASH = 64
 
-interface Page {
+export interface Page {
   readonly bytes: Buffer
   readonly view: DataView
 }
@@ -77,7 +76,7 @@ class PackedMark implements Record<keyof Mark, unknown> {
 }
 
 /** A view of the row at a byte offset in a page, which reads like a `LogEntry`. */
-class PackedLog implements Record<keyof LogEntry, unknown> {
+export class PackedLog implements Record<keyof LogEntry, unknown> {
   readonly #page: Page
   readonly #at: number
 
@@ -164,57 +163,8 @@ const hasFlag = ({ view }: Page, at: number, flag: number): boolean => (view.get
 const timeAt = (view: DataView, at: number, field: number): number =>
   view.getFloat64(at + FIRST_MS) + view.getInt32(at + field)
 
-export class LogPacker {
-  #page: Page | undefined
-  #at = PAGE_BYTES
-  /** Recent rows by their random id. The indexes that several archivers write at about the same time share entries. */
-  readonly #recentLogs: (PackedLog | undefined)[] = new Array(RECENT_ROWS)
-
-  /**
-   * Like `decodeDocument`, but packs the logs straight from their bytes, which is several times faster than parsing
-   * them. If a log has another layout than zkops writes, or does not fit in a row, the manifest is parsed as usual.
-   */
-  decode<T extends Manifest>(bytes: Buffer, file: string): T {
-    const fieldAt = bytes.indexOf(LOGS_FIELD)
-    if (fieldAt === -1) return decodeDocument<T>(bytes, file)
-    const start = fieldAt + LOGS_FIELD.length
-    const cursor = new JsonCursor(bytes, start)
-    const logs: LogEntry[] = []
-    do {
-      const log = this.#pack(cursor)
-      if (log === undefined) return decodeDocument<T>(bytes, file)
-      logs.push(log)
-    } while (cursor.skip(TEXT.comma))
-    if (!cursor.skip(TEXT.endOfList)) return decodeDocument<T>(bytes, file)
-    // The rest of the document is parsed as usual, without the byte range of the logs.
-    return { ...decodeDocument<T>(bytes, file, { start, end: cursor.at - 1 }), logs }
-  }
-
-  /** Packs the entry at the cursor. Returns undefined if it has another layout or does not fit in a row. */
-  #pack(cursor: JsonCursor): LogEntry | undefined {
-    if (this.#page === undefined || this.#at === PAGE_BYTES) {
-      const bytes = Buffer.alloc(PAGE_BYTES)
-      this.#page = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, PAGE_BYTES) }
-      this.#at = 0
-    }
-    parseEntryIntoRow(cursor, this.#page, this.#at)
-    if (!cursor.matches) return undefined
-
-    const log = new PackedLog(this.#page, this.#at)
-    const slot = this.#page.view.getUint32(this.#at + ID) % RECENT_ROWS
-    const recentLog = this.#recentLogs[slot]
-    // A duplicate shares the earlier row. The offset does not advance, so the next entry overwrites the new row.
-    if (recentLog !== undefined && PackedLog.equal(recentLog, log)) return recentLog as LogEntry
-    this.#at += ROW_BYTES
-    this.#recentLogs[slot] = log
-    return log as LogEntry
-  }
-}
-
 /** The text between the values of a stored entry. */
 const TEXT = {
-  comma: literalOf(','),
-  endOfList: literalOf(']'),
   quote: literalOf('"'),
   dot: literalOf('.'),
   timeline: literalOf('{"timeline":'),
@@ -243,7 +193,7 @@ const MAX_UINT32 = 0xffff_ffff
 const zxidHalves = new Uint32Array(2)
 
 /** Reads one JSON entry into the row at `at`. The row is valid only if `cursor.matches` still holds afterwards. */
-function parseEntryIntoRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
+export function parseEntryIntoRow(cursor: JsonCursor, { bytes, view }: Page, at: number): void {
   let flags = 0
   const timeline = cursor.expect(TEXT.timeline).integer(MAX_UINT16)
   view.setUint16(at + TIMELINE, timeline)

@@ -10,7 +10,7 @@ import type { History } from './history.ts'
 import { abandonedFindings, abandonedSince } from './legacy/branch-findings.ts'
 import type { Branch } from './legacy/branches.ts'
 import { isRollback } from './legacy/successions.ts'
-import { spanText } from './select-point.ts'
+import { spanText } from './restorable.ts'
 import { readStatuses } from './status.ts'
 import { earliestTimeOf } from './time-position.ts'
 import { periodOf } from './timeline-period.ts'
@@ -31,10 +31,6 @@ export function branchFindings(currentHistory: History, branch: Branch, zxid: bi
 
 /** Reports the abandoned transactions since `sinceMs` that the logs of a branch do not contain. */
 export function omittedFindings(catalog: Catalog, timeline: number, branch: Branch, sinceMs: number): Finding[] {
-  const omissionFinding = (omittedText: string, flag: string): Finding =>
-    backupFinding('backup.rolled-back', 'warning', `the ensemble was rolled back, and ${omittedText} are not shown`, {
-      remedy: `Pass ${flag} to read them.`,
-    })
   // Timeline ids start at 1.
   const document = catalog.timelines[timeline - 1]!
   const isRecentRollback =
@@ -54,6 +50,17 @@ export function omittedFindings(catalog: Catalog, timeline: number, branch: Bran
   return findings
 }
 
+function omissionFinding(omittedText: string, flag: string): Finding {
+  return backupFinding(
+    'backup.rolled-back',
+    'warning',
+    `the ensemble was rolled back, and ${omittedText} are not shown`,
+    {
+      remedy: `Pass ${flag} to read them.`,
+    },
+  )
+}
+
 /** Explains the result if the requested time is after the last transaction of a timeline. */
 export async function endFindings(
   catalog: Catalog,
@@ -63,10 +70,8 @@ export async function endFindings(
 ): Promise<Finding[]> {
   if (timeMs === undefined) return []
   const endMs = history.timeOf(history.headZxid!) ?? 0
-  const [nextTimeline] = catalog.timelines
-    .filter(({ id }) => id > timeline && catalog.hasData(id))
-    .map((document) => ({ ...document, ...periodOf(catalog, document) }))
-    .filter((period) => period.endMs > endMs)
+  const nextTimeline = timelineAfter(catalog, timeline, endMs)
+
   // A rollback happened at some time between the two timelines. The archiver's status is not used to narrow that
   // interval, because a member that was rolled back also confirms the old timeline.
   const isBetweenTimelines = nextTimeline !== undefined && endMs < timeMs && timeMs < nextTimeline.startMs
@@ -80,18 +85,31 @@ export async function endFindings(
   const status = (await readStatuses(catalog.repository)).find((candidate) => candidate.timeline === timeline)
   const currentMs = Math.max(status?.confirmedMs ?? 0, endMs)
   if (reachesPoint({ timeMs }, { zxid: history.headZxid!, timeMs: currentMs }).answer === 'yes') return []
+  return [behindFinding(timeline, nextTimeline?.id, currentMs, timeMs)]
+}
+
+/** The first newer timeline that has transactions after `endMs`, with its period. */
+function timelineAfter(catalog: Catalog, timeline: number, endMs: number) {
+  return catalog.timelines
+    .filter(({ id }) => id > timeline && catalog.hasData(id))
+    .map((document) => ({ ...document, ...periodOf(catalog, document) }))
+    .find((period) => period.endMs > endMs)
+}
+
+/** The backups of a timeline are known to be current only until `currentMs`, which is before the requested time. */
+function behindFinding(timeline: number, nextId: number | undefined, currentMs: number, timeMs: number): Finding {
   const currentAsOfText = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
-  if (nextTimeline === undefined) {
-    return [
-      backupFinding('backup.behind', 'warning', `the backups are ${currentAsOfText}: the result is the latest backup`),
-    ]
+  if (nextId === undefined) {
+    return backupFinding(
+      'backup.behind',
+      'warning',
+      `the backups are ${currentAsOfText}: the result is the latest backup`,
+    )
   }
-  const message = `timeline ${timeline} is ${currentAsOfText}: the result is its last backup, and timeline ${nextTimeline.id} has later transactions`
-  return [
-    backupFinding('backup.behind', 'warning', message, {
-      remedy: `Pass --timeline ${nextTimeline.id} to select those.`,
-    }),
-  ]
+  const message = `timeline ${timeline} is ${currentAsOfText}: the result is its last backup, and timeline ${nextId} has later transactions`
+  return backupFinding('backup.behind', 'warning', message, {
+    remedy: `Pass --timeline ${nextId} to select those.`,
+  })
 }
 
 /** Why the backups may not reach the requested time, given the findings of a fetched point. */

@@ -1,6 +1,5 @@
 /* Turns a point in time into a zxid of the committed history, or explains why it cannot be restored. */
 
-import { disambiguate, type ResolvedPointInTime } from '../datadir/read/find-point-in-time.ts'
 import { counterOf } from '../formats/zxid.ts'
 import { hex64 } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'
@@ -8,51 +7,12 @@ import { deletionPaths, type PointInTime } from '../support/point-in-time.ts'
 import type { TaskContext } from '../support/progress.ts'
 import { isoTime } from '../support/time.ts'
 import { beforeDeletion, type Point } from './before-deletion.ts'
-import type { Catalog } from './catalog.ts'
 import { type History, historyOf } from './history.ts'
 import type { TimelineContent } from './links.ts'
 import type { Repository } from './repository.ts'
-import type { Span } from './spans.ts'
-import { ambiguousPosition, discardedAt, positionAt } from './time-position.ts'
-
-export const spanText = ({ fromZxid, toZxid }: Span): string =>
-  fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
-
-/**
- * Resolves input that has two interpretations, such as a zxid that may be decimal or hexadecimal, by comparing them
- * with the stored history. Throws `usage.ambiguous-id`.
- */
-export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
-  if (pointInTime.localMs === undefined && pointInTime.hexReading === undefined) return { pointInTime }
-  const histories = catalog.timelines.map(({ id }) => catalog.history(id))
-  const spans = histories
-    .filter(({ pieces }) => pieces.length > 0)
-    .map(({ pieces }) => {
-      const first = pieces[0]!
-      const last = pieces.at(-1)!
-      return { firstZxid: first.fromZxid, lastZxid: last.toZxid, firstMs: first.log.minMs, lastMs: last.log.maxMs }
-    })
-  const interpretation = disambiguate(pointInTime, {
-    spans,
-    exists: (zxid) => histories.some((history) => history.baseOf(zxid) !== undefined),
-  })
-  // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction. Such a
-  // time selects the point just before that transaction.
-  const { unixMs } = pointInTime
-  const [firstSpan] = spans
-  const isUnixTime = unixMs !== undefined && interpretation.pointInTime.timeMs === unixMs
-  if (isUnixTime && firstSpan !== undefined && unixMs < firstSpan.firstMs) {
-    return { pointInTime: { beforeZxid: firstSpan.firstZxid } }
-  }
-  return interpretation
-}
-
-/** Like `interpretPointInTime`, but for a restore. Also throws `refused.time-zone`. */
-export function resolveRestoreTime(catalog: Catalog, requested: PointInTime): PointInTime {
-  const { pointInTime, refusal } = interpretPointInTime(catalog, requested)
-  if (refusal !== undefined) throw new ZkopsError('refused.time-zone', refusal.why)
-  return pointInTime
-}
+import { notRestorableError } from './restorable.ts'
+import { ambiguousPosition, discardedAt } from './time-ambiguity.ts'
+import { positionAt } from './time-position.ts'
 
 interface BranchHistory {
   readonly content: TimelineContent
@@ -130,51 +90,4 @@ function writesInDoubtError(time: string, keptZxid: bigint, discardedZxid: bigin
   return new ZkopsError('refused.ambiguous-time', message, {
     hint: `Pass --at ${hex64(keptZxid)} for the history that the ensemble kept, or --at ${hex64(discardedZxid)} --accept-loss to include the writes.`,
   })
-}
-
-/** Throws `refused.discarded` or `refused.not-restorable` unless the zxid can be restored. */
-export function requireRestorable(history: History, zxid: bigint): void {
-  const enclosingSpan = (spans: readonly Span[]) =>
-    spans.find(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
-  const discarded = enclosingSpan(history.discarded)
-  const undecided = enclosingSpan(history.undecided)
-  if (discarded !== undefined) {
-    const message = `${hex64(zxid)} is not in the history of the ensemble, which discarded ${spanText(discarded)}`
-    throw new ZkopsError('refused.discarded', message, {
-      hint: `If the members were rolled back to older data, pass --accept-loss to "zkops backup restore". ${rangesHint(history)}`,
-    })
-  }
-  if (undecided !== undefined) {
-    const message = `${hex64(zxid)} may never have been committed: no backup shows whether the next leader kept ${spanText(undecided)}`
-    throw new ZkopsError('refused.discarded', message, {
-      hint: `Back up another member, or pass --accept-loss to "zkops backup restore". ${rangesHint(history)}`,
-    })
-  }
-  if (history.baseOf(zxid) !== undefined) return
-  throw notRestorableError(history, `cannot restore ${hex64(zxid)}: ${whyNoBase(history, zxid)}`)
-}
-
-function whyNoBase(history: History, zxid: bigint): string {
-  if (history.isDiscarded(zxid)) return 'its epoch ended earlier'
-  if (zxid > history.headZxid!) return `the backups end at ${hex64(history.headZxid!)}`
-  const isInFuzzySnapshot = history.snapshots.some(
-    (snapshot) => snapshot.zxid <= zxid && zxid <= snapshot.endZxid && snapshot.zxid < snapshot.endZxid,
-  )
-  if (isInFuzzySnapshot) {
-    return 'the snapshot at that point is fuzzy, and the logs or the older snapshot that it needs are missing'
-  }
-  return 'no snapshot and unbroken sequence of logs lead to it'
-}
-
-function notRestorableError(history: History, message: string): ZkopsError {
-  return new ZkopsError('refused.not-restorable', message, { hint: rangesHint(history) })
-}
-
-const MAX_HINTED_RANGES = 3
-
-export function rangesHint({ ranges }: History): string {
-  if (ranges.length === 0) return "No point is restorable. Back up a member's data directory."
-  const latestRanges = ranges.slice(-MAX_HINTED_RANGES).map(spanText).join(', ')
-  const more = ranges.length > MAX_HINTED_RANGES ? ', or one that "zkops backup ls" lists' : ''
-  return `Choose a restorable zxid, for example with "zkops backup restore --at": ${latestRanges}${more}.`
 }

@@ -1,6 +1,5 @@
 /* Chooses the timeline, and the branch within it, that a point in time refers to. */
 
-import { minOf } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
 import type { Catalog } from './catalog.ts'
@@ -8,11 +7,9 @@ import { historyOf } from './history.ts'
 import { type Branch, branchAt } from './legacy/branches.ts'
 import { beforeLink, discardsZxid } from './links.ts'
 import { liveTimelines, timelinesText, validSuccessions } from './live-timelines.ts'
-import { StoredMarks } from './marks.ts'
 import { contains } from './spans.ts'
+import { lastSharedZxid, withoutCopies } from './timeline-ancestry.ts'
 import { periodOf } from './timeline-period.ts'
-
-const ABOVE_ALL_ZXIDS = 1n << 63n
 
 /** Throws `usage` for a timeline that does not exist, `refused.timeline` and `refused.not-restorable`. */
 export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, requestedId: number | undefined): number {
@@ -43,17 +40,6 @@ function findCandidateTimelines(catalog: Catalog, idsWithData: readonly number[]
   if (zxid !== undefined) return timelinesForZxid(catalog, idsWithData, zxid)
   if (timeMs !== undefined) return timelinesForTime(catalog, idsWithData, timeMs)
   return liveTimelines(catalog)
-}
-
-/** The other timelines that had the same history at `timeMs`, because they forked later. */
-export function timelinesSharingHistory(catalog: Catalog, timeline: number, timeMs: number): number[] {
-  const timeOf = (id: number, zxid: bigint): number =>
-    new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
-  const hadNotForkedYet = (id: number): boolean =>
-    [id, timeline].some((side) => timeMs <= timeOf(side, lastSharedZxid(catalog, id, timeline)))
-  return catalog.timelines
-    .map(({ id }) => id)
-    .filter((id) => id !== timeline && catalog.hasData(id) && hadNotForkedYet(id))
 }
 
 /** With `allowDiscarded`, a zxid may select proposals that a later leader did not keep. */
@@ -91,33 +77,6 @@ function timelinesForZxid(catalog: Catalog, idsWithData: readonly number[], zxid
   })
   if (idWithProposal !== undefined) return [idWithProposal]
   return [idsWithData.findLast((id) => catalog.history(id).isDiscarded(zxid)) ?? idsWithData.at(-1)!]
-}
-
-/** If both an `unproven` timeline (one that may be a copy) and its parent are listed, omits the superseded one. */
-function withoutCopies(catalog: Catalog, ids: readonly number[]): number[] {
-  // In a succession, `by` supersedes `timeline`, and `source` names a member that moved between them. The higher id is
-  // the possible copy. Ids start at 1.
-  const copySuccessions = validSuccessions(catalog)
-    .filter(({ by, source }) => ids.includes(by) && source === undefined)
-    .filter(({ timeline, by }) => catalog.timelines[Math.max(timeline, by) - 1]!.reason === 'unproven')
-  const remainingIds = ids.filter((id) => !copySuccessions.some(({ timeline }) => timeline === id))
-  return remainingIds.length > 0 ? remainingIds : [...ids]
-}
-
-/** The last zxid that two timelines are known to have in common. */
-function lastSharedZxid({ timelines }: Catalog, first: number, second: number): bigint {
-  let commonZxid = ABOVE_ALL_ZXIDS
-  let older = Math.min(first, second)
-  let newer = Math.max(first, second)
-  // Replaces the newer timeline by its parent, until both are the common ancestor.
-  while (older !== newer) {
-    const { parent, forkZxid } = timelines[newer - 1]!
-    if (parent === null) return 0n
-    commonZxid = minOf(commonZxid, forkZxid ?? 0n)
-    newer = Math.max(older, parent)
-    older = Math.min(older, parent)
-  }
-  return commonZxid
 }
 
 /** The timelines that had begun by `timeMs`, except those that had ended and whose successor had begun. */

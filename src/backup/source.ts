@@ -7,20 +7,18 @@ import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { DataInput } from '../datadir/resolve/input.ts'
-import { ZkopsError } from '../support/errors.ts'
 import { registerTemporaryName } from '../support/extracted-archives.ts'
 import type { Finding } from '../support/finding.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
 import type { TaskContext } from '../support/progress.ts'
-import { quoted } from '../support/shell-words.ts'
 import { Catalog } from './catalog.ts'
 import { type FetchedPointInTime, type FetchedRange, fetchPointInTime, fetchRange } from './fetch.ts'
 import { backupFinding } from './findings.ts'
-import { FlagHintError } from './flag-hint-error.ts'
+import { interpretPointInTime } from './interpret-point.ts'
 import { lossAfter } from './loss.ts'
+import { errorForPath, findingForPath } from './path-hints.ts'
 import { behindReason } from './point-findings.ts'
 import { withRepository } from './repository.ts'
-import { interpretPointInTime } from './select-point.ts'
 import { backupSettings, type RepositoryOptions } from './settings.ts'
 
 export interface RepositorySource extends RepositoryOptions {
@@ -153,20 +151,4 @@ async function fetchFromRepository(
   if (path === undefined) return pendingSource
   const result = await pendingSource.catch((error) => Promise.reject(errorForPath(error, path)))
   return { ...result, findings: result.findings.map((finding) => findingForPath(finding, path)) }
-}
-
-/** Rewrites a hint for commands that take a repository as a path, and may lack the flags of the backup commands. */
-function hintForPath(hint: string, repo: string): string {
-  return hint.replace(/--timeline(?: (\d+))?/g, (_, id = 'N') => quoted(`${repo}@timeline-${id}`))
-}
-
-function findingForPath(finding: Finding, repo: string): Finding {
-  return finding.remedy === undefined ? finding : { ...finding, remedy: hintForPath(finding.remedy, repo) }
-}
-
-function errorForPath(error: unknown, repo: string): unknown {
-  if (!(error instanceof ZkopsError) || error.hint === undefined) return error
-  const { code, message, file, offset, cause } = error
-  const hint = error instanceof FlagHintError ? error.hintWithoutFlags : hintForPath(error.hint, repo)
-  return new ZkopsError(code, message, { hint, file, offset, cause })
 }

@@ -7,7 +7,8 @@ import { createBufferReleaser } from '../io/release-buffers.ts'
 import { BLOCK_BYTES, type Compressor } from './compressor.ts'
 import { encryptor } from './encryption.ts'
 import type { StoredObject } from './format.ts'
-import { type Repository, randomId } from './repository.ts'
+import type { Repository } from './repository.ts'
+import { randomId } from './unique-names.ts'
 
 const release = createBufferReleaser()
 

@@ -6,7 +6,7 @@ import { isoTime } from '../../support/time.ts'
 import type { Catalog } from '../catalog.ts'
 import { backupFinding } from '../findings.ts'
 import { type History, historyOf } from '../history.ts'
-import { spanText } from '../select-point.ts'
+import { spanText } from '../restorable.ts'
 import type { Span } from '../spans.ts'
 import type { Branch } from './branches.ts'
 

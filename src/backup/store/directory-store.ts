@@ -1,16 +1,15 @@
 /* An object store in a local or mounted directory. An object is written under `tmp/`, synced and renamed. */
 
 import { randomBytes } from 'node:crypto'
-import { closeSync, type Dir, type Dirent, existsSync, fstatSync, open as openWithCallback, read } from 'node:fs'
+import { closeSync, type Dir, type Dirent, fstatSync, open as openWithCallback, read } from 'node:fs'
 import { lchown, link, mkdir, open, opendir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { isDiskFull } from '../../datadir/disk-full.ts'
 import { VOLUME_ENTRIES } from '../../datadir/names.ts'
 import { confirmRemoved, confirmWritten } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
-import { fileError, ignoreMissing, systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
-import { quoted } from '../../support/shell-words.ts'
+import { fileError, ignoreMissing, systemErrorCode } from '../../support/errors.ts'
+import { toReadError, toWriteError } from './directory-errors.ts'
 import type { ObjectBody, ObjectEntry, ObjectStore } from './object-store.ts'
 
 const openDescriptor = promisify(openWithCallback)
@@ -52,7 +51,7 @@ export class DirectoryStore implements ObjectStore {
       return readChunksAndClose(await openDescriptor(file, 'r'), file)
     } catch (error) {
       if (systemErrorCode(error) === 'ENOENT') return undefined
-      throw this.#readError(error, systemErrorCode(error) === 'ENOTDIR' ? this.location : file)
+      throw toReadError(error, this.location, systemErrorCode(error) === 'ENOTDIR' ? this.location : file)
     }
   }
 
@@ -78,7 +77,7 @@ export class DirectoryStore implements ObjectStore {
           .map((entry) => parentKey + entry.name)
       }
     } catch (error) {
-      if (systemErrorCode(error) !== 'ENOENT') throw this.#readError(error, path)
+      if (systemErrorCode(error) !== 'ENOENT') throw toReadError(error, this.location, path)
     } finally {
       await directory?.close()
     }
@@ -126,17 +125,10 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  #readError(error: unknown, file: string): unknown {
-    const failure = fileError(error, file)
-    const hint = READ_HINTS[systemErrorCode(error) ?? '']?.(this.location)
-    if (hint === undefined || !(failure instanceof ZkopsError)) return failure
-    return new ZkopsError(failure.code, failure.message, { file, cause: error, hint })
-  }
-
   async #keysRecursively(prefix: string): Promise<string[]> {
     const directory = join(this.location, prefix)
     const entries = await readdir(directory, { withFileTypes: true }).catch((error) =>
-      systemErrorCode(error) === 'ENOENT' ? [] : Promise.reject(this.#readError(error, directory)),
+      systemErrorCode(error) === 'ENOENT' ? [] : Promise.reject(toReadError(error, this.location, directory)),
     )
     let keys: string[] = []
     for (const entry of entries) {
@@ -200,30 +192,6 @@ async function* readChunksAndClose(descriptor: number, file: string): AsyncItera
   } finally {
     closeSync(descriptor)
   }
-}
-
-const READ_HINTS: Readonly<Record<string, (root: string) => string>> = {
-  EACCES: ownerHint,
-  ENOTDIR: () =>
-    'Pass the directory that contains repository.json to --repo. If it is in an archive, extract it first.',
-}
-
-function ownerHint(root: string): string {
-  if (!existsSync(root)) {
-    return `Run zkops as a user who may write to ${dirname(root)}, or have root create the directory for you: sudo install -d -m 700 -o ${process.geteuid?.()} ${quoted(root)}`
-  }
-  return `Run zkops as the owner of the repository. If some files have another owner, run as root: chown -R --reference=${quoted(root)} ${quoted(root)}`
-}
-
-function toWriteError(error: unknown, root: string, file: string, verb: 'write' | 'delete'): unknown {
-  const code = systemErrorCode(error)
-  if (code === undefined || error instanceof ZkopsError || !/^E[A-Z]+$/.test(code)) return error
-  const remedy = isDiskFull(error) ? 'Enlarge the volume or run "zkops backup expire"' : 'Fix the cause'
-  const hint =
-    code === 'EACCES' ? ownerHint(root) : `No stored backup is affected. ${remedy}, then run the command again.`
-  // mkdir reports EEXIST if a file has the name of the directory, so that is explained as "not a directory".
-  const reason = writeFailure(code === 'EEXIST' ? 'ENOTDIR' : code)
-  return new ZkopsError('stopped.output', `cannot ${verb} ${file}: ${reason}`, { file, cause: error, hint })
 }
 
 type SetOwner = (path: string) => Promise<void>
