@@ -9,16 +9,8 @@ import { isKind, systemErrorCode, unlessError, ZkopsError } from '../../support/
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { JOURNAL_FINDINGS } from './findings.ts'
-import {
-  FORMAT_VERSION,
-  filterByKind,
-  type Journal,
-  journalsDirectory,
-  parseFields,
-  progressOf,
-  readJournal,
-  SUFFIX,
-} from './journal.ts'
+import { FORMAT_VERSION, filterByKind, type Journal, journalsDirectory, progressOf, SUFFIX } from './journal.ts'
+import { parseFields, readJournal } from './read-journal.ts'
 
 async function listJournalFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory).catch((error) => {

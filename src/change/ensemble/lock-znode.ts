@@ -5,11 +5,9 @@
  */
 
 import { underlyingError } from '../../net/client/errors.ts'
-import { isLoginFailure } from '../../net/client/sasl/errors.ts'
 import type { Session } from '../../net/client/session.ts'
-import type { OpenSession } from '../../net/client/types.ts'
 import { clock } from '../../support/clock.ts'
-import { attempt, errorKind, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
+import { attempt, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { isAuthorRunning, type JournalAuthor, journalAuthor } from './author.ts'
 
 export const LOCK_PARENT = '/zkops'
@@ -55,15 +53,6 @@ export function holderText(holder: LockHolder | 'unknown'): string {
 const MAX_ATTEMPTS = 5
 const RETRY_MS = 100
 
-interface Retry {
-  readonly tries: number
-  readonly pauseMs: number
-}
-
-/** A change that needs its session waits five seconds for it to reconnect. */
-const PATIENT_RENEWAL: Retry = { tries: 26, pauseMs: 200 }
-const QUICK_RENEWAL: Retry = { tries: 3, pauseMs: 0 }
-
 /**
  * Takes the lock for this session. Throws `refused.locked` if it is held, and `server.no-auth` if an ACL forbids it.
  */
@@ -103,71 +92,4 @@ function lockedError(holder: LockHolder | 'unknown'): ZkopsError {
   return new ZkopsError('refused.locked', `the ensemble is locked by ${holderText(holder)}`, {
     hint: 'Wait until that change has finished, then check the ensemble and retry.',
   })
-}
-
-export interface HeldLock {
-  /** The session that owns the lock; null if the lock is not held. */
-  readonly session: Session | null
-  /** Why the lock is not held. */
-  readonly problem?: string
-  /** Takes the lock again if it was lost. Throws `refused.locked` if another session has it. */
-  keep(): Promise<void>
-}
-
-/** Takes the lock for a change that needs a session. The change runs unlocked only if an ACL forbids the create. */
-export async function requireLock(session: Session, kind: string): Promise<HeldLock> {
-  try {
-    await takeLock(session, kind)
-    return { session, keep: () => renewLock(session, kind, PATIENT_RENEWAL) }
-  } catch (error) {
-    if (!isCode(error, 'server.no-auth')) throw error
-    return { session: null, problem: error.message, keep: async () => {} }
-  }
-}
-
-/** Runs a change that also works without a session. It is refused only if another session holds the lock. */
-export async function withOptionalLock<T>(
-  { connect, kind, signal }: { connect: () => Promise<OpenSession>; kind: string; signal: AbortSignal },
-  work: (lock: HeldLock) => Promise<T>,
-): Promise<T> {
-  let openSession: OpenSession | undefined
-  /** Records why the lock is not held. Rethrows interrupts, refusals, unexpected errors and a failed first login. */
-  const continueUnlocked = (error: unknown): undefined => {
-    signal.throwIfAborted()
-    if (!(error instanceof ZkopsError) || errorKind(error.code) === 'refused') throw error
-    if (openSession === undefined && isLoginFailure(error)) throw error
-    lock.session = null
-    lock.problem = error.message
-  }
-  const lock: { session: Session | null; problem?: string; keep(): Promise<void> } = {
-    session: null,
-    async keep(): Promise<void> {
-      if (lock.session !== null) await renewLock(lock.session, kind, QUICK_RENEWAL).catch(continueUnlocked)
-    },
-  }
-
-  try {
-    openSession = await connect().catch(continueUnlocked)
-    lock.session = openSession?.session ?? null
-    if (lock.session !== null) await takeLock(lock.session, kind).catch(continueUnlocked)
-    return await work(lock)
-  } finally {
-    await openSession?.close()
-  }
-}
-
-/**
- * Takes the lock again if the session has lost it. The previous step may have restarted or removed the session's
- * server, so connection failures are retried.
- */
-async function renewLock(session: Session, kind: string, retry: Retry): Promise<void> {
-  for (let tries = 1; ; tries++) {
-    try {
-      if (!(await hasLock(session))) await takeLock(session, kind)
-      return
-    } catch (error) {
-      if (tries === retry.tries || !isCode(error, 'server.connection-loss', 'server.timeout')) throw error
-      await clock.sleep(retry.pauseMs)
-    }
-  }
 }

@@ -6,24 +6,19 @@
  * the change and leaves the journal open for a resume, as a crash or an interrupt does.
  */
 
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
-import { createAppDirectory } from '../../support/app-directory.ts'
 import { errorKind, isKind, ZkopsError } from '../../support/errors.ts'
-import { withLock } from '../../support/lock.ts'
-import { sha256 } from '../../support/sha256.ts'
 import { warn } from '../../support/warn.ts'
+import type { HeldLock } from './held-lock.ts'
 import {
   createJournal,
   type Evidence,
   type Journal,
-  journalsDirectory,
   type NewJournal,
   type OpenJournal,
   progressOf,
   resumeJournal,
 } from './journal.ts'
-import type { HeldLock } from './lock-znode.ts'
+import { withEnsembleLock } from './local-lock.ts'
 
 export interface OnlineChange<J extends Journal> {
   readonly head: NewJournal<J>
@@ -35,7 +30,7 @@ export interface OnlineChange<J extends Journal> {
   /** A separate local lock and journal directory, for a change that may run concurrently with rolls and reconfigs. */
   readonly scope?: { readonly lock: string; readonly directory: string }
   readonly signal: AbortSignal
-  /** Holds the lock znode during `work`; see lock-znode.ts. */
+  /** Holds the lock znode during `work`; see held-lock.ts. */
   withLock<T>(work: (lock: HeldLock) => Promise<T>): Promise<T>
   /** Runs under both locks, before a new journal is created. */
   begin?(): Promise<void>
@@ -83,7 +78,8 @@ export interface Run {
 export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (run: Run) => Promise<T>): Promise<T> {
   const runJournaled = async (lock: HeldLock): Promise<T> => {
     const journal = await openJournal(change)
-    return work(createRun(change, lock, journal)).catch((error) => {
+    const runner = new StepRunner(change, lock, journal)
+    return work({ journal, lock, steps: (steps) => runner.runAll(steps) }).catch((error) => {
       if (change.signal.aborted) warnUnfinished(change)
       throw error
     })
@@ -112,28 +108,54 @@ async function openJournal({ head, resumed, begin, scope }: OnlineChange<Journal
 
 const HALTING_ERROR_KINDS = ['refused', 'stopped', 'server', 'environment', 'input']
 
-function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journal: OpenJournal): Run {
-  let mayHaveChanged = resumed?.changed ?? false
-  // The action that has begun and is not yet recorded as done. It stays set after a failure, so the halt can name it.
-  let currentAction: StepAction | null = null
+/** Runs steps in order, and tracks whether a failure is still a refusal or already a halt. */
+class StepRunner {
+  readonly #lock: HeldLock
+  readonly #journal: OpenJournal
+  readonly #signal: AbortSignal
+  #mayHaveChanged: boolean
+  /** The action that has begun and is not recorded as done. It stays set after a failure, so the halt can name it. */
+  #currentAction: StepAction | null = null
 
-  async function runStep(step: ChangeStep): Promise<void> {
-    const changedBefore = mayHaveChanged
+  constructor({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journal: OpenJournal) {
+    this.#lock = lock
+    this.#journal = journal
+    this.#signal = signal
+    this.#mayHaveChanged = resumed?.changed ?? false
+  }
+
+  async runAll(plannedSteps: readonly ChangeStep[]): Promise<Halt | null> {
+    for (const [index, step] of plannedSteps.entries()) {
+      try {
+        await this.#runStep(step)
+      } catch (error) {
+        if (!(error instanceof ZkopsError) || !HALTING_ERROR_KINDS.includes(errorKind(error.code))) throw error
+        if (this.#mayHaveChanged) return { error, index, step: this.#currentAction?.n }
+        const { code, message, hint, file } = error
+        await this.#journal.end('aborted', message)
+        throw new ZkopsError(code, `${message}; nothing was changed`, { hint, file, cause: error })
+      }
+    }
+    return null
+  }
+
+  async #runStep(step: ChangeStep): Promise<void> {
+    const changedBefore = this.#mayHaveChanged
     let action: StepAction | null
     try {
-      if (step.unlocked !== true) await lock.keep()
+      if (step.unlocked !== true) await this.#lock.keep()
       action = await step.gate()
       if (action === null) return
-      currentAction = action
-      mayHaveChanged = true
-      await journal.step('begin', action.n, action.detail, action.evidence)
+      this.#currentAction = action
+      this.#mayHaveChanged = true
+      await this.#journal.step('begin', action.n, action.detail, action.evidence)
       const evidence = await action.run()
-      await journal.step('done', action.n, action.detail, evidence)
+      await this.#journal.step('done', action.n, action.detail, evidence)
     } catch (error) {
-      await recordFailure(error, step, changedBefore)
+      await this.#recordFailure(error, step, changedBefore)
       throw error
     }
-    currentAction = null
+    this.#currentAction = null
     await action.after?.()
   }
 
@@ -141,56 +163,15 @@ function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, j
    * Writes the `failed` entry of a step. No entry is written after an interrupt, an unexpected error, a failure of the
    * journal itself, or an atomic action whose outcome is unknown.
    */
-  async function recordFailure(error: unknown, step: ChangeStep, changedBefore: boolean): Promise<void> {
-    if (currentAction !== null) signal.throwIfAborted()
+  async #recordFailure(error: unknown, step: ChangeStep, changedBefore: boolean): Promise<void> {
+    if (this.#currentAction !== null) this.#signal.throwIfAborted()
     if (!(error instanceof ZkopsError) || ['interrupted', 'stopped.journal'].includes(error.code)) return
-    if (currentAction?.atomic === true) {
+    if (this.#currentAction?.atomic === true) {
       if (!isKind(error, 'refused')) return
       // A refused atomic action had no effect, so only the earlier steps can have changed anything.
-      mayHaveChanged = changedBefore
+      this.#mayHaveChanged = changedBefore
     }
-    const n = currentAction?.n ?? step.n
-    if (n !== undefined) await journal.step('failed', n, error.message)
+    const n = this.#currentAction?.n ?? step.n
+    if (n !== undefined) await this.#journal.step('failed', n, error.message)
   }
-
-  async function steps(plannedSteps: readonly ChangeStep[]): Promise<Halt | null> {
-    for (const [index, step] of plannedSteps.entries()) {
-      try {
-        await runStep(step)
-      } catch (error) {
-        if (!(error instanceof ZkopsError) || !HALTING_ERROR_KINDS.includes(errorKind(error.code))) throw error
-        if (mayHaveChanged) return { error, index, step: currentAction?.n }
-        const { code, message, hint, file } = error
-        await journal.end('aborted', message)
-        throw new ZkopsError(code, `${message}; nothing was changed`, { hint, file, cause: error })
-      }
-    }
-    return null
-  }
-
-  return { journal, lock, steps }
-}
-
-/** How long to wait for a lock holder that is about to exit. */
-const LOCK_WAIT_MS = 200
-
-/**
- * The local lock, which lets one process at a time change an ensemble. The lock znode blocks other machines.
- * `name` is the ensemble's name in `inventory`. Throws `refused.locked` if another process is changing it.
- */
-export async function withEnsembleLock<T>(name: string, work: () => Promise<T>, inventory: string = ''): Promise<T> {
-  const directory = journalsDirectory()
-  await createAppDirectory(directory)
-  const lock = join(directory, `.lock-${sha256(name + inventory).slice(0, 16)}`)
-  // The value is wrapped so that it cannot be mistaken for 'busy'.
-  const result = await withLock(lock, async () => ({ value: await work() }), LOCK_WAIT_MS)
-  if (result !== 'busy') return result.value
-
-  // The lock is a directory, and the name of its entry begins with the pid of the holder.
-  const [holder = ''] = await readdir(lock).catch(() => [])
-  const holderPid = /^\d+/.exec(holder)?.[0]
-  const byProcess = holderPid === undefined ? '' : ` by process ${holderPid}`
-  throw new ZkopsError('refused.locked', `${name} is being changed${byProcess}`, {
-    hint: 'Wait until that change has finished, then run the command again.',
-  })
 }

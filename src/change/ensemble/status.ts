@@ -1,14 +1,12 @@
-/* Shows and aborts the changes that were started from this machine, according to their journals. */
+/* Shows the changes that were started from this machine, according to their journals. */
 
 import { ensembleName } from '../../ensemble/identity.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
-import type { Check } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
-import { type JournalOptions, journalsOf, unfinishedChange, unreadableJournalFindings } from './find.ts'
-import { isInProgress, type Journal, type JournalOutcome, progressOf, resumeJournal } from './journal.ts'
-import { flagsOf, recordsUndoCommand, runningRefusal } from './unfinished.ts'
+import { journalsOf, unreadableJournalFindings } from './find.ts'
+import { isInProgress, type Journal, type JournalOutcome, progressOf } from './journal.ts'
+import { flagsOf } from './unfinished.ts'
 
 export interface StepStatus {
   readonly n: Count
@@ -98,44 +96,4 @@ export function changeStatus(journal: Journal, flags: string): ChangeStatus {
     resume: canResume ? `zkops ${journal.kind} resume${flagsOf(journal, flags)}` : null,
     undo: plan.undo,
   }
-}
-
-export interface ChangeAborted {
-  readonly ensemble: string
-  /** Null if there was no change to abort. */
-  readonly change: ChangeStatus | null
-  /** @description The command that undoes the steps that were started; null if there is none. */
-  readonly undo: string | null
-  /** @description After --install: whether each server that has not become a member was stopped. */
-  readonly verified?: readonly Check[] | undefined
-}
-
-/** Closes the journal after `cleanUp`, and leaves the members unchanged. Throws `refused.locked` if the change is still running. */
-export async function abortChange<J extends Journal>(
-  kind: 'reconfig' | 'roll',
-  options: JournalOptions,
-  cleanUp?: (journal: J) => Promise<readonly Check[] | undefined>,
-): Promise<ChangeAborted> {
-  const { target } = await findTarget(options.live)
-  const name = ensembleName(target)
-  const { ensemble } = name
-  const journal = await unfinishedChange<J>(kind, name, options.journal)
-  if (journal === undefined) return { ensemble, change: null, undo: null }
-  const refusal = runningRefusal(journal)
-  if (refusal !== null) throw new ZkopsError('refused.locked', refusal.why, { hint: 'Interrupt that process first.' })
-
-  const { done, open: openStep } = progressOf(journal)
-  const appender = await resumeJournal(journal)
-  const verified = await cleanUp?.(journal)
-  await appender.end('aborted', 'aborted by the user')
-
-  const change = { ...changeStatus(journal, target.flags), outcome: 'aborted' as const, running: false, resume: null }
-  const { undo } = journal.plan
-  // `verified` is defined only if a clean-up has run. The clean-up covers every step except a reconfig, which only the
-  // undo command reverts.
-  const isCleanedUp = (n: number): boolean => verified !== undefined && journal.plan.steps[n - 1]?.action !== 'reconfig'
-  const begunSteps = openStep === null ? [...done] : [...done, openStep]
-  const needsUndo = !begunSteps.every(isCleanedUp)
-  const result = { ensemble, change, undo: needsUndo && recordsUndoCommand(journal) ? undo : null }
-  return verified === undefined ? result : { ...result, verified }
 }
