@@ -13,28 +13,37 @@ import { BUNDLE_FILE, UNDO_DIRECTORY } from './undo-bundle.ts'
 export function checkCaller(change: OfflineChange): Change {
   const { plan, findings, directories = [] } = change
   if (change.refused !== null || plan.steps.length === 0 || directories.length === 0) return change
-  const [snapshots, logs = snapshots] = directories as [string, string?]
+  const [snapshots, logs = snapshots] = directories as [snapshots: string, logs?: string]
   const root = rootOf(snapshots)
-  const onlyDeletes = plan.steps.every(({ action }) => action === 'delete')
-  const fileOf = ({ target: path }: PlanStep) => ({ path, bytes: allocatedBytesOf(statOf(path)) })
-  const files = plan.steps.map(fileOf)
-  const writtenFiles = plan.steps.filter(({ action }) => action === 'write').map(fileOf)
-  const bundle = { path: join(root, UNDO_DIRECTORY, BUNDLE_FILE), bytes: 0 }
-  const owners = files.map(({ path }) => ({ path, uid: (statOf(path) ?? statOf(dirname(path)))?.uid }))
-
-  const isInPlace = true
-  // With unlimited space, this first check tests only the permissions.
-  let refused = outputRefusal([...files, bundle], Number.POSITIVE_INFINITY, isInPlace)
-  // Deleting files needs no space, and leaves no file with the wrong owner.
-  if (refused === null && !onlyDeletes) {
-    refused = outputRefusal([...writtenFiles, bundle], 0, isInPlace) ?? ownerRefusal(owners, process.geteuid?.() ?? 0)
-  }
+  const refused = stepsRefusal(plan.steps, root)
   if (refused === null) return change
 
   const isFull = refused.counterexample?.neededBytes !== undefined
   const why = isFull ? `${refused.why}. ${purgeAdvice(root, snapshots, logs)}` : refused.why
   return refusedPreview(plan, { ...refused, why }, findings)
 }
+
+/** Checks the permissions, the free space and the owners that the steps and their undo bundle in `root` need. */
+function stepsRefusal(steps: readonly PlanStep[], root: string): Refusal | null {
+  const files = steps.map(fileOf)
+  const writtenFiles = steps.filter(({ action }) => action === 'write').map(fileOf)
+  const bundle = { path: join(root, UNDO_DIRECTORY, BUNDLE_FILE), bytes: 0 }
+  const owners = files.map(({ path }) => ({ path, uid: (statOf(path) ?? statOf(dirname(path)))?.uid }))
+
+  const isInPlace = true
+  const unlimitedSpace = Number.POSITIVE_INFINITY
+  const permissionRefusal = outputRefusal([...files, bundle], unlimitedSpace, isInPlace)
+  if (permissionRefusal !== null) return permissionRefusal
+
+  // Deleting files needs no space, and leaves no file with the wrong owner.
+  if (steps.every(({ action }) => action === 'delete')) return null
+
+  const reclaimedBytes = 0
+  const spaceRefusal = outputRefusal([...writtenFiles, bundle], reclaimedBytes, isInPlace)
+  return spaceRefusal ?? ownerRefusal(owners, process.geteuid?.() ?? 0)
+}
+
+const fileOf = ({ target: path }: PlanStep) => ({ path, bytes: allocatedBytesOf(statOf(path)) })
 
 /** Only root can give a new file the owner of the old one. */
 export function ownerRefusal(

@@ -4,13 +4,15 @@
  * started in the meantime takes no lock.
  */
 
-import { lchown, mkdir, readdir, rmdir, stat } from 'node:fs/promises'
+import { lchown, mkdir, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDiskFull, withPurgeHint } from '../../datadir/disk-full.ts'
 import { writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withLock } from '../../support/lock.ts'
-import { LEFTOVER, listBundles, UNDO_DIRECTORY, UNWRITABLE_HINT, unreadableBundles } from './undo-bundle.ts'
+import { type DirectoryState, readDirectoryState, requireSameBundles, requireSameFiles } from './directory-state.ts'
+import { unreadableBundles } from './read-bundles.ts'
+import { UNDO_DIRECTORY, UNWRITABLE_HINT } from './undo-bundle.ts'
 import { lstatOf } from './undo-state.ts'
 
 /** How long to wait for a lock holder that is about to exit. */
@@ -33,57 +35,61 @@ interface LockOptions {
 export async function changeLockFor(
   root: string,
   directories: readonly string[] = [],
-  { undoing, freesSpace }: LockOptions = {},
+  { undoing, freesSpace = false }: LockOptions = {},
 ): Promise<RunLocked> {
-  const [unreadable] = undoing ? [] : await unreadableBundles(root).catch(() => [])
-  if (unreadable !== undefined) {
-    const { why, directory: file, hint } = unreadable
-    throw new ZkopsError('refused.undo-bundle', `an earlier change may be incomplete: ${why}`, { file, hint })
-  }
+  if (!undoing) await requireReadableBundles(root)
+  const stateAtPlan = await readDirectoryState(root, directories)
+  const assertUnchanged = () => requireSameFiles(stateAtPlan)
 
-  const directory = join(root, UNDO_DIRECTORY)
-  const readBundleIds = () => listBundles(root).then((all) => all.map(({ id }) => id).join())
-  const bundleIdsAtPlan = await readBundleIds().catch(() => '')
-  const filesAtPlan = await filesIn(directories)
-  const assertUnchanged = async () => {
-    const currentFiles = await filesIn(directories)
-    const changedFile = [...filesAtPlan.keys(), ...currentFiles.keys()].find(
-      (file) => filesAtPlan.get(file) !== currentFiles.get(file),
-    )
-    if (changedFile !== undefined) throw changedSincePlanError(root, `${changedFile} was created, modified or removed`)
-  }
-
-  return async (work) => {
-    let hasStarted = false
-    const checkAndRun = async () => {
-      hasStarted = true
-      if ((await readBundleIds()) !== bundleIdsAtPlan) {
-        throw changedSincePlanError(root, `another change was made to ${root}`)
-      }
+  return (work) =>
+    runUnderLock(stateAtPlan, freesSpace, async () => {
+      await requireSameBundles(stateAtPlan)
       await assertUnchanged()
-      return { done: await work(assertUnchanged) }
+      return work(assertUnchanged)
+    })
+}
+
+async function requireReadableBundles(root: string): Promise<void> {
+  const [unreadable] = await unreadableBundles(root).catch(() => [])
+  if (unreadable === undefined) return
+  const { why, directory: file, hint } = unreadable
+  throw new ZkopsError('refused.undo-bundle', `an earlier change may be incomplete: ${why}`, { file, hint })
+}
+
+async function runUnderLock<T>(
+  { root, directories }: DirectoryState,
+  freesSpace: boolean,
+  work: () => Promise<T>,
+): Promise<T> {
+  const directory = join(root, UNDO_DIRECTORY)
+  const lock = join(directory, '.lock')
+  let hasStarted = false
+  const startWork = async () => {
+    hasStarted = true
+    // The result is wrapped so that it cannot be mistaken for 'busy'.
+    return { done: await work() }
+  }
+
+  try {
+    await createUndoDirectory(root, directory)
+    const outcome = await withLock(lock, startWork, WAIT_MS)
+    if (outcome !== 'busy') return outcome.done
+    const message = `another zkops process is changing ${root}: no changes were made`
+    throw new ZkopsError('refused.busy', message, {
+      file: root,
+      hint: 'Wait for it to finish, then retry.',
+    })
+  } catch (error) {
+    const isLockFailure = !hasStarted && systemErrorCode(error) !== undefined && !(error instanceof ZkopsError)
+    if (!isLockFailure) throw withPurgeHint(error, root, directories)
+    // The disk has no space for the lock, and no other process holds it, so a purge runs without it.
+    if (freesSpace && isDiskFull(error) && (await lstatOf(lock)) === undefined) {
+      return await work()
     }
-    try {
-      await createUndoDirectory(root, directory)
-      const outcome = await withLock(join(directory, '.lock'), checkAndRun, WAIT_MS)
-      if (outcome !== 'busy') return outcome.done
-      const message = `another zkops process is changing ${root}: no changes were made`
-      throw new ZkopsError('refused.busy', message, {
-        file: root,
-        hint: 'Wait for it to finish, then retry.',
-      })
-    } catch (error) {
-      const isLockFailure = !hasStarted && systemErrorCode(error) !== undefined && !(error instanceof ZkopsError)
-      if (!isLockFailure) throw withPurgeHint(error, root, directories)
-      // The disk has no space for the lock, and no other process holds it, so a purge runs without it.
-      if (freesSpace && isDiskFull(error) && (await lstatOf(join(directory, '.lock'))) === undefined) {
-        return (await checkAndRun()).done
-      }
-      throw withPurgeHint(writeError(error, directory, UNWRITABLE_HINT), root, directories)
-    } finally {
-      // This fails, as intended, if the directory contains a bundle.
-      await rmdir(directory).catch(() => {})
-    }
+    throw withPurgeHint(writeError(error, directory, UNWRITABLE_HINT), root, directories)
+  } finally {
+    // This fails, as intended, if the directory contains a bundle.
+    await rmdir(directory).catch(() => {})
   }
 }
 
@@ -98,24 +104,4 @@ async function createUndoDirectory(root: string, directory: string): Promise<voi
   } catch (error) {
     if (systemErrorCode(error) !== 'EEXIST') throw error
   }
-}
-
-function changedSincePlanError(file: string, what: string): ZkopsError {
-  const message = `${what} after this change was planned: no changes were made`
-  return new ZkopsError('refused.moved', message, { file, hint: 'Run the command again.' })
-}
-
-/** Maps the path of each entry in the directories to its inode, size and modification time. */
-async function filesIn(directories: readonly string[]): Promise<ReadonlyMap<string, string>> {
-  const files = new Map<string, string>()
-  for (const directory of directories) {
-    // The plan also treats an unreadable directory as empty.
-    for (const name of await readdir(directory).catch(() => [])) {
-      if (name === UNDO_DIRECTORY || LEFTOVER.test(name)) continue
-      const entry = await lstatOf(join(directory, name)).catch(() => undefined)
-      const sizeAndTime = entry?.isDirectory() ? '' : `${entry?.size} ${entry?.mtimeMs}`
-      files.set(join(directory, name), `${entry?.ino} ${sizeAndTime}`)
-    }
-  }
-  return files
 }

@@ -8,6 +8,7 @@ import { resolveRealPath } from '../../datadir/target-checks.ts'
 import { confirmWritten } from '../../io/confirm.ts'
 import { copyAttributes, writeError } from '../../io/replace-file.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { mayBeChanged } from './bundle-paths.ts'
 import { cannotLink, removeLeftovers } from './swap-files.ts'
 import {
   BUNDLE_FILE,
@@ -16,12 +17,15 @@ import {
   type BundleEntry,
   bundleId,
   bundleText,
-  mayBeChanged,
+  type NewFile,
+  type OldFile,
   PARTIAL_BUNDLE,
   UNDO_DIRECTORY,
   UNWRITABLE_HINT,
 } from './undo-bundle.ts'
 import { contentOf, listOtherFiles, lstatOf, READ_BYTES, sameContent } from './undo-state.ts'
+
+type OwnerAndMode = Pick<Stats, 'uid' | 'gid' | 'mode'>
 
 export type FileChange =
   | { readonly kind: 'remove'; readonly target: string }
@@ -89,6 +93,22 @@ async function prepareEntry(
   root: string,
 ): Promise<BundleEntry> {
   const { target } = change
+  await requireChangeable(root, target)
+
+  const oldStats = await lstatOf(target)
+  const ownerAndMode = await chooseOwnerAndMode(target, oldStats)
+  const savedName = `old-${entryNumber}-${basename(target)}`
+  const old = oldStats === undefined ? null : await saveOldFile(target, oldStats, savedName, directory)
+  if (change.kind === 'remove') {
+    if (old === null) throw missingFileError(target)
+    return { target, old, fresh: null }
+  }
+
+  const stagedName = `new-${entryNumber}-${basename(target)}`
+  return { target, old, fresh: await stageNewFile(change, ownerAndMode, stagedName, directory) }
+}
+
+async function requireChangeable(root: string, target: string): Promise<void> {
   if (!(await mayBeChanged(root, target))) {
     throw new ZkopsError(
       'refused.other-place',
@@ -99,20 +119,22 @@ async function prepareEntry(
       },
     )
   }
+}
 
-  const oldStats = await lstatOf(target)
-  const ownerAndMode = await chooseOwnerAndMode(target, oldStats)
-  const name = `old-${entryNumber}-${basename(target)}`
-  const old = oldStats ? { ...(await contentOf(target)), name, ...attributesOf(oldStats) } : null
-  // `old` is null exactly if `oldStats` is undefined, which means that the target does not exist yet.
-  if (old?.kind === 'directory') await requireSameDevice(target, oldStats!, directory)
-  else if (old !== null) await linkOrCopy(target, oldStats!, name, directory)
-  if (change.kind === 'remove') {
-    if (old === null) throw missingFileError(target)
-    return { target, old, fresh: null }
-  }
+/** A directory is only recorded here. It moves into the bundle when the change is applied. */
+async function saveOldFile(target: string, stats: Stats, name: string, directory: NewDirectory): Promise<OldFile> {
+  const old = { ...(await contentOf(target)), name, ...attributesOf(stats) }
+  if (old.kind === 'directory') await requireSameDevice(target, stats, directory)
+  else await linkOrCopy(target, stats, name, directory)
+  return old
+}
 
-  const stagedName = `new-${entryNumber}-${basename(target)}`
+async function stageNewFile(
+  change: Exclude<FileChange, { kind: 'remove' }>,
+  ownerAndMode: OwnerAndMode,
+  stagedName: string,
+  directory: NewDirectory,
+): Promise<NewFile> {
   const stagedPath = join(directory.temporary, stagedName)
   if (change.kind === 'put') {
     const sourceStats = await lstatOf(change.source)
@@ -122,17 +144,14 @@ async function prepareEntry(
     await directory.write(stagedName, (write) => write(change.bytes))
   }
   if (change.kind === 'write' || change.own) await copyAttributes(stagedPath, ownerAndMode)
-  return { target, old, fresh: { ...(await contentOf(stagedPath)), name: stagedName } }
+  return { ...(await contentOf(stagedPath)), name: stagedName }
 }
 
 /**
  * A replacement keeps the owner and mode of the old file, and a new file gets the owner of its directory. Only root can
  * assign another user's ownership, so any other caller must be that owner.
  */
-async function chooseOwnerAndMode(
-  target: string,
-  old: Stats | undefined,
-): Promise<Pick<Stats, 'uid' | 'gid' | 'mode'>> {
+async function chooseOwnerAndMode(target: string, old: Stats | undefined): Promise<OwnerAndMode> {
   const currentUid = process.geteuid?.() ?? 0
   const { uid, gid, mode } = old ?? { ...(await stat(dirname(target))), mode: 0o644 }
   if (currentUid === 0 || currentUid === uid) return { uid, gid, mode }

@@ -4,14 +4,8 @@ import { createReadStream, type Stats } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileError, ignoreMissing, throwFileError } from '../../support/errors.ts'
-import {
-  type Bundle,
-  type BundleDirectory,
-  type BundleEntry,
-  type Content,
-  LEFTOVER,
-  listBundles,
-} from './undo-bundle.ts'
+import { listBundles } from './read-bundles.ts'
+import { type Bundle, type BundleDirectory, type BundleEntry, type Content, LEFTOVER } from './undo-bundle.ts'
 
 export const READ_BYTES = 1 << 20
 

@@ -3,27 +3,13 @@
  * evidence, refuses the change if there is any, and otherwise states in the plan what could not be checked.
  */
 
-import { readdir, readlink, realpath, stat, statfs } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { rootOf } from '../../datadir/data-files.ts'
-import { namedConfig } from '../../datadir/resolve/layout.ts'
-import { CONFIGS_NEARBY, clientPorts, isAnotherServer } from '../../datadir/running-server.ts'
-import { embeddedCandidates, listeningSockets } from '../../datadir/server-process.ts'
-import { processIds } from '../../io/open-files.ts'
 import { refusedChange, withNotes } from '../../support/change.ts'
-import { attempt, ZkopsError } from '../../support/errors.ts'
-import { textOrEmpty } from '../../support/text-or-empty.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { checkCaller } from './caller-access.ts'
 import type { OfflineChange } from './guard.ts'
-
-/** Files count as idle once the last write is this old. */
-const QUIET_MS = 2000
-
-interface Activity {
-  readonly evidence: 'port' | 'growing-files'
-  readonly why: string
-}
+import { whyEmbeddedServerIsPossible, whyProcessesMayBeHidden } from './process-visibility.ts'
+import { type Activity, detectGrowingFile, findBusyPort } from './server-activity.ts'
 
 /** Checks for a hidden server, and the caller's access. `config` is the zoo.cfg, if named; a directory is ignored. */
 export async function guardLocalChange(change: OfflineChange, config: string | undefined): Promise<OfflineChange> {
@@ -64,108 +50,4 @@ async function checkHiddenServer(change: OfflineChange, config: string | undefin
       return change.apply()
     },
   }
-}
-
-async function whyEmbeddedServerIsPossible(): Promise<string | undefined> {
-  const jvm = (await embeddedCandidates()).find(({ hasZooKeeperJar }) => hasZooKeeperJar)
-  if (jvm === undefined) return undefined
-  return `cannot see whether Java process ${jvm.pid}, which has loaded ZooKeeper, embeds an idle server`
-}
-
-async function findBusyPort(roots: readonly string[], config: string | undefined): Promise<Activity | undefined> {
-  for (const root of roots) {
-    const realRoot = await realpath(root).catch(() => resolve(root))
-    const nearbyConfigs = CONFIGS_NEARBY.map((name) => resolve(root, name))
-    for (const file of config === undefined ? nearbyConfigs : [config, ...nearbyConfigs]) {
-      const activity = await findBusyPortInConfig(file, file === config, root, realRoot)
-      if (activity !== undefined) return activity
-    }
-  }
-  return undefined
-}
-
-/** Checks the client ports of a zoo.cfg, if it belongs to this data directory. `isNamed`: the user has named the file. */
-async function findBusyPortInConfig(
-  file: string,
-  isNamed: boolean,
-  root: string,
-  realRoot: string,
-): Promise<Activity | undefined> {
-  const serverConfig = attempt(() => namedConfig(file))
-  if (serverConfig === undefined) return undefined
-  const dataDir = await realpath(serverConfig.dataDir).catch(() => undefined)
-  // A dataDir that does not exist here is taken for the path of the same volume in the server's container. This is not
-  // assumed for a file in /etc, unless the user has named it.
-  const isRemounted = dataDir === undefined && (isNamed || !file.startsWith('/etc/'))
-  if (dataDir !== realRoot && !isRemounted) return undefined
-
-  for (const port of await clientPorts(serverConfig.file, root)) {
-    if (await isInUse(port, root)) {
-      return { evidence: 'port', why: `client port ${port} of ${serverConfig.file} is in use` }
-    }
-  }
-  return undefined
-}
-
-/** Whether a process listens on the port, other than a server that is known to use different directories. */
-async function isInUse(port: number, root: string): Promise<boolean> {
-  if ((await textOrEmpty('/proc/net/tcp')) === '') {
-    // The kernel's socket table is not available, so a connection is attempted instead.
-    const { isListening } = await import('../../net/listening.ts')
-    return (await isListening('127.0.0.1', port, QUIET_MS, null)) === true
-  }
-  const socket = (await listeningSockets()).get(port)
-  return socket !== undefined && !(await isAnotherServer(socket, root))
-}
-
-/**
- * Watches recently written data files for another write. Logs are preallocated and rarely change in size, so the
- * modification times are compared.
- */
-async function detectGrowingFile(directories: readonly string[]): Promise<Activity | undefined> {
-  const before = await readModificationTimes(directories)
-  const lastWriteMs = [...before.values()].reduce((a, b) => Math.max(a, b), 0)
-  const remainingMs = Math.min(QUIET_MS, lastWriteMs + QUIET_MS - Date.now())
-  if (remainingMs <= 0) return undefined
-  await sleep(remainingMs)
-  for (const [file, time] of await readModificationTimes(directories)) {
-    if (before.get(file) !== time) return { evidence: 'growing-files', why: `${file} is being written` }
-  }
-  return undefined
-}
-
-async function readModificationTimes(directories: readonly string[]): Promise<ReadonlyMap<string, number>> {
-  const times = new Map<string, number>()
-  for (const directory of directories) {
-    for (const name of await readdir(directory).catch(() => [])) {
-      if (!/^(log|snapshot)\.|Epoch$/.test(name)) continue
-      const stats = await stat(join(directory, name)).catch(() => undefined)
-      if (stats !== undefined) times.set(join(directory, name), stats.mtimeMs)
-    }
-  }
-  return times
-}
-
-/** The kernel gives the host's PID namespace this fixed inode (PROC_PID_INIT_INO). */
-const HOST_NAMESPACE = 'pid:[4026531836]'
-
-/** The statfs magic numbers of NFS, CIFS, SMB2, CephFS, 9p and FUSE. */
-const SHARED_FILE_SYSTEMS: ReadonlySet<number> = new Set([
-  0x6969, 0xff534d42, 0xfe534d42, 0x00c36400, 0x01021997, 0x65735546,
-])
-
-/** Explains why a process that uses `directory` may be invisible, or returns undefined if it would be visible. */
-async function whyProcessesMayBeHidden(directory: string): Promise<string | undefined> {
-  const namespace = await readlink('/proc/self/ns/pid').catch(() => undefined)
-  if (namespace === undefined) return 'cannot see other processes, because /proc is not available'
-  if (namespace !== HOST_NAMESPACE) return 'cannot see processes outside this container (PID namespace)'
-  if (processIds().length === 0) return 'cannot see other processes in /proc'
-  const [directoryStats, fileSystem] = await Promise.all([stat(directory), statfs(directory)]).catch(() => [])
-  if (directoryStats === undefined || fileSystem === undefined) return undefined
-  if (SHARED_FILE_SYSTEMS.has(fileSystem.type)) {
-    return `cannot see processes on other hosts that may share the file system of ${directory}`
-  }
-  const callerUid = process.geteuid?.() ?? 0
-  if (callerUid === 0 || callerUid === directoryStats.uid) return undefined
-  return `cannot see the open files of processes of user ${directoryStats.uid}, who owns ${directory}`
 }
