@@ -1,4 +1,4 @@
-/* Stops and starts servers together, whether or not they are members, and waits for the effect. */
+/* Finds the service that controls a server, whether or not it is a member, and queries and stops that server. */
 
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
 import type { Target } from '../../config/inventory/target.ts'
@@ -8,19 +8,15 @@ import { memberAddressesOf } from '../../ensemble/observe-target.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import { type Service, type Supervisor, serviceOf } from '../../ensemble/supervisor/model.ts'
 import { hasStopped, waitWhile } from '../../ensemble/supervisor/stopped.ts'
-import { surveyHost } from '../../ensemble/survey/survey.ts'
 import { isListening } from '../../net/listening.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { isSynced, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import type { PodHold } from '../../net/platform/pod-set.ts'
-import { hex64 } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
-import { clock } from '../../support/clock.ts'
-import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
-import type { LoggedCause, RestartWork } from '../restart/commands.ts'
-import { causeText, type StartFailure, startWatch } from '../restart/failed-start.ts'
-import { onEach, type Site, siteName } from './site.ts'
+import type { RestartWork } from '../restart/commands.ts'
+import { type Site, siteName } from './site.ts'
 
 export interface ServerWork extends Pick<RestartWork, 'waitMs' | 'signal' | 'progress' | 'loggedCause'> {
   /** It lists the servers, with their commands. */
@@ -35,10 +31,6 @@ export interface ServiceSite extends Site {
   readonly service: Service | undefined
   readonly pod?: PodHold | undefined
 }
-
-const POLL_MS = 200
-/** The host is examined only for a server that takes longer than this to respond. */
-const QUIET_MS = 3000
 
 /** A server without commands in the inventory is controlled through the unit that is installed for it. */
 export function withUnitCommands<T extends InventoryServer>(server: T, unit: string): T {
@@ -117,74 +109,5 @@ export async function stopServer(site: ServiceSite, work: ServerWork): Promise<v
   await waitWhile(siteName(site), work, () => stillRuns(site, work))
 }
 
-/**
- * Starts the servers, reports each change of their state, and waits until all serve. If some `mayRun` already, each is
- * checked first, and those that run are not started again.
- */
-export async function startServers(sites: readonly ServiceSite[], work: ServerWork, mayRun: boolean): Promise<void> {
-  const sinceMs = Date.now()
-  await onEach(sites, async (site) => {
-    const isRunning = mayRun && (await stillRuns(site, work))
-    if (!isRunning) await site.service?.start.run(work.signal)
-  })
-  await work.movePods?.('start', sites)
-
-  // The first failure ends the waits for the other servers.
-  const waits = new AbortController()
-  const signal = AbortSignal.any([work.signal, waits.signal])
-  await Promise.all(sites.map((site) => waitUntilServing(site, sinceMs, { ...work, signal }))).finally(() =>
-    waits.abort(),
-  )
-}
-
-async function waitUntilServing(site: ServiceSite, sinceMs: number, work: ServerWork): Promise<void> {
-  const { executor, dataDir, dataLogDir, supervisor } = site
-  const { waitMs, signal, progress } = work
-  const watch = startWatch(undefined, {
-    state: () => supervisor.state(signal),
-    survey: async () => (await surveyHost(executor, { signal, dataDir, dataLogDir })).survey,
-    cause: async () => (await work.loggedCause(executor, sinceMs, signal).catch(nullOnFailure)) ?? undefined,
-  })
-  const startedMs = clock.now()
-  let reportedState = ''
-  for (;;) {
-    const member = await queryServer(site, work)
-    const state = progressText(member)
-    if (state !== reportedState) progress.step(`${siteName(site)} ${state}`)
-    if (serves(member)) return supervisor.settle(signal, waitMs)
-    reportedState = state
-
-    const waitedMs = clock.now() - startedMs
-    const mayHaveExited = member.answer === null && waitedMs > QUIET_MS
-    const exit = mayHaveExited ? await watch.failure() : undefined
-    if (exit !== undefined || waitedMs > waitMs) {
-      const problem = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
-      const hint = failureHint(member, await watch.cause(), exit)
-      throw new ZkopsError('stopped.not-back', `${siteName(site)} ${problem}`, { hint })
-    }
-    await clock.sleep(POLL_MS, signal)
-  }
-}
-
 export const serves = (member: ObservedMember): boolean =>
   isSynced(member) || ['serving', 'standalone'].includes(stateOf(member))
-
-function progressText(member: ObservedMember): string {
-  const { answer } = member
-  if (answer === null) return 'does not answer yet'
-  if (serves(member)) return `is in sync${answer.zxid ? ` at zxid ${hex64(answer.zxid)}` : ''}`
-  return `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`
-}
-
-function failureHint(member: ObservedMember, cause: LoggedCause | undefined, exit: StartFailure | undefined): string {
-  const lines: string[] = []
-  if (cause !== undefined) lines.push(causeText(cause))
-  if (exit?.reason) lines.push(exit.reason)
-  return lines.length > 0 ? lines.join('\n') : silenceHint(member)
-}
-
-function silenceHint({ failures }: ObservedMember): string {
-  const failure = failures.find(({ code }) => code === 'server.tls') ?? failures.at(-1)
-  const advice = failure?.code === 'server.tls' ? 'Check its certificate and stores' : 'For a slow start, pass --wait'
-  return `${failure?.message ?? 'Its log shows no cause'}. ${advice}.`
-}
