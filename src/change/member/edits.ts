@@ -6,9 +6,12 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { type Bundle, listBundles, mapPaths } from '../files/undo-bundle.ts'
+import { mapPaths } from '../files/bundle-paths.ts'
+import { listBundles } from '../files/read-bundles.ts'
+import type { Bundle } from '../files/undo-bundle.ts'
 import { dataLength } from './delta.ts'
-import { type Attributes, type DataHost, type HostFiles, nearestEntry } from './host.ts'
+import type { Attributes, DataHost } from './host.ts'
+import { type HostFiles, nearestEntry } from './host-files.ts'
 
 /** The member's path P is `root + P` in the copy. */
 export interface MemberCopy {
@@ -105,14 +108,20 @@ export function newStore(
 ): FileEdits['directories'] {
   const existingEntry = files.entries.get(directory)
   const parent = nearestEntry(files, directory)!
-  const needsNewOwner = files.uid === 0 && parent.uid === 0 && user !== undefined && user.uid !== 0
-  // Only root can create a directory for another user, so any other user of `exec` (`files.uid`) becomes the owner.
-  const defaultUid = files.uid === 0 ? parent.uid : files.uid
-  const uid = needsNewOwner ? user.uid : defaultUid
-  const gid = needsNewOwner ? (user.groups[0] ?? parent.gid) : parent.gid
   const versionDirectory = join(directory, 'version-2')
-  const paths = existingEntry === undefined || needsNewOwner ? [directory, versionDirectory] : [versionDirectory]
-  return paths.map((path) => ({ path, uid, gid, mode: (existingEntry?.mode ?? 0o755) & PERMISSION_AND_SETGID_BITS }))
+  const mode = (existingEntry?.mode ?? 0o755) & PERMISSION_AND_SETGID_BITS
+  const execRunsAsRoot = files.uid === 0
+
+  const needsNewOwner = execRunsAsRoot && parent.uid === 0 && user !== undefined && user.uid !== 0
+  if (needsNewOwner) {
+    const gid = user.groups[0] ?? parent.gid
+    return [directory, versionDirectory].map((path) => ({ path, uid: user.uid, gid, mode }))
+  }
+
+  // Only root can create a directory for another user, so any other user of `exec` becomes the owner.
+  const uid = execRunsAsRoot ? parent.uid : files.uid
+  const missingPaths = existingEntry === undefined ? [directory, versionDirectory] : [versionDirectory]
+  return missingPaths.map((path) => ({ path, uid, gid: parent.gid, mode }))
 }
 
 /** The files that a swap puts into the data directories, each with its name in the bundle. */

@@ -11,7 +11,8 @@ import { isFromOtherBoot } from '../ensemble/author.ts'
 import { holderOf, holderText, isStaleHolder, ownHolder } from '../ensemble/lock-znode.ts'
 import { UNDO_DIRECTORY } from '../files/undo-bundle.ts'
 import type { FileEdits, MemberCopy } from './edits.ts'
-import { type DataHost, type HostFiles, inspectHost, ownerAndMode, runOnHost } from './host.ts'
+import { type DataHost, ownerAndMode, runOnHost } from './host.ts'
+import { type HostFiles, inspectHost } from './host-files.ts'
 
 const EXPIRY_MINUTES = 15
 const RELEASE_TIMEOUT_MS = 30_000

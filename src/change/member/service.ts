@@ -3,9 +3,10 @@
 import type { MemberAction, Service } from '../../ensemble/supervisor/model.ts'
 import { hasStopped, waitWhile } from '../../ensemble/supervisor/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { isPortOpen, type RestartWork, restartAgain, runAction } from '../restart/commands.ts'
+import { isPortOpen, type RestartWork, runAction } from '../restart/commands.ts'
 import { watchStart } from '../restart/failed-start.ts'
-import { lostSince } from '../restart/gates.ts'
+import { lostSince } from '../restart/rejoin-gate.ts'
+import { restartAgain } from '../restart/restart-again.ts'
 import { knownServers } from '../restart/rollout.ts'
 import { actionMember, hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
 
@@ -22,22 +23,28 @@ export async function stopMember(member: RollMember, before: RollView, work: Ser
   await runAction(service!.stop, member.answer === null, signal)
   await waitWhile(member.name, work, async () => {
     const view = await observer.poll()
-    const stoppedPeer = lostSince(before, view, member.id).find(({ state }) => state === 'down')
-    const isSilent =
-      member.answer !== null && view.members.some(({ id, answer }) => id === member.id && answer === null)
-    if (stoppedPeer !== undefined && !isSilent) {
+    const stoppedPeer = peerStoppedInstead(member, before, view)
+    if (stoppedPeer !== undefined) {
       await service!.start.run(signal)
-      throw new ZkopsError(
-        'stopped.command',
-        `${stoppedPeer.name} went down after the stop command of ${member.name}`,
-        {
-          hint: `The start command was run to reverse that. Check ${stoppedPeer.name}, and correct stop in zkops.yaml.`,
-        },
-      )
+      throw wrongMemberError(member, stoppedPeer)
     }
     if (!(await mayRun(member, work, view))) return false
     if (await watch.isNew()) throw restartedError(member)
     return true
+  })
+}
+
+/** Another member that has gone down, while `member` shows no effect of its stop command. */
+function peerStoppedInstead(member: RollMember, before: RollView, view: RollView): RollMember | undefined {
+  const isSilent = view.members.some(({ id, answer }) => id === member.id && answer === null)
+  const hasFallenSilent = member.answer !== null && isSilent
+  if (hasFallenSilent) return undefined
+  return lostSince(before, view, member.id).find(({ state }) => state === 'down')
+}
+
+function wrongMemberError(member: RollMember, stoppedPeer: RollMember): ZkopsError {
+  return new ZkopsError('stopped.command', `${stoppedPeer.name} went down after the stop command of ${member.name}`, {
+    hint: `The start command was run to reverse that. Check ${stoppedPeer.name}, and correct stop in zkops.yaml.`,
   })
 }
 
