@@ -1,16 +1,11 @@
 /* The read-only checks before pods are held or released. A held pod sleeps instead of running its server. */
 
-import { evidenceOf } from '../../ensemble/stop/observe.ts'
-import { judgeStop } from '../../ensemble/stop/verdict.ts'
-import { locateMember } from '../../ensemble/survey/locate.ts'
-import type { MemberResponse } from '../../net/observe/model.ts'
 import { controllerRefusal } from '../../net/platform/pod-controllers.ts'
-import { blockersOf, type HoldGoal, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
-import { keepsData, objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
+import { type HoldGoal, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
+import { objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import { queryServer, serves } from '../install/servers.ts'
-import { unsavedRefusal } from '../member/gates.ts'
+import { withRestarts } from './blockers.ts'
 import { type MemberSet, type PodWork, podsText } from './members.ts'
 
 export interface HoldOutlook {
@@ -19,55 +14,6 @@ export interface HoldOutlook {
 }
 
 const PERMISSIONS_HINT = 'A hold needs get and patch on statefulsets, get and delete on pods, and create on pods/exec'
-
-/**
- * Under OrderedReady, a pod that is not ready blocks the creation of all higher pods. Adds such pods to the goal as
- * restarts, or refuses the goal. A pod whose server already serves is about to become ready, and is not restarted.
- */
-export async function withRestarts(
-  set: MemberSet,
-  goal: HoldGoal,
-  work: PodWork,
-): Promise<HoldGoal & Pick<HoldOutlook, 'refused'>> {
-  const restart: string[] = []
-  for (const pod of blockersOf(set, goal).filter(({ sleeps }) => !sleeps)) {
-    const executor = set.servers.get(pod.name)
-    if (executor === undefined) return { ...goal, refused: blockedRefusal(set, pod) }
-    const member = await queryServer({ executor }, work)
-    if (serves(member)) continue
-    const refused = await restartRefusal(set, pod, member.answer, work)
-    if (refused !== null) return { ...goal, refused }
-    restart.push(pod.name)
-  }
-  return { ...goal, restart, refused: null }
-}
-
-/** Refuses to restart a member's pod if that could lose its files, or a tree that exists only in memory. */
-async function restartRefusal(
-  set: MemberSet,
-  pod: SetPod,
-  answer: MemberResponse | null,
-  work: PodWork,
-): Promise<Refusal | null> {
-  const executor = set.servers.get(pod.name)!
-  // `pod.object` is undefined if the pod does not exist.
-  const mayHaveTree = pod.object !== undefined && !pod.keepsCrashing
-  // The location is undefined if no survey is needed, and null if the survey has failed.
-  const location = mayHaveTree ? await locateMember(executor, work).catch(nullOnFailure) : undefined
-  const wouldLoseFiles = pod.object !== undefined && !keepsData(pod.object, set.container, location ?? executor)
-  const hasSurveyFailed = location === null
-  if (hasSurveyFailed || wouldLoseFiles) return blockedRefusal(set, pod)
-  if (location === undefined) return null
-
-  const { id } = executor
-  const verdict = judgeStop(evidenceOf(id, answer, location.survey))
-  return unsavedRefusal(`server ${id}`, verdict, `${work.target.flags} --member ${id}`)
-}
-
-function blockedRefusal(set: PodSet, { name }: SetPod): Refusal {
-  const why = `StatefulSet ${set.name} creates no higher pod until ${name} is ready (OrderedReady), and zkops cannot restart that pod safely`
-  return refusal('hold', `${why}. For its events, run: ${set.kubectl('describe', 'pod', name).text}`)
-}
 
 /**
  * Refuses pods that sleep although the set records no hold (`isOpen`), as in the diagnostic mode of a chart. Without

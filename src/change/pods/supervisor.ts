@@ -6,7 +6,8 @@ import { throwIfRefused } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { POD_ACTIONS, queryServer } from '../install/servers.ts'
-import { type HoldOutlook, holdOutlook, joinOutlooks, withRestarts } from './checks.ts'
+import { withRestarts } from './blockers.ts'
+import { type HoldOutlook, holdOutlook, joinOutlooks } from './checks.ts'
 import { type MemberSet, memberSets, type PodWork, podsOf, podsText } from './members.ts'
 
 /** A new pod may have to wait for a grace period, its volume and its image. */
