@@ -1,34 +1,22 @@
-/* Records what works on a member before its restart, and requires it afterwards. ensemble/restart/ judges the samples. */
+/*
+ * Records the baseline of a member: what works before its restart, and must therefore work afterwards. It covers the
+ * client ports, the login, a sample of the data, and how the server was launched.
+ */
 
-import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
 import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
 import { keepsPort } from '../../ensemble/client-ports/closing.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import {
-  type Baseline,
-  type Comparison,
-  compareData,
-  compareLogin,
-  comparePorts,
-  type DataSample,
-  unknown,
-} from '../../ensemble/restart/compare.ts'
-import { compareLaunch, type Launch, type LaunchComparison, launchOf } from '../../ensemble/restart/launch.ts'
+import type { Baseline, DataSample } from '../../ensemble/restart/compare.ts'
+import { launchOf } from '../../ensemble/restart/launch.ts'
 import { dataSample, readParents } from '../../ensemble/restart/sample.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { containerOf } from '../../net/platform/container.ts'
-import { clock } from '../../support/clock.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import { type Comparisons, regressionOf } from './aspects.ts'
 import type { RestartEnv } from './commands.ts'
-import { surveyOf } from './failed-start.ts'
 import { loginFailure, withMemberSession } from './sessions.ts'
 import { actionMember, type RollMember, type RollView, votersIn } from './view.ts'
-
-const ATTEMPTS = 3
-const RETRY_MS = 1000
 
 /** `newConfig` is the zoo.cfg that the step will install. */
 export async function takeBaseline(
@@ -38,17 +26,8 @@ export async function takeBaseline(
   env: RestartEnv,
 ): Promise<Baseline> {
   const { id } = member
-  const currentStart = nextStartFor({ id, survey })
-  const nextStart = nextStartFor({ id, survey, newConfig })
-  const isKept = (kind: ClientPortKind): boolean => {
-    // A string is the reason why a configuration is unknown. Every port is then expected to stay open.
-    const isConfigUnknown = typeof currentStart === 'string' || typeof nextStart === 'string'
-    return isConfigUnknown || keepsPort(kind, id, currentStart.config, nextStart)
-  }
-  // If the member does not serve, a login at the leader shows whether one should work after the restart.
-  const loginMember = member.ready ? member : view.members.find((peer) => peer.id === view.leaders[0])
-  const canLogIn =
-    loginMember !== undefined && !mustAvoidWrites(view.members) && (await loginFailure(loginMember, env)) === undefined
+  const isKept = keptPortTest(id, survey, newConfig)
+  const canLogIn = await tryLogin(member, view, env)
   const { exec, values } = env.actions.executor(actionMember(member), 'restart')
   const launch = launchOf(survey, containerOf({ ...values, exec }) !== undefined)
   if (!member.ready) return { login: canLogIn ? 'leader' : null, launch }
@@ -70,67 +49,27 @@ export async function takeBaseline(
   }
 }
 
-/** `member` is the restarted member in `view`, and must be serving. */
-export async function compareWith(
-  before: Baseline,
-  member: RollMember,
-  view: RollView,
-  env: RestartEnv,
-): Promise<Comparisons> {
-  // A session is a transaction, so the data is compared first.
-  const data = before.data ? await dataComparison(before.data, member, view, env) : undefined
-  const survey = await surveyOf(member, env)
-  const launch = before.launch ? await launchComparison(before.launch, member, survey, view, env) : undefined
-  // A leader with leaderServes=no closes its ports to clients.
-  if (member.answer?.refusesClients) return { data, ...launch }
-
-  // With --accept login, a port may stop working with the TLS settings of zkops.
-  const isAcceptedTlsMismatch = (port: PortAnswer): boolean =>
-    port.probe.outcome === 'mismatch' && env.accept.includes('login')
-  for (let attempt = 1; ; attempt++) {
-    const portAnswers = (await portsOf(member, view, survey, env)).filter((port) => !isAcceptedTlsMismatch(port))
-    const ports = before.ports ? comparePorts(before.ports, portAnswers) : undefined
-    const login = before.login ? compareLogin(before.login, await loginFailure(member, env)) : undefined
-    const isSettled = regressionOf(member, { ports, login }, env.accept) === undefined
-    if (isSettled || attempt === ATTEMPTS || data?.answer === 'no') return { data, ports, login, ...launch }
-    await clock.sleep(RETRY_MS, env.signal)
-  }
-}
-
-async function launchComparison(
-  before: Launch,
-  member: RollMember,
+/** Returns a test of whether a client port is meant to stay open under the new configuration. */
+function keptPortTest(
+  id: number,
   survey: Survey | undefined,
-  view: RollView,
-  env: RestartEnv,
-): Promise<LaunchComparison> {
-  // If the old process was not seen, the JVM flags of the other voters are the reference.
-  const others = before.flags === undefined ? votersIn(view).filter(({ id, ready }) => ready && id !== member.id) : []
-  const peers = await Promise.all(others.map(async (peer) => ({ id: peer.id, survey: await surveyOf(peer, env) })))
-  const release = nearestRelease(member.version ?? '') ?? nearestRelease(DEFAULT_RELEASE_LINE)!
-  return compareLaunch(before, { id: member.id, survey }, peers, { release, votes: member.role === 'participant' })
+  newConfig: Uint8Array | undefined,
+): (kind: ClientPortKind) => boolean {
+  const currentStart = nextStartFor({ id, survey })
+  const nextStart = nextStartFor({ id, survey, newConfig })
+  // A string is the reason why a configuration is unknown. Every port is then expected to stay open.
+  if (typeof currentStart === 'string' || typeof nextStart === 'string') return () => true
+  return (kind) => keepsPort(kind, id, currentStart.config, nextStart)
 }
 
-async function dataComparison(
-  before: DataSample,
-  member: RollMember,
-  view: RollView,
-  env: RestartEnv,
-): Promise<Comparison> {
-  const samples = await sampleData(env)
-  const memberSample = samples.get(member.id)
-  if (memberSample === undefined) return unknown('the server did not report its zxid and znode count')
-  // Releases differ in their built-in znodes.
-  const peers = view.members.filter(({ id, version }) => id !== member.id && version === member.version)
-  const parents = before.parents ? await parentsOf(member, env, Object.keys(before.parents)) : undefined
-  return compareData(
-    before,
-    { ...memberSample, parents },
-    peers.flatMap(({ id }) => samples.get(id) ?? []),
-  )
+/** If the member does not serve, a login at the leader shows whether one should work after the restart. */
+async function tryLogin(member: RollMember, view: RollView, env: RestartEnv): Promise<boolean> {
+  const loginMember = member.ready ? member : view.members.find((peer) => peer.id === view.leaders[0])
+  if (loginMember === undefined || mustAvoidWrites(view.members)) return false
+  return (await loginFailure(loginMember, env)) === undefined
 }
 
-async function sampleData({ observer }: RestartEnv): Promise<ReadonlyMap<number, DataSample | undefined>> {
+export async function sampleData({ observer }: RestartEnv): Promise<ReadonlyMap<number, DataSample | undefined>> {
   const firstView = await observer.poll()
   const secondView = await observer.poll()
   const firstAnswers = new Map(firstView.members.map(({ id, answer }) => [id, answer]))
@@ -138,7 +77,7 @@ async function sampleData({ observer }: RestartEnv): Promise<ReadonlyMap<number,
   return new Map(servingMembers.map(({ id, answer }) => [id, dataSample(firstAnswers.get(id), answer)]))
 }
 
-async function parentsOf(
+export async function parentsOf(
   member: RollMember,
   env: RestartEnv,
   paths?: readonly string[],
@@ -147,7 +86,7 @@ async function parentsOf(
   return parents ?? undefined
 }
 
-function portsOf(
+export function portsOf(
   { address }: RollMember,
   { overview, membership }: RollView,
   survey: Survey | undefined,

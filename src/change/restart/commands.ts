@@ -1,4 +1,5 @@
 /* Runs the commands that stop and start a member, and waits for their effect. */
+
 import type { TargetServer } from '../../config/inventory/target.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberAction, MemberActions } from '../../ensemble/member-actions.ts'
@@ -10,10 +11,8 @@ import { clock } from '../../support/clock.ts'
 import { isCode, nullOnFailure, type ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
-import { watchStart } from './failed-start.ts'
-import { waitForRejoin } from './rejoin.ts'
-import { hasRestarted, type Trace, traceOf } from './trace.ts'
-import { actionMember, type Observer, type RollMember, type RollView } from './view.ts'
+import type { Trace } from './trace.ts'
+import { actionMember, type Observer, type RollMember } from './view.ts'
 
 export type LoggedCause = Finding & { readonly excerpt?: string | undefined }
 
@@ -58,59 +57,6 @@ export async function runAction(
     if (!mayFail || !isCode(error, 'stopped.command')) throw error
   }
   return undefined
-}
-
-/** Runs `commands`, or else the restart, and waits until the member serves. Throws `stopped.*` and `server.*`. */
-export async function restartAgain(
-  member: RollMember,
-  before: RollView,
-  work: RestartWork,
-  commands?: readonly MemberAction[],
-): Promise<RollView> {
-  const { actions, signal } = work
-  const target = actionMember(member)
-  const traceBefore = await traceOf(member)
-  const startWatch = watchStart(member, undefined, work)
-  const steps = commands ?? actions.restart(target)
-  const portWatch = watchPort(member, traceBefore, work)
-  const mayBeDown = true
-  const isLastRestart = false
-
-  /** If the usual restart command fails, the supervisor's start command is tried. */
-  const startInstead = async (action: MemberAction, error: unknown): Promise<undefined> => {
-    const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
-    const start = mayNeedStart ? actions.supervisor(target).start : undefined
-    if (start === undefined) throw error
-    await start.run(signal)
-  }
-  /** Returns undefined if the restart is evident, or needs no proof because the member did not serve before. */
-  const whyRestartIsUnproven = async (currentMember: RollMember): Promise<string | undefined> => {
-    if (!member.ready) return undefined
-    const currentTrace = await traceOf(currentMember)
-    // `hasRestarted` returns undefined if the traces are inconclusive, and the start watch then decides.
-    const isNewProcess =
-      hasRestarted(traceBefore, currentTrace, currentMember, portWatch.seenAway) ?? (await startWatch.isNew())
-    return isNewProcess ? undefined : 'there is no evidence of a restart'
-  }
-
-  let cutShort: ZkopsError | undefined
-  try {
-    for (const action of steps) {
-      cutShort = await runAction(action, mayBeDown, signal).catch((error) => startInstead(action, error))
-      if (action.verb === 'stop') await waitForExit(member, work)
-    }
-    return await waitForRejoin(
-      member,
-      before,
-      work,
-      startWatch,
-      { cutShort, actions: steps },
-      isLastRestart,
-      whyRestartIsUnproven,
-    )
-  } finally {
-    portWatch.over = true
-  }
 }
 
 /**

@@ -1,26 +1,12 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 
-import { isLocalHost } from '../../ensemble/member-host.ts'
 import type { ServiceState } from '../../ensemble/supervisor/model.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
-import { serverFiles } from '../../sandbox/files.ts'
 import { clock } from '../../support/clock.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { LoggedCause, RestartEnv } from './commands.ts'
+import { surveyOf } from './member-survey.ts'
 import { actionMember, type RollMember } from './view.ts'
-
-export interface StartWatch {
-  /** True if the member's process started after the restart began, and otherwise undefined. */
-  isNew(): Promise<true | undefined>
-  /**
-   * Undefined unless the start has failed. Call it only while the member is not responding. While the host `reboots`,
-   * the errors of the shutdown do not count as a failed start.
-   */
-  failure(reboots?: boolean): Promise<StartFailure | undefined>
-  /** The likely cause of the failure, based on the member's log since the restart. */
-  cause(): Promise<LoggedCause | undefined>
-}
 
 export interface StartFailure {
   /** What the supervisor reports. Absent if the failure was inferred from the missing process. */
@@ -30,7 +16,7 @@ export interface StartFailure {
 interface StartEvidence {
   state(): Promise<ServiceState>
   survey(): Promise<Survey | undefined>
-  cause: StartWatch['cause']
+  cause(): Promise<LoggedCause | undefined>
 }
 
 const SURVEY_MS = 2000
@@ -44,7 +30,7 @@ const START_TIME_ERROR_MS = 1000
 export function watchStart(member: RollMember, oldPid: number | undefined, env: RestartEnv): StartWatch {
   const sinceMs = Date.now()
   const server = env.found.target.servers.find(({ id }) => id === member.id)
-  return startWatch(oldPid, {
+  return new StartWatch(oldPid, {
     state: () => env.actions.supervisor(actionMember(member)).state(env.signal),
     survey: async () =>
       (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullOnFailure)) ?? undefined,
@@ -60,50 +46,74 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
  * or exec may not see the server. So a new process must have exited, or the log must show a failure, and the launcher
  * must have had time to retry.
  */
-export function startWatch(oldPid: number | undefined, { state, survey, cause }: StartEvidence): StartWatch {
-  let canSeeProcesses = oldPid !== undefined
-  let hasSeenNewProcess = false
-  // A survey runs a command on the host, so `isNew` and `failure` share one rate limit.
-  let nextSurveyMs = 0
-  let failedAtMs: number | undefined
-  const sinceMs = Date.now()
+export class StartWatch {
+  readonly #oldPid: number | undefined
+  readonly #evidence: StartEvidence
+  readonly #sinceMs = Date.now()
+  #canSeeProcesses: boolean
+  #hasSeenNewProcess = false
+  /** A survey runs a command on the host, so `isNew` and `failure` share one rate limit. */
+  #nextSurveyMs = 0
+  #failedAtMs: number | undefined
 
-  const isRetryOverdue = (): boolean => failedAtMs !== undefined && clock.now() - failedAtMs >= RETRY_MS
-
-  /** Whether the absence of a process means that a start was tried and has failed. */
-  const hasFailedStart = async (reboots: boolean): Promise<boolean> => {
-    if (hasSeenNewProcess) return true
-    return !reboots && (await cause())?.severity === 'error'
+  constructor(oldPid: number | undefined, evidence: StartEvidence) {
+    this.#oldPid = oldPid
+    this.#evidence = evidence
+    this.#canSeeProcesses = oldPid !== undefined
   }
 
-  return {
-    cause,
-    async isNew() {
-      if (clock.now() < nextSurveyMs) return undefined
-      const { process, clock: offset } = (await survey()) ?? {}
-      nextSurveyMs = clock.now() + SURVEY_MS
-      // The server in a new container has the same pid as the old one, so compare start times instead.
-      if (process?.startedAtMs === undefined || offset === undefined) return undefined
-      const startedAtLocalMs = process.startedAtMs - offset.minMs
-      return startedAtLocalMs > sinceMs - START_TIME_ERROR_MS ? true : undefined
-    },
-    async failure(reboots = false) {
-      if (clock.now() < nextSurveyMs) return undefined
-      const service = await state()
-      // The supervisor gives a reason only if it knows that the start has failed.
-      if ('reason' in service) return service
-      const host = await survey()
-      if (host?.process !== undefined && host.process.pid !== oldPid) hasSeenNewProcess = true
-      // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
-      canSeeProcesses ||= hasSeenNewProcess || host?.files.myid?.status === 'read'
-      const isAbsent = canSeeProcesses && host?.state === 'absent'
-      if (isAbsent && failedAtMs === undefined && (await hasFailedStart(reboots))) {
-        failedAtMs = clock.now()
-      }
-      nextSurveyMs = clock.now() + SURVEY_MS
-      const hasEnded = isAbsent && service.kind !== 'starting' && isRetryOverdue()
-      return hasEnded ? {} : undefined
-    },
+  /** The likely cause of the failure, based on the member's log since the restart. */
+  cause(): Promise<LoggedCause | undefined> {
+    return this.#evidence.cause()
+  }
+
+  /** True if the member's process started after the restart began, and otherwise undefined. */
+  async isNew(): Promise<true | undefined> {
+    if (clock.now() < this.#nextSurveyMs) return undefined
+    const { process, clock: offset } = (await this.#evidence.survey()) ?? {}
+    this.#nextSurveyMs = clock.now() + SURVEY_MS
+    // The server in a new container has the same pid as the old one, so compare start times instead.
+    if (process?.startedAtMs === undefined || offset === undefined) return undefined
+    const startedAtLocalMs = process.startedAtMs - offset.minMs
+    return startedAtLocalMs > this.#sinceMs - START_TIME_ERROR_MS ? true : undefined
+  }
+
+  /**
+   * Undefined unless the start has failed. Call it only while the member is not responding. While the host `reboots`,
+   * the errors of the shutdown do not count as a failed start.
+   */
+  async failure(reboots = false): Promise<StartFailure | undefined> {
+    if (clock.now() < this.#nextSurveyMs) return undefined
+    const service = await this.#evidence.state()
+    // The supervisor gives a reason only if it knows that the start has failed.
+    if ('reason' in service) return service
+
+    const host = await this.#evidence.survey()
+    this.#recordSurvey(host)
+    const isAbsent = this.#canSeeProcesses && host?.state === 'absent'
+    if (isAbsent && this.#failedAtMs === undefined && (await this.#hasFailedStart(reboots))) {
+      this.#failedAtMs = clock.now()
+    }
+    this.#nextSurveyMs = clock.now() + SURVEY_MS
+
+    const hasEnded = isAbsent && service.kind !== 'starting' && this.#isRetryOverdue()
+    return hasEnded ? {} : undefined
+  }
+
+  #recordSurvey(host: Survey | undefined): void {
+    if (host?.process !== undefined && host.process.pid !== this.#oldPid) this.#hasSeenNewProcess = true
+    // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
+    this.#canSeeProcesses ||= this.#hasSeenNewProcess || host?.files.myid?.status === 'read'
+  }
+
+  /** Whether the absence of a process means that a start was tried and has failed. */
+  async #hasFailedStart(reboots: boolean): Promise<boolean> {
+    if (this.#hasSeenNewProcess) return true
+    return !reboots && (await this.cause())?.severity === 'error'
+  }
+
+  #isRetryOverdue(): boolean {
+    return this.#failedAtMs !== undefined && clock.now() - this.#failedAtMs >= RETRY_MS
   }
 }
 
@@ -111,23 +121,4 @@ export function startWatch(oldPid: number | undefined, { state, survey, cause }:
 export function causeText({ code, message, excerpt, file, remedy }: LoggedCause): string {
   const quote = excerpt === undefined || message.includes(excerpt) ? '' : `: "${excerpt}"`
   return `Likely cause: ${message} (${code}), in ${file}${quote}. ${remedy}`
-}
-
-/** Returns undefined if the member's host is inaccessible. If the survey fails partway, the result is partial. */
-export async function surveyOf(
-  member: RollMember,
-  { actions, signal }: Pick<RestartEnv, 'actions' | 'signal'>,
-  options: Pick<SurveyOptions, 'paths' | 'timeoutMs' | 'withInstallation'> = {},
-): Promise<Survey | undefined> {
-  const reported = actionMember(member)
-  const { exec, values } = actions.executor(reported, 'restart')
-  if (exec === null && !isLocalHost(member.address.host)) return undefined
-  const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const sandbox = spec === undefined ? undefined : serverFiles(actions.sandbox!, spec)
-  const config = values.config ?? sandbox?.config ?? null
-  const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
-  const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
-  const port = member.address.clientPort ?? member.address.securePort
-  const result = await surveyHost({ ...values, exec, config }, { ...options, signal, port, dataDir, dataLogDir })
-  return surveyOrFailure(result)
 }

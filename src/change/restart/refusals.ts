@@ -5,16 +5,9 @@ import { addressKey, idOf, stateOf } from '../../net/observe/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
-import {
-  isOnlyMissingVoter,
-  namesWithStates,
-  noLeaderHint,
-  noLeaderText,
-  requiresSameList,
-  stateText,
-  syncCountProblem,
-} from './gates.ts'
+import { isOnlyMissingVoter, requiresSameList, syncCountProblem } from './gates.ts'
 import { ACCEPT_DOWNTIME } from './rollout.ts'
+import { namesWithStates, noLeaderHint, noLeaderText, stateText } from './state-text.ts'
 import { hasQuorumWithout, listsDiffer, type RollMember, type RollView, votersIn } from './view.ts'
 
 /** Returns why the roll may not begin, if anything prevents it. `ids` are the members to restart. */

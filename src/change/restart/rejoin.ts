@@ -1,12 +1,12 @@
-/* Waits until a restarted member is back, and explains why it is not. */
+/* Waits until a restarted member is back, or until its restart counts as failed. */
 
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { clock } from '../../support/clock.ts'
-import { AFTER_STANDALONE } from '../../support/codes/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { RestartWork } from './commands.ts'
-import { causeText, type StartFailure, type StartWatch } from './failed-start.ts'
-import { lostSince, rejoinBlocker, UNREACHED } from './gates.ts'
+import type { StartWatch } from './failed-start.ts'
+import { CHECK_COMMAND, isDown, notBackError, otherMembersLostError, standaloneError } from './rejoin-errors.ts'
+import { lostSince, rejoinBlocker } from './rejoin-gate.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
 
 const POLL_MS = 200
@@ -21,28 +21,28 @@ const SURVIVAL_MS = 2000
 /** After its command was cut short, a member gets this long to go down. */
 const SHUTDOWN_MS = 30_000
 
-/** How the commands of a restart have ended. */
-interface CommandOutcome {
+/** A restart whose commands have run. */
+interface Restart {
+  /** The member and the ensemble before the restart. */
+  readonly member: RollMember
+  readonly before: RollView
+  readonly start: StartWatch
+  readonly actions: readonly MemberAction[]
   /** The error of a restart command that hung or was cut short. */
   readonly cutShort: ZkopsError | undefined
-  readonly actions: readonly MemberAction[]
+  /** Whether this restart completes a roll. */
+  readonly isLast: boolean
+  /** Returns why a member that serves does not count as restarted. */
+  readonly missingEvidence: (polledMember: RollMember) => Promise<string | undefined>
 }
 
-/** `missingEvidence` returns why a member that serves does not count as restarted. Throws `stopped.*`, `server.timeout`. */
-export async function waitForRejoin(
-  member: RollMember,
-  before: RollView,
-  work: RestartWork,
-  start: StartWatch,
-  commandOutcome: CommandOutcome,
-  isLast: boolean,
-  missingEvidence: (polledMember: RollMember) => Promise<string | undefined>,
-): Promise<RollView> {
+/** Throws `stopped.*` and `server.timeout`. */
+export async function waitForRejoin(restart: Restart, work: RestartWork): Promise<RollView> {
+  const { member, before, cutShort, isLast, missingEvidence } = restart
   const { id, name } = member
-  const { cutShort } = commandOutcome
   const { observer, waitMs, actions, signal, progress } = work
   const startedMs = clock.now()
-  const judge = new RejoinJudge({ member, before, start, missingEvidence, ...commandOutcome }, work)
+  const judge = new RejoinJudge(restart, work)
   if (cutShort !== undefined) progress.step(`${cutShort.message}; checking whether ${name} restarts, as in a reboot`)
   progress.start(`waiting for ${name}`)
 
@@ -78,13 +78,6 @@ function sufficesInOutage({ polledMember, waitedMs }: Poll, isLast: boolean, wor
   // Half of the timeout at most, so that this wait ends before the restart counts as failed.
   const rejoinMs = Math.min(work.lacksQuorum ? SURVIVAL_MS : REJOIN_MS, work.waitMs / 2)
   return !isLast && waitedMs > rejoinMs
-}
-
-interface Restart extends CommandOutcome {
-  readonly member: RollMember
-  readonly before: RollView
-  readonly start: StartWatch
-  readonly missingEvidence: (polledMember: RollMember) => Promise<string | undefined>
 }
 
 /** Decides after each unsuccessful poll whether the restart has failed. */
@@ -124,15 +117,13 @@ class RejoinJudge {
     const isOverdue = waitedMs > this.limitMs
     const lostMembers = lostSince(before, view, member.id)
     if (isOverdue && polledMember?.ready === true && lostMembers.length > 0) {
-      throw otherMembersLostError(
-        member.name,
-        lostMembers,
-        (await missingEvidence(polledMember)) === undefined,
-        this.work,
-      )
+      const wasRestarted = (await missingEvidence(polledMember)) === undefined
+      throw otherMembersLostError(member.name, lostMembers, wasRestarted, this.work)
     }
     if (exit !== undefined || isOverdue) {
-      throw await this.notBackError(polledMember, why, exit, lostMembers.filter(isDown))
+      const { limitMs, reboots } = this
+      const down = lostMembers.filter(isDown)
+      throw await notBackError({ member, polledMember, start, why, exit, down, limitMs, reboots }, this.work)
     }
   }
 
@@ -149,96 +140,4 @@ class RejoinJudge {
     if (cutShort !== undefined) throw cutShort
     throw new ZkopsError('stopped.not-restarted', `${member.name} was not restarted: ${why}`, { hint: CHECK_COMMAND })
   }
-
-  /** `down` are the other members that have gone down since the restart began. */
-  private async notBackError(
-    polledMember: RollMember | undefined,
-    why: string,
-    exit: StartFailure | undefined,
-    down: readonly RollMember[],
-  ): Promise<ZkopsError> {
-    const problem = exit ? 'exited during startup' : `is not back after ${Math.round(this.limitMs / 1000)} s: ${why}`
-    const message = `${this.restart.member.name} ${problem}`
-    if (down.length > 0) {
-      const hint = `Start ${namesOf(down)}. ${CHECK_COMMAND}`
-      return new ZkopsError('stopped.not-back', `${message}; ${namesOf(down)} went down in the meantime`, { hint })
-    }
-
-    const lines: string[] = []
-    const advice = await this.knownCauseAdvice(polledMember)
-    if (advice !== '') lines.push(advice)
-    else if (!exit?.reason) lines.push(this.generalAdvice(polledMember))
-    if (exit?.reason !== undefined) lines.push(exit.reason)
-    return new ZkopsError('stopped.not-back', message, { hint: lines.join('\n') })
-  }
-
-  /** Empty if neither the handshake, the log nor the platform shows a cause. */
-  private async knownCauseAdvice(polledMember: RollMember | undefined): Promise<string> {
-    // The log of a container can be read after it has exited.
-    const hasLog = !polledMember?.unreached || polledMember.relayFailed === true
-    const cause = !polledMember?.ready && hasLog ? await this.restart.start.cause() : undefined
-    const sentences: string[] = []
-    if (polledMember?.tlsFailure) sentences.push(certificateCheck(this.work))
-    if (cause) sentences.push(causeText(cause))
-    if (polledMember?.platform?.remedy) sentences.push(polledMember.platform.remedy)
-    return sentences.join(' ')
-  }
-
-  private generalAdvice(polledMember: RollMember | undefined): string {
-    const { id, name } = this.restart.member
-    const { actions } = this.work
-    const boot = this.reboots && polledMember?.answer === null ? BOOT_HINT : ''
-    const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
-    const network =
-      polledMember?.state === 'looking' || polledMember?.unreached ? `, and ${networkCheck(this.work)}` : ''
-    const classPath = !this.reboots && polledMember?.answer === null ? CLASS_HINT : ''
-    return `${boot}Check the log of ${name}${logs}${network}.${classPath}`
-  }
-}
-
-const CLASS_HINT =
-  " If it is empty, check the class path: that of Debian's package lacks a logger, and the parts of Netty that TLS needs."
-const BOOT_HINT = 'If the host reboots, make sure that ZooKeeper starts at boot, and allow a slow boot with --wait. '
-
-const CHECK_COMMAND = 'Check that the restart command acts on the intended member.'
-
-const namesOf = (members: readonly RollMember[]): string => members.map(({ name }) => name).join(' and ')
-
-const isDown = ({ answer, unreached }: RollMember): boolean => answer === null && !unreached
-
-const certificateCheck = ({ found }: RestartWork): string =>
-  `Check its certificate and that of zkops with "zkops health certs${found.target.flags}".`
-
-const networkCheck = ({ found }: RestartWork): string => `the network (zkops health network${found.target.flags})`
-
-/** The hint suggests starting a member only if it is known to be down. */
-function otherMembersLostError(
-  name: string,
-  lostMembers: readonly RollMember[],
-  restarted: boolean,
-  work: RestartWork,
-): ZkopsError {
-  const down = lostMembers.filter(isDown)
-  const others = lostMembers.filter((member) => !isDown(member))
-  const message = `${name} ${restarted ? 'is back' : 'was not restarted'}, but ${namesOf(lostMembers)} ${lossText(lostMembers)}`
-
-  const advice: string[] = []
-  if (down.length > 0) advice.push(`Start ${namesOf(down)}.`)
-  if (others.length > 0) advice.push(`Check the log of ${namesOf(others)}, and ${networkCheck(work)}.`)
-  if (!restarted) advice.push(CHECK_COMMAND)
-  return new ZkopsError('stopped.not-back', message, { hint: advice.join(' ') })
-}
-
-function lossText(lostMembers: readonly RollMember[]): string {
-  if (lostMembers.every(({ unreached }) => unreached)) return `${lostMembers.length === 1 ? 'is' : 'are'} ${UNREACHED}`
-  return lostMembers.every(isDown) ? 'went down in the meantime' : 'stopped serving in the meantime'
-}
-
-/** Reported immediately, because waiting would give clients more time to write to the standalone server. */
-function standaloneError(member: RollMember, { actions }: RestartWork): ZkopsError {
-  const { stop } = actions.supervisor(actionMember(member))
-  const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`
-  return new ZkopsError('stopped.standalone', message, {
-    hint: `Stop ${member.name} now${stop === undefined ? '' : ` (${stop.text})`}. ${AFTER_STANDALONE}`,
-  })
 }

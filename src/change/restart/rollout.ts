@@ -1,17 +1,17 @@
 /* A rolling restart that activates a deployed static server list. Members use different lists until it completes. */
-import { isQuorum } from '../../config/ensemble.ts'
+
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
 import { completeVotingView, listChange, quorumList } from '../../ensemble/preflight/server-lists.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { listText } from '../../quorum/rolling-change.ts'
-import { type Check, type Refusal, refusal } from '../../support/change.ts'
+import type { Check } from '../../support/change.ts'
 import { type Observer, type RollMember, type RollView, viewOf } from './view.ts'
 
 /** The value of --accept that allows a roll during which the ensemble has no quorum for a time. */
 export const DOWNTIME = 'downtime'
 export const ACCEPT_DOWNTIME = `To accept the outage, pass --accept ${DOWNTIME}`
 
-const textOf = (list: Membership): string => listText(quorumList(list))
+export const serverListText = (list: Membership): string => listText(quorumList(list))
 
 export const votesIn = (list: Membership, id: number): boolean => list.servers.get(BigInt(id))?.role === 'participant'
 
@@ -45,73 +45,6 @@ export const nextList = ({ from, to }: Rollout, id: number): Membership => (to.s
 export const runningList = ({ answer }: RollMember, { from, to }: Rollout): Membership =>
   answer?.membership == null ? from : completeVotingView(answer.membership, to)
 
-interface Voter {
-  readonly id: number
-  readonly list: Membership
-}
-
-const servingVoters = (view: RollView, rollout: Rollout): readonly Voter[] =>
-  view.members
-    .filter(({ ready, state }) => ready && state !== 'observing')
-    .map((member) => ({ id: member.id, list: runningList(member, rollout) }))
-
-/** Returns why restarting `id` now would interrupt the service or prevent that member from rejoining. */
-export function stepProblem(view: RollView, rollout: Rollout, id: number): string | undefined {
-  return restartProblem(servingVoters(view, rollout), view.leaders[0], rollout, id)
-}
-
-/**
- * Member `id` must be able to follow the leader afterwards. While it is down, the other `voters` must be a quorum of
- * the list that it will start with, and of each list that one of them uses.
- */
-function restartProblem(voters: readonly Voter[], leader: number | undefined, rollout: Rollout, id: number) {
-  const listAfterRestart = nextList(rollout, id)
-  if (leader !== undefined && leader !== id && !votesIn(listAfterRestart, leader)) {
-    return `server ${id} could not follow the leader, server ${leader}, which has no vote in the deployed list. Restart server ${leader} first with zkops roll restart and its old zoo.cfg`
-  }
-  const others = voters.filter((voter) => voter.id !== id)
-  const ids = new Set(others.map((voter) => BigInt(voter.id)))
-  // A list that matches neither the old nor the new one is about to be replaced, so its quorum is ignored.
-  const lists = [rollout.from, rollout.to].filter(
-    (list) => list === listAfterRestart || others.some((voter) => textOf(voter.list) === textOf(list)),
-  )
-  const listWithoutQuorum = lists.find((list) => !isQuorum(list, ids))
-  if (listWithoutQuorum === undefined) return undefined
-  const otherVoters = [...listWithoutQuorum.servers.keys()]
-    .map(Number)
-    .filter((serverId) => votesIn(listWithoutQuorum, serverId) && serverId !== id)
-  const downIds = otherVoters.filter((voter) => !ids.has(BigInt(voter)))
-  const advice =
-    downIds.length === 0 ? '' : `. Start server ${downIds.join(' and ')}, and keep it running during the roll`
-  return `without server ${id}, the serving voters are not a quorum of the list ${textOf(listWithoutQuorum)}${advice}`
-}
-
-/** Simulates the restarts of `ids`, in this order. */
-export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly number[]): Refusal | null {
-  const unknownId = [...rollout.to.servers.keys()]
-    .map(Number)
-    .find((id) => votesIn(rollout.to, id) && !view.members.some((member) => member.id === id))
-  if (unknownId !== undefined) {
-    const why = `the deployed server list adds server ${unknownId}, whose state is unknown: add it to zkops.yaml`
-    return refusal('members-unknown', why, { server: unknownId })
-  }
-
-  let voters = servingVoters(view, rollout)
-  let leader = view.leaders[0]
-  for (const id of ids) {
-    const problem = restartProblem(voters, leader, rollout, id)
-    if (problem !== undefined) {
-      return refusal('no-spare', `${problem}. ${ACCEPT_DOWNTIME}`, { server: id })
-    }
-    const list = nextList(rollout, id)
-    voters = voters.filter((voter) => voter.id !== id)
-    if (votesIn(list, id)) voters = [...voters, { id, list }]
-    // The winner of the election cannot be predicted, so the later steps are not checked against a leader.
-    if (id === leader) leader = undefined
-  }
-  return null
-}
-
 /** Describes the mismatch if a restarted member reports a server list other than the expected one. */
 export function listMismatch({ id, name, answer }: RollMember, rollout: Rollout): string | undefined {
   const change = answer?.membership == null ? undefined : listChange(nextList(rollout, id), answer.membership)
@@ -121,7 +54,7 @@ export function listMismatch({ id, name, answer }: RollMember, rollout: Rollout)
 export function rolloutNotes(view: RollView, { from, to }: Rollout): readonly string[] {
   const isOldListFromInventory = from.from === 'file'
   const source = isOldListFromInventory ? ' (the members in zkops.yaml, because the servers report no list)' : ''
-  const change = listChange(to, from) ?? `the servers ${textOf(to)}, which not all members use yet`
+  const change = listChange(to, from) ?? `the servers ${serverListText(to)}, which not all members use yet`
   const leavingNames = view.members.filter(({ id }) => isLeaving(view, id)).map(({ name }) => name)
   const notes = [`the deployed server list has ${change}${source}`]
   if (leavingNames.length > 0) notes.push(`after the roll, stop and disable ${leavingNames.join(' and ')}`)
@@ -134,7 +67,11 @@ export function rolloutCheck(view: RollView, rollout: Rollout, ids: readonly num
   const [mismatch] = restarted.flatMap((member) => listMismatch(member, rollout) ?? [])
   if (mismatch !== undefined) return { check, ok: false, detail: mismatch }
   if (restarted.every(({ answer }) => answer?.membership != null)) {
-    return { check, ok: true, detail: textOf(rollout.to) }
+    return { check, ok: true, detail: serverListText(rollout.to) }
   }
-  return { check, ok: null, detail: `${textOf(rollout.to)} is in the files, but not every server reports its list` }
+  return {
+    check,
+    ok: null,
+    detail: `${serverListText(rollout.to)} is in the files, but not every server reports its list`,
+  }
 }

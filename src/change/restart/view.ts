@@ -5,7 +5,7 @@ import type { ActionMember } from '../../ensemble/member-actions.ts'
 import { isUnreached } from '../../ensemble/outage.ts'
 import { differingLists, type Overview, overviewOf } from '../../ensemble/overview.ts'
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
-import { type Membership, peersText } from '../../net/observe/membership.ts'
+import type { Membership } from '../../net/observe/membership.ts'
 import {
   idOf,
   isInQuorum,
@@ -19,6 +19,7 @@ import {
   tlsFailureOf,
 } from '../../net/observe/model.ts'
 import type { PlatformState } from '../../net/platform/model.ts'
+import { configText } from './config-text.ts'
 
 export interface RollMember {
   readonly id: number
@@ -153,32 +154,9 @@ function isIndispensable(id: number, membership: Membership | null): boolean {
   return !isQuorum(membership, new Set([...membership.servers.keys()].filter((other) => other !== BigInt(id))))
 }
 
-/** Omits the version, because without reconfigEnabled each leader has its own. */
-export function configText(membership: Membership | null): string | null {
-  if (membership === null || membership.from === 'voting-view') return null
-  const { groups, weights } = membership
-  return [
-    peersText(membership),
-    ...[...groups].map(([id, ids]) => `group.${id}=${ids.join(':')}`).sort(),
-    ...[...weights].map(([id, weight]) => `weight.${id}=${weight}`).sort(),
-  ].join('\n')
-}
-
 /** Describes how the members' server lists differ. Returns undefined if all reported lists agree. */
 export function listsDiffer({ members }: RollView): string | undefined {
   return differingLists(members.map(({ address, answer }) => ({ address, answer, failures: [] })))
-}
-
-/** The host of each address in `server.1=host:2888:3888|[::1]:2888:3888`. */
-const HOST_AND_COLON = /(?<=[=|])(\[.*?\]|[^:]*):/g
-
-const withoutHosts = (config: string): string =>
-  config.replace(/^server\..*/gm, (line) => line.replace(HOST_AND_COLON, ':'))
-
-/** Compares results of `configText`. Hosts are ignored, because they may have aliases; the path probes check them. */
-export function sameConfig(...configs: readonly (string | null)[]): boolean {
-  const reportedConfigs = configs.filter((config) => config !== null)
-  return new Set(reportedConfigs.map(withoutHosts)).size <= 1
 }
 
 export function actionMember({ id, address, answer }: RollMember): ActionMember {
