@@ -2,21 +2,23 @@
 
 import { basename } from 'node:path'
 import { ensembleName } from '../../ensemble/identity.ts'
-import type { Applied, Check, Plan, Stopped } from '../../support/change.ts'
+import type { Applied, Plan, Stopped } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
-import { progressOf, readJournal, SUFFIX } from '../ensemble/journal.ts'
-import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
-import { CounterAdvancer, OPS_PER_PAIR } from './advance.ts'
-import { type EditList, PHASES, type Phase, stepsOf } from './edits.ts'
-import { type Conflict, pathsOf } from './model.ts'
+import { progressOf, SUFFIX } from '../ensemble/journal.ts'
+import { readJournal } from '../ensemble/read-journal.ts'
+import { type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
+import { OPS_PER_PAIR } from './advance.ts'
+import type { EditList } from './edit-list.ts'
+import { PHASES } from './edits.ts'
+import type { Conflict } from './model.ts'
 import { changesDirectory, removeRecord, undoFileOf, type ZnodeChangeData, type ZnodeJournal } from './records.ts'
-import { tally, tallyCheck, tallyText } from './tally.ts'
 import { openUndoFile } from './undo-file.ts'
 import { verifyEdits } from './verify-edits.ts'
 import { type VersionPlan, verifyVersions } from './versions.ts'
-import { Writer, type WriterOptions } from './writer.ts'
+import { type WriteOutcome, WriteSteps } from './write-steps.ts'
+import type { WriterOptions } from './writer.ts'
 
 export interface ZnodeWork extends Omit<WriterOptions, 'undo'> {
   readonly plan: Plan
@@ -66,17 +68,6 @@ async function requireUnchangedJournal(journal: ZnodeJournal): Promise<void> {
   throw new ZkopsError('refused.locked', `another process has worked on change ${journal.id}`, { hint })
 }
 
-interface WriteOutcome {
-  readonly halt: Halt | null
-  /** The edits, and the create-and-delete pairs, that were or may have been applied. */
-  readonly writes: number
-  readonly pairs: number
-  /** The paths that the first pass left out. */
-  readonly skipped: ReadonlySet<string>
-  /** The checks of the second pass and of the counters, which run within their steps. */
-  readonly checks: readonly Check[]
-}
-
 function announceLargeChange({ edits, rate, progress }: ZnodeWork, journalFile: string): void {
   const writesPerStep = [...PHASES.map((phase) => edits.phases[phase].count), OPS_PER_PAIR * edits.counters.pairs]
   if (Math.max(...writesPerStep) > Math.min(LARGE_CHANGE_WRITES, rate.batchSize)) {
@@ -86,49 +77,12 @@ function announceLargeChange({ edits, rate, progress }: ZnodeWork, journalFile: 
   }
 }
 
-/** Runs one journaled step for each phase that has work. A second pass is part of the last step. */
 async function writeAll(work: ZnodeWork, { journal, steps }: Run): Promise<WriteOutcome> {
-  const { plan, edits, conflicts, progress, secondPass } = work
   const undo = await openUndoFile(undoFileOf(journal.file))
-  // A second pass plans the conflicting znodes again, so only its own conflicts are reported.
-  const writer = new Writer({ ...work, undo, conflicts: secondPass === undefined ? conflicts : tally() })
-  const secondPassWriter = new Writer({ ...work, undo })
-  const advancer = new CounterAdvancer(work)
-  const { counters } = edits
+  const writeSteps = new WriteSteps(work, journal.file, undo)
   announceLargeChange(work, journal.file)
-
-  let secondPassChecks: readonly Check[] = []
-  let counterChecks: readonly Check[] = []
-  const writeStep = async (step: Phase | 'advance'): Promise<void> => {
-    if (step !== 'advance') return writer.write(edits.read(step), (done) => progress.update(done))
-    await advancer.advance(counters, (done) => progress.update(done))
-    counterChecks = await advancer.verify(counters)
-  }
-  const changeSteps = stepsOf(edits).map((step, index): ChangeStep => {
-    const { n, action, detail } = plan.steps[index]!
-    const run = async () => {
-      progress.start(action, step === 'advance' ? counters.pairs : edits.phases[step].count, 'items')
-      await writeStep(step).finally(() => progress.finish())
-      if (secondPass !== undefined && index === plan.steps.length - 1) {
-        const secondPassEdits = await secondPass(journal.file)
-        secondPassChecks = await writeSecondPass({ ...work, edits: secondPassEdits }, secondPassWriter).finally(
-          secondPassEdits.close,
-        )
-      }
-      // An empty batch syncs the undo file before the journal records its size.
-      await undo.begin(Buffer.alloc(0))
-      return { undoBytes: undo.bytes }
-    }
-    return { n, unlocked: true, gate: async () => ({ n, detail, run }) }
-  })
-  const halt = await steps(changeSteps).finally(undo.close)
-  return {
-    halt,
-    writes: writer.written + secondPassWriter.written,
-    pairs: advancer.written,
-    skipped: writer.skipped,
-    checks: [...secondPassChecks, ...counterChecks],
-  }
+  const halt = await steps(writeSteps.changeSteps()).finally(undo.close)
+  return writeSteps.outcome(halt)
 }
 
 function conflictsText(count: number, first: Conflict | undefined): string {
@@ -177,14 +131,6 @@ async function writeAndVerify(work: ZnodeWork, run: Run): Promise<Applied> {
   }
   await journal.end('done', `${plural(writes, 'write')} in the last run`)
   return { ...applied, verified }
-}
-
-async function writeSecondPass(work: ZnodeWork, writer: Writer): Promise<Check[]> {
-  const { grant, restrict } = work.edits.phases
-  const secondPassPaths = { count: grant.count + restrict.count, first: pathsOf([...grant.first, ...restrict.first]) }
-  for (const phase of PHASES) await writer.write(work.edits.read(phase), () => {})
-  const detail = `clients created or changed ${tallyText(secondPassPaths)} in the meantime, which the second pass covered. ACLs are not inherited: run the same command again when all clients use the new ACL`
-  return [...(await verifyEdits(work, writer.skipped)), ...tallyCheck('warning')(secondPassPaths, true, detail)]
 }
 
 function stoppedBy({ error, step }: Pick<Halt, 'error' | 'step'>): Stopped {

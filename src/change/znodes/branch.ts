@@ -4,14 +4,8 @@ import type { Access } from './access.ts'
 import { isMasked, PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
 import { MAX_INFERRED_SEQUENCE } from './counter-plan.ts'
-import {
-  dataToBase64,
-  type Edit,
-  type EditList,
-  type ExpectedState,
-  expectedStateOf,
-  expectedStateOfNew,
-} from './edits.ts'
+import type { EditList } from './edit-list.ts'
+import { dataToBase64, type Edit, type ExpectedState, expectedStateOf, expectedStateOfNew } from './edits.ts'
 import { type Acl, type Content, type FoundZnode, isEphemeral, isFound, type LiveZnode } from './model.ts'
 import type { Observations } from './observations.ts'
 import { requestBytes } from './request-size.ts'

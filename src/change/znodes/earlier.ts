@@ -34,45 +34,69 @@ export async function earlierRuns(
   access: Access,
   signal: AbortSignal,
 ): Promise<EarlierRuns> {
-  const provisionalWrites = new Map<string, ProvisionalWrite>()
-  const deniedPathsByPerm = new Map<number, Set<string>>([PERM.read, PERM.admin].map((perm) => [perm, new Set()]))
-  const ancestors = new Set<string>()
-  let deletes = 0
+  const writes = new LoggedWrites(access)
+  if (journal !== undefined) {
+    for await (const { entries } of loggedBatches(journal, signal)) {
+      for (const { entry } of entries) writes.add(entry, journal.data.path)
+    }
+  }
+  return writes.summary()
+}
 
-  function recordValueWrite(entry: Extract<UndoEntry, { op: 'set' }>): void {
-    const provisionalWrite = provisionalWrites.get(entry.path)
+class LoggedWrites {
+  readonly #access: Access
+  readonly #provisionalWrites = new Map<string, ProvisionalWrite>()
+  readonly #deniedPathsByPerm = new Map<number, Set<string>>([
+    [PERM.read, new Set()],
+    [PERM.admin, new Set()],
+  ])
+  readonly #ancestors = new Set<string>()
+  #deletes = 0
+
+  constructor(access: Access) {
+    this.#access = access
+  }
+
+  /** `root` is the subtree of the change. A path above it is an ancestor that the change has created. */
+  add(entry: UndoEntry, root: string): void {
+    if (entry.op === 'delete') {
+      this.#deletes++
+    } else if (entry.op === 'set') {
+      this.#recordValueWrite(entry)
+    } else {
+      if (entry.path !== root && isWithin(root, entry.path)) this.#ancestors.add(entry.path)
+      this.#recordCreateOrSetAcl(entry)
+    }
+  }
+
+  summary(): EarlierRuns {
+    return {
+      deletes: this.#deletes,
+      ancestors: [...this.#ancestors].sort(comparePaths),
+      hasRestrictiveAcl: (path, perm = PERM.read) => this.#deniedPathsByPerm.get(perm)!.has(path),
+      isProvisional: (live) => this.#isProvisional(live),
+    }
+  }
+
+  #recordValueWrite(entry: Extract<UndoEntry, { op: 'set' }>): void {
+    const provisionalWrite = this.#provisionalWrites.get(entry.path)
     if (provisionalWrite === undefined) return
     provisionalWrite.hashes.push(entry.after.sha256)
     provisionalWrite.sets += entry.after.times ?? 1
   }
 
-  function recordCreateOrSetAcl(entry: Extract<UndoEntry, { op: 'create' | 'setacl' }>): void {
+  #recordCreateOrSetAcl(entry: Extract<UndoEntry, { op: 'create' | 'setacl' }>): void {
     const acl = decodeAcl(entry.after.acl)!
-    // A path above the root of the change is a created ancestor. There are entries only if `journal` is defined.
-    if (entry.path !== journal!.data.path && isWithin(journal!.data.path, entry.path)) ancestors.add(entry.path)
-    for (const [perm, paths] of deniedPathsByPerm) if (!access.grants(acl, perm)) paths.add(entry.path)
+    for (const [perm, paths] of this.#deniedPathsByPerm) if (!this.#access.grants(acl, perm)) paths.add(entry.path)
     if (entry.op === 'create' && entry.after.provisional) {
-      provisionalWrites.set(entry.path, { hashes: [entry.after.sha256], acl, sets: 0 })
+      this.#provisionalWrites.set(entry.path, { hashes: [entry.after.sha256], acl, sets: 0 })
     }
   }
 
-  const batches = journal === undefined ? [] : loggedBatches(journal, signal)
-  for await (const { entries } of batches) {
-    for (const { entry } of entries) {
-      if (entry.op === 'delete') deletes++
-      else if (entry.op === 'set') recordValueWrite(entry)
-      else recordCreateOrSetAcl(entry)
-    }
-  }
-  return {
-    deletes,
-    ancestors: [...ancestors].sort(comparePaths),
-    hasRestrictiveAcl: (path, perm = PERM.read) => deniedPathsByPerm.get(perm)!.has(path),
-    isProvisional({ path, stat, data, acl }) {
-      const provisionalWrite = provisionalWrites.get(path)
-      // Any ACL change, or more value writes than were logged, means that the znode has left its provisional state.
-      if (provisionalWrite === undefined || stat.aversion !== 0 || stat.version > provisionalWrite.sets) return false
-      return provisionalWrite.hashes.includes(dataHash(data ?? null)) && isStoredAs(provisionalWrite.acl, acl)
-    },
+  #isProvisional({ path, stat, data, acl }: FoundZnode): boolean {
+    const provisionalWrite = this.#provisionalWrites.get(path)
+    // Any ACL change, or more value writes than were logged, means that the znode has left its provisional state.
+    if (provisionalWrite === undefined || stat.aversion !== 0 || stat.version > provisionalWrite.sets) return false
+    return provisionalWrite.hashes.includes(dataHash(data ?? null)) && isStoredAs(provisionalWrite.acl, acl)
   }
 }
