@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { inRestartOrder } from '../../src/change/restart/gates.ts'
+import { inRestartOrder } from '../../src/change/restart/order.ts'
 import { syncCountMismatch } from '../../src/change/restart/sync-count.ts'
 import { overviewOf } from '../../src/ensemble/overview.ts'
 import { membershipOf } from '../../src/net/observe/membership.ts'

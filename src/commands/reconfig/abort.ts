@@ -1,4 +1,4 @@
-import { abortChange, type ChangeAborted } from '../../change/ensemble/status.ts'
+import { abortChange, type ChangeAborted } from '../../change/ensemble/abort.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'

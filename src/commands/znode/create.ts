@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import { parseAcl } from '../../change/znodes/acl.ts'
 import { withConnection } from '../../change/znodes/connection.ts'
+import { parseAcl } from '../../change/znodes/parse-acl.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { accept, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'

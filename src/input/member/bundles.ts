@@ -1,10 +1,12 @@
 /* Completes a member's copy with its undo bundles and broken links, so that the local code finds what it would find there. */
 import { existsSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { BUNDLE_FILE, type Bundle, listBundles, mapPaths, resolveBundlePath } from '../../change/files/undo-bundle.ts'
+import { mapPaths, resolveBundlePath } from '../../change/files/bundle-paths.ts'
+import { listBundles } from '../../change/files/read-bundles.ts'
+import { BUNDLE_FILE, type Bundle } from '../../change/files/undo-bundle.ts'
 import { changedName, findChangedSibling, listOtherFiles } from '../../change/files/undo-state.ts'
 import type { MemberCopy } from '../../change/member/edits.ts'
-import { type HostFiles, inspectHost, otherFiles } from '../../change/member/host.ts'
+import { type HostFiles, inspectHost, otherFiles } from '../../change/member/host-files.ts'
 import type { MemberLocation, RemoteCopy } from './open.ts'
 import { asUnreachable } from './remote-files.ts'
 

@@ -3,7 +3,7 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
-import { randomId } from '../../backup/repository.ts'
+import { randomId } from '../../backup/unique-names.ts'
 import { heapFlag, treeSizeOf } from '../../datadir/startup/heap.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
 import type { RequiredProperty } from '../../datadir/write/server-needs.ts'

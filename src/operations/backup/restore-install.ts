@@ -2,7 +2,8 @@
 
 import { join } from 'node:path'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
-import { ENTER_STAGE, onEach, stageFiles } from '../../change/install/site.ts'
+import { onEach } from '../../change/install/site.ts'
+import { ENTER_STAGE, stageFiles } from '../../change/install/stage.ts'
 import { releaseOf } from '../../config/release.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import { flagOf } from '../../datadir/write/server-needs.ts'

@@ -11,7 +11,7 @@ import {
 } from '../../change/install/servers.ts'
 import { idOfSite, siteName } from '../../change/install/site.ts'
 import { movePods } from '../../change/pods/supervisor.ts'
-import { UNREACHED } from '../../change/restart/gates.ts'
+import { UNREACHED } from '../../change/restart/state-text.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'

@@ -1,6 +1,6 @@
 /* Decides who owns the files that replace a member's data. Pure. */
 import { siteName } from '../../change/install/site.ts'
-import { nearestEntry } from '../../change/member/host.ts'
+import { nearestEntry } from '../../change/member/host-files.ts'
 import { isAssumedRoot } from '../../datadir/access/server-user.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { type Refusal, refusal } from '../../support/change.ts'

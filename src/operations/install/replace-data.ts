@@ -18,7 +18,7 @@ import {
 import { type ServerWork, stillRuns } from '../../change/install/servers.ts'
 import { holdsOnAll, idOfSite, onEach, runSwap, siteName, sitesName } from '../../change/install/site.ts'
 import { newStore } from '../../change/member/edits.ts'
-import { nearestEntry } from '../../change/member/host.ts'
+import { nearestEntry } from '../../change/member/host-files.ts'
 import { withLease } from '../../change/member/lease.ts'
 import { restartedError } from '../../change/member/service.ts'
 import { holdRefusal } from '../../change/pods/checks.ts'

@@ -1,6 +1,7 @@
 /* Starts members whose data may differ, so that no quorum forms without the latest. */
-import { commandsText, queryServer, type ServerWork, startServers } from '../../change/install/servers.ts'
+import { commandsText, queryServer, type ServerWork } from '../../change/install/servers.ts'
 import { onEach } from '../../change/install/site.ts'
+import { startServers } from '../../change/install/start-servers.ts'
 import {
   canElect,
   type Election,

@@ -1,14 +1,11 @@
 /* Installs, starts and retires the servers of a plan. */
 
+import { clearSite, runInstaller } from '../../change/install/installer.ts'
 import { type Phase, phase } from '../../change/install/job.ts'
-import {
-  commandsText,
-  type ServerWork,
-  type ServiceSite,
-  startServers,
-  stopServer,
-} from '../../change/install/servers.ts'
-import { clearSite, runInstaller, sitesName, stageFiles } from '../../change/install/site.ts'
+import { commandsText, type ServerWork, type ServiceSite, stopServer } from '../../change/install/servers.ts'
+import { sitesName } from '../../change/install/site.ts'
+import { stageFiles } from '../../change/install/stage.ts'
+import { startServers } from '../../change/install/start-servers.ts'
 import { runOnHost } from '../../change/member/host.ts'
 import { call } from '../../support/shell-words.ts'
 import { UNIT_DIRECTORY } from '../config/generate/service.ts'

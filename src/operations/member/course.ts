@@ -1,6 +1,6 @@
 /* Decides whether a change to a member stops and starts its server, and what is left for the operator. Pure. */
 import { hasEdits } from '../../change/member/edits.ts'
-import { forgetfulStartRefusal } from '../../change/member/gates.ts'
+import { forgetfulStartRefusal } from '../../change/member/join-gates.ts'
 import { downtimeNotes, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { noServiceRefusal } from '../../ensemble/member-actions.ts'
 import type { MemberAction, Service, Supervisor } from '../../ensemble/supervisor/model.ts'

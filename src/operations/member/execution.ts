@@ -1,11 +1,11 @@
 /* Applies a rehearsed change to a member. The files and the ensemble may have changed since, so both are checked again. */
 
 import { basename } from 'node:path'
-import { listBundles } from '../../change/files/undo-bundle.ts'
+import { listBundles } from '../../change/files/read-bundles.ts'
 import { undoSwap } from '../../change/files/undo-files.ts'
 import { applyToMember, type MemberWork } from '../../change/member/apply.ts'
 import { editRefusal } from '../../change/member/edit-refusal.ts'
-import { forgetfulStartRefusal } from '../../change/member/gates.ts'
+import { forgetfulStartRefusal } from '../../change/member/join-gates.ts'
 import { startMember } from '../../change/member/service.ts'
 import type { RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'

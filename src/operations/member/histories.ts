@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { keeperRefusal, RESYNC_OTHERS, SET_ASIDE } from '../../change/member/gates.ts'
+import { keeperRefusal, RESYNC_OTHERS, SET_ASIDE } from '../../change/member/join-gates.ts'
 import { targetFlags } from '../../config/inventory/target.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import {

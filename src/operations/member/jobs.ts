@@ -2,7 +2,8 @@
 
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { isBundleId, listBundles, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
+import { listBundles } from '../../change/files/read-bundles.ts'
+import { isBundleId, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'

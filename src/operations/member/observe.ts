@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { withoutOutsiders } from '../../change/member/outsiders.ts'
-import { surveyOf } from '../../change/restart/failed-start.ts'
+import { surveyOf } from '../../change/restart/member-survey.ts'
 import { observerOf } from '../../change/restart/observer.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'

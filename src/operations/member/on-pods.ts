@@ -3,7 +3,7 @@
  * the change has taken over its hold. Whatever is left for the operator is shown as commands.
  */
 
-import { withRestarts } from '../../change/pods/checks.ts'
+import { withRestarts } from '../../change/pods/blockers.ts'
 import { type MemberSet, memberSets, podsOf, podsText } from '../../change/pods/members.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type HoldGoal, holdLines, podNamesOf } from '../../net/platform/pod-hold.ts'

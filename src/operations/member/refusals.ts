@@ -1,15 +1,10 @@
 /* Gathers the evidence about the ensemble and its hosts for the gates of change/member/. */
 
 import type { MemberCopy } from '../../change/member/edits.ts'
-import {
-  otherEnsembleRefusal,
-  SET_ASIDE,
-  setAsideRefusal,
-  stopRefusal,
-  unsavedRefusal,
-} from '../../change/member/gates.ts'
+import { stopRefusal, unsavedRefusal } from '../../change/member/gates.ts'
+import { otherEnsembleRefusal, SET_ASIDE, setAsideRefusal } from '../../change/member/join-gates.ts'
 import { isPortOpen, type RestartEnv } from '../../change/restart/commands.ts'
-import { surveyOf } from '../../change/restart/failed-start.ts'
+import { surveyOf } from '../../change/restart/member-survey.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { evidenceOf, surveyRunning } from '../../ensemble/stop/observe.ts'

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { listBundles } from '../../change/files/undo-bundle.ts'
+import { listBundles } from '../../change/files/read-bundles.ts'
 import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'

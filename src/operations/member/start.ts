@@ -3,7 +3,7 @@
  * one, ensemble/start-order.ts decides whether the election can discard the data of another member.
  */
 
-import { joinRefusal } from '../../change/member/gates.ts'
+import { joinRefusal } from '../../change/member/join-gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
 import {
   type Election,

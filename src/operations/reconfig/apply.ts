@@ -11,8 +11,9 @@
  * After an interruption, the journal and the configuration show which steps were done (resume.ts).
  */
 
+import { requireLock } from '../../change/ensemble/held-lock.ts'
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
-import { LOCK_PATH, requireLock } from '../../change/ensemble/lock-znode.ts'
+import { LOCK_PATH } from '../../change/ensemble/lock-znode.ts'
 import { type ChangeStep, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
 import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { changeStepOf, type Phase } from '../../change/install/job.ts'

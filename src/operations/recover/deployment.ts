@@ -1,10 +1,12 @@
 /* Installs and starts the staged members of a recovery. A repeated command continues here, from the journal. */
 
 import { UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
+import { runInstaller } from '../../change/install/installer.ts'
 import { type InventoryUpdate, inventoryPhases, updatedInventory } from '../../change/install/inventory.ts'
 import { CONTINUED, type Job, type JobData, jobChange, phase, unfinishedJob } from '../../change/install/job.ts'
 import type { ServerWork, ServiceSite } from '../../change/install/servers.ts'
-import { holdsOnAll, inTurn, onEach, runInstaller, STAGE, sitesName } from '../../change/install/site.ts'
+import { holdsOnAll, inTurn, onEach, sitesName } from '../../change/install/site.ts'
+import { STAGE } from '../../change/install/stage.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { throughExec } from '../../net/remote/command.ts'
 import { type Change, LOSES_NOTHING } from '../../support/change.ts'

@@ -14,8 +14,8 @@
  */
 
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
+import { withOptionalLock } from '../../change/ensemble/held-lock.ts'
 import { isInProgress, type OpenJournal, resumeJournal } from '../../change/ensemble/journal.ts'
-import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
 import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
 import { portableFlags } from '../../change/ensemble/unfinished.ts'

@@ -1,7 +1,8 @@
 /* Decides whether a new or resumed roll may begin: the state of the ensemble, then the preflight and the network paths. */
 
 import { allVotersAnswer } from '../../change/restart/gates.ts'
-import { DOWNTIME, rolloutNotes, rolloutRefusal } from '../../change/restart/rollout.ts'
+import { DOWNTIME, rolloutNotes } from '../../change/restart/rollout.ts'
+import { rolloutRefusal } from '../../change/restart/rollout-quorum.ts'
 import { lockRefusal } from '../../change/restart/sessions.ts'
 import { downtimeNotes, type RollView, votersIn } from '../../change/restart/view.ts'
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'

@@ -3,7 +3,7 @@
  * lists the server's process and files, and is undefined if the host cannot be inspected.
  */
 
-import { surveyOf } from '../../change/restart/failed-start.ts'
+import { surveyOf } from '../../change/restart/member-survey.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'

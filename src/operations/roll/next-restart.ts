@@ -1,7 +1,8 @@
 /* Waits until the next member of a roll may be restarted, and takes its baseline. */
 
 import { takeBaseline } from '../../change/restart/baseline.ts'
-import { blockedBy, blockedInOutage, nextToRestart } from '../../change/restart/gates.ts'
+import { blockedBy, blockedInOutage } from '../../change/restart/gates.ts'
+import { nextToRestart } from '../../change/restart/order.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
 import type { RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'

@@ -1,8 +1,9 @@
 /* Orders the steps of a roll, and describes them for its plan. */
 
 import { planStepOf } from '../../change/install/job.ts'
-import { inRestartOrder } from '../../change/restart/gates.ts'
-import { actionMember, configText, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { configText } from '../../change/restart/config-text.ts'
+import { inRestartOrder } from '../../change/restart/order.ts'
+import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { type MemberAction, type MemberActions, restartActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { LOSES_NOTHING, makePlan, type PlanStep } from '../../support/change.ts'

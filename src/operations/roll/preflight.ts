@@ -1,6 +1,6 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
-import { surveyOf } from '../../change/restart/failed-start.ts'
+import { surveyOf } from '../../change/restart/member-survey.ts'
 import { nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
 import { rollAccess } from '../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'

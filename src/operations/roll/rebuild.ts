@@ -4,9 +4,10 @@
  */
 
 import type { JournalOptions } from '../../change/ensemble/find.ts'
+import { configText, sameConfig } from '../../change/restart/config-text.ts'
 import { observerOf } from '../../change/restart/observer.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
-import { actionMember, configText, type Observer, sameConfig } from '../../change/restart/view.ts'
+import { actionMember, type Observer } from '../../change/restart/view.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'

@@ -3,7 +3,7 @@
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import type { StepAction } from '../../change/ensemble/runner.ts'
 import { type Comparisons, regressionOf } from '../../change/restart/aspects.ts'
-import { compareWith } from '../../change/restart/baseline.ts'
+import { compareWith } from '../../change/restart/compare-baseline.ts'
 import { traceOf } from '../../change/restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'

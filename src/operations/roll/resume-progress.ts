@@ -2,7 +2,7 @@
 
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { regressionOf } from '../../change/restart/aspects.ts'
-import { compareWith } from '../../change/restart/baseline.ts'
+import { compareWith } from '../../change/restart/compare-baseline.ts'
 import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
 import type { RollMember } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'

@@ -5,7 +5,7 @@
  *   properties  zoo.cfg, which overrides the rest at the next start; the AdminServer; the flags of the running JVM
  */
 
-import { surveyOf } from '../../change/restart/failed-start.ts'
+import { surveyOf } from '../../change/restart/member-survey.ts'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
 import { accessOf } from '../../ensemble/access.ts'

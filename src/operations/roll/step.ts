@@ -72,7 +72,10 @@ export async function restartMember(
       return undefined
     }
     const ran = clock.now()
-    const view = await waitForRejoin(member, before, work, start, { cutShort, actions: commands }, last, missingRestart)
+    const view = await waitForRejoin(
+      { member, before, start, cutShort, actions: commands, isLast: last, missingEvidence: missingRestart },
+      work,
+    )
     const timing = { commandsMs: Math.round(ran - started), readyMs: Math.round(clock.now() - ran), settleMs: 0 }
     return { rolled: { id: member.id, role: member.role, state: member.state, ...timing }, view }
   } finally {

@@ -3,7 +3,7 @@
  * each member, and a faulty store does not affect the handshakes of the first phase.
  */
 
-import { surveyOf } from '../../change/restart/failed-start.ts'
+import { surveyOf } from '../../change/restart/member-survey.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { settingOf } from '../../config/member.ts'
 import { configuredStores, filesOfStore, MAKE_READABLE } from '../../config/security/store.ts'

@@ -1,8 +1,10 @@
 /* The checks after a roll. */
 
-import { syncCountProblem, UNREACHED } from '../../change/restart/gates.ts'
+import { sameConfig } from '../../change/restart/config-text.ts'
+import { syncCountProblem } from '../../change/restart/gates.ts'
 import { isLeaving, rolloutCheck } from '../../change/restart/rollout.ts'
-import { listsDiffer, type RollView, sameConfig, votersIn } from '../../change/restart/view.ts'
+import { UNREACHED } from '../../change/restart/state-text.ts'
+import { listsDiffer, type RollView, votersIn } from '../../change/restart/view.ts'
 import { CUT_OFF, isCutOff } from '../../ensemble/outage.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import { hex64 } from '../../support/bigint.ts'

@@ -1,9 +1,10 @@
 /* Plans "znode create". */
 
-import { aclSummary, isStoredAs, OPEN, PERM, subjectOrderNotes } from '../../change/znodes/acl.ts'
+import { aclSummary, isStoredAs, OPEN, PERM } from '../../change/znodes/acl.ts'
 import { CREATED, NO_PARENT } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { type Content, isFound, type LiveZnode, sameData } from '../../change/znodes/model.ts'
+import { subjectOrderNotes } from '../../change/znodes/parse-acl.ts'
 import { emptyParent } from '../../change/znodes/planner.ts'
 import { readZnode } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'

@@ -1,4 +1,5 @@
-import type { ChangeAborted, ChangeStatus, Changes } from '../../change/ensemble/status.ts'
+import type { ChangeAborted } from '../../change/ensemble/abort.ts'
+import type { ChangeStatus, Changes } from '../../change/ensemble/status.ts'
 import { checksText } from '../common/checks.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'

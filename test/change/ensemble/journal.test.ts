@@ -26,10 +26,10 @@ import {
   isInProgress,
   journalsDirectory,
   progressOf,
-  readJournal,
   resumeJournal,
 } from '../../../src/change/ensemble/journal.ts'
-import { withEnsembleLock } from '../../../src/change/ensemble/runner.ts'
+import { withEnsembleLock } from '../../../src/change/ensemble/local-lock.ts'
+import { readJournal } from '../../../src/change/ensemble/read-journal.ts'
 import { changesOf, isUnfinished } from '../../../src/change/ensemble/status.ts'
 import { stateFileOf } from '../../../src/ensemble/state/state.ts'
 import { forgetEnsemble } from '../../../src/operations/sandbox/forget.ts'

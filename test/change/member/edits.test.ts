@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest'
 import { deltaOf } from '../../../src/change/member/delta.ts'
 import { editRefusal } from '../../../src/change/member/edit-refusal.ts'
 import { editsOf } from '../../../src/change/member/edits.ts'
-import { parseHostFiles } from '../../../src/change/member/host.ts'
+import { parseHostFiles } from '../../../src/change/member/host-files.ts'
 import { seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-edits-'))

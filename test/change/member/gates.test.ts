@@ -1,14 +1,14 @@
 import { uptime } from 'node:os'
 import { expect, test } from 'vitest'
 import { ownHolder } from '../../../src/change/ensemble/lock-znode.ts'
+import { stopRefusal } from '../../../src/change/member/gates.ts'
 import {
   forgetfulStartRefusal,
   joinRefusal,
   keeperRefusal,
   otherEnsembleRefusal,
   setAsideRefusal,
-  stopRefusal,
-} from '../../../src/change/member/gates.ts'
+} from '../../../src/change/member/join-gates.ts'
 import { leaseRefusal } from '../../../src/change/member/lease.ts'
 import { withoutOutsiders } from '../../../src/change/member/outsiders.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { startWatch } from '../../../src/change/restart/failed-start.ts'
+import { StartWatch } from '../../../src/change/restart/failed-start.ts'
 import { clock } from '../../../src/support/clock.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
@@ -8,7 +8,7 @@ useTestClock()
 /** Each character is a mock survey, two seconds after the last: a pid, `-` without a process, `?` without access. */
 async function secondsUntilExit(surveys, { states = {}, logged = false, oldPid = 1 } = {}) {
   let at = 0
-  const watch = startWatch(oldPid ?? undefined, {
+  const watch = new StartWatch(oldPid ?? undefined, {
     state: async () => states[surveys[at]] ?? { kind: 'unknown' },
     async survey() {
       const seen = surveys[at]

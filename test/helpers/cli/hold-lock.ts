@@ -1,4 +1,4 @@
-import { withEnsembleLock } from '../../../src/change/ensemble/runner.ts'
+import { withEnsembleLock } from '../../../src/change/ensemble/local-lock.ts'
 
 // Takes the lock of an ensemble, prints "locked", and holds the lock until the process is killed.
 

@@ -1,6 +1,7 @@
 /* The decisions about held pods, on sample objects. test/e2e/hosts/hold.hosts.test.ts runs the steps. */
 import { expect, test } from 'vitest'
-import { foreignHoldRefusal, holdRefusal, withRestarts } from '../../../src/change/pods/checks.ts'
+import { withRestarts } from '../../../src/change/pods/blockers.ts'
+import { foreignHoldRefusal, holdRefusal } from '../../../src/change/pods/checks.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
 import { controllersOf, revertRefusal } from '../../../src/net/platform/pod-controllers.ts'
 import { holdLines, holdSteps } from '../../../src/net/platform/pod-hold.ts'

@@ -1,6 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, test, vi } from 'vitest'
-import { progressOf, readJournal } from '../../../src/change/ensemble/journal.ts'
+import { progressOf } from '../../../src/change/ensemble/journal.ts'
+import { readJournal } from '../../../src/change/ensemble/read-journal.ts'
 import { regeneratedFrom } from '../../../src/ensemble/config-source.ts'
 import { configKind } from '../../../src/operations/roll/config.ts'
 import { configRequest } from '../../../src/operations/roll/config-request.ts'

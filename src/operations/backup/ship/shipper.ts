@@ -14,8 +14,8 @@ import type {
   TimelineDocument,
 } from '../../../backup/format.ts'
 import { linkKey } from '../../../backup/links.ts'
-import { requirePresent } from '../../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../../backup/retention.ts'
+import { requirePresent } from '../../../backup/root-document.ts'
 import { type Span, spanOf, subtractSpans, union } from '../../../backup/spans.ts'
 import { Upload, type UploadTarget } from '../../../backup/upload.ts'
 import { hex64 } from '../../../support/bigint.ts'

@@ -1,6 +1,6 @@
 /* The parts of a member's service that config generate and config joiner share. */
 
-import type { SiteFile } from '../../../change/install/site.ts'
+import type { SiteFile } from '../../../change/install/stage.ts'
 import type { ServerLine } from '../../../config/ensemble.ts'
 import type { JoinerPaths } from '../../../config/joiner/joiner.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'

@@ -2,7 +2,7 @@
 
 import { constants } from 'node:fs'
 import { posix } from 'node:path'
-import type { SiteFile } from '../../../change/install/site.ts'
+import type { SiteFile } from '../../../change/install/stage.ts'
 import { distinctBy } from '../../../support/group.ts'
 import { quoteForUnit, UNIT_DIRECTORY } from '../generate/service.ts'
 import type { Attributes, Peer, PeerEntry, PeerFile } from './peer.ts'

@@ -10,7 +10,7 @@
 
 import { join } from 'node:path'
 import { createWriteChange, type Draft, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
-import type { SiteFile } from '../../../change/install/site.ts'
+import type { SiteFile } from '../../../change/install/stage.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
 import { membershipLines } from '../../../config/joiner/joiner.ts'

@@ -1,6 +1,6 @@
 /* Collects the inputs for a new member's files and checks the result, for any source. */
 import { dirname, join } from 'node:path'
-import type { SiteFile } from '../../../change/install/site.ts'
+import type { SiteFile } from '../../../change/install/stage.ts'
 import { readLauncherEnv } from '../../../config/files/launcher-env.ts'
 import { isProblem } from '../../../config/files/problem.ts'
 import { readBytes } from '../../../config/files/server-view.ts'

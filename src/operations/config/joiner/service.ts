@@ -6,7 +6,7 @@
  * 3. The template, which --zookeeper-home always selects.
  */
 
-import type { SiteFile } from '../../../change/install/site.ts'
+import type { SiteFile } from '../../../change/install/stage.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { CONFIG_NAME, configPathOf, type Installer, installScript } from '../generate/service.ts'

@@ -1,6 +1,7 @@
 /* Detects an interrupted repair, which leaves a mix of old and new files. */
 import { basename } from 'node:path'
-import { type Bundle, undoCommand, unreadableBundles } from '../../../change/files/undo-bundle.ts'
+import { unreadableBundles } from '../../../change/files/read-bundles.ts'
+import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { currentBundles } from '../../../change/files/undo-state.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'

@@ -4,7 +4,8 @@
  * was never reported.
  */
 import { basename } from 'node:path'
-import { type Bundle, listBundles } from '../../../change/files/undo-bundle.ts'
+import { listBundles } from '../../../change/files/read-bundles.ts'
+import type { Bundle } from '../../../change/files/undo-bundle.ts'
 import { lstatOf } from '../../../change/files/undo-state.ts'
 import { snapshotFile } from '../../../datadir/data-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'

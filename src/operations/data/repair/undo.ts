@@ -6,16 +6,14 @@
 import { join } from 'node:path'
 import { changeLockFor } from '../../../change/files/change-lock.ts'
 import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
+import { listBundles, type UnreadableBundle, unreadableBundles } from '../../../change/files/read-bundles.ts'
 import {
   type Bundle,
   isEnsembleBundle,
-  listBundles,
   rootOfBundle,
   staleOutsideTarget,
   UNDO_DIRECTORY,
-  type UnreadableBundle,
   undoCommand,
-  unreadableBundles,
 } from '../../../change/files/undo-bundle.ts'
 import { removeBundle, undoObstacle, undoSwap } from '../../../change/files/undo-files.ts'
 import { bundleState, findChangedSibling } from '../../../change/files/undo-state.ts'

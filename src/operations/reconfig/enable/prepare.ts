@@ -1,8 +1,8 @@
 /* `reconfig enable`: surveys the members, then plans one rolling restart or, without an executor, the manual steps. */
 
 import { findTargetToChange } from '../../../change/ensemble/maintenance.ts'
-import { inRestartOrder } from '../../../change/restart/gates.ts'
 import { observerOf } from '../../../change/restart/observer.ts'
+import { inRestartOrder } from '../../../change/restart/order.ts'
 import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import { actionMember, type RollView, votersIn } from '../../../change/restart/view.ts'

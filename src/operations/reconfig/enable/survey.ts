@@ -1,6 +1,6 @@
 /* Collects each member's reconfig-related settings from its files, its process and its ports. */
 
-import { surveyOf } from '../../../change/restart/failed-start.ts'
+import { surveyOf } from '../../../change/restart/member-survey.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
 import { keysOf } from '../../../config/file-membership.ts'
 import { type Membership, membershipOf } from '../../../net/observe/membership.ts'

@@ -1,6 +1,6 @@
 /* Plans the change of each member's JVM flags. */
 
-import { surveyOf } from '../../../change/restart/failed-start.ts'
+import { surveyOf } from '../../../change/restart/member-survey.ts'
 import { actionMember, type RollMember } from '../../../change/restart/view.ts'
 import { factsScript, flagSourceOf } from '../../../ensemble/config-source.ts'
 import type { Route } from '../../../ensemble/supervisor/command.ts'

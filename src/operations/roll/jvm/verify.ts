@@ -1,6 +1,6 @@
 /* Verifies that the process of a restarted member has its new JVM flags. */
 
-import { surveyOf } from '../../../change/restart/failed-start.ts'
+import { surveyOf } from '../../../change/restart/member-survey.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
 import { nameList } from '../../../ensemble/network/model.ts'
 import type { Check } from '../../../support/change.ts'

@@ -1,14 +1,8 @@
 /* Reads the ACL, or the edit of single identities, for "znode setacl". */
-import {
-  type AclPattern,
-  isHashless,
-  parseAcl,
-  parseGrants,
-  parsePatterns,
-  withHash,
-} from '../../../change/znodes/acl.ts'
+import { type AclPattern, isHashless } from '../../../change/znodes/acl.ts'
 import type { AclEdit } from '../../../change/znodes/acl-edit.ts'
 import type { Acl } from '../../../change/znodes/model.ts'
+import { parseAcl, parseGrants, parsePatterns, withHash } from '../../../change/znodes/parse-acl.ts'
 import { superDigest } from '../../../config/super-digest.ts'
 import { passwordIn } from '../../../ensemble/inventory/password.ts'
 import { attempt, ZkopsError } from '../../../support/errors.ts'

@@ -1,7 +1,8 @@
 /* Turns the edits of a planning context into the plan that is shown, confirmed and applied. */
 
 import { applyEdits, changeId, type ZnodeWork } from '../../../change/znodes/apply.ts'
-import { PHASES, type Phase, stepsOf } from '../../../change/znodes/edits.ts'
+import { stepsOf } from '../../../change/znodes/edit-list.ts'
+import { PHASES, type Phase } from '../../../change/znodes/edits.ts'
 import type { Conflict } from '../../../change/znodes/model.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import {

@@ -1,7 +1,8 @@
 /* Sums the znodes and bytes that the planned edits add to the subtree of each quota, or remove from it. */
 
 import type { Connection } from '../../../change/znodes/connection.ts'
-import { dataBytes, type EditList } from '../../../change/znodes/edits.ts'
+import type { EditList } from '../../../change/znodes/edit-list.ts'
+import { dataBytes } from '../../../change/znodes/edits.ts'
 import type { Quota } from './read-quotas.ts'
 
 export type Usage = Record<'count' | 'bytes', number>
