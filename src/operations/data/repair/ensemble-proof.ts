@@ -4,24 +4,19 @@
  * znodes is compared. Each must also list the same servers, because another ensemble may use the same ids.
  */
 
-import { type Ensemble, isQuorum, normalizeHost, similarity, votersOf } from '../../../config/ensemble.ts'
+import { type Ensemble, isQuorum, votersOf } from '../../../config/ensemble.ts'
 import { readMemberFiles } from '../../../datadir/member-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
-import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { type LiveOptions, observeTarget } from '../../../ensemble/observe-target.ts'
-import { memberName } from '../../../ensemble/overview.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { ascending, hex64 } from '../../../support/bigint.ts'
 import { isKind } from '../../../support/errors.ts'
-import { configIn } from '../config-znode.ts'
-import type { Examination } from '../doctor/examine.ts'
+import type { Examination } from '../doctor/doctor.ts'
 import type { RunningMembers } from '../epoch/repair.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
-
-const UNKNOWN_ID = -1
-const UNKNOWN_ZXID = -1n
+import { isCurrentPeer, isInQuorum, ownMembership, UNKNOWN_ID, whyOtherEnsemble } from './own-ensemble.ts'
 
 /** Checks whether the rest of the ensemble has all of a member's writes. */
 export type EnsembleProof = (member: {
@@ -36,67 +31,51 @@ export interface EnsembleEvidence extends Objection {
 
 /** Each check queries the running members again. It throws `usage.*` or `input.*` for an invalid inventory. */
 export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsembleProof {
-  return async ({ lastZxid, examination }) => {
-    const { dataDir, dir } = examination.serverPaths
-    const { myid } = await readMemberFiles(dataDir)
-    const { name, overview, target } = await observeTarget(live, work.signal)
-    if (myid === null) return unsafeResult(`cannot identify this member of ${name}: ${dataDir} has no myid`)
-    const { membership, members } = overview
-    const ownEnsemble = await ownMembership(examination, work)
-    if (ownEnsemble === null) {
-      return unsafeResult(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
-    }
-    // If the running servers report no membership, as in 3.4, the quorum is counted by the list of this member.
-    const liveEnsemble = membership ?? ownEnsemble
-    const mismatch = whyOtherEnsemble(members, liveEnsemble, ownEnsemble, { name, dir })
-    if (mismatch !== undefined) return unsafeResult(mismatch)
-    if (liveEnsemble.servers.get(BigInt(myid)) === undefined) {
-      return unsafeResult(`server ${myid} is not a member of ${name}`)
-    }
+  return ({ lastZxid, examination }) => gatherEvidence(lastZxid, examination, live, work)
+}
 
-    const currentPeers = members.filter(
-      (member) => idOf(member) !== myid && isCurrentPeer(member, ownEnsemble, lastZxid),
+async function gatherEvidence(
+  lastZxid: bigint,
+  examination: Examination,
+  live: LiveOptions,
+  work: ReadOptions,
+): Promise<EnsembleEvidence> {
+  const { dataDir, dir } = examination.serverPaths
+  const { myid } = await readMemberFiles(dataDir)
+  const { name, overview, target } = await observeTarget(live, work.signal)
+  if (myid === null) return unsafeResult(`cannot identify this member of ${name}: ${dataDir} has no myid`)
+
+  const { membership, members } = overview
+  const ownEnsemble = await ownMembership(examination, work)
+  if (ownEnsemble === null) {
+    return unsafeResult(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
+  }
+  // If the running servers report no membership, as in 3.4, the quorum is counted by the list of this member.
+  const liveEnsemble = membership ?? ownEnsemble
+  const mismatch = whyOtherEnsemble(members, liveEnsemble, ownEnsemble, { name, dir })
+  if (mismatch !== undefined) return unsafeResult(mismatch)
+  if (liveEnsemble.servers.get(BigInt(myid)) === undefined) {
+    return unsafeResult(`server ${myid} is not a member of ${name}`)
+  }
+
+  const currentPeers = members.filter((member) => idOf(member) !== myid && isCurrentPeer(member, ownEnsemble, lastZxid))
+  if (!isQuorum(liveEnsemble, new Set(idsOf(currentPeers)))) {
+    return unsafeResult(
+      `${name} has ${votersOf(liveEnsemble).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${serverListText(currentPeers)} (no quorum)`,
     )
-    if (!isQuorum(liveEnsemble, new Set(idsOf(currentPeers)))) {
-      return unsafeResult(
-        `${name} has ${votersOf(liveEnsemble).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${serverListText(currentPeers)} (no quorum)`,
-      )
-    }
+  }
 
-    try {
-      const tree = await readMemberTree(examination.serverPaths, work)
-      const objections = await objectionsTo(currentPeers, tree, myid, lastZxid, target, work)
-      const claim = `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}`
-      return judgeObjections(currentPeers, objections, liveEnsemble, claim)
-    } catch (error) {
-      return comparisonFailure(error, name)
-    }
+  try {
+    const tree = await readMemberTree(examination.serverPaths, work)
+    const objections = await objectionsTo(currentPeers, tree, myid, lastZxid, target, work)
+    const claim = `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}`
+    return judgeObjections(currentPeers, objections, liveEnsemble, claim)
+  } catch (error) {
+    return comparisonFailure(error, name)
   }
 }
 
 const unsafeResult = (evidence: string): EnsembleEvidence => ({ safe: false, evidence })
-
-/** `liveEnsemble` is the membership of the running servers, and `ownEnsemble` is that in the member's own files. */
-function whyOtherEnsemble(
-  members: readonly ObservedMember[],
-  liveEnsemble: Ensemble,
-  ownEnsemble: Ensemble,
-  { name, dir }: { readonly name: string; readonly dir: string },
-): string | undefined {
-  const foreignMember = members.find((member) => isInEnsemble(member, ownEnsemble) === false)
-  if (foreignMember === undefined && similarity(liveEnsemble, ownEnsemble) > 0) return undefined
-  const memberLabel = foreignMember === undefined ? name : memberName(foreignMember)
-  return `${memberLabel} belongs to a different ensemble than ${dir}, which lists other member addresses`
-}
-
-/** Whether the server leads or follows in `ownEnsemble` under its expected id, and has reached `lastZxid`. */
-function isCurrentPeer(member: ObservedMember, ownEnsemble: Ensemble, lastZxid: bigint): boolean {
-  if (isInEnsemble(member, ownEnsemble) !== true || !isInQuorum(member)) return false
-  const reportedId = member.answer?.id
-  const hasExpectedId = reportedId == null || reportedId === idOf(member)
-  const zxid = member.answer?.zxid ?? UNKNOWN_ZXID
-  return hasExpectedId && zxid >= lastZxid
-}
 
 /**
  * An objection is a reason to doubt that a peer has the writes. The `claim` is proven if the peers without one form a
@@ -138,45 +117,12 @@ export async function runningMembers(
   const zxids = members.filter(isInQuorum).flatMap(({ answer }) => answer?.zxid ?? [])
   return {
     epochs: zxids.map(epochOf),
-    haveWrites: async (lastZxid) => (await ensembleProof(live, work)({ lastZxid, examination })).safe,
+    haveWrites: async (lastZxid) => (await gatherEvidence(lastZxid, examination, live, work)).safe,
   }
 }
-
-const isInQuorum = (member: ObservedMember): boolean => ['leading', 'following'].includes(stateOf(member))
 
 const idsOf = (members: readonly ObservedMember[]): bigint[] =>
   members.map((member) => BigInt(idOf(member) ?? UNKNOWN_ID)).sort(ascending)
 
 const serverListText = (members: readonly ObservedMember[]): string =>
   members.length === 0 ? 'none' : `server ${idsOf(members).join(', ')}`
-
-/**
- * Whether the server belongs to `ownEnsemble`; undefined if that cannot be determined. The check uses the
- * membership that the server reports, or its quorum port in 3.4. If it reports neither, its host must match.
- */
-function isInEnsemble(member: ObservedMember, ownEnsemble: Ensemble): boolean | undefined {
-  const { answer, address } = member
-  if (answer === null) return undefined
-  if (answer.membership !== null) return similarity(answer.membership, ownEnsemble) > 0
-  const addresses = ownEnsemble.servers.get(BigInt(idOf(member) ?? UNKNOWN_ID))?.addresses ?? []
-  const port = answer.settings.get('quorumPort')
-  if (port !== undefined) return addresses.some(({ quorumPort }) => quorumPort === Number(port))
-  // A host can have several names, so a different name proves nothing.
-  const hasSameHost = addresses.some(({ host }) => normalizeHost(host) === normalizeHost(address.host))
-  return hasSameHost ? true : undefined
-}
-
-/**
- * The member's view of its ensemble, from its zoo.cfg or, since 3.5, from its snapshots. This distinguishes the
- * directory's ensemble from another one with the same server ids. Returns null if no file has the membership. Throws
- * `input.*` if a snapshot cannot be read.
- */
-async function ownMembership({ serverPaths, start }: Examination, work: ReadOptions): Promise<Ensemble | null> {
-  const configuredEnsemble = serverPaths.config?.member.ensemble
-  if (configuredEnsemble !== undefined && configuredEnsemble.servers.size > 0) return configuredEnsemble
-  for (const snapshot of snapshotFilesIn(start.listings.snapshots)) {
-    const membership = await configIn(snapshot, work)
-    if (membership !== null) return membership
-  }
-  return null
-}

@@ -7,7 +7,7 @@ import { fillDirectory } from '../../../datadir/new-directory.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { hex64, maxOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, type Loss, refusal, reversibleStep } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, type Plan, refusal, reversibleStep } from '../../../support/change.ts'
 import { type FileDraft, type Piece, writeDrafts, writePieces } from '../../log/repair/drafts.ts'
 import { planPatch } from '../../log/repair/patch.ts'
 import { draftsOf, HEADER, salvageFindings, stepsOf } from '../../log/repair/salvage-drafts.ts'
@@ -147,8 +147,7 @@ export async function planLogPatch(
   const isOpenEnded = loses.firstZxid !== null && loses.lastZxid === null
   const boundedLoss = isOpenEnded ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
   return writingPlan({
-    // The steps lose their numbers in the patch's plan, and name the final files instead of the staged ones.
-    steps: writeSteps.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
+    steps: stepsInto(serverPaths.logs, writeSteps),
     // Dropping bytes that are not records loses nothing.
     loses: isLossless ? LOSES_NOTHING : boundedLoss,
     findings: change.findings.filter(({ code }) => code === 'log.patched' || code === 'log.lost'),
@@ -169,4 +168,9 @@ export function cutLoss(cutZxid: bigint, countedLoss: Loss, knownZxids: readonly
   const { txns, znodes, bytes } = countedLoss
   const rangeLoss = lossOf(cutZxid + 1n, lastLostZxid, { znodes, bytes })
   return { ...rangeLoss, txns: Math.max(rangeLoss.txns, txns) }
+}
+
+/** Adopts the steps of a plan that writes staged logs. They lose their numbers, and name the final files instead. */
+export function stepsInto(logDirectory: string, steps: Plan['steps']): RepairPlan['steps'] {
+  return steps.map(({ n: _, ...step }) => ({ ...step, target: join(logDirectory, basename(step.target)) }))
 }

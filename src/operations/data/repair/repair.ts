@@ -9,41 +9,26 @@
  */
 
 import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, runningRefusalAt } from '../../../change/files/guard.ts'
-import { staleOutsideTarget, staleTargetReason, undoCommand } from '../../../change/files/undo-bundle.ts'
-import { bundleState } from '../../../change/files/undo-state.ts'
-import { targetFlags } from '../../../config/inventory/target.ts'
+import type { OfflineChange } from '../../../change/files/guard.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { blankError, isBlank } from '../../../datadir/resolve/blank.ts'
 import { unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { findServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { LiveOptions } from '../../../ensemble/observe-target.ts'
-import {
-  emptyPlan,
-  idleChange,
-  LOSES_NOTHING,
-  makePlan,
-  type Plan,
-  refusal,
-  refusedChange,
-  reversibleStep,
-  throwIfRefused,
-  withNotes,
-} from '../../../support/change.ts'
+import { emptyPlan, idleChange, type Plan, refusal, refusedChange } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
 import { type DoctorResult, remainingError, withPorts } from '../doctor/doctor.ts'
 import { type Examination, examine, withLogDir } from '../doctor/examine.ts'
 import { isHarmless } from '../doctor/harmless.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
-import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { planEpochRepair, type RunningMembers } from '../epoch/repair.ts'
-import { type ApplyOptions, applyPlan, finishBundle, locationOf } from './apply.ts'
-import { choose, losslessAlternative } from './choose.ts'
-import { isLoss, needsConsent, rangeOf } from './consent.ts'
+import { type ApplyOptions, locationOf } from './apply.ts'
+import { choose } from './choose.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
-import type { RepairPlan } from './plan.ts'
 import { planOperation } from './plan-operation.ts'
+import { planResumption } from './plan-resumption.ts'
+import { baseOf, commandOf, planWithConsent } from './remedy-change.ts'
 import { planSeed } from './seed.ts'
 
 export interface RepairOptions extends ApplyOptions {
@@ -78,6 +63,7 @@ async function planChange(request: RepairOptions): Promise<OfflineChange> {
   options.onExamined?.(examination, null)
   const resumption = await planResumption(examination, options)
   if (resumption !== undefined) return { ...resumption, apply: () => runLocked(resumption.apply) }
+
   const noRepair = emptyPlan('data repair', baseOf(examination, null, null))
   const layoutRefusal = unknownRefusal(examination.unknowns)
   if (layoutRefusal !== undefined) return refusedChange(noRepair, layoutRefusal)
@@ -167,89 +153,4 @@ function noRepairFinding({ ports }: DoctorResult): Finding {
   const limit = ports.unchecked === null ? '' : `; the ports were not checked (${ports.unchecked})`
   const remedy = 'If the server does not start, run "zkops diagnose LOG" on its log.'
   return makeFinding('data.no-repair', 'info', `no repair applies to the files${limit}`, { remedy })
-}
-
-function commandOf({ command }: Proposal, { live }: RepairOptions): string {
-  return command + (live === undefined ? '' : targetFlags(live))
-}
-
-/** Builds the plan, which is refused if it has a loss that the user has not accepted. */
-async function planWithConsent(
-  proposal: Proposal,
-  repairPlan: RepairPlan,
-  examination: Examination,
-  options: RepairOptions,
-  { runLocked, ...work }: ReadOptions & { readonly runLocked: RunLocked },
-): Promise<OfflineChange> {
-  const command = commandOf(proposal, options)
-  const { steps, loses } = repairPlan
-  const findings = [
-    ...examination.result.findings.filter(({ code }) => code === 'epoch.foreign-data'),
-    ...repairPlan.findings,
-  ]
-  const confirmation = isLoss(loses) ? (repairPlan.typed ?? rangeOf(loses, examination.serverPaths.dir)) : null
-  const plan = makePlan({
-    kind: 'data repair',
-    base: baseOf(examination, proposal.code, repairPlan.reaches),
-    steps,
-    loses,
-    undo: 'The original files are kept in zkops-undo next to version-2; zkops data undo restores them.',
-  })
-  const { serverPaths } = examination
-  const refused = repairPlan.refused ?? (await runningRefusalAt(locationOf(serverPaths)))
-  if (refused !== undefined) return { ...refusedChange(plan, refused, findings), typed: confirmation }
-
-  // The refusal suggests checking the other members if that could show that they still have the discarded writes.
-  const discardsHistory = ['resync', 'truncate', 'quarantine', 'rename'].includes(proposal.operation?.kind ?? '')
-  const hasUncheckedPeers = serverPaths.role === 'quorum' && options.live === undefined && options.proof === undefined
-  const mayPeersDisproveLoss = discardsHistory && !repairPlan.leavesGap && hasUncheckedPeers
-  // A refused plan is still shown, so that the user can consent to it.
-  const consentRefusal =
-    confirmation === null || options.acceptLoss
-      ? null
-      : needsConsent(loses, confirmation, command, mayPeersDisproveLoss)
-  const apply = () => {
-    throwIfRefused(consentRefusal)
-    return runLocked((unchanged) => applyPlan(repairPlan, examination, options, { ...work, unchanged }))
-  }
-  const alternative = losslessAlternative(proposal, examination.proposals)
-  const notes =
-    alternative === undefined ? [] : [`another remedy loses nothing: ${alternative.command} (${alternative.why})`]
-  const directories = [serverPaths.snapshots, serverPaths.logs]
-  return { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply, typed: confirmation }
-}
-
-function baseOf({ serverPaths, result }: Examination, remedy: string | null, reaches: bigint | null) {
-  const { server, role, outcome, reason, lastZxid } = result.prediction
-  return { ...locationOf(serverPaths), server, role, remedy, before: { outcome, reason, lastZxid }, reaches }
-}
-
-/** Plans the remaining steps of an interrupted change, if there is one. */
-async function planResumption(examination: Examination, options: RepairOptions): Promise<OfflineChange | undefined> {
-  const { serverPaths } = examination
-  const [bundle] = await unfinishedBundles(serverPaths.dataDir)
-  if (bundle === undefined) return undefined
-  const { state } = await bundleState(bundle)
-  const plan = makePlan({
-    kind: 'data repair',
-    base: { ...baseOf(examination, UNFINISHED, null), bundle: bundle.id, state },
-    steps: bundle.entries.map(({ target, fresh }) =>
-      reversibleStep(fresh === null ? 'move away' : 'write', target, `part of the interrupted ${bundle.kind}`),
-    ),
-    loses: { ...LOSES_NOTHING, uncounted: `what the plan of the interrupted ${bundle.kind} listed` },
-    undo: undoCommand(bundle),
-  })
-  const message = `resuming an interrupted ${bundle.kind}; run ${undoCommand(bundle)} to undo it instead`
-  const finding = makeFinding(UNFINISHED, 'warning', message, { file: bundle.directory })
-  const staleFile = await staleOutsideTarget(bundle)
-  const refused =
-    staleFile === undefined
-      ? await runningRefusalAt(locationOf(serverPaths))
-      : refusal('changed', staleTargetReason(bundle, staleFile), { file: staleFile })
-  if (refused !== undefined) return refusedChange(plan, refused, [finding])
-  const apply = async () => {
-    throwIfRefused(await runningRefusalAt(locationOf(serverPaths)))
-    return finishBundle(bundle, null, options)
-  }
-  return { plan, refused: null, findings: [finding], directories: [serverPaths.snapshots, serverPaths.logs], apply }
 }

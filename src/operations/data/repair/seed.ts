@@ -10,25 +10,19 @@
  */
 
 import { basename, join } from 'node:path'
-import { type AssertUnchanged, changeLockFor } from '../../../change/files/change-lock.ts'
+import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
 import { type OfflineChange, runningRefusalAt } from '../../../change/files/guard.ts'
-import { prepareSwap } from '../../../change/files/prepare-swap.ts'
-import { applySwap } from '../../../change/files/swap-files.ts'
-import { undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf, type SnapshotFile } from '../../../datadir/data-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { logOnlyFindings, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { listDirectory, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
-import { reachOf } from '../../../datadir/startup/reach.ts'
-import { createLikeParent } from '../../../datadir/version-directory.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../../formats/zxid.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import {
-  type Applied,
   type Change,
   emptyPlan,
   makePlan,
@@ -43,13 +37,14 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { lossAfter } from '../../log/repair/omitted.ts'
-import { planBuild } from '../../snapshot/build/build.ts'
 import type { BuildProof } from '../../snapshot/build/proof.ts'
-import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
-import { stagingDirectory, withStaging } from './apply.ts'
+import { stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
-import { quarantineStep, replacementChanges } from './plan.ts'
+import { quarantineStep } from './plan.ts'
+import { applySeed, planBuildFromLogs } from './seed-snapshot.ts'
+
+type NamedSnapshots = ReturnType<typeof snapshotFilesIn>
 
 export interface SeedOptions extends ReadOptions {
   readonly location: DataLocation
@@ -84,11 +79,7 @@ async function planOnStopped(options: SeedOptions, stagingDir: string): Promise<
   const { location } = options
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
-  const listing = listDirectory(location.snapshots)
-  if (listing.state === 'there' && listing.names === null) {
-    throw new ZkopsError('input.unreadable', `cannot list ${location.snapshots}`, { file: location.snapshots })
-  }
-  const snapshots = snapshotFilesIn(listing)
+  const snapshots = listSnapshots(location)
   const basePlan = emptyPlan('data seed', {
     directory: location.directory,
     snapshots: location.snapshots,
@@ -103,25 +94,48 @@ async function planOnStopped(options: SeedOptions, stagingDir: string): Promise<
 
   const snapshotBuild = await planBuildFromLogs(options, join(stagingDir, 'built'))
   if (snapshotBuild.refused !== null) return refuse(snapshotBuild.refused, snapshotBuild.findings)
-  const { fromZxid, toZxid } = snapshotBuild.plan.base.proof as BuildProof
+  const { fromZxid } = snapshotBuild.plan.base.proof as BuildProof
   const logsRefusal = incompleteLogsRefusal(location, fromZxid)
   if (logsRefusal !== undefined) return refuse(logsRefusal)
 
+  return seedChange(snapshotBuild, snapshots, basePlan, runLocked, options)
+}
+
+/** A missing directory has no snapshots. Throws `input.unreadable` for one that cannot be listed. */
+function listSnapshots({ snapshots: directory }: DataLocation): NamedSnapshots {
+  const listing = listDirectory(directory)
+  if (listing.state === 'there' && listing.names === null) {
+    throw new ZkopsError('input.unreadable', `cannot list ${directory}`, { file: directory })
+  }
+  return snapshotFilesIn(listing)
+}
+
+/** The change that puts the built snapshot in place of the damaged ones. A loss requires the user's consent. */
+function seedChange(
+  snapshotBuild: Change,
+  damagedSnapshots: NamedSnapshots,
+  basePlan: Plan,
+  runLocked: RunLocked,
+  options: SeedOptions,
+): OfflineChange {
+  const { location } = options
+  const root = rootOf(location.snapshots)
+  const proof = snapshotBuild.plan.base.proof as BuildProof
   const [writeStep] = snapshotBuild.plan.steps
   const snapshotName = basename(writeStep!.target)
-  const toQuarantine = snapshots.filter(({ file }) => basename(file) !== snapshotName).map(({ file }) => file)
+  const toQuarantine = damagedSnapshots.filter(({ file }) => basename(file) !== snapshotName).map(({ file }) => file)
+
   // A damaged snapshot may be the only trace of transactions after the end of the logs.
-  const loses = lossAfter(
-    toZxid,
-    snapshots.map(({ nameZxid }) => nameZxid),
-  )
+  const snapshotZxids = damagedSnapshots.map(({ nameZxid }) => nameZxid)
+  const loses = lossAfter(proof.toZxid, snapshotZxids)
   // The text that the user must type to accept the loss, or null if nothing is lost.
   const confirmation = isLoss(loses) ? rangeOf(loses, location.directory) : null
   const refused =
     confirmation === null || options.acceptLoss ? null : needsConsent(loses, confirmation, seedCommand(options))
+
   const plan = makePlan({
     kind: 'data seed',
-    base: { ...basePlan.base, proof: snapshotBuild.plan.base.proof },
+    base: { ...basePlan.base, proof },
     steps: [
       reversibleStep('write', join(location.snapshots, snapshotName), writeStep!.detail),
       ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
@@ -163,67 +177,10 @@ function seedCommand({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }
   return command
 }
 
-/** Plans a build from the logs alone, by passing an empty snapshot directory. */
-async function planBuildFromLogs({ location, zookeeper, ...work }: SeedOptions, output: string): Promise<Change> {
-  const emptySnapshots = await temporaryDirectory('zkops-seed-')
-  try {
-    const buildOptions = {
-      ...work,
-      at: {},
-      output,
-      sessions: 'keep',
-      zookeeper,
-      compression: 'none',
-      acceptLoss: false,
-      keepEpoch: true,
-      allTheSame: `zkops snapshot build ${quoted(location.logs)} --accept-loss --output DIR builds a snapshot from the usable records anyway`,
-    } as const
-    return await planBuild({ ...buildOptions, location: emptySnapshots.directory, logDir: location.logs })
-  } finally {
-    await emptySnapshots.remove()
-  }
-}
-
 /** Refuses logs that do not begin with the first transaction, because the resulting tree would be incomplete. */
 function incompleteLogsRefusal({ logs }: DataLocation, fromZxid: bigint | null): Refusal | undefined {
   if (fromZxid === null) return refusal('no-logs', `${logs} contains no transactions from which to build a snapshot`)
   if (isInitialZxid(fromZxid)) return undefined
   const why = `the logs begin with ${hex64(fromZxid)}, which is not the first transaction: earlier transactions are missing`
   return refusal('incomplete', why, { firstZxid: fromZxid })
-}
-
-async function applySeed(
-  plan: Plan,
-  snapshotName: string,
-  toQuarantine: readonly string[],
-  root: string,
-  { unchanged: assertUnchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
-): Promise<Applied> {
-  const { location, signal } = options
-  throwIfRefused(await runningRefusalAt(location))
-  return withStaging(root, async (stagingDir) => {
-    const output = join(stagingDir, 'built')
-    const snapshotBuild = await planBuildFromLogs(options, output)
-    const { verified } = await snapshotBuild.apply()
-    // The build may have taken a long time, so check again.
-    throwIfRefused(await runningRefusalAt(location))
-    await assertUnchanged()
-    await createLikeParent(location.snapshots)
-    const changes = replacementChanges(toQuarantine, [snapshotName], join(output, 'version-2'), location.snapshots)
-    const bundle = await prepareSwap(root, 'data seed', changes, signal)
-    await applySwap(bundle)
-    const reach = await reachOf(location, { ...options, depth: 'whole' })
-    const loadsNewSnapshot = reach.snapshot !== null && basename(reach.snapshot.file) === snapshotName
-    const check = {
-      check: 'the next start',
-      ok: loadsNewSnapshot,
-      detail: `loads ${snapshotName} and reaches ${hex64(reach.lastZxid)}`,
-    }
-    return {
-      stepsDone: plan.steps.length,
-      verified: [...verified, check, ...accessChecks(location, reach.lastZxid)],
-      journal: bundle.directory,
-      undo: undoCommand(bundle),
-    }
-  })
 }

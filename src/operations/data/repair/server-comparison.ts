@@ -1,4 +1,8 @@
-/* Compares a member's restored tree with that of one running server, znode by znode. */
+/*
+ * Compares a member's restored tree with that of one running server. The first pass reads each of the member's znodes
+ * from the server. The second finds the znodes that only the server has, because their deletion may be a write that
+ * the server lacks.
+ */
 
 import type { Acl } from '../../../change/znodes/model.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
@@ -44,28 +48,42 @@ export async function compareWithServer(
     otherZxid: server.zxid,
     exactPzxid: restored?.hasDigests === true,
   })
-  const paths = childrenFirst(znodes.paths())
-  // Only a parent with more children on the server than both sides share can have one that the member lacks.
-  const sharedChildren = new Map<string, number>()
-  const largerParents: string[] = []
-  for await (const [path, znode] of pipelined(paths, server.read)) {
-    tally.add(path, znodes.get(path), znode == null ? znode : stateOf(path, znode))
-    if (znode === null) continue
-    if (znode !== undefined && znode.stat.numChildren > (sharedChildren.get(path) ?? 0)) largerParents.push(path)
-    if (path !== '/' && hasZnode(znodes, path)) {
-      sharedChildren.set(parentPath(path), (sharedChildren.get(parentPath(path)) ?? 0) + 1)
-    }
-  }
-  const { possible: possibleDeletions } = await deletionsOf(
-    tree,
-    await absentChildren(tree, largerParents, server),
-    options,
-  )
+  const largerParents = await tallyOwnZnodes(tree, server, tally)
+  const serverOnlyZnodes = await absentChildren(tree, largerParents, server)
+  const { possible: possibleDeletions } = await deletionsOf(tree, serverOnlyZnodes, options)
+
   // Only an earlier gap explains a digest mismatch. Otherwise the member may have znodes that the servers never had.
   const mayHaveDiverged = restored?.mismatchZxid != null && restored.mismatchZxid <= znodes.completeZxid
   const result = tally.result(undefined, mayHaveDiverged)
   const alteredWrites = result.altered.map((path) => ({ path, zxid: znodes.get(path)!.mzxid }))
   return { ...result, lacking: [...result.lacking, ...alteredWrites, ...possibleDeletions] }
+}
+
+/**
+ * Adds both versions of each of the member's znodes to the tally. Returns the parents that have more children on the
+ * server than both sides share, because only those can have a child that the member lacks.
+ */
+async function tallyOwnZnodes(
+  { znodes }: MemberTree,
+  server: ServerTree,
+  tally: ReturnType<typeof historyTally>,
+): Promise<readonly string[]> {
+  const sharedChildren = new Map<string, number>()
+  const sharedCountOf = (parent: string): number => sharedChildren.get(parent) ?? 0
+  const largerParents: string[] = []
+  for await (const [path, znode] of pipelined(childrenFirst(znodes.paths()), server.read)) {
+    const isMissing = znode === null
+    const isDenied = znode === undefined
+    tally.add(path, znodes.get(path), isMissing || isDenied ? znode : stateOf(path, znode))
+    if (isMissing) continue
+
+    if (!isDenied && znode.stat.numChildren > sharedCountOf(path)) largerParents.push(path)
+    if (path !== '/' && hasZnode(znodes, path)) {
+      const parent = parentPath(path)
+      sharedChildren.set(parent, sharedCountOf(parent) + 1)
+    }
+  }
+  return largerParents
 }
 
 /** Adds the ancestors. A child is read before its parent, so the parent's pzxid covers a deletion in between. */
