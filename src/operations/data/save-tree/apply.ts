@@ -1,6 +1,5 @@
 /* Causes snapshots until a simulated start shows that each member's files have what it serves. */
 
-import { basename } from 'node:path'
 import { filesOf } from '../../../datadir/access/obstacles.ts'
 import type { SessionAccess } from '../../../ensemble/session.ts'
 import {
@@ -12,13 +11,12 @@ import {
 } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../../ensemble/stop/verdict.ts'
-import { hex64 } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
 import { clock } from '../../../support/clock.ts'
-import { isCode, ZkopsError } from '../../../support/errors.ts'
-import { loadedBy } from '../doctor/running.ts'
-import { observeMembers, type SaveContext, simulateStart } from './members.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+import { observeMembers, type SaveContext } from './members.ts'
 import { sendFailingWrites } from './triggers.ts'
+import { verifySavedTree } from './verify.ts'
 
 const SETTLE_MS = 1000
 /** The directories and the space are checked again after each batch. */
@@ -37,10 +35,7 @@ export async function forceSnapshots(
 ): Promise<readonly Check[]> {
   const { signal, progress } = context
   const maxWrites = maxFailedWrites(unsavedMembers)
-  const batchSize = Math.max(
-    MIN_BATCH_WRITES,
-    Math.ceil(Math.min(...unsavedMembers.map(snapCountOf)) / BATCHES_PER_SNAP_COUNT),
-  )
+  const batchSize = batchSizeFor(unsavedMembers)
   // The newest snapshot that was examined, for each member that is not saved yet.
   const pendingSignatures = new Map(unsavedMembers.map((member) => [member.id, snapshotSignature(member)]))
   const checks: Check[] = []
@@ -54,7 +49,7 @@ export async function forceSnapshots(
       (member) => snapshotSignature(member) !== pendingSignatures.get(member.id) && judgeStop(member).answer !== 'no',
     )
     for (const member of changedMembers) {
-      const memberChecks = await verify(member, context)
+      const memberChecks = await verifySavedTree(member, context)
       if (memberChecks === undefined) {
         pendingSignatures.set(member.id, snapshotSignature(member))
       } else {
@@ -81,6 +76,11 @@ export async function forceSnapshots(
     await sendFailingWrites(recipientOf(pendingMembers, members), batchSize, access, signal)
     sentWrites += batchSize
   }
+}
+
+function batchSizeFor(members: readonly RunningMember[]): number {
+  const lowestSnapCount = Math.min(...members.map(snapCountOf))
+  return Math.max(MIN_BATCH_WRITES, Math.ceil(lowestSnapCount / BATCHES_PER_SNAP_COUNT))
 }
 
 /** Every member logs every write, so any member that accepts clients will do. */
@@ -126,36 +126,4 @@ function requireSameProcess(before: RunningMember, members: readonly RunningMemb
 function snapshotSignature({ used }: RunningMember): string {
   const file = filesOf(used!.snapshots, 'snapshot')[0]?.file
   return `${file?.name} ${file?.bytes} ${file?.modifiedMs}`
-}
-
-/** Undefined while the files still lack something. */
-async function verify(member: RunningMember, context: SaveContext): Promise<readonly Check[] | undefined> {
-  const { id, answer } = member
-  const check = `the files of server ${id} have its tree`
-  const examination = await simulateStart(member, context).catch((error) => {
-    if (isCode(error, 'input.unreadable')) return error
-    throw error
-  })
-  // More writes would not make the files readable, so this ends the attempts with a failed check.
-  if (examination instanceof ZkopsError) {
-    return [{ check, ok: false, detail: `a snapshot was written, but cannot be verified: ${examination.message}` }]
-  }
-  if (examination === undefined) return undefined
-  const loaded = loadedBy(examination)
-  const { picked, lastZxid, tree } = examination.context.start
-  if (!picked?.snapshot || picked.unloaded.length > 0 || judgeStop({ ...member, loaded }).answer === 'no') {
-    return undefined
-  }
-
-  const { outcome, message } = examination.result.prediction
-  const digestDiffers = examination.result.findings.some(({ code }) => code === 'data.digest-mismatch')
-  const startCheck = { check: `server ${id} would start`, ok: outcome === 'serves', detail: message }
-  if (lastZxid === null) return [startCheck]
-  // The server counts the root twice. Under writes, its count may be from another zxid.
-  const nodes = tree.counts().nodes + 1
-  const servedNodes = answer?.metrics.get('znode_count')
-  const countDiffers = lastZxid === answer?.zxid && servedNodes !== undefined && nodes !== servedNodes
-  const detail = `a start loads ${basename(picked.snapshot.file)} and reaches ${hex64(lastZxid)} with ${nodes} znodes`
-  const ok = !digestDiffers && !countDiffers && answer?.zxid != null
-  return [{ check, ok, detail: ok ? detail : `${detail}, which the running server does not confirm` }, startCheck]
 }

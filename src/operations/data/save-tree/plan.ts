@@ -11,7 +11,7 @@ import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target
 import { type SessionAccess, sessionAccess } from '../../../ensemble/session.ts'
 import { isServing, maxFailedWrites, membersToSave, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
-import { judgeStop, SAVE_TREE, type StopVerdict, stopWarning } from '../../../ensemble/stop/verdict.ts'
+import { SAVE_TREE } from '../../../ensemble/stop/verdict.ts'
 import {
   type Applied,
   type Change,
@@ -27,16 +27,15 @@ import {
   reversibleStep,
   withNotes,
 } from '../../../support/change.ts'
-import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
+import { isKind, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { PASSED_NOTE, UNCHECKED_NOTE } from '../../../support/plan-phrases.ts'
 import { warn } from '../../../support/warn.ts'
-import { loadedBy } from '../doctor/running.ts'
 import { forceSnapshots } from './apply.ts'
-import { saveFinding } from './findings.ts'
-import { observeMembers, type SaveContext, simulateStart } from './members.ts'
+import { observeMembers, type SaveContext } from './members.ts'
 import { callerUidOn, createMissing, creationRefusal, missingPaths } from './missing-paths.ts'
 import { allowsAdminSnapshot, requestSnapshot, WRITES_PER_SECOND } from './triggers.ts'
+import { doubtAbout, stopFindings, stopVerdicts } from './verdicts.ts'
 
 export interface SaveOptions extends Omit<SaveContext, 'found'> {
   /** The data directory or zoo.cfg of a server on this machine. */
@@ -63,20 +62,9 @@ export async function planSaveTree({ path, member: selectedId, live, prompt, ...
     found: await findTarget({ ...live, config: isEnsembleNamed ? undefined : localServer?.config }),
   }
   const members = await observeMembers(context)
-  const selectedMembers = members.filter(({ id, survey }) => {
-    if (selectedId !== undefined) return id === selectedId
-    return localServer === undefined || survey?.process?.pid === localServer.pid
-  })
-  if (selectedMembers.length === 0) {
-    const name = selectedId === undefined ? `the server of ${path}` : `server ${selectedId}`
-    throw new ZkopsError('usage', `${name} is not among the members that were queried`)
-  }
+  const selectedMembers = selectMembers(members, selectedId, localServer, path)
 
-  // A verdict answers whether the member can be stopped without losing data.
-  const verdicts = new Map<RunningMember, StopVerdict>()
-  for (const member of members) {
-    verdicts.set(member, await verdictOf(member, members, selectedMembers.includes(member), context))
-  }
+  const verdicts = await stopVerdicts(members, selectedMembers, context)
   const atRisk = members.filter((member) => verdicts.get(member)!.answer === 'no')
   const unsavedMembers = membersToSave(atRisk, selectedMembers)
   const doubts = selectedMembers.flatMap((member) => doubtAbout(member, verdicts.get(member)!) ?? [])
@@ -92,12 +80,22 @@ export async function planSaveTree({ path, member: selectedId, live, prompt, ...
   return planSnapshots(members, unsavedMembers, stopFindings(verdicts), context, prompt)
 }
 
-function stopFindings(verdicts: ReadonlyMap<RunningMember, StopVerdict>): readonly Finding[] {
-  return [...verdicts].flatMap(([{ id }, stop]): readonly Finding[] => {
-    if (stop.answer !== 'no') return []
-    const details = { member: String(id), evidence: { safeToStop: false }, remedy: 'Apply this plan first.' }
-    return [saveFinding(SAVE_TREE, 'warning', stopWarning(`server ${id}`, stop, '').problem, details)]
+/** Selects the member with the id, or else the local server of `path`, or else all. Throws `usage` if none matches. */
+function selectMembers(
+  members: readonly RunningMember[],
+  selectedId: number | undefined,
+  localServer: ReturnType<typeof localServerOf>,
+  path: string | undefined,
+): readonly RunningMember[] {
+  const selectedMembers = members.filter(({ id, survey }) => {
+    if (selectedId !== undefined) return id === selectedId
+    return localServer === undefined || survey?.process?.pid === localServer.pid
   })
+  if (selectedMembers.length === 0) {
+    const name = selectedId === undefined ? `the server of ${path}` : `server ${selectedId}`
+    throw new ZkopsError('usage', `${name} is not among the members that were queried`)
+  }
+  return selectedMembers
 }
 
 async function planSnapshots(
@@ -147,34 +145,6 @@ async function saveTrees(
   } finally {
     progress.finish()
   }
-}
-
-/** The files of a selected member are read, unless their listing already decides. */
-async function verdictOf(
-  member: RunningMember,
-  members: readonly RunningMember[],
-  isSelected: boolean,
-  context: SaveContext,
-): Promise<StopVerdict> {
-  const listingVerdict = judgeStop(member, members)
-  if (listingVerdict.answer === 'no' || !isSelected) return listingVerdict
-  if (!isServing(member) || member.used === undefined) return listingVerdict
-  try {
-    const examination = await simulateStart(member, context)
-    const loaded = examination && loadedBy(examination)
-    if (loaded !== undefined) return judgeStop({ ...member, loaded }, members)
-    return { answer: 'unknown', why: 'a start fails for another reason, which "zkops data doctor" shows' }
-  } catch (error) {
-    if (isCode(error, 'input.unreadable')) return { answer: 'unknown', why: error.message }
-    throw error
-  }
-}
-
-function doubtAbout(member: RunningMember, verdict: StopVerdict): string | undefined {
-  const doubt = (why: string): string => `cannot compare server ${member.id} with its files: ${why}`
-  if (member.failure != null) return doubt(member.failure)
-  if (member.answer === null) return doubt(member.observed.failures.at(-1)?.message ?? 'it does not respond')
-  return verdict.answer === 'unknown' ? doubt(verdict.why) : undefined
 }
 
 function planOf(
