@@ -20,10 +20,7 @@ export async function withLaterWrites(
   logs: readonly LogFile[],
   readOptions: ReadOptions,
 ): Promise<Znodes> {
-  // Null marks a deleted znode.
-  const overlay = new Map<string, ZnodeState | null>()
-  const laterDeletions = new Map<string, bigint>()
-  const get = (path: string): ZnodeState | null => (overlay.has(path) ? overlay.get(path)! : replayedZnodes.get(path))
+  const overlay = new Overlay(replayedZnodes)
   const { all: salvagedLogs, options } = await salvageWithRaisedLimit(
     logsFrom(logs, replayedZnodes.zxid + 1n),
     readOptions,
@@ -34,7 +31,7 @@ export async function withLaterWrites(
       for await (const batch of readRun(survey.log.file, run, options)) {
         for (let i = 0; i < batch.count; i++) {
           const txn = txnAt(batch, i)
-          if (txn.header.zxid > zxid) applyWrites(txn, get, overlay, laterDeletions)
+          if (txn.header.zxid > zxid) applyWrites(txn, overlay)
           zxid = maxOf(zxid, txn.header.zxid)
         }
       }
@@ -44,12 +41,9 @@ export async function withLaterWrites(
   return {
     zxid,
     completeZxid: replayedZnodes.completeZxid,
-    laterDeletions,
-    get,
-    *paths() {
-      for (const path of replayedZnodes.paths()) if (!overlay.has(path)) yield path
-      for (const [path, state] of overlay) if (state !== null && isShared(path)) yield path
-    },
+    laterDeletions: overlay.deletions,
+    get: (path) => overlay.get(path),
+    paths: () => overlay.paths(),
   }
 }
 
@@ -58,12 +52,7 @@ export function appliedWrites(body: TxnBody): readonly TxnBody[] {
   return isFailedMulti(body) ? [] : writesOf(body)
 }
 
-function applyWrites(
-  { header, body }: Txn,
-  get: Znodes['get'],
-  overlay: Map<string, ZnodeState | null>,
-  deletions: Map<string, bigint>,
-): void {
+function applyWrites({ header, body }: Txn, overlay: Overlay): void {
   const { zxid, timeMs } = header
   const writeDefaults = {
     created: null,
@@ -74,26 +63,62 @@ function applyWrites(
     aversion: 0,
     ephemeral: false,
   }
-  const change = (path: string, fields: Partial<ZnodeState>, fallback: ZnodeState | null = null): void => {
-    const previousState = get(path) ?? fallback
-    if (previousState !== null) overlay.set(path, { ...previousState, checksum: undefined, ...fields })
-  }
   for (const write of appliedWrites(body)) {
     if (!('path' in write) || write.path === null) continue
     const path = textOf(write.path) || '/'
     const value = 'data' in write ? valueFingerprint(path, write.data) : undefined
     if (write.kind === 'setData') {
-      change(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, writeDefaults)
+      overlay.update(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, writeDefaults)
     } else if (write.kind === 'setACL') {
-      change(path, { aversion: write.version, acl: undefined })
+      overlay.update(path, { aversion: write.version, acl: undefined })
     } else if (write.kind === 'delete') {
-      overlay.set(path, null)
-      deletions.set(path, zxid)
-      change(parentPath(path), { pzxid: zxid })
+      overlay.delete(path, zxid)
+      overlay.update(parentPath(path), { pzxid: zxid })
     } else {
       const ephemeral = write.kind === 'create' && write.ephemeral
-      overlay.set(path, { ...writeDefaults, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value })
-      change(parentPath(path), { pzxid: zxid })
+      overlay.create(path, { ...writeDefaults, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value })
+      overlay.update(parentPath(path), { pzxid: zxid })
     }
+  }
+}
+
+/** Records changes on top of a tree, which itself stays unchanged. */
+class Overlay {
+  /** The zxid of the last deletion of each path. */
+  readonly deletions = new Map<string, bigint>()
+  /** Null marks a deleted znode. */
+  readonly #changes = new Map<string, ZnodeState | null>()
+  readonly #base: Znodes
+
+  constructor(base: Znodes) {
+    this.#base = base
+  }
+
+  get(path: string): ZnodeState | null {
+    return this.#changes.has(path) ? this.#changes.get(path)! : this.#base.get(path)
+  }
+
+  *paths(): Iterable<string> {
+    for (const path of this.#base.paths()) {
+      if (!this.#changes.has(path)) yield path
+    }
+    for (const [path, state] of this.#changes) {
+      if (state !== null && isShared(path)) yield path
+    }
+  }
+
+  create(path: string, state: ZnodeState): void {
+    this.#changes.set(path, state)
+  }
+
+  /** A missing znode starts from `fallback`, or stays missing without one. The old checksum no longer applies. */
+  update(path: string, fields: Partial<ZnodeState>, fallback: ZnodeState | null = null): void {
+    const previousState = this.get(path) ?? fallback
+    if (previousState !== null) this.#changes.set(path, { ...previousState, checksum: undefined, ...fields })
+  }
+
+  delete(path: string, zxid: bigint): void {
+    this.#changes.set(path, null)
+    this.deletions.set(path, zxid)
   }
 }

@@ -4,7 +4,8 @@ import { logsFrom } from '../../datadir/data-files.ts'
 import { ascending } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { gapBetween } from '../log/repair/chain.ts'
-import type { ChainRun, DataLsResult, DescribedFile } from './ls.ts'
+import type { ChainRun, DataLsResult } from './ls.ts'
+import type { DescribedFile } from './ls-file.ts'
 
 /**
  * A server loads the newest usable snapshot, and replays the logs from the next zxid. A snapshot that was not verified

@@ -1,8 +1,9 @@
 /* Finds the oldest snapshot that a purge keeps, and checks the logs that follow it. */
 
-import type { SnapshotFile } from '../../datadir/data-files.ts'
+import type { LogFile, SnapshotFile } from '../../datadir/data-files.ts'
 import { type ExaminedSnapshot, examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
 import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
+import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -11,39 +12,64 @@ import { gapBetween, type ZxidGap } from '../log/repair/chain.ts'
 import type { VerifyLogResult } from '../log/verify.ts'
 import type { PurgeOptions } from './purge.ts'
 
-interface AnchorOptions extends PurgeOptions {
-  /** The anchor must contain nothing after this zxid. Null if no log reaches back that far; undefined with --keep. */
-  readonly since: bigint | null | undefined
+/** The oldest snapshot that a purge keeps. */
+export interface Anchor {
+  readonly snapshot: SnapshotFile
+  /** A snapshot is written while transactions continue, so its first restorable zxid can be later than its name. */
+  readonly consistentFrom: bigint
 }
 
-/**
- * Finds the anchor, which is the oldest snapshot that the purge keeps: the valid snapshot number `keep`, or the newest
- * one with nothing after `since`. The result has no anchor if none qualifies. Snapshots are read in full, newest first,
- * and invalid ones are appended to `findings`.
- */
-export async function anchorOf(
+export interface AnchorSearch {
+  /** Undefined if no snapshot qualifies. */
+  readonly anchor: Anchor | undefined
+  readonly validCount: number
+  /** One finding for each invalid snapshot that the search passed over. */
+  readonly badSnapshots: readonly Finding[]
+}
+
+/** The search ends at the valid snapshot number `count`. Those with a zxid after `maxZxid` are not counted. */
+interface SearchGoal {
+  readonly count: number
+  readonly maxZxid?: bigint
+}
+
+/** `snapshots` are sorted newest first. The options must have either `keep` or `keepForMs`. */
+export async function findAnchor(
   snapshots: readonly SnapshotFile[],
-  { keep, since, ...options }: AnchorOptions,
-  findings: Finding[],
-): Promise<{ anchor?: SnapshotFile; consistentFrom?: bigint; validCount: number }> {
+  logs: readonly LogFile[],
+  options: PurgeOptions,
+): Promise<AnchorSearch> {
+  if (options.keepForMs === undefined) return searchSnapshots(snapshots, { count: options.keep! }, options)
+
+  const maxZxid = await zxidAtTime(logs, Date.now() - options.keepForMs, options)
+  // No log reaches back to the start of the period.
+  if (maxZxid === null) return { anchor: undefined, validCount: 0, badSnapshots: [] }
+  return searchSnapshots(snapshots, { count: 1, maxZxid }, options)
+}
+
+/** Reads the snapshots in full, newest first, until the goal is reached. */
+async function searchSnapshots(
+  snapshots: readonly SnapshotFile[],
+  { count, maxZxid }: SearchGoal,
+  options: PurgeOptions,
+): Promise<AnchorSearch> {
+  const isTooNew = (zxid: bigint): boolean => maxZxid !== undefined && zxid > maxZxid
+  const badSnapshots: Finding[] = []
   let validCount = 0
-  if (since === null) return { validCount }
-  const isTooNew = (zxid: bigint): boolean => since !== undefined && zxid > since
   for (const snapshot of snapshots) {
     if (snapshot.stray || isTooNew(snapshot.nameZxid!)) continue
     const examination = await examineSnapshot(snapshot, { ...options, digest: true })
     const problem = badSnapshotFinding(snapshot, examination)
     if (problem !== undefined) {
-      findings.push(problem)
+      badSnapshots.push(problem)
       continue
     }
-    // A fuzzy snapshot has transactions after the zxid in its name, and is consistent only from the last of them.
     const consistentFrom = maxOf(snapshot.nameZxid!, examination.result.fuzzy?.toZxid ?? 0n)
     if (isTooNew(consistentFrom)) continue
     validCount++
-    if (since !== undefined || validCount === keep) return { anchor: snapshot, consistentFrom, validCount }
+    if (validCount === count) return { anchor: { snapshot, consistentFrom }, validCount, badSnapshots }
   }
-  return { validCount }
+  return { anchor: undefined, validCount, badSnapshots }
 }
 
 function badSnapshotFinding(snapshot: SnapshotFile, { result, isIntact }: ExaminedSnapshot): Finding | undefined {
@@ -81,5 +107,6 @@ export function gapsAfter(zxid: bigint, { files, gaps }: VerifyLogResult): reado
 
 /** Counts the valid snapshots, up to the number that the purge is to keep. */
 export async function countValid(snapshots: readonly SnapshotFile[], options: PurgeOptions): Promise<number> {
-  return (await anchorOf(snapshots, { ...options, keep: options.keep ?? 1, since: undefined }, [])).validCount
+  const { validCount } = await searchSnapshots(snapshots, { count: options.keep ?? 1 }, options)
+  return validCount
 }

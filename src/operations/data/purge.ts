@@ -15,7 +15,6 @@
  * file that a process has open is not deleted. Repairs wait for the purge, and an interrupted repair must finish first.
  */
 
-import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { changeLockFor, type RunLocked } from '../../change/files/change-lock.ts'
 import type { OfflineChange } from '../../change/files/guard.ts'
@@ -26,14 +25,11 @@ import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { listDirectory, snapshotsIn } from '../../datadir/startup/listing.ts'
-import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
 import { openInput } from '../../input/open.ts'
-import { diskSize } from '../../io/disk-size.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { emptyPlan, makePlan, type Plan, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { type VerifyLogResult, verifyLogs } from '../log/verify.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'
 import {
   checkDamage,
@@ -45,8 +41,9 @@ import {
   remedyFor,
   verifyKeptLogs,
 } from './purge-checks.ts'
-import { deleteFiles, type FileToDelete } from './purge-files.ts'
-import { anchorOf, gapsAfter } from './purge-window.ts'
+import { deleteFiles } from './purge-files.ts'
+import { filesBefore, lossOf } from './purge-selection.ts'
+import { type Anchor, type AnchorSearch, findAnchor, gapsAfter } from './purge-window.ts'
 
 export interface PurgeOptions extends ReadOptions, LayoutOptions {
   /** The number of valid snapshots to keep. */
@@ -100,46 +97,38 @@ export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
   const { logs } = await listLogs(location.logs)
   const serverLogs = logs.filter(({ stray }) => stray === false)
 
-  const findings: Finding[] = []
-  const since =
-    options.keepForMs === undefined ? undefined : await zxidAtTime(logs, Date.now() - options.keepForMs, options)
-  // This adds one finding for each damaged snapshot that it passes over.
-  const { anchor, consistentFrom, validCount } = await anchorOf(snapshots, { ...options, since }, findings)
+  const search = await findAnchor(snapshots, logs, options)
+  const { anchor, badSnapshots } = search
   const base = {
     directory: location.directory,
     snapshots: snapshots.length,
     logs: logs.length,
-    anchor: anchor?.file ?? null,
+    anchor: anchor?.snapshot.file ?? null,
   }
   const noOpPlan = emptyPlan('data purge', base)
   const scope: PurgeScope = { location, options, snapshots, logs, serverLogs, noOpPlan }
 
   const repairRefusal = await unfinishedRefusal(root)
   if (repairRefusal !== undefined) return refusedChange(noOpPlan, repairRefusal)
-  const directoryObjection = checkDirectories(scope, findings)
+  const directoryObjection = checkDirectories(scope, badSnapshots)
   if (directoryObjection !== undefined) return directoryObjection
-  if (anchor === undefined) {
-    // The damaged snapshots block the purge only if it would otherwise have deleted something.
-    const damagedCount = findings.length
-    const isBlocked = validCount + damagedCount > (options.keep ?? 1)
-    const remedy = isBlocked ? remedyFor(validCount, location, options) : undefined
-    return keepAll(scope, findings, nothingToDeleteText(options, validCount), remedy)
-  }
-
-  return planFromAnchor(scope, { anchor, consistentFrom }, findings, runLocked)
+  if (anchor === undefined) return planWithoutAnchor(scope, search)
+  return planFromAnchor(scope, anchor, badSnapshots, runLocked)
 }
 
-interface WindowStart {
-  readonly anchor: SnapshotFile
-  /** A snapshot is written while transactions continue, so its first restorable zxid can be later than its name. */
-  readonly consistentFrom: bigint | undefined
+/** Deletes nothing. Invalid snapshots block the purge only if it would otherwise have deleted something. */
+function planWithoutAnchor(scope: PurgeScope, { validCount, badSnapshots }: AnchorSearch): PurgeChange {
+  const { location, options } = scope
+  const isBlocked = validCount + badSnapshots.length > (options.keep ?? 1)
+  const remedy = isBlocked ? remedyFor(validCount, location, options) : undefined
+  return keepAll(scope, badSnapshots, nothingToDeleteText(options, validCount), remedy)
 }
 
-/** Verifies the logs that the anchor needs, and plans to delete everything older. Adds to `findings`. */
+/** Verifies the logs that the anchor needs, and plans to delete everything older. */
 async function planFromAnchor(
   scope: PurgeScope,
-  { anchor, consistentFrom }: WindowStart,
-  findings: Finding[],
+  { snapshot: anchor, consistentFrom }: Anchor,
+  findings: readonly Finding[],
   runLocked: RunLocked,
 ): Promise<PurgeChange> {
   const { location, serverLogs, noOpPlan } = scope
@@ -148,10 +137,9 @@ async function planFromAnchor(
   const gaps = gapsAfter(anchor.nameZxid!, chain)
   const chainObjection = (await checkDamage(scope, chain, findings)) ?? (await checkGaps(scope, anchor, gaps, findings))
   if (chainObjection !== undefined) return chainObjection
-  findings.push(...gaps.map((gap) => gapFinding(gap, isSnapshotSync(scope, gap), location.directory)))
+  const gapFindings = gaps.map((gap) => gapFinding(gap, isSnapshotSync(scope, gap), location.directory))
 
   const { toDelete, deletedLogs, strayFindings } = await filesBefore(scope, anchor, keptLogs)
-  findings.push(...strayFindings)
   const exception = gaps.length === 0 ? '' : ', except in the gaps,'
   const plan = makePlan({
     kind: 'data purge',
@@ -160,68 +148,20 @@ async function planFromAnchor(
       return { action: 'delete', target: file, detail: `${bytes} bytes`, reversible: false }
     }),
     loses: lossOf(toDelete, deletedLogs),
-    undo: `None. Every point in time from ${hex64(consistentFrom ?? anchor.nameZxid!)} on${exception} can still be restored (${basename(anchor.file)} and ${keptLogs.length} logs).`,
+    undo: `None. Every point in time from ${hex64(consistentFrom)} on${exception} can still be restored (${basename(anchor.file)} and ${keptLogs.length} logs).`,
   })
   const directories = [location.snapshots, location.logs]
   return {
     plan,
     refused: null,
-    findings,
+    findings: [...findings, ...gapFindings, ...strayFindings],
     directories,
     apply: () => runLocked(() => deleteFiles(toDelete, anchor, location)),
   }
-}
-
-interface OldFiles {
-  /** In the order of their deletion. */
-  readonly toDelete: readonly FileToDelete[]
-  /** The content of the logs among them. */
-  readonly deletedLogs: VerifyLogResult | undefined
-  readonly strayFindings: readonly Finding[]
-}
-
-async function filesBefore(
-  { options, snapshots, logs }: PurgeScope,
-  anchor: SnapshotFile,
-  keptLogs: readonly LogFile[],
-): Promise<OldFiles> {
-  const oldSnapshots = snapshots.filter(({ nameZxid }) => nameZxid! < anchor.nameZxid!)
-  const oldLogs = logs.filter(({ nameZxid }) => nameZxid! < keptLogs[0]!.nameZxid!)
-  const strayFindings = strayFileFindings([...oldSnapshots, ...oldLogs])
-  const serverFiles = [...oldSnapshots.reverse(), ...oldLogs].filter(({ stray }) => stray === false)
-  const toDelete: FileToDelete[] = []
-  for (const { file } of serverFiles) {
-    const { size, ino, mtimeMs } = await stat(file)
-    // The preallocated end of a log is sparse, so deleting it frees nothing.
-    const bytes = Math.min(size, (await diskSize(file))?.allocatedBytes ?? size)
-    toDelete.push({ file, bytes, inode: ino, changedMs: mtimeMs })
-  }
-  const purgedLogs = oldLogs.filter(({ stray }) => stray === false).map(({ file }) => file)
-  const deletedLogs = purgedLogs.length === 0 ? undefined : await verifyLogs({ ...options, logPaths: purgedLogs })
-  return { toDelete, deletedLogs, strayFindings }
 }
 
 function nothingToDeleteText({ keep, keepForMs }: PurgeOptions, validCount: number): string {
   return keepForMs === undefined
     ? `nothing to delete: found ${validCount} valid snapshots, and --keep is ${keep}`
     : 'nothing to delete: no valid snapshot is older than --keep-for'
-}
-
-function strayFileFindings(files: readonly (SnapshotFile | LogFile)[]): Finding[] {
-  return files
-    .filter(({ stray }) => stray !== false)
-    .map(({ file }) => ({ code: 'purge.foreign', severity: 'info', message: 'kept: not named by a server', file }))
-}
-
-function lossOf(toDelete: readonly FileToDelete[], deletedLogs: VerifyLogResult | undefined) {
-  const zxids = deletedLogs?.files.flatMap(({ firstZxid, lastZxid }) =>
-    firstZxid === null ? [] : [firstZxid, lastZxid!],
-  )
-  return {
-    txns: deletedLogs?.files.reduce((sum, { records }) => sum + records, 0) ?? 0,
-    firstZxid: zxids?.[0] ?? null,
-    lastZxid: zxids?.at(-1) ?? null,
-    znodes: [],
-    bytes: toDelete.reduce((sum, { bytes }) => sum + bytes, 0),
-  }
 }

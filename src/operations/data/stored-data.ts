@@ -1,94 +1,19 @@
-/* Reads how far the files of members reach, for the order of their starts. */
-import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+/* Reads how far the files of a member reach, and whether they show signs of lost transactions. */
+
+import { basename } from 'node:path'
 import { currentBundles } from '../../change/files/undo-state.ts'
 import { listLogs } from '../../datadir/data-files.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
-import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
-import type { ElectionMember, StoredData } from '../../ensemble/start-order.ts'
+import type { StoredData } from '../../ensemble/start-order.ts'
 import { DEFAULT_JUTE_MAXBUFFER, payloadLimit } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
-import { completeCopy } from '../../input/member/bundles.ts'
-import { type MemberLocation, openMembers } from '../../input/member/open.ts'
+import type { MemberLocation } from '../../input/member/open.ts'
 import { maxOf } from '../../support/bigint.ts'
-import { ignoreCodes, ZkopsError } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { type MemberTree, readMemberTree } from './member-tree.ts'
-
-export interface MemberReading extends Pick<ElectionMember, 'id' | 'data'> {
-  readonly hasProcess: boolean
-}
-
-/** Reads members through their `exec`. A member that cannot be read has the reason in place of its data. */
-export type DataReader = (ids: readonly number[]) => Promise<readonly MemberReading[]>
-
-/** The readers in this file return the reason in place of a result that they cannot provide. */
-const isFailureReason = (outcome: object | string): outcome is string => typeof outcome === 'string'
-
-/** The reader lists the files at each call, but transfers and replays only those of a member that have changed. */
-export function dataReader({ ensemble, inventory }: LiveOptions, { signal, progress }: TaskContext): DataReader {
-  const dataByListing = new Map<string, StoredData>()
-  // A dead host would cost the whole timeout at each call.
-  const failures = new Map<number, string>()
-  const openMember = async (id: number): Promise<MemberLocation> => {
-    const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, mayEvict: false, mayBeMissing: true, signal, progress }
-    const [location] = await openMembers({ ensemble, inventory, ids: [id] }, { ...options, isChange: true })
-    return location!
-  }
-  const readData = async (id: number, location: MemberLocation): Promise<StoredData | string> => {
-    const problem = whyNotComparable(id, location)
-    if (problem !== undefined) return problem
-    const files = location.remote.listing.files.map(({ path, bytes, modifiedMs }) => [path, bytes, modifiedMs])
-    const key = JSON.stringify([id, files])
-    if (!dataByListing.has(key)) {
-      await completeCopy(location, signal)
-      dataByListing.set(key, await storedDataOf(location, { signal, progress }))
-    }
-    return dataByListing.get(key)!
-  }
-  const reasonOf = (error: unknown): string => {
-    signal.throwIfAborted()
-    if (error instanceof ZkopsError) return error.message
-    throw error
-  }
-  return async (ids) => {
-    const locations = await Promise.all(ids.map((id) => failures.get(id) ?? openMember(id).catch(reasonOf)))
-    const readings: MemberReading[] = []
-    // One tree is in memory at a time.
-    for (const [i, location] of locations.entries()) {
-      const id = ids[i]!
-      if (isFailureReason(location)) {
-        failures.set(id, location)
-        readings.push({ id, hasProcess: false, data: location })
-        continue
-      }
-      const data = await readData(id, location).catch(reasonOf)
-      readings.push({ id, hasProcess: location.remote.survey.process !== undefined, data })
-      await location.remote.remove()
-    }
-    return readings
-  }
-}
-
-/**
- * Why the member's files must not decide the start order: a directory may be an empty mount point, or the member may
- * have run standalone.
- */
-function whyNotComparable(id: number, { layout, remote }: MemberLocation): string | undefined {
-  const [unknown] = layout.unknowns
-  if (unknown !== undefined) return unknown.why
-  if (!existsSync(join(layout.dataDir.value, 'myid'))) return 'its dataDir has no myid, and may not be mounted'
-  const lacksLogs = !existsSync(layout.logs) && existsSync(layout.snapshots)
-  if (lacksLogs) return 'its dataLogDir has no version-2, and may not be mounted'
-  const nextStart = nextStartOf(id, remote.survey)
-  // A server list that is unknown (undefined) is no objection, whereas one that is absent (null) means standalone.
-  if (isFailureReason(nextStart) || nextStart.list === undefined) return undefined
-  const isAlone = (nextStart.list?.servers.size ?? 0) <= 1
-  return isAlone ? 'its zoo.cfg lists no other member, so it may have another history' : undefined
-}
 
 /** Throws `input.*` and `server.*`. */
 export async function storedDataOf(location: MemberLocation, context: TaskContext): Promise<StoredData> {

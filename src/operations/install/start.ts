@@ -18,7 +18,7 @@ import type { Membership } from '../../net/observe/membership.ts'
 import { isInQuorum } from '../../net/observe/model.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { DataReader } from '../data/stored-data.ts'
+import type { DataReader } from '../data/data-reader.ts'
 import type { MemberSite } from './members.ts'
 
 const CHECK = 'the member with the latest data started first'

@@ -20,7 +20,7 @@ export async function lastZxids(request: ZxidRequest): Promise<ReadonlyMap<numbe
   const isOutage = observed.every(({ state }) => state === 'down' || state === 'looking' || state === 'read-only')
   if (!isOutage || ids.length < 2 || !observed.some(({ state }) => state === 'down')) return new Map()
 
-  const { dataReader } = await import('../../data/stored-data.ts')
+  const { dataReader } = await import('../../data/data-reader.ts')
   const deadline = AbortSignal.timeout(timeoutMs)
   const read = dataReader(live, { signal: AbortSignal.any([signal, deadline]), progress })
   const readings = await read(ids).catch((error) => {
